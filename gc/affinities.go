@@ -146,10 +146,14 @@ func (p *pass) planAffinities() {
 	confirmed := map[hostFamily][]*blockRecord{} // blocks with a confirmed affinity
 	for k, a := range p.state.affinities.items {
 		r := p.state.blocks.items[k.CIDR]
-		switch {
-		case r == nil && a.State == datastore.Confirmed && p.isStillUsed(k): // the block is lost, and pods use its range
+		switch isClosed := p.state.isClosed(k, p.facts); {
+		case isClosed && !p.isAbandoned(k, a):
 		case r == nil || r.affinity != k.Owner: // half released, or the block has another owner now
-			if age := p.timeSinceFirstSeen(idleID{affinity: k, seq: a.BlockSeq, state: a.State}); age >= longestRequest {
+			wait := longestRequest
+			if isClosed && !p.state.pools.items[a.Pool].Deleting {
+				wait = max(wait, p.policy.Grace) // a pod that was deleted by force may still be stopping
+			}
+			if age := p.timeSinceFirstSeen(idleID{affinity: k, seq: a.BlockSeq, state: a.State}); age >= wait {
 				release = append(release, aged[datastore.AffinityKey]{k, age})
 			}
 		case a.State != datastore.Confirmed: // the block names the owner already (INV-6)

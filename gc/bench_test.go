@@ -7,7 +7,9 @@ import (
 	"hash/maphash"
 	"math/rand/v2"
 	"net/netip"
+	"reflect"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,6 +38,33 @@ func BenchmarkScan(b *testing.B) {
 			b.ReportMetric(each, "heapB/allocation")
 			runtime.KeepAlive(s)
 		})
+	}
+}
+
+// BenchmarkUnrecordedReports measures one search among 150,000 reports, of which every 1,000th lacks its record.
+func BenchmarkUnrecordedReports(b *testing.B) {
+	const n = 150_000
+	s, _ := large(n)
+	facts := reporting{current: true}
+	for cidr, r := range s.blocks.items {
+		for i := range r.held {
+			addr := cidr.Addr().As4()
+			addr[3] += r.held[i].ordinal
+			h := r.held[i].holder(netip.AddrFrom4(addr))
+			h.Network, h.ContainerID, h.PodUID = "", "", strings.Clone(h.PodUID)
+			if len(facts.holders)%1000 == 0 {
+				h.PodUID += "-next"
+			}
+			facts.holders = append(facts.holders, h)
+		}
+	}
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(facts.holders), reflect.Swapper(facts.holders)) // Pods are cached in no order.
+	pools := []pool.Pool{s.pools.items["default-v4"]}
+	b.ReportAllocs()
+	for b.Loop() {
+		if reports, _ := s.listUnrecordedReports(facts, pools); len(reports) != n/1000 {
+			b.Fatalf("%d reports", len(reports))
+		}
 	}
 }
 

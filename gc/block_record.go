@@ -137,8 +137,16 @@ func (h *packedSlot) holder(a netip.Addr) Holder {
 func (h *packedSlot) owner() block.Owner {
 	return block.Owner{
 		Network: h.network.Value(), Namespace: h.namespace.Value(), IfName: h.ifName.Value(), Node: h.node.Value(),
-		Pod: h.text[:h.pod], PodUID: h.text[h.pod:h.uid], ContainerID: h.text[h.uid:],
+		Pod: h.text[:h.pod], PodUID: h.podUID(), ContainerID: h.text[h.uid:],
 	}
+}
+
+// podUID returns the UID of the pod of a packed slot.
+func (h *packedSlot) podUID() string { return h.text[h.pod:h.uid] }
+
+// isPackedFor reports whether the slot is packed, and names this pod.
+func (h *packedSlot) isPackedFor(namespace, podUID string) bool {
+	return h.other == nil && podUID != "" && h.podUID() == podUID && h.namespace.Value() == namespace
 }
 
 // check returns an error if the record breaks a rule that passes rely on.

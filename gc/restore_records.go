@@ -5,7 +5,6 @@ package gc
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -13,29 +12,25 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/backoff"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
 const opRestore = "record the addresses of running pods"
 
-// restoreRecords compares the store with the pods after each sign of a loss, until ctx ends. It does not
+// restoreRecords compares the store with the addresses in use after each sign of a loss, until ctx ends. It does not
 // wait for a pass, because another node can acquire a lost block at any moment.
 func (r *Runner) restoreRecords(ctx context.Context) error {
 	pauses := backoff.Exponential{First: 200 * time.Millisecond, Max: minPassInterval}
-	late := lateReports{searchedUntil: time.Now()}
-	search := time.NewTicker(lateReportInterval)
-	defer search.Stop()
+	again := time.NewTicker(calmInterval)
+	defer again.Stop()
 	for {
 		select {
 		case <-r.lost:
-		case <-search.C:
-			reports := late.take(r.Facts, time.Now())
-			r.withState(ctx, func(s *State) { s.noteLateReports(reports, time.Now()) })
+		case <-again.C:
+			r.withState(ctx, (*State).noteWaiting)
 			continue
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -43,10 +38,8 @@ func (r *Runner) restoreRecords(ctx context.Context) error {
 		var due losses
 		var pools []pool.Pool
 		r.withState(ctx, func(s *State) { due, pools = s.takeLosses() })
+		r.reportsDue.Notify()
 		err := r.compareLosses(ctx, due, pools)
-		if due.hasSign {
-			late.comparedAt = r.Clock.Now()
-		}
 		if err == nil {
 			pauses.Reset()
 			continue
@@ -64,6 +57,21 @@ func (r *Runner) restoreRecords(ctx context.Context) error {
 	}
 }
 
+// noteWaiting notes the waiting addresses for another comparison. It forgets those whose pool is deleted, because no
+// comparison would end their wait.
+func (s *State) noteWaiting() {
+	if s.Synced() != nil {
+		return
+	}
+	pools := slices.Collect(maps.Values(s.pools.items))
+	s.losses.waiting = slices.DeleteFunc(s.losses.waiting, func(addr netip.Addr) bool {
+		return !slices.ContainsFunc(pools, func(p pool.Pool) bool { return !p.Deleting && p.Spec.CIDR.Contains(addr) })
+	})
+	for _, addr := range s.losses.waiting {
+		s.losses.addRange(netip.PrefixFrom(addr, addr.BitLen()))
+	}
+}
+
 // withState calls use in the goroutine that owns the State, unless ctx ends first.
 func (r *Runner) withState(ctx context.Context, use func(*State)) {
 	done := make(chan struct{})
@@ -74,11 +82,6 @@ func (r *Runner) withState(ctx context.Context, use func(*State)) {
 	}
 }
 
-// withStateLater calls withState after silentAfter, and returns at once.
-func (r *Runner) withStateLater(ctx context.Context, use func(*State)) {
-	time.AfterFunc(silentAfter, func() { r.withState(ctx, use) })
-}
-
 // takeLosses removes the noted ranges and nodes from the State and returns them, with the pools that overlap the
 // ranges. It leaves out a pool that is being deleted, and one without a status, whose activation will record its
 // addresses. While a watch is starting it takes nothing: when that watch is in sync, all ranges are noted anyway.
@@ -86,8 +89,8 @@ func (s *State) takeLosses() (due losses, pools []pool.Pool) {
 	if s.Synced() != nil {
 		return due, nil
 	}
-	due.ranges, due.hasSign, due.nodes = s.losses.ranges, s.losses.hasSign, s.losses.nodes
-	s.losses.ranges, s.losses.hasSign, s.losses.nodes = nil, false, map[string]netip.Addr{}
+	due.ranges, due.nodes = s.losses.ranges, s.losses.nodes
+	s.losses.ranges, s.losses.nodes = nil, map[string]netip.Addr{}
 	for _, p := range s.pools.items {
 		if !p.Deleting && p.Status.ObservedGeneration != 0 && slices.ContainsFunc(due.ranges, p.Spec.CIDR.Overlaps) {
 			pools = append(pools, p)
@@ -115,18 +118,22 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 	if err != nil {
 		return err
 	}
-	var missing []missingRecord
+	var missing []ipam.Booking
 	var unrouted []string
 	var toTouch []datastore.AffinityKey
 	r.withState(ctx, func(s *State) {
-		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts, time.Now())
+		waited := slices.Clone(s.losses.waiting)
+		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts)
+		if slices.ContainsFunc(s.losses.waiting, func(addr netip.Addr) bool { return !slices.Contains(waited, addr) }) {
+			r.reportsDue.Notify() // Only the reservation protects a waiting address.
+		}
 		unrouted = s.findUnroutedNodes(ranges.OverlapsPrefix, r.Facts)
 		for _, k := range missing {
 			due.nodes[k.Owner.Node] = k.Addr
 		}
 		toTouch = s.findAffinities(due.nodes)
 	})
-	errs := r.recordMissing(ctx, r.postponeWaiting(ctx, missing))
+	errs := r.recordMissing(ctx, missing)
 	for _, node := range unrouted {
 		errs = append(errs, r.Client.RepairHostAffinities(ctx, node))
 	}
@@ -136,51 +143,15 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 	return errors.Join(errs...)
 }
 
-// postponeWaiting returns the records that need not wait, and has the addresses of the others compared again later.
-func (r *Runner) postponeWaiting(ctx context.Context, missing []missingRecord) (ready []missingRecord) {
-	var waiting []netip.Addr
-	for _, m := range missing {
-		if m.mustWait {
-			waiting = append(waiting, m.Addr)
-		} else {
-			ready = append(ready, m)
-		}
+// recordMissing records the bookings, and returns the errors after which another attempt can succeed.
+func (r *Runner) recordMissing(ctx context.Context, missing []ipam.Booking) (errs []error) {
+	if len(missing) == 0 {
+		return nil
 	}
-	if len(waiting) > 0 {
-		r.Log.InfoContext(ctx, "pods report addresses that are recorded for ended pods; the records are corrected after a wait",
-			"count", len(waiting), "addr", waiting[0], "wait", silentAfter)
-		r.withStateLater(ctx, func(s *State) {
-			for _, addr := range waiting {
-				s.losses.addAddr(addr)
-			}
-		})
-	}
-	return ready
-}
-
-// recordMissing records the bookings, and returns the errors after which another attempt can succeed. A booking that
-// replaces the record of another pod is made only if live reads confirm it. RecordInUse skips an address that its user
-// has just released, but a restore may have brought that release back. So each booking is later treated as a late report.
-func (r *Runner) recordMissing(ctx context.Context, missing []missingRecord) (errs []error) {
-	var confirmed []ipam.Booking
-	for _, m := range missing {
-		if replacesRecord := m.Replaces != 0; replacesRecord {
-			if err := r.confirmReplacement(ctx, m); err != nil {
-				errs = append(errs, err)
-				continue
-			}
-		}
-		confirmed = append(confirmed, m.Booking)
-	}
-	if len(confirmed) == 0 {
-		return errs
-	}
-	var booked []Holder
-	for i, err := range r.Client.RecordInUse(ctx, confirmed) {
-		booking := confirmed[i]
+	for i, err := range r.Client.RecordInUse(ctx, missing) {
+		booking := missing[i]
 		switch {
 		case err == nil:
-			booked = append(booked, Holder{Type: booking.Type, Owner: booking.Owner, Addr: booking.Addr})
 			r.Log.InfoContext(ctx, "an address in use was not recorded for its user",
 				"addr", booking.Addr, "namespace", booking.Owner.Namespace, "pod", booking.Owner.Pod, "node", booking.Owner.Node)
 		case errors.Is(err, ipam.ErrNoPool), errors.Is(err, ipam.ErrNotInPool): // the pool allocates nothing until its next activation
@@ -188,42 +159,11 @@ func (r *Runner) recordMissing(ctx context.Context, missing []missingRecord) (er
 			errs = append(errs, err)
 		}
 	}
-	r.withStateLater(ctx, func(s *State) { s.noteLateReports(booked, time.Now()) })
 	return errs
 }
 
-// confirmReplacement repeats the decision of findUnrecorded with live reads, because the watches may be late. Its
-// error wraps ipam.ErrAddressInUse if the record must stay.
-func (r *Runner) confirmReplacement(ctx context.Context, m missingRecord) error {
-	found, err := r.Client.Locate(ctx, m.Addr)
-	if err != nil || len(found) == 0 {
-		return err
-	}
-	isConfirmed := false
-	err = newLiveReads(r.Live).withLookup(ctx, func(live owner.Lookup) { isConfirmed = m.mayReplace(found[0].Slot, live) })
-	if err == nil && !isConfirmed {
-		return fmt.Errorf("%s: %w", m.Addr, ipam.ErrAddressInUse)
-	}
-	return err
-}
-
-// mayReplace reports whether m may replace the record s. live has the pods and nodes.
-func (m missingRecord) mayReplace(s block.Slot, live owner.Lookup) bool {
-	if s.IsSticky() { // a wrong report would take the address from the next pod
-		isReported := live.Owner(Holder{Type: m.Type, Owner: m.Owner, Addr: m.Addr}) == Present && live.Node(m.Owner.Node) != Silent
-		if !isReported || s.Retained() {
-			return isReported
-		}
-	}
-	pod, node := live.Owner(HolderOf(m.Addr, s)), Unknown
-	if s.Active.Node != "" {
-		node = live.Node(s.Active.Node)
-	}
-	return hasEnded(node, pod) || (pod == Unreported && m.leakedFor == OwnerHasAnother)
-}
-
 // touchAffinity writes an affinity without a change, which makes the agents of its node and of the block's borrowers read their blocks.
-// Only an agent knows the sandboxes, and the pods that report no address yet.
+// Only an agent can record the addresses of its pods.
 func (r *Runner) touchAffinity(ctx context.Context, k datastore.AffinityKey) error {
 	e, err := r.Store.Affinities.Get(ctx, k)
 	if err == nil && e.Value.State == datastore.Confirmed {

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -29,18 +30,18 @@ type reportingCluster struct {
 	mem   *memstore.Store
 	store datastore.Store
 	stop  func() // ends the collector
-
-	comparisons atomic.Int32
+	// leavesPodsToAgents says that InUse yields no sandboxes, as in allod-agent.
+	leavesPodsToAgents bool
 
 	mu    sync.Mutex
-	pods  map[string]Holder   // by name, which is also the UID
-	times map[string]podTimes // of the pods that were scheduled before they reported
-	fault error               // of the watch of pods
+	pods  map[string]Holder // by name, which is also the UID
+	found withheld.Findings // the last ones
+	fault error             // of the watch of pods
 }
 
 func newReportingCluster(t *testing.T) *reportingCluster {
 	mem := memstore.New(memstore.Options{AdmitLater: true})
-	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}, times: map[string]podTimes{}}
+	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}}
 	c.startCollector()
 	t.Cleanup(func() { c.stop() })
 	c.createPool()
@@ -88,9 +89,11 @@ func (c *reportingCluster) Reported(func(netip.Addr) bool) (iter.Seq[Holder], bo
 func (c *reportingCluster) inUse(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.comparisons.Add(1)
 	var all []ipam.Booking
 	for _, h := range c.pods {
+		if c.leavesPodsToAgents && h.Type == block.Workload {
+			continue
+		}
 		all = append(all, ipam.Booking{Addr: h.Addr, Handle: ipam.WorkloadHandle(h.Namespace, h.Pod), Type: h.Type, Owner: h.Owner})
 	}
 	return slices.Values(all), c.fault
@@ -113,9 +116,6 @@ func (c *reportingCluster) report(node, name string, addr netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pods[name] = Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{Namespace: "shop", Pod: name, PodUID: name, IfName: "eth0", Node: node}}
-	if times, isScheduled := c.times[name]; isScheduled {
-		c.times[name] = podTimes{times.created, time.Now()}
-	}
 }
 
 func (c *reportingCluster) forget(name string) {
@@ -185,7 +185,7 @@ func (c *reportingCluster) wantRecorded() {
 	}
 }
 
-// No agent runs. Whatever is lost, the collector records the pods' addresses again without waiting for a
+// No agent runs. Whatever is lost, the collector records what InUse yields again without waiting for a
 // pass, and the pods' DELs release them.
 func TestLostRecordsAreRestored(t *testing.T) {
 	const olderCopy = "an older copy names a pod that has ended"
@@ -217,8 +217,10 @@ func TestLostRecordsAreRestored(t *testing.T) {
 						c.startCollector()
 					}
 					after(time.Second)
-					if name == olderCopy {
-						after(silentAfter)
+					if name == olderCopy { // The ended pod's record stays until it has leaked.
+						after(alertInterval)
+						c.wantWithheld(reused)
+						after(time.Hour)
 					}
 					c.wantRecorded()
 					after(time.Hour)
@@ -231,31 +233,6 @@ func TestLostRecordsAreRestored(t *testing.T) {
 			})
 		}
 	}
-}
-
-// However old a backup is, a kubelet may have failed just before the restore. The record of an ended pod therefore
-// stays for a minute (INV-2). The agents are told once, because each of them then lists its blocks.
-func TestRecordOfAnEndedPodIsReplacedAfterAWait(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newReportingCluster(t)
-		reused := c.run("node-a", "old")
-		backup := c.mem.Snapshot()
-		after(time.Hour)
-		c.end("old")
-		c.run("node-a", "heir", reused)
-		c.mem.Restore(backup)
-		after(5 * time.Second)
-		told := listAll(c, c.store.Affinities)[0].Rev
-		after(silentAfter - 10*time.Second)
-		if got, err := ipam.New(c.store, ipam.Options{}).AssignmentAttributes(t.Context(), reused); err != nil || got.Active.Pod != "old" {
-			t.Errorf("during the wait the record is %+v, %v", got, err)
-		}
-		if listAll(c, c.store.Affinities)[0].Rev != told {
-			t.Error("the agent was told again during the wait")
-		}
-		after(10 * time.Second)
-		c.wantRecorded()
-	})
 }
 
 // The pods have their addresses from another CNI plugin, whose DELs never reach Allod.
@@ -334,10 +311,9 @@ func TestLostAddressWithoutANodeTellsNobody(t *testing.T) {
 	}
 }
 
-// A new collector cannot tell a release from a restored one, so it believes a status that is over a minute late.
-// That record ends with the pod (INV-3).
+// A pod goes on reporting its address after its DEL. That leaves no record behind, even with a new collector (INV-3).
 func TestLateStatusLeavesNoRecord(t *testing.T) {
-	for _, tt := range []struct{ delay, takes time.Duration }{{silentAfter - time.Second, 0}, {time.Hour, time.Hour}} {
+	for _, tt := range []struct{ delay, takes time.Duration }{{time.Minute - time.Second, 0}, {time.Hour, time.Hour}} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newReportingCluster(t)
 			c.run("node-a", "stays")
@@ -361,12 +337,12 @@ func TestContestedAddressPassesToItsOtherUser(t *testing.T) {
 		c.stop()
 		c.startCollector()
 		c.end("first")
-		after(time.Second)
+		after(calmInterval + time.Second)
 		c.wantRecorded()
 	})
 }
 
-// The recorded pod ends without a DEL, as after a wrong guess of its address space.
+// The recorded pod ends without a DEL. Its address is recorded or withheld for as long as another pod has it (INV-1).
 func TestContestedAddressIsNeverFree(t *testing.T) {
 	for name, ended := range map[string][]string{"the other pod runs": {"first"}, "both have ended": {"first", "second"}} {
 		t.Run(name, func(t *testing.T) {
@@ -379,7 +355,7 @@ func TestContestedAddressIsNeverFree(t *testing.T) {
 				var wasFree atomic.Bool
 				go func() {
 					for change, err := range c.store.Blocks.Watch(t.Context()) {
-						if slot, ok := change.Entry.Value.Slot(addr); err == nil && ok && slot.State != block.Allocated {
+						if slot, ok := change.Entry.Value.Slot(addr); err == nil && ok && slot.State != block.Allocated && !slices.Contains(c.listWithheld(), addr) {
 							wasFree.Store(true)
 						}
 					}
@@ -398,7 +374,7 @@ func TestContestedAddressIsNeverFree(t *testing.T) {
 }
 
 // The block cannot be restored for now. Its affinity keeps the route, and keeps all nodes out of the range.
-func TestAffinityOfAMissingBlockStaysWhilePodsRun(t *testing.T) {
+func TestAffinityOfAMissingBlockStays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newReportingCluster(t)
 		lost, _ := c.run("node-a", "a1").Prefix(29)
@@ -429,7 +405,10 @@ func TestOutdatedRecordOfADeviceIsReplaced(t *testing.T) {
 		c.must(client.RecordInUse(t.Context(), []ipam.Booking{{Addr: addr, Type: block.DRA, Handle: "dra.old", Owner: deviceOf("old")}})[0])
 		c.pods["heir"] = Holder{Type: block.DRA, Owner: deviceOf("heir"), Addr: addr}
 		c.startCollector()
-		after(silentAfter + time.Second)
+		after(time.Minute)
+		c.wantWithheld(addr)
+		after(time.Hour)
+		c.wantWithheld()
 		if got, err := client.AssignmentAttributes(t.Context(), addr); err != nil || got.Active != deviceOf("heir") {
 			t.Errorf("the record is %+v, %v", got, err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/follow"
+	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -65,6 +66,8 @@ type Runner struct {
 	changes chan func(*State)
 	visits  chan func(*State) // unbuffered: a function that was sent is called
 	lost    chan struct{}     // holds a token while the State has signs of lost records
+	// reportsDue is pending if the reports of pods must be compared with the records at once.
+	reportsDue wake.Signal
 }
 
 // NewRunner returns a Runner. It makes no calls before Run.
@@ -81,7 +84,7 @@ func NewRunner(o Options) *Runner {
 	o.Workers = cmp.Or(o.Workers, DefaultWorkers)
 	return &Runner{
 		Options: o, vms: vmipam.New(o.Client, o.Store, o.Log),
-		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1),
+		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1), reportsDue: wake.New(),
 	}
 }
 
@@ -110,6 +113,7 @@ func (r *Runner) Run(ctx context.Context) error {
 		})
 	})
 	g.Go(func() error { return r.restoreRecords(ctx) })
+	g.Go(func() error { return r.withholdReported(ctx) })
 	g.Go(func() error { return r.loop(ctx, g) })
 	return g.Wait()
 }

@@ -76,8 +76,7 @@ type pass struct {
 	adopted      []aged[ipam.Holding]
 	plan         Plan
 
-	reported       map[string][]netip.Addr // by node; nil until isStillUsed needs it
-	reportsUnknown bool
+	reported map[string][]netip.Addr // by node; nil until isAbandoned needs it
 }
 
 type nodeOfPool struct{ pool, node string }

@@ -92,7 +92,7 @@ func NewState() *State {
 		intents:      newTable[block.HandleID, datastore.Handle](),
 		gone:         map[allocationID]absence{},
 		idle:         map[idleID]time.Time{},
-		losses:       losses{nodes: map[string]netip.Addr{}, contested: map[netip.Addr]contest{}, leaked: map[netip.Addr]Leak{}, released: map[podAddress]time.Time{}},
+		losses:       losses{nodes: map[string]netip.Addr{}},
 	}
 }
 

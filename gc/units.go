@@ -35,12 +35,6 @@ func (p *pass) planReleases() {
 	var leakedUnits [][]int
 	for i := range p.suspects {
 		l := &p.suspects[i]
-		if _, isContested := p.state.losses.contested[l.Addr]; isContested && l.Verdict == Leaked {
-			// Another pod reports the address. A comparison hands it to that pod, without a moment in which it is free.
-			p.state.losses.addAddr(l.Addr)
-			p.state.losses.leaked[l.Addr] = *l
-			l.Verdict = Candidate
-		}
 		switch {
 		case l.Verdict != Leaked:
 		case l.Reason == OwnerHasAnother && rebuilt.Is(l.Slot): // the pod's present addresses may have the same handle

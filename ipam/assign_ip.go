@@ -92,7 +92,11 @@ func (c *Client) bookAddr(ctx context.Context, h *home.Home, r AssignRequest, ad
 			return Assignment{}, err
 		}
 	}
-	e, err := booking.BookOne(ctx, h, cidr, Booking{Addr: addr, Handle: r.Handle, Type: r.Type, Owner: r.Owner}, r.decideOwn)
+	mustBorrow, err := s.HasLostHome(ctx, cidr) // a new home would open a lost block to new addresses
+	if err != nil {
+		return Assignment{}, err
+	}
+	e, err := booking.BookOne(ctx, h, cidr, Booking{Addr: addr, Handle: r.Handle, Type: r.Type, Owner: r.Owner}, r.decideOwn, mustBorrow)
 	slot, _ = e.Value.Slot(addr)
 	return Assignment{Addr: addr, Block: cidr, BlockUID: e.UID, Seq: slot.Seq, Pool: p}, err
 }

@@ -14,8 +14,8 @@ import (
 // Guard keeps new addresses out of ranges in which the store may have lost records. It does not
 // apply to addresses that are in use already.
 //
-// With any Guard, also the zero one, a missing block is not created while a confirmed affinity
-// shows that it has existed. A host with IsCompared may create its own blocks again.
+// With any Guard, also the zero one, a block that is missing or has no home gives no new address while a
+// confirmed affinity shows that it has had one. A host with IsCompared may acquire its own blocks again.
 type Guard struct {
 	// IsCompared, unless nil, reports whether the store records all addresses of a pool that are
 	// in use on the host. It must not block.
@@ -30,7 +30,7 @@ type Guard struct {
 	// free. It is asked before each attempt to take from a block, and gets that block's CIDR and UID.
 	Withheld func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error)
 	// IsDisputed, unless nil, reports whether another pod may have an address that a new sandbox is about to take over
-	// from an earlier one. isNeeded says that the request cannot do with another address.
+	// from an earlier sandbox or pod. isNeeded says that the request cannot do with another address.
 	IsDisputed func(ctx context.Context, h Holding, isNeeded bool) (bool, error)
 }
 

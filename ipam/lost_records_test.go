@@ -195,10 +195,20 @@ func TestLostBlockIsNotCreatedAgain(t *testing.T) {
 				if isRefused != tt.isLost || (len(w.blocks()) == 0) != tt.isLost {
 					t.Errorf("got %v, %v, and %d blocks exist", got, err, len(w.blocks()))
 				}
-				if tt.isLost {
-					w.recordOnNodeA(c)
-					w.mustGet(c, newAddressRequests()["automatic"])
+				if !tt.isLost {
+					return
 				}
+				w.recordOnNodeA(c)
+				if tt.cidr == cidr && tt.node != r.Owner.Node { // Only the block's node opens it.
+					for _, next := range []AttachRequest{request(r.Owner, 1, 0), with(request(r.Owner, 0, 0), "10.0.0.1")} {
+						if got, err := w.attach(c, next); !errors.Is(err, ErrExhausted) && !errors.Is(err, search.ErrBlockLost) {
+							t.Errorf("after a borrower has written the block: got %v, %v", got, err)
+						}
+					}
+					agent, _ := w.guarded(compared)
+					w.create(agent.AssignIP(t.Context(), AssignIPRequest{AutoAssignRequest: auto(tt.node, "own", 1, 0), Addr: addrOf("10.0.0.3"), InUse: true}))
+				}
+				w.mustGet(c, newAddressRequests()["automatic"])
 			})
 		}
 	}
@@ -330,6 +340,17 @@ func TestDisputedStickyAddressIsNotResumed(t *testing.T) {
 	if got, err := w.attach(c, r); !errors.Is(err, errDisputed) {
 		t.Errorf("got %v, %v", got, err)
 	}
+}
+
+// A backup shows an address as retained, and another pod has it by now (INV-1).
+func TestDisputedRetainedAddressIsNotResumed(t *testing.T) {
+	w := stickyWorld(t)
+	had := w.left(inSet("node-a", 1))
+	c, _ := w.guarded(Guard{IsDisputed: func(context.Context, Holding, bool) (bool, error) { return true, nil }})
+	if got, err := w.attach(c, inSet("node-a", 2)); !errors.Is(err, errDisputed) {
+		t.Errorf("got %v, %v", got, err)
+	}
+	w.onlySticky("", had...)
 }
 
 // A request fails after it has recorded an address in use. Its user still has the address (INV-2).

@@ -60,7 +60,7 @@ func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused 
 		case isDisputed && a.needs(h):
 			return unused, fmt.Errorf("%s: %w", h.Addr, errDisputed)
 		case isDisputed && rebuilt.Is(h.slot):
-			continue // the collector hands the record over, or releases it
+			continue // the agent or the collector releases it
 		case isDisputed:
 			unused.disputed = append(unused.disputed, h.asRelease())
 			continue
@@ -196,11 +196,10 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 	return isSelected && a.search.Judge(p, h.Addr, way).Outcome == permit.Granted, err
 }
 
-// isDisputed reports whether another pod may use the address of an earlier sandbox, whose record was rebuilt or restored.
+// isDisputed reports whether another pod may use the address of an earlier sandbox or pod.
 func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
 	guard, sandbox := a.client.guard, h.slot.Active.ContainerID
-	isSettled := h.slot.OfVM() || (h.slot.IsSticky() && sandbox == "") // a disputed guess does not become sticky
-	if guard == nil || guard.IsDisputed == nil || isSettled || sandbox == a.req.Owner.ContainerID {
+	if guard == nil || guard.IsDisputed == nil || h.slot.OfVM() || sandbox == a.req.Owner.ContainerID {
 		return false, nil
 	}
 	return guard.IsDisputed(ctx, h.asHolding(), a.needs(h) || a.req.isSticky())

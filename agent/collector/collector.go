@@ -33,6 +33,7 @@ import (
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -195,7 +196,15 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	storeForServices := store.Store()
 	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.listCIDRs}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEventWriter(client).writeForPool
-	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts, Spaces: store.Store().Spaces}.Find
+	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts, Spaces: store.Store().Spaces}
+	reader, err := kube.NewReader(cfg)
+	if err != nil {
+		return err
+	}
+	judge := inuse.Judge{
+		ReadPod: reader.ReadPod, IsAgentReady: reader.IsAgentReady,
+		NamespaceLabels: func(_ context.Context, name string) map[string]string { return c.services.NamespaceLabels(name) },
+	}
 	gate := featuregate.Cluster{API: cfg, Affinities: store.Store().Affinities, Nodes: c.awaitNodes}
 	c.spaces.watchAgents = func(ctx context.Context, changed func()) {
 		if err := gate.Watch(ctx, c.log, changed); err != nil {
@@ -203,7 +212,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		}
 	}
 	options := ipam.Options{
-		Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse, Changed: serviceReporter{log: c.log}.logChange,
+		Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse.Find, Changed: serviceReporter{log: c.log}.logChange,
 		NodesLacking: gate.NodesLacking,
 	}
 	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), options)
@@ -218,7 +227,8 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		Observer: serviceReporter{c.metrics, newEventWriter(client), c.log}, Log: c.log,
 	})
 	c.spaces.newRunner = func(space string, o gc.Options) *gc.Runner {
-		o.Clock, o.Facts, o.Live, o.InUse, o.Workers = store, c.facts, c.facts.Live(), inUse, c.o.ReleaseWorkers
+		o.Clock, o.Live, o.InUse, o.Workers = store, c.facts.Live(), inUse.FindInSources, c.o.ReleaseWorkers
+		o.Facts = reservingFacts{c.facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: c.log}}
 		if space == "" {
 			o.Store, o.Client, o.Log = c.balancer.Tap(store.Store()), ipamClient, c.log
 			return gc.NewRunner(o)
@@ -230,6 +240,12 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		return gc.NewRunner(o)
 	}
 	return nil
+}
+
+// reservingFacts make a gc.Runner withhold the addresses that pods report without a record.
+type reservingFacts struct {
+	*kubefacts.Facts
+	withheld.Reserver
 }
 
 // awaitNodes returns the nodes, once they have been listed.

@@ -33,9 +33,9 @@ type Facts struct {
 	// LaunchersChanged, unless nil, is called after each change of a pod of the node that runs a VM, and after
 	// each list of the pods. Set it before Run. It must not block.
 	LaunchersChanged func()
-	// PodChanged, unless nil, is called with a pod of the node after it may have changed. Set it before Run. It
+	// PodsChanged, unless nil, is called after a pod of the node may have changed or gone. Set it before Run. It
 	// must not block.
-	PodChanged func(PodState)
+	PodsChanged func()
 
 	live       *Reader
 	pods       *kubewatch.Objects[string, PodState]
@@ -76,16 +76,9 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	return f, nil
 }
 
-// announcePods passes the pods of an event to PodChanged.
-func (f *Facts) announcePods(e kubewatch.Event[string, PodState]) {
-	switch {
-	case f.PodChanged == nil:
-	case e.IsList:
-		for _, p := range f.Pods() {
-			f.PodChanged(p)
-		}
-	case e.After.UID != "":
-		f.PodChanged(e.After)
+func (f *Facts) announcePods(kubewatch.Event[string, PodState]) {
+	if f.PodsChanged != nil {
+		f.PodsChanged()
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -90,6 +91,8 @@ type PodState struct {
 	HasHostPorts4, HasHostPorts6 bool
 	// LacksSandbox says that the kubelet reports no sandbox. The addresses are then those of an earlier one.
 	LacksSandbox bool
+	// Requested are the secondary interfaces that the pod asks Multus for.
+	Requested []string
 }
 
 // PodStateOf copies the fields of a pod that Allod uses.
@@ -111,7 +114,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 		}
 	}
 	report := podstatus.Read(p)
-	s.IPs = report.IPs
+	s.IPs, s.Requested = report.IPs, multus.SecondaryInterfaces(p.Annotations[multus.NetworksKey])
 	for _, a := range report.Annotated {
 		// Multus reports a new sandbox before the kubelet does, so the address counts. But a record of the first interface
 		// is trusted like the status, and an annotation can be forged.

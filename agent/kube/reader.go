@@ -18,7 +18,9 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/internal/nodestatus"
 )
@@ -72,64 +74,66 @@ func (r *Reader) Pod(ctx context.Context, namespace, name, _ string) (Meta, erro
 
 // PodsOfSmallCluster returns the pods of all nodes with one call, or none and false if there are more than limit.
 func (r *Reader) PodsOfSmallCluster(ctx context.Context, limit int) ([]PodState, bool, error) {
-	pods, next, err := r.readPage(ctx, limit, "")
-	if err != nil || next != "" {
+	core, err := apiclient.CoreREST(r.cfg, runtime.ContentTypeProtobuf)
+	if err != nil {
 		return nil, false, err
+	}
+	var list corev1.PodList
+	if err := core.Get().Resource("pods").Param("limit", strconv.Itoa(limit)).Do(ctx).Into(&list); err != nil {
+		return nil, false, fmt.Errorf("list pods: %w", kubewatch.Advised(err, "the verb list on pods"))
+	}
+	if list.Continue != "" {
+		return nil, false, nil
+	}
+	var pods []PodState
+	for i := range list.Items {
+		pods = append(pods, PodStateOf(&list.Items[i]))
 	}
 	r.doubtSilentKubelets(ctx, pods)
 	return pods, true, nil
 }
 
-// doubtSilentKubelets clears LacksSandbox of the pods that report an address, unless their node is Ready. A kubelet
-// that does not report may have started a sandbox since.
+// doubtSilentKubelets clears LacksSandbox of the pods that report an address, if their node may run pods unnoticed. A
+// kubelet that does not report may have started a sandbox since.
 func (r *Reader) doubtSilentKubelets(ctx context.Context, pods []PodState) {
-	isReady := map[string]bool{}
+	isBelieved := map[string]bool{}
 	for i, p := range pods {
 		if !p.LacksSandbox || p.Terminal || len(p.IPs)+len(p.Secondary) == 0 {
 			continue
 		}
-		if _, isKnown := isReady[p.Node]; !isKnown {
+		if _, isKnown := isBelieved[p.Node]; !isKnown {
 			node, err := r.WholeNode(ctx, p.Node)
-			isReady[p.Node] = err == nil && nodestatus.Read(node) == nodestatus.Ready
+			isBelieved[p.Node] = err == nil && !nodestatus.Read(node).CanRunDeletedPods()
 		}
-		pods[i].LacksSandbox = isReady[p.Node]
+		pods[i].LacksSandbox = isBelieved[p.Node]
 	}
 }
 
-// FindPods reads the pods of all nodes page by page, and returns those that match.
-func (r *Reader) FindPods(ctx context.Context, matches func(PodState) bool) (found []PodState, err error) {
-	const pageSize = 500
-	for next := ""; ; {
-		var pods []PodState
-		if pods, next, err = r.readPage(ctx, pageSize, next); err != nil {
-			return nil, err
-		}
-		found = append(found, slices.DeleteFunc(pods, func(p PodState) bool { return !matches(p) })...)
-		if next == "" {
-			r.doubtSilentKubelets(ctx, found)
-			return found, nil
-		}
+// ReadPod reads the pod with this name, whatever its UID. It returns the zero value if there is none.
+func (r *Reader) ReadPod(ctx context.Context, namespace, name string) (PodState, error) {
+	var pod corev1.Pod
+	err := r.core.Get().Namespace(namespace).Resource("pods").Name(name).Do(ctx).Into(&pod)
+	if apierrors.IsNotFound(err) {
+		return PodState{}, nil
 	}
-}
-
-// readPage returns the page of all pods that begins at from, and where the next one begins, or "" after the last.
-func (r *Reader) readPage(ctx context.Context, size int, from string) (pods []PodState, next string, err error) {
-	core, err := apiclient.CoreREST(r.cfg, runtime.ContentTypeProtobuf)
 	if err != nil {
-		return nil, "", err
+		return PodState{}, fmt.Errorf("read pod %s/%s: %w", namespace, name, kubewatch.Advised(err, "the verb get on pods"))
 	}
-	request := core.Get().Resource("pods").Param("limit", strconv.Itoa(size))
-	if from != "" {
-		request.Param("continue", from)
-	}
+	return PodStateOf(&pod), nil
+}
+
+// IsAgentReady reports whether a node has an agent in a pod that is Ready.
+func (r *Reader) IsAgentReady(ctx context.Context, node string) (bool, error) {
 	var list corev1.PodList
-	if err := request.Do(ctx).Into(&list); err != nil {
-		return nil, "", fmt.Errorf("list pods: %w", kubewatch.Advised(err, "the verb list on pods"))
+	err := r.core.Get().Resource("pods").Param("labelSelector", trust.Selector(nodepod.OfAgent)).
+		Param("fieldSelector", "spec.nodeName="+node).Param("resourceVersion", "0").Do(ctx).Into(&list)
+	if err != nil {
+		return false, fmt.Errorf("list the agents of node %s: %w", node, kubewatch.Advised(err, "the verb list on pods"))
 	}
-	for i := range list.Items {
-		pods = append(pods, PodStateOf(&list.Items[i]))
-	}
-	return pods, list.Continue, nil
+	isReady := func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }
+	return slices.ContainsFunc(list.Items, func(p corev1.Pod) bool {
+		return trust.IsOwnPod(&p, nodepod.OfAgent) && slices.ContainsFunc(p.Status.Conditions, isReady)
+	}), nil
 }
 
 // Namespace reads one namespace.

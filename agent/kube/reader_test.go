@@ -8,11 +8,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/nodepod"
 )
 
 // api is an API server that answers every call with answer.
@@ -112,24 +115,49 @@ func TestLogCalls(t *testing.T) {
 	}
 }
 
-func TestFindPodsReadsEveryPage(t *testing.T) {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		page := r.URL.Query().Get("continue")
-		next := map[string]string{"": "2", "2": "3"}[page]
-		w.Header().Set("Content-Type", "application/json")
-		_, _ = fmt.Fprintf(w, `{"kind":"PodList","apiVersion":"v1","metadata":{"continue":%q},"items":[{"metadata":{"name":"web%s"}}]}`, next, page)
-	}))
-	defer s.Close()
-	r, err := NewReader(&rest.Config{Host: s.URL, QPS: -1})
+// readerOf returns a Reader whose calls all get the same answer.
+func readerOf(t *testing.T, code int, body string) *Reader {
+	t.Helper()
+	r, err := NewReader(api(t, func(string) (int, string) { return code, body }))
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := r.FindPods(t.Context(), func(p PodState) bool { return p.Name != "web2" })
-	if err != nil || len(got) != 2 || got[0].Name != "web" || got[1].Name != "web3" {
-		t.Errorf("got %+v, %v", got, err)
-	}
+	return r
+}
+
+func TestClusterWithFurtherPagesIsNotSmall(t *testing.T) {
+	r := readerOf(t, http.StatusOK, `{"kind":"PodList","apiVersion":"v1","metadata":{"continue":"2"},"items":[{}]}`)
 	if got, isSmall, err := r.PodsOfSmallCluster(t.Context(), 1); err != nil || isSmall || got != nil {
-		t.Errorf("a cluster with further pages: %+v, small: %t, %v", got, isSmall, err)
+		t.Errorf("got %+v, small: %t, %v", got, isSmall, err)
+	}
+}
+
+// A pod that cannot be read must not look deleted (INV-1).
+func TestReadPod(t *testing.T) {
+	for code, body := range map[int]string{
+		http.StatusOK:        `{"kind":"Pod","apiVersion":"v1","metadata":{"uid":"u1","annotations":{"k8s.v1.cni.cncf.io/networks":"lan"}}}`,
+		http.StatusNotFound:  status(http.StatusNotFound, metav1.StatusReasonNotFound),
+		http.StatusForbidden: status(http.StatusForbidden, metav1.StatusReasonForbidden),
+	} {
+		got, err := readerOf(t, code, body).ReadPod(t.Context(), "shop", "web")
+		if (err != nil) != (code == http.StatusForbidden) || got.Is("u1") != (code == http.StatusOK) || got.Is("u1") != slices.Contains(got.Requested, "net1") {
+			t.Errorf("status %d: got %+v, %v", code, got, err)
+		}
+	}
+}
+
+// Any pod can have the labels of an agent.
+func TestIsAgentReady(t *testing.T) {
+	const pods = `{"kind":"PodList","apiVersion":"v1","items":[{"metadata":{"labels":{%q:"allod",%q:"node"}},
+		"spec":{"hostNetwork":%t},"status":{"conditions":[{"type":"PodScheduled","status":"True"},{"type":"Ready","status":%q}]}}]}`
+	for _, tt := range []struct {
+		ready          string
+		isOnHost, want bool
+	}{{"True", true, true}, {"False", true, false}, {"True", false, false}} {
+		r := readerOf(t, http.StatusOK, fmt.Sprintf(pods, nodepod.NameLabel, nodepod.ComponentLabel, tt.isOnHost, tt.ready))
+		if got, err := r.IsAgentReady(t.Context(), "a"); err != nil || got != tt.want {
+			t.Errorf("%+v: got %t, %v", tt, got, err)
+		}
 	}
 }
 
@@ -150,10 +178,9 @@ func TestOnlyAReadyNodeProvesThatAPodLacksItsSandbox(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _, errAll := r.PodsOfSmallCluster(t.Context(), 1)
-		found, errFound := r.FindPods(t.Context(), func(PodState) bool { return true })
-		if errAll != nil || errFound != nil || all[0].LacksSandbox != want || found[0].LacksSandbox != want {
-			t.Errorf("Ready is %q: got %+v, %v, and %+v, %v", ready, all, errAll, found, errFound)
+		all, _, err := r.PodsOfSmallCluster(t.Context(), 1)
+		if err != nil || all[0].LacksSandbox != want {
+			t.Errorf("Ready is %q: got %+v, %v", ready, all, err)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/kube"
@@ -44,6 +45,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/vmipam"
 )
@@ -100,7 +102,10 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: store}
-	a.machine = machine{addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses}
+	a.machine = machine{addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses, uptime: readUptime}
+	if a.machine.bootID, err = readBootID(o.LockFile); err != nil {
+		return nil, err
+	}
 	if o.PodUID == "" { // A pod cannot see the network namespaces of the other pods.
 		a.machine.look, a.machine.namespaceAt = containers.Look, containers.NamespaceAt
 	}
@@ -109,7 +114,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	a.buildAllocator(store.Store(), runtimes)
-	a.facts.PodChanged = a.backend.nodeRecovery.NotePod
+	a.facts.PodsChanged = a.hurrySweep
 	a.facts.LaunchersChanged = a.monitor.Hurry
 	if a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, o.Name, a.monitor.Hurry, log); err != nil {
 		return nil, err
@@ -159,10 +164,11 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
 		return rebuilt.Holds(h.Slot, block.Attachment(key))
 	})
-	a.spaces = newSpaces(store, o.Name, o.StateDir, a.cluster.Pods, a.buildSpace, a.log)
+	entries := ledger.New(o.LockFile, a.machine.bootID, a.log)
+	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
 	a.backend = &backend{
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
-		queue: a.queue, metrics: a.metrics, log: a.log,
+		ledger: entries, queue: a.queue, metrics: a.metrics, log: a.log,
 	}
 	a.backend.nodeRecovery = a.newRecovery(store.Spaces)
 	if o.DRANETSocket != "" {
@@ -268,12 +274,11 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		o.IsUsedByPeer = func(cidr netip.Prefix) bool { return a.network.HasPeerAddressIn(cidr) }
 	}
 	s.recovery = a.backend.nodeRecovery.OpenSpace(store, o)
-	s.vms = vmipam.New(s.recovery.IPAM, s.recovery.Cache.Store(), s.log)
+	s.vms = vmipam.New(s.recovery.IPAM, recovery.Supervise(s.recovery.Cache.Store()), s.log)
 	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	around := podrequest.Surroundings{
 		Facts: a.cluster, IPAM: s.recovery.IPAM, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
-		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log, StillUsed: a.isStillUsed,
-		Disputed: func(ctx context.Context, h ipam.Holding) bool { return s.recovery.MustStay(ctx, h, h.IsSticky()) },
+		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
 	}
 	s.Service = &direct.Service{
 		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
@@ -284,7 +289,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		s.HostAddrs = a.machine.addrs
 		s.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
 	}
-	s.Cluster = around
+	s.Cluster = recovery.Cluster{Surroundings: around, Bookkeeper: s.recovery.Books}
 	s.parts = []func(context.Context) error{
 		s.recovery.Run, withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
 	}
@@ -311,13 +316,20 @@ func (a *Agent) buildSweeper(runtimes []sweep.Source) {
 	}
 	a.sweeper = &sweep.Sweeper{
 		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
-		Holdings: a.backend.listHoldings, Release: a.backend.releaseHoldings, Detach: a.backend.detachLost, InFlight: a.isInFlight,
+		Reread: a.backend.rereadBlocks, Holdings: a.listHoldings, MarkListed: a.backend.markListed, Detach: a.backend.detachLost,
+		InFlight: a.isInFlight, ListAlive: a.listAlivePods, Hurry: wake.New(), Uptime: a.machine.uptime,
 		Report: func(counts map[sweep.Result]int) {
 			for result, n := range counts {
 				a.metrics.Swept(string(result), n)
 			}
 		},
 		Log: a.log,
+	}
+}
+
+func (a *Agent) hurrySweep() {
+	if a.sweeper != nil {
+		a.sweeper.Hurry.Notify()
 	}
 }
 

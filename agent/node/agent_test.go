@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/ipam"
@@ -64,37 +65,40 @@ func TestNewPodGetsNoAddressInUse(t *testing.T) {
 func TestNewPoolWaitsForItsComparison(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		wipe(n.lossyNode, n.store.Pools)
-		n.putPod(newPod("u1", "10.0.0.2"))
+		n.putPod(newPod("u1"))
+		n.enter("", "10.0.0.2", sandboxOwner("u1"))
 		n.start()
 		n.api.set(nodePath, http.StatusServiceUnavailable)
 		n.createPool("p", "10.0.0.0/29", 29)
 		n.wantNeverAssigned("10.0.0.2")
 		n.setNodeReady(corev1.ConditionTrue)
 		settle()
-		if got := n.record(netip.MustParseAddr("10.0.0.2")); got.Active.PodUID != "u1" || got.Active.Network != ipam.DefaultNetwork {
+		if got := n.record(netip.MustParseAddr("10.0.0.2")); got.Active != sandboxOwner("u1") {
 			t.Errorf("the record is %+v, want one for the running pod", got)
 		}
 		n.runPod(newPod("u2"))
 	})
 }
 
-// The record of a running pod's address names another pod. A pod that may still run keeps it (INV-2).
+// The record of a running pod's address names another pod. Only an entry displaces it, and never one that runs (INV-2).
 func TestRecordIsTakenOnlyFromAnEndedPod(t *testing.T) {
-	const earlier = "00000000-0000-0000-0000-000000000001" // any other form is the UID of a static pod
 	for name, tt := range map[string]struct {
-		prepare func(*wiredNode)
-		want    string
+		hasEntry bool
+		ready    []string
+		want     string
 	}{
-		"it is gone":                         {func(*wiredNode) {}, "u1"},
-		"it exists":                          {func(n *wiredNode) { n.putPod(newPod(earlier)) }, earlier},
-		"it cannot be read":                  {func(n *wiredNode) { n.api.set(podPath("pod-"+earlier), http.StatusServiceUnavailable) }, earlier},
-		"it is gone, and its node is silent": {func(n *wiredNode) { n.setNodeReady(corev1.ConditionUnknown) }, earlier},
+		"its sandbox is gone":          {true, []string{"u1"}, "u1"},
+		"its sandbox runs":             {true, []string{"u0", "u1"}, "u0"},
+		"only a report contradicts it": {false, []string{"u1"}, "u0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onWiredNode(t, func(n *wiredNode) {
-				addr := n.book("10.0.0.2", block.Workload, "net.u0", sandboxOwner(earlier))
+				addr := n.book("10.0.0.2", block.Workload, "net.u0", sandboxOwner("u0"))
 				n.putPod(newPod("u1", addr.String()))
-				tt.prepare(n)
+				if tt.hasEntry {
+					n.enter("", addr.String(), sandboxOwner("u1"))
+				}
+				n.setReady(tt.ready...)
 				n.start()
 				if got := n.record(addr).Active.PodUID; got != tt.want {
 					t.Errorf("the owner is %q, want %q", got, tt.want)
@@ -126,6 +130,7 @@ func TestAddressIsNotRecordedAgainAfterItsDel(t *testing.T) {
 				n.setReady("u1")
 				n.start()
 				n.putPod(newPod("u1", "10.0.0.2"))
+				n.enter("", "10.0.0.2", with(sandboxOwner("u1"), func(o *block.Owner) { o.Network = a.Network }))
 				del(n)
 				n.agent.recovery.RequestComparison()
 				settle()
@@ -151,8 +156,10 @@ func TestWorkNeedsTheHostLockAndTheTurn(t *testing.T) {
 		"CHECK": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
 			return n.agent.Check(ctx, agentapi.CheckRequest{Attachment: own, Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.2")}})
 		}},
-		"DEL":        {hasTurn: true, isQueued: true, do: func(ctx context.Context, n *wiredNode) error { return n.agent.Del(ctx, del("u1")) }},
-		"a lost DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error { return n.agent.detachLost(ctx, block.Attachment(own)) }},
+		"DEL": {hasTurn: true, isQueued: true, do: func(ctx context.Context, n *wiredNode) error { return n.agent.Del(ctx, del("u1")) }},
+		"a lost DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
+			return n.agent.detachLost(ctx, sweep.Holding{Owner: sandboxOwner("u1")})
+		}},
 		"a queued DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
 			n.must(n.queue.Put(del("u1"), memstore.ErrUnreachable))
 			return n.agent.replayQueuedDel(ctx, own)
@@ -161,12 +168,12 @@ func TestWorkNeedsTheHostLockAndTheTurn(t *testing.T) {
 			return n.agent.GC(ctx, agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
 		}},
 		"the sweep's list": {do: func(ctx context.Context, n *wiredNode) error {
-			_, err := n.agent.listHoldings(ctx)
+			_, err := n.listHoldings(ctx)
 			return err
 		}},
-		"the sweep's release": {do: func(ctx context.Context, n *wiredNode) error {
-			_, err := n.agent.releaseHoldings(ctx, []ipam.Release{n.agent.listCachedHoldings()[0].Release()})
-			return err
+		"the sweep's read": {do: func(ctx context.Context, n *wiredNode) error { return n.agent.rereadBlocks(ctx) }},
+		"the sweep's note in the ledger": {do: func(ctx context.Context, n *wiredNode) error {
+			return n.agent.markListed(ctx, func(string) bool { return true })
 		}},
 		"an acquisition": {do: func(ctx context.Context, n *wiredNode) error {
 			return n.agent.finishAcquisition(ctx, func(context.Context) error { return nil })
@@ -375,7 +382,7 @@ func TestCacheNoticesDirectModeWithoutARequest(t *testing.T) {
 		n.book("10.0.0.5", block.Workload, "net.u2", sandboxOwner("u2"))
 		release()
 		n.must(n.agent.recovery.Cache.WaitSynced(n.t.Context()))
-		if got := n.agent.listCachedHoldings(); len(got) != 2 {
+		if got := n.agent.recovery.ListCached(); len(got) != 2 {
 			t.Errorf("the cache has %+v", got)
 		}
 	})

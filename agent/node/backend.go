@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
@@ -43,6 +44,7 @@ type backend struct {
 
 	turns           turns
 	nodeRecovery    *recovery.Node
+	ledger          *ledger.Ledger
 	dels            servedDels
 	lock            direct.HostLock
 	invalidateCache func() // invalidates the cache after direct mode has written
@@ -50,14 +52,15 @@ type backend struct {
 	metrics         *obs.Metrics
 	log             *slog.Logger
 
-	mu  sync.Mutex // guards gen
-	gen uint64     // generation of the host lock at which the cache was last valid
+	mu       sync.Mutex // guards the fields below
+	isLoaded bool       // the ledger has what its files have
+	gen      uint64     // generation of the host lock at which the cache was last valid
 }
 
 var _ agentapi.Backend = (*backend)(nil)
 
 // lockHost takes the host lock, shared. If direct mode has written since the last call, lockHost
-// invalidates the cache.
+// invalidates the cache, and reads the ledger again.
 func (s *backend) lockHost(ctx context.Context) (leave func(), err error) {
 	gen, leave, err := s.lock.Shared(ctx)
 	if err != nil {
@@ -68,7 +71,14 @@ func (s *backend) lockHost(ctx context.Context) (leave func(), err error) {
 	if s.gen != gen {
 		s.invalidateCache()
 		s.dels.markAllUncertain()
-		s.gen = gen
+		s.gen, s.isLoaded = gen, false
+	}
+	if !s.isLoaded {
+		if err := s.ledger.Load(); err != nil {
+			leave()
+			return nil, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: err.Error()}
+		}
+		s.isLoaded = true
 	}
 	return leave, nil
 }
@@ -109,6 +119,14 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	if err != nil {
 		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
 	}
+	reply, err = s.addOnce(ctx, space, r)
+	if err != nil && ctx.Err() == nil && !kube.IsOutage(err) && space.recovery.SettleEntries(ctx) {
+		return s.addOnce(ctx, space, r)
+	}
+	return reply, err
+}
+
+func (s *backend) addOnce(ctx context.Context, space *space, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
 	// Wait for the gate before taking the turn, because recovery may need the turn to open the gate.
 	if err := space.recovery.Ready.Wait(ctx, recovery.ReadyTimeout); err != nil {
 		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
@@ -126,7 +144,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 		return reply, err
 	}
 	defer unlock()
-	s.nodeRecovery.NoteAdd(r.ContainerID, r.Pod.UID)
+	defer space.recovery.WatchAdd()()
 	reply, err = s.AddUnless(ctx, r, func() error {
 		if space.recovery.Ready.IsShut() {
 			return recovery.ErrRestored
@@ -159,7 +177,10 @@ func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addEr
 		return agentapi.AddReply{}, addErr
 	}
 	reply := s.cachedAddresses(ctx, r)
-	if reply == nil {
+	lacksEntry := func(a agentapi.Address) bool {
+		return !s.recovery.Books.Ledger.HasHolder(a.Addr, func(e ledger.Entry) bool { return e.IsOf(block.Attachment(r.Attachment)) })
+	}
+	if reply == nil || slices.ContainsFunc(reply.Addresses, lacksEntry) {
 		return agentapi.AddReply{}, addErr
 	}
 	s.log.InfoContext(ctx, "a repeated ADD is answered without the API server", "namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", addErr)
@@ -219,16 +240,6 @@ func (s *backend) detach(ctx context.Context, r agentapi.DelRequest) error {
 	isCertain := len(released) > 0 // see servedDel
 	s.dels.add(r, time.Now(), isCertain)
 	return nil
-}
-
-// detachLost serves the DEL that a sandbox never had.
-func (s *backend) detachLost(ctx context.Context, a block.Attachment) error {
-	leave, err := s.turns.take(ctx, agentapi.Attachment(a))
-	if err != nil {
-		return err
-	}
-	defer leave()
-	return s.detach(ctx, agentapi.DelRequest{Attachment: agentapi.Attachment(a)})
 }
 
 // replayQueuedDel completes the queued DEL of an attachment.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/allod/allod/agent/internal/gate"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
@@ -39,12 +39,15 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 		s.WithTimeout = context.WithTimeout
 	}
 	out := &backend{
-		space:        &space{Service: s, node: s.Node.Name, log: log, recovery: &recovery.Space{Ready: gate.New(), Compared: gate.New()}},
-		nodeRecovery: recovery.New(recovery.Agent{Host: recoveryHost{}}),
-		lock:         direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
+		space: &space{Service: s, node: s.Node.Name, log: log},
+		lock:  direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
 		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
+	out.ledger = ledger.New(out.lock.Path, "first", log)
+	unused := memstore.New(memstore.Options{}).Store() // this recovery never runs
+	out.nodeRecovery = new(lossyNode).newRecovery(out, unused)
+	out.recovery = out.nodeRecovery.OpenSpace(unused, recovery.Options{Log: log})
 	out.spaces = &spaces{opened: []*space{out.space}}
 	out.recovery.Ready.OpenUnless(nil)
 	out.recovery.Compared.OpenUnless(nil)

@@ -176,7 +176,7 @@ func (a *Agent) newHoldsFunc(isOf func(agentapi.Attachment, ipam.Holding) bool) 
 			return false, err
 		}
 		return slices.ContainsFunc(a.spaces.list(), func(s *space) bool {
-			return slices.ContainsFunc(s.listCachedHoldings(), func(h ipam.Holding) bool { return isOf(key, h) })
+			return slices.ContainsFunc(s.recovery.ListCached(), func(h ipam.Holding) bool { return isOf(key, h) })
 		}), nil
 	}
 }

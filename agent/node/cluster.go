@@ -35,6 +35,6 @@ type nodeFacts interface {
 // clusterReader is a podrequest.LiveReader with the permissions of the agent; kube.Reader implements it.
 type clusterReader interface {
 	podrequest.LiveReader
-	recovery.Cluster
+	recovery.Reader
 	WholeNode(ctx context.Context, name string) (*corev1.Node, error)
 }

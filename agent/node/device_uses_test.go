@@ -140,7 +140,7 @@ func TestDeviceKeepsItsAddressAfterALoss(t *testing.T) {
 					n.del("u1", attachment("u1")) // The pod's sandbox is being replaced.
 					if restarts {
 						n.stop()
-						n.agent, n.claimed = nil, []usage.Use{usage.OfHolding(want)}
+						n.agent, n.claimed = nil, []usage.Use{{Addr: want.Addr, Owner: want.Active, Type: want.Type, Handle: want.Handle}}
 					}
 					synctest.Wait()
 					lose(n, empty, older)

@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/recovery"
@@ -61,13 +62,17 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	if err != nil {
 		return nil, kubeconfigError(err)
 	}
+	bootID, err := readBootID(c.LockFile)
+	if err != nil {
+		return nil, err
+	}
 	stateDir := cmp.Or(c.StateDir, plugin.DefaultStateDir)
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
 	b := directNode{
 		name: name, stateDir: stateDir, space: c.AddressSpace,
-		store: store.Store().Spaces, clock: store, facts: reader, live: reader, claims: reader.Claims,
-		machine: machine{addrs: direct.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
+		store: store.Store().Spaces, clock: store, facts: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
+		machine: machine{bootID: bootID, addrs: direct.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
 		permits: newRangeGuard(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
 	}.newBackend(direct.HostLock{Path: c.LockFile}, dels)
@@ -89,6 +94,7 @@ type directNode struct {
 	clock       clock.PassiveClock // of the store
 	facts       podrequest.Facts
 	live        podrequest.LiveReader
+	readPod     func(ctx context.Context, namespace, name string) (kube.PodState, error)
 	claims      podrequest.Claims
 	machine     machine
 	permits     func(context.Context, ipam.Assignment) error
@@ -102,19 +108,22 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	if n.space != "" {
 		markSpacesUsed(n.stateDir)
 	}
-	readJournal := recovery.NewJournal(journal.OfNode(n.stateDir, lock.Path).Read, n.log)
+	entries := ledger.New(lock.Path, n.machine.bootID, n.log)
 	var router *direct.Router
 	open := func(tables datastore.Store) direct.Space {
+		tables = recovery.Supervise(tables)
 		space := tables.Spaces.Name
-		doubts := recovery.Doubts{Node: n.name, Space: space, Journal: readJournal}
-		guard := n.newGuard(router, doubts)
+		books := &recovery.Bookkeeper{
+			Node: n.name, Space: space, Ledger: entries, Load: entries.Load,
+			ReadPod: n.readPod, HasOtherSandbox: n.machine.isUsedOutside,
+		}
+		tables.Blocks = books.EndReleasedEntries(tables.Blocks, func(ctx context.Context) ([]netip.Addr, bool) { return n.machine.listOutside(ctx, 0) })
+		guard := n.newGuard(router, books)
 		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
+		books.IPAM = lib
 		around := podrequest.Surroundings{
 			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
-			Claims: n.claims, Clock: n.clock, Log: n.log, StillUsed: n.machine.isUsedOutside,
-			Disputed: func(ctx context.Context, h ipam.Holding) bool {
-				return recovery.HasStickySandbox(h) && doubts.Has(ctx, h)
-			},
+			Claims: n.claims, Clock: n.clock, Log: n.log,
 		}
 		s := &direct.Service{
 			IPAM: lib, Node: pool.Node{Name: n.name}, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
@@ -122,7 +131,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		if space == "" { // The host's addresses and routes belong to the default space.
 			around.PodLink, s.HostAddrs, s.Permits = n.machine.podLink, n.machine.addrs, n.permits
 		}
-		s.Cluster = around
+		s.Cluster = recovery.Cluster{Surroundings: around, Bookkeeper: books}
 		return direct.Space{Service: s, Client: lib}
 	}
 	router = direct.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
@@ -134,32 +143,34 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service}
 }
 
-// newGuard returns the Guard of an address space. Direct mode may not list pods, so the interfaces of the node's
-// containers tell which addresses are in use. It reads them once for all new addresses. If the agent has handed the
-// request over, it has named the addresses of the other pods too.
-func (n directNode) newGuard(router *direct.Router, doubts recovery.Doubts) *ipam.Guard {
-	listUsed := func(ctx context.Context, except ...ipam.Holding) []netip.Addr {
+// newGuard returns the Guard of an address space. A pod from another plugin or an older version has no entry, and direct
+// mode may not list pods. So it also avoids the addresses on the interfaces of the node's containers, which it reads once,
+// and those that the agent has named in a handover.
+func (n directNode) newGuard(router *direct.Router, books *recovery.Bookkeeper) *ipam.Guard {
+	listUsed := func(ctx context.Context) []netip.Addr {
+		var elsewhere []ipam.Holding
 		_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
-			if s.AddressSpace == doubts.Space {
+			if s.AddressSpace == books.Space {
 				return nil
 			}
 			held, err := s.Client.HostHoldings(ctx, n.name)
-			except = append(except, held...)
+			elsewhere = append(elsewhere, held...)
 			return err
 		})
-		return n.machine.listContainerAddresses(ctx, except)
+		return n.machine.listContainerAddresses(ctx, elsewhere)
 	}
 	ofPods, errOfPods := config.InUse()
 	var once sync.Once
-	var withheld []netip.Addr
+	var used []netip.Addr
 	return &ipam.Guard{
-		Withheld: func(ctx context.Context, _ netip.Prefix, _ string) ([]netip.Addr, error) {
-			once.Do(func() { withheld = append(listUsed(ctx), ofPods...) })
-			return withheld, errors.Join(errOfPods, context.Cause(ctx))
+		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+			once.Do(func() { used = listUsed(ctx) })
+			ofEntries, err := books.ListWithheld(ctx, cidr, uid)
+			return slices.Concat(ofEntries, used, ofPods), errors.Join(err, errOfPods, context.Cause(ctx))
 		},
 		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			isDisputed := slices.Contains(ofPods, h.Addr) || (doubts.Has(ctx, h) && (!isNeeded || slices.Contains(listUsed(ctx, h), h.Addr)))
-			return isDisputed, errors.Join(errOfPods, context.Cause(ctx))
+			isKept, err := books.IsKeptFromApplicant(ctx, h, isNeeded)
+			return isKept || slices.Contains(ofPods, h.Addr), errors.Join(err, errOfPods)
 		},
 	}
 }

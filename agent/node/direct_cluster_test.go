@@ -16,7 +16,6 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
@@ -63,10 +62,11 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	d := b.(*direct.Locked)
 	node := directNode{name: "node-a", machine: machine{look: func(context.Context, []string) (containers.Signs, error) { return containers.Signs{}, nil }}}
+	books := d.Cluster.(recovery.Cluster).Bookkeeper
 	named := heldBy("u1", "c1", "192.0.2.7")
 	for _, text := range []string{"192.0.2.7", "damaged"} {
 		t.Setenv(agentapi.EnvInUse, text)
-		guard, isDamaged := node.newGuard(d.Router, recovery.Doubts{Node: "node-a"}), text == "damaged"
+		guard, isDamaged := node.newGuard(d.Router, books), text == "damaged"
 		if got, err := guard.Withheld(t.Context(), netip.Prefix{}, ""); (err != nil) != isDamaged || slices.Contains(got, named.Addr) == isDamaged {
 			t.Errorf("%s: withheld are %v, %v", text, got, err)
 		}
@@ -78,7 +78,7 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 			t.Errorf("%s: it counts as the node's", text)
 		}
 	}
-	if d.Permits == nil || d.Cluster.(podrequest.Surroundings).PodLink == nil {
+	if d.Permits == nil || d.Cluster.(recovery.Cluster).PodLink == nil {
 		t.Error("the pod CIDRs of a migration, or the routes to earlier sandboxes, are not checked")
 	}
 }
@@ -102,9 +102,10 @@ func TestDirectModeRemembersOtherSpaces(t *testing.T) {
 // A search that was cut short may have missed a container that has the address (INV-1).
 func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
+	d := b.(*direct.Locked)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(b.(*direct.Locked).Router, recovery.Doubts{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
+	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Cluster.(recovery.Cluster).Bookkeeper).Withheld(ctx, netip.Prefix{}, ""); err == nil {
 		t.Errorf("got %v", got)
 	}
 }
@@ -138,7 +139,10 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if s := a.sweeper; !s.InFlight(block.Attachment(attachment("c1"))) || s.InFlight(block.Attachment(attachment("c2"))) || s.OwnPod != "own" || s.Node != "node-a" {
 		t.Errorf("the sweeper is %+v", s)
 	}
-	if s, around := a.backend.space, a.backend.Cluster.(podrequest.Surroundings); s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
+	if a.facts.PodsChanged(); !a.sweeper.Hurry.IsPending() || a.machine.bootID == "" {
+		t.Error("a changed pod does not hurry the sweep, or the ledger would outlast a reboot")
+	}
+	if s, around := a.backend.space, a.backend.Cluster.(recovery.Cluster); s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
 		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
 	}
 	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){recoveryHost{a}.ListSandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {

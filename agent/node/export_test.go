@@ -12,12 +12,14 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
@@ -36,6 +38,8 @@ import (
 // SimulatedNode is all that the simulation gives to the agent or to direct mode.
 type SimulatedNode struct {
 	Name, Dir string
+	BootID    string
+	BootedAt  time.Time
 	Store     datastore.Store
 	Clock     clock.PassiveClock
 	Facts     nodeFacts
@@ -54,22 +58,21 @@ func (n SimulatedNode) describeMachine() machine {
 		addrs:           func() ([]netip.Addr, error) { return nil, nil },
 		podLink:         func(netip.Addr) (string, error) { return "", nil },
 		tunnelAddresses: func() map[netip.Addr]tunnel.Type { return nil },
-		look:            n.Look, namespaceAt: n.NamespaceAt,
+		bootID:          n.BootID, uptime: func() time.Duration { return time.Since(n.BootedAt) },
+		look: n.Look, namespaceAt: n.NamespaceAt,
 	}
 }
 
 func (n SimulatedNode) lockFile() string { return filepath.Join(n.Dir, "lock") }
 
-// RemoveJournal removes the history journal, as its rotation does on a busy node.
-func (n SimulatedNode) RemoveJournal() error {
-	return os.RemoveAll(journal.OfNode(n.Dir, n.lockFile()).Dir)
-}
+// RemoveLedger makes the node look as if a version without a ledger had served its pods.
+func (n SimulatedNode) RemoveLedger() error { return os.RemoveAll(ledger.Dir(n.lockFile())) }
 
 // SimulatedAgent is the part of an Agent that allocates and releases the addresses of pods.
 type SimulatedAgent struct {
 	agentapi.Backend
-	Parts   []func(context.Context) error
-	NotePod func(kube.PodState)
+	Parts    []func(context.Context) error
+	NotePods func()
 }
 
 // NewAgent returns an agent whose parts do not run yet.
@@ -85,22 +88,21 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 	a.monitor.Arrivals = n.Arrivals
 	var err error
 	a.network, err = network.New(network.Agent{Node: n.Name, API: cfg, Log: n.Log}) // it never runs
-	notePod := func(p kube.PodState) {
-		if a.backend.nodeRecovery.NotePod(p); p.Launcher != nil {
-			a.monitor.Hurry()
-		}
+	notePods := func() {
+		a.hurrySweep()
+		a.monitor.Hurry()
 	}
 	writeJournal := func(ctx context.Context) error {
 		a.history.Run(ctx.Done())
 		return nil
 	}
-	return SimulatedAgent{Backend: a.backend, Parts: append(a.listAllocatorParts(), writeJournal), NotePod: notePod}, err
+	return SimulatedAgent{Backend: a.backend, Parts: append(a.listAllocatorParts(), writeJournal), NotePods: notePods}, err
 }
 
 // NewDirectMode returns the backend for one request on a network of the address space.
 func (n SimulatedNode) NewDirectMode(space string) agentapi.Backend {
 	return directNode{
-		name: n.Name, stateDir: n.Dir, space: space, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, claims: n.Claims,
+		name: n.Name, stateDir: n.Dir, space: space, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
 		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), log: n.Log,
 	}.newBackend(direct.HostLock{Path: n.lockFile()}, delqueue.New(direct.QueueDir(n.Dir), n.Name, n.Log))
 }

@@ -8,11 +8,12 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
-	"sync"
+	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/cni/agentapi"
 )
 
@@ -32,21 +33,10 @@ type handoverBackend struct {
 	*backend
 	account account
 	warning rate.Sometimes
-
-	mu sync.Mutex
-	// deleted has the sequences of cached allocations whose DEL was handed over. The cache cannot learn
-	// of their release while the agent is refused.
-	deleted map[blockAddress]uint64
-}
-
-// blockAddress identifies an address among all address spaces.
-type blockAddress struct {
-	blockUID string
-	addr     netip.Addr
 }
 
 func newHandoverBackend(b *backend, a account) *handoverBackend {
-	return &handoverBackend{backend: b, account: a, warning: rate.Sometimes{Interval: time.Minute}, deleted: map[blockAddress]uint64{}}
+	return &handoverBackend{backend: b, account: a, warning: rate.Sometimes{Interval: time.Minute}}
 }
 
 // Add implements agentapi.Backend.
@@ -71,28 +61,20 @@ func (h *handoverBackend) suspectsLoss(space string) bool {
 	return s != nil && s.recovery.Ready.IsShut() && !s.recovery.Cache.ReadAt().IsZero()
 }
 
-// inUseBesides returns the cached addresses of this node's other pods, that is, of all but the pod of r. It leaves
-// out other address spaces, and addresses whose DEL was handed over.
+// inUseBesides returns the addresses that the ledger has for other pods than that of r, in its address space.
 //
-// Direct mode must not assign these addresses, even if the store calls them free. The agent's token may be refused
-// because the cluster was restored from a backup, and that backup can lack the latest allocations.
-func (h *handoverBackend) inUseBesides(r agentapi.AddRequest) []netip.Addr {
-	space := h.findSpace(r.AddressSpace)
-	if space == nil {
-		return nil
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	var addrs []netip.Addr
-	for _, held := range space.listCachedHoldings() {
-		o := held.Active
-		samePod := o.ContainerID == r.ContainerID || (r.Pod.UID != "" && o.PodUID == r.Pod.UID)
-		hadDel := h.deleted[blockAddress{held.BlockUID, held.Addr}] == held.Seq
-		runsHere := o.Node == h.Node.Name && o.HasPod() && !hadDel
-		if runsHere && !samePod {
-			addrs = append(addrs, held.Addr)
+// Direct mode must not assign these addresses, even if the store calls them free. During an upgrade it may be of a
+// version that does not read the ledger.
+func (h *handoverBackend) inUseBesides(r agentapi.AddRequest) (addrs []netip.Addr) {
+	for _, e := range h.ledger.Select(func(e ledger.Entry) bool { return e.Space == r.AddressSpace }) {
+		if e.ContainerID == r.ContainerID || (r.Pod.UID != "" && e.PodUID == r.Pod.UID) {
+			continue
+		}
+		for _, a := range e.Addresses {
+			addrs = append(addrs, a.Addr)
 		}
 	}
+	slices.SortFunc(addrs, netip.Addr.Compare)
 	return addrs
 }
 
@@ -105,15 +87,6 @@ func (h *handoverBackend) Del(ctx context.Context, r agentapi.DelRequest) error 
 	}
 	const isCertain = false // nothing has been released yet; see servedDel
 	h.dels.add(r, time.Now(), isCertain)
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, space := range h.spaces.list() {
-		for _, held := range space.listCachedHoldings() {
-			if mayEndWith(held, r) {
-				h.deleted[blockAddress{held.BlockUID, held.Addr}] = held.Seq
-			}
-		}
-	}
 	return h.handOver(ctx, queuedBecause, nil)
 }
 

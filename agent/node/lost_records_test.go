@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -14,12 +15,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
@@ -39,6 +40,7 @@ type lossyNode struct {
 	store datastore.Store
 	agent *backend
 	stop  func()
+	dir   string // outlasts an agent
 
 	mu         sync.Mutex
 	pods       map[string]kube.PodState // by UID
@@ -54,7 +56,7 @@ type lossyNode struct {
 
 func newLossyNode(t *testing.T) *lossyNode {
 	mem := memstore.New(memstore.Options{})
-	n := &lossyNode{t: t, mem: mem, store: mem.Store(), pods: map[string]kube.PodState{}}
+	n := &lossyNode{t: t, mem: mem, store: mem.Store(), dir: t.TempDir(), pods: map[string]kube.PodState{}}
 	n.start()
 	t.Cleanup(func() { n.stop() })
 	return n
@@ -91,9 +93,8 @@ func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefi
 func (n *lossyNode) start() {
 	store := n.store
 	store.Blocks = hangingBlocks{store.Blocks, n}
-	dir := n.t.TempDir()
-	b := newBackend(&direct.Service{Node: pool.Node{Name: "node-a"}}, dir, nil)
-	b.spaces = newSpaces(store, "node-a", dir, n.listPods, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
+	b := newBackend(&direct.Service{Node: pool.Node{Name: "node-a"}}, n.dir, nil)
+	b.spaces = newSpaces(store, "node-a", n.dir, b.ledger, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
 	b.nodeRecovery = n.newRecovery(b, store)
 	b.space, b.invalidateCache = b.spaces.open(""), b.spaces.invalidate
 	ctx, cancel := context.WithCancel(n.t.Context())
@@ -113,13 +114,35 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	s := &space{node: "node-a", log: b.log, recovery: b.nodeRecovery.OpenSpace(store, recovery.Options{Log: b.log})}
 	s.Service = &direct.Service{
 		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
-		Timeout: addTimeout, WithTimeout: context.WithTimeout,
+		Timeout: addTimeout, WithTimeout: context.WithTimeout, Cluster: newPlainCluster(s.recovery.Books),
 	}
 	s.parts = []func(context.Context) error{s.recovery.Run}
 	return s
 }
 
-// lossyHost is a lossyNode as package recovery sees it. It has no container runtime and no journal.
+// plainCluster keeps the ledger for pods that all exist, and ask for nothing. A request need not name its pod.
+type plainCluster struct{ recovery.Cluster }
+
+func newPlainCluster(b *recovery.Bookkeeper) plainCluster {
+	return plainCluster{recovery.Cluster{Surroundings: podrequest.Surroundings{Facts: plainFacts{}, IPAM: b.IPAM, Node: b.Node}, Bookkeeper: b}}
+}
+
+func (c plainCluster) Inform(ctx context.Context, r agentapi.AddRequest) (direct.Informed, error) {
+	r.Pod.Namespace, r.Pod.Name = cmp.Or(r.Pod.Namespace, "shop"), cmp.Or(r.Pod.Name, "pod-"+r.ContainerID)
+	return c.Cluster.Inform(ctx, r)
+}
+
+type plainFacts struct{}
+
+func (plainFacts) Pod(_ context.Context, _, _, uid string) (kube.Meta, error) {
+	return kube.Meta{UID: uid}, nil
+}
+
+func (plainFacts) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+
+func (plainFacts) Node(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+
+// lossyHost is a lossyNode as package recovery sees it. It has no container runtime, and the agents of other nodes are down.
 type lossyHost struct {
 	recoveryHost
 	n *lossyNode
@@ -129,7 +152,7 @@ func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Nod
 	h := lossyHost{recoveryHost{&Agent{backend: b, pace: kube.NewPace()}}, n}
 	return recovery.New(recovery.Agent{
 		Node: "node-a", Store: store.Spaces, Host: h, Cluster: h, Requests: h, Spaces: b.spaces, Sources: h,
-		Journal: func(context.Context, []netip.Addr) []journal.Entry { return nil },
+		Ledger: b.ledger,
 		Report: func(result obs.Adoption) {
 			if result == obs.Conflict {
 				n.locked(func() { n.conflicts++ })
@@ -146,9 +169,15 @@ func (h lossyHost) Pods() []kube.PodState { return h.n.listPods() }
 
 func (lossyHost) PodNetwork() string { return "net" }
 
-func (lossyHost) IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false }
+func (h lossyHost) SelectPods(matches func(kube.PodState) bool) []kube.PodState {
+	return slices.DeleteFunc(h.Pods(), func(p kube.PodState) bool { return !matches(p) })
+}
 
-func (lossyHost) LockHost(context.Context) (func(), error) { return func() {}, nil }
+func (lossyHost) NamespaceLabels(context.Context, string) map[string]string { return nil }
+
+func (lossyHost) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool {
+	return false
+}
 
 func (lossyHost) IsDelQueued(agentapi.Attachment) (bool, error) { return false, nil }
 
@@ -164,8 +193,14 @@ func (h lossyHost) PodsOfSmallCluster(context.Context, int) (pods []kube.PodStat
 	return pods, !h.n.isLarge, nil
 }
 
-func (lossyHost) FindPods(context.Context, func(kube.PodState) bool) ([]kube.PodState, error) {
-	return nil, nil
+func (lossyHost) ReadPod(context.Context, string, string) (kube.PodState, error) {
+	return kube.PodState{}, nil
+}
+
+func (lossyHost) IsAgentReady(context.Context, string) (bool, error) { return false, nil }
+
+func (lossyHost) Instance(context.Context, string, string) (vmipam.Instance, error) {
+	return vmipam.Instance{}, kube.ErrNoInstance
 }
 
 func (h lossyHost) ListOwn(context.Context, string, []kube.PodState) (uses []usage.Use, err error) {
@@ -187,7 +222,7 @@ func (n *lossyNode) report(p kube.PodState) { n.locked(func() { n.pods[p.UID] = 
 
 // add sends the ADD of a new pod, which does not report its address.
 func (n *lossyNode) add(uid string, pools ...string) (netip.Addr, error) {
-	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}})
+	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid, Node: "node-a"}})
 	reply, err := n.agent.Add(n.t.Context(), agentapi.AddRequest{
 		Attachment: attachment(uid), Pod: agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid}, Num4: 1, Pools4: pools,
 		HostMask: true, // so that pods can get every address of a pool
@@ -236,7 +271,7 @@ func settle() {
 	synctest.Wait()
 }
 
-// A new pod starts at once after a loss. A running agent needs no status of the old pods.
+// A new pod starts at once after a loss. The agent needs no status of the old pods.
 func TestNoAddressTwiceAfterALoss(t *testing.T) {
 	for name, lose := range map[string]func(n *lossyNode, empty, older memstore.State){
 		"blocks":        func(n *lossyNode, _, _ memstore.State) { wipe(n, n.store.Blocks) },
@@ -261,9 +296,6 @@ func TestNoAddressTwiceAfterALoss(t *testing.T) {
 					older := n.mem.Snapshot()
 					users[n.run("u2")] = "u2"
 					if restarts {
-						for addr, uid := range users {
-							n.report(adoptPod(uid, addr.String(), nil))
-						}
 						n.stop()
 						n.agent = nil
 					}
@@ -324,6 +356,7 @@ func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
 		n := newLossyNode(t)
 		n.tunnels = []usage.Use{{Addr: onLink, Owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}}
 		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
+			p.Requested = []string{"net1"}
 			p.Secondary = []kubefacts.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
 		}))
 		n.createPool("p", "10.0.0.0/29", 29)
@@ -344,7 +377,10 @@ func TestOnePoolDoesNotDelayTheOthers(t *testing.T) {
 				n := newLossyNode(t)
 				stuck := netip.MustParsePrefix("10.0.0.0/29")
 				n.locked(func() { n.hangs = stuck })
+				n.stop()
 				n.report(adoptPod("u1", "10.0.0.0", nil))
+				n.enter("", "10.0.0.0", sandboxOwner("u1"))
+				n.start()
 				n.createPool("a-stuck", stuck.String(), 29)
 				n.createPool("b", "10.1.0.0/29", 29)
 				synctest.Wait()
@@ -419,7 +455,9 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 					})
 					n.must(err)
 					theirs := got.V4[0].Addr
-					n.locked(func() { n.elsewhere = []kube.PodState{{Meta: kube.Meta{Node: "node-b"}, IPs: []netip.Addr{theirs}}} })
+					n.locked(func() {
+						n.elsewhere = []kube.PodState{{Meta: kube.Meta{UID: "theirs", Node: "node-b"}, IPs: []netip.Addr{theirs}}}
+					})
 					n.report(adoptPod("u1", n.run("u1").String(), nil))
 					settle()
 					if restarts {
@@ -470,7 +508,7 @@ func borrowFromAnOlderCopy(t *testing.T, sinceStart time.Duration) {
 			})
 			n.must(err)
 			n.locked(func() {
-				n.elsewhere = append(n.elsewhere, kube.PodState{Meta: kube.Meta{Node: "node-b"}, IPs: []netip.Addr{got.V4[0].Addr}})
+				n.elsewhere = append(n.elsewhere, kube.PodState{Meta: kube.Meta{UID: "theirs", Node: "node-b"}, IPs: []netip.Addr{got.V4[0].Addr}})
 			})
 			return got.V4[0].Addr
 		}
@@ -514,7 +552,8 @@ func TestPodsOfOtherNodesAreReadOncePerBlock(t *testing.T) {
 	}
 }
 
-// The store has a record for the address of pod u1, from an older copy or from the collector.
+// The store has a record for the address of pod u1, from an older copy or from the collector. The later entry of u1
+// proves that the recorded sandbox has ended, even if its pod exists.
 func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 	addr := netip.MustParseAddr("10.0.0.1")
 	earlier := block.Owner{Network: "net", Namespace: "shop", Pod: "pod-u1", PodUID: "u0", ContainerID: "c0", IfName: "eth0", Node: "node-b"}
@@ -529,14 +568,14 @@ func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 		owner block.Owner
 		want  block.Type // "": the record stays
 	}{
-		"the collector's":         {block.Workload, block.Owner{Namespace: "shop", Pod: "pod-u1", PodUID: "u1", IfName: "eth0", Node: "node-a"}, block.Workload},
-		"an ended pod":            {block.Workload, with(func(o *block.Owner) { o.Node = "node-a" }), block.Workload},
-		"a running pod":           {block.Workload, with(func(o *block.Owner) { o.Node, o.PodUID = "node-a", "alive" }), ""},
-		"a pod of another node":   {block.Workload, earlier, ""},
-		"its sticky predecessor":  {block.Sticky, with(func(o *block.Owner) { o.Keeper = keeper }), block.Sticky},
-		"another sticky pod":      {block.Sticky, with(func(o *block.Owner) { o.Keeper, o.Pod = keeper, "db-7" }), block.Workload},
-		"a running sticky pod":    {block.Sticky, with(func(o *block.Owner) { o.Keeper, o.PodUID = keeper, "alive" }), ""},
-		"its VM's older launcher": {block.VM, with(func(o *block.Owner) { o.VM, o.VMUID = "vm", "vm-uid" }), block.VM},
+		"the collector's":                {block.Workload, block.Owner{Namespace: "shop", Pod: "pod-u1", PodUID: "u1", IfName: "eth0", Node: "node-a"}, block.Workload},
+		"an ended pod":                   {block.Workload, with(func(o *block.Owner) { o.Node = "node-a" }), block.Workload},
+		"a pod that still exists":        {block.Workload, with(func(o *block.Owner) { o.Node, o.PodUID = "node-a", "alive" }), block.Workload},
+		"a pod of another node":          {block.Workload, earlier, ""},
+		"its sticky predecessor":         {block.Sticky, with(func(o *block.Owner) { o.Keeper = keeper }), block.Sticky},
+		"another sticky pod":             {block.Sticky, with(func(o *block.Owner) { o.Keeper, o.Pod = keeper, "db-7" }), block.Workload},
+		"a sticky pod that still exists": {block.Sticky, with(func(o *block.Owner) { o.Keeper, o.PodUID = keeper, "alive" }), block.Sticky},
+		"its VM's older launcher":        {block.VM, with(func(o *block.Owner) { o.VM, o.VMUID = "vm", "vm-uid" }), block.VM},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -547,6 +586,10 @@ func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 				n.must(ipam.New(n.store, ipam.Options{}).Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{{Addr: addr, Handle: handle, Type: tt.kind, Owner: tt.owner}})[0])
 				n.report(adoptPod("alive", "192.0.2.1", nil))
 				n.report(adoptPod("u1", addr.String(), func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{VMI: "vm", VMIUID: "vmi-2"} }))
+				n.enter("", addr.String(), with(func(o *block.Owner) {
+					*o = sandboxOwner("u1")
+					o.VM, o.VMIUID = "vm", "vmi-2"
+				}))
 				n.start()
 				got := n.slots()[addr]
 				corrected := got.Active.PodUID == "u1" && got.Active.Network == "net"
@@ -589,8 +632,8 @@ func TestWidenedPoolServesWhileItIsCompared(t *testing.T) {
 		}
 		n.locked(func() { n.tunnelsErr = nil })
 		settle()
-		if got := n.slots()[foreign]; got.Active.PodUID != "u0" {
-			t.Errorf("%s is recorded as %+v", foreign, got)
+		if addr, err := n.add("u4"); err == nil || n.record(foreign).State == block.Allocated {
+			t.Errorf("u4 gets %s, and %s is recorded as %+v; want it only withheld", addr, foreign, n.record(foreign))
 		}
 	})
 }
@@ -601,7 +644,8 @@ func TestAddressInConflictIsWithheld(t *testing.T) {
 		n := newLossyNode(t)
 		n.createPool("p", "10.0.0.0/30", 30)
 		addr := n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u0"), func(o *block.Owner) { o.Node = "node-b" }))
-		n.report(adoptPod("u1", addr.String(), nil))
+		n.report(adoptPod("u1", "192.0.2.1", nil))
+		n.enter("", addr.String(), sandboxOwner("u1"))
 		n.agent.recovery.RequestComparison()
 		settle()
 		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
@@ -637,7 +681,7 @@ func TestRepeatedPoolIsASignOfARestore(t *testing.T) {
 }
 
 func adoptPod(uid, addr string, set func(*kube.PodState)) kube.PodState {
-	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, IPs: []netip.Addr{netip.MustParseAddr(addr)}}
+	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid, Node: "node-a"}, IPs: []netip.Addr{netip.MustParseAddr(addr)}}
 	if set != nil {
 		set(&p)
 	}

@@ -6,9 +6,16 @@ package node
 
 import (
 	"context"
+	"errors"
+	"math"
 	"net/netip"
+	"path/filepath"
 	"slices"
+	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
@@ -22,26 +29,58 @@ type machine struct {
 	addrs           func() ([]netip.Addr, error) // that no pod may get
 	podLink         func(netip.Addr) (string, error)
 	tunnelAddresses func() map[netip.Addr]tunnel.Type
+	bootID          string
+	uptime          func() time.Duration
 	// look and namespaceAt are nil if the process cannot see the network namespaces of pods.
 	look        func(ctx context.Context, ids []string) (containers.Signs, error)
 	namespaceAt func(path string) (uint64, error)
 }
 
-// isUsedOutside is a podrequest.StillUsedFunc that looks for the address in the other network namespaces than that of the DEL.
-// The name of the interface does not matter, because the next sandbox can have the address on another one.
-// In doubt a record stays, unless it names the sandbox.
-func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
-	own, _ := m.namespaceAt(r.Netns) // without one, every namespace is another
-	signs, err := m.look(ctx, nil)
-	isInDoubt := signs.Unread != nil || (err != nil && len(signs.Addresses) == 0)
-	return (isInDoubt && h.Active.ContainerID == "") || slices.ContainsFunc(signs.Interfaces, func(i containers.Interface) bool {
-		return i.Addr == h.Addr && i.Namespace != own && !i.OnHost
-	})
+// readBootID returns the ID of this boot for the ledger beside lockFile. A file system in memory ends with the boot anyway,
+// and needs none. That matters on a node that is a container itself, whose pods may see another ID than it does.
+func readBootID(lockFile string) (string, error) {
+	var fs unix.Statfs_t
+	for path := lockFile; errors.Is(unix.Statfs(path, &fs), unix.ENOENT) && path != filepath.Dir(path); {
+		path = filepath.Dir(path)
+	}
+	if fs.Type == unix.TMPFS_MAGIC {
+		return "current", nil
+	}
+	return ledger.ReadBootID()
 }
 
-// isStillUsed is the agent's podrequest.StillUsedFunc. It asks the container runtime, or else looks at the network namespaces.
-// If it can do neither, a record stays unless it names the sandbox and no running pod reports it.
-func (a *Agent) isStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+// readUptime returns the time since the boot. If the kernel does not tell, nothing counts as older than the boot.
+func readUptime() time.Duration {
+	var t unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
+		return math.MaxInt64
+	}
+	return time.Duration(t.Nano())
+}
+
+// isUsedOutside is a recovery.Bookkeeper.HasOtherSandbox that looks for the address in the other network namespaces than that of the DEL.
+// The name of the interface does not matter, because the next sandbox can have the address on another one.
+// In doubt a record stays.
+func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+	own, _ := m.namespaceAt(r.Netns) // without one, every namespace is another
+	addrs, isComplete := m.listOutside(ctx, own)
+	return !isComplete || slices.Contains(addrs, h.Addr)
+}
+
+// listOutside returns the addresses in all network namespaces but the host's and one more.
+func (m machine) listOutside(ctx context.Context, namespace uint64) (addrs []netip.Addr, isComplete bool) {
+	signs, err := m.look(ctx, nil)
+	for _, i := range signs.Interfaces {
+		if i.Namespace != namespace && !i.OnHost {
+			addrs = append(addrs, i.Addr)
+		}
+	}
+	return addrs, signs.Unread == nil && (err == nil || len(signs.Addresses) > 0)
+}
+
+// hasOtherSandbox is the agent's recovery.Bookkeeper.HasOtherSandbox. It asks the container runtime, or else looks at the network namespaces.
+// If it can do neither, a record stays.
+func (a *Agent) hasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
 	limited, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	sandboxes, err := a.listSandboxes(limited)
@@ -53,12 +92,7 @@ func (a *Agent) isStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.H
 	case a.machine.look != nil:
 		return a.machine.isUsedOutside(ctx, r, h)
 	}
-	reportsIt := func(p kube.PodState) bool {
-		return p.Is(r.Pod.UID) && p.IsAlive() && slices.Contains(p.ListReported(), h.Addr)
-	}
+	// The collector never releases the address of a static pod, so the sandbox's first DEL has to.
 	isMirror := func(p kube.PodState) bool { return p.ConfigHash() == r.Pod.UID }
-	if r.Netns != "" && len(a.cluster.SelectPods(isMirror)) > 0 {
-		return false // The collector never releases the address of a static pod, so the sandbox's first DEL has to.
-	}
-	return h.Active.ContainerID == "" || len(a.cluster.SelectPods(reportsIt)) > 0
+	return r.Netns == "" || len(a.cluster.SelectPods(isMirror)) == 0
 }

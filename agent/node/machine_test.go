@@ -5,9 +5,11 @@
 package node
 
 import (
+	"net/http"
 	"net/netip"
 	"testing"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
@@ -37,6 +39,7 @@ func TestDelKeepsWhatTheNextSandboxMayUse(t *testing.T) {
 		sandbox, netns string // in the record, and in the DEL
 		node           func(*wiredNode)
 		isReported     bool
+		nextIfName     string // the next sandbox has an entry for this interface
 		isKept         bool
 	}{
 		"another sandbox is READY":          {netns: "1", node: runs("new"), isKept: true},
@@ -48,14 +51,15 @@ func TestDelKeepsWhatTheNextSandboxMayUse(t *testing.T) {
 		"the DEL has no namespace":          {node: isIn(1, "eth0"), isKept: true},
 		"nobody can tell":                   {netns: "1", node: isBlind, isKept: true},
 		"restored, first DEL":               {sandbox: "old", netns: "1", node: runs("new")},
-		"restored, repeated DEL":            {sandbox: "old", node: runs("new"), isKept: true},
-		"restored, on another interface":    {sandbox: "old", node: isIn(2, "net1"), isKept: true},
+		"restored, repeated DEL":            {sandbox: "old", node: runs("new"), nextIfName: "eth0", isKept: true},
+		"restored, on another interface":    {sandbox: "old", node: isIn(2, "net1"), nextIfName: "net1", isKept: true},
 		"restored, nobody can tell":         {sandbox: "old", node: isBlind},
-		"restored, only the status tells":   {sandbox: "old", node: isBlind, isReported: true, isKept: true},
+		"restored, only the entry tells":    {sandbox: "old", node: isBlind, nextIfName: "eth0", isKept: true},
 		"restored, the IP is in no sandbox": {sandbox: "old", node: func(*wiredNode) {}, isReported: true},
 	} {
 		onWiredNode(t, func(n *wiredNode) {
 			n.start()
+			n.api.set(nodePath, http.StatusServiceUnavailable) // so that no comparison corrects the record meanwhile
 			o := sandboxOwner("u1")
 			o.ContainerID = tt.sandbox
 			handle := ipam.WorkloadHandle(o.Namespace, o.Pod)
@@ -66,6 +70,10 @@ func TestDelKeepsWhatTheNextSandboxMayUse(t *testing.T) {
 				n.putPod(newPod("u1", addr.String()))
 			}
 			n.book(addr.String(), block.Workload, handle, o)
+			if tt.nextIfName != "" {
+				o.ContainerID, o.IfName = "new", tt.nextIfName
+				n.enter("", addr.String(), o)
+			}
 			n.locked(func() { tt.node(n) })
 			n.must(n.agent.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("old"), Pod: addOf("old", "u1").Pod, Netns: tt.netns}))
 			if isKept := n.record(addr).State == block.Allocated; isKept != tt.isKept {
@@ -90,6 +98,10 @@ func TestRecordGetsTheRunningSandbox(t *testing.T) {
 				handle = ipam.SandboxHandle(o.Network, o.ContainerID)
 			}
 			addr := n.book("10.0.0.3", block.Workload, handle, o)
+			if o.ContainerID != "" { // no report corrects the record of an ADD
+				o.ContainerID = "u1"
+				n.enter("", addr.String(), o)
+			}
 			p := newPod("u1")
 			p.Annotations[multus.StatusKey] = `[{"name":"shop/office","interface":"net1","ips":["10.0.0.3"]}]`
 			n.putPod(p)
@@ -106,21 +118,30 @@ func TestRecordGetsTheRunningSandbox(t *testing.T) {
 	}
 }
 
-// If records are lost before the kubelet has reported a new sandbox, the report leads to a comparison (INV-1).
-func TestLateReportIsRecorded(t *testing.T) {
+// The report of a pod without an entry makes no owner. It withholds the address until the sandbox's DEL (INV-1, INV-3).
+func TestReportOnlyWithholds(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		n.putPod(newPod("u1", "10.0.0.2"))
+		addr := netip.MustParseAddr("10.0.0.3")
 		n.setReady("u1")
 		n.start()
-		n.putPod(newPod("u1", "10.0.0.3"))
+		n.putPod(newPod("u1", addr.String()))
+		n.agent.recovery.RequestComparison()
 		settle()
-		if s := n.record(netip.MustParseAddr("10.0.0.3")); s.Active.PodUID != "u1" {
-			t.Errorf("the record is %+v", s)
+		if n.wantNeverAssigned(addr.String()); n.record(addr).State == block.Allocated {
+			t.Errorf("the record is %+v", n.record(addr))
+		}
+		n.setReady()
+		for _, netns := range []string{"1", ""} {
+			n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: attachment("u1"), Pod: addOf("u1", "u1").Pod, Netns: netns}))
+		}
+		if got := n.runPod(newPod("u2")); got != addr {
+			t.Errorf("the last pod got %s instead of %s", got, addr)
 		}
 	})
 }
 
-// Without a runtime, the repeated DEL of a dead sandbox must not keep the agent from recording the next one (INV-1).
+// Without a runtime, the repeated DEL of a dead sandbox must not keep the agent from withholding the address of the
+// next one, which has no entry (INV-1).
 func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		addr := netip.MustParseAddr("10.0.0.3")
@@ -130,8 +151,19 @@ func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 		n.del("u1", attachment("old"))
 		n.agent.recovery.RequestComparison()
 		settle()
-		if s := n.record(addr); s.Active.PodUID != "u1" {
-			t.Errorf("the record is %+v", s)
-		}
+		n.wantNeverAssigned(addr.String())
 	})
+}
+
+// The agent's pod and direct mode must agree, also before the directory exists.
+func TestLedgerInMemoryNeedsNoBootID(t *testing.T) {
+	ofKernel, err := ledger.ReadBootID()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for lockFile, wantsKernels := range map[string]bool{"/dev/shm/allod-missing/host.lock": false, "/proc/missing/host.lock": true} {
+		if id, err := readBootID(lockFile); err != nil || (id == ofKernel) != wantsKernels {
+			t.Errorf("%s: %q, %v", lockFile, id, err)
+		}
+	}
 }

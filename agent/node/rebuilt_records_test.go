@@ -5,12 +5,12 @@
 package node
 
 import (
+	"net/http"
 	"net/netip"
 	"testing"
 
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -24,12 +24,13 @@ func showsOnNet1(definition string, addr netip.Addr) string {
 	return `[{"name":"shop/` + definition + `","interface":"net1","ips":["` + addr.String() + `"]}]`
 }
 
-// All pools are lost, and the default one comes back first. Its record of a pod must not keep the pod's own address
-// space from recording the IP (INV-1).
+// All pools are lost, and the default one comes back first. The pod's own address space must record the IP
+// when its pool follows (INV-1).
 func TestPoolOfASpaceComesBackLater(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		p := newPod("u1")
 		p.Annotations[multus.StatusKey] = showsOnNet1("netblue", twinAddress)
+		n.enter("blue", twinAddress.String(), with(sandboxOwner("u1"), func(o *block.Owner) { o.Network, o.IfName = "netblue", "net1" }))
 		n.putPod(p)
 		n.setReady("u1")
 		n.start()
@@ -78,8 +79,8 @@ func TestRebuiltRecordOfAStaticPod(t *testing.T) {
 // The NetworkAttachmentDefinition is "office" and its network "lan". The rebuilt record has become sticky (INV-3).
 func TestDelOfAClaimWithAGuessedNetwork(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		addr := netip.MustParseAddr("10.0.0.3")
 		p := newPod("u1")
+		addr := n.bookReport("10.0.0.3", p, "net1")
 		p.Annotations["k8s.v1.cni.cncf.io/networks"] = `[{"name":"office","interface":"net1","ipam-claim-reference":"db"}]`
 		p.Annotations[multus.StatusKey] = showsOnNet1("office", addr)
 		n.api.set(ipamClaimPath, claimFor("lan"))
@@ -95,17 +96,25 @@ func TestDelOfAClaimWithAGuessedNetwork(t *testing.T) {
 	})
 }
 
+// bookMigration writes the record of a VM that migrates from node-b to the sandbox "old" of launcherPod("u1").
+func (n *lossyNode) bookMigration() (addr netip.Addr, source, target block.Owner) {
+	source = sandboxOwner("src")
+	source.Node, source.VM, source.VMUID, source.VMIUID, source.IfName = "node-b", "vm", "vm-uid", "vmi", "net1"
+	target = source
+	target.Pod, target.PodUID, target.ContainerID, target.Node, target.MigrationUID = "pod-u1", "u1", "old", "node-a", "m"
+	addr = n.book("10.0.0.3", block.VM, "vm", source)
+	_, err := ipam.New(n.store, ipam.Options{}).SetOwner(n.t.Context(), addr,
+		block.OwnerUpdate{Alternate: &target}, block.OwnerPrecondition{Handle: "vm", Seq: n.record(addr).Seq})
+	n.must(err)
+	return addr, source, target
+}
+
 // A restored record names an earlier sandbox of a migration's target. The DEL of that one must not match (INV-2).
 func TestTargetGetsItsNewSandbox(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		source := sandboxOwner("src")
-		source.Node, source.VM, source.VMUID, source.VMIUID, source.IfName = "node-b", "vm", "vm-uid", "vmi", "net1"
-		target := source
-		target.Pod, target.PodUID, target.ContainerID, target.Node, target.MigrationUID = "pod-u1", "u1", "old", "node-a", "m"
-		addr := n.book("10.0.0.3", block.VM, "vm", source)
-		_, err := ipam.New(n.lossyNode.store, ipam.Options{}).SetOwner(n.t.Context(), addr,
-			block.OwnerUpdate{Alternate: &target}, block.OwnerPrecondition{Handle: "vm", Seq: n.record(addr).Seq})
-		n.must(err)
+		addr, source, target := n.bookMigration()
+		target.ContainerID = "new"
+		n.enter("", addr.String(), target)
 		p := launcherPod("u1")
 		p.Annotations[multus.StatusKey] = showsOnNet1("net", addr)
 		n.putPod(p)
@@ -120,8 +129,8 @@ func TestTargetGetsItsNewSandbox(t *testing.T) {
 // A restore brings back an older annotation. It does not outweigh a record of the READY sandbox (INV-2).
 func TestOlderAnnotationEndsNoRecord(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
-		backup, addr := n.mem.Snapshot(), netip.MustParseAddr("10.0.0.3")
-		p := newPod("u1")
+		backup, p := n.mem.Snapshot(), newPod("u1")
+		addr := n.bookReport("10.0.0.3", p, "net1")
 		p.Annotations[multus.StatusKey] = showsOnNet1("lan", addr)
 		n.putPod(p)
 		n.setReady("u1")
@@ -136,37 +145,16 @@ func TestOlderAnnotationEndsNoRecord(t *testing.T) {
 	})
 }
 
-// A guess may name the wrong one of two pods that report an IP. Its DEL must not free the IP of the other (INV-2).
-func TestDelKeepsADisputedRecord(t *testing.T) {
-	addr := netip.MustParseAddr("10.0.0.3")
-	for _, reporters := range [][]string{{"u1"}, {"u1", "u2"}} {
-		onWiredNode(t, func(n *wiredNode) {
-			o := sandboxOwner("u1")
-			o.IfName = "net1"
-			n.book(addr.String(), block.Workload, ipam.WorkloadHandle(o.Namespace, o.Pod), o)
-			for _, uid := range reporters {
-				p := newPod(uid)
-				p.Annotations[multus.StatusKey] = showsOnNet1(o.Network, addr)
-				n.putPod(p)
-			}
-			n.setReady(reporters...)
-			n.start()
-			n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: agentapi.Attachment(o.Attachment()), Pod: addOf("u1", "u1").Pod, Netns: "1"}))
-			if isKept := n.record(addr).State == block.Allocated; isKept != (len(reporters) > 1) {
-				t.Errorf("%v report the IP; its record is kept: %t", reporters, isKept)
-			}
-		})
-	}
-}
-
 // A restored record may name an earlier sandbox of a running pod. Then a valid attachment has no record (INV-2, INV-3).
 func TestGCKeepsWhatAValidSandboxMayUse(t *testing.T) {
 	for _, valid := range [][]agentapi.Attachment{{}, {attachment("new")}} {
 		onWiredNode(t, func(n *wiredNode) {
 			n.start()
+			n.api.set(nodePath, http.StatusServiceUnavailable) // so that no comparison corrects the record meanwhile
 			o := sandboxOwner("u1")
 			addr := n.book("10.0.0.3", block.Workload, ipam.SandboxHandle(o.Network, o.ContainerID), o)
-			n.interfaces = []containers.Interface{{Addr: addr, Name: o.IfName, Namespace: 2}}
+			o.ContainerID = "new"
+			n.enter("", addr.String(), o)
 			n.must(n.agent.GC(n.t.Context(), agentapi.GCRequest{Network: o.Network, Valid: valid}))
 			if isKept := n.record(addr).State == block.Allocated; isKept != (len(valid) > 0) {
 				t.Errorf("%v are valid; the record is kept: %t", valid, isKept)

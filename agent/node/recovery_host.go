@@ -18,7 +18,6 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -38,8 +37,8 @@ func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
 			Name: a.settings.Name, API: a.cfg, ServesDevices: a.settings.DRANETSocket != "", ReadUID: a.readNodeUID,
 			LinkAddresses: a.machine.tunnelAddresses, ListAllPools: a.spaces.ListAllPools, OpenSpace: func(name string) { a.spaces.open(name) },
 		},
-		Journal: recovery.NewJournal(journal.OfNode(a.settings.StateDir, a.settings.LockFile).Read, a.log),
-		Report:  func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
+		Ledger: a.backend.ledger,
+		Report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
 	})
 }
 
@@ -61,6 +60,18 @@ func (a recoveryHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
 
 func (a recoveryHost) Pods() []kube.PodState { return a.cluster.Pods() }
 
+func (a recoveryHost) SelectPods(matches func(kube.PodState) bool) []kube.PodState {
+	return a.cluster.SelectPods(matches)
+}
+
+func (a recoveryHost) NamespaceLabels(ctx context.Context, name string) map[string]string {
+	namespace, err := a.cluster.Namespace(ctx, name)
+	if err != nil {
+		return nil
+	}
+	return namespace.Labels
+}
+
 // PodNetwork returns the name of the network that the runtime passes in the DEL of a pod's first interface, or
 // else the default name. It returns "" if host-local still serves that network, because the node has not been
 // migrated yet.
@@ -80,11 +91,14 @@ func (a recoveryHost) PodNetwork() string {
 }
 
 func (a recoveryHost) ListSandboxes(ctx context.Context) (map[string]sweep.Sandbox, error) {
-	return a.listSandboxes(ctx)
+	if a.sweeper == nil {
+		return nil, sweep.ErrNoSocket
+	}
+	return a.sweeper.Sandboxes(ctx)
 }
 
-func (a recoveryHost) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
-	return a.isStillUsed(ctx, r, h)
+func (a recoveryHost) HasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+	return a.hasOtherSandbox(ctx, r, h)
 }
 
 func (a recoveryHost) LockHost(ctx context.Context) (leave func(), err error) { return a.lockHost(ctx) }
@@ -94,6 +108,10 @@ func (a recoveryHost) TakeTurn(ctx context.Context, k agentapi.Attachment) (leav
 }
 
 func (a recoveryHost) IsDelQueued(k agentapi.Attachment) (bool, error) { return a.queue.Has(k) }
+
+func (a recoveryHost) IsInFlight(k block.Attachment) bool { return a.isInFlight(k) }
+
+func (a recoveryHost) HurrySweep() { a.hurrySweep() }
 
 func (a recoveryHost) HadDel(o block.Owner) bool { return a.backend.dels.hadDel(o) }
 

@@ -40,6 +40,9 @@ type servedDel struct {
 	certain bool
 	epoch   uint64
 	place   *list.Element // in byAge
+	// mayHaveRun says that a DEL of the sandbox had a network namespace, or released addresses. Any other DEL says
+	// nothing about the pod, because the kubelet repeats that of a dead sandbox while the next one runs.
+	mayHaveRun bool
 }
 
 // delIndex has the DELs of each container or pod.
@@ -66,11 +69,13 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 		}
 		e.remove(oldest)
 	}
+	mayHaveRun := certain || r.Netns != ""
 	if earlier := e.find(r); earlier != nil {
+		mayHaveRun = mayHaveRun || earlier.mayHaveRun
 		e.remove(earlier)
 	}
 	r.Netns = ""
-	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch}
+	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch, mayHaveRun: mayHaveRun}
 	d.place = e.byAge.PushBack(d)
 	e.byContainer[r.ContainerID] = append(e.byContainer[r.ContainerID], d)
 	if r.Pod.UID != "" {
@@ -125,11 +130,12 @@ func (e *servedDels) isComplete(r agentapi.DelRequest) bool {
 	return d != nil && d.certain && d.epoch == e.epoch
 }
 
-// hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts.
+// hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts
+// that may have run until its DEL.
 func (e *servedDels) hadDel(o block.Owner) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if o.ContainerID == "" && len(e.byPod[o.PodUID]) > 0 {
+	if o.ContainerID == "" && slices.ContainsFunc(e.byPod[o.PodUID], func(d *servedDel) bool { return d.mayHaveRun }) {
 		return true
 	}
 	return slices.ContainsFunc(e.byContainer[o.ContainerID], func(d *servedDel) bool {

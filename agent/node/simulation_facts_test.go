@@ -15,7 +15,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -26,6 +25,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -62,7 +62,7 @@ func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
 		return r.Addr.Is4() == h.Addr.Is4() && (r.Interface == h.IfName || r.Interface == "" || h.IfName == "")
 	}
 	switch {
-	case !exists, p.uid != cmp.Or(h.PodUID, p.uid), podstatus.HasEnded(p.object()):
+	case !exists, p.uid != cmp.Or(h.PodUID, p.uid), p.state().Terminal:
 		return gc.Absent
 	case p.isDeleting:
 		return gc.Terminating
@@ -80,7 +80,7 @@ func (o objects) keeping(h gc.Holder) gc.Keeping {
 	p, exists := o.pods[h.Pod]
 	isReported := slices.ContainsFunc(p.readReports(), func(r podstatus.Address) bool { return r.Addr == h.Addr })
 	switch {
-	case !exists, podstatus.HasEnded(p.object()), h.Keeper.IsClaim():
+	case !exists, p.state().Terminal, h.Keeper.IsClaim():
 		k.Successor = gc.Absent
 	case len(p.status) > 0 && !p.isDeleting && !isReported:
 		k.Successor = gc.Unplugged
@@ -112,6 +112,9 @@ func (p pod) object() *corev1.Pod {
 
 // readReports returns the addresses that Allod reads from the pod, with those of the status first.
 func (p pod) readReports() (list []podstatus.Address) {
+	if p.parsed != nil {
+		return p.parsed.reports
+	}
 	report := podstatus.Read(p.object())
 	for _, addr := range report.IPs {
 		list = append(list, podstatus.Address{Addr: addr, Interface: podstatus.FirstInterface})
@@ -119,11 +122,23 @@ func (p pod) readReports() (list []podstatus.Address) {
 	return append(list, report.Annotated...)
 }
 
+// parsedPod has what Allod reads from a pod. Reading it for each question would take most of a run's time.
+type parsedPod struct {
+	state   kube.PodState
+	reports []podstatus.Address
+}
+
 func (p pod) state() kube.PodState {
+	if p.parsed != nil {
+		return p.parsed.state
+	}
 	t := templates[p.name]
 	s := kube.PodStateOf(p.object())
 	s.Namespace, s.Name, s.Deleting = namespace, p.name, p.isDeleting
 	s.Meta = kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher}
+	for _, i := range t.listInterfaces()[1:] {
+		s.Requested = append(s.Requested, i.name)
+	}
 	if t.isSticky {
 		s.Controller = block.NewKeeper(block.StatefulSetKind, statefulSet)
 	}
@@ -203,7 +218,7 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Hold
 			for _, p := range o.pods {
 				for i, r := range p.readReports() {
 					owner := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: cmp.Or(r.Interface, podstatus.FirstInterface)}
-					isDue := !podstatus.HasEnded(p.object()) && wanted(r.Addr) && (i < len(p.status)) == fromStatus
+					isDue := !p.state().Terminal && wanted(r.Addr) && (i < len(p.status)) == fromStatus
 					if isDue && !yield(gc.Holder{Type: block.Workload, Addr: r.Addr, Owner: owner}) {
 						return
 					}
@@ -213,40 +228,10 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Hold
 	}, isCurrent
 }
 
-// stampNewReports returns the times of the reports after a change of the objects.
-func stampNewReports(known map[string]time.Time, before, after objects) map[string]time.Time {
-	times := map[string]time.Time{}
-	for name, p := range after.pods {
-		times[p.uid] = known[p.uid]
-		old := before.pods[name]
-		if old.uid != p.uid {
-			old = pod{}
-		}
-		isFirst := len(p.readReports()) > 0 && len(old.readReports()) == 0 && known[p.uid].IsZero()
-		if isFirst || !slices.Equal(old.status, p.status) {
-			times[p.uid] = time.Now()
-		}
-	}
-	return times
-}
-
 // watchedFacts are the facts of a collector.
 type watchedFacts struct {
 	collectorFacts
-	p *process
-}
-
-func (f watchedFacts) NewlyReported(wanted func(created, reported time.Time) bool) (holders []gc.Holder, current bool) {
-	var times map[string]time.Time
-	f.p.w.locked(func() { times = f.p.reportedAt })
-	o, _ := f.read()
-	all, current := f.Reported(netip.Addr.IsValid)
-	for h := range all {
-		if wanted(o.pods[h.Pod].created.Add(f.p.skew), times[h.PodUID]) { // the store has the clock of the process
-			holders = append(holders, h)
-		}
-	}
-	return holders, current
+	withheld.Reserver
 }
 
 func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
@@ -261,7 +246,7 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 				used.Annotated++
 			}
 		}
-		if !podstatus.HasEnded(p.object()) {
+		if !p.state().Terminal {
 			pods = append(pods, used)
 		}
 	}
@@ -270,7 +255,7 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 
 func (f collectorFacts) MayLackSandbox(_, name string) bool {
 	o, _ := f.read()
-	return o.pods[name].isDeleting || podstatus.LacksSandbox(o.pods[name].object())
+	return o.pods[name].isDeleting || o.pods[name].state().LacksSandbox
 }
 
 func (collectorFacts) NodeUID(string) string                    { return "" }
@@ -359,21 +344,29 @@ func (f nodeFacts) SelectPods(matches func(kube.PodState) bool) (pods []kube.Pod
 	return pods
 }
 
-func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) ([]kube.PodState, bool, error) {
-	isSmall := !f.w.options.has("large")
-	pods, err := f.FindPods(ctx, func(kube.PodState) bool { return isSmall })
-	return pods, isSmall, err
+func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.PodState, isSmall bool, _ error) {
+	o, err := f.readLive(ctx)
+	if f.w.options.has("large") {
+		return nil, false, err
+	}
+	for _, p := range o.pods {
+		s := p.state()
+		s.LacksSandbox = s.LacksSandbox && o.presenceOfNode(p.node) != gc.Silent
+		pods = append(pods, s)
+	}
+	return pods, true, err
 }
 
-func (f nodeFacts) FindPods(ctx context.Context, matches func(kube.PodState) bool) (pods []kube.PodState, _ error) {
-	o, err := f.readLive(ctx)
-	for _, p := range o.pods {
-		p.lacksSandbox = p.lacksSandbox && o.presenceOfNode(p.node) == gc.Present
-		if matches(p.state()) {
-			pods = append(pods, p.state())
-		}
-	}
-	return pods, err
+func (p *process) ReadPod(ctx context.Context, _, name string) (kube.PodState, error) {
+	o, err := p.readLive(ctx)
+	return o.pods[name].state(), err
+}
+
+// IsAgentReady is true for an agent that is paused or cut off too, because its pod may stay Ready.
+func (p *process) IsAgentReady(ctx context.Context, node string) (isReady bool, _ error) {
+	o, err := p.readLive(ctx)
+	p.w.locked(func() { isReady = o.presenceOfNode(node) == gc.Present && p.w.nodes[node].agent.isAlive() })
+	return isReady, err
 }
 
 func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, error) {

@@ -6,7 +6,6 @@ package node_test
 
 import (
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -15,9 +14,9 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -33,6 +32,7 @@ const (
 	releasedIP  promise = "an IP in use has lost its record"
 	takenSticky promise = "a sticky pod has lost its IP"
 	wrongIP     promise = "a pod has got an IP that its request may not have"
+	wrongOwner  promise = "a report has made a pod the owner of an IP"
 	lostSubnet  promise = "a node has got an IP outside its subnet"
 	leak        promise = "an IP has leaked"
 	survivesDel promise = "a DEL has left the record of its sandbox"
@@ -70,19 +70,8 @@ type use struct {
 	at      place
 	sandbox *sandbox
 	ifName  string
-	addedBy *process
-	addedAt time.Time
 	// isLost is set from the loss of its record until it is recorded again.
 	isLost bool
-	losses int
-	// wasBorrowed says that the lost record was in a block of another node. The agent does not watch such a block.
-	wasBorrowed bool
-	// wasReported says that every watch had its report when the record was lost.
-	wasReported bool
-	// mayBeUnseen says that a late watch may have missed its record. Unlike the API server, memstore skips states.
-	mayBeUnseen bool
-	reportedAt  time.Time
-	freedAt     time.Time // when the record of another owner was last released
 	// isForfeit says that an operator has declared its pod dead.
 	isForfeit bool
 }
@@ -98,105 +87,65 @@ func (u *use) mayShareWith(other *use) bool {
 	return x != nil && y != nil && x.VMIUID == y.VMIUID
 }
 
-// ledger has what the judge knows. The mutex of the world guards it.
-type ledger struct {
+// judge has what the judge knows. The mutex of the world guards it.
+type judge struct {
 	uses            []*use
-	records         map[place]block.Slot     // the allocated addresses
-	homes           map[place]block.Affinity // of the block in which each address was last allocated
-	lastUser        map[place]string         // the UID of the pod that has last got each address
-	subnets         map[string]netip.Prefix  // by node; nil once a Node was deleted, or nodeSubnets was changed
-	revision        uint64                   // of records
+	records         map[place]block.Slot    // the allocated addresses
+	lastUser        map[place]string        // the ID of the sandbox that has last got each address
+	subnets         map[string]netip.Prefix // by node; nil once a Node was deleted, or nodeSubnets was changed
+	revision        uint64                  // of records
 	writes          int
 	lastLoss        time.Time
-	heldUntil       time.Time
+	mayActivate     bool // a pool was changed, and its activation records what pods report
 	keepersReturned time.Time
-	excused         map[netip.Addr]bool // the addresses about which nothing is promised any more
+	excused         map[netip.Addr]bool // the addresses that two pods have had under an exception
 	violation       *violation
 }
 
-func (l *ledger) arePodsHeldBack() bool { return time.Now().Before(l.heldUntil) }
-
 // end notes that a sandbox uses its addresses no longer.
-func (l *ledger) end(s *sandbox) {
+func (l *judge) end(s *sandbox) {
 	l.uses = slices.DeleteFunc(l.uses, func(u *use) bool { return u.sandbox == s })
 }
 
-func (l *ledger) listUses(at place) []*use {
+func (l *judge) listUses(at place) []*use {
 	return slices.DeleteFunc(slices.Clone(l.uses), func(u *use) bool { return u.at != at })
 }
 
-// findException returns why Allod may give the address of victim to another pod, by an ADD that p has served on the
-// node n, or "". These are the only exceptions, and docs/design/simulation.md lists the same.
-func (w *world) findException(victim *use, n *simNode, p *process) string {
-	switch {
-	case victim.isForfeit:
-		return "the operator has deleted the Node"
-	case !victim.isLost:
-		return ""
-	case !victim.wasReported && p != victim.addedBy && !w.couldRecordReport(victim):
-		return "the record was lost before the pod reported the IP, and the collector has not had the time to record it"
-	case victim.losses > 1 && w.options.has("no-runtime") && w.objects.pods[victim.sandbox.pod.name].uid != victim.sandbox.pod.uid:
-		return "the record of a force-deleted pod was lost again, and no runtime can tell that it still runs"
-	case p.view == nil && victim.sandbox.node != n:
-		return "direct mode has started a pod while records were missing"
-	case w.options.has("large") && victim.sandbox.node != n && !w.couldRecord(victim):
-		return "in a large cluster, a pod has started on another node while records were missing"
-	case w.restores > 0 && w.ledger.records[victim.at].Outlives() && !w.canProve(victim):
-		return "a backup keeps the IP for an absent owner, and no agent can prove that another pod has it"
+// exception is one of the two cases in which a pod may get the address of a running pod.
+type exception int
+
+const (
+	declaredDead    exception = iota // an operator has deleted the Node of that pod
+	lostOnOtherNode                  // its record was lost, its agent has not written it again, and the ADD is on another node
+	exceptions
+)
+
+// findException returns why an ADD on the node n may get the address of victim.
+func (w *world) findException(victim *use, n *simNode) (_ exception, ok bool) {
+	if victim.isForfeit {
+		return declaredDead, true
 	}
-	return ""
-}
-
-// couldRecord reports whether the agent of u has had the time to record its address again. A borrowed address needs the
-// collector too.
-func (w *world) couldRecord(u *use) bool {
-	if u.wasBorrowed && !w.hasWorkingCollector() {
-		return false
-	}
-	freed := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.freedAt}, time.Time.Compare)
-	limit := recordLimit
-	if w.options.has("slow-store") { // the agent writes one lost block after the other
-		limit = compareLimit
-	}
-	return time.Since(freed) >= limit && u.sandbox.node.agent.hasWorkedFor(compareLimit)
-}
-
-// couldRecordReport reports whether the collector has had the time to record the address that the pod of u reports.
-func (w *world) couldRecordReport(u *use) bool {
-	since := slices.MaxFunc([]time.Time{w.ledger.lastLoss, u.reportedAt}, time.Time.Compare)
-	return !u.reportedAt.IsZero() && !u.mayBeUnseen && time.Since(since) >= compareLimit && w.hasWorkingCollector()
-}
-
-// hasWorkingCollector reports whether a collector runs, and all that run have worked for a while. Either of them may lead.
-func (w *world) hasWorkingCollector() bool {
-	collectors := slices.DeleteFunc(slices.Collect(maps.Values(w.collectors)), func(p *process) bool { return !p.isAlive() })
-	return len(collectors) > 0 && !slices.ContainsFunc(collectors, func(p *process) bool { return !p.hasWorkedFor(compareLimit) })
-}
-
-// canProve reports whether the agent of u knows its ADD, and has had the time to compare.
-func (w *world) canProve(u *use) bool {
-	agent := u.sandbox.node.agent
-	return agent.hasWorkedFor(compareLimit) && (agent == u.addedBy || !w.options.has("no-journal"))
+	return lostOnOtherNode, victim.isLost && victim.sandbox.node != n && !w.options.has(noException)
 }
 
 // fail notes the first violation. The caller holds the mutex, as for all methods below.
 func (w *world) fail(p promise, about, format string, args ...any) {
-	if w.ledger.violation == nil {
-		w.ledger.violation = &violation{p, about, fmt.Sprintf(format, args...)}
+	if w.judge.violation == nil {
+		w.judge.violation = &violation{p, about, fmt.Sprintf(format, args...)}
 		w.note("VIOLATION about %s", about)
 	}
 }
 
-// excuse ends all checks of an address, in every address space.
-func (w *world) excuse(addr netip.Addr, why string) {
-	w.note("nothing is promised for %s: %s", addr, why)
-	w.ledger.excused[addr] = true
-	w.counts.excused++
+// excuse notes that two pods have an address. Only one of them can have its record.
+func (w *world) excuse(addr netip.Addr, why exception) {
+	w.note("exception %d applies to %s", why+1, addr)
+	w.judge.excused[addr] = true
+	w.counts.excused[why]++
 }
 
-// noteAdd judges the addresses that the ADD r has returned. p has served it, from began until now.
-func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process, began time.Time) {
-	l := &w.ledger
+// noteAdd judges the addresses that the ADD r has returned. It has lasted from began until now.
+func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, began time.Time) {
+	l := &w.judge
 	want := r.Num4 + r.Num6
 	if static := templates[s.pod.name].static; static != "" && i.name == "eth0" {
 		want = strings.Count(static, ",") + 1
@@ -206,15 +155,15 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 	}
 	for _, addr := range i.addrs {
 		at := place{i.network.space, addr}
-		u := &use{at: at, sandbox: s, ifName: i.name, addedBy: p, addedAt: time.Now()}
+		u := &use{at: at, sandbox: s, ifName: i.name}
 		if !slices.ContainsFunc(i.network.cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) }) || addr == reservedAddr {
 			w.fail(wrongIP, addr.String(), "%s of %s has got %s", i.name, s, addr)
 		}
 		for _, victim := range l.listUses(at) {
-			if l.excused[addr] || u.mayShareWith(victim) {
+			if u.mayShareWith(victim) {
 				continue
 			}
-			if why := w.findException(victim, s.node, p); why != "" {
+			if why, ok := w.findException(victim, s.node); ok {
 				w.excuse(addr, why)
 			} else {
 				w.fail(duplicate, addr.String(), "%s has got %s, which %s has", s, at, victim.sandbox)
@@ -224,7 +173,7 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 		if i.network == railNetwork {
 			w.checkSubnet(s.node.name, addr)
 		}
-		l.uses, l.lastUser[at] = append(l.uses, u), s.pod.uid
+		l.uses, l.lastUser[at] = append(l.uses, u), s.id
 		u.isLost = !u.isRecordedIn(l.records[at])
 		w.noteObjects()
 		if u.isLost && l.lastLoss.Before(began) && !u.isForfeit && !l.excused[addr] {
@@ -236,8 +185,8 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, p *process,
 // checkKeptAddress fails if an interface has got a new address, although one is retained for it. Only a backup can
 // bring back an address that the pod has given up.
 func (w *world) checkKeptAddress(u *use) {
-	now := w.ledger.records[u.at]
-	for at, s := range w.ledger.records {
+	now := w.judge.records[u.at]
+	for at, s := range w.judge.records {
 		isForSameInterface := s.Handle == now.Handle && s.Active.IfName == u.ifName && at.space == u.at.space && at.addr.Is4() == u.at.addr.Is4()
 		if at != u.at && s.Retained() && isForSameInterface && w.restores == 0 {
 			w.fail(takenSticky, at.addr.String(), "%s has got %s, although %s is %s", u.sandbox, u.at, at, describe(s))
@@ -247,11 +196,9 @@ func (w *world) checkKeptAddress(u *use) {
 
 // expectSticky fails unless a pod runs, and would keep all its addresses if it were deleted now.
 func (w *world) expectSticky(p pod) {
-	if !w.isRunning(p) {
-		w.fail(setUp, p.name, "the script expects a pod that does not run")
-	}
-	for _, u := range w.ledger.uses {
-		s := w.ledger.records[u.at]
+	w.expectRunning(p)
+	for _, u := range w.judge.uses {
+		s := w.judge.records[u.at]
 		isRecordedInterface := func(i *iface) bool { return i.name == u.ifName && w.nameOf(i.network) == s.Active.Network }
 		if u.sandbox.pod.uid == p.uid && (!s.IsSticky() || s.Retained() || !slices.ContainsFunc(u.sandbox.interfaces, isRecordedInterface)) {
 			w.fail(takenSticky, u.at.addr.String(), "%s would lose %s, which is %s", u.sandbox, u.at, describe(s))
@@ -261,12 +208,31 @@ func (w *world) expectSticky(p pod) {
 
 // expectRecorded fails unless a pod runs, and all its addresses are recorded for it.
 func (w *world) expectRecorded(p pod) {
-	if !w.isRunning(p) {
-		w.fail(setUp, p.name, "the script expects a pod that does not run")
-	}
-	for _, u := range w.ledger.uses {
-		if s := w.ledger.records[u.at]; u.sandbox.pod.uid == p.uid && !u.isRecordedIn(s) {
+	w.expectRunning(p)
+	for _, u := range w.judge.uses {
+		if s := w.judge.records[u.at]; u.sandbox.pod.uid == p.uid && !u.isRecordedIn(s) {
 			w.fail(unrecorded, u.at.addr.String(), "%s has %s, which is %s", u.sandbox, u.at, describe(s))
+		}
+	}
+}
+
+func (w *world) expectRunning(p pod) {
+	if p.uid == "" || !w.isRunning(p) {
+		w.fail(waitingPod, p.name, "the script expects a pod that does not run")
+	}
+}
+
+// expectProtected fails unless a pod runs, and each of its addresses is recorded for it or withheld.
+func (w *world) expectProtected(p pod) {
+	w.expectRunning(p)
+	reservations, err := w.mem.Store().Spaces.Reservations.List(w.ctx, datastore.Query{})
+	w.must(err)
+	for _, u := range w.judge.uses {
+		isWithheld := slices.ContainsFunc(reservations, func(e datastore.Entry[string, pool.Reservation]) bool {
+			return e.Value.AddressSpace == u.at.space && withheld.IsListedIn(e.Value, u.at.addr)
+		})
+		if u.sandbox.pod.uid == p.uid && !isWithheld && !u.isRecordedIn(w.judge.records[u.at]) {
+			w.fail(unrecorded, u.at.addr.String(), "%s has %s, which is not withheld either", u.sandbox, u.at)
 		}
 	}
 }
@@ -274,7 +240,7 @@ func (w *world) expectRecorded(p pod) {
 // checkSubnet fails if a node has got an address outside the block of its first one, or in that of another node. A node
 // whose records were lost while it was idle cannot know its block.
 func (w *world) checkSubnet(node string, addr netip.Addr) {
-	l := &w.ledger
+	l := &w.judge
 	if l.subnets == nil || !l.lastLoss.IsZero() {
 		return
 	}
@@ -291,7 +257,7 @@ func (w *world) checkSubnet(node string, addr netip.Addr) {
 func (w *world) noteDel(s *sandbox, i *iface) {
 	for _, addr := range i.addrs {
 		at := place{i.network.space, addr}
-		if record := w.ledger.records[at]; record.Active.ContainerID == s.id && record.Active.IfName == i.name && w.ledger.lastLoss.Before(s.created) {
+		if record := w.judge.records[at]; record.Active.ContainerID == s.id && record.Active.IfName == i.name && w.judge.lastLoss.Before(s.created) {
 			w.fail(survivesDel, addr.String(), "%s is %s", at, describe(record))
 		}
 	}
@@ -315,32 +281,25 @@ func (w *world) checkOtherInterfaces(n *simNode, at place, was block.Slot) {
 // noteMismatch judges a CHECK that has asked for a new sandbox.
 func (w *world) noteMismatch(s *sandbox, err error) {
 	isForfeit := func(u *use) bool { return u.sandbox == s && u.isForfeit }
-	if !s.isStopped && w.ledger.lastLoss.IsZero() && !slices.ContainsFunc(w.ledger.uses, isForfeit) {
+	if !s.isStopped && w.judge.lastLoss.IsZero() && !slices.ContainsFunc(w.judge.uses, isForfeit) {
 		w.fail(checkFails, s.pod.name, "%s: %v", s, err)
 	}
 }
 
-// noteObjects notes which addresses are reported, and which pods an operator has declared dead.
+// noteObjects notes which pods an operator has declared dead.
 func (w *world) noteObjects() {
-	for _, u := range w.ledger.uses {
-		at := u.at
+	for _, u := range w.judge.uses {
 		p := w.objects.pods[u.sandbox.pod.name]
 		exists := p.uid == u.sandbox.pod.uid
-		switch isReported := exists && !p.hasEnded && !p.lacksSandbox && p.reports(at.addr, u.ifName); {
-		case !isReported:
-			u.reportedAt, u.wasReported = time.Time{}, false
-		case u.reportedAt.IsZero():
-			u.reportedAt = time.Now()
-		}
 		if (!exists || p.hasEnded) && w.objects.presenceOfNode(u.sandbox.pod.node) == gc.Absent {
 			u.isForfeit = true
 		}
 	}
 }
 
-// readRecords updates ledger.records, and returns the records before. It returns nil if nothing was written.
+// readRecords updates judge.records, and returns the records before. It returns nil if nothing was written.
 func (w *world) readRecords() (before map[place]block.Slot) {
-	l := &w.ledger
+	l := &w.judge
 	var revision uint64
 	w.must(w.mem.View(w.ctx, func(tx kv.Tx) error { revision = tx.Rev(); return nil }))
 	if revision == l.revision {
@@ -354,7 +313,7 @@ func (w *world) readRecords() (before map[place]block.Slot) {
 			w.must(e.Value.Check())
 			for addr, slot := range e.Value.All() {
 				if slot.State == block.Allocated {
-					l.records[place{space, addr}], l.homes[place{space, addr}] = slot, e.Value.Affinity
+					l.records[place{space, addr}] = slot
 				}
 			}
 		}
@@ -387,7 +346,7 @@ func (w *world) must(err error) {
 func (w *world) write(by string, do func() error) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := &w.ledger
+	l := &w.judge
 	err := do()
 	firstEvent := len(w.events)
 	before := w.readRecords()
@@ -401,17 +360,17 @@ func (w *world) write(by string, do func() error) error {
 	for _, u := range l.uses {
 		at := u.at
 		wasRecorded, isRecorded := u.isRecordedIn(before[at]), u.isRecordedIn(l.records[at])
-		if p := w.objects.pods[u.sandbox.pod.name]; (p.uid != u.sandbox.pod.uid || p.hasEnded) && !isRecorded && rebuilt.Is(l.records[at]) {
-			u.isLost = true // a pod that reports the address has got the record of an ended one, as it must after a restore
-		}
 		if wasRecorded && !isRecorded && !u.isLost && !u.isForfeit && !l.excused[at.addr] {
 			w.fail(releasedIP, at.addr.String(), "%s has taken %s from %s", by, at, u.sandbox)
 		}
-		if before[at].State == block.Allocated && l.records[at].State != block.Allocated {
-			u.freedAt = time.Now()
+		if now := l.records[at]; now.Seq != before[at].Seq && (isRecorded || l.excused[at.addr]) {
+			u.isLost = !isRecorded || (u.isLost && now.Active.ContainerID != u.sandbox.id && now.Alternate.ContainerID != u.sandbox.id)
 		}
-		if isRecorded && l.records[at].Seq != before[at].Seq {
-			u.isLost = false
+	}
+	for at, now := range l.records {
+		isFromReport := rebuilt.Is(now) && now.Active.ContainerID == "" && now.Active.PodUID != before[at].Active.PodUID
+		if isFromReport && (!l.mayActivate || before[at].State == block.Allocated) {
+			w.fail(wrongOwner, at.addr.String(), "%s has made %s %s", by, at, describe(now))
 		}
 	}
 	for at, was := range before {
@@ -435,7 +394,7 @@ func (w *world) write(by string, do func() error) error {
 
 // mayTakeRetained reports whether the sticky pod of a record has no claim to its address any more.
 func (w *world) mayTakeRetained(at place, was block.Slot) bool {
-	l := &w.ledger
+	l := &w.judge
 	// A release that was confirmed while the keeper was missing may arrive after the longest pause.
 	wasKeeperMissing := !w.objects.hasKeepers || time.Since(l.keepersReturned) < 4*time.Minute
 	if wasKeeperMissing || l.excused[at.addr] || len(l.listUses(at)) > 0 {
@@ -454,39 +413,38 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 	if w.restores > 0 && slices.ContainsFunc(l.uses, runsWithAnother) {
 		return true
 	}
-	// A report of a sandbox that has just ended cannot be told from a current one.
-	now := l.records[at].Active
-	return (at.space == "" && now.IfName == "eth0") || (w.restores > 0 && now.PodUID == l.lastUser[at])
+	// A sandbox that has got the address since the backup has it until its DEL.
+	return w.restores > 0 && l.records[at].State == block.Allocated && l.records[at].Active.ContainerID == l.lastUser[at]
 }
 
 // noteLoss is called after a step has deleted records, or replaced them with older ones.
 func (w *world) noteLoss() {
-	l := &w.ledger
+	l := &w.judge
 	l.lastLoss, l.revision = time.Now(), 0
-	homes := maps.Clone(l.homes)
 	before := w.readRecords()
 	for _, u := range l.uses {
-		at := u.at
-		if !u.isLost && l.records[at] != before[at] {
-			u.wasBorrowed = homes[at] != block.Host(u.sandbox.node.name)
-			u.isLost, u.losses = true, u.losses+1
-			u.wasReported = !u.reportedAt.IsZero() && time.Since(u.reportedAt) > maxLag
-			u.mayBeUnseen = w.options.has("lag") && time.Since(u.addedAt) <= maxLag
-		}
+		u.isLost = u.isLost || l.records[u.at] != before[u.at]
 	}
 }
 
-// findUnrest returns a promise that is not kept yet, although all faults have stopped, or nil.
-func (w *world) findUnrest() *violation {
-	l := &w.ledger
+func (w *world) findWaitingPod() *violation {
 	for _, p := range w.objects.pods {
 		if !p.hasEnded && !w.isRunning(p) {
 			return &violation{waitingPod, p.name, p.name + " has no sandbox"}
 		}
 	}
+	return nil
+}
+
+// findUnrest returns a promise that is not kept yet, although all faults have stopped, or nil.
+func (w *world) findUnrest() *violation {
+	l := &w.judge
+	if waiting := w.findWaitingPod(); waiting != nil {
+		return waiting
+	}
 	for _, u := range l.uses {
 		at := u.at
-		if !u.isRecordedIn(l.records[at]) && !l.excused[at.addr] && !u.reportedAt.IsZero() && !w.isAmbiguous(at.addr) && !w.hidesItsUser(at) && w.isInAPool(at) {
+		if !u.isRecordedIn(l.records[at]) && !w.isShared(at.addr) && w.isInAPool(at) {
 			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
 		}
 	}
@@ -506,6 +464,12 @@ func (w *world) findUnrest() *violation {
 	return nil
 }
 
+// isShared reports whether two pods still have an address under an exception.
+func (w *world) isShared(addr netip.Addr) bool {
+	hasTwoUsers := func(space string) bool { return len(w.judge.listUses(place{space, addr})) > 1 }
+	return w.judge.excused[addr] && slices.ContainsFunc(spaceNames, hasTwoUsers)
+}
+
 // isInAPool is false for an address whose pool was widened after a backup that has been restored.
 func (w *world) isInAPool(at place) bool {
 	pools, err := w.mem.Store().Spaces.Open(at.space).Pools.List(w.ctx, datastore.Query{})
@@ -513,71 +477,18 @@ func (w *world) isInAPool(at place) bool {
 	return slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool { return e.Value.Spec.CIDR.Contains(at.addr) })
 }
 
-// isAmbiguous reports whether records were lost of an address that is in use in both address spaces. Then each space
-// may record the wrong pod.
-func (w *world) isAmbiguous(addr netip.Addr) bool {
-	l := &w.ledger
-	return !l.lastLoss.IsZero() && len(l.listUses(place{"", addr})) > 0 && len(l.listUses(place{blueNetwork.space, addr})) > 0
-}
-
-// isReportedInBothSpaces reports whether a pod has an address that both address spaces contain.
-func (w *world) isReportedInBothSpaces() bool {
-	return slices.ContainsFunc(w.ledger.uses, func(u *use) bool { return w.blueCIDR().Contains(u.at.addr) })
-}
-
 // isNeeded reports whether a record may stay.
 func (w *world) isNeeded(at place, s block.Slot) bool {
-	p := w.objects.pods[s.Active.Pod]
-	isOfRunningPod := p.uid == s.Active.PodUID && !p.hasEnded
 	switch {
-	case s.Outlives() && len(w.ledger.listUses(at)) > 0 && (w.hidesItsUser(at) || w.ledger.excused[at.addr]):
-		return true // the collector keeps it while another pod reports the address
-	case s.Outlives() && w.mayBeUsedHere(at):
-		return true
 	case s.IsSticky():
 		return w.objects.hasKeepers
 	case s.OfVM():
 		guest := w.objects.pods[w.objects.vm.guestPod]
-		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0") || w.namesDeadSandbox(at))
+		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0"))
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
-	case !isOfRunningPod:
-		return false
-	case slices.ContainsFunc(w.ledger.listUses(at), func(u *use) bool { return u.isRecordedIn(s) }), w.ledger.excused[at.addr]:
-		return true
-	case s.Active.ContainerID == "": // a guess in the wrong address space, which stays while any interface reports it
-		return slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == at.addr })
 	}
-	return w.namesDeadSandbox(at)
-}
-
-// mayBeUsedHere reports whether a pod has the address in the other space, and no record proves that.
-// Its report may then mean this space, so a release could free an address in use. A handle is released whole (INV-9).
-func (w *world) mayBeUsedHere(of place) bool {
-	l := &w.ledger
-	for at, s := range l.records {
-		twin := place{map[string]string{"": blueNetwork.space}[at.space], at.addr}
-		isUnproven := len(l.listUses(twin)) > 0 && l.records[twin].State == block.Allocated && l.records[twin].Active.ContainerID == ""
-		if at.space == of.space && s.Handle == l.records[of].Handle && isUnproven {
-			return w.options.has("no-journal") || w.options.has("no-runtime") // the agent needs both to add the sandbox
-		}
-	}
-	return false
-}
-
-// hidesItsUser reports whether a restored record may stay although another pod has the address. Without a journal, an
-// uncertain report displaces no absent owner.
-func (w *world) hidesItsUser(at place) bool {
-	return w.namesDeadSandbox(at) || (w.restores > 0 && w.options.has("no-journal") && w.ledger.records[at].Outlives())
-}
-
-// namesDeadSandbox reports whether a running pod has the record of an earlier sandbox after a loss, and its agent has
-// no runtime. Nobody can tell that from a further address of the interface, so the record stays.
-func (w *world) namesDeadSandbox(at place) bool {
-	o := w.ledger.records[at].Active
-	p := w.objects.pods[o.Pod]
-	isUsed := slices.ContainsFunc(w.ledger.listUses(at), func(u *use) bool { return u.sandbox.pod.uid == o.PodUID })
-	return w.options.has("no-runtime") && !w.ledger.lastLoss.IsZero() && o.ContainerID != "" && p.uid == o.PodUID && !p.hasEnded && !isUsed
+	return slices.ContainsFunc(w.judge.listUses(at), func(u *use) bool { return u.isRecordedIn(s) })
 }
 
 // checkAudit requires that the audit finds no problem in a cluster that has none.
@@ -588,16 +499,11 @@ func (w *world) checkAudit() {
 	o := w.objects
 	for _, f := range append(audit.Objects(s, nil), audit.Owners(s, collectorFacts{func() (objects, bool) { return o, true }})...) {
 		lacksSpaceLabel := f.Code == audit.LabelsDisagree && f.AddressSpace != "" // only the store of an API server writes it
-		// The collector keeps the affinity of a lost block while its node reports an address in it, of any space.
-		isKeptForOtherSpace := f.Code == audit.BlockMissing && w.isReportedInBothSpaces()
 		// A lost affinity of the load balancer comes back only with its next allocation in the block.
 		isOfServices := f.Code == audit.AffinityMissing && strings.Contains(f.What, "virtual:load-balancer")
 		// A write that was slow during a loss can leave a block behind its affinity, until its next allocation.
-		isSignOfLoss := f.Code == audit.AffinityAhead && !w.ledger.lastLoss.IsZero()
-		// The collector keeps a guess in the wrong address space while the VM that has got it reports the address.
-		isGuessOfVM := f.Code == audit.LeakedAddress && f.AddressSpace != "" && o.pods[o.vm.guestPod].reports(f.Addr, "eth0")
-		isUnresolved := isGuessOfVM || (f.Code == audit.LeakedAddress && w.mayBeUsedHere(place{f.AddressSpace, f.Addr})) || w.isAmbiguous(f.Addr) || w.hidesItsUser(place{"", f.Addr}) || w.hidesItsUser(place{blueNetwork.space, f.Addr})
-		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isKeptForOtherSpace && !isOfServices && !isSignOfLoss && !w.ledger.excused[f.Addr] && !isUnresolved {
+		isSignOfLoss := f.Code == audit.AffinityAhead && !w.judge.lastLoss.IsZero()
+		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !w.isShared(f.Addr) {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}

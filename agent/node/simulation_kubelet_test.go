@@ -32,6 +32,10 @@ type simNode struct {
 	// holds it for all its life, and direct mode for one request.
 	hostLock chan struct{}
 
+	boots        int
+	bootedAt     time.Time
+	workers      map[string]bool // the UIDs of the pods for which runPod runs
+	lacksLedger  bool            // the next agent finds no ledger
 	isOff        bool
 	isSilent     bool      // the kubelet does not reach the API server
 	slowUntil    time.Time // till then the kubelet is slow to report, and to stop pods
@@ -53,6 +57,7 @@ type sandbox struct {
 	netns      int      // 0 once it is gone
 	isListed   bool     // all its ADDs have succeeded, and it has started
 	isStopped  bool
+	losesDels  bool // the runtime has dropped it at a reboot
 }
 
 // iface is an interface of a sandbox.
@@ -79,6 +84,24 @@ func (n *simNode) hesitate() bool {
 		}
 	})
 	return sleep(n.w.ctx, n.w.upTo(limit))
+}
+
+// startWorker calls runPod, unless that runs already. It starts again if a restore has brought the pod back. The
+// caller holds the mutex.
+func (n *simNode) startWorker(p pod) {
+	if n.workers[p.uid] {
+		return
+	}
+	n.workers[p.uid] = true
+	n.w.running.Go(func() {
+		n.runPod(p)
+		n.w.change(func() {
+			delete(n.workers, p.uid)
+			if now := n.w.objects.pods[p.name]; now.uid == p.uid && !now.hasEnded && n.w.ctx.Err() == nil {
+				n.startWorker(p)
+			}
+		})
+	})
 }
 
 // runPod is the kubelet's worker for one pod.
@@ -118,7 +141,7 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 	w := n.w
 	s = &sandbox{pod: p, node: n}
 	w.await(w.ctx, func() bool {
-		if w.ledger.arePodsHeldBack() || n.isOff || n.isCollecting {
+		if n.isOff || n.isCollecting {
 			return false
 		}
 		w.serial++
@@ -126,15 +149,12 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 		n.sandboxes = append(n.sandboxes, s)
 		return true
 	})
-	var annotated []kubefacts.ReportedAddress
-	for index, i := range templates[p.name].listInterfaces() {
+	for _, i := range templates[p.name].listInterfaces() {
 		if !n.add(s, i) {
 			return s, false
 		}
-		if index > 0 {
-			annotated = append(annotated, kubefacts.ReportedAddress{Addr: i.addrs[0], Interface: i.name, Definition: i.network.definition})
-		}
 	}
+	annotated := s.listSecondary()
 	n.hesitate() // the runtime starts the sandbox's first process
 	w.change(func() {
 		isRunning = !s.isStopped && (annotated == nil || !time.Now().Before(w.outageUntil)) // Multus must write its annotation
@@ -146,6 +166,14 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 		}
 	})
 	return s, isRunning
+}
+
+// listSecondary returns what Multus reports for a sandbox whose ADDs have succeeded.
+func (s *sandbox) listSecondary() (annotated []kubefacts.ReportedAddress) {
+	for _, i := range s.interfaces[1:] {
+		annotated = append(annotated, kubefacts.ReportedAddress{Addr: i.addrs[0], Interface: i.name, Definition: i.network.definition})
+	}
+	return annotated
 }
 
 // reportStatus writes the addresses of a sandbox into the status of its pod, unless it has stopped by then.
@@ -200,7 +228,7 @@ func (n *simNode) stopSandbox(s *sandbox) {
 func (s *sandbox) stop() {
 	w, wasRunning := s.node.w, s.isListed && !s.isStopped
 	s.isStopped = true
-	w.ledger.end(s)
+	w.judge.end(s)
 	if wasRunning {
 		w.note("%s stops", s)
 	}
@@ -224,7 +252,11 @@ func (n *simNode) dir() string { return filepath.Join(n.w.dir, n.name) }
 
 func (n *simNode) describe(p *process) node.SimulatedNode {
 	facts := nodeFacts{p, n.name}
+	var boots int
+	var bootedAt time.Time
+	n.w.locked(func() { boots, bootedAt = n.boots, n.bootedAt })
 	return node.SimulatedNode{
+		BootID: strconv.Itoa(boots), BootedAt: bootedAt,
 		Name: n.name, Dir: n.dir(), Store: p.store(), Clock: p, Facts: facts, Live: facts, Claims: claims{p}, Arrivals: arrivals{facts},
 		Log:  n.w.newLog(p.name),
 		Look: n.look, NamespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
@@ -249,9 +281,12 @@ func (n *simNode) startAgent() {
 		if !w.options.has("on-host") {
 			setup.Look, setup.NamespaceAt = nil, nil
 		}
-		if w.options.has("no-journal") {
-			w.locked(func() { w.must(setup.RemoveJournal()) })
-		}
+		w.locked(func() {
+			if n.lacksLedger {
+				w.must(setup.RemoveLedger())
+			}
+			n.lacksLedger = false
+		})
 		agent, err := setup.NewAgent()
 		if err != nil {
 			w.locked(func() { w.fail(setUp, "", "%v", err) })
@@ -265,13 +300,7 @@ func (n *simNode) startAgent() {
 				n.backend = agent.Backend
 			}
 		})
-		p.watchObjects(func(_, after objects) {
-			for _, changed := range after.pods {
-				if changed.node == n.name {
-					agent.NotePod(changed.state())
-				}
-			}
-		})
+		p.watchObjects(func(_, _ objects) { agent.NotePods() })
 		w.locked(func() {}) // no request starts after this
 		p.running.Wait()
 	})

@@ -51,14 +51,14 @@ func (w *world) attachAndDetach(client *ipam.Client) {
 	r.Owner = block.Owner{Network: libraryNode, ContainerID: s.id, IfName: i.name, Namespace: namespace, Pod: s.pod.name, PodUID: s.pod.uid, Node: libraryNode}
 	got, err := client.Attach(w.ctx, r)
 	w.locked(func() {
-		if err != nil || time.Since(w.ledger.lastLoss) < time.Minute { // nobody rebuilds the records of the program
+		if err != nil || time.Since(w.judge.lastLoss) < time.Minute { // nobody rebuilds the records of the program
 			return
 		}
 		at := place{"", got.V4[0].Addr}
-		if i.addrs = append(i.addrs, at.addr); len(w.ledger.listUses(at)) > 0 {
-			w.fail(duplicate, at.String(), "%s has got %s, which %s has", s, at, w.ledger.listUses(at)[0].sandbox)
+		if i.addrs = append(i.addrs, at.addr); len(w.judge.listUses(at)) > 0 {
+			w.fail(duplicate, at.String(), "%s has got %s, which %s has", s, at, w.judge.listUses(at)[0].sandbox)
 		}
-		w.ledger.uses = append(w.ledger.uses, &use{at: at, sandbox: s, ifName: i.name})
+		w.judge.uses = append(w.judge.uses, &use{at: at, sandbox: s, ifName: i.name})
 	})
 	sleep(w.ctx, w.upTo(20*time.Millisecond))
 	w.locked(s.stop)

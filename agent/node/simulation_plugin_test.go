@@ -55,7 +55,7 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 		}
 		w.note("ADD %s of %s by %s: %v", i.name, s, by.name, i.addrs)
 		w.counts.adds++
-		w.noteAdd(s, i, r, by, began)
+		w.noteAdd(s, i, r, began)
 		isAdded = true
 	})
 	return isAdded
@@ -70,7 +70,7 @@ func (n *simNode) del(s *sandbox, i *iface) error {
 		if i.hadDel = true; s.netns != 0 {
 			r.Netns = strconv.Itoa(s.netns)
 		}
-		if isForgotten = time.Now().Before(n.forgetUntil); !isForgotten {
+		if isForgotten = s.losesDels || time.Now().Before(n.forgetUntil); !isForgotten {
 			n.w.note("DEL %s of %s in network namespace %s, which had %v", i.name, s, cmp.Or(r.Netns, "none"), i.addrs)
 		}
 	})

@@ -50,11 +50,9 @@ type process struct {
 	ctx     context.Context
 	kill    context.CancelFunc
 	running sync.WaitGroup
-	started time.Time
 
 	pausedUntil time.Time
-	view        *objects             // nil before its first list
-	reportedAt  map[string]time.Time // when the view got the report of each pod, by UID; zero for its first list
+	view        *objects // nil before its first list
 	inbox       []delivery
 	arrived     wake.Signal
 }
@@ -67,7 +65,7 @@ type delivery struct {
 
 // newProcess returns a process that watches nothing yet. The caller holds the mutex.
 func (w *world) newProcess(name string, l *link) *process {
-	p := &process{w: w, name: name, link: l, started: time.Now(), arrived: wake.New(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
+	p := &process{w: w, name: name, link: l, arrived: wake.New(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
 	if w.options.has("lag") {
 		p.lag = time.Duration(w.random.Int64N(int64(maxLag)))
 	}
@@ -79,12 +77,6 @@ func (w *world) newProcess(name string, l *link) *process {
 }
 
 func (p *process) isAlive() bool { return p != nil && p.ctx.Err() == nil }
-
-// hasWorkedFor reports whether the process has been running without a fault for the last d. The caller holds the mutex.
-func (p *process) hasWorkedFor(d time.Duration) bool {
-	troubles := []time.Time{p.started, p.pausedUntil, p.link.cutUntil, p.link.flakyUntil, p.link.slowUntil, p.w.outageUntil}
-	return p.isAlive() && time.Since(slices.MaxFunc(troubles, time.Time.Compare)) >= d
-}
 
 // isCutOff reports whether the process cannot reach the API server. The caller holds the mutex.
 func (p *process) isCutOff() bool {
@@ -122,7 +114,6 @@ func (p *process) watchObjects(changed func(before, after objects)) {
 			w.change(func() {
 				if p.view != nil {
 					before = *p.view
-					p.reportedAt = stampNewReports(p.reportedAt, before, d.objects)
 				}
 				p.view = &d.objects
 			})
@@ -250,10 +241,11 @@ func (w *world) startCollector(name string) {
 		p.link.slowUntil, p.link.backlog = time.Now().Add(time.Hour), time.Duration(w.random.Int64N(int64(2*gracePeriod)))
 	}
 	w.running.Go(func() {
-		facts, store, log := watchedFacts{collectorFacts{p.readView}, p}, p.store(), w.newLog(name)
+		facts, store, log := collectorFacts{p.readView}, p.store(), w.newLog(name)
 		awaitFacts := func(ctx context.Context) (inuse.Facts, error) { return facts, p.WaitSynced(ctx) }
-		inUse := inuse.Cluster{Facts: awaitFacts, Spaces: store.Spaces}.Find
-		options := ipam.Options{Clock: p, InUse: inUse, Log: log}
+		inUse := inuse.Cluster{Facts: awaitFacts, Spaces: store.Spaces}
+		judge := inuse.Judge{ReadPod: p.ReadPod, IsAgentReady: p.IsAgentReady, NamespaceLabels: func(context.Context, string) map[string]string { return nil }}
+		options := ipam.Options{Clock: p, InUse: inUse.Find, Log: log}
 		services, servicesChanged := &serviceFacts{p: p}, wake.New()
 		balancer := loadbalancer.New(loadbalancer.Options{
 			Settings: plan.Settings{Classes: []string{serviceClass}}, Store: store, Clock: p, Cluster: services, Observer: services, Log: log,
@@ -262,7 +254,8 @@ func (w *world) startCollector(name string) {
 		w.running.Go(func() { _ = balancer.Run(p.ctx) }) // it ends with the process
 		var hurries []wake.Signal
 		for _, space := range spaceNames {
-			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, Facts: facts, Live: liveFacts{p}, InUse: inUse, Log: log}
+			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, Live: liveFacts{p}, InUse: inUse.FindInSources, Log: log}
+			o.Facts = watchedFacts{facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}}
 			hurry := wake.New()
 			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)
 			if space == "" {

@@ -60,7 +60,7 @@ func (w *world) writeServiceStatus(status plan.Status) error {
 		return datastore.ErrConflict
 	}
 	w.note("Service %s shows %v", current.Name, status.Addrs)
-	w.ledger.writes++
+	w.judge.writes++
 	for _, addr := range status.Addrs {
 		for _, other := range w.listServicesWith(addr) {
 			if other.Owner() != current.Owner() {
@@ -71,7 +71,7 @@ func (w *world) writeServiceStatus(status plan.Status) error {
 			w.fail(wrongIP, addr.String(), "Service %s has got %s", current.Name, addr)
 		}
 	}
-	if len(current.Shown) > 0 && status.Moves() && w.ledger.lastLoss.IsZero() {
+	if len(current.Shown) > 0 && status.Moves() && w.judge.lastLoss.IsZero() {
 		w.fail(releasedIP, current.Shown[0].String(), "Service %s has lost %v", current.Name, current.Shown)
 	}
 	next := *current

@@ -29,10 +29,13 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "no-journal", "overlap", "large", "sick-collector", "slow-store"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store"}
 
-// otherNetwork is an option of written scripts only. With it, the agents guess a wrong name for the network of eth0.
-const otherNetwork = "other-network"
+// These are options of written scripts only.
+const (
+	otherNetwork = "other-network" // the network of eth0 is not the node's default one
+	noException  = "no-exception"  // withheld addresses and closed blocks must avoid the exception for lost records
+)
 
 func (o options) has(name string) bool { return slices.Contains(o, name) }
 
@@ -57,7 +60,7 @@ func parseScript(text string) (s script, err error) {
 			s.seed, err = parseSeed(strings.Join(words[1:], " "))
 		case words[0] == "with":
 			s.options = words[1:]
-			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) && o != otherNetwork }) {
+			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) && o != otherNetwork && o != noException }) {
 				err = fmt.Errorf("an option is unknown: use some of %v", allOptions)
 			}
 		default:
@@ -156,16 +159,16 @@ var stepKinds = []stepKind{
 		w.nodes[a[0]].isSilent = true
 		w.after(40*time.Second, w.nodes[a[0]].updateCondition)
 	}},
-	{"power-off", 1, true, []argument{aNode}, func(w *world, a []string) {
+	{"power-off", 1, true, []argument{aNode}, func(w *world, a []string) { w.powerOff(w.nodes[a[0]]) }},
+	{"reboot-without-dels", 1, true, []argument{aNode}, func(w *world, a []string) {
 		n := w.nodes[a[0]]
-		n.isOff = true
-		n.killProcesses()
-		w.stopSandboxes(func(s *sandbox) bool { return s.node == n })
+		w.powerOff(n)
 		for _, s := range n.sandboxes {
-			s.netns = 0
+			s.losesDels = true
 		}
-		w.after(40*time.Second, n.updateCondition)
+		w.revive(n)
 	}},
+	{"upgrade", 0, false, []argument{aNode}, func(w *world, a []string) { w.kill(a[0]); w.nodes[a[0]].lacksLedger = true; w.start(a[0]) }},
 	{"out-of-service", 1, true, []argument{aNode}, func(w *world, a []string) {
 		if w.nodes[a[0]].isOff && w.objects.nodes[a[0]] == gc.Silent {
 			w.editObjects(func(o *objects) { o.nodes[a[0]] = gc.OutOfService })
@@ -175,7 +178,7 @@ var stepKinds = []stepKind{
 	{"delete-node", 1, true, []argument{aNode}, func(w *world, a []string) {
 		if n := w.nodes[a[0]]; n.isOff || n.isSilent {
 			w.editObjects(func(o *objects) { delete(o.nodes, a[0]) })
-			w.ledger.subnets = nil
+			w.judge.subnets = nil
 			w.deletePodsOf(a[0])
 		}
 	}},
@@ -208,18 +211,22 @@ var stepKinds = []stepKind{
 	{"lose-one", 2, true, []argument{aSpace, aTable, aBlock}, func(w *world, a []string) {
 		w.lose(a[0], a[1], func(i, n int) bool { return i == slices.Index(aBlock, a[2])%n })
 	}},
-	{"back-up", 1, false, nil, func(w *world, _ []string) { w.backup = &backup{w.mem.Snapshot()} }},
-	{"restore", 1, true, nil, func(w *world, _ []string) { w.restore() }},
+	{"back-up", 1, false, nil, func(w *world, _ []string) { w.backup = &backup{w.mem.Snapshot(), w.objects.pods} }},
+	{"restore", 1, true, nil, func(w *world, _ []string) { w.restoreRecords(); w.restorePods() }},
+	{"restore-records", 1, true, nil, func(w *world, _ []string) { w.restoreRecords() }},
 	{"widen", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = podNetwork.cidrs[0] }) }},
 	{"narrow", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = firstCIDR }) }},
 	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue"}}, func(w *world, a []string) {
 		w.editPool(a[0], func(s *pool.Spec) { s.Disabled = !s.Disabled })
 	}},
 	{"toggle-subnets", 1, false, nil, func(w *world, _ []string) {
-		w.ledger.subnets = nil
+		w.judge.subnets = nil
 		w.editPool("rail", func(s *pool.Spec) { s.NodeSubnets = !s.NodeSubnets })
 	}},
-	{"forge", 0, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
+	{"copy", 1, true, []argument{aPod, aPod, aNode}, func(w *world, a []string) { w.createCopy(a[0], w.objects.pods[a[1]], a[2]) }},
+	{"expect-running", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRunning(w.objects.pods[a[0]]) }},
+	{"expect-protected", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectProtected(w.objects.pods[a[0]]) }},
+	{"forge", 1, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
 	{"expect-sticky", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectSticky(w.objects.pods[a[0]]) }},
 	{"expect-recorded", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRecorded(w.objects.pods[a[0]]) }},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
@@ -283,7 +290,7 @@ func drawScript(seed uint64) script {
 	isShaky := r.IntN(2) == 0 // some processes are down during a fault, and so do not see it
 	for range 20 + r.IntN(80) {
 		k := bag[r.IntN(len(bag))]
-		if k.name == "restore" && !slices.Contains(s.steps, "back-up") {
+		if strings.HasPrefix(k.name, "restore") && !slices.Contains(s.steps, "back-up") {
 			add("back-up")
 			continue
 		}
@@ -325,7 +332,36 @@ func (w *world) createPod(name, onNode string) {
 	w.serial++
 	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
 	w.editObjects(func(o *objects) { o.pods[name] = p })
-	w.running.Go(func() { w.nodes[onNode].runPod(p) })
+	w.nodes[onNode].startWorker(p)
+}
+
+// createCopy creates a pod from a manifest that has the annotation of another pod.
+func (w *world) createCopy(name string, original pod, onNode string) {
+	if _, exists := w.objects.pods[name]; !exists {
+		w.createPod(name, onNode)
+		w.editPod(w.objects.pods[name], func(p *pod) { p.annotated, p.lacksSandbox = original.annotated, true })
+	}
+}
+
+// correctAnnotations undoes what forgers and restores have done to the annotations. Multus writes them only at an ADD.
+func (w *world) correctAnnotations() {
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			if s.isListed && !s.isStopped && !slices.Equal(w.objects.pods[s.pod.name].annotated, s.listSecondary()) {
+				w.editPod(s.pod, func(p *pod) { p.annotated = s.listSecondary() })
+			}
+		}
+	}
+}
+
+func (w *world) powerOff(n *simNode) {
+	n.isOff = true
+	n.killProcesses()
+	w.stopSandboxes(func(s *sandbox) bool { return s.node == n })
+	for _, s := range n.sandboxes {
+		s.netns = 0
+	}
+	w.after(40*time.Second, n.updateCondition)
 }
 
 // deleteKeepers deletes the StatefulSet and the IPAMClaim, and their pods.
@@ -345,7 +381,7 @@ func (w *world) evict(matches func(pod) bool) {
 
 func (w *world) createKeepers() {
 	if !w.objects.hasKeepers {
-		w.ledger.keepersReturned = time.Now()
+		w.judge.keepersReturned = time.Now()
 		w.editObjects(func(o *objects) { o.hasKeepers = true })
 	}
 }
@@ -382,6 +418,7 @@ func (w *world) revive(n *simNode) {
 	n.isOff, n.isSilent = false, false
 	n.updateCondition()
 	if wasOff {
+		n.boots, n.bootedAt = n.boots+1, time.Now()
 		n.startAgent()
 	}
 }
@@ -452,6 +489,7 @@ func (w *world) install() {
 
 // editPool changes a pool, unless it is gone or the store refuses the change.
 func (w *world) editPool(name string, edit func(*pool.Spec)) {
+	w.judge.mayActivate = true
 	pools := w.mem.Store().Spaces.Pools
 	e, err := pools.Get(w.ctx, name)
 	if err == nil {
@@ -471,6 +509,7 @@ func (w *world) editPool(name string, edit func(*pool.Spec)) {
 
 // split runs the operator's command that splits the pool v4, until it has succeeded or is refused.
 func (w *world) split() {
+	w.judge.mayActivate = true
 	p := w.newProcess("operator", &link{})
 	w.commands = append(w.commands, p)
 	w.running.Go(func() {
@@ -515,18 +554,45 @@ func listAddresses(b block.Block) (addrs []netip.Addr) {
 	return addrs
 }
 
-const (
-	// compareLimit is the time in which a working agent notices a restore.
-	compareLimit = 90 * time.Second
-	// recordLimit is the time in which a working agent records a free address of its pod.
-	recordLimit = 15 * time.Second
-)
+// backup is a backup of Allod's records and of the pods.
+type backup struct {
+	state memstore.State
+	pods  map[string]pod
+}
 
-// backup is a backup of Allod's records.
-type backup struct{ state memstore.State }
+// restorePods puts the pods back in time, except for the launchers. They are bound, so their kubelets start and stop them
+// at once, and report the status of the others again.
+func (w *world) restorePods() {
+	if w.backup == nil {
+		return
+	}
+	w.editObjects(func(o *objects) {
+		for _, name := range podNames {
+			delete(o.pods, name)
+			if p, existed := w.backup.pods[name]; existed {
+				o.pods[name] = p
+			}
+		}
+	})
+	for _, name := range podNames {
+		if p, exists := w.objects.pods[name]; exists && !p.hasEnded {
+			if templates[name].hasKeeper() {
+				w.createKeepers()
+			}
+			w.nodes[p.node].startWorker(p)
+		}
+	}
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			if s.isListed {
+				w.running.Go(func() { n.reportStatus(s) })
+			}
+		}
+	}
+}
 
-// restore puts the records back in time. As docs/backup.md demands, no pod starts until the agents have compared.
-func (w *world) restore() {
+// restoreRecords puts Allod's records back in time.
+func (w *world) restoreRecords() {
 	if w.backup == nil {
 		w.note("there is no backup, so nothing happens")
 		return
@@ -537,6 +603,5 @@ func (w *world) restore() {
 	w.mem.Restore(w.backup.state)
 	w.restores++
 	w.commands = nil
-	w.ledger.heldUntil = w.until(compareLimit.String())
 	w.noteLoss()
 }

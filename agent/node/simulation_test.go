@@ -11,7 +11,6 @@ import (
 	"flag"
 	"fmt"
 	"iter"
-	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"os"
@@ -43,7 +42,7 @@ const (
 	fixedSeeds = 24
 	// replays is how often a script is run. Go's scheduler and Allod's own pauses are random, so runs differ a little.
 	replays = 5
-	// settleLimit is the longest time that Allod may need after the last fault. The sweep alone needs 22 minutes.
+	// settleLimit is the longest time that Allod may need after the last fault.
 	settleLimit = 45 * time.Minute
 )
 
@@ -81,7 +80,7 @@ func TestSimulation(t *testing.T) {
 		s := drawScript(seed)
 		w := run(t, s)
 		total.add(w.counts)
-		if v := w.ledger.violation; v != nil {
+		if v := w.judge.violation; v != nil {
 			total.failed++
 			t.Errorf("seed %d, run %d: %s: %s", seed, total.runs, v.promise, v.detail)
 			if !isExplained[v.promise] {
@@ -126,12 +125,15 @@ func TestSimulationScripts(t *testing.T) {
 }
 
 func (c *counts) add(o counts) {
-	*c = counts{c.runs + o.runs, c.failed + o.failed, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.excused + o.excused, c.simulated + o.simulated}
+	for e, n := range o.excused {
+		c.excused[e] += n
+	}
+	*c = counts{c.runs + o.runs, c.failed + o.failed, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.excused, c.simulated + o.simulated}
 }
 
 func (c counts) String() string {
-	return fmt.Sprintf("%d runs, %d failed, %d steps, %d faults, %d ADDs, %d IPs under an exception, %.0f simulated hours",
-		c.runs, c.failed, c.steps, c.faults, c.adds, c.excused, c.simulated.Hours())
+	return fmt.Sprintf("%d runs, %d failed, %d steps, %d faults, %d ADDs, %d IPs of pods declared dead, %d IPs given on another node after a loss, %.0f simulated hours",
+		c.runs, c.failed, c.steps, c.faults, c.adds, c.excused[declaredDead], c.excused[lostOnOtherNode], c.simulated.Hours())
 }
 
 // run runs a script in virtual time, and returns the world at its end.
@@ -151,7 +153,7 @@ func run(t *testing.T, s script) (w *world) {
 		stop()
 		w.running.Wait()
 	})
-	if *verboseFlag && w.ledger.violation == nil {
+	if *verboseFlag && w.judge.violation == nil {
 		t.Logf("%s\n%s", s, strings.Join(w.events, "\n"))
 	}
 	return w
@@ -164,7 +166,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
 		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{libraryNode: gc.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{},
-		ledger: ledger{records: map[place]block.Slot{}, homes: map[place]block.Affinity{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[netip.Addr]bool{}},
+		judge: judge{records: map[place]block.Slot{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[netip.Addr]bool{}},
 	}
 	w.change(func() {
 		w.install()
@@ -173,7 +175,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 			w.startCollector(collectorNames[1])
 		}
 		for _, name := range nodeNames {
-			w.nodes[name] = &simNode{w: w, name: name, hostLock: make(chan struct{}, 1), isOff: true}
+			w.nodes[name] = &simNode{w: w, name: name, hostLock: make(chan struct{}, 1), isOff: true, workers: map[string]bool{}}
 			w.revive(w.nodes[name])
 		}
 	})
@@ -182,7 +184,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 }
 
 func (w *world) hasFailed() (failed bool) {
-	w.locked(func() { failed = w.ledger.violation != nil })
+	w.locked(func() { failed = w.judge.violation != nil })
 	return failed
 }
 
@@ -213,6 +215,8 @@ func (w *world) play(steps []string) {
 	}
 	w.change(w.heal)
 	w.awaitClaim()
+	w.awaitPods()
+	w.change(w.correctAnnotations)
 	w.settle()
 	w.locked(w.checkAudit)
 	w.change(func() {
@@ -270,8 +274,6 @@ func (w *world) awaitClaim() {
 			case w.isRunning(x) || w.isRunning(y):
 				isXRunning := w.isRunning(x)
 				w.evict(func(p pod) bool { return (p.uid == y.uid && isXRunning) || (p.uid == x.uid && !isXRunning) })
-			case time.Since(began) > settleLimit/3 && w.keepsAddressOfClaim(x) && w.keepsAddressOfClaim(y):
-				w.evict(func(p pod) bool { return p.uid == y.uid }) // as the error of the ADD says
 			case time.Since(began) > settleLimit:
 				w.fail(waitingPod, x.name, "neither pod of the claim has a sandbox")
 			}
@@ -279,37 +281,13 @@ func (w *world) awaitClaim() {
 	}
 }
 
-// keepsAddressOfClaim reports whether the claim has a record of p after a loss, and no runtime can tell that p has stopped using it.
-func (w *world) keepsAddressOfClaim(p pod) bool {
-	isOfPod := func(s block.Slot) bool { return s.Active.Keeper.IsClaim() && s.Active.PodUID == p.uid && !s.Retained() }
-	return w.options.has("no-runtime") && !w.ledger.lastLoss.IsZero() && slices.ContainsFunc(slices.Collect(maps.Values(w.ledger.records)), isOfPod)
-}
-
-// evictRivals deletes the pods for which a waiting pod must stand back, as the manual tells the operator. Such a pod has
-// the same address in the other address space, and after a loss no runtime and journal can prove that.
-func (w *world) evictRivals() {
-	if w.ledger.lastLoss.IsZero() || (!w.options.has("no-runtime") && !w.options.has("no-journal")) {
-		return
-	}
-	for at, s := range w.ledger.records {
-		waiting := w.objects.pods[s.Active.Pod]
-		if !s.IsSticky() || waiting.uid != s.Active.PodUID || waiting.hasEnded || w.isRunning(waiting) {
-			continue
-		}
-		w.evict(func(p pod) bool {
-			isInOtherSpace := func(u *use) bool { return u.sandbox.pod.uid == p.uid && u.at.addr == at.addr && u.at != at }
-			return p.uid != waiting.uid && slices.ContainsFunc(w.ledger.uses, isInOtherSpace)
-		})
-	}
-}
-
-// evictCrowded deletes the pods that wait while the rebuilt records of their own earlier sandbox fill their node's subnet,
-// as the manual says. Without a runtime, no DEL releases those records.
-func (w *world) evictCrowded() {
-	for at, s := range w.ledger.records {
-		if w.options.has("no-runtime") && railNetwork.cidrs[0].Contains(at.addr) && s.Active.ContainerID == "" {
-			w.evict(func(p pod) bool { return p.uid == s.Active.PodUID && !w.isRunning(p) })
-		}
+// awaitPods waits until every pod runs, whatever other pods report.
+func (w *world) awaitPods() {
+	ctx, cancel := context.WithTimeout(w.ctx, settleLimit)
+	defer cancel()
+	var waiting *violation
+	if !w.await(ctx, func() bool { waiting = w.findWaitingPod(); return waiting == nil || w.judge.violation != nil }) {
+		w.locked(func() { w.fail(waiting.promise, waiting.about, "%s", waiting.detail) })
 	}
 }
 
@@ -319,13 +297,9 @@ func (w *world) settle() {
 	var unrest *violation
 	lastWrite, writes := time.Now(), -1
 	for began := time.Now(); time.Since(began) < settleLimit && !w.hasFailed(); sleep(w.ctx, 20*time.Second) {
-		if time.Since(began) > settleLimit/3 {
-			w.change(w.evictRivals)
-			w.change(w.evictCrowded)
-		}
 		w.locked(func() {
-			if w.ledger.writes != writes {
-				lastWrite, writes = time.Now(), w.ledger.writes
+			if w.judge.writes != writes {
+				lastWrite, writes = time.Now(), w.judge.writes
 			}
 			if slices.ContainsFunc(w.processes, func(p *process) bool { return p.isAlive() && !p.isConnected() }) {
 				lastWrite = time.Now() // a pause is not over yet
@@ -346,7 +320,7 @@ func (w *world) settle() {
 func findFailure(t *testing.T, s script, p promise, times int) *world {
 	for range times {
 		w := run(t, s)
-		if v := w.ledger.violation; v != nil && (p == "" || v.promise == p) {
+		if v := w.judge.violation; v != nil && (p == "" || v.promise == p) {
 			return w
 		}
 		s.seed++
@@ -361,7 +335,7 @@ func shorten(t *testing.T, s script, failed *world) (script, *world) {
 		if time.Now().After(deadline) {
 			return false
 		}
-		w := findFailure(t, shorter, failed.ledger.violation.promise, replays)
+		w := findFailure(t, shorter, failed.judge.violation.promise, replays)
 		if w != nil {
 			s, failed = shorter, w
 			s.seed = w.seed
@@ -382,7 +356,7 @@ func shorten(t *testing.T, s script, failed *world) (script, *world) {
 
 // explain returns the violation, the steps, and the events about its address or pod.
 func (w *world) explain() string {
-	v := w.ledger.violation
+	v := w.judge.violation
 	isAbout := regexp.MustCompile(`STEP|(^|[ \[])` + regexp.QuoteMeta(v.about) + `($|[ \]:,])`)
 	var lines []string
 	for _, e := range w.events {

@@ -120,6 +120,7 @@ type pod struct {
 	isDeleting, hasEnded bool
 	lacksSandbox         bool             // as its condition says
 	launcher             *vmipam.Launcher // nil unless it runs the VM
+	parsed               *parsedPod       // nil until the pod is stored
 }
 
 // listReports returns the addresses in the status, and then those in the annotation.
@@ -169,15 +170,16 @@ type world struct {
 	restores    int
 	isMigrating bool
 	outageUntil time.Time
-	ledger      ledger
+	judge       judge
 	events      []string
 	counts      counts
 }
 
 // counts are the figures of some runs.
 type counts struct {
-	runs, failed, steps, faults, adds, excused int
-	simulated                                  time.Duration
+	runs, failed, steps, faults, adds int
+	excused                           [exceptions]int
+	simulated                         time.Duration
 }
 
 func (w *world) locked(do func()) {
@@ -270,6 +272,12 @@ func (w *world) editObjects(edit func(*objects)) {
 	next.pods, next.nodes, next.services = maps.Clone(next.pods), maps.Clone(next.nodes), maps.Clone(next.services)
 	next.revision++
 	edit(&next)
+	for name, p := range next.pods {
+		if p.parsed == nil {
+			p.parsed = &parsedPod{p.state(), p.readReports()}
+			next.pods[name] = p
+		}
+	}
 	w.objects = next
 	w.noteObjects()
 	for _, p := range w.processes {
@@ -281,6 +289,7 @@ func (w *world) editObjects(edit func(*objects)) {
 func (w *world) editPod(p pod, edit func(*pod)) {
 	if current := w.objects.pods[p.name]; current.uid == p.uid && p.uid != "" {
 		edit(&current)
+		current.parsed = nil
 		w.editObjects(func(o *objects) { o.pods[p.name] = current })
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -65,8 +65,7 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 	}
 }
 
-// The blocks of the default space cannot be read. They may have a record that a DEL in blue must release (INV-3), or
-// one that accounts for the report of a pod (INV-1).
+// The blocks of the default space cannot be read. They may have a record that a DEL in blue must release (INV-3).
 func TestUnreadableSpaceIsNotEmpty(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		wipe(n.lossyNode, n.store.Pools)
@@ -77,10 +76,6 @@ func TestUnreadableSpaceIsNotEmpty(t *testing.T) {
 		n.agent.recovery.Cache.Invalidate()
 		if names, ok := n.spaces.findAttachment(n.t.Context(), del("u1")); ok && !slices.Contains(names, "") {
 			t.Errorf("the DEL searches only %q", names)
-		}
-		blue := n.spaces.find("blue").recovery
-		if blue.RequestComparison(); blue.Compared.Wait(n.t.Context(), time.Second) == nil {
-			t.Error("a comparison goes on")
 		}
 	})
 }
@@ -137,60 +132,42 @@ func TestSpaceWithoutAPoolIsNotStarted(t *testing.T) {
 // Another writer has changed the record, and the sweep must judge what the store has now (INV-8).
 func TestSweepReadsTheStore(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
+		addr := n.book("10.0.0.2", block.Workload, "net.u1", sandboxOwner("u1"))
 		n.start()
-		addr := n.runPod(newPod("u1"))
-		settle()
-		n.giveTo(addr, sandboxOwner("u2"))
-		blocks, err := n.store.Blocks.List(n.t.Context(), datastore.Query{})
+		stale, err := n.listHoldings(n.t.Context())
 		n.must(err)
-		got, err := n.agent.listHoldings(n.t.Context())
-		if err != nil || len(got) != 1 || got[0].Slot != n.record(addr) || got[0].BlockUID != blocks[0].UID || got[0].Block != blocks[0].Key {
-			t.Errorf("got %+v, %v", got, err)
+		n.giveTo(addr, sandboxOwner("u2"))
+		n.must(n.sweeper.Reread(n.t.Context()))
+		got, err := n.listHoldings(n.t.Context())
+		if err != nil || len(got) != 1 || got[0].Owner != sandboxOwner("u2") || got[0].Seq != n.record(addr).Seq {
+			n.t.Fatalf("got %+v, %v", got, err)
 		}
-		stale := n.agent.listCachedHoldings()[0].Release()
-		stale.Seq--
+		settle()
 		n.onCall(failAll)
-		if got, err := n.agent.listHoldings(n.t.Context()); err == nil {
-			t.Errorf("without the store: got %+v", got)
-		}
-		if got, err := n.agent.releaseHoldings(n.t.Context(), []ipam.Release{n.agent.listCachedHoldings()[0].Release()}); err == nil {
-			t.Errorf("a release without the store: got %+v", got)
+		if n.sweeper.Reread(n.t.Context()) == nil || n.sweeper.Detach(n.t.Context(), got[0]) == nil {
+			t.Error("a read or a release succeeds without the store")
 		}
 		n.onCall(nil)
-		if got, err := n.agent.releaseHoldings(n.t.Context(), []ipam.Release{stale}); err != nil || got.Outcomes[0] == block.Released {
-			t.Errorf("an outdated release: %v, %v", got, err)
+		if err := n.sweeper.Detach(n.t.Context(), stale[0]); err != nil || n.record(addr).Active != sandboxOwner("u2") {
+			t.Errorf("an outdated release: %v, and the record is %+v", err, n.record(addr))
 		}
 	})
 }
 
-// The pools appear after the pod. Each space that may have its address must record it, and as a guess (INV-1).
-func TestReportIsAGuessInEachNewSpace(t *testing.T) {
-	for _, hasTwins := range []bool{true, false} {
-		onWiredNode(t, func(n *wiredNode) {
-			wipe(n.lossyNode, n.store.Pools)
-			n.setReady("u1")
-			n.putPod(newPod("u1", twinAddress.String()))
-			n.start()
-			want := []string{"", "u1", ""}
-			spec := pool.Spec{CIDR: netip.PrefixFrom(twinAddress, 32), AddressSpace: "blue", AssignmentMode: pool.Manual}
-			_, err := n.store.Spaces.Pools.Create(n.t.Context(), "lanblue", pool.Pool{Name: "lanblue", Spec: spec.WithDefaults()})
-			n.must(err)
-			settle()
-			if hasTwins {
-				n.createPool("lan", spec.CIDR.String(), 32)
-				want[0] = "u1"
-				settle()
+// The pools appear after a pod without an entry. Each space that may have its address must withhold it (INV-1).
+func TestReportWithholdsInEachNewSpace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newLossyNode(t)
+		n.report(adoptPod("u1", twinAddress.String(), nil))
+		n.createTwins()
+		for _, space := range []string{"", "blue"} {
+			if n.addIn(space, "u2") == nil {
+				t.Errorf("a new pod got the address in space %q", space)
 			}
-			n.wantOwners("after the comparisons", want...)
-			for _, s := range n.spaces.list() {
-				for _, h := range s.listCachedHoldings() {
-					if h.Active.ContainerID != "" {
-						t.Errorf("space %q has the record %+v", s.AddressSpace, h.Slot)
-					}
-				}
-			}
-		})
-	}
+		}
+		settle()
+		n.wantOwners("after the comparisons", "", "", "")
+	})
 }
 
 // No cache has the attachment, so only the store can show that there is nothing to release (INV-10).

@@ -15,7 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
@@ -44,15 +45,6 @@ type space struct {
 	parts []func(context.Context) error
 }
 
-// listCachedHoldings returns the node's allocations as they were last read or written. It makes no call.
-func (s *space) listCachedHoldings() []ipam.Holding {
-	var all []ipam.Holding
-	for _, e := range s.recovery.Cache.LastSeen() {
-		all = append(all, ipam.HoldingsIn(e, s.node)...)
-	}
-	return all
-}
-
 // mayEndWith reports whether a DEL may release h. A record that was made from a pod's report has no container ID,
 // and may lack the interface.
 func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
@@ -76,7 +68,7 @@ type spaces struct {
 	pools    *allPools
 	node     string
 	stateDir string
-	pods     func() []kube.PodState // of this node
+	ledger   *ledger.Ledger
 	build    func(datastore.Store) *space
 	log      *slog.Logger
 
@@ -89,9 +81,9 @@ type spaces struct {
 }
 
 // newSpaces makes no call. The caller opens the default space before any other.
-func newSpaces(store datastore.Store, node, stateDir string, pods func() []kube.PodState, build func(datastore.Store) *space, log *slog.Logger) *spaces {
+func newSpaces(store datastore.Store, node, stateDir string, l *ledger.Ledger, build func(datastore.Store) *space, log *slog.Logger) *spaces {
 	all := &spaces{
-		store: store, node: node, stateDir: stateDir, pods: pods, build: build, log: log,
+		store: store, node: node, stateDir: stateDir, ledger: l, build: build, log: log,
 		changed: wake.New(), discovering: semaphore.NewWeighted(1),
 	}
 	all.pools = &allPools{Table: store.Spaces.Pools, spacesChanged: all.requestSearch}
@@ -194,6 +186,7 @@ func (all *spaces) requestSearch() {
 func (all *spaces) invalidate() {
 	for _, s := range all.list() {
 		s.recovery.Cache.Invalidate()
+		s.recovery.SuspectLoss()
 	}
 	all.requestSearch()
 }
@@ -220,7 +213,7 @@ func (all *spaces) discoverIfDue(ctx context.Context) error {
 
 // OpenUsed implements recovery.Spaces.
 func (all *spaces) OpenUsed(ctx context.Context) error {
-	all.openReported() // a search may have run before the pods were known
+	all.openInLedger() // a search may have run before the ledger was read
 	return all.discoverIfDue(ctx)
 }
 
@@ -230,12 +223,12 @@ func (all *spaces) mayExist() bool {
 	return len(others) > 0 || (!isKnown && hasUsedSpaces(all.stateDir))
 }
 
-// discover opens each space in which the node has blocks, or may have running pods.
+// discover opens each space in which the node has blocks or entries.
 func (all *spaces) discover(ctx context.Context) error {
 	if !all.mayExist() {
 		return nil
 	}
-	all.openReported()
+	all.openInLedger()
 	names, err := listSpacesWithBlocks(ctx, all.store.Spaces, all.node)
 	for _, name := range names {
 		all.open(name)
@@ -243,17 +236,13 @@ func (all *spaces) discover(ctx context.Context) error {
 	return err
 }
 
-// openReported opens each space that has an active pool with an address that a pod of this node reports. The node
-// has no block there if the store has lost it, and then only the recovery of that space can record the address again.
-func (all *spaces) openReported() {
+// openInLedger opens each space that has a pool and an entry. The node has no block there if the store has lost it, and
+// then only the recovery of that space can record the addresses again.
+func (all *spaces) openInLedger() {
 	pools, _ := all.pools.listOutside("")
-	if len(pools) == 0 {
-		return
-	}
-	reported := kube.ListAllReported(all.pods())
-	for _, p := range pools {
-		if p.Status.Allocatable && slices.ContainsFunc(reported, p.Spec.CIDR.Contains) {
-			all.open(p.Spec.AddressSpace)
+	for _, name := range inuse.ListOtherSpaces(pools, "") {
+		if len(all.ledger.Select(func(e ledger.Entry) bool { return e.Space == name })) > 0 {
+			all.open(name)
 		}
 	}
 }
@@ -298,7 +287,7 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 
 func (all *spaces) listForVMs() (list []vms.Space) {
 	for _, s := range all.list() {
-		list = append(list, vms.Space{IPAM: s.recovery.IPAM, VMs: s.vms})
+		list = append(list, vms.Space{IPAM: s.recovery.IPAM, VMs: s.vms, MayAdopt: s.recovery.MayOutlive})
 	}
 	return list
 }

@@ -38,7 +38,7 @@ func secondInterface(space, uid string) agentapi.Attachment {
 
 // addIn sends the ADD of a pod's second interface. The pod then reports the address, as it does with Multus.
 func (n *lossyNode) addIn(space, uid string) error {
-	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}}
+	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid, Node: "node-a"}}
 	n.report(p)
 	reply, err := n.agent.Add(n.t.Context(), agentapi.AddRequest{
 		Attachment: secondInterface(space, uid), Pod: agentapi.Pod{Namespace: p.Namespace, Name: p.Name, UID: uid},
@@ -80,30 +80,20 @@ func inTwins(t *testing.T, test func(n *lossyNode)) {
 
 // The sweep of a restarted agent sees the addresses of all spaces, and releases each in its own space.
 func TestSweepInSpaces(t *testing.T) {
-	inTwins(t, func(n *lossyNode) {
-		n.must(n.addIn("", "u1"))
-		n.must(n.addIn("blue", "u2"))
-		n.must(n.addIn("red", "u3"))
-		n.stop()
-		clear(n.pods)
-		n.start()
-		sweep := func(uids ...string) {
-			held, err := n.agent.listHoldings(n.t.Context())
-			n.must(err)
-			var releases []ipam.Release
-			for _, h := range held {
-				if slices.Contains(uids, h.Slot.Active.PodUID) {
-					releases = append(releases, ipam.Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: h.Slot.Seq, BlockUID: h.BlockUID}})
-				}
-			}
-			got, err := n.agent.releaseHoldings(n.t.Context(), releases)
-			if err != nil || !slices.Equal(got.Outcomes, slices.Repeat([]block.Outcome{block.Released}, len(uids))) {
-				t.Errorf("sweep of %v: %v, %v", uids, got.Outcomes, err)
-			}
+	onWiredNode(t, func(n *wiredNode) {
+		wipe(n.lossyNode, n.store.Pools)
+		n.createTwins()
+		for space, uid := range map[string]string{"": "u1", "blue": "u2", "red": "u3"} {
+			(&lossyNode{t: n.t, store: n.store.Spaces.Open(space)}).book(twinAddress.String(), block.Workload, ipam.SandboxHandle("net", uid), sandboxOwner(uid))
 		}
-		sweep("u2")
+		n.setReady("u1", "u2", "u3")
+		n.runsAllParts = true
+		n.start()
+		n.setReady("u1", "u3")
+		settle()
 		n.wantOwners("after one sweep", "u1", "", "u3")
-		sweep("u1", "u3")
+		n.setReady()
+		settle()
 		n.wantOwners("after both", "", "", "")
 	})
 }
@@ -119,8 +109,14 @@ func TestReportWithARecordCountsInOneSpace(t *testing.T) {
 
 		// The pods now run on another node, and still withhold nothing from the default space.
 		n.stop()
-		n.elsewhere = n.listPods()
+		for _, p := range n.listPods() {
+			p.Node = "node-b"
+			space := &lossyNode{t: n.t, store: n.store.Spaces.Open(map[string]string{"u1": "blue", "u2": "red"}[p.UID])}
+			space.giveTo(twinAddress, with(space.record(twinAddress).Active, func(o *block.Owner) { o.Node = p.Node }))
+			n.elsewhere = append(n.elsewhere, p)
+		}
 		clear(n.pods)
+		n.dir = n.t.TempDir()
 		n.start()
 		n.must(n.addIn("", "u3"))
 	})
@@ -138,32 +134,19 @@ func TestRunningAgentRestoresEachSpace(t *testing.T) {
 	})
 }
 
-// An agent that starts after the loss cannot tell the space of a reported address.
-func TestReportWithoutARecordCountsInAllSpaces(t *testing.T) {
+// After the loss the node has no block in blue or red, so only its entries make the agent open these spaces (INV-1).
+func TestRestartedAgentOpensTheSpacesOfItsEntries(t *testing.T) {
 	inTwins(t, func(n *lossyNode) {
 		backup := n.mem.Snapshot()
 		n.must(n.addIn("blue", "u1"))
 		n.must(n.addIn("red", "u2"))
 		n.stop()
-		second := n.pods["u2"]
-		delete(n.pods, "u2")
 		n.mem.Restore(backup)
 		n.start()
 		settle()
-		n.wantOwners("after the restore", "u1", "u1", "u1")
-
-		n.stop()
-		n.report(second)
-		n.start()
-		settle()
-		if conflicts := n.agent.nodeRecovery.CountConflicts(); conflicts != 0 {
-			t.Errorf("%d conflicts, although the pods may be in different spaces", conflicts)
-		}
-		pod := agentapi.Pod{Namespace: "shop", Name: "pod-u1", UID: "u1"}
-		n.must(n.agent.Del(t.Context(), agentapi.DelRequest{Attachment: secondInterface("blue", "u1"), Pod: pod, AddressSpace: "blue"}))
-		n.wantOwners("after the DEL", "u1", "", "u1") // The wrong guess in red is the only record of u2's address.
-		if err := n.addIn("blue", "u3"); err == nil {
-			t.Error("a new pod got the address of the pod without a record")
-		}
+		n.wantOwners("after the restore", "", "u1", "u2")
+		n.must(n.addIn("", "u3"))
+		n.del("u1", secondInterface("blue", "u1"))
+		n.wantOwners("after the DEL", "u3", "", "u2")
 	})
 }

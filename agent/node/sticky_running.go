@@ -55,7 +55,11 @@ func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 // recovery compares.
 func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 	pods := map[string]kube.PodState{} // by UID
-	for _, p := range a.cluster.SelectPods(podrequest.CanHaveKeeper) {
+	canHaveKeeper := func(p kube.PodState) bool {
+		p.Deleting = false // if its record was rebuilt, its DEL would release the address
+		return podrequest.CanHaveKeeper(p)
+	}
+	for _, p := range a.cluster.SelectPods(canHaveKeeper) {
 		pods[p.UID] = p
 	}
 	if len(pods) == 0 || s.recovery.Compared.IsShut() {
@@ -109,7 +113,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if err != nil {
 			return err
 		}
-		if (tied && !keeping.Pinned) || s.recovery.MustStay(ctx, h, true) {
+		if (tied && !keeping.Pinned) || !s.recovery.MayOutlive(ctx, pod, h) {
 			return nil
 		}
 		if o.Keeper.IsClaim() && rebuilt.Is(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
@@ -144,8 +148,8 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 }
 
 // isDefaultNetworkOfOtherSpace reports whether network is a name that the agent guesses for a pod's first interface, and
-// the node's default network is not in this address space. Any other name comes from the journal, which also proves the
-// space. Without a readable configuration the default network is in the default space.
+// the node's default network is not in this address space. Without a readable
+// configuration the default network is in the default space.
 func (a *Agent) isDefaultNetworkOfOtherSpace(network, space string) bool {
 	conf, _ := install.Host{ConfDir: a.settings.ConfDir}.ReadPodConf() // the NodeReport has the error
 	ofPods := podnetwork.Parse(report.RenderConfig(conf.Text))

@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -58,7 +58,7 @@ func TestStickyAddressWaitsForItsLastUser(t *testing.T) {
 			n.agent.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		}, false},
 		"the routes cannot be read": {func(n *wiredNode) {
-			n.agent.Cluster = with(n.agent.Cluster.(podrequest.Surroundings), func(s *podrequest.Surroundings) {
+			n.agent.Cluster = with(n.agent.Cluster.(recovery.Cluster), func(s *recovery.Cluster) {
 				s.PodLink = func(netip.Addr) (string, error) { return "", errors.ErrUnsupported }
 			})
 		}, false},
@@ -161,7 +161,7 @@ func TestAddressOfARunningPodBecomesSticky(t *testing.T) {
 		}, block.Sticky},
 		"it does not ask":       {func(_ *wiredNode, p *corev1.Pod) { clear(p.Annotations) }, block.Workload},
 		"a faulty annotation":   {func(_ *wiredNode, p *corev1.Pod) { p.Annotations[annotation.PinnedKey] = "?" }, block.Workload},
-		"it is being deleted":   {func(_ *wiredNode, p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, block.Workload},
+		"it is being deleted":   {func(_ *wiredNode, p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, block.Sticky},
 		"its successor asks":    {func(_ *wiredNode, p *corev1.Pod) { p.UID = "u2" }, block.Workload},
 		"tied to nodes":         {func(n *wiredNode, _ *corev1.Pod) { tieToNodes(n) }, block.Workload},
 		"tied to nodes, pinned": {func(n *wiredNode, p *corev1.Pod) { tieToNodes(n); p.Annotations[annotation.PinnedKey] = "true" }, block.Sticky},
@@ -323,9 +323,9 @@ func TestRebuiltRecordInAnotherSpace(t *testing.T) {
 		network  string
 		isSticky bool
 	}{
-		"the node's default network":          {network: "pods"},
-		"the guess without a configuration":   {network: ipam.DefaultNetwork},
-		"a network that the journal has told": {network: "netblue", isSticky: true},
+		"the node's default network":        {network: "pods"},
+		"the guess without a configuration": {network: ipam.DefaultNetwork},
+		"a network of that space":           {network: "netblue", isSticky: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onWiredNode(t, func(n *wiredNode) {

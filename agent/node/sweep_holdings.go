@@ -5,72 +5,98 @@
 package node
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"net/netip"
-	"slices"
+	"time"
 
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 )
 
-// listHoldings returns the node's allocations in all address spaces, for the sweep.
-func (s *backend) listHoldings(ctx context.Context) (all []sweep.Holding, err error) {
-	leave, err := s.lockHost(ctx)
+// rereadBlocks compares the caches of all address spaces with the store, and then with the ledger.
+func (s *backend) rereadBlocks(ctx context.Context) error {
+	return s.Router.ForEach(ctx, func(of direct.Space) error { return s.findSpace(of.AddressSpace).recovery.Reread(ctx) })
+}
+
+// listHoldings returns what the ledger and the caches of all address spaces give to this node, for the sweep.
+func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err error) {
+	leave, err := a.lockHost(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	err = s.Router.ForEach(ctx, func(space direct.Space) error {
-		if err := s.findSpace(space.AddressSpace).recovery.Cache.Reread(ctx); err != nil {
-			return err
+	type place struct {
+		key  ledger.Key
+		addr netip.Addr
+	}
+	index := map[place]int{}
+	for _, e := range a.backend.ledger.Select(func(ledger.Entry) bool { return true }) {
+		for _, address := range e.Addresses {
+			index[place{e.Key, address.Addr}] = len(all)
+			all = append(all, sweep.Holding{
+				Space: e.Space, Addr: address.Addr, Owner: e.Owner(a.settings.Name), Type: block.Workload, Seq: address.Seq, HasEntry: true, WasListed: e.WasListed,
+			})
 		}
-		held, err := space.Client.OwnHoldings(ctx, s.Node.Name)
-		for _, h := range held {
-			all = append(all, sweep.Holding{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
+	}
+	for _, space := range a.spaces.list() {
+		for _, h := range space.recovery.ListCached() {
+			for _, o := range []block.Owner{h.Active, h.Alternate} {
+				// No DEL ends an ordinary record without a sandbox that a user of the library has made.
+				isOfLibrary := o.ContainerID == "" && h.Type.EndsWithSandbox() && !rebuilt.Is(h.Slot)
+				if o.Node != a.settings.Name || h.Unknown() || isOfLibrary {
+					continue
+				}
+				if i, hasEntry := index[place{ledger.EntryOf(space.AddressSpace, o).Key, h.Addr}]; hasEntry {
+					all[i].Type = h.Type
+					continue
+				}
+				changedAt := time.Unix(0, int64(h.Seq)) // a sequence number is never earlier than its write (INV-15)
+				all = append(all, sweep.Holding{Space: space.AddressSpace, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(changedAt)})
+			}
 		}
-		return err
-	})
-	return all, err
+	}
+	return all, nil
 }
 
-// releaseHoldings is ReleaseIPs for allocations from listHoldings. The UID of a block tells its address space.
-func (s *backend) releaseHoldings(ctx context.Context, releases []ipam.Release) (ipam.Released, error) {
+func (s *backend) markListed(ctx context.Context, isListed func(containerID string) bool) error {
 	leave, err := s.lockHost(ctx)
 	if err != nil {
-		return ipam.Released{}, err
+		return err
 	}
 	defer leave()
-	indexes := map[*space][]int{} // the places in releases
-	for i, r := range releases {
-		space := s.findSpaceOfBlock(r.BlockUID)
-		indexes[space] = append(indexes[space], i)
-	}
-	all := ipam.Released{Outcomes: make([]block.Outcome, len(releases))}
-	for space, index := range indexes {
-		var own []ipam.Release
-		for _, i := range index {
-			own = append(own, releases[i])
-		}
-		released, errSpace := space.recovery.IPAM.ReleaseIPs(ctx, own)
-		err = errors.Join(err, errSpace)
-		for n, outcome := range released.Outcomes {
-			all.Outcomes[index[n]] = outcome
-		}
-	}
-	return all, err
+	return s.ledger.MarkListed(isListed)
 }
 
-// findSpaceOfBlock returns the space whose cache has the block, or else the default space. A release that names the
-// UID of its block has no effect in a wrong space.
-func (s *backend) findSpaceOfBlock(uid string) *space {
-	for _, space := range s.spaces.list() {
-		if slices.ContainsFunc(space.recovery.Cache.LastSeen(), func(e datastore.Entry[netip.Prefix, block.Block]) bool { return e.UID == uid }) {
-			return space
-		}
+// unnamed stands in a DEL for the network or the sandbox that a record lacks. The pod's UID then finds the record.
+const unnamed = "unknown"
+
+// detachLost serves the DEL that a sandbox never had.
+func (s *backend) detachLost(ctx context.Context, h sweep.Holding) error {
+	o := h.Owner
+	r := agentapi.DelRequest{
+		Attachment: agentapi.Attachment{Network: cmp.Or(o.Network, unnamed), ContainerID: cmp.Or(o.ContainerID, unnamed), IfName: o.IfName},
+		Pod:        agentapi.Pod{Namespace: o.Namespace, Name: o.Pod, UID: o.PodUID}, AddressSpace: h.Space,
 	}
-	return s.space
+	leave, err := s.turns.take(ctx, r.Attachment)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	s.dels.forget(r.Attachment, "") // whatever an earlier DEL has released, something is left
+	return s.detach(ctx, r)
+}
+
+// listAlivePods is sweep.Sweeper.ListAlive.
+func (a *Agent) listAlivePods() map[string]bool {
+	uids := map[string]bool{}
+	for _, p := range a.cluster.SelectPods(kube.PodState.IsAlive) {
+		uids[cmp.Or(p.ConfigHash(), p.UID)] = true
+	}
+	return uids
 }

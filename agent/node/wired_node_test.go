@@ -21,6 +21,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
@@ -31,6 +32,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
@@ -44,6 +46,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
+	"github.com/allod/allod/vmipam"
 )
 
 const (
@@ -151,8 +154,10 @@ func newPod(uid string, addrs ...string) *corev1.Pod {
 type wiredNode struct {
 	*lossyNode
 	*Agent
-	api *apiServer
-	dir string
+	api          *apiServer
+	runsAllParts bool // the next agent also runs its sweep, its queues and its monitor of VMs
+	bootID       string
+	bootedAt     time.Time
 
 	// lossyNode.mu guards these fields.
 	readySandboxes map[string]sweep.Sandbox // nil: no runtime can tell
@@ -166,7 +171,8 @@ type wiredNode struct {
 func onWiredNode(t *testing.T, test func(n *wiredNode)) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := memstore.New(memstore.Options{})
-		n := &wiredNode{lossyNode: &lossyNode{t: t, mem: mem, store: mem.Store(), stop: func() {}}, api: &apiServer{objects: map[string]any{}}, dir: t.TempDir()}
+		n := &wiredNode{lossyNode: &lossyNode{t: t, mem: mem, store: mem.Store(), stop: func() {}, dir: t.TempDir()}, api: &apiServer{objects: map[string]any{}}}
+		n.bootID, n.bootedAt = "first", time.Now().Add(-time.Hour)
 		n.setNodeReady(corev1.ConditionTrue)
 		n.api.set(namespacePath, corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: "shop", UID: "shop"}})
 		n.createPool("p", "10.0.0.0/29", 29)
@@ -212,10 +218,17 @@ func (n *wiredNode) start() {
 	})
 	a.settings.PodUID = "agent"
 	a.buildAllocator(store, []sweep.Source{wiredRuntime{n: n}})
-	a.facts.PodChanged = a.backend.nodeRecovery.NotePod
+	a.facts.PodsChanged = a.hurrySweep
+	a.monitor.Arrivals = noArrivals{}
+	runs := []func(context.Context) error{a.spaces.run}
+	if n.runsAllParts {
+		runs = a.listAllocatorParts()
+	}
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var parts sync.WaitGroup
-	parts.Go(func() { _ = a.spaces.run(ctx) })
+	for _, run := range runs {
+		parts.Go(func() { _ = run(ctx) })
+	}
 	parts.Go(func() { _ = a.facts.Run(ctx) })
 	n.Agent, n.agent, n.stop = a, a.backend, func() { cancel(); parts.Wait() }
 	settle()
@@ -224,6 +237,7 @@ func (n *wiredNode) start() {
 // describeMachine returns a machine that has the host's addresses, routes and interfaces of n.
 func (n *wiredNode) describeMachine() machine {
 	return machine{
+		bootID: n.bootID, uptime: func() time.Duration { return time.Since(n.bootedAt) },
 		addrs: func() (addrs []netip.Addr, _ error) {
 			n.locked(func() { addrs = n.ownAddrs })
 			return addrs, nil
@@ -241,6 +255,14 @@ func (n *wiredNode) describeMachine() machine {
 	}
 }
 
+type noArrivals struct{}
+
+func (noArrivals) Run(context.Context) {}
+
+func (noArrivals) Get(string) (vmi vmipam.Instance, is, current bool) { return vmi, false, true }
+
+func (noArrivals) Gone() <-chan struct{} { return nil }
+
 // wiredRuntime is a container runtime that lists the sandboxes of a wiredNode, and that of the agent.
 type wiredRuntime struct {
 	sweep.Source
@@ -255,6 +277,11 @@ func (r wiredRuntime) List(context.Context) ([]sweep.Sandbox, error) {
 		return nil, sweep.ErrNoSocket
 	}
 	return append(slices.Collect(maps.Values(ready)), sweep.Sandbox{ID: "agent", PodUID: "agent", Ready: true}), nil
+}
+
+func (r wiredRuntime) Gone(ctx context.Context, id string) (bool, error) {
+	all, err := r.List(ctx)
+	return !slices.ContainsFunc(all, func(s sweep.Sandbox) bool { return s.ID == id }), err
 }
 
 // setReady gives each of the pods a READY sandbox, whose ID is the pod's UID.
@@ -315,6 +342,25 @@ func (n *lossyNode) book(addr string, kind block.Type, handle block.HandleID, o 
 	b := ipam.Booking{Addr: netip.MustParseAddr(addr), Handle: handle, Type: kind, Owner: o}
 	n.must(ipam.New(n.store, ipam.Options{}).Book(n.t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{b})[0])
 	return b.Addr
+}
+
+// bookReport writes the record that a pool's activation makes from the report of a pod.
+func (n *lossyNode) bookReport(addr string, p *corev1.Pod, ifName string) netip.Addr {
+	n.t.Helper()
+	o := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: string(p.UID), IfName: ifName, Node: "node-a"}
+	return n.book(addr, block.Workload, ipam.WorkloadHandle(o.Namespace, o.Pod), o)
+}
+
+// enter writes the entry that an ADD of the sandbox o would leave, without a record. The entry is newer than any record so far.
+func (n *lossyNode) enter(space, addr string, o block.Owner) {
+	n.t.Helper()
+	lock := direct.HostLock{Path: filepath.Join(n.dir, "host.lock")}
+	release, err := lock.Exclusive(n.t.Context())
+	n.must(err)
+	defer release()
+	e := ledger.EntryOf(space, o)
+	e.Addresses = []ledger.Address{{Addr: netip.MustParseAddr(addr), BlockUID: "lost", Seq: uint64(time.Now().Add(time.Second).UnixNano())}}
+	n.must(ledger.New(lock.Path, "first", slog.New(slog.DiscardHandler)).Put(e))
 }
 
 // record returns the record of an address, on whichever node its owner is.

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
@@ -79,7 +80,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 	markers, _ := filepath.Glob(r.inRunDir(direct.MarkerPattern)) // a bad pattern matches nothing
 	own := slices.Concat(markers, []string{r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyFileName), r.inRunDir(journal.MarkerName), r.socketLockPath(), hostLock})
 	probes, _ := filepath.Glob(hostLock + plugin.ProbeMarkerInfix + "*")
-	own = append(append(own, probes...), hostLock+plugin.BridgeLockSuffix)
+	own = append(append(own, probes...), hostLock+plugin.BridgeLockSuffix, ledger.Dir(hostLock))
 	return r.removeDir(r.settings.RunDir, own, nil)
 }
 

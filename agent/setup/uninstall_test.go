@@ -128,12 +128,12 @@ func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 func lived(t *testing.T, r *run) string {
 	t.Helper()
 	run, state := r.settings.RunDir, r.settings.StateDir
-	for _, dir := range []string{run, run + "/../crio", run + "/../nri", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp", state + "/history"} {
+	for _, dir := range []string{run + "/host.lock.ledger", run + "/../crio", run + "/../nri", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp", state + "/history"} {
 		must(t, os.MkdirAll(dir, 0o700))
 	}
 	for _, file := range []string{
 		run + "/agent.sock", run + "/agent.sock.lock", run + "/host.lock", run + "/network-ready", run + "/../containerd/containerd.sock",
-		run + "/history-incomplete", state + "/history/changes-000001.jsonl",
+		run + "/host.lock.ledger/entry.json", run + "/history-incomplete", state + "/history/changes-000001.jsonl",
 		state + "/wireguard.key", state + "/.wireguard.key123", state + "/del/tmp/." + strings.Repeat("a", 64) + ".json123",
 	} {
 		must(t, os.WriteFile(file, nil, 0o600))

@@ -14,6 +14,7 @@ import (
 	"strconv"
 
 	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -203,7 +204,7 @@ func useOf(i containers.Interface, o block.Owner) usage.Use {
 	if !i.OnHost && slices.Contains(i.Containers, o.ContainerID) {
 		a.Network, a.ContainerID = o.Network, o.ContainerID
 	}
-	return usage.Use{Addr: i.Addr, Owner: block.Owner{Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName}, Evidence: usage.Proven}
+	return usage.Use{Addr: i.Addr, Owner: block.Owner{Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName}}
 }
 
 // groupByAddress returns one candidate for each address, with the first interface of each network
@@ -261,10 +262,9 @@ func (r records) isRecorded(slot block.Slot, guests []containers.Interface, isLo
 	case slot.Active.Network == recoveredNetwork || len(guests) > 1:
 		return slot.Active.Attachment() == ownerFor(guests)
 	case relation == usage.OfAnother:
-		// Nothing ties the record to the guest. It is believed unless the store is an older copy, or the
-		// recorded container was found in another namespace.
-		_, isDisplaced := u.Displace(slot, usage.Facts{HasSandboxEnded: r.isOutdated || isLocated})
-		return !isDisplaced
+		// Nothing ties the record to the guest. It is believed unless the store is an older copy, the
+		// recorded container was found in another namespace, or no ADD has written it.
+		return !r.isOutdated && !isLocated && !rebuilt.Is(slot)
 	}
 	return relation == usage.Recorded || !r.isOutdated // The container may have renamed its interface.
 }

@@ -40,11 +40,13 @@ type Cluster interface {
 	NodeLabels(ctx context.Context) (map[string]string, error)
 }
 
-// sandboxChecker is a Cluster that can tell whether a pod still uses an address after the DEL of one of its sandboxes.
+// sandboxChecker is a Cluster that knows which sandboxes of the node have which addresses.
 type sandboxChecker interface {
+	// BeginDel is called before a DEL asks the store.
+	BeginDel(r agentapi.DelRequest) error
 	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
-	// ListStillUsed returns the attachments that a GC must keep although they are not valid.
-	ListStillUsed(ctx context.Context, r agentapi.GCRequest) ([]block.Attachment, error)
+	// BeginGC is BeginDel for a GC. It returns the attachments whose records must stay although they are not valid.
+	BeginGC(ctx context.Context, r agentapi.GCRequest) ([]block.Attachment, error)
 }
 
 // delChecker is the ipam.DetachRequest.Checker of one DEL.
@@ -258,11 +260,16 @@ func (s *Service) Del(ctx context.Context, r agentapi.DelRequest) error {
 func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.Addr, error) {
 	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
+	if checker, ok := s.Cluster.(sandboxChecker); ok {
+		if err := checker.BeginDel(r); err != nil {
+			return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
+		}
+	}
 	var had []netip.Addr
 	err := s.forEachService(ctx, &r, func(space *Service) error {
 		detach := ipam.DetachRequest{Attachment: toBlockAttachment(r.Attachment), Node: s.Node.Name}
 		// In another space, a record without the sandbox is a wrong guess from the pod's report. It may be the
-		// only record of another pod's address, so the collector hands it over or releases it.
+		// only record of another pod's address, so it is left to the agent and the collector.
 		if s.Router == nil || space.AddressSpace == r.AddressSpace {
 			detach.Namespace, detach.Pod, detach.PodUID = r.Pod.Namespace, r.Pod.Name, r.Pod.UID
 		}
@@ -292,7 +299,7 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 		var stillUsed []block.Attachment
 		if checker, ok := space.Cluster.(sandboxChecker); ok {
 			var err error
-			if stillUsed, err = checker.ListStillUsed(ctx, r); err != nil {
+			if stillUsed, err = checker.BeginGC(ctx, r); err != nil {
 				return err
 			}
 		}

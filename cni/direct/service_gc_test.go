@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// stillUsedCluster answers only the question of a GC.
+// stillUsedCluster answers only at the beginning of a GC or a DEL.
 type stillUsedCluster struct {
 	Cluster
 	sandboxChecker
@@ -22,7 +22,7 @@ type stillUsedCluster struct {
 	err  error
 }
 
-func (c stillUsedCluster) ListStillUsed(context.Context, agentapi.GCRequest) ([]block.Attachment, error) {
+func (c stillUsedCluster) BeginGC(context.Context, agentapi.GCRequest) ([]block.Attachment, error) {
 	return c.used, c.err
 }
 
@@ -50,5 +50,18 @@ func TestGCKeepsWhatMayStillBeUsed(t *testing.T) {
 				t.Errorf("the store has %v, want %v", got, tt.want)
 			}
 		})
+	}
+}
+
+func (c stillUsedCluster) BeginDel(agentapi.DelRequest) error { return c.err }
+
+// An entry that outlived its DEL would bring the record back, so the DEL fails and is repeated (INV-3).
+func TestDelReleasesNothingIfItCannotBegin(t *testing.T) {
+	s, mem, _ := service(t)
+	add(t, s, "c1")
+	s.Cluster = stillUsedCluster{err: errors.New("the disk is read-only")}
+	_, err := s.Release(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")})
+	if got := held(t, mem); err == nil || len(got) != 1 {
+		t.Errorf("DEL: %v, and the store has %v", err, got)
 	}
 }

@@ -31,7 +31,7 @@ func (a *audit) checkAffinity(affinity snapshot.Affinity) {
 	if !ok {
 		switch affinity.State {
 		case datastore.Confirmed:
-			a.reportMissingBlock(object, affinity.Key.Owner)
+			a.reportLostBlock(object, affinity.Key, "does not exist")
 		case datastore.Pending:
 			a.add(AffinityPending, object, "it is pending and its block does not exist yet")
 		default:
@@ -65,6 +65,8 @@ func (a *audit) checkForeignAffinity(foreign snapshot.Affinity, b block.Block, o
 	switch {
 	case foreign.State == datastore.Pending:
 		a.add(AffinityPending, object, "it is pending, the block names %s", holder)
+	case foreign.State == datastore.Confirmed && b.Affinity.IsZero() && a.isOfClusterNode(foreign.Key):
+		a.reportLostBlock(object, foreign.Key, "belongs to no node")
 	case areBothConfirmed && foreign.BlockSeq >= current.BlockSeq:
 		a.add(AffinityAmbiguous, object, "it is confirmed at sequence %d, the block names %s, confirmed at %d",
 			foreign.BlockSeq, holder, current.BlockSeq)

@@ -2,9 +2,19 @@
 
 package audit
 
-import "github.com/allod/allod/ipam/block"
+import (
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
 
-// reportMissingBlock reports a confirmed affinity whose block does not exist.
-func (a *audit) reportMissingBlock(affinity string, owner block.Affinity) {
-	a.add(BlockMissing, affinity, "it is confirmed and its block does not exist").adviseOnVirtualBlock(owner)
+// reportLostBlock reports a confirmed affinity whose block is missing or has no home. state says which.
+func (a *audit) reportLostBlock(affinity string, k datastore.AffinityKey, state string) {
+	if a.isOfClusterNode(k) {
+		state += ", so the block is closed until node " + k.Owner.Name + " records it again"
+	}
+	a.add(BlockMissing, affinity, "it is confirmed and its block %s", state).adviseOnVirtualBlock(k.Owner)
+}
+
+func (a *audit) isOfClusterNode(k datastore.AffinityKey) bool {
+	return !a.Embedded && k.Owner.Type == block.HostAffinity
 }

@@ -201,8 +201,9 @@ var kinds = map[Code]advice{
 	},
 	BlockMissing: {
 		severity: SeverityProblem,
-		why:      "the record of the block's IP addresses is lost, so IPs that are still in use on that node could be allocated again",
-		action:   "check again in a minute: the collector and the node's agent record the addresses of running pods again. If the problem remains, make sure that both run. If no pod has an IP in the block, the collector deletes the affinity after the grace period",
+		why:      "the record of the block's IP addresses is lost, and only its node knows which are in use, so other nodes get no new IP from it",
+		action:   "make sure that the node's agent runs, and check again in a minute. If the machine is off, delete the Node or give it the taint node.kubernetes.io/out-of-service; the collector then opens the block within minutes. Do not delete the affinity",
+		embedded: `apply the pool again with "allod-agent apply -f", which records the addresses of running containers`,
 	},
 	AffinityPending: {
 		severity: SeverityNotice,
@@ -303,7 +304,7 @@ var kinds = map[Code]advice{
 	UsedNotAllocated: {
 		severity: SeverityProblem,
 		why:      "the next pod can get the same IP address",
-		action:   "check again in a minute: the collector and the node's agent record the IPs in use when they start and after records were lost. If the problem remains, make sure that the collector runs, and restart that agent. As a last resort delete the pod, so that it gets a recorded IP",
+		action:   "make sure that the agent of the pod's node runs, and check again in a minute: only that agent records the IP again, and only if the pod has it from Allod. If the problem remains, delete the pod, so that it gets a recorded IP",
 		embedded: "apply the pool again with \"allod-agent apply -f\", which records the address; if Allod did not allocate it, reserve it",
 	},
 	UsedByAnother: {
@@ -327,7 +328,7 @@ var kinds = map[Code]advice{
 		severity:  SeverityProblem,
 		why:       "the pod's CNI DEL was lost, so an IP address that outlives the pod still counts as in use on the pod's node",
 		action:    "start the collector (allod-gc). Do not release the address: it belongs to the VM, or to the next pod",
-		collected: "nothing: after the grace period the collector removes the pod from the record, and the IP remains allocated",
+		collected: "nothing if the node's agent runs: it removes the pod from the record once its sandbox is gone. Otherwise start it, or the collector does that after the grace period. The IP remains allocated",
 	},
 	HandleIncomplete: {
 		severity:  SeverityProblem,

@@ -275,7 +275,7 @@ var objectCases = []struct {
 		plant: func(_ *testing.T, s *stage) {
 			s.Affinities = append(s.Affinities, snapshottest.Claim("node-b", "10.64.0.72/29", datastore.Confirmed, 5))
 		},
-		want: []finding{{BlockMissing, "affinity 10.64.0.72/29 of host:node-b", "it is confirmed and its block does not exist"}},
+		want: []finding{{BlockMissing, "affinity 10.64.0.72/29 of host:node-b", "it is confirmed and its block does not exist, so the block is closed until node node-b records it again"}},
 	},
 	{
 		name: "release cut short after the block went",
@@ -318,7 +318,7 @@ var objectCases = []struct {
 		plant: func(t *testing.T, s *stage) {
 			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Affinity, w.ClaimedAt = "", "" }))
 		},
-		want: []finding{{AffinityStale, "affinity 10.64.0.64/29 of host:node-a", "it is confirmed, the block names nobody"}},
+		want: []finding{{BlockMissing, "affinity 10.64.0.64/29 of host:node-a", "it is confirmed and its block belongs to no node, so the block is closed until node node-a records it again"}},
 	},
 	{
 		name: "case D10 overlapping pools",

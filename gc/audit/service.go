@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -92,7 +93,7 @@ func (a *audit) checkShownAddress(s Service, addr netip.Addr, places []snapshot.
 	}
 	object, slot := "service "+s.Name, at.Slot
 	allocated := slot.State == block.Allocated
-	isSetAside := len(places) == 0 || at.ReservedBy(a.Reserved()) != "" // outside all pools, or reserved
+	isSetAside := len(places) == 0 || (at.ReservedBy(a.Reserved()) != "" && !withheld.Has(a.Reservations, at.Addr)) // outside all pools, or reserved
 	isServed := func(other Service) bool { return other.Served }
 	if isSetAside && !allocated && !slices.ContainsFunc(shownBy, isServed) {
 		return // another program assigns the address, and has its own rules for sharing

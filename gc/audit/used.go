@@ -14,7 +14,9 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -104,7 +106,9 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 		}
 	}
 	user := useOf(p).Owner
-	if f.Owners(gc.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] == gc.Terminating {
+	isWithheld := withheld.Has(a.Reservations, addr)
+	isEnding := f.Owners(gc.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] == gc.Terminating
+	if isEnding && !isWithheld {
 		return // a pod reports its address until it is gone, and the address may be released before
 	}
 	object := "address " + addr.String()
@@ -119,8 +123,22 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 		return
 	case permit.Request{}.Judge(places[0].Pool, addr, permit.InUse).Cause == permit.Gateway:
 		found = a.addReportedGateway(p, addr, places[0].Pool)
+	case isWithheld:
+		found = a.add(UsedNotAllocated, object, "used by %s, and not recorded for it", pod)
 	default:
 		found = a.add(UsedNotAllocated, object, "used by %s, and %s in the store", pod, places[0].State(a.Snapshot))
+	}
+	if isWithheld {
+		found.What += "; the IP is withheld"
+		end := "The IP is withheld " + withheld.DescribeEnd(plaintext.Line(p.Node))
+		hasSecondUser := other != nil && (!other.Slot.Outlives() || len(other.Slot.Sandboxes()) > 0)
+		if isEnding || !hasSecondUser {
+			found.Why, found.Action = "no other pod gets the same IP address while this pod may have it", "make sure that the node's agent runs"
+		}
+		found.Action += ". " + end
+	}
+	if isEnding {
+		found.Severity = SeverityNotice
 	}
 	found.Addr, found.Allocation, found.UsedBy = addr, other, &user
 }
@@ -144,7 +162,7 @@ func isAllocatedToPod(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) b
 }
 
 func useOf(p kubefacts.Pod) usage.Use {
-	return usage.Use{Owner: block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}, Evidence: usage.Reported}
+	return usage.Use{Owner: block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}}
 }
 
 // mayHaveSeveralUsers reports whether several pods can rightly report an address. checkUsedAddress judges

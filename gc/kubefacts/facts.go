@@ -239,7 +239,8 @@ func (f *Facts) MayLackSandbox(namespace, name string) bool {
 }
 
 // Used returns the cached pods, in no order. Finished pods are left out, because they use no
-// address, even if they report some.
+// address, even if they report some. The annotation of a pod without a node or a sandbox is copied or outdated, and
+// is ignored.
 func (f *Facts) Used() iter.Seq[Pod] {
 	return func(yield func(Pod) bool) {
 		for _, p := range f.pods.All() {
@@ -255,6 +256,10 @@ func (f *Facts) Used() iter.Seq[Pod] {
 				if !slices.Contains(addrs, a) {
 					addrs = append(addrs, a)
 				}
+			}
+			lacksSandbox := p.lacksSandbox && !p.deleting && f.Node(p.node.Value()) != gc.Silent
+			if p.node.Value() == "" || lacksSandbox {
+				addrs = addrs[:min(len(addrs), int(p.inStatus))]
 			}
 			used := Pod{
 				Namespace: p.namespace.Value(), Name: p.name, UID: id, Node: p.node.Value(),

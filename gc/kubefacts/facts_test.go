@@ -324,6 +324,7 @@ func TestMayLackSandbox(t *testing.T) {
 	}{
 		"it runs":             {condition(corev1.ConditionTrue), false},
 		"it has no condition": {func(*corev1.Pod) {}, false},
+		"no sandbox, no IP":   {func(p *corev1.Pod) { condition(corev1.ConditionFalse)(p); p.Status.PodIPs = nil }, true},
 		"it has no sandbox":   {condition(corev1.ConditionFalse), true},
 		"it is being deleted": {func(p *corev1.Pod) { p.DeletionTimestamp = new(metav1.Now()) }, true},
 	} {

@@ -60,7 +60,7 @@ type podFields struct {
 	finished      bool // Succeeded or Failed; both are final
 	running       bool // it reports the addresses of a sandbox
 	deleting      bool
-	lacksSandbox  bool          // although it reports addresses
+	lacksSandbox  bool          // whatever addresses it reports
 	hasClaims     bool          // it has ResourceClaims
 	inStatus      uint8         // so many of the addresses come from the status, and the rest from an annotation
 	first         [2]netip.Addr // reported addresses on all networks
@@ -88,7 +88,7 @@ func podOf(o *corev1.Pod) pod {
 	p.finished = podstatus.HasEnded(o)
 	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
 	p.running = len(o.Status.PodIPs) > 0
-	p.lacksSandbox = p.running && podstatus.LacksSandbox(o)
+	p.lacksSandbox = podstatus.LacksSandbox(o)
 	report := podstatus.Read(o)
 	p.hasUnreadable, p.inStatus = report.HasUnreadable, uint8(len(report.IPs))
 	addrs := report.IPs

@@ -10,15 +10,13 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 )
 
 var (
-	_ gc.ReportFacts      = (*Facts)(nil)
-	_ gc.InterfaceFacts   = (*Facts)(nil)
-	_ owner.ReportChanges = (*Facts)(nil)
+	_ gc.ReportFacts    = (*Facts)(nil)
+	_ gc.InterfaceFacts = (*Facts)(nil)
 )
 
 // Reported implements gc.ReportFacts.

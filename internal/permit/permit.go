@@ -124,3 +124,12 @@ func (r Request) Skipped(selected pool.Pool, unassignable pool.Unassignable) poo
 func IsLeftToOthers(p pool.Pool, addr netip.Addr) bool {
 	return slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) && !p.Spec.Allows(pool.UseWorkload) && p.Spec.IsOutsideRanges(addr)
 }
+
+// IsAdmitted reports whether the selectors of p and of the range of addr admit the namespace and the owner of r,
+// whatever the state of the pool is.
+func (r Request) IsAdmitted(p pool.Pool, addr netip.Addr) bool {
+	open := openPool(p)
+	open.Spec.NamespaceSelector = p.Spec.NamespaceSelector
+	request := pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
+	return len(pool.Select([]pool.Pool{open}, request).Pools) > 0
+}

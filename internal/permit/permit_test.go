@@ -149,3 +149,26 @@ func TestGatewayOfAWaitingEdit(t *testing.T) {
 		}
 	}
 }
+
+// Only the selectors for namespaces and owners decide whom a pool admits.
+func TestIsAdmitted(t *testing.T) {
+	for name, tt := range map[string]struct {
+		addr string
+		edit func(*pool.Pool)
+		want bool
+	}{
+		"a named range":          {"10.0.0.10", func(*pool.Pool) {}, true},
+		"outside all ranges":     {"10.0.0.50", func(*pool.Pool) {}, true},
+		"an inactive pool":       {"10.0.0.2", func(p *pool.Pool) { p.Status = pool.Status{} }, true},
+		"a pool of other nodes":  {"10.0.0.2", func(p *pool.Pool) { p.Spec.NodeSelector = "rack=9" }, true},
+		"another tenant's range": {"10.0.0.20", func(*pool.Pool) {}, false},
+		"another tenant's pool":  {"10.0.0.2", func(p *pool.Pool) { p.Spec.NamespaceSelector = "team=other" }, false},
+		"a range for Services":   {"10.0.0.30", func(*pool.Pool) {}, false},
+	} {
+		p := lan()
+		tt.edit(&p)
+		if got := ofPod().IsAdmitted(p, netip.MustParseAddr(tt.addr)); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -74,15 +74,19 @@ func skipOtherRanges(_ Request, selected pool.Pool, u pool.Unassignable) pool.Un
 
 // selectRanges asks [pool.Select] about the ranges of p alone, whatever the state and the selectors of the pool are.
 func (r Request) selectRanges(p pool.Pool, requested []string, addr netip.Addr) []pool.AddressRange {
-	open := pool.Pool{
-		Name: p.Name, FormerCIDRs: p.FormerCIDRs, Status: pool.Status{Allocatable: true, Finalizer: true},
-		Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AllowedUses: p.Spec.AllowedUses, Ranges: p.Spec.Ranges},
-	}
 	request := pool.Request{Family: p.Family(), Requested: requested, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
-	if selected := pool.Select([]pool.Pool{open}, request).Pools; len(selected) > 0 {
+	if selected := pool.Select([]pool.Pool{openPool(p)}, request).Pools; len(selected) > 0 {
 		return selected[0].Spec.Ranges
 	}
 	return nil
+}
+
+// openPool returns an active pool with the addresses and the ranges of p, and without selectors of its own.
+func openPool(p pool.Pool) pool.Pool {
+	return pool.Pool{
+		Name: p.Name, FormerCIDRs: p.FormerCIDRs, Status: pool.Status{Allocatable: true, Finalizer: true},
+		Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AllowedUses: p.Spec.AllowedUses, Ranges: p.Spec.Ranges},
+	}
 }
 
 func checkGateway(_ Request, p pool.Pool, addr netip.Addr) string {

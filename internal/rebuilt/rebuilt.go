@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package rebuilt has the rules for a record that no ADD has written. Allod makes such a record from the report of a
-// pod, after the store has lost the original.
+// running pod when a pool becomes active. Older versions also made them after a loss.
 //
 // A rebuilt record is a guess. The report may be that of an earlier sandbox. It names neither the sandbox nor the
 // address space, and at best suggests the name of the network. The record keeps the handle of its pod until an ADD
@@ -46,13 +46,6 @@ func IsOfInterface(o block.Owner, podUID string, a block.Attachment) bool {
 		return o.Network == a.Network
 	}
 	return o.IfName == a.IfName
-}
-
-// CanComplete reports whether user knows a network, an interface or a sandbox that the record s of the same pod lacks.
-func CanComplete(s block.Slot, user block.Owner) bool {
-	lacks := func(recorded, known string) bool { return recorded == "" && known != "" }
-	o := s.Active
-	return Is(s) && (lacks(o.Network, user.Network) || lacks(o.IfName, user.IfName) || lacks(o.ContainerID, user.ContainerID))
 }
 
 // IsFromReport reports whether a slot was recorded by the collector from a pod's status, and so names a pod but

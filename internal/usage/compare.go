@@ -3,16 +3,9 @@
 package usage
 
 import (
-	"net/netip"
-	"slices"
-
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/pool"
 )
-
-// firstInterface is the interface whose addresses the kubelet reports.
-const firstInterface = "eth0"
 
 // Relation is what the record of an address says about a use of it.
 type Relation uint8
@@ -21,11 +14,11 @@ type Relation uint8
 const (
 	// Unrecorded: the address is free, cools down, or is a stranger's. A pod whose record was lost answers probes too.
 	Unrecorded Relation = iota
-	// Recorded: the record names the user, and the use knows nothing that it lacks.
+	// Recorded: the record names the user.
 	Recorded
-	// Incomplete: the record names the user, but another sandbox or interface, or none. See [Use.Complete].
+	// Incomplete: the record names the user, but another sandbox or interface.
 	Incomplete
-	// OfAnother: the record names somebody else, or waits for its next pod. See [Use.Displace].
+	// OfAnother: the record names somebody else, or waits for its next pod.
 	OfAnother
 )
 
@@ -33,7 +26,7 @@ const (
 func (u Use) Compare(s block.Slot) Relation {
 	isExact := func(o block.Owner) bool {
 		differs := func(recorded, known string) bool { return recorded != "" && known != "" && recorded != known }
-		isOtherInterface := u.IsOfSandbox() && u.Evidence == Proven && differs(o.IfName, u.Owner.IfName)
+		isOtherInterface := u.IsOfSandbox() && differs(o.IfName, u.Owner.IfName)
 		return u.IsUser(o) && !differs(o.ContainerID, u.Owner.ContainerID) && !isOtherInterface
 	}
 	switch {
@@ -41,7 +34,7 @@ func (u Use) Compare(s block.Slot) Relation {
 		return Unrecorded
 	case !u.IsNamedIn(s) || s.Retained(): // a retained record still names its last pod
 		return OfAnother
-	case (isExact(s.Active) || isExact(s.Alternate)) && !rebuilt.CanComplete(s, u.recordedOwner()):
+	case isExact(s.Active) || isExact(s.Alternate):
 		return Recorded
 	}
 	return Incomplete
@@ -71,20 +64,4 @@ func (u Use) IsInterface(o block.Owner) bool { return u.IsUser(o) && o.IfName ==
 func (u Use) IsProvenBy(s block.Slot) bool {
 	proves := func(o block.Owner) bool { return rebuilt.ProvesSpace(s, o) && u.IsInterface(o) }
 	return proves(s.Active) || proves(s.Alternate)
-}
-
-// MayBeOfOtherSpace reports whether a report of addr may mean another address space than space. others are the pools of
-// the other spaces. Outside the default space that is always so: the pod may have the address from another CNI plugin,
-// or the pool of the default space may be lost.
-func MayBeOfOtherSpace(addr netip.Addr, space string, others []pool.Pool) bool {
-	return space != "" || slices.ContainsFunc(others, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
-}
-
-// Disputes reports whether the record s may name the wrong one of two pods. A pod without a sandbox goes on reporting
-// its last address, so a rebuilt or restored record may have been made for that pod. The address of a VM is in two
-// pods during a migration. An annotation can be forged, so it disputes no record of a first interface.
-func (u Use) Disputes(s block.Slot) bool {
-	isOfOnePod := s.Type == block.Workload || (s.IsSticky() && !s.Retained())
-	mayBeForged := u.Evidence == Annotated && s.Active.IfName == firstInterface
-	return u.IsOfPod() && u.Compare(s) == OfAnother && isOfOnePod && !mayBeForged
 }

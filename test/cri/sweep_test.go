@@ -38,6 +38,7 @@ type node struct {
 	ipam    *ipam.Client
 	sweeper *sweep.Sweeper
 	now     time.Time // of the next pass
+	booted  time.Time
 }
 
 const agentUID = "uid-agent"
@@ -50,15 +51,20 @@ func newNode(t *testing.T) *node {
 		t.Fatal(err)
 	}
 	n := &node{T: t, runtime: containerd.New(t, workspace, containerd.Config{}), store: store, ipam: ipam.New(store, ipam.Options{}), now: time.Now()}
+	n.booted = n.now.Add(-time.Hour)
 	r, err := sweep.NewRuntime("unix://" + n.runtime.Socket)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.Close() })
 	n.sweeper = &sweep.Sweeper{
-		Runtimes: []sweep.Source{r}, Node: "node-a", OwnPod: agentUID, Holdings: n.holdings, Release: n.ipam.ReleaseIPs,
-		InFlight: func(block.Attachment) bool { return false },
-		Log:      slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Runtimes: []sweep.Source{r}, Node: "node-a", OwnPod: agentUID, Holdings: n.holdings, Detach: n.detach,
+		ListAlive:  func() map[string]bool { return nil },
+		Reread:     func(context.Context) error { return nil },
+		MarkListed: func(context.Context, func(string) bool) error { return nil },
+		Uptime:     func() time.Duration { return n.now.Sub(n.booted) },
+		InFlight:   func(block.Attachment) bool { return false },
+		Log:        slog.New(slog.NewTextHandler(t.Output(), nil)),
 	}
 	n.run("agent", 0)
 	return n
@@ -70,11 +76,17 @@ func (n *node) holdings(ctx context.Context) ([]sweep.Holding, error) {
 	for _, b := range blocks {
 		for a, s := range b.Value.All() {
 			if s.State == block.Allocated {
-				out = append(out, sweep.Holding{Addr: a, Block: b.Key, BlockUID: b.UID, Slot: s})
+				out = append(out, sweep.Holding{Addr: a, Owner: s.Active, Type: s.Type, Seq: s.Seq})
 			}
 		}
 	}
 	return out, err
+}
+
+func (n *node) detach(ctx context.Context, h sweep.Holding) error {
+	o := h.Owner
+	_, err := n.ipam.Detach(ctx, ipam.DetachRequest{Attachment: o.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node})
+	return err
 }
 
 // run makes a sandbox of a pod. Every pod except the agent's has an address.
@@ -123,7 +135,7 @@ func (n *node) pass(want ...string) {
 	}
 	var got []string
 	for _, h := range holdings {
-		got = append(got, h.Slot.Active.Pod)
+		got = append(got, h.Owner.Pod)
 	}
 	slices.Sort(got)
 	for _, pod := range want {
@@ -171,17 +183,17 @@ func TestSweep(t *testing.T) {
 }
 
 // After a power cut the runtime lists the old sandboxes as stopped. Their addresses are
-// released when the kubelet has removed the sandboxes (case R1), and not before the agent runs
-// again.
+// released without a DEL (case R1), but not before the agent runs again.
 func TestSweepAfterPowerCut(t *testing.T) {
 	n := newNode(t)
-	old := []string{n.run("a", 0), n.run("b", 0)}
-	n.pass("a", "b")
+	old := []string{n.run("a", 0), n.run("b", 0), n.run("c", 0)}
+	n.pass("a", "b", "c")
 	if err := n.runtime.PowerCut(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	n.booted = time.Now()
 	n.remove(old[0])
-	n.pass("a", "b")
+	n.pass("a", "b", "c")
 	err := inTime(func() error {
 		_, err := n.sweeper.InUse(t.Context())
 		return err
@@ -190,8 +202,8 @@ func TestSweepAfterPowerCut(t *testing.T) {
 		t.Errorf("in use: %v, want ErrUnproven", err)
 	}
 	n.run("agent", 1)
-	n.pass("b")
 	n.run("b", 1) // pod b takes its address over
+	n.pass("b")
 	n.remove(old[1])
 	n.pass("b")
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -213,12 +214,23 @@ func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	if countUsable(u.Usage).Sign() == 0 {
 		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
 		found.Next, found.Command = "Shrink the reservation, or add a pool:", advice.Own("show reservations")
-		return found
+		return f.withWithheld(found, u.Name, u.CIDR.Contains)
 	}
 	if u.Cooling.Sign() > 0 {
 		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
 	}
 	found.Evidence = append(found.Evidence, f.describeUse(u.Name, u.CIDR.Contains, u.Cooling.Sign() > 0)...)
+	return f.withWithheld(found, u.Name, u.CIDR.Contains)
+}
+
+// withWithheld replaces the advice about a full pool or range if some of its IPs are withheld. They count as reserved,
+// but the operator must not change that reservation.
+func (f Facts) withWithheld(found Finding, poolName string, isCounted func(netip.Addr) bool) Finding {
+	addrs := slices.DeleteFunc(withheld.List(f.snapshot.value.OfPool(poolName).Reservations), func(a netip.Addr) bool { return !isCounted(a) })
+	if len(addrs) > 0 {
+		found.Evidence = append(found.Evidence, "Allod withholds "+output.Count(len(addrs), "IP")+" that pods report without a record.")
+		found.Next, found.Command = "Add addresses, or see which pod reports an IP and what ends the wait:", advice.Own("who-has %s", addrs[0].String())
+	}
 	return found
 }
 

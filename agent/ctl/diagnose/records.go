@@ -78,7 +78,7 @@ func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
 	}
 	var byCode groups[key, view.Problem]
 	for _, problem := range f.audit.value.Problems {
-		isOfInterest := problem.Severity == audit.SeverityProblem ||
+		isOfInterest := problem.Severity == audit.SeverityProblem || problem.UsedBy != nil ||
 			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating, audit.ForeignAddresses}, problem.Code)
 		if isOfInterest && f.partOfProblem(problem) == p.Name && !f.isConsequence(problem, earlier) {
 			byCode.add(key{problem.Code, problem.Severity}, problem)

@@ -67,6 +67,7 @@ type podCase struct {
 	network   podNetwork
 	add       addResult
 	collector owners.Collector
+	withheld  []Finding // the withheld addresses that the pod waits for
 	unread    []Finding // what could not be read
 }
 
@@ -114,6 +115,11 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 	}
 	if err := readRequest(ctx, c, part, &k, e); err != nil {
 		return nil, c.Diagnose(err)
+	}
+	if len(e.Reports) == 0 {
+		if k.withheld, err = explainWithheld(ctx, c, part, k, e); err != nil {
+			return nil, err
+		}
 	}
 	k.setResult(e)
 	return e, nil

@@ -91,6 +91,12 @@ func (k podCase) setResult(e *Explanation) {
 	switch {
 	case len(problems) > 0:
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has a problem with ", problems)
+	case len(k.withheld) > 0:
+		causes := slices.Concat(k.withheld, k.health.startObstacles())
+		if k.add.err != nil {
+			causes = append(causes, k.explainFailedAdd(e))
+		}
+		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" waits for an IP address: ", causes)
 	case len(own) == 0 && len(e.Reports) == 0:
 		k.concludeWaiting(e)
 	case len(own) == 0:

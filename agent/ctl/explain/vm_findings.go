@@ -86,7 +86,7 @@ func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 			"Wait, or delete that pod without --force.")
 	case o.VMIUID != v.vmi.UID:
 		e.Findings.add(fmt.Sprintf("pod %s of an earlier run is deleted, but node %s has sent no CNI DEL, so the restarted VM has to wait for its IPs", o.Pod, o.Node),
-			"Wait for the DEL, or for leakGracePeriod.")
+			"That node's agent ends the wait within seconds once the old sandbox is gone. Otherwise it takes leakGracePeriod.")
 	}
 }
 

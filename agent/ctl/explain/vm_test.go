@@ -121,7 +121,7 @@ func TestExplainVM(t *testing.T) {
 		{"decentralized", running, "src", func(v *vmStage) { v.VMI.Decentralized = true }, "running/yes/no", "without sendTo"},
 		{"silent node", running, "", func(v *vmStage) { v.NodesAre = gc.Silent }, "stopped/yes/yes", "out-of-service"},
 		{"old launcher", running, "src", func(v *vmStage) { v.VMI.UID = "i2" }, "running/yes/yes", "src of an earlier run is still running"},
-		{"old launcher without DEL", running, "", func(v *vmStage) { v.VMI.UID = "i2" }, "starting/yes/yes", "or for leakGracePeriod"},
+		{"old launcher without DEL", running, "", func(v *vmStage) { v.VMI.UID = "i2" }, "starting/yes/yes", "within seconds once the old sandbox is gone"},
 		{"no intent", stopped, "", func(v *vmStage) { v.s.Handles = nil }, "stopped/no/yes", "IPAMHandle"},
 		{"ordinary address", snapshottest.LineWeb0, "95f1", func(v *vmStage) { v.VMI.Pods = []string{"95f1"} }, "running/no/yes", "still belongs to pod web-0"},
 		{"the route has not moved", snapshottest.LineSwapped, "src dst", nil, "running/yes/yes", "go to node node-a, but its active pod is on node node-b"},

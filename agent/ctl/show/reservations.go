@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -113,6 +114,14 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		if r.GuardOf != "" && o.format.isForPeople() {
 			name += " (Allod's own)"
 			notes = append(notes, "note: "+r.Name+" only limits what older versions of Allod assign from pool "+r.GuardOf+". This version ignores it.")
+		}
+		isOfWithheld := pool.Reservation{Name: r.Name}.IsPartOf(withheld.ReservationName(r.AddressSpace))
+		if isOfWithheld {
+			exported = nil
+		}
+		if isOfWithheld && o.format.isForPeople() {
+			name += " (Allod's own)"
+			notes = append(notes, "note: the collector maintains "+r.Name+", with the IPs that pods report without a record. Do not change it.")
 		}
 		for _, cidr := range exported {
 			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})

@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -214,13 +215,24 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 		return view.HolderList{}, err
 	}
 
+	isWithheld := func(at snapshot.Place) bool { return withheld.Has(s.In(at.AddressSpace).Reservations, at.Addr) }
+	var all owners.Facts
+	if slices.ContainsFunc(places, isWithheld) {
+		if all, err = owners.ReadAll(ctx, st, s, output.NewProgress(io.Discard), nil); err != nil {
+			return view.HolderList{}, err
+		}
+	}
+
 	j := owners.Judge(s, o).WithCollector(ctx, st, places)
 	list := view.HolderList{Unknown: o.Unknown, Collector: j.Collector.Note}
 	c, isCluster := st.Cluster()
 	for _, at := range places {
 		row := view.NewHolderRow(s, at, j)
+		if isWithheld(at) {
+			row.AddWithheld(all.ExplainWithheld(s, at))
+		}
 		row.AddServices(o.LoadBalancers, at)
-		if isCluster && list.Unknown == "" {
+		if isCluster && list.Unknown == "" && !isWithheld(at) {
 			users, err := kubefacts.Users(ctx, c.Config, at.Addr)
 			switch {
 			case store.IsForbidden(err):

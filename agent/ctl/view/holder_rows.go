@@ -91,7 +91,7 @@ func (r *HolderRow) addRelease(s block.Slot, j owners.Judgement, verdict gc.Verd
 	// Only the collector knows when the grace period began, so no time of day can be given.
 	r.AddReason("That time counts from when the running collector first saw the leak")
 	if reason == gc.OwnerGone && s.Active.HasPod() && s.Type.EndsWithSandbox() {
-		r.AddReason("The node releases the IP sooner if it gets the pod's CNI DEL")
+		r.AddReason("The node releases the IP sooner if it gets the pod's CNI DEL, or sees that its sandbox is gone")
 	}
 }
 
@@ -129,6 +129,18 @@ func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
 				r.AddReason(`The IP is not recorded for that pod; run "allod-agent check"`)
 			}
 		}
+	}
+}
+
+// AddWithheld replaces AddUsers for a withheld address. Its arguments are the results of owners.Facts.ExplainWithheld.
+func (r *HolderRow) AddWithheld(pods []block.Owner, why, advice string) {
+	if r.State == snapshot.StateReserved {
+		r.Why = whyFree
+	}
+	r.AddReason(why)
+	r.Advice = strings.TrimSpace(advice + " " + r.Advice)
+	for _, p := range pods {
+		r.UsedBy = append(r.UsedBy, PodRow{Namespace: p.Namespace, Pod: p.Pod, PodUID: p.PodUID, Node: p.Node})
 	}
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package inuse finds the addresses that are in use on a cluster. The node agents, the collector and "allod-agent apply"
-// record them, so that a lost or new pool never hands them out. sources.go lists where they come from. The package
-// writes nothing.
+// Package inuse finds the addresses that are in use on a cluster, so that a lost or new pool never hands them out. Those
+// of devices and tunnels (sources.go) are recorded. What a pod reports is recorded only when a pool becomes active, and
+// is otherwise withheld (reports.go).
 package inuse
 
 import (
@@ -13,15 +13,15 @@ import (
 	"net/netip"
 	"slices"
 
-	"go4.org/netipx"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -38,7 +38,7 @@ type Cluster struct {
 // Facts has the methods of kubefacts.Facts that Find calls.
 type Facts interface {
 	gc.ReportFacts
-	Used() iter.Seq[kubefacts.Pod]
+	gc.Facts
 	MayLackSandbox(namespace, name string) bool
 	NodeUID(name string) string
 	NodesOfPodsWithClaims() map[string]string
@@ -49,81 +49,110 @@ type Facts interface {
 // It is an ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find
 // leaves out the addresses that belong to another.
 func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	return c.find(ctx, pools, c.listOfPods, c.listOfSources)
+}
+
+// FindInSources is Find without the reports of pods. Only their nodes record those again after a loss.
+func (c Cluster) FindInSources(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	return c.find(ctx, pools, c.listOfSources)
+}
+
+// lister returns the uses of some pools, and perhaps others.
+type lister func(context.Context, Facts, []pool.Pool) (iter.Seq[usage.Use], error)
+
+func (c Cluster) find(ctx context.Context, pools []pool.Pool, listers ...lister) (iter.Seq[ipam.Booking], error) {
 	pools, err := c.withoutMigrating(ctx, pools)
 	if err != nil || len(pools) == 0 {
 		return slices.Values([]ipam.Booking(nil)), err
-	}
-	space := pools[0].Spec.AddressSpace
-	var builder netipx.IPSetBuilder
-	for _, p := range pools {
-		builder.AddPrefix(p.Spec.CIDR)
-	}
-	ranges, err := builder.IPSet()
-	if err != nil {
-		return nil, err
 	}
 	facts, err := c.Facts(ctx)
 	if err != nil {
 		return nil, err
 	}
-	holders, current := facts.Reported(ranges.Contains)
-	if !current {
+	if _, current := facts.Reported(netip.Addr.IsValid); !current {
 		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
 	}
-	holders, overlapping, err := withoutOtherSpaces(ctx, c.Spaces, space, ranges, holders)
-	if err != nil {
-		return nil, err
-	}
-	isDoubtful := findDoubtful(facts, ranges.Contains)
-	others, err := scope{
-		api: c.API, space: space, pools: pools, listAllPools: c.listAllPools,
-		nodesOfClaims: facts.NodesOfPodsWithClaims(), nodeUID: facts.NodeUID,
-	}.listUses(ctx, sources)
-	if err != nil {
-		return nil, err
-	}
-	isWanted := func(addr netip.Addr) bool {
-		return slices.ContainsFunc(pools, func(p pool.Pool) bool { return MayBeRecorded(addr, p) })
+	lists := make([]iter.Seq[usage.Use], len(listers))
+	for i, list := range listers {
+		if lists[i], err = list(ctx, facts, pools); err != nil {
+			return nil, err
+		}
 	}
 	return func(yield func(ipam.Booking) bool) {
+		for _, uses := range lists {
+			for u := range uses {
+				if _, isWanted := FindPool(pools, u.Addr); isWanted && !yield(u.Booking()) {
+					return
+				}
+			}
+		}
+	}, nil
+}
+
+func (c Cluster) listOfSources(ctx context.Context, facts Facts, pools []pool.Pool) (iter.Seq[usage.Use], error) {
+	uses, err := scope{
+		api: c.API, space: pools[0].Spec.AddressSpace, pools: pools, listAllPools: c.listAllPools,
+		nodesOfClaims: facts.NodesOfPodsWithClaims(), nodeUID: facts.NodeUID,
+	}.listUses(ctx, sources)
+	return slices.Values(uses), err
+}
+
+func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool) (iter.Seq[usage.Use], error) {
+	holders, _ := facts.Reported(func(addr netip.Addr) bool { // find has checked the watch
+		return slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
+	})
+	reports := func(yield func(withheld.Report) bool) {
 		for h := range holders {
-			u := usage.Use{Addr: h.Addr, Owner: h.Owner, Evidence: usage.Reported}
-			u.IsGuess = usage.MayBeOfOtherSpace(h.Addr, space, overlapping) || isDoubtful[podAddress{h.Addr, h.PodUID}]
-			if isWanted(u.Addr) && !yield(u.Booking()) {
+			if mayHaveSandbox(facts, h.Owner) && !yield(withheld.Report{Addr: h.Addr, Pod: h.Owner}) {
 				return
 			}
 		}
-		for _, u := range others {
-			if isWanted(u.Addr) && !yield(u.Booking()) {
+	}
+	all, err := c.listAllPools(ctx)
+	if err != nil {
+		return nil, err
+	}
+	overlapping := slices.DeleteFunc(all, func(other pool.Pool) bool {
+		return !slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(other.Spec.CIDR) })
+	})
+	if others := ListOtherSpaces(overlapping, pools[0].Spec.AddressSpace); len(others) > 0 {
+		here, err := CompareElsewhere(ctx, c.Spaces, others, slices.Collect(reports))
+		if err != nil {
+			return nil, err
+		}
+		reports = slices.Values(here)
+	}
+	return func(yield func(usage.Use) bool) {
+		for r := range reports {
+			if !yield(usage.Use{Addr: r.Addr, Owner: r.Pod}) {
 				return
 			}
 		}
 	}, nil
 }
 
+// mayHaveSandbox is false if a working kubelet says that the pod has no sandbox.
+func mayHaveSandbox(facts Facts, pod block.Owner) bool {
+	if !facts.MayLackSandbox(pod.Namespace, pod.Pod) || facts.Node(pod.Node) != gc.Present {
+		return true
+	}
+	return facts.Owners(gc.Holder{Type: block.Workload, Owner: pod})[0] == gc.Terminating
+}
+
+// FindPool returns the pool in which addr may get a record.
+func FindPool(pools []pool.Pool, addr netip.Addr) (_ pool.Pool, ok bool) {
+	for _, p := range pools {
+		if MayBeRecorded(addr, p) {
+			return p, true
+		}
+	}
+	return pool.Pool{}, false
+}
+
 // MayBeRecorded reports whether addr is in the pool, and may get a record. A router may run in a pod, and has the
 // gateway then.
 func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
 	return p.Spec.CIDR.Contains(addr) && !permit.IsLeftToOthers(p, addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
-}
-
-// podAddress is an address of a pod.
-type podAddress struct {
-	addr   netip.Addr
-	podUID string
-}
-
-// findDoubtful returns the wanted addresses that pods report only in an annotation, or may have given up.
-func findDoubtful(facts Facts, wanted func(netip.Addr) bool) map[podAddress]bool {
-	found := map[podAddress]bool{}
-	for p := range facts.Used() {
-		for i, addr := range p.Addrs {
-			if wanted(addr) && (i >= len(p.Addrs)-p.Annotated || facts.MayLackSandbox(p.Namespace, p.Name)) {
-				found[podAddress{addr, p.UID}] = true
-			}
-		}
-	}
-	return found
 }
 
 func (c Cluster) listAllPools(ctx context.Context) (pools []pool.Pool, err error) {

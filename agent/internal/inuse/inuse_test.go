@@ -6,16 +6,13 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"maps"
 	"net/netip"
 	"slices"
 	"testing"
 
-	"go4.org/netipx"
-
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -27,9 +24,11 @@ type onePod struct {
 	Facts
 	pod          kubefacts.Pod
 	lacksSandbox bool
+	node, owner  gc.Presence
 }
 
-func (f onePod) Used() iter.Seq[kubefacts.Pod]          { return slices.Values([]kubefacts.Pod{f.pod}) }
+func (f onePod) Node(string) gc.Presence                { return f.node }
+func (f onePod) Owners(...gc.Holder) []gc.Presence      { return []gc.Presence{f.owner} }
 func (onePod) NodesOfPodsWithClaims() map[string]string { return nil }
 func (f onePod) MayLackSandbox(_, _ string) bool        { return f.lacksSandbox }
 func (onePod) NodeUID(string) string                    { return "" }
@@ -42,61 +41,47 @@ func (f onePod) Reported(func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
 	return slices.Values(holders), true
 }
 
-// find returns whether each booking that Find makes for the pool is uncertain.
-func find(t *testing.T, c Cluster, spec pool.Spec) map[netip.Addr]bool {
+func clusterOf(facts *onePod) Cluster {
+	return Cluster{Spaces: memstore.New(memstore.Options{}).Store().Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
+}
+
+// find returns the addresses that inUse books in the pool.
+func find(t *testing.T, inUse ipam.InUseFunc, spec pool.Spec) (addrs []netip.Addr) {
 	t.Helper()
-	bookings, err := c.Find(t.Context(), []pool.Pool{{Spec: spec.WithDefaults()}})
+	bookings, err := inUse(t.Context(), []pool.Pool{{Spec: spec.WithDefaults()}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := map[netip.Addr]bool{}
 	for b := range bookings {
-		got[b.Addr] = b.IsUncertain
+		addrs = append(addrs, b.Addr)
 	}
-	return got
+	return addrs
 }
 
-// The pod may have the address from another CNI plugin, although no other pool has it (INV-2). The gateway gets no record.
+// Only a pool's activation records a report, whatever the selectors say. The gateway gets no record.
 func TestReportInAnAddressSpace(t *testing.T) {
 	gateway, addr := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
-	facts := onePod{pod: kubefacts.Pod{UID: "u1", Addrs: []netip.Addr{gateway, addr}}}
-	c := Cluster{Spaces: memstore.New(memstore.Options{}).Store().Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
+	c := clusterOf(&onePod{pod: kubefacts.Pod{UID: "u1", Addrs: []netip.Addr{gateway, addr}}})
 	for _, space := range []string{"", "blue"} {
-		got := find(t, c, pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: gateway}, AddressSpace: space})
-		if want := map[netip.Addr]bool{addr: space != ""}; !maps.Equal(got, want) {
-			t.Errorf("space %q: uncertain: %v, want %v", space, got, want)
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: gateway}, AddressSpace: space, NamespaceSelector: "team=a"}
+		if got := find(t, c.Find, spec); !slices.Equal(got, []netip.Addr{addr}) {
+			t.Errorf("space %q: the activation records %v", space, got)
+		}
+		if got := find(t, c.FindInSources, spec); len(got) > 0 {
+			t.Errorf("space %q: after a loss, %v are recorded", space, got)
 		}
 	}
 }
 
-// A pod without a sandbox goes on reporting its last address, which may be retained for another pod by now (INV-2).
-func TestStatusOfAPodWithoutASandboxIsAGuess(t *testing.T) {
+// A pod without a sandbox goes on reporting its last address, which may be another pod's by now (INV-2).
+func TestReportOfAPodWithoutASandbox(t *testing.T) {
 	for _, tt := range []struct {
-		lacksSandbox bool
-		sandbox      string
-		want         bool
-	}{{false, "", false}, {true, "", true}, {true, "ready", false}} {
-		p := kube.PodState{IPs: []netip.Addr{netip.MustParseAddr("10.0.0.2")}, LacksSandbox: tt.lacksSandbox}
-		if got := OfPod(p, "net", tt.sandbox); len(got) != 1 || got[0].IsUncertain() != tt.want {
-			t.Errorf("%+v: got %+v", tt, got)
-		}
-	}
-}
-
-// A report that can be forged, be outdated or be of another address space, must not displace an owner (INV-2).
-func TestWhichReportsAreUncertain(t *testing.T) {
-	store := memstore.New(memstore.Options{}).Store()
-	blue := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26"), AddressSpace: "blue", AssignmentMode: pool.Manual}
-	if _, err := store.Spaces.Pools.Create(t.Context(), "blue", pool.Pool{Name: "blue", Spec: blue.WithDefaults()}); err != nil {
-		t.Fatal(err)
-	}
-	inStatus, inBoth, annotated := netip.MustParseAddr("10.0.0.100"), netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.101")
-	facts := onePod{pod: kubefacts.Pod{UID: "u1", Addrs: []netip.Addr{inStatus, inBoth, annotated}, Annotated: 1}}
-	c := Cluster{Spaces: store.Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
-	for _, facts.lacksSandbox = range []bool{false, true} {
-		got := find(t, c, pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")})
-		if want := map[netip.Addr]bool{inStatus: facts.lacksSandbox, inBoth: true, annotated: true}; !maps.Equal(got, want) {
-			t.Errorf("uncertain: %v, want %v", got, want)
+		node, owner gc.Presence
+		want        int
+	}{{gc.Present, gc.Present, 0}, {gc.Silent, gc.Present, 1}, {gc.Present, gc.Terminating, 1}} {
+		c := clusterOf(&onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{reported.Addr}}, lacksSandbox: true, node: tt.node, owner: tt.owner})
+		if got := find(t, c.Find, lan().Spec); len(got) != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
 		}
 	}
 }
@@ -111,13 +96,10 @@ func TestOnlyAnAddKeepsAReportFromOtherSpaces(t *testing.T) {
 		_, err := store.Pools.Create(t.Context(), "p", pool.Pool{Name: "p", Spec: spec})
 		booking := ipam.Booking{Addr: netip.MustParseAddr("10.0.0.5"), Type: block.Workload, Handle: handle, Owner: owner}
 		err = errors.Join(err, ipam.New(store, ipam.Options{}).Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{booking})[0])
-		var ranges netipx.IPSetBuilder
-		ranges.AddPrefix(spec.CIDR)
-		set, _ := ranges.IPSet()
-		report := gc.Holder{Addr: booking.Addr, Owner: block.Owner{Namespace: "shop", PodUID: "u1", IfName: "net1"}}
-		left, _, errList := withoutOtherSpaces(t.Context(), spaces, "", set, slices.Values([]gc.Holder{report}))
-		if err != nil || errList != nil || (len(slices.Collect(left)) == 0) != want {
-			t.Errorf("handle %s: %v is left: %v", handle, slices.Collect(left), errors.Join(err, errList))
+		pod := block.Owner{Namespace: "shop", PodUID: "u1", IfName: "net1", Node: "node-a"}
+		left, errList := CompareElsewhere(t.Context(), spaces, []string{"blue"}, []withheld.Report{{Addr: booking.Addr, Pod: pod}, {Addr: booking.Addr.Next(), Pod: pod}})
+		if err != nil || errList != nil || (left[0].Addr != booking.Addr) != want || left[0].HasOtherAddress != want {
+			t.Errorf("handle %s: %v is left: %v", handle, left, errors.Join(err, errList))
 		}
 	}
 }

@@ -5,76 +5,65 @@ package inuse
 import (
 	"context"
 	"fmt"
-	"iter"
 	"net/netip"
 	"slices"
 
-	"go4.org/netipx"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// withoutOtherSpaces returns those of the reported addresses in ranges that may belong to the address space, and
-// the other spaces' pools that overlap the ranges.
-//
-// A pod's report does not name the space. An address belongs to another space if a record there proves that
-// ([usage.Use.IsProvenBy]). Every other address may belong to this space. A record too many is
-// safe, and is released with its pod.
-func withoutOtherSpaces(
-	ctx context.Context, spaces *datastore.Spaces, space string, ranges *netipx.IPSet, reported iter.Seq[gc.Holder],
-) (_ iter.Seq[gc.Holder], overlapping []pool.Pool, _ error) {
-	others, err := spaces.Pools.List(ctx, datastore.Query{})
-	if err != nil {
-		return nil, nil, fmt.Errorf("list IP pools: %w", err)
+// maxNodeQueries is the number of nodes above which one list of all blocks is cheaper than one for each node.
+const maxNodeQueries = 8
+
+// ListOtherSpaces returns the address spaces of the pools, except for one.
+func ListOtherSpaces(pools []pool.Pool, except string) (names []string) {
+	for _, p := range pools {
+		if name := p.Spec.AddressSpace; name != except && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
 	}
-	var holders []gc.Holder
-	byAddr, isElsewhere := map[netip.Addr][]int{}, map[int]bool{} // both have indexes of holders
-	findProven := func(e datastore.Entry[netip.Prefix, block.Block]) (indexes []int, hasAny bool) {
+	return names
+}
+
+// CompareElsewhere compares reports with the records of other address spaces, because a report does not name its
+// space. It leaves out those that a record proves to belong there, and completes HasOtherAddress.
+func CompareElsewhere(ctx context.Context, store *datastore.Spaces, spaces []string, reports []withheld.Report) (here []withheld.Report, _ error) {
+	added := map[withheld.Interface][]netip.Addr{} // by an ADD in one of the spaces
+	nodes := map[string]bool{}
+	for _, r := range reports {
+		added[withheld.InterfaceOf(r.Pod, r.Addr)], nodes[r.Pod.Node] = nil, true
+	}
+	if len(nodes) > maxNodeQueries {
+		nodes = map[string]bool{"": true}
+	}
+	noteBlock := func(e datastore.Entry[netip.Prefix, block.Block]) {
 		for addr, slot := range e.Value.All() {
-			for _, i := range byAddr[addr] {
-				if (usage.Use{Addr: addr, Owner: holders[i].Owner}).IsProvenBy(slot) {
-					indexes = append(indexes, i)
+			for _, o := range slot.Sandboxes() {
+				if addrs, isWanted := added[withheld.InterfaceOf(o, addr)]; isWanted && rebuilt.ProvesSpace(slot, o) {
+					added[withheld.InterfaceOf(o, addr)] = append(addrs, addr)
 				}
 			}
 		}
-		return indexes, len(indexes) > 0
 	}
-	for _, e := range others {
-		p := e.Value
-		if p.Spec.AddressSpace == space || !ranges.OverlapsPrefix(p.Spec.CIDR) {
-			continue
-		}
-		if overlapping == nil { // The pods are read before the blocks, which then have the record of each pod.
-			holders = slices.Collect(reported)
-			for i, h := range holders {
-				byAddr[h.Addr] = append(byAddr[h.Addr], i)
+	for _, space := range spaces {
+		for node := range nodes {
+			err := datastore.Scan(ctx, store.Open(space).Blocks, datastore.Query{Node: node}, func() {}, noteBlock)
+			// A space that lacks its CRDs or permissions must not stop the others.
+			if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) {
+				return nil, fmt.Errorf("list the blocks of another address space: %w", err)
 			}
 		}
-		overlapping = append(overlapping, p)
-		ofBlocks, err := datastore.ListAs(ctx, spaces.Open(p.Spec.AddressSpace).Blocks, datastore.Query{Pool: p.Name}, findProven)
-		if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) {
-			continue // A space that lacks its CRDs or permissions must not stop the others.
-		}
-		if err != nil {
-			return nil, nil, fmt.Errorf("list the blocks of IP pool %s, which has the same addresses: %w", p.Name, err)
-		}
-		for _, i := range slices.Concat(ofBlocks...) {
-			isElsewhere[i] = true
+	}
+	for _, r := range reports {
+		if addrs := added[withheld.InterfaceOf(r.Pod, r.Addr)]; !slices.Contains(addrs, r.Addr) {
+			r.HasOtherAddress = r.HasOtherAddress || len(addrs) > 0
+			here = append(here, r)
 		}
 	}
-	if overlapping == nil {
-		return reported, nil, nil
-	}
-	var here []gc.Holder
-	for i, h := range holders {
-		if !isElsewhere[i] {
-			here = append(here, h)
-		}
-	}
-	return slices.Values(here), overlapping, nil
+	return here, nil
 }

@@ -3,21 +3,16 @@
 package inuse
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
 
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/podrequest"
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/usage"
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/vmipam"
 )
 
 // A source is a kind of object, other than the pod itself, that shows addresses in use.
@@ -98,34 +93,4 @@ func (in scope) listUses(ctx context.Context, from []source) (all []usage.Use, e
 		all = append(all, uses...)
 	}
 	return all, nil
-}
-
-// HasGivenUp reports whether the addresses that p reports are those of a sandbox that has ended. sandbox is the ID of
-// one that the caller knows to run, or "". That counts for more, because the pod's status may be late.
-func HasGivenUp(p kube.PodState, sandbox string) bool { return p.LacksSandbox && sandbox == "" }
-
-// OfPod returns the uses that a pod reports, if it may run: those in its status, and then those in its annotation.
-// network is that of its first interface, and sandbox the ID of its sandbox. Both may be "".
-func OfPod(p kube.PodState, network, sandbox string) (uses []usage.Use) {
-	if p.Terminal || p.HostNetwork {
-		return nil
-	}
-	ownerOn := func(network, ifName string) block.Owner {
-		o := block.Owner{
-			Network: network, ContainerID: sandbox, IfName: ifName,
-			Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID),
-		}
-		if claim, _ := ipamclaim.Reference(p.Annotations, ifName); claim != "" {
-			o.Keeper = block.NewKeeper(block.ClaimKind, claim)
-		}
-		return o
-	}
-	for _, addr := range p.IPs {
-		uses = append(uses, usage.Use{Addr: addr, Owner: ownerOn(network, vmipam.FirstInterface), Evidence: usage.Reported, IsGuess: HasGivenUp(p, sandbox)})
-	}
-	for _, r := range p.Secondary {
-		mayOutlivePod := p.Launcher != nil || podrequest.CanHaveKeeper(p)
-		uses = append(uses, usage.Use{Addr: r.Addr, Owner: ownerOn(r.Definition, r.Interface), Evidence: usage.Annotated, MayOutlivePod: mayOutlivePod})
-	}
-	return uses
 }

@@ -69,5 +69,5 @@ func usesOfEndpoints(endpoints []tunnel.Endpoint, nodeUID func(string) string) (
 
 func useOfTunnel(n tunnel.Node, t tunnel.Type, addr netip.Addr) usage.Use {
 	kind := t.AddressType()
-	return usage.Use{Addr: addr, Owner: n.AddressOwner(t), Evidence: usage.Proven, Type: kind, Handle: ipam.TunnelHandle(kind, n.Name)}
+	return usage.Use{Addr: addr, Owner: n.AddressOwner(t), Type: kind, Handle: ipam.TunnelHandle(kind, n.Name)}
 }

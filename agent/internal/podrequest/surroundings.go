@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"k8s.io/utils/clock"
@@ -19,7 +18,6 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -46,7 +44,6 @@ type LiveReader interface {
 type sandboxIPAM interface {
 	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
-	HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
 	StickyAddrs(ctx context.Context, h block.HandleID) ([]ipam.Holding, error)
 }
 
@@ -70,48 +67,8 @@ type Surroundings struct {
 	DryRun bool
 	// PodLink is kernel.PodLink, or nil outside the default address space and in a process that does not run on the node.
 	PodLink func(netip.Addr) (string, error)
-	// StillUsed answers IsStillUsed. It is nil in a process that serves no DEL.
-	StillUsed StillUsedFunc
-	// Disputed, unless nil, reports whether a record may have the address of another pod than it names.
-	Disputed func(context.Context, ipam.Holding) bool
-}
-
-// StillUsedFunc reports whether the pod of r may use the address of h in another sandbox than that of r.
-type StillUsedFunc func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
-
-// IsStillUsed tells the DEL r whether it must keep a record. A record that names the sandbox is believed while that
-// sandbox has its network namespace, because the runtime starts the next one only after that.
-func (s Surroundings) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
-	isBelieved := h.Active.ContainerID != "" && r.Netns != ""
-	if (!isBelieved || rebuilt.Is(h.Slot)) && s.isDisputed(ctx, h) {
-		return true
-	}
-	return !isBelieved && r.Pod.UID != "" && s.StillUsed != nil && s.StillUsed(ctx, r, h)
-}
-
-func (s Surroundings) isDisputed(ctx context.Context, h ipam.Holding) bool {
-	return s.Disputed != nil && s.Disputed(ctx, h)
-}
-
-// ListStillUsed returns the attachments whose records a GC must keep although they are not valid. A restored record
-// may name an earlier sandbox of its pod. The sign of that is a valid attachment without a record.
-func (s Surroundings) ListStillUsed(ctx context.Context, r agentapi.GCRequest) (kept []block.Attachment, err error) {
-	held, err := s.IPAM.HostHoldings(ctx, s.Node)
-	lacksRecord := func(a agentapi.Attachment) bool {
-		return a.Network == r.Network && !slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Holds(block.Attachment(a)) })
-	}
-	isRecordMissing := slices.ContainsFunc(r.Valid, lacksRecord)
-	for _, h := range held {
-		for _, o := range h.Sandboxes() {
-			del := agentapi.DelRequest{Attachment: agentapi.Attachment(o.Attachment()), Pod: agentapi.Pod{UID: o.PodUID}}
-			isStale := o.ContainerID != "" && o.Node == s.Node && o.Network == r.Network && !slices.Contains(r.Valid, del.Attachment)
-			mayBeOutdated := isRecordMissing || rebuilt.Is(h.Slot)
-			if isStale && ((mayBeOutdated && s.IsStillUsed(ctx, del, h)) || (!mayBeOutdated && s.isDisputed(ctx, h))) {
-				kept = append(kept, o.Attachment())
-			}
-		}
-	}
-	return kept, err
+	// Supervise, unless nil, wraps the function that serves each ADD. keeper keeps the addresses between pods, or is "".
+	Supervise func(pod kube.Meta, keeper block.Keeper, serve attach) attach
 }
 
 // NodeLabels implements direct.Cluster.
@@ -184,6 +141,13 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if informed.Attach != nil {
 		informed.Pod.UID = cmp.Or(informed.Pod.UID, pod.UID) // an old runtime passes no UID
 	}
+	if s.Supervise == nil {
+		return informed, nil
+	}
+	if informed.Attach == nil {
+		informed.Attach = s.IPAM.Attach
+	}
+	informed.Attach = s.Supervise(pod, keeping.Keeper, informed.Attach)
 	return informed, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -141,4 +142,21 @@ func TestServiceAddressesAreReservedInRangesForPods(t *testing.T) {
 	}
 	addrs := []netip.Addr{netip.MustParseAddr("192.0.2.9"), netip.MustParseAddr("192.0.2.200")}
 	wantText(t, "reserved", ServiceChanges(nil, []pool.Pool{lan}, addrs)[0].CIDRs, "[192.0.2.9/32]")
+}
+
+func TestSyncWithheld(t *testing.T) {
+	addrs := []netip.Addr{netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("fd00::5")}
+	for _, space := range []string{"", "blue"} {
+		s := storeWith(t).Spaces.Open(space)
+		must(t, SyncWithheld(t.Context(), s, nil, addrs))
+		stored := storedIn(t, s)
+		if len(stored) != 1 || !withheld.IsListedIn(stored[0], addrs[0]) || !withheld.IsListedIn(stored[0], addrs[1]) {
+			t.Fatalf("space %q has %+v", space, stored)
+		}
+		must(t, SyncWithheld(t.Context(), datastore.Store{Spaces: s.Spaces}, stored, addrs)) // Without a change, it needs no table.
+		must(t, SyncWithheld(t.Context(), s, stored, nil))
+		if left := storedIn(t, s); len(left) > 0 {
+			t.Errorf("space %q still has %+v", space, left)
+		}
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/client-go/util/retry"
 
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -116,4 +117,24 @@ func valuesOf[V any](entries []datastore.Entry[string, V]) (all []V) {
 		all = append(all, e.Value)
 	}
 	return all
+}
+
+// SyncWithheld makes the reservation of the withheld addresses of s list exactly addrs. It makes no call if the
+// watched reservations do that already.
+func SyncWithheld(ctx context.Context, s datastore.Store, watched []pool.Reservation, addrs []netip.Addr) error {
+	var cidrs []netip.Prefix
+	for _, a := range addrs {
+		cidrs = append(cidrs, netip.PrefixFrom(a, a.BitLen()))
+	}
+	name := withheld.ReservationName(s.Spaces.Name)
+	if len(fillParts(name, cidrs, partsOf(name, watched))) == 0 {
+		return nil
+	}
+	return updateReservations(ctx, s, func(stored []pool.Reservation) ([]pool.Reservation, error) {
+		changed := fillParts(name, cidrs, partsOf(name, stored))
+		for i := range changed {
+			changed[i].AddressSpace = s.Spaces.Name
+		}
+		return changed, nil
+	})
 }

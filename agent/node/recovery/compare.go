@@ -4,12 +4,14 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"math"
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -17,11 +19,13 @@ import (
 
 	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/ipam/wake"
 )
@@ -29,8 +33,8 @@ import (
 // maxGlobalWait is the longest time for which the addresses of one pool keep the gate shut for all pools.
 const maxGlobalWait = time.Second
 
-// adopter compares the pods, sandboxes and tunnel links of this node with the store: at the start, when a pool
-// becomes active, and after the store has lost allocations. An address that is in use and free in the store is
+// adopter compares the ledger, the devices and the tunnel links of this node with the store: at the start, when a pool
+// becomes active, and when the node's blocks turn out to disagree with the ledger. An address that is in use and free in the store is
 // assigned to its user again.
 //
 // A comparison has two steps. First findUnrecorded looks for such addresses. At the start and after a loss
@@ -40,7 +44,7 @@ const maxGlobalWait = time.Second
 // comparison has served it.
 type adopter struct {
 	Agent
-	adds  *recentAdds
+	name  string // of the address space
 	ipam  library
 	space spaceView
 	log   *slog.Logger
@@ -50,52 +54,70 @@ type adopter struct {
 	compared  *gate.Gate  // shut until a comparison has tried every address
 	requested wake.Signal // pending if the next comparison is due
 
-	// missingSince has, by UID, since when each comparison has missed the pod of a remembered allocation on a Ready node.
-	missingSince map[string]time.Time
+	// signs counts the signs of a loss, of which the agent's start is the first.
+	signs atomic.Uint64
+	// The next two fields belong to the comparisons. mayBeLost has the findings that have lasted since a sign of a
+	// loss. Any other record has gone because somebody has released it.
+	surveyedSigns uint64
+	mayBeLost     map[finding]bool
 
-	mu   sync.Mutex     // held while a gate is opened or shut
-	lost []ipam.Holding // allocations that the store has lost
-	// remembered are lost allocations that the store has not taken back: their pool is missing, for example.
-	remembered  []ipam.Holding
-	conflicting []usage.Use // addresses that belonged to another owner at the last comparison
-	contested   []usage.Use // the result of otherSpaces.listContested at the last comparison
+	mu          sync.Mutex  // held while a gate is opened or shut
+	lostDevices []usage.Use // allocations that the store has lost, and has not taken back
+	conflicting []finding   // addresses that belonged to another owner at the last comparison
 	otherUses   []usage.Use // the result of listOwnUses at the last comparison
-	// reports has the addresses that each pod reported at the last comparison, by the pod's UID.
-	reports map[string][]netip.Addr
+	// goneSince has since when each comparison has missed the pod of an unrecorded entry on a Ready node.
+	goneSince map[ledger.Key]time.Time
+}
+
+// finding is an address in use that the store lacks for its user. key and address are set if an entry has it.
+type finding struct {
+	usage.Use
+	key     ledger.Key
+	address ledger.Address
 }
 
 // library has the methods of ipam.Client that an adopter calls.
 type library interface {
 	HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
 	AssignIP(ctx context.Context, r ipam.AssignIPRequest) (ipam.Assignment, error)
-	Locate(ctx context.Context, addrs ...netip.Addr) ([]ipam.Located, error)
+	AssignmentAttributes(ctx context.Context, addr netip.Addr) (ipam.Attributes, error)
+	ReleaseIPs(ctx context.Context, releases []ipam.Release) (ipam.Released, error)
 	SetOwner(ctx context.Context, addr netip.Addr, u block.OwnerUpdate, p block.OwnerPrecondition) (ipam.Assignment, error)
 }
 
 // spaceView has the methods of Space that an adopter calls.
 type spaceView interface {
 	waitSynced(context.Context) error
-	listPools(context.Context) ([]pool.Pool, error)
+	listPools(context.Context, datastore.Query) ([]pool.Pool, error)
 	listCachedBlocks(netip.Prefix) []netip.Addr
 	listOwnUses(context.Context, []kube.PodState) ([]usage.Use, error)
-	readOtherSpaces(context.Context) (otherSpaces, error)
+	ListCached() []ipam.Holding
 	repairAffinities(context.Context) error
-	isDoubtful(context.Context, ipam.Holding) bool
+	readGracePeriod(context.Context) (time.Duration, error)
 }
 
-func newAdopter(n *Node, l library, space spaceView, log *slog.Logger) *adopter {
-	a := &adopter{Agent: n.agent, adds: &n.adds, ipam: l, space: space, log: log, gate: gate.New(), compared: gate.New(), requested: wake.New()}
+func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.Logger) *adopter {
+	a := &adopter{
+		Agent: agent, name: name, ipam: l, space: space, log: log,
+		gate: gate.New(), compared: gate.New(), requested: wake.New(), goneSince: map[ledger.Key]time.Time{},
+	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
+	a.suspectLoss()
 	return a
 }
+
+func (a *adopter) suspectLoss() { a.signs.Add(1) }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
 func (a *adopter) noteLoss(lost []ipam.Holding) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	// The address of a VM goes back to its active pod, and the monitor hands it to the VM again.
-	runsOnOtherNode := func(h ipam.Holding) bool { return h.Type.Migrates() && h.Active.Node != a.Node }
-	a.lost = append(a.lost, slices.DeleteFunc(lost, runsOnOtherNode)...)
+	for _, h := range lost {
+		if h.Type == block.DRA {
+			a.lostDevices = append(a.lostDevices, usage.Use{Addr: h.Addr, Owner: h.Active, Type: h.Type, Handle: h.Handle})
+		}
+	}
+	a.suspectLoss()
 	a.gate.Shut()
 	a.requestComparisonLocked()
 }
@@ -112,44 +134,18 @@ func (a *adopter) requestComparisonLocked() {
 	a.requested.Notify()
 }
 
-// listAddressesIn returns the addresses of the range that a pod, another source or a lost allocation shows, and one
+// listAddressesIn returns the addresses of the range that a pod, the ledger or another source shows, and one
 // address of each cached block in it.
 func (a *adopter) listAddressesIn(cidr netip.Prefix) []netip.Addr {
 	cached := a.space.listCachedBlocks(cidr) // first, because a lost block moves from the cache to the adopter
 	addrs := kube.ListAllReported(a.Host.Pods())
-	for _, h := range a.listLost() {
-		addrs = append(addrs, h.Addr)
-	}
+	addrs = append(addrs, a.Ledger.ListTaken(ledger.Entry{Key: ledger.Key{Space: a.name}}, cidr)...)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, u := range a.otherUses {
+	for _, u := range slices.Concat(a.otherUses, a.lostDevices) {
 		addrs = append(addrs, u.Addr)
 	}
 	return append(cached, slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return !cidr.Contains(addr) })...)
-}
-
-// readReports returns the pods for a comparison, and remembers what they report.
-func (a *adopter) readReports() []kube.PodState {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	pods := a.Host.Pods()
-	a.reports = make(map[string][]netip.Addr, len(pods))
-	for _, p := range pods {
-		a.reports[p.UID] = p.ListReported()
-	}
-	return pods
-}
-
-// listReportedLate returns the addresses that p has begun to report since the last comparison. If p is younger
-// than that comparison, there are none, because the cache has seen all its ADDs.
-func (a *adopter) listReportedLate(p kube.PodState) []netip.Addr {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	before, wasCompared := a.reports[p.UID]
-	if !wasCompared {
-		return nil
-	}
-	return slices.DeleteFunc(p.ListReported(), func(addr netip.Addr) bool { return slices.Contains(before, addr) })
 }
 
 // run compares at once, and after each request, until ctx ends. It also repeats a comparison that has
@@ -159,7 +155,8 @@ func (a *adopter) run(ctx context.Context) error {
 	retries := initialBackoff
 	for {
 		err := a.compareWithStore(ctx)
-		if err != nil && ctx.Err() == nil {
+		a.Requests.HurrySweep()
+		if err != nil && !errors.Is(err, errPostponed) && ctx.Err() == nil {
 			a.log.WarnContext(ctx, "new pods get no IP address from a pool until the addresses of this node's running pods are recorded in it", "err", err)
 		}
 		var retry <-chan time.Time
@@ -192,11 +189,15 @@ func (a *adopter) setGates(err error, gates ...*gate.Gate) {
 
 // survey has the addresses that a comparison has to record.
 type survey struct {
-	numLost    int            // the number of lost allocations that it has looked at
-	remembered []ipam.Holding // the lost allocations that it has not found in the store
-	byPool     map[netip.Prefix][]usage.Use
-	// furtherGuesses are the guesses at addresses that byPool has for another interface. A record may be kept for one of them.
-	furtherGuesses []usage.Use
+	pools     []pool.Pool
+	byPool    map[netip.Prefix][]finding
+	sandboxes map[string]sweep.Sandbox // nil if no runtime can tell
+	wasListed map[ledger.Key]bool      // the entries that had WasListed before sandboxes was read
+	signs     uint64                   // of a loss, before the store was read
+	mayBeLost map[finding]bool
+
+	numLost     int         // the number of lost devices that it has looked at
+	lostDevices []usage.Use // those of them that are in use and unrecorded
 }
 
 // compareWithStore assigns the addresses that are in use and free in the store. It returns an error only if
@@ -207,7 +208,7 @@ type survey struct {
 func (a *adopter) compareWithStore(ctx context.Context) error {
 	s, err := a.findUnrecorded(ctx)
 	if err != nil {
-		a.missingSince = nil // the kubelet may not reach the API server either
+		clear(a.goneSince) // the kubelet may not reach the API server either
 		a.setGates(err, a.gate, a.compared)
 		return err
 	}
@@ -227,7 +228,7 @@ func (a *adopter) compareWithStore(ctx context.Context) error {
 	return err
 }
 
-// findUnrecorded looks for addresses that pods, sandboxes or tunnel links use and that the store lacks. It tells
+// findUnrecorded looks for addresses that sandboxes, devices or tunnel links use and that the store lacks. It tells
 // the poolGate, which stops ADDs in the pools of these addresses. An address that was a conflict at the last
 // comparison stops no ADD.
 func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
@@ -236,66 +237,53 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	}
 	a.mu.Lock()
 	wake.Clear(a.requested) // this comparison serves the requests so far
-	lost := slices.Clone(a.lost)
-	remembered := slices.Clone(a.remembered)
-	conflicting := a.conflicting
+	lost, conflicting := slices.Clone(a.lostDevices), a.conflicting
 	a.mu.Unlock()
 	waiting := a.pools.listAwaited()
-	sandboxes, err := a.listReadySandboxes(ctx)
-	if err != nil {
-		a.log.DebugContext(ctx, "no container runtime can tell which addresses are in use: the pods' status decides", "err", err)
+	s.wasListed = map[ledger.Key]bool{}
+	for _, e := range a.Ledger.Select(func(e ledger.Entry) bool { return e.WasListed }) {
+		s.wasListed[e.Key] = true
 	}
+	s.sandboxes = a.listSandboxes(ctx)
 	leave, err := a.Requests.LockHost(ctx)
 	if err != nil {
 		return s, err
 	}
 	defer leave()
+	s.signs = a.signs.Load()
 	held, err := a.ipam.HostHoldings(ctx, a.Node)
 	if err != nil {
 		return s, err
 	}
-	pods := a.readReports()
-	elsewhere, err := a.space.readOtherSpaces(ctx) // after the pods, so that it has the record of each new pod
+	if err := a.Spaces.OpenUsed(ctx); kube.IsOutage(err) { // a space that the API server refuses must not stop this one
+		return s, err
+	}
+	others, err := a.listOtherUses(ctx, lost, held, s.sandboxes)
 	if err != nil {
 		return s, err
 	}
-	if sandboxes == nil {
-		remembered = a.dropEnded(ctx, remembered, pods)
-	} else {
-		a.missingSince = nil
-	}
-	allLost := dropEarlierSandboxes(dropOutdatedReports(slices.Concat(remembered, lost), pods), held, sandboxes, a.adds)
-	pods = withoutRecorded(pods, elsewhere.held)
-	network := a.Host.PodNetwork()
-	uses, err := a.addOtherUses(ctx, listUses(pods, sandboxes, allLost, a.adds, network), pods, sandboxes)
-	if err != nil {
-		return s, err
-	}
-	elsewhere.markGuesses(uses, allLost)
-	uses = usage.DropOutdated(uses, listUses(pods, sandboxes, nil, nil, network), slices.Concat(held, allLost))
-	uses = usage.AddUnreported(usage.DropRecorded(uses, held), held)
 	s.numLost = len(lost)
-	// A lost allocation is remembered only while its address is in use and unrecorded.
-	s.remembered = slices.DeleteFunc(allLost, func(h ipam.Holding) bool {
-		return !slices.ContainsFunc(uses, func(u usage.Use) bool { return u.IsFrom(h) })
-	})
-	if s.byPool, err = a.groupByPool(ctx, uses); err != nil {
-		return s, err
-	}
-	contested := elsewhere.listContested(pods, sandboxes, network, held)
-	entries := a.Journal(ctx, listUnconfirmed(slices.Concat(append(slices.Collect(maps.Values(s.byPool)), contested)...)))
-	a.setContested(confirmReports(contested, entries, elsewhere.own))
-	var unrecorded []netip.Addr
-	for cidr, uses := range s.byPool {
-		uses = confirmReports(uses, entries, elsewhere.own)
-		s.byPool[cidr] = usage.KeepMostCertain(uses)
-		s.furtherGuesses = append(s.furtherGuesses, slices.DeleteFunc(uses, func(u usage.Use) bool { return !u.IsGuess || slices.Contains(s.byPool[cidr], u) })...)
-		if sandboxes == nil {
-			markUnknownPods(s.byPool[cidr], pods, a.adds.mayBeStarting)
+	s.lostDevices = slices.DeleteFunc(lost, func(u usage.Use) bool { return !slices.Contains(others, finding{Use: u}) })
+	findings := append(a.listUnrecordedEntries(held), others...)
+	if len(findings) > 0 {
+		if s.pools, err = a.space.listPools(ctx, datastore.Query{}); err != nil { // the cache may lack pools
+			return s, err
 		}
-		for _, u := range s.byPool[cidr] {
-			if !slices.Contains(conflicting, u) {
-				unrecorded = append(unrecorded, u.Addr)
+	}
+	s.byPool = groupByPool(findings, s.pools)
+	s.mayBeLost = map[finding]bool{}
+	for _, f := range findings {
+		s.mayBeLost[f] = a.mayBeLost[f] || s.signs != a.surveyedSigns
+	}
+	a.mayBeLost, a.surveyedSigns = s.mayBeLost, s.signs
+	maps.DeleteFunc(a.goneSince, func(k ledger.Key, _ time.Time) bool {
+		return len(a.Ledger.Select(func(e ledger.Entry) bool { return e.Key == k })) == 0
+	})
+	var unrecorded []netip.Addr
+	for _, findings := range s.byPool {
+		for _, f := range findings {
+			if !slices.Contains(conflicting, f) {
+				unrecorded = append(unrecorded, f.Addr)
 			}
 		}
 	}
@@ -303,74 +291,86 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	return s, nil
 }
 
-// groupByPool groups the uses by the CIDR of their pool. It drops a gateway, and those in no pool: if another CNI plugin
-// serves the pods' main network, the attempt to record each of its addresses would cost several LIST calls. An
-// address from an annotation counts only in an active pool, because the pool of a network that whereabouts
-// still serves is disabled.
-func (a *adopter) groupByPool(ctx context.Context, uses []usage.Use) (map[netip.Prefix][]usage.Use, error) {
-	if len(uses) == 0 {
-		return nil, nil
-	}
-	pools, err := a.space.listPools(ctx)
-	if err != nil {
-		return nil, err
-	}
-	byPool := map[netip.Prefix][]usage.Use{}
-	for _, u := range uses {
-		i := slices.IndexFunc(pools, func(p pool.Pool) bool {
-			return inuse.MayBeRecorded(u.Addr, p) && (p.Status.Allocatable || u.Evidence != usage.Annotated)
-		})
-		if i >= 0 {
-			byPool[pools[i].Spec.CIDR] = append(byPool[pools[i].Spec.CIDR], u)
+// groupByPool groups the findings by the CIDR of their pool. It drops a gateway, and those in no pool.
+func groupByPool(findings []finding, pools []pool.Pool) map[netip.Prefix][]finding {
+	byPool := map[netip.Prefix][]finding{}
+	for _, f := range findings {
+		if p, ok := inuse.FindPool(pools, f.Addr); ok {
+			byPool[p.Spec.CIDR] = append(byPool[p.Spec.CIDR], f)
 		}
 	}
-	return byPool, nil
+	return byPool
 }
 
-// listConflicts returns the addresses that are in use on this node and belong to another owner. The log names the
-// pod. Only a comparison ends a conflict, because a sandbox can outlast its pod, and be newer than its pod's report.
-func (a *adopter) listConflicts() (addrs []netip.Addr) {
+// listConflictsOfDevices returns the addresses that devices of this node have, and that belong to another owner.
+func (a *adopter) listConflictsOfDevices() (addrs []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, u := range a.conflicting {
-		addrs = append(addrs, u.Addr)
+	for _, f := range a.conflicting {
+		if !f.IsOfSandbox() {
+			addrs = append(addrs, f.Addr)
+		}
 	}
 	return addrs
 }
 
-func (a *adopter) countConflicts() int { return len(a.listConflicts()) }
-
-func (a *adopter) isKnownConflict(u usage.Use) bool {
+func (a *adopter) countConflicts() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Contains(a.conflicting, u)
+	return len(a.conflicting)
 }
 
-// listReadySandboxes asks the container runtime for its READY sandboxes. The timeout is short, because ADDs are
-// waiting.
-func (a *adopter) listReadySandboxes(ctx context.Context) (map[string]sweep.Sandbox, error) {
+func (a *adopter) isKnownConflict(f finding) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Contains(a.conflicting, f)
+}
+
+// listSandboxes asks the container runtime for its sandboxes, and returns nil if none can tell. The timeout is short,
+// because ADDs are waiting.
+func (a *adopter) listSandboxes(ctx context.Context) map[string]sweep.Sandbox {
 	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()
-	got, err := a.Host.ListSandboxes(ctx)
+	sandboxes, err := a.Host.ListSandboxes(ctx)
 	if err != nil {
-		return nil, err
+		a.log.DebugContext(ctx, "no container runtime can tell which sandboxes run", "err", err)
+		return nil
 	}
-	return got, nil
+	return sandboxes
 }
 
-// addOtherUses appends the uses that the sources of package inuse show, and remembers them for pools that appear later.
-func (a *adopter) addOtherUses(ctx context.Context, uses []usage.Use, pods []kube.PodState, sandboxes map[string]sweep.Sandbox) ([]usage.Use, error) {
-	others, err := a.space.listOwnUses(ctx, slices.DeleteFunc(slices.Clone(pods), func(p kube.PodState) bool { return !mayUseDevices(p.UID, pods, sandboxes) }))
+// listOtherUses returns the addresses of devices and tunnels that held lacks: the lost ones of pods that may still have
+// them, and those that the sources of package inuse show. It remembers the latter for pools that appear later.
+func (a *adopter) listOtherUses(ctx context.Context, lost []usage.Use, held []ipam.Holding, sandboxes map[string]sweep.Sandbox) (found []finding, _ error) {
+	pods := a.Host.Pods()
+	shown, err := a.space.listOwnUses(ctx, slices.DeleteFunc(slices.Clone(pods), func(p kube.PodState) bool { return !mayUseDevices(p.UID, pods, sandboxes) }))
 	if err != nil {
 		return nil, err
 	}
-	for _, u := range others {
-		if !u.IsOfPod() || !slices.ContainsFunc(uses, func(known usage.Use) bool { return known.Addr == u.Addr && u.IsUser(known.Owner) }) {
-			uses = append(uses, u)
+	lost = slices.DeleteFunc(slices.Clone(lost), func(u usage.Use) bool { return !mayUseDevices(u.Owner.PodUID, pods, sandboxes) })
+	for _, u := range append(lost, shown...) {
+		isRecorded := slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == u.Addr && u.Compare(h.Slot) == usage.Recorded })
+		isRepeat := slices.ContainsFunc(found, func(f finding) bool { return f.Addr == u.Addr && u.IsUser(f.Owner) })
+		if !isRecorded && !isRepeat {
+			found = append(found, finding{Use: u})
 		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.otherUses = others
-	return uses, nil
+	a.otherUses = shown
+	return found, nil
+}
+
+// mayUseDevices reports whether the pod with this UID may still have its devices. The kubelet prepares them before it
+// creates a sandbox, and gives them up after the last one has stopped. sandboxes is nil if no runtime can tell.
+func mayUseDevices(uid string, pods []kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
+	i := slices.IndexFunc(pods, func(p kube.PodState) bool { return p.Is(uid) })
+	if i >= 0 && pods[i].IsAlive() {
+		return true
+	}
+	if sandboxes == nil {
+		return i < 0 // a restored API server may not know a running pod
+	}
+	newest, _ := sweep.FindNewest(sandboxes, kube.Meta{UID: uid}.Is)
+	return newest.Ready
 }

@@ -3,35 +3,72 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"net/netip"
+	"path/filepath"
 	"slices"
+	"testing"
+	"time"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
 func adoptPod(uid, addr string, set func(*kube.PodState)) kube.PodState {
-	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, IPs: []netip.Addr{netip.MustParseAddr(addr)}}
+	p := kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid, Node: "node-a"}, IPs: []netip.Addr{netip.MustParseAddr(addr)}}
 	if set != nil {
 		set(&p)
 	}
 	return p
 }
 
-func heldBy(uid, container, addr string) ipam.Holding {
-	return ipam.Holding{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: block.Slot{
-		State: block.Allocated, Type: block.Workload, Active: block.Owner{Network: "net", PodUID: uid, ContainerID: container, IfName: "net1"},
-	}}}
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// slotOf returns the record that the ADD of a sandbox writes.
+func slotOf(o block.Owner) block.Slot {
+	return block.Slot{State: block.Allocated, Type: block.Workload, Handle: ipam.SandboxHandle(o.Network, o.ContainerID), Active: o}
+}
+
+func heldBy(uid, addr string) ipam.Holding {
+	return ipam.Holding{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: slotOf(sandboxOwner(uid))}}
+}
+
+func deviceOf(uid, addr string) ipam.Holding {
+	return with(heldBy(uid, addr), func(h *ipam.Holding) { h.Type, h.Handle, h.Active.ContainerID = block.DRA, "dra.claim", "" })
+}
+
+func entryOf(uid, addr string) ledger.Entry {
+	e := ledger.EntryOf("", sandboxOwner(uid))
+	e.Addresses = []ledger.Address{{Addr: netip.MustParseAddr(addr), BlockUID: "b1", Seq: 10}}
+	return e
+}
+
+// ready returns a READY sandbox for each pod. Its ID is the pod's UID.
+func ready(uids ...string) map[string]sweep.Sandbox {
+	sandboxes := map[string]sweep.Sandbox{}
+	for _, uid := range uids {
+		sandboxes[uid] = sweep.Sandbox{ID: uid, PodUID: uid, Ready: true}
+	}
+	return sandboxes
 }
 
 // with returns a changed copy of v.
@@ -43,7 +80,7 @@ func with[T any](v T, change func(*T)) T {
 const claimOnNet1 = `[{"name": "lan", "interface": "net1", "ipam-claim-reference": "db"}]`
 
 func activePool(uid, cidr string) pool.Pool {
-	return pool.Pool{UID: uid, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}, Status: pool.Status{Allocatable: true}}
+	return pool.Pool{UID: uid, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}, Status: pool.Status{Allocatable: true, Finalizer: true}}
 }
 
 func sandboxOwner(uid string) block.Owner {
@@ -52,68 +89,121 @@ func sandboxOwner(uid string) block.Owner {
 
 // answers are those of the agent and the address space to an adopter. A test may replace them at any time.
 type answers struct {
-	pods            func() []kube.PodState
-	sandboxes       func(context.Context) (map[string]sweep.Sandbox, error)
-	isGone          func(context.Context, block.Owner) (bool, error)
-	lockHost        func(context.Context) (func(), error)
-	takeTurn        func(context.Context, agentapi.Attachment) (func(), error)
-	isDelQueued     func(agentapi.Attachment) (bool, error)
-	hadDel          func(block.Owner) bool
-	waitSynced      func(context.Context) error
-	listPools       func(context.Context) ([]pool.Pool, error)
-	listOtherUses   func(context.Context, []kube.PodState) ([]usage.Use, error)
-	readOtherSpaces func(context.Context) (otherSpaces, error)
+	pods, otherPods []kube.PodState
+	sandboxes       map[string]sweep.Sandbox // nil: no runtime can tell
+	fate            vmipam.Fate
+	vmi             vmipam.Instance
+	inFlight        string // a container ID
+	devices         []usage.Use
+	allPools        []pool.Pool
 	cachedBlocks    []netip.Addr
-	isSilent        bool // the node is not Ready
-	isInJournal     bool // each record is that of the last ADD of its address
+	lockHost        func() error
+
+	isDelQueued, hadDel, hasOtherSandbox, isLarge, isAgentDown bool
+	errs                                                       map[string]error // by the name of the method
 }
 
-// fake gives the answers. A method that no adopter calls panics.
+// fake gives the answers. A method that recovery does not call panics.
 type fake struct {
-	Host
-	Cluster
-	Requests
+	Reader
 	to *answers
 }
 
-func (f fake) Pods() []kube.PodState { return f.to.pods() }
-func (fake) PodNetwork() string      { return "net" }
-func (f fake) ListSandboxes(ctx context.Context) (map[string]sweep.Sandbox, error) {
-	return f.to.sandboxes(ctx)
+func (f fake) SelectPods(matches func(kube.PodState) bool) []kube.PodState {
+	return slices.DeleteFunc(f.Pods(), func(p kube.PodState) bool { return !matches(p) })
 }
-func (fake) IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool { return false }
-func (f fake) LockHost(ctx context.Context) (func(), error)                      { return f.to.lockHost(ctx) }
 
-func (f fake) TakeTurn(ctx context.Context, a agentapi.Attachment) (func(), error) {
-	return f.to.takeTurn(ctx, a)
+func (f fake) ListSandboxes(context.Context) (map[string]sweep.Sandbox, error) {
+	if f.to.sandboxes == nil {
+		return ready(), sweep.ErrUnproven
+	}
+	return f.to.sandboxes, nil
 }
-func (f fake) IsDelQueued(a agentapi.Attachment) (bool, error)    { return f.to.isDelQueued(a) }
-func (f fake) HadDel(o block.Owner) bool                          { return f.to.hadDel(o) }
-func (f fake) waitSynced(ctx context.Context) error               { return f.to.waitSynced(ctx) }
-func (f fake) listPools(ctx context.Context) ([]pool.Pool, error) { return f.to.listPools(ctx) }
+
+func (f fake) Pods() []kube.PodState                       { return slices.Clone(f.to.pods) }
+func (fake) PodNetwork() string                            { return "net" }
+func (fake) WaitSynced(context.Context, *warm.Store) error { return nil }
+func (fake) NamespaceLabels(context.Context, string) map[string]string { return map[string]string{} }
+
+func (f fake) LockHost(context.Context) (func(), error) { return func() {}, f.to.lockHost() }
+func (f fake) HadDel(block.Owner) bool                  { return f.to.hadDel }
+func (f fake) IsInFlight(a block.Attachment) bool       { return a.ContainerID == f.to.inFlight }
+func (fake) HurrySweep()                                {}
+func (fake) DoubtDels()                                 {}
+func (f fake) OpenUsed(context.Context) error { return f.to.errs["OpenUsed"] }
+
+func (f fake) IsAgentReady(context.Context, string) (bool, error)     { return !f.to.isAgentDown, nil }
+func (f fake) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return f.to.fate, nil }
+
+func (f fake) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool {
+	return f.to.hasOtherSandbox
+}
+
+func (f fake) TakeTurn(context.Context, agentapi.Attachment) (func(), error) {
+	return func() {}, f.to.errs["TakeTurn"]
+}
+
+func (f fake) IsDelQueued(agentapi.Attachment) (bool, error) {
+	return f.to.isDelQueued, f.to.errs["IsDelQueued"]
+}
+
+func (fake) WithTimeout(ctx context.Context, _ time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithCancel(ctx)
+}
+
+func (f fake) ListAllPools(context.Context) ([]pool.Pool, error) {
+	return slices.Clone(f.to.allPools), f.to.errs["ListAllPools"]
+}
+
+func (f fake) ListOwn(context.Context, string, []kube.PodState) ([]usage.Use, error) {
+	return f.to.devices, f.to.errs["ListOwn"]
+}
+
+func (f fake) ListOthers(context.Context, string, []kube.PodState) ([]usage.Use, error) {
+	return nil, f.to.errs["ListOthers"]
+}
+
+func (f fake) PodsOfSmallCluster(context.Context, int) ([]kube.PodState, bool, error) {
+	return slices.Concat(f.to.pods, f.to.otherPods), !f.to.isLarge, f.to.errs["PodsOfSmallCluster"]
+}
+
+func (f fake) ReadPod(_ context.Context, _, name string) (kube.PodState, error) {
+	return findPod(f.to.pods, func(p kube.PodState) bool { return p.Name == name }), nil
+}
+
+func (f fake) Instance(context.Context, string, string) (vmipam.Instance, error) {
+	return f.to.vmi, f.to.errs["Instance"]
+}
+
+func (f fake) listPools(ctx context.Context, _ datastore.Query) ([]pool.Pool, error) {
+	return f.ListAllPools(ctx)
+}
+
+func (f fake) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
+	return f.ListOwn(ctx, "", pods)
+}
+
 func (f fake) listCachedBlocks(cidr netip.Prefix) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(f.to.cachedBlocks), func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
 
-func (f fake) readOtherSpaces(ctx context.Context) (otherSpaces, error) {
-	return f.to.readOtherSpaces(ctx)
-}
-func (fake) repairAffinities(context.Context) error          { return nil }
-func (f fake) isDoubtful(context.Context, ipam.Holding) bool { return !f.to.isInJournal }
+func (f fake) waitSynced(context.Context) error                     { return f.to.errs["waitSynced"] }
+func (fake) ListCached() []ipam.Holding                             { return nil }
+func (fake) repairAffinities(context.Context) error                 { return nil }
+func (fake) readGracePeriod(context.Context) (time.Duration, error) { return time.Hour, nil }
 
-func (f fake) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.Use, error) {
-	return f.to.listOtherUses(ctx, pods)
-}
+var discard = slog.New(slog.DiscardHandler)
 
-func (f fake) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
-	isGone, err := f.to.isGone(ctx, o)
-	switch {
-	case f.to.isSilent:
-		return vmipam.Silent, err
-	case isGone:
-		return vmipam.Ended, err
-	}
-	return vmipam.Alive, err
+// newAgent returns the agent of node-a, which has no container runtime.
+func newAgent(t *testing.T) (Agent, *answers) {
+	f := fake{to: &answers{
+		fate: vmipam.Alive, inFlight: "none", lockHost: func() error { return nil }, errs: map[string]error{},
+		allPools: []pool.Pool{activePool("a", "10.0.0.0/8")},
+	}}
+	return Agent{
+		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(obs.Adoption) {},
+		Ledger: ledger.New(filepath.Join(t.TempDir(), "lock"), "1", discard),
+	}, f.to
 }
 
 // testAdopter is an adopter with its answers.
@@ -122,32 +212,111 @@ type testAdopter struct {
 	*answers
 }
 
-// adopterOn returns the adopter of node-a, which has these pods and no container runtime.
-func adopterOn(l *adoptLibrary, pods ...kube.PodState) testAdopter {
-	to := &answers{
-		pods:            func() []kube.PodState { return pods },
-		sandboxes:       func(context.Context) (map[string]sweep.Sandbox, error) { return nil, sweep.ErrNoSocket },
-		isGone:          func(context.Context, block.Owner) (bool, error) { return false, nil },
-		lockHost:        func(context.Context) (func(), error) { return func() {}, nil },
-		takeTurn:        func(context.Context, agentapi.Attachment) (func(), error) { return func() {}, nil },
-		isDelQueued:     func(agentapi.Attachment) (bool, error) { return false, nil },
-		hadDel:          func(block.Owner) bool { return false },
-		waitSynced:      func(context.Context) error { return nil },
-		listOtherUses:   func(context.Context, []kube.PodState) ([]usage.Use, error) { return nil, nil },
-		readOtherSpaces: func(context.Context) (otherSpaces, error) { return otherSpaces{}, nil },
-		listPools: func(context.Context) ([]pool.Pool, error) {
-			return []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/8")}}, {Spec: pool.Spec{CIDR: netip.MustParsePrefix("fd00::/8")}}}, nil
-		},
+// adopterOn returns the adopter of a node with these entries and their pods.
+func adopterOn(t *testing.T, l *adoptLibrary, entries ...ledger.Entry) testAdopter {
+	agent, to := newAgent(t)
+	agent.Report = func(a obs.Adoption) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.reported = append(l.reported, a)
 	}
-	f := fake{to: to}
-	node := New(Agent{
-		Node: "node-a", Host: f, Cluster: f, Requests: f,
-		Journal: func(context.Context, []netip.Addr) []journal.Entry { return nil },
-		Report: func(a obs.Adoption) {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.reported = append(l.reported, a)
-		},
-	})
-	return testAdopter{newAdopter(node, l, f, slog.New(slog.DiscardHandler)), to}
+	for _, e := range entries {
+		must(t, agent.Ledger.Put(e))
+		to.pods = append(to.pods, adoptPod(e.PodUID, e.Addresses[0].Addr.String(), nil))
+	}
+	return testAdopter{newAdopter(agent, "", l, fake{to: to}, discard), to}
+}
+
+var (
+	testBlock = netip.MustParsePrefix("10.0.0.0/29")
+	addr2     = netip.MustParseAddr("10.0.0.2")
+	addr3     = netip.MustParseAddr("10.0.0.3")
+)
+
+// testSpace is a Space with the real library, on a store in memory whose pool has one block. Nothing runs by itself.
+type testSpace struct {
+	*Space
+	*answers
+	t        *testing.T
+	mem      *memstore.Store
+	faults   *memstore.Faults
+	operator *ipam.Client // it writes past the cache
+}
+
+// newSpace returns a space after its first comparison.
+func newSpace(t *testing.T, changes ...func(*pool.Spec)) testSpace {
+	mem, spec := memstore.New(memstore.Options{}), pool.Spec{CIDR: testBlock, BlockSize: testBlock.Bits()}
+	for _, change := range changes {
+		change(&spec)
+	}
+	_, err := mem.Store().Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()})
+	store, faults := mem.Client("node-a")
+	agent, to := newAgent(t)
+	store.Spaces = mem.Store().Spaces
+	agent.Store = store.Spaces
+	s := testSpace{New(agent).OpenSpace(store, Options{Log: discard}), to, t, mem, faults, ipam.New(mem.Store(), ipam.Options{})}
+	must(t, err)
+	pools, err := s.listPools(t.Context(), datastore.Query{})
+	must(t, err, s.compare())
+	s.adopter.pools.seePool(pools[0])
+	return s
+}
+
+// compare reads the blocks again, and compares them with the ledger.
+func (s testSpace) compare() error {
+	must(s.t, s.Cache.Reread(s.t.Context()))
+	return s.adopter.compareWithStore(s.t.Context())
+}
+
+// add serves the ADD of a sandbox, which may ask for certain addresses.
+func (s testSpace) add(o block.Owner, addrs ...netip.Addr) error {
+	r := ipam.AttachRequest{Addrs: addrs, Accept: func(ipam.Assigned) error { return nil }}
+	r.AutoAssignRequest = ipam.AutoAssignRequest{Host: pool.Node{Name: "node-a"}, Owner: o, Use: pool.UseWorkload}
+	if len(addrs) == 0 {
+		r.Num4 = 1
+	}
+	_, err := s.Books.supervise(kube.Meta{}, "", s.IPAM.Attach)(s.t.Context(), r)
+	return err
+}
+
+// book writes a record without an entry.
+func (s testSpace) book(addr netip.Addr, slot block.Slot) error {
+	b := ipam.Booking{Addr: addr, Type: slot.Type, Handle: slot.Handle, Owner: slot.Active}
+	return s.operator.Book(s.t.Context(), pool.Node{Name: slot.Active.Node}, []ipam.Booking{b})[0]
+}
+
+func (s testSpace) readRecord(addr netip.Addr) ipam.Holding {
+	record, err := s.operator.AssignmentAttributes(s.t.Context(), addr)
+	if !errors.Is(err, ipam.ErrNotAllocated) {
+		must(s.t, err)
+	}
+	return ipam.Holding{Addr: addr, Attributes: record}
+}
+
+func (s testSpace) release(addr netip.Addr) error {
+	_, err := s.operator.ReleaseIPs(s.t.Context(), []ipam.Release{s.readRecord(addr).Release()})
+	return err
+}
+
+func (s testSpace) deleteBlock() error {
+	b, err := s.mem.Store().Blocks.Get(s.t.Context(), testBlock)
+	must(s.t, err)
+	return s.mem.Store().Blocks.Delete(s.t.Context(), b)
+}
+
+// wantHolders checks for which sandboxes the store and the ledger have addr; "" stands for none, and "?" for a guess.
+func (s testSpace) wantHolders(addr netip.Addr, record, entry string) {
+	s.t.Helper()
+	var gotRecord, gotEntry string
+	for _, o := range s.readRecord(addr).Sandboxes() {
+		gotRecord += cmp.Or(o.ContainerID, "unnamed")
+	}
+	for _, e := range s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Has(addr) }) {
+		if gotEntry += e.ContainerID; e.IsGuess {
+			gotEntry += "?"
+		}
+	}
+	if gotRecord != record || gotEntry != entry {
+		s.t.Errorf("%s has the record %q and the entry %q, want %q and %q", addr, gotRecord, gotEntry, record, entry)
+	}
 }

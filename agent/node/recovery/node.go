@@ -2,20 +2,20 @@
 
 // Package recovery protects the addresses of running pods after the store has lost records, or was restored.
 //
-// It watches for signs of a loss (space.go), lists what the node uses (uses.go), compares that with the store
-// (compare.go) and records it again (record_uses.go). Meanwhile it keeps new pods out of the pools concerned
-// (pool_gate.go), and away from the addresses that other nodes have yet to record (other_nodes.go, disputes.go).
-// Package usage has the rules for a single record.
+// The node's ledger says which sandbox has which address, and the CNI requests keep it up to date (bookkeeper.go). The
+// package watches for signs of a loss (space.go), compares the ledger with the store (compare.go, decide.go) and records
+// the addresses again (record_entries.go, record_uses.go). Meanwhile it keeps new pods out of the pools concerned
+// (pool_gate.go), and away from the addresses that pods report without a record (reports.go, other_nodes.go).
 package recovery
 
 import (
 	"context"
 	"errors"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
@@ -41,11 +41,11 @@ type Agent struct {
 	Node     string
 	Store    *datastore.Spaces
 	Host     Host
-	Cluster  Cluster
+	Cluster  Reader
 	Requests Requests
 	Spaces   Spaces
 	Sources  Sources
-	Journal  Journal
+	Ledger   *ledger.Ledger
 	Report   func(obs.Adoption) // counts a result
 }
 
@@ -54,21 +54,24 @@ type Host interface {
 	// WaitSynced waits until the cache and the node's pods are complete, and checks that the Node exists.
 	WaitSynced(context.Context, *warm.Store) error
 	Pods() []kube.PodState
+	SelectPods(matches func(kube.PodState) bool) []kube.PodState
+	// NamespaceLabels returns nil if the labels are unknown.
+	NamespaceLabels(ctx context.Context, name string) map[string]string
 	// PodNetwork returns the name of the network whose addresses the kubelet reports, or "" if they are not Allod's.
 	PodNetwork() string
-	// ListSandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
+	// ListSandboxes returns all sandboxes by container ID, or an error if no runtime can tell.
 	ListSandboxes(context.Context) (map[string]sweep.Sandbox, error)
-	// IsStillUsed is a podrequest.StillUsedFunc.
-	IsStillUsed(context.Context, agentapi.DelRequest, ipam.Holding) bool
+	// HasOtherSandbox is Bookkeeper.HasOtherSandbox.
+	HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool
 }
 
-// Cluster reads from the API server; kube.Reader implements it.
-type Cluster interface {
-	Fate(context.Context, block.Owner) (vmipam.Fate, error)
+// Reader reads from the API server; kube.Reader implements it.
+type Reader interface {
+	vmipam.Cluster
 	// PodsOfSmallCluster returns all pods of the cluster. If there are more than limit it returns none, and false.
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
-	// FindPods reads all pods of the cluster, and returns those that match.
-	FindPods(ctx context.Context, matches func(kube.PodState) bool) ([]kube.PodState, error)
+	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
+	IsAgentReady(ctx context.Context, node string) (bool, error)
 }
 
 // Requests keeps recovery in step with the CNI requests.
@@ -76,6 +79,9 @@ type Requests interface {
 	LockHost(context.Context) (leave func(), err error) // takes the host lock, shared
 	TakeTurn(context.Context, agentapi.Attachment) (leave func(), err error)
 	IsDelQueued(agentapi.Attachment) (bool, error)
+	IsInFlight(block.Attachment) bool
+	// HurrySweep is called after a comparison, which may have met the records of ended sandboxes.
+	HurrySweep()
 	HadDel(block.Owner) bool
 	// DoubtDels is called after a loss, which may have brought back what a DEL has released.
 	DoubtDels()
@@ -100,7 +106,6 @@ type Sources interface {
 // Node is the recovery of one node, in all its address spaces. Its methods are safe for concurrent use.
 type Node struct {
 	agent Agent
-	adds  recentAdds
 
 	mu     sync.Mutex
 	spaces []*Space
@@ -113,33 +118,6 @@ func (n *Node) listSpaces() []*Space {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.Clone(n.spaces)
-}
-
-// NoteAdd must be called before each ADD. Its sandbox then has addresses that nobody reports yet.
-func (n *Node) NoteAdd(containerID, podUID string) {
-	n.adds.add(containerID, podUID, n.agent.Host.Pods)
-}
-
-// NotePod starts a comparison if p reports an unrecorded address that the last comparison could not know of.
-func (n *Node) NotePod(p kube.PodState) {
-	for _, s := range n.listSpaces() {
-		if slices.ContainsFunc(s.adopter.listReportedLate(p), func(addr netip.Addr) bool { return !n.hasRecord(p, addr) }) {
-			s.adopter.requestComparison()
-		}
-	}
-}
-
-// hasRecord reports whether a cache has addr for a sandbox of p.
-func (n *Node) hasRecord(p kube.PodState, addr netip.Addr) bool {
-	for _, s := range n.listSpaces() {
-		for _, e := range s.Cache.LastSeen() {
-			slot, _ := e.Value.Slot(addr)
-			if slot.State == block.Allocated && slot.Active.ContainerID != "" && p.Is(slot.Active.PodUID) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // CountConflicts returns the number of addresses that are in use on the node and belong to another owner.

@@ -3,53 +3,34 @@
 package recovery
 
 import (
-	"context"
-	"log/slog"
 	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/vmipam"
 )
 
 // neighbours is a cluster whose pod of node-b reports 10.0.0.2, which is not recorded.
 type neighbours struct {
-	*otherNodes
-	faults              *memstore.Faults
-	pods                []kube.PodState
-	elsewhere           []ipam.Holding
-	isSmall, isBorrowed bool
-	errPods, errOther   error
+	testSpace
+	isBorrowed bool
 }
 
-func newNeighbours(t *testing.T) *neighbours {
-	mem := memstore.New(memstore.Options{})
-	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()
-	if _, err := mem.Store().Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec}); err != nil {
-		t.Fatal(err)
-	}
-	store, faults := mem.Client("agent")
-	c := &neighbours{faults: faults, isSmall: true}
-	c.otherNodes = newOtherNodes("node-a", store, c, slog.New(slog.DiscardHandler))
+func newNeighbours(t *testing.T, changes ...func(*pool.Spec)) *neighbours {
+	c := &neighbours{testSpace: newSpace(t, changes...)}
+	c.allPools = append(c.allPools, with(c.allPools[0], func(p *pool.Pool) { p.Spec.AddressSpace, p.Spec.AssignmentMode = "blue", pool.Manual }))
+	c.others = newOtherNodes(c.Cache.Store(), c, discard)
 	return c
 }
 
-func (c *neighbours) listSightings(context.Context) ([]sighting, bool, error) {
-	return listSightings(c.pods), c.isSmall, c.errPods
-}
-
-func (c *neighbours) listElsewhere(context.Context, []netip.Addr) ([]ipam.Holding, error) {
-	return c.elsewhere, c.errOther
-}
-
 func (c *neighbours) startPod() {
-	c.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Node = "node-b" })}
+	c.otherPods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Node = "node-b" })}
 }
 
 // An earlier result must not hide an address that has lost its record since (INV-1).
@@ -68,19 +49,19 @@ func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newNeighbours(t)
-			c.isSmall, c.isBorrowed = !tt.isLarge, tt.isBorrowed
-			c.compareAtStart(t.Context())
+			c.isLarge, c.isBorrowed = tt.isLarge, tt.isBorrowed
+			c.others.compareAtStart(t.Context())
 			if tt.isSeen {
-				_, _ = c.findUnrecorded(t.Context(), cidr, "first")
+				_, _ = c.listReports(t.Context(), blockQuery{cidr: cidr, uid: "first"})
 			}
 			if tt.isLost {
-				c.suspectLoss()
+				c.others.noteSign(withheld.SuspectedLoss)
 			}
-			c.isSmall = true
+			c.isLarge = false
 			c.startPod()
 			<-time.After(tt.after)
 			for range 2 {
-				if got, err := c.findUnrecorded(t.Context(), cidr, tt.uid); err != nil || len(got) != 1 {
+				if got, err := c.listReports(t.Context(), blockQuery{cidr: cidr, uid: tt.uid}); err != nil || len(got) != 1 {
 					t.Errorf("%s: withheld: %v, %v", name, got, err)
 				}
 			}
@@ -88,24 +69,43 @@ func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
 	}
 }
 
+func TestKeptAddressInAnUnseenBlockNeedsASignOfALoss(t *testing.T) {
+	c := newNeighbours(t)
+	c.isBorrowed = true
+	c.others.compareAtStart(t.Context())
+	c.startPod()
+	for want := range 2 {
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: "unseen", isForKept: true}); err != nil || len(got) != want {
+			t.Errorf("after %d signs: %v, %v", want, got, err)
+		}
+		c.others.noteSign(withheld.SuspectedLoss)
+	}
+}
+
 // A failed read shows no address, and must not use up the sign of a loss (INV-14).
 func TestFailedComparisonOfOtherNodesIsRepeated(t *testing.T) {
 	for name, fail := range map[string]func(*neighbours){
-		"pods":         func(c *neighbours) { c.errPods = memstore.ErrUnreachable },
-		"pools":        func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+1, memstore.ErrUnreachable) },
-		"blocks":       func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+2, memstore.ErrUnreachable) },
-		"other spaces": func(c *neighbours) { c.errOther = memstore.ErrUnreachable },
+		"pods":      func(c *neighbours) { c.errs["PodsOfSmallCluster"] = memstore.ErrUnreachable },
+		"all pools": func(c *neighbours) { c.errs["ListAllPools"] = memstore.ErrUnreachable },
+		"devices":   func(c *neighbours) { c.errs["ListOthers"] = memstore.ErrUnreachable },
+		"blocks":    func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+1, memstore.ErrUnreachable) },
+		"other spaces": func(c *neighbours) {
+			blue, faults := c.mem.Client("blue")
+			faults.PlanRead(1, memstore.ErrUnreachable)
+			c.node.agent.Store = &datastore.Spaces{Open: func(string) datastore.Store { return blue }}
+		},
+		"pools": func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+2, memstore.ErrUnreachable) },
 	} {
 		c := newNeighbours(t)
-		c.compareAtStart(t.Context())
+		c.others.compareAtStart(t.Context())
 		c.startPod()
-		c.suspectLoss()
+		c.others.noteSign(withheld.SuspectedLoss)
 		fail(c)
-		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err == nil {
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: ""}); err == nil {
 			t.Errorf("%s: withheld: %v, want an error", name, got)
 		}
-		c.errPods, c.errOther = nil, nil
-		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err != nil || len(got) != 1 {
+		clear(c.errs)
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: ""}); err != nil || len(got) != 1 {
 			t.Errorf("%s, the next attempt: withheld: %v, %v", name, got, err)
 		}
 	}
@@ -116,8 +116,11 @@ func TestRecordElsewhereLeavesOtherPodsWithheld(t *testing.T) {
 	for uid, want := range map[string]int{"u1": 0, "u2": 1} {
 		c := newNeighbours(t)
 		c.startPod()
-		c.elsewhere = []ipam.Holding{with(heldBy(uid, "c1", "10.0.0.2"), func(h *ipam.Holding) { h.Active.IfName = vmipam.FirstInterface })}
-		if got, err := c.findUnrecorded(t.Context(), netip.Prefix{}, ""); err != nil || len(got) != want {
+		blue := c.mem.Store().Spaces.Open("blue")
+		_, err := blue.Pools.Create(t.Context(), "blue", pool.Pool{Name: "blue", Spec: c.allPools[1].Spec.WithDefaults()})
+		c.operator = ipam.New(blue, ipam.Options{})
+		must(t, err, c.book(addr2, slotOf(onNodeB(uid))))
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: ""}); err != nil || len(got) != want {
 			t.Errorf("a record for %s: withheld: %v, %v", uid, got, err)
 		}
 	}
@@ -127,13 +130,35 @@ func (c *neighbours) isOwnBlock(netip.Prefix) bool { return !c.isBorrowed }
 
 // The gateway never gets a record, so every ADD would list the cluster again.
 func TestRouterInAPodIsNoUnrecordedAddress(t *testing.T) {
-	c := newNeighbours(t)
-	c.startPod()
 	for gateway, want := range map[string]int{"10.0.0.1": 1, "10.0.0.2": 0} {
-		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: netip.MustParseAddr(gateway)}}
-		pools := []datastore.Entry[string, pool.Pool]{{Value: pool.Pool{Spec: spec.WithDefaults(), Status: pool.Status{Allocatable: true}}}}
-		if got, _ := c.listUnrecorded(listSightings(c.pods), pools, nil); len(got) != want {
+		c := newNeighbours(t, func(s *pool.Spec) { s.Gateway.Addr = netip.MustParseAddr(gateway) })
+		c.startPod()
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: ""}); err != nil || len(got) != want {
 			t.Errorf("with the gateway %s: %v", gateway, got)
 		}
 	}
+}
+
+// Another address is recorded for the pod, so either the record or the report is outdated.
+func TestReportCountsOnlyWhileItsAgentCannotSpeak(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newNeighbours(t)
+		c.startPod()
+		must(t, c.book(addr3, slotOf(onNodeB("u1"))))
+		for _, step := range []struct {
+			name string
+			do   func()
+			want int
+		}{
+			{"its agent is down", func() { c.isAgentDown = true }, 1},
+			{"its agent is Ready", func() { c.isAgentDown = false; <-time.After(unrecordedFor) }, 0},
+			{"records were lost", func() { c.others.noteSign(withheld.SeenLoss) }, 1},
+			{"its agent has compared", func() { <-time.After(withheld.ComparedAfter) }, 0},
+		} {
+			step.do()
+			if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: c.readRecord(addr3).BlockUID}); err != nil || len(got) != step.want {
+				t.Errorf("%s: withheld: %v, %v", step.name, got, err)
+			}
+		}
+	})
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // vanishedFor is the time for which the node does not create a block whose affinity another node has
-// lost. The collector restores the block within a second, but may itself be restarting.
+// lost. Its agent restores the block within a second, but may itself be restarting.
 const vanishedFor = 5 * time.Minute
 
 // poolGate is the gate for single pools. A pool is compared if the adopter has looked for addresses in

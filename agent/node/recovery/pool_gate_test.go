@@ -3,7 +3,6 @@
 package recovery
 
 import (
-	"context"
 	"net/netip"
 	"slices"
 	"testing"
@@ -14,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -139,22 +137,21 @@ func TestVanishedBlockIsAvoidedUntilItCanBeRestored(t *testing.T) {
 // A pool in which the node uses nothing needs no comparison. One that is wrongly taken for such is open too early (INV-1).
 func TestEachKindOfUseHoldsUpANewPool(t *testing.T) {
 	addr := netip.MustParseAddr("10.0.0.1")
-	lost := []ipam.Holding{heldBy("u1", "c1", addr.String())}
 	report := func(p kube.PodState) func(testAdopter) {
-		return func(a testAdopter) { a.pods = func() []kube.PodState { return []kube.PodState{p} } }
+		return func(a testAdopter) { a.pods = []kube.PodState{p} }
 	}
 	for name, prepare := range map[string]func(testAdopter){
-		"a pod's status":      report(adoptPod("u1", addr.String(), nil)),
-		"a second interface":  report(kube.PodState{Secondary: []kubefacts.ReportedAddress{{Addr: addr}}}),
-		"a lost record":       func(a testAdopter) { a.lost = lost },
-		"a remembered record": func(a testAdopter) { a.remembered = lost },
+		"a pod's status":     report(adoptPod("u1", addr.String(), nil)),
+		"a second interface": report(kube.PodState{Secondary: []kubefacts.ReportedAddress{{Addr: addr}}}),
+		"a lost device":      func(a testAdopter) { a.lostDevices = []usage.Use{{Addr: addr}} },
+		"an entry":           func(a testAdopter) { must(t, a.Ledger.Put(entryOf("u1", addr.String()))) },
 		"another source": func(a testAdopter) {
-			a.listOtherUses = func(context.Context, []kube.PodState) ([]usage.Use, error) { return []usage.Use{{Addr: addr}}, nil }
-			_, _ = a.addOtherUses(t.Context(), nil, nil, nil)
+			a.devices = []usage.Use{{Addr: addr}}
+			_, _ = a.listOtherUses(t.Context(), nil, nil, nil)
 		},
 		"a cached block": func(a testAdopter) { a.cachedBlocks = []netip.Addr{addr} },
 	} {
-		a := adopterOn(nil)
+		a := adopterOn(t, nil)
 		a.gate.OpenUnless(nil)
 		prepare(a)
 		if g := a.pools; g.isCompared(activePool("a", "10.0.0.0/24")) || !g.isCompared(activePool("b", "10.1.0.0/24")) {

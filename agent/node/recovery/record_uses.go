@@ -3,15 +3,18 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -19,6 +22,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // This file has the second step of the adopter's comparison, which writes the addresses in use into the store.
@@ -30,9 +34,10 @@ const (
 	adoptTimeout = time.Minute
 )
 
-// recordAll records the addresses of a survey, all pools at the same time, and then repairs the affinities.
+// recordAll records the addresses of a survey, all pools at the same time. Then it repairs the affinities, and makes the
+// missing entries.
 //
-// If all writes got an answer, it updates the lists of lost, remembered and conflicting addresses.
+// If all writes of records got an answer, it updates the lists of lost and conflicting addresses.
 func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
@@ -42,127 +47,126 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	}
 	defer leave()
 	var mu sync.Mutex
-	results := map[usage.Use]obs.Adoption{}
-	adoptAll := func(uses []usage.Use) error {
+	results := map[finding]obs.Adoption{}
+	var postponed error
+	adoptAll := func(findings []finding) error {
 		var g errgroup.Group
 		g.SetLimit(adoptAtOnce)
-		for _, u := range uses {
+		for _, f := range findings {
 			g.Go(func() error {
-				result, err := a.adoptAddress(ctx, u)
-				a.pools.setRecorded(u.Addr, err)
+				result, err := a.adoptAddress(ctx, f, s)
 				mu.Lock()
 				defer mu.Unlock()
-				results[u] = result
+				if errors.Is(err, errPostponed) {
+					postponed, err = err, nil
+				}
+				results[f] = result
+				a.pools.setRecorded(f.Addr, err)
 				return err
 			})
 		}
 		return g.Wait()
 	}
 	var pools errgroup.Group
-	for _, uses := range s.byPool {
-		pools.Go(func() error { return adoptAll(uses) })
+	for _, findings := range s.byPool {
+		pools.Go(func() error { return adoptAll(findings) })
 	}
-	if err := errors.Join(pools.Wait(), a.space.repairAffinities(ctx)); err != nil {
-		return err
+	if err = pools.Wait(); err == nil {
+		a.noteResults(s, results)
 	}
-	if err := adoptAll(s.furtherGuesses); err != nil { // last, so that a free address goes to the better evidence
-		return err
-	}
-	remembered := slices.DeleteFunc(s.remembered, func(h ipam.Holding) bool {
-		for u, result := range results {
-			if result == obs.Adopted && u.Addr == h.Addr && u.Owner == h.Active {
-				return true
-			}
-		}
-		return a.hasEndedWithDel(ctx, usage.OfHolding(h))
-	})
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.lost = a.lost[s.numLost:] // later losses wait for the next comparison
-	a.remembered = remembered
-	a.conflicting = nil
-	for u, result := range results {
-		if result == obs.Conflict {
-			a.conflicting = append(a.conflicting, u)
-		}
-		if result == obs.Adopted { // its record protects it now, and its own pod must be able to get it again
-			a.contested = slices.DeleteFunc(a.contested, func(c usage.Use) bool { return c.Addr == u.Addr && c.Owner.PodUID == u.Owner.PodUID })
-		}
-	}
-	return nil
+	return cmp.Or(err, a.space.repairAffinities(ctx), a.makeMissingEntries(ctx, s.sandboxes), postponed) // no failure stops a later step
 }
 
-// adoptAddress assigns an address to its user, and logs and counts the result. It waits until no other request
-// for the attachment is being served. It returns "" if there is nothing to report, as when a DEL of the
-// attachment was served or is queued. An error means that the attempt must be repeated.
-func (a *adopter) adoptAddress(ctx context.Context, u usage.Use) (result obs.Adoption, err error) {
-	if u.Owner.ContainerID != "" {
-		attachment := agentapi.Attachment(u.Owner.Attachment())
-		leave, err := a.Requests.TakeTurn(ctx, attachment)
-		if err != nil {
-			return "", err
+func (a *adopter) noteResults(s survey, results map[finding]obs.Adoption) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	isAdopted := func(u usage.Use) bool { return results[finding{Use: u}] == obs.Adopted }
+	a.lostDevices = append(slices.DeleteFunc(s.lostDevices, isAdopted), a.lostDevices[s.numLost:]...) // later losses wait for the next comparison
+	a.conflicting = nil
+	for f, result := range results {
+		if result == obs.Conflict {
+			a.conflicting = append(a.conflicting, f)
 		}
-		defer leave()
-		if queued, err := a.Requests.IsDelQueued(attachment); err != nil || queued {
-			return "", err
+		if result == obs.Adopted {
+			delete(a.mayBeLost, f)
 		}
 	}
-	if a.hasEndedWithDel(ctx, u) {
-		return "", nil
+}
+
+// adoptAddress assigns an address to its user, and logs and counts the result. It returns "" if there is nothing to
+// report. An error means that the attempt must be repeated.
+func (a *adopter) adoptAddress(ctx context.Context, f finding, s survey) (result obs.Adoption, err error) {
+	isWritten := true
+	if f.IsOfSandbox() {
+		isWritten, err = a.recordEntry(ctx, f, s)
+	} else {
+		err = a.recordUse(ctx, f.Use)
 	}
-	err = a.writeRecord(ctx, u)
 	isTaken := errors.Is(err, ipam.ErrAddressInUse) || errors.Is(err, ipam.ErrAddressCooling)
-	log := a.log.With("addr", u.Addr, "namespace", u.Owner.Namespace, "pod", u.Owner.Pod)
+	log := a.log.With("addr", f.Addr, "namespace", f.Owner.Namespace, "pod", f.Owner.Pod)
 	switch {
+	case err == nil && !isWritten:
+		return "", nil
 	case err == nil:
 		result = obs.Adopted
 		log.InfoContext(ctx, "an IP address in use was not recorded for its pod; it is assigned again")
-	case errors.Is(err, ipam.ErrNotInPool): // the address belongs to another plugin
+	case errors.Is(err, ipam.ErrNotInPool): // its pool is gone
 		return "", nil
-	case isTaken && (!u.IsOfPod() || u.IsUncertain()): // a link gets another address, and the pod may not have this one
+	case isTaken && !f.IsOfPod(): // a link gets another address
 		return "", nil
-	case isTaken && a.isKnownConflict(u):
+	case isTaken && isWritten && f.IsOfSandbox(): // another writer was first, perhaps for the same pod
+		return "", errPostponed
+	case isTaken && a.isKnownConflict(f):
 		return obs.Conflict, nil
 	case isTaken:
 		result = obs.Conflict
-		log.ErrorContext(ctx, "duplicate IP address: an address in use here belongs to another owner in the store: delete this pod, so that it gets another address", "err", err)
+		log.ErrorContext(ctx, "duplicate IP address: an address in use here belongs to another owner in the store: delete this pod, so that it gets another address; after a restore, first wait five minutes", "err", err)
 	case agentapi.AsError(direct.Coded(err)).Code == agentapi.CodeBadConfig:
 		result = obs.Failed
 		log.WarnContext(ctx, "an address in use cannot be assigned to its pod", "err", err)
 	default:
-		return "", fmt.Errorf("record %s, which is in use on this node: %w", u.Addr, err)
+		return "", fmt.Errorf("record %s, which is in use on this node: %w", f.Addr, err)
 	}
 	a.Report(result)
 	return result, nil
 }
 
-// hasEndedWithDel reports whether a DEL has ended the use. A device keeps its address from sandbox to sandbox.
-// If the sandbox of the use is not known, the DEL may have been that of an earlier one.
-func (a *adopter) hasEndedWithDel(ctx context.Context, u usage.Use) bool {
-	if !u.IsOfSandbox() || !a.Requests.HadDel(u.Owner) {
-		return false
-	}
-	record := ipam.Holding{Addr: u.Addr, Attributes: ipam.Attributes{Slot: block.Slot{Active: u.Owner}}}
-	return u.Owner.ContainerID != "" || !a.Host.IsStillUsed(ctx, agentapi.DelRequest{Pod: agentapi.Pod{UID: u.Owner.PodUID}}, record)
-}
-
-// writeRecord writes an address in use into the store. If the address of a pod is allocated already, it tries to
-// correct that record instead. The address of a sticky pod is recorded as an ordinary one, and
-// runStickyUpdates makes it sticky again.
-func (a *adopter) writeRecord(ctx context.Context, u usage.Use) error {
+// recordUse writes the address of a device or a tunnel into the store. A device replaces a record that this node may
+// change, if all its pods have ended.
+func (a *adopter) recordUse(ctx context.Context, u usage.Use) error {
 	u.Owner.Node = a.Node
-	b := u.Booking()
-	r := ipam.AutoAssignRequest{Handle: b.Handle, Type: b.Type, Owner: b.Owner, Host: pool.Node{Name: a.Node}}
-	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{AutoAssignRequest: r, Addr: u.Addr, InUse: true})
-	if !errors.Is(err, ipam.ErrAddressInUse) || !u.IsOfPod() {
+	errTaken := a.book(ctx, u.Booking())
+	if !errors.Is(errTaken, ipam.ErrAddressInUse) || !u.IsOfPod() {
+		return errTaken
+	}
+	record, err := a.ipam.AssignmentAttributes(ctx, u.Addr)
+	if err != nil || u.Compare(record.Slot) == usage.Recorded {
 		return err
 	}
-	corrected, errCorrect := a.correctRecord(ctx, u)
-	if errCorrect != nil {
-		return errCorrect
+	isOfOwnPod := record.Active.Node == a.Node && ipam.RulesOf(record.Type).Owner == ipam.OwnerPod
+	hasEntry := a.Ledger.HasHolder(u.Addr, func(e ledger.Entry) bool { return e.Space == a.name })
+	if record.Unknown() || hasEntry || (!isOfOwnPod && !record.Outlives()) {
+		return errTaken
 	}
-	if corrected {
-		return nil
+	for _, o := range record.Sandboxes() {
+		if fate, err := a.Cluster.Fate(ctx, o); err != nil || (fate != vmipam.Ended && fate != vmipam.Ending) {
+			return cmp.Or(err, errTaken)
+		}
+	}
+	return a.setOwner(ctx, u.Addr, record.Slot, replaceWith(u.Booking()))
+}
+
+func (a *adopter) book(ctx context.Context, b ipam.Booking) error {
+	r := ipam.AutoAssignRequest{Handle: b.Handle, Type: b.Type, Owner: b.Owner, Host: pool.Node{Name: a.Node}}
+	_, err := a.ipam.AssignIP(ctx, ipam.AssignIPRequest{AutoAssignRequest: r, Addr: b.Addr, InUse: true})
+	return err
+}
+
+// setOwner changes the record s of addr, unless it has changed since it was read.
+func (a *adopter) setOwner(ctx context.Context, addr netip.Addr, s block.Slot, u block.OwnerUpdate) error {
+	_, err := a.ipam.SetOwner(ctx, addr, u, block.OwnerPrecondition{Seq: s.Seq, Handle: s.Handle})
+	if errors.Is(err, ipam.ErrStale) {
+		return errPostponed
 	}
 	return err
 }

@@ -8,36 +8,40 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/internal/gate"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/ipam/wake"
 )
 
 // Space is the recovery of one address space, with the cache and the client that it guards.
 type Space struct {
 	Cache *warm.Store
 	IPAM  *ipam.Client
+	Books *Bookkeeper
 	// Ready is shut while nobody knows which pools lack records. Every ADD must wait for it.
 	Ready *gate.Gate
 	// Compared is shut until a comparison has tried to record every address.
 	Compared *gate.Gate
 
-	node     *Node
-	name     string
-	log      *slog.Logger
-	adopter  *adopter
-	others   *otherNodes
-	disputes disputes
+	node    *Node
+	name    string
+	log     *slog.Logger
+	adopter *adopter
+	others  *otherNodes
+	watched wake.Signal // pending after a watch has yielded a change
 }
 
 // Options are the settings of a Space.
@@ -53,16 +57,20 @@ type Options struct {
 
 // OpenSpace returns the recovery of the address space of store. It makes no call.
 func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
-	s := &Space{node: n, name: store.Spaces.Name, log: o.Log}
+	s := &Space{node: n, name: store.Spaces.Name, log: o.Log, watched: wake.New()}
 	s.Cache = warm.New(store, n.agent.Node, s.watchForLosses(o.Cache))
 	o.Warm.Known = s.Cache.Known
+	s.Books = &Bookkeeper{
+		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger,
+		Load:    func() error { return nil }, // the agent has done that when it took the host lock
+		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsReady: s.isReady, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
+	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.newGuard(o.IsUsedByPeer)
-	s.IPAM = ipam.New(s.Cache.Store(), o.Client)
-	s.adopter = newAdopter(n, s.IPAM, s, s.log)
+	s.IPAM = ipam.New(Supervise(s.Cache.Store()), o.Client)
+	s.Books.IPAM = s.IPAM
+	s.adopter = newAdopter(n.agent, s.name, s.IPAM, s, s.log)
 	s.Ready, s.Compared = s.adopter.gate, s.adopter.compared
-	s.others = newOtherNodes(n.agent.Node, s.Cache.Store(), s, s.log)
-	search := newPodSearch(n.agent.Cluster.FindPods, s.listRecorded, s.others.takeLoss)
-	s.disputes = disputes{s.others, Doubts{n.agent.Node, s.name, n.agent.Journal}, search}
+	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -74,31 +82,34 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 func (s *Space) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.Cache.Run(ctx) })
-	g.Go(func() error { return s.disputes.search.run(ctx) })
 	g.Go(func() error { return s.adopter.run(journal.WithCause(ctx, journal.ByRecovery)) })
+	g.Go(func() error { return s.answerCollector(ctx) })
+	g.Go(func() error { return s.followReleases(ctx) })
 	return g.Wait()
 }
 
 // RequestComparison starts a comparison that delays no ADD by itself.
 func (s *Space) RequestComparison() { s.adopter.requestComparison() }
 
-// MustStay reports whether a record must be neither released nor made sticky, because another pod may have its
-// address. isNeeded says that its pod cannot do with another address.
-func (s *Space) MustStay(ctx context.Context, h ipam.Holding, isNeeded bool) bool {
-	return s.disputes.mustStay(ctx, h, isNeeded)
-}
-
 // watchForLosses returns o with the hooks by which the cache reports every sign of lost records.
 func (s *Space) watchForLosses(o warm.Options) warm.Options {
-	o.Forgot, o.Relisted = s.noteLostBlock, s.reviewBlocks
+	o.Forgot, o.Relisted = s.noteLostBlock, s.Review
 	seen := map[string]pool.Status{} // by the name of the pool
 	o.SawPool = func(p pool.Pool) {
 		s.adopter.pools.seePool(p)
 		// A watch that starts again repeats the pools. That may be the only sign of a restore, if this node has lost nothing.
 		if last, isKnown := seen[p.Name]; isKnown && last == p.Status {
-			s.others.suspectLoss()
+			s.others.noteSign(withheld.SuspectedLoss)
+			s.SuspectLoss()
 		}
 		seen[p.Name] = p.Status
+	}
+	tellWatcher := o.Watched
+	o.Watched = func() {
+		if tellWatcher != nil {
+			tellWatcher()
+		}
+		s.watched.Notify()
 	}
 	tellCaller := o.Vanished
 	o.Vanished = func(cidr netip.Prefix) {
@@ -106,9 +117,33 @@ func (s *Space) watchForLosses(o warm.Options) warm.Options {
 			tellCaller(cidr)
 		}
 		s.adopter.pools.setVanished(cidr)
-		s.others.suspectLoss()
+		s.others.noteSign(withheld.SeenLoss)
 	}
 	return o
+}
+
+// answerCollector starts a comparison whenever the collector begins to withhold an address of the ledger, until ctx
+// ends. For a node that borrows from a block without a home, that is the only sign of a loss.
+func (s *Space) answerCollector(ctx context.Context) error {
+	var answered []netip.Addr
+	for {
+		select {
+		case <-s.watched:
+		case <-ctx.Done():
+			return nil
+		}
+		if s.Cache.ReadAt().IsZero() {
+			continue // the first comparison is still to come
+		}
+		reservations, _ := s.Cache.Store().Reservations.List(ctx, datastore.Query{MayBeStale: true}) // the cache answers
+		own := slices.DeleteFunc(listReserved(reservations), func(addr netip.Addr) bool {
+			return !s.Books.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return e.Space == s.name })
+		})
+		if slices.ContainsFunc(own, func(addr netip.Addr) bool { return !slices.Contains(answered, addr) }) {
+			s.adopter.requestComparison()
+		}
+		answered = own
+	}
 }
 
 // newGuard returns the Guard with which allocations heed these signs.
@@ -119,17 +154,25 @@ func (s *Space) newGuard(isUsedByPeer func(netip.Prefix) bool) *ipam.Guard {
 		WasUsed: func(cidr netip.Prefix) bool {
 			return s.adopter.pools.hasVanished(cidr) || (isUsedByPeer != nil && isUsedByPeer(cidr))
 		},
-		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
-			ofOthers, err := s.others.findUnrecorded(ctx, cidr, uid)
-			return slices.Concat(ofOthers, s.listWithheld()), err
-		},
-		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			if slices.Contains(s.listWithheld(), h.Addr) {
-				return true, nil
-			}
-			return s.disputes.has(ctx, h, isNeeded)
-		},
+		Withheld: s.listWithheld, IsDisputed: s.Books.IsKeptFromApplicant,
 	}
+}
+
+// listWithheld returns the addresses of a block that somebody may have without a record.
+func (s *Space) listWithheld(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+	addrs, err := s.Books.ListWithheld(ctx, cidr, uid)
+	cached, _ := s.Cache.Known(cidr)
+	// Nearly all entries are recorded, and a long list would slow each ADD down. If the cache is wrong, the
+	// Bookkeeper refuses the result.
+	addrs = slices.DeleteFunc(addrs, func(addr netip.Addr) bool {
+		slot, _ := cached.Value.Slot(addr)
+		return s.Books.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return isRecorded(e, slot) })
+	})
+	return slices.Concat(addrs, s.adopter.pools.listWithheld(), s.adopter.listConflictsOfDevices()), err
+}
+
+func (s *Space) isReady(ctx context.Context, containerID string) bool {
+	return s.adopter.listSandboxes(ctx)[containerID].Ready
 }
 
 // waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
@@ -148,80 +191,79 @@ func (s *Space) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.
 	return s.node.agent.Sources.ListOwn(ctx, s.name, pods)
 }
 
-func (s *Space) isDoubtful(ctx context.Context, h ipam.Holding) bool {
-	return s.disputes.doubts.Has(ctx, h)
-}
-
-// listSightings implements clusterView.
-func (s *Space) listSightings(ctx context.Context) (all []sighting, isSmall bool, err error) {
-	pods, isSmall, err := s.node.agent.Cluster.PodsOfSmallCluster(ctx, maxComparedPods)
-	if err != nil {
-		return nil, false, err
-	}
-	others, err := s.node.agent.Sources.ListOthers(ctx, s.name, pods)
-	all = listSightings(pods)
-	for _, u := range others {
-		all = append(all, sighting{Use: u})
-	}
-	return all, isSmall, err
-}
-
-// listWithheld returns the addresses that pods of this node may have without a record.
-func (s *Space) listWithheld() []netip.Addr {
-	return slices.Concat(s.adopter.pools.listWithheld(), s.adopter.listContested(), s.adopter.listConflicts())
-}
-
-// listRecorded returns the addresses that the cache records for this node.
-func (s *Space) listRecorded() (addrs []netip.Addr) {
-	for _, e := range s.Cache.LastSeen() {
-		for _, h := range ipam.HoldingsIn(e, s.node.agent.Node) {
-			addrs = append(addrs, h.Addr)
-		}
-	}
-	return addrs
-}
-
 // noteLostBlock is called when the store has lost allocations in a block of this node. was is the block as
 // last known.
 func (s *Space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
 	s.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
 	s.node.agent.Requests.DoubtDels()
-	s.others.suspectLoss()
+	s.others.noteSign(withheld.SeenLoss)
 	s.adopter.noteLoss(ipam.HoldingsIn(was, s.node.agent.Node))
 }
 
-// reviewBlocks starts a comparison if a block lacks its affinity, or has a record that the collector has
-// restored from the report of a pod. Only this node can add the sandbox to such a record.
-func (s *Space) reviewBlocks(ctx context.Context) {
-	hasIncomplete := func(e datastore.Entry[netip.Prefix, block.Block]) bool {
-		return slices.ContainsFunc(ipam.HoldingsIn(e, s.node.agent.Node), func(h ipam.Holding) bool { return rebuilt.IsFromReport(h.Slot) })
-	}
-	if slices.ContainsFunc(s.Cache.LastSeen(), hasIncomplete) || s.hasLostAffinity(ctx) {
+// SuspectLoss says that the cache may miss a loss, for example because direct mode has written.
+func (s *Space) SuspectLoss() { s.adopter.suspectLoss() }
+
+// Review starts a comparison if the cached blocks disagree with the ledger or with their affinities. It makes no call.
+func (s *Space) Review(ctx context.Context) {
+	held := s.ListCached()
+	if len(s.adopter.listUnrecordedEntries(held)) > 0 || len(s.adopter.groupWithoutEntry(held)) > 0 || s.hasLostAffinity(ctx) || len(s.listLostBlocks(ctx)) > 0 {
 		s.adopter.requestComparison()
 	}
 }
 
-// hasLostAffinity reports whether a block of this node has allocations but no confirmed affinity, so that no other
-// node routes to it. It reads only the cache.
-func (s *Space) hasLostAffinity(ctx context.Context) bool {
-	own := block.Host(s.node.agent.Node)
-	affinities, err := s.Cache.Store().Affinities.List(ctx, datastore.Query{Owner: own, MayBeStale: true})
+// Reread compares the cache with the store, and then with the ledger.
+func (s *Space) Reread(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
+	defer cancel()
+	leave, err := s.node.agent.Requests.LockHost(ctx)
 	if err != nil {
-		return true // the repair reports the error
+		return err
 	}
-	return slices.ContainsFunc(s.Cache.LastSeen(), func(b datastore.Entry[netip.Prefix, block.Block]) bool {
-		isConfirmed := slices.ContainsFunc(affinities, func(e datastore.Entry[datastore.AffinityKey, datastore.Affinity]) bool {
-			return e.Key.CIDR == b.Key && e.Value.State == datastore.Confirmed
-		})
-		return b.Value.Affinity == own && b.Value.Counts().Allocated > 0 && !isConfirmed
-	})
+	defer leave()
+	if err := s.Cache.Reread(ctx); err != nil {
+		return err
+	}
+	if !s.Compared.IsShut() {
+		s.Review(ctx)
+	}
+	return nil
 }
 
-func (s *Space) repairAffinities(ctx context.Context) error {
-	if !s.hasLostAffinity(ctx) {
-		return nil
+// WatchAdd must be called before an ADD, and its result afterwards. A comparison in between may have missed the entry.
+func (s *Space) WatchAdd() (done func()) {
+	before := s.adopter.signs.Load()
+	return func() {
+		if s.adopter.signs.Load() != before && len(s.adopter.listUnrecordedEntries(s.ListCached())) > 0 {
+			s.adopter.noteLoss(nil)
+		}
 	}
-	return s.IPAM.RepairHostAffinities(ctx, s.node.agent.Node)
+}
+
+// SettleEntries is for an ADD that has failed, perhaps because of an entry whose address an operator or the collector
+// has released. It waits for a comparison if an entry lacks its record, and reports whether fewer do afterwards.
+func (s *Space) SettleEntries(ctx context.Context) bool {
+	before := len(s.adopter.listUnrecordedEntries(s.ListCached()))
+	if before == 0 || s.Compared.IsShut() {
+		return false
+	}
+	s.adopter.requestComparison()
+	return s.Compared.Wait(ctx, maxGlobalWait) == nil && len(s.adopter.listUnrecordedEntries(s.ListCached())) < before
+}
+
+// ListCached returns the node's allocations as they were last read or written. It makes no call.
+func (s *Space) ListCached() (held []ipam.Holding) {
+	for _, e := range s.Cache.LastSeen() {
+		held = append(held, ipam.HoldingsIn(e, s.node.agent.Node)...)
+	}
+	return held
+}
+
+func (s *Space) readGracePeriod(ctx context.Context) (time.Duration, error) {
+	configs, err := s.Cache.Store().Config.List(ctx, datastore.Query{MayBeStale: true})
+	if len(configs) == 0 {
+		return datastore.ConfigDefaults().LeakGracePeriod, err
+	}
+	return configs[0].Value.LeakGracePeriod, err
 }
 
 // listCachedBlocks returns one address of each cached block in the range.
@@ -234,9 +276,8 @@ func (s *Space) listCachedBlocks(cidr netip.Prefix) (addrs []netip.Addr) {
 	return addrs
 }
 
-// listPools reads the store, because the cache may lack pools.
-func (s *Space) listPools(ctx context.Context) ([]pool.Pool, error) {
-	entries, err := s.Cache.Store().Pools.List(ctx, datastore.Query{})
+func (s *Space) listPools(ctx context.Context, q datastore.Query) ([]pool.Pool, error) {
+	entries, err := s.Cache.Store().Pools.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
 	}

@@ -7,7 +7,10 @@ import (
 	"log/slog"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -16,15 +19,16 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-func openSpace(store datastore.Store) *Space {
-	return New(Agent{Node: "node-a", Cluster: struct{ Cluster }{}}).OpenSpace(store, Options{Log: slog.New(slog.DiscardHandler)})
+func openSpace(t *testing.T, store datastore.Store) *Space {
+	agent, _ := newAgent(t)
+	return New(agent).OpenSpace(store, Options{Log: slog.New(slog.DiscardHandler)})
 }
 
 // Another node has lost the affinity of a block. Its pods may have addresses there, or in blocks of this node (INV-1).
 func TestVanishedAffinityIsASignOfALoss(t *testing.T) {
-	s, cidr := openSpace(memstore.New(memstore.Options{}).Store()), netip.MustParsePrefix("10.0.0.0/29")
+	s, cidr := openSpace(t, memstore.New(memstore.Options{}).Store()), netip.MustParsePrefix("10.0.0.0/29")
 	s.watchForLosses(warm.Options{}).Vanished(cidr)
-	if !s.others.takeLoss() || !s.newGuard(nil).WasUsed(cidr) {
+	if !s.others.isOutdated.Load() || s.others.findLoss() != withheld.SeenLoss || !s.newGuard(nil).WasUsed(cidr) {
 		t.Error("the pods of other nodes would not be compared again, or the block would be created")
 	}
 }
@@ -33,7 +37,7 @@ func TestVanishedAffinityIsASignOfALoss(t *testing.T) {
 func TestCachedBlockHoldsUpItsPool(t *testing.T) {
 	store, p := memstore.New(memstore.Options{}).Store(), activePool("a", "10.0.0.0/24")
 	_, err := store.Pools.Create(t.Context(), "a", pool.Pool{Name: "a", Spec: p.Spec.WithDefaults()})
-	s := openSpace(store)
+	s := openSpace(t, store)
 	b := ipam.Booking{Addr: netip.MustParseAddr("10.0.0.1"), Type: block.Workload, Handle: "net.u1", Owner: sandboxOwner("u1")}
 	if err := errors.Join(err, s.IPAM.Book(t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{b})[0]); err != nil {
 		t.Fatal(err)
@@ -41,4 +45,56 @@ func TestCachedBlockHoldsUpItsPool(t *testing.T) {
 	if inside, outside := s.listCachedBlocks(p.Spec.CIDR), s.listCachedBlocks(netip.MustParsePrefix("10.1.0.0/24")); len(inside) != 1 || len(outside) != 0 {
 		t.Errorf("got %v in the pool, and %v outside", inside, outside)
 	}
+}
+
+// Other nodes keep away from a lost block while it has an affinity, so its node must write it again or give it up.
+func TestLostBlockIsWrittenAgainOrGivenUp(t *testing.T) {
+	for holder, want := range map[string]int{"u1": 1, "": 0} {
+		s := newSpace(t)
+		must(t, s.add(sandboxOwner("u1"), addr2), s.deleteBlock(), s.Books.Ledger.End(func(e ledger.Entry) bool { return e.PodUID != holder }), s.compare())
+		s.wantHolders(addr2, holder, holder)
+		if got, err := s.mem.Store().Affinities.List(t.Context(), datastore.Query{}); err != nil || len(got) != want {
+			t.Errorf("with the entry %q: affinities: %v, %v", holder, got, err)
+		}
+	}
+}
+
+func TestReviewComparesOnlyAfterADisagreement(t *testing.T) {
+	for name, change := range map[string]func(testSpace) error{
+		"nothing":   func(testSpace) error { return nil },
+		"no record": func(s testSpace) error { return s.Books.Ledger.Put(entryOf("u2", "10.0.0.3")) },
+		"no entry":  func(s testSpace) error { return s.Books.Ledger.End(isAny) },
+	} {
+		s := newSpace(t)
+		must(t, s.add(sandboxOwner("u1"), addr2), change(s))
+		if s.Review(t.Context()); s.Compared.IsShut() == (name == "nothing") || s.Ready.IsShut() {
+			t.Errorf("%s: a comparison is due: %t; ADDs wait: %t", name, s.Compared.IsShut(), s.Ready.IsShut())
+		}
+	}
+}
+
+// The record is lost, and the comparison is over, before the ADD writes its entry (INV-1).
+func TestLossDuringAnAddNeedsAnotherComparison(t *testing.T) {
+	s := newSpace(t)
+	done := s.WatchAdd()
+	s.adopter.noteLoss(nil)
+	must(t, s.compare(), s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+	if done(); !s.Ready.IsShut() {
+		t.Error("the gate is open")
+	}
+	must(t, s.compare())
+	s.wantHolders(addr2, "u1", "u1")
+}
+
+func TestFailedAddSettlesAnEntryWhoseAddressWasReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSpace(t)
+		go func() { _ = s.adopter.run(t.Context()) }()
+		synctest.Wait()
+		must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+		if first, second := s.SettleEntries(t.Context()), s.SettleEntries(t.Context()); !first || second {
+			t.Errorf("got %t, then %t", first, second)
+		}
+		must(t, s.add(sandboxOwner("u2"), addr2))
+	})
 }

@@ -7,31 +7,25 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
-// minAge is the least time between the first sight of an allocation and its release. A runtime does
-// not list a sandbox while it is being made. The kubelet allows four minutes for this.
-const minAge = 10 * time.Minute
+// startTimeout is the longest time for which a sandbox is being made, and missing from the runtime's list. The kubelet
+// gives up after twice its runtimeRequestTimeout.
+const startTimeout = 4 * time.Minute
 
-// Holding is an allocated address, with the block that has it.
+// Holding is an address that a record or an entry of the ledger gives to somebody on this node.
 type Holding struct {
-	Addr     netip.Addr
-	Block    netip.Prefix
-	BlockUID string
-	Slot     block.Slot
-}
-
-// toRelease returns the Release of exactly this allocation (INV-8).
-func (h Holding) toRelease() ipam.Release {
-	return ipam.Release{
-		Block: h.Block,
-		Release: block.Release{
-			Addr: h.Addr, Seq: h.Slot.Seq, Handle: h.Slot.Handle, Owner: &h.Slot.Active, BlockUID: h.BlockUID,
-		},
-	}
+	Space string
+	Addr  netip.Addr
+	Owner block.Owner // if it comes from a pod's report, it may name no sandbox
+	Type  block.Type  // of the record; block.Workload if there is none
+	Seq   uint64
+	// HasEntry and WasListed come from the ledger.
+	HasEntry, WasListed bool
+	// Age is that of the record's last change, by the store's clock. It counts only without an entry.
+	Age time.Duration
 }
 
 // Result is the result of a pass for one address.
@@ -41,32 +35,30 @@ type Result string
 const (
 	Released  Result = "released"
 	Live      Result = "live"      // the runtime has the sandbox
-	Young     Result = "young"     // the address, or another one of its sandbox, was first seen less than ten minutes ago
+	Young     Result = "young"     // the sandbox may still be starting
 	InFlight  Result = "in_flight" // a request for the sandbox is being served
 	Other     Result = "other"     // not known to belong to a sandbox of this node
 	Unproven  Result = "unproven"  // the list of sandboxes may not be complete
-	VM        Result = "vm"        // belongs to a virtual machine, which outlives its sandboxes: the collector clears its owner, and the address stays
+	VM        Result = "vm"        // a VM's address: its sandbox was taken off it
 	Retained  Result = "retained"  // a sticky address: its sandbox was taken off it
 	Postponed Result = "postponed" // left for the next pass, because this one has reached its limit
-	Changed   Result = "changed"   // released or taken over since it was seen
 	Failed    Result = "failed"    // the runtime or the store did not answer
 
 	missing Result = "missing" // the sandbox is not in the list: the runtime must be asked for it
-	gone    Result = "gone"    // the sandbox does not exist
+	gone    Result = "gone"    // the sandbox has ended
 )
 
 // allocationKey identifies a Holding. If an address is assigned again, or taken over by another
 // sandbox, it is another allocation (INV-15).
 type allocationKey struct {
-	blockUID string
-	addr     netip.Addr
-	seq      uint64
+	space string
+	addr  netip.Addr
+	seq   uint64
 }
 
-func (h Holding) allocationID() allocationKey { return allocationKey{h.BlockUID, h.Addr, h.Slot.Seq} }
+func (h Holding) allocationID() allocationKey { return allocationKey{h.Space, h.Addr, h.Seq} }
 
-// firstSeen has the time when this process first saw an allocation, by its monotonic clock. Times
-// in the store come from other machines.
+// firstSeen has the time when this process first saw an allocation, by its monotonic clock.
 type firstSeen map[allocationKey]time.Time
 
 // updated returns the times for the present holdings. A new allocation gets now, and released ones are
@@ -89,43 +81,46 @@ type passInput struct {
 	node      string
 	ownPod    string
 	now       time.Time
+	uptime    time.Duration // of the machine
 	holdings  []Holding
 	first     firstSeen
 	sandboxes []Sandbox
+	isAlive   map[string]bool // by the UID of a pod
 	inFlight  func(block.Attachment) bool
 }
 
-// classifyHoldings returns the result for each holding: missing, or the reason to keep the address. A reason
+// classifyHoldings returns the result for each holding: missing, gone, or the reason to keep the address. A reason
 // to keep one address of a sandbox keeps all of them (INV-9).
 func (v passInput) classifyHoldings() []Result {
-	kept := map[string]Result{} // by container ID
+	kept, wasListed := map[string]Result{}, map[string]bool{} // by container ID
 	for _, h := range v.holdings {
-		id := h.Slot.Active.ContainerID
+		id := h.Owner.ContainerID
+		wasListed[id] = wasListed[id] || h.WasListed
 		switch {
-		case v.inFlight(h.Slot.Active.Attachment()):
+		case v.inFlight(h.Owner.Attachment()):
 			kept[id] = InFlight
-		case kept[id] == "" && v.first.ageOf(h, v.now) < minAge:
+		case kept[id] == "" && v.mayBeStarting(h):
 			kept[id] = Young
 		}
 	}
-	for _, s := range v.sandboxes {
-		kept[s.ID] = Live
-	}
-	proven := provesRuntime(v.sandboxes, v.holdings, v.ownPod, v.node)
+	isProven := provesRuntime(v.sandboxes, v.holdings, v.ownPod, v.node)
 	out := make([]Result, len(v.holdings))
 	for i, h := range v.holdings {
-		reason := kept[h.Slot.Active.ContainerID]
+		id := h.Owner.ContainerID
+		listed := slices.IndexFunc(v.sandboxes, h.mayBeIn)
 		switch {
-		case h.lacksSandboxOn(v.node):
-			out[i] = v.classifyByPod(h, proven)
-		case !h.isOfSandboxOn(v.node):
+		case !h.isOfPodOn(v.node):
 			out[i] = Other
-		case reason != "":
-			out[i] = reason
-		case !proven:
+		case listed >= 0 && (id == "" || !v.hasEnded(v.sandboxes[listed], h)):
+			out[i] = Live
+		case kept[id] == InFlight:
+			out[i] = InFlight
+		case id == "" && v.mayBeStarting(h), id != "" && kept[id] == Young && listed < 0 && !wasListed[id]:
+			out[i] = Young
+		case !isProven:
 			out[i] = Unproven
-		case h.Slot.Type.Migrates():
-			out[i] = VM
+		case listed >= 0 || id == "":
+			out[i] = gone
 		default:
 			out[i] = missing
 		}
@@ -133,48 +128,54 @@ func (v passInput) classifyHoldings() []Result {
 	return out
 }
 
-// classifyByPod decides on a rebuilt record that names no sandbox. It is gone if its pod has no sandbox at all. The
-// ADD of a sandbox that is not listed yet takes the record over, and then the release does nothing (INV-8).
-func (v passInput) classifyByPod(h Holding, isProven bool) Result {
-	o := h.Slot.Active
-	isOfPod := func(s Sandbox) bool { // A pod with the annotation of a mirror pod is recorded with another UID.
-		return s.PodUID == o.PodUID || (s.Namespace == o.Namespace && s.Name == o.Pod)
+// mayBeStarting reports whether the runtime may not list the sandbox of h yet. An operator can raise the kubelet's timeout,
+// so the last ADD of a pod that still waits for a sandbox has no limit.
+func (v passInput) mayBeStarting(h Holding) bool {
+	uid := h.Owner.PodUID
+	if h.HasEntry && v.isAlive[uid] && !slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.Ready && s.PodUID == uid }) {
+		return true
 	}
-	switch {
-	case slices.ContainsFunc(v.sandboxes, isOfPod):
-		return Live
-	case v.first.ageOf(h, v.now) < minAge:
-		return Young
-	case !isProven:
-		return Unproven
-	}
-	return gone
+	isOld := !h.HasEntry && h.Age >= min(startTimeout, v.uptime)
+	return !isOld && v.first.ageOf(h, v.now) < startTimeout
 }
 
-// lacksSandboxOn reports whether h is a rebuilt record of an interface on node, and names no sandbox.
-func (h Holding) lacksSandboxOn(node string) bool {
-	o := h.Slot.Active
-	return rebuilt.Is(h.Slot) && o.ContainerID == "" && o.IfName != "" && o.Node == node && h.BlockUID != ""
+// hasEnded reports whether a listed sandbox has lost its addresses. That it is not READY is no proof, because its network
+// namespace may still exist. An entry shows that the sandbox is of this boot, whatever the clock says.
+func (v passInput) hasEnded(s Sandbox, h Holding) bool {
+	if s.Ready {
+		return false
+	}
+	isOfEarlierBoot := !h.HasEntry && v.now.Sub(s.Created) > v.uptime
+	return isOfEarlierBoot || slices.ContainsFunc(v.sandboxes, func(next Sandbox) bool {
+		return next.Ready && next.PodUID == s.PodUID && next.Created.After(s.Created)
+	})
 }
 
-// isOfSandboxOn reports whether h belongs to a pod's sandbox on node and has everything that a release
-// must name. Anything unknown counts as another node's (INV-2).
-func (h Holding) isOfSandboxOn(node string) bool {
-	s, o := h.Slot, h.Slot.Active
-	isSandboxAddress := s.State == block.Allocated && !s.Unknown() && ipam.RulesOf(s.Type).AtDEL != ipam.NoSandbox
-	isComplete := o.PodUID != "" && o.ContainerID != "" && s.Seq != 0 && h.BlockUID != ""
-	return isSandboxAddress && isComplete && o.Node == node
+// mayBeIn reports whether s is the sandbox of h. If h names none, it may be in any sandbox of its pod.
+func (h Holding) mayBeIn(s Sandbox) bool {
+	o := h.Owner
+	if o.ContainerID != "" {
+		return s.ID == o.ContainerID
+	}
+	// A pod with the annotation of a mirror pod is recorded with another UID.
+	return s.PodUID == o.PodUID || (s.Namespace == o.Namespace && s.Name == o.Pod)
+}
+
+// isOfPodOn reports whether a DEL on node would end h. Anything unknown counts as another node's (INV-2).
+func (h Holding) isOfPodOn(node string) bool {
+	o := h.Owner
+	return ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && o.PodUID != "" && o.IfName != "" && o.Node == node
 }
 
 // provesRuntime reports whether a list of sandboxes comes from the runtime that runs this node's
 // pods, and that this runtime has loaded them (case D7). The proof is the sandbox of our own pod.
-// Outside a pod it is a running sandbox that the store knows from its ADD on this node, because no
+// Outside a pod it is a running sandbox that has had its ADD on this node, because no
 // other runtime has its container ID. An empty list proves nothing.
 func provesRuntime(sandboxes []Sandbox, holdings []Holding, ownPod, node string) bool {
 	added := map[string]string{} // pod UID by container ID
 	for _, h := range holdings {
-		if h.isOfSandboxOn(node) {
-			added[h.Slot.Active.ContainerID] = h.Slot.Active.PodUID
+		if h.isOfPodOn(node) {
+			added[h.Owner.ContainerID] = h.Owner.PodUID
 		}
 	}
 	return slices.ContainsFunc(sandboxes, func(s Sandbox) bool {

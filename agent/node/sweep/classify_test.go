@@ -9,18 +9,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
 // held returns an address of sandbox c1 of pod u1 on node-a, changed by change.
 func held(change func(*Holding)) Holding {
 	h := Holding{
-		Addr: netip.MustParseAddr("10.0.0.1"), Block: netip.MustParsePrefix("10.0.0.0/26"), BlockUID: "b1",
-		Slot: block.Slot{
-			State: block.Allocated, Type: block.Workload, Handle: "net.c1", Seq: 7,
-			Active: block.Owner{Network: "net", Pod: "web", PodUID: "u1", ContainerID: "c1", IfName: "eth0", Node: "node-a"},
-		},
+		Addr: netip.MustParseAddr("10.0.0.1"), Type: block.Workload, Seq: 7,
+		Owner: block.Owner{Network: "net", Pod: "web", PodUID: "u1", ContainerID: "c1", IfName: "eth0", Node: "node-a"},
 	}
 	if change != nil {
 		change(&h)
@@ -29,27 +25,37 @@ func held(change func(*Holding)) Holding {
 }
 
 func TestJudge(t *testing.T) {
+	now := time.Now()
+	stopped := Sandbox{ID: "c1", PodUID: "u1", Created: now.Add(-time.Hour)}
+	beforeBoot := Sandbox{ID: "c1", PodUID: "u1", Created: now.Add(-25 * time.Hour)}
+	next := Sandbox{ID: "c2", PodUID: "u1", Ready: true, Created: now}
+	one := func(change func(*Holding)) []Holding { return []Holding{held(change)} }
+	justSeen := []time.Duration{0, 0}
 	own := Sandbox{ID: "agent", PodUID: "own", Ready: true}
 	other := Sandbox{ID: "c9", PodUID: "u9", Ready: true}
 	net1 := func(h *Holding) {
-		h.Addr, h.Slot.Handle, h.Slot.Active.Network, h.Slot.Active.IfName = netip.MustParseAddr("10.0.0.2"), "net1.c1", "net1", "net1"
+		h.Addr, h.Owner.Network, h.Owner.IfName = netip.MustParseAddr("10.0.0.2"), "net1", "net1"
 	}
-	of := func(id string) func(*Holding) { return func(h *Holding) { h.Slot.Active.ContainerID = id } }
+	of := func(id string) func(*Holding) { return func(h *Holding) { h.Owner.ContainerID = id } }
 	tests := []struct {
 		name      string
 		holdings  []Holding
 		ages      []time.Duration // default: an hour
 		sandboxes []Sandbox       // default: the sandbox of our own pod
+		uptime    time.Duration   // default: a day
+		isAlive   bool            // pod u1
 		outside   bool            // this process runs outside a pod
 		inFlight  string          // interface with a request in flight
 		want      []Result
 	}{
 		{name: "left behind", holdings: []Holding{held(nil)}, want: []Result{missing}},
-		{name: "a static pod's", holdings: []Holding{held(func(h *Holding) { h.Slot.Active.PodUID = "0f2c9a1b1d6e4c3f" })}, want: []Result{missing}},
+		{name: "a static pod's", holdings: []Holding{held(func(h *Holding) { h.Owner.PodUID = "0f2c9a1b1d6e4c3f" })}, want: []Result{missing}},
 		{name: "its sandbox runs", holdings: []Holding{held(nil)}, sandboxes: []Sandbox{own, {ID: "c1", Ready: true}}, want: []Result{Live}},
-		{name: "its sandbox has stopped (case R1)", holdings: []Holding{held(nil)}, sandboxes: []Sandbox{own, {ID: "c1"}}, want: []Result{Live}},
-		{name: "ten minutes", holdings: []Holding{held(nil)}, ages: []time.Duration{minAge}, want: []Result{missing}},
-		{name: "not ten minutes", holdings: []Holding{held(nil)}, ages: []time.Duration{minAge - 1}, want: []Result{Young}},
+		{name: "its sandbox has stopped (case R1)", holdings: []Holding{held(nil)}, sandboxes: []Sandbox{own, stopped}, want: []Result{Live}},
+		{name: "four minutes", holdings: []Holding{held(nil)}, ages: []time.Duration{startTimeout}, want: []Result{missing}},
+		{name: "not four minutes", holdings: []Holding{held(nil)}, ages: []time.Duration{startTimeout - 1}, want: []Result{Young}},
+		{name: "its pod still waits for it", holdings: one(func(h *Holding) { h.HasEntry = true }), isAlive: true, want: []Result{Young}},
+		{name: "its pod runs in another one", holdings: one(func(h *Holding) { h.HasEntry = true }), isAlive: true, sandboxes: []Sandbox{own, next}, want: []Result{missing}},
 		{name: "in flight", holdings: []Holding{held(nil)}, inFlight: "eth0", want: []Result{InFlight}},
 		{
 			name: "its other interface is young (INV-9)", holdings: []Holding{held(nil), held(net1)},
@@ -57,34 +63,46 @@ func TestJudge(t *testing.T) {
 		},
 		{name: "its other interface is in flight (INV-9)", holdings: []Holding{held(nil), held(net1)}, inFlight: "net1", want: []Result{InFlight, InFlight}},
 		{
-			name: "another sandbox is young", holdings: []Holding{held(nil), held(func(h *Holding) { of("c2")(h); h.Slot.Seq++ })},
+			name: "another sandbox is young", holdings: []Holding{held(nil), held(func(h *Holding) { of("c2")(h); h.Seq++ })},
 			ages: []time.Duration{time.Hour, time.Minute}, want: []Result{missing, Young},
 		},
 
-		{name: "another node's", holdings: []Holding{held(func(h *Holding) { h.Slot.Active.Node = "node-b" })}, want: []Result{Other}},
-		{name: "without a pod UID", holdings: []Holding{held(func(h *Holding) { h.Slot.Active.PodUID = "" })}, want: []Result{Other}},
-		{name: "without a container ID", holdings: []Holding{held(of(""))}, want: []Result{Other}},
-		{name: "cooling", holdings: []Holding{held(func(h *Holding) { h.Slot.State = block.Cooling })}, want: []Result{Other}},
-		{name: "unreadable (INV-2)", holdings: []Holding{held(func(h *Holding) { h.Slot.Raw = "1 ?" })}, want: []Result{Other}},
-		{name: "of a type not known (INV-2)", holdings: []Holding{held(func(h *Holding) { h.Slot.Type = "newer" })}, want: []Result{Other}},
-		{name: "a sticky address", holdings: []Holding{held(func(h *Holding) { h.Slot.Type = block.Sticky })}, want: []Result{missing}},
-		{name: "without a sequence (INV-8)", holdings: []Holding{held(func(h *Holding) { h.Slot.Seq = 0 })}, want: []Result{Other}},
-		{name: "without a block UID (INV-8)", holdings: []Holding{held(func(h *Holding) { h.BlockUID = "" })}, want: []Result{Other}},
-		{name: "a virtual machine's", holdings: []Holding{held(func(h *Holding) { h.Slot.Type = block.VM })}, want: []Result{VM}},
+		{name: "another node's", holdings: []Holding{held(func(h *Holding) { h.Owner.Node = "node-b" })}, want: []Result{Other}},
+		{name: "without a pod UID", holdings: []Holding{held(func(h *Holding) { h.Owner.PodUID = "" })}, want: []Result{Other}},
+		{name: "of a type not known (INV-2)", holdings: []Holding{held(func(h *Holding) { h.Type = "newer" })}, want: []Result{Other}},
+		{name: "a sticky address", holdings: []Holding{held(func(h *Holding) { h.Type = block.Sticky })}, want: []Result{missing}},
+		{name: "a virtual machine's", holdings: []Holding{held(func(h *Holding) { h.Type = block.VM })}, want: []Result{missing}},
+
+		{name: "it was listed", holdings: one(func(h *Holding) { h.WasListed = true }), ages: justSeen, want: []Result{missing}},
+		{name: "its other interface was listed", holdings: []Holding{held(func(h *Holding) { h.WasListed = true }), held(net1)}, ages: justSeen, want: []Result{missing, missing}},
+		{name: "an old record", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: justSeen, want: []Result{missing}},
+		{name: "an old record with an entry", holdings: one(func(h *Holding) { h.Age, h.HasEntry = time.Hour, true }), ages: justSeen, want: []Result{Young}},
+		{name: "a record from before the boot", holdings: one(func(h *Holding) { h.Age = time.Minute }), ages: justSeen, uptime: time.Minute, want: []Result{missing}},
+		{name: "stopped by a reboot", holdings: one(nil), ages: justSeen, sandboxes: []Sandbox{own, beforeBoot}, want: []Result{gone}},
+		{name: "stopped, and the clock has jumped", holdings: one(func(h *Holding) { h.HasEntry = true }), sandboxes: []Sandbox{own, beforeBoot}, want: []Result{Live}},
+		{name: "replaced", holdings: one(nil), sandboxes: []Sandbox{own, stopped, next}, want: []Result{gone}},
+		{name: "replaced, in flight", holdings: one(nil), sandboxes: []Sandbox{own, stopped, next}, inFlight: "eth0", want: []Result{InFlight}},
+		{name: "replaced, in a list without us", holdings: one(nil), sandboxes: []Sandbox{stopped, next}, want: []Result{Unproven}},
+		{name: "its next sandbox has stopped too", holdings: one(nil), sandboxes: []Sandbox{own, stopped, {ID: "c2", PodUID: "u1", Created: now}}, want: []Result{Live}},
+		{name: "its earlier sandbox runs", holdings: one(nil), sandboxes: []Sandbox{own, stopped, {ID: "c0", PodUID: "u1", Ready: true}}, want: []Result{Live}},
+		{name: "a later pod runs", holdings: one(nil), sandboxes: []Sandbox{own, stopped, {ID: "c2", PodUID: "u2", Ready: true, Created: now}}, want: []Result{Live}},
+		{name: "without a container ID", holdings: one(of("")), want: []Result{gone}},
+		{name: "without a container ID, young", holdings: one(of("")), ages: justSeen, want: []Result{Young}},
+		{name: "without a container ID, perhaps in the next sandbox", holdings: one(of("")), sandboxes: []Sandbox{own, stopped, next}, want: []Result{Live}},
 
 		{name: "empty list (case D7)", holdings: []Holding{held(nil)}, sandboxes: []Sandbox{}, want: []Result{Unproven}},
 		{name: "a list without us", holdings: []Holding{held(nil)}, sandboxes: []Sandbox{other}, want: []Result{Unproven}},
 		{name: "a list of our past", holdings: []Holding{held(nil)}, sandboxes: []Sandbox{{ID: "agent", PodUID: "own"}}, want: []Result{Unproven}},
 		{
-			name: "outside a pod, a pod of the store runs", holdings: []Holding{held(nil), held(func(h *Holding) { of("c9")(h); h.Slot.Active.PodUID = "u9" })},
+			name: "outside a pod, a pod of the store runs", holdings: []Holding{held(nil), held(func(h *Holding) { of("c9")(h); h.Owner.PodUID = "u9" })},
 			outside: true, sandboxes: []Sandbox{other}, want: []Result{missing, Live},
 		},
 		{
-			name: "outside a pod, it has stopped", holdings: []Holding{held(nil), held(func(h *Holding) { of("c9")(h); h.Slot.Active.PodUID = "u9" })},
-			outside: true, sandboxes: []Sandbox{{ID: "c9", PodUID: "u9"}}, want: []Result{Unproven, Live},
+			name: "outside a pod, it has stopped", holdings: []Holding{held(nil), held(func(h *Holding) { of("c9")(h); h.Owner.PodUID = "u9" })},
+			outside: true, sandboxes: []Sandbox{{ID: "c9", PodUID: "u9", Created: now}}, want: []Result{Unproven, Live},
 		},
 		{
-			name: "outside a pod, it is another node's", holdings: []Holding{held(nil), held(func(h *Holding) { of("c9")(h); h.Slot.Active.PodUID, h.Slot.Active.Node = "u9", "node-b" })},
+			name: "outside a pod, it is another node's", holdings: []Holding{held(nil), held(func(h *Holding) { of("c9")(h); h.Owner.PodUID, h.Owner.Node = "u9", "node-b" })},
 			outside: true, sandboxes: []Sandbox{other}, want: []Result{Unproven, Other},
 		},
 		{name: "outside a pod, unknown ones run", holdings: []Holding{held(nil)}, outside: true, sandboxes: []Sandbox{other, {ID: "c8", Ready: true}}, want: []Result{Unproven}},
@@ -93,8 +111,12 @@ func TestJudge(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			v := passInput{
-				node: "node-a", ownPod: "own", now: time.Now(), holdings: tt.holdings, sandboxes: tt.sandboxes, first: firstSeen{},
+				node: "node-a", ownPod: "own", now: now, uptime: 24 * time.Hour, holdings: tt.holdings, sandboxes: tt.sandboxes, first: firstSeen{},
+				isAlive:  map[string]bool{"u1": tt.isAlive},
 				inFlight: func(a block.Attachment) bool { return tt.inFlight != "" && a.IfName == tt.inFlight },
+			}
+			if tt.uptime != 0 {
+				v.uptime = tt.uptime
 			}
 			if tt.outside {
 				v.ownPod = ""
@@ -125,22 +147,13 @@ func TestSightings(t *testing.T) {
 		t.Errorf("seen again: %s old, want 1h", age)
 	}
 	for name, h := range map[string]Holding{
-		"allocated again": held(func(h *Holding) { h.Slot.Seq++ }),
-		"another block":   held(func(h *Holding) { h.BlockUID = "b2" }),
+		"allocated again": held(func(h *Holding) { h.Seq++ }),
+		"another space":   held(func(h *Holding) { h.Space = "blue" }),
 	} {
 		next := s.updated([]Holding{h}, start.Add(time.Hour))
 		if age := next.ageOf(h, start.Add(time.Hour)); age != 0 || len(next) != 1 {
 			t.Errorf("%s: %s old, %d remembered; want 0 and 1", name, age, len(next))
 		}
-	}
-}
-
-// A release names everything that was seen (INV-8).
-func TestRelease(t *testing.T) {
-	h := held(nil)
-	want := ipam.Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: 7, Handle: "net.c1", Owner: &h.Slot.Active, BlockUID: "b1"}}
-	if diff := cmp.Diff(want, h.toRelease(), cmp.Comparer(func(a, b netip.Addr) bool { return a == b }), cmp.Comparer(func(a, b netip.Prefix) bool { return a == b })); diff != "" {
-		t.Error(diff)
 	}
 }
 

@@ -3,6 +3,7 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,15 +13,21 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/wake"
 )
 
 const (
 	period = 5 * time.Minute
 	jitter = 0.2 // of the period, so that the nodes of a cluster do not write at the same time
+	// urgentPeriod is the time between two passes while a sandbox may be starting or ending.
+	urgentPeriod = 4 * time.Second
+	// urgentBurst limits the passes that follow each other within a second.
+	urgentBurst = 5
 
 	passTimeout = 2 * time.Minute
 	// A pass stops asking the runtime after askTimeout or askLimit sandboxes. The next pass goes on
@@ -41,12 +48,20 @@ type Sweeper struct {
 	Node     string
 	// OwnPod is the UID of the pod that this process runs in; "" outside a pod.
 	OwnPod string
-	// Holdings returns the allocated addresses that may belong to sandboxes of this node.
+	// Reread compares the node's cached records with the store.
+	Reread func(context.Context) error
+	// Holdings returns the addresses that may belong to sandboxes of this node, from the cache and the ledger.
 	Holdings func(context.Context) ([]Holding, error)
-	// Release releases addresses, as ipam.Client.ReleaseIPs does.
-	Release func(context.Context, []ipam.Release) (ipam.Released, error)
-	// Detach takes a sandbox off its sticky addresses, as its DEL would.
-	Detach func(context.Context, block.Attachment) error
+	// MarkListed notes in the ledger which sandboxes the runtime has listed.
+	MarkListed func(ctx context.Context, isListed func(containerID string) bool) error
+	// Detach serves the DEL that the sandbox of a holding never had.
+	Detach func(context.Context, Holding) error
+	// ListAlive returns the UIDs of the node's pods that have not ended, and are not being deleted.
+	ListAlive func() map[string]bool
+	// Hurry is notified when a pod or a record has changed.
+	Hurry wake.Signal
+	// Uptime returns the time since the machine's boot.
+	Uptime func() time.Duration
 	// InFlight reports whether a request for the attachment is being served.
 	InFlight func(block.Attachment) bool
 	// Report gets the number of addresses by result after each pass; may be nil.
@@ -59,22 +74,52 @@ type Sweeper struct {
 	proven atomic.Pointer[Source]
 }
 
-// Run makes a pass every five to six minutes until ctx ends, and returns nil. If no runtime exists,
-// Run waits for one. It logs an error only when the error changes.
+// Run makes passes until ctx ends, and returns nil. Every five to six minutes it first rereads the records. The passes
+// in between ask only the runtime, and only while a sandbox may be starting or ending. If no runtime exists, Run waits
+// for one. It logs an error only when the error changes.
 func (s *Sweeper) Run(ctx context.Context) error {
-	const sliding = true // the period begins at the end of a pass
-	logged := ""         // the last error that was logged
-	wait.JitterUntilWithContext(ctx, func(ctx context.Context) {
-		results, err := s.Pass(ctx, time.Now())
+	logged := "" // the last error that was logged
+	limit := rate.NewLimiter(1, urgentBurst)
+	periodic := time.After(0)
+	var again <-chan time.Time
+	for limit.Wait(ctx) == nil {
+		isPeriodic := false
+		select {
+		case <-periodic:
+			isPeriodic = true
+			periodic = time.After(wait.Jitter(period, jitter))
+		case <-s.Hurry:
+		case <-again:
+		case <-ctx.Done():
+			return nil
+		}
+		if again = nil; !isPeriodic && !s.isUrgent(ctx) {
+			continue
+		}
+		results, err := s.pass(ctx, time.Now(), isPeriodic)
 		if ctx.Err() != nil {
-			return
+			return nil
+		}
+		if !isPeriodic { // the other results would be counted again every few seconds
+			maps.DeleteFunc(results, func(r Result, _ int) bool { return r != Released && r != Retained && r != VM })
 		}
 		if s.Report != nil {
 			s.Report(results)
 		}
-		logged = s.logChange(logged, err)
-	}, period, jitter, sliding)
+		if logged = s.logChange(logged, err); !errors.Is(err, ErrNoSocket) {
+			again = time.After(beat.UntilNext(urgentPeriod))
+		}
+	}
 	return nil
+}
+
+// isUrgent reports whether a pod has an address although it is ending, or a sandbox although it was never listed.
+func (s *Sweeper) isUrgent(ctx context.Context) bool {
+	holdings, err := s.Holdings(ctx)
+	isAlive := s.ListAlive()
+	return err != nil || slices.ContainsFunc(holdings, func(h Holding) bool {
+		return h.isOfPodOn(s.Node) && (!isAlive[h.Owner.PodUID] || (h.Owner.ContainerID != "" && !h.WasListed))
+	})
 }
 
 // logChange logs err unless it equals logged, the last error. It returns the new last error.
@@ -98,23 +143,37 @@ func (s *Sweeper) logChange(logged string, err error) string {
 // Pass returns the number of addresses by result, and all errors. A failure for one sandbox does
 // not keep the other addresses from being released (case R14).
 func (s *Sweeper) Pass(ctx context.Context, now time.Time) (map[Result]int, error) {
+	const mustReread = true
+	return s.pass(ctx, now, mustReread)
+}
+
+func (s *Sweeper) pass(ctx context.Context, now time.Time, mustReread bool) (map[Result]int, error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
 	answers, failed := s.listSandboxes(ctx)
 	if len(answers) == 0 {
 		return nil, failed
 	}
+	if mustReread {
+		if err := s.Reread(ctx); err != nil {
+			return nil, fmt.Errorf("addresses of node %s: %w", s.Node, err)
+		}
+	}
 	holdings, err := s.Holdings(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("addresses of node %s: %w", s.Node, err)
 	}
 	chosen := s.chooseAnswer(answers, holdings)
+	errMark := s.MarkListed(ctx, func(id string) bool {
+		return slices.ContainsFunc(chosen.sandboxes, func(sandbox Sandbox) bool { return sandbox.ID == id })
+	})
 	s.firstSeen = s.firstSeen.updated(holdings, now)
 	results := passInput{
-		node: s.Node, ownPod: s.OwnPod, now: now, holdings: holdings, first: s.firstSeen, sandboxes: chosen.sandboxes, inFlight: s.InFlight,
+		node: s.Node, ownPod: s.OwnPod, now: now, uptime: s.Uptime(), isAlive: s.ListAlive(),
+		holdings: holdings, first: s.firstSeen, sandboxes: chosen.sandboxes, inFlight: s.InFlight,
 	}.classifyHoldings()
 	errAsk := s.confirmMissing(ctx, chosen.runtime, holdings, results)
-	errRelease := errors.Join(s.detachOutliving(ctx, holdings, results), s.releaseGone(ctx, holdings, results))
+	errRelease := s.detachGone(ctx, holdings, results)
 	counts := map[Result]int{}
 	for _, r := range results {
 		counts[r]++
@@ -122,7 +181,7 @@ func (s *Sweeper) Pass(ctx context.Context, now time.Time) (map[Result]int, erro
 	if counts[Unproven] > 0 {
 		err = s.unprovenError(answers, failed)
 	}
-	return counts, errors.Join(err, errAsk, errRelease)
+	return counts, errors.Join(err, errMark, errAsk, errRelease)
 }
 
 // confirmMissing asks the runtime about each sandbox that its list lacks. In results it replaces missing by
@@ -132,7 +191,7 @@ func (s *Sweeper) confirmMissing(ctx context.Context, runtime Source, holdings [
 	answers := map[string]Result{} // by container ID
 	for i, r := range results {
 		if r == missing {
-			answers[holdings[i].Slot.Active.ContainerID] = Postponed
+			answers[holdings[i].Owner.ContainerID] = Postponed
 		}
 	}
 	failed := map[string]error{}
@@ -154,7 +213,7 @@ func (s *Sweeper) confirmMissing(ctx context.Context, runtime Source, holdings [
 	}
 	for i, r := range results {
 		if r == missing {
-			results[i] = answers[holdings[i].Slot.Active.ContainerID]
+			results[i] = answers[holdings[i].Owner.ContainerID]
 		}
 	}
 	if len(failed) == 0 {
@@ -176,52 +235,34 @@ func nextBatch(ids []string, last string) []string {
 	return ids[:min(len(ids), askLimit)]
 }
 
-// detachOutliving handles the addresses that outlive their sandbox, such as sticky ones. If the sandbox is gone,
-// it takes the sandbox off the address, and replaces gone in results by Retained or Failed.
-func (s *Sweeper) detachOutliving(ctx context.Context, holdings []Holding, results []Result) (failed error) {
+// detachGone serves one DEL for each interface whose sandbox has ended. In results it replaces gone by Released,
+// Retained, VM or Failed.
+func (s *Sweeper) detachGone(ctx context.Context, holdings []Holding, results []Result) error {
+	type interfaceIn struct {
+		space string
+		owner block.Owner
+	}
+	errs := map[interfaceIn]error{}
+	var failed error
 	for i, h := range holdings {
-		if results[i] != gone || h.Slot.Type.EndsWithSandbox() {
+		if results[i] != gone {
 			continue
 		}
-		results[i] = Retained
-		if err := s.Detach(ctx, h.Slot.Active.Attachment()); err != nil {
+		k := interfaceIn{h.Space, h.Owner}
+		if _, isDone := errs[k]; !isDone {
+			errs[k] = s.Detach(ctx, h)
+			failed = cmp.Or(failed, errs[k])
+		}
+		switch {
+		case errs[k] != nil:
 			results[i] = Failed
-			failed = errors.Join(failed, err)
+		case h.Type.Migrates():
+			results[i] = VM
+		case h.Type.EndsWithSandbox():
+			results[i] = Released
+		default:
+			results[i] = Retained
 		}
 	}
 	return failed
-}
-
-// releaseGone releases the addresses whose sandbox does not exist. In results it replaces gone by Released,
-// Changed or Failed.
-func (s *Sweeper) releaseGone(ctx context.Context, holdings []Holding, results []Result) error {
-	var index []int // for each element of rs, its place in holdings and results
-	var rs []ipam.Release
-	for i, r := range results {
-		if r == gone {
-			index = append(index, i)
-			rs = append(rs, holdings[i].toRelease())
-		}
-	}
-	if len(rs) == 0 {
-		return nil
-	}
-	released, err := s.Release(ctx, rs)
-	for n, i := range index {
-		results[i] = Failed
-		if n < len(released.Outcomes) {
-			results[i] = resultOf(released.Outcomes[n])
-		}
-	}
-	return err
-}
-
-func resultOf(o block.Outcome) Result {
-	switch o {
-	case 0: // the block could not be written
-		return Failed
-	case block.Released:
-		return Released
-	}
-	return Changed
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,6 +26,7 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/ipam/wake"
 )
 
 // testNode is a node with a fake runtime, and the real library on a store in memory. It needs a
@@ -60,7 +62,11 @@ func newTestNode(t *testing.T) *testNode {
 	w.cri.add(sandbox("agent", "own"))
 	w.sweeper = &Sweeper{
 		Runtimes: []Source{inMemory(t, w.cri)}, Node: "node-a", OwnPod: "own",
-		Holdings: w.holdings, Release: w.ipam.ReleaseIPs,
+		Holdings: w.holdings, Detach: w.detach, Hurry: wake.New(),
+		Reread:     func(context.Context) error { return nil },
+		MarkListed: func(context.Context, func(string) bool) error { return nil },
+		ListAlive:  func() map[string]bool { return nil },
+		Uptime:     func() time.Duration { return 24 * time.Hour },
 		InFlight: func(a block.Attachment) bool {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -69,7 +75,9 @@ func newTestNode(t *testing.T) *testNode {
 		Report: func(r map[Result]int) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			w.results = append(w.results, r)
+			if len(r) > 0 {
+				w.results = append(w.results, r)
+			}
 		},
 		Log: slog.New(slog.NewTextHandler(w, nil)),
 	}
@@ -82,11 +90,20 @@ func (w *testNode) holdings(ctx context.Context) ([]Holding, error) {
 	for _, b := range blocks {
 		for a, s := range b.Value.All() {
 			if s.State == block.Allocated {
-				out = append(out, Holding{Addr: a, Block: b.Key, BlockUID: b.UID, Slot: s})
+				out = append(out, Holding{Addr: a, Owner: s.Active, Type: s.Type, Seq: s.Seq})
 			}
 		}
 	}
 	return out, err
+}
+
+func (w *testNode) detach(ctx context.Context, h Holding) error {
+	if h.Owner.ContainerID == "" {
+		h.Owner.Network, h.Owner.ContainerID = "unknown", "unknown"
+	}
+	o := h.Owner
+	_, err := w.ipam.Detach(ctx, ipam.DetachRequest{Attachment: o.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node})
+	return err
 }
 
 // add sends the ADD of a sandbox.
@@ -119,7 +136,7 @@ func (w *testNode) held() []string {
 	}
 	var ids []string
 	for _, h := range holdings {
-		ids = append(ids, h.Slot.Active.ContainerID)
+		ids = append(ids, h.Owner.ContainerID)
 	}
 	slices.Sort(ids)
 	return ids
@@ -146,7 +163,7 @@ func (w *testNode) sweep(test func()) {
 	wg.Wait()
 }
 
-// last returns the result of the last pass.
+// last returns the result of the last pass that has counted something.
 func (w *testNode) last() map[Result]int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -180,8 +197,8 @@ func TestRecordWithoutASandbox(t *testing.T) {
 			}
 		}
 		w.sweep(func() {
-			after(minAge - time.Second)
-			w.wantHeld("before ten minutes", "", "", "", "")
+			after(startTimeout - time.Second)
+			w.wantHeld("before four minutes", "", "", "", "")
 			w.cri.remove("agent")
 			after(2 * period)
 			w.wantHeld("while the runtime is not proven", "", "", "", "")
@@ -189,7 +206,7 @@ func TestRecordWithoutASandbox(t *testing.T) {
 			after(2 * period)
 		})
 		held, _ := w.holdings(w.Context())
-		if len(held) != 3 || slices.ContainsFunc(held, func(h Holding) bool { return h.Slot.Active.PodUID == "ended" }) {
+		if len(held) != 3 || slices.ContainsFunc(held, func(h Holding) bool { return h.Owner.PodUID == "ended" }) {
 			w.Errorf("left: %v", held)
 		}
 	})
@@ -201,8 +218,8 @@ func TestLeftBehind(t *testing.T) {
 		w.run("alive", "crashed")
 		w.cri.remove("crashed")
 		w.sweep(func() {
-			after(minAge - time.Second)
-			w.wantHeld("before ten minutes", "alive", "crashed")
+			after(startTimeout - time.Second)
+			w.wantHeld("before four minutes", "alive", "crashed")
 			after(2 * period)
 			w.wantHeld("two passes later", "alive")
 		})
@@ -224,11 +241,7 @@ func TestStickyLeftBehind(t *testing.T) {
 		if _, err := w.ipam.Attach(w.Context(), r); err != nil {
 			w.Fatal(err)
 		}
-		w.sweeper.Detach = func(ctx context.Context, a block.Attachment) error {
-			_, err := w.ipam.Detach(ctx, ipam.DetachRequest{Attachment: a, Node: "node-a"})
-			return err
-		}
-		w.sweep(func() { after(minAge + 2*period) })
+		w.sweep(func() { after(startTimeout + 2*period) })
 		w.wantHeld("afterwards", "")
 	})
 }
@@ -266,7 +279,7 @@ func TestSandboxMadeMeanwhile(t *testing.T) {
 		})
 		now := time.Now()
 		_, _ = w.sweeper.Pass(w.Context(), now)
-		if got, err := w.sweeper.Pass(w.Context(), now.Add(minAge)); err != nil || got[Live] != 1 {
+		if got, err := w.sweeper.Pass(w.Context(), now.Add(startTimeout)); err != nil || got[Live] != 1 {
 			w.Errorf("%v, %v; want one live", got, err)
 		}
 		w.wantHeld("it is there", "late")
@@ -279,7 +292,7 @@ func TestRequestInFlight(t *testing.T) {
 		w.inFlight = []string{"slow"}
 		w.add("slow", "u")
 		w.sweep(func() {
-			after(time.Hour)
+			after(4 * period)
 			w.wantHeld("in flight", "slow")
 			w.mu.Lock()
 			w.inFlight = nil
@@ -302,7 +315,7 @@ func TestEmptyList(t *testing.T) {
 					w.cri.remove(id)
 				}
 				w.sweep(func() {
-					after(time.Hour)
+					after(4 * period)
 					w.wantHeld("empty list", "a", "b")
 					if got := w.logged("may not be complete"); got != 1 {
 						w.Errorf("said %d times, want once:\n%s", got, &w.log)
@@ -339,8 +352,8 @@ func TestOneBadSandbox(t *testing.T) {
 			return nil
 		})
 		w.sweep(func() {
-			after(time.Hour)
-			w.wantHeld("an hour", "bad", "worse")
+			after(4 * period)
+			w.wantHeld("some passes later", "bad", "worse")
 			if got := w.logged("level=WARN"); got != 1 {
 				w.Errorf("%d warnings, want 1:\n%s", got, &w.log)
 			}
@@ -368,7 +381,7 @@ func TestSlowRuntime(t *testing.T) {
 			return nil
 		})
 		w.sweep(func() {
-			after(minAge + 2*period)
+			after(startTimeout + 2*period)
 			if last := w.last(); last[Postponed] == 0 || last[Failed] == 0 {
 				w.Errorf("results %v, want some that failed and some postponed", last)
 			}
@@ -388,13 +401,13 @@ func TestRuntimeRestarts(t *testing.T) {
 		refuse := func() error { return status.Error(codes.Unavailable, "server is not initialized yet") }
 		w.cri.hook(refuse, func(string) error { return status.Error(codes.NotFound, "nothing loaded yet") })
 		w.sweep(func() {
-			after(time.Hour)
+			after(4 * period)
 			w.wantHeld("restarting", "alive", "crashed")
 			if got := w.logged("not initialized"); got != 1 {
 				w.Errorf("said %d times, want once:\n%s", got, &w.log)
 			}
 			w.cri.hook(nil, nil)
-			after(minAge + 2*period)
+			after(startTimeout + 2*period)
 			w.wantHeld("started", "alive")
 		})
 	})
@@ -405,15 +418,15 @@ func TestRuntimeRestarts(t *testing.T) {
 func TestTakenOverMeanwhile(t *testing.T) {
 	bubble(t, func(w *testNode) {
 		w.add("old", "u")
-		w.sweeper.Release = func(ctx context.Context, rs []ipam.Release) (ipam.Released, error) {
+		w.sweeper.Detach = func(ctx context.Context, h Holding) error {
 			if slices.Contains(w.held(), "old") {
 				w.add("new", "u")
 				w.cri.add(sandbox("new", "u"))
 			}
-			return w.ipam.ReleaseIPs(ctx, rs)
+			return w.detach(ctx, h)
 		}
 		now := time.Now()
-		for _, at := range []time.Time{now, now.Add(minAge)} {
+		for _, at := range []time.Time{now, now.Add(startTimeout)} {
 			if _, err := w.sweeper.Pass(w.Context(), at); err != nil {
 				w.Fatal(err)
 			}
@@ -429,17 +442,15 @@ func TestTakenOverMeanwhile(t *testing.T) {
 func TestStoreFails(t *testing.T) {
 	bubble(t, func(w *testNode) {
 		w.add("c1", "u")
-		w.sweeper.Release = func(context.Context, []ipam.Release) (ipam.Released, error) {
-			return ipam.Released{}, memstore.ErrUnreachable
-		}
+		w.sweeper.Detach = func(context.Context, Holding) error { return memstore.ErrUnreachable }
 		now := time.Now()
 		_, _ = w.sweeper.Pass(w.Context(), now)
-		got, err := w.sweeper.Pass(w.Context(), now.Add(minAge))
+		got, err := w.sweeper.Pass(w.Context(), now.Add(startTimeout))
 		if !errors.Is(err, memstore.ErrUnreachable) || got[Failed] != 1 {
 			w.Errorf("%v, %v; want one failed", got, err)
 		}
-		w.sweeper.Release = w.ipam.ReleaseIPs
-		if got, err := w.sweeper.Pass(w.Context(), now.Add(minAge)); err != nil || got[Released] != 1 {
+		w.sweeper.Detach = w.detach
+		if got, err := w.sweeper.Pass(w.Context(), now.Add(startTimeout)); err != nil || got[Released] != 1 {
 			w.Errorf("%v, %v; want one released", got, err)
 		}
 	})
@@ -454,9 +465,9 @@ func TestOff(t *testing.T) {
 		}
 		defer r.Close()
 		w.sweeper.Runtimes = []Source{r, r}
-		w.sweeper.Holdings = func(context.Context) ([]Holding, error) {
+		w.sweeper.Reread = func(context.Context) error {
 			w.Error("asked the store")
-			return nil, nil
+			return nil
 		}
 		w.sweep(func() { after(24 * time.Hour) })
 		if got := strings.Count(w.log.String(), "\n"); got != 1 || w.logged("sandbox sweep is off") != 1 {
@@ -488,8 +499,8 @@ func TestSeveralRuntimes(t *testing.T) {
 				if ownPod != "" && time.Since(began) > 0 {
 					w.Errorf("waited %v for a runtime that runs no pod of ours", time.Since(began))
 				}
-				w.sweep(func() { after(time.Hour) })
-				w.wantHeld("an hour later", "alive")
+				w.sweep(func() { after(4 * period) })
+				w.wantHeld("some passes later", "alive")
 
 				w.cri.remove("agent")
 				w.cri.remove("alive")
@@ -524,18 +535,17 @@ func TestInUse(t *testing.T) {
 // A sticky address that loses its sandbox may move to another pod, so only a sandbox that is gone is taken off (INV-1).
 func TestOnlyALostSandboxLeavesItsStickyAddress(t *testing.T) {
 	sticky := func(id string) Holding {
-		return held(func(h *Holding) { h.Slot.Type, h.Slot.Active.ContainerID = block.Sticky, id })
+		return held(func(h *Holding) { h.Type, h.Owner.ContainerID = block.Sticky, id })
 	}
 	var detached []string
-	s := Sweeper{Detach: func(_ context.Context, a block.Attachment) error {
-		if detached = append(detached, a.ContainerID); a.ContainerID == "fails" {
+	s := Sweeper{Detach: func(_ context.Context, h Holding) error {
+		if detached = append(detached, h.Owner.ContainerID); h.Owner.ContainerID == "fails" {
 			return memstore.ErrUnreachable
 		}
 		return nil
 	}}
 	results := []Result{Live, Young, Failed, gone, gone}
-	err := s.detachOutliving(t.Context(), []Holding{sticky("live"), sticky("young"), sticky("unknown"), sticky("fails"), sticky("gone")}, results)
-	// A result that stayed gone would have the address released.
+	err := s.detachGone(t.Context(), []Holding{sticky("live"), sticky("young"), sticky("unknown"), sticky("fails"), sticky("gone")}, results)
 	if want := []Result{Live, Young, Failed, Failed, Retained}; err == nil || !slices.Equal(results, want) || !slices.Equal(detached, []string{"fails", "gone"}) {
 		t.Errorf("got %v and %v, want %v; detached: %v", err, results, want, detached)
 	}
@@ -551,7 +561,7 @@ func TestNothingIsDecidedOnAFailedRead(t *testing.T) {
 			some, _ := w.holdings(ctx)
 			return some, memstore.ErrUnreachable
 		}
-		w.sweep(func() { after(minAge + 2*period) })
+		w.sweep(func() { after(startTimeout + 2*period) })
 		w.wantHeld("afterwards", "alive", "crashed")
 		if got, err := w.sweeper.InUse(w.Context()); err == nil {
 			w.Errorf("without the store: in use: %v", got)
@@ -560,6 +570,71 @@ func TestNothingIsDecidedOnAFailedRead(t *testing.T) {
 		w.cri.hook(func() error { return status.Error(codes.Internal, "down") }, nil)
 		if got, err := w.sweeper.InUse(w.Context()); err == nil {
 			w.Errorf("without the runtime: in use: %v", got)
+		}
+	})
+}
+
+func TestNothingIsDecidedOnAFailedReread(t *testing.T) {
+	bubble(t, func(w *testNode) {
+		w.add("crashed", "u")
+		_, _ = w.sweeper.Pass(w.Context(), time.Now())
+		w.sweeper.Reread = func(context.Context) error { return memstore.ErrUnreachable }
+		if _, err := w.sweeper.Pass(w.Context(), time.Now().Add(time.Hour)); !errors.Is(err, memstore.ErrUnreachable) {
+			w.Errorf("got %v", err)
+		}
+		w.wantHeld("afterwards", "crashed")
+	})
+}
+
+func TestOneDelForEachInterfaceAndSpace(t *testing.T) {
+	dels := 0
+	s := Sweeper{Detach: func(context.Context, Holding) error { dels++; return nil }}
+	holdings := []Holding{held(nil), held(func(h *Holding) { h.Addr = h.Addr.Next() }), held(func(h *Holding) { h.Space, h.Type = "blue", block.VM })}
+	results := []Result{gone, gone, gone}
+	if err := s.detachGone(t.Context(), holdings, results); err != nil || dels != 2 || !slices.Equal(results, []Result{Released, Released, VM}) {
+		t.Errorf("got %v after %d DELs: %v", results, dels, err)
+	}
+}
+
+// Between two periodic passes the sweep follows a sandbox that starts or ends, and otherwise asks nobody.
+func TestLostDelIsServedPromptly(t *testing.T) {
+	bubble(t, func(w *testNode) {
+		var wasListed, isDeleted atomic.Bool
+		var passes, rereads atomic.Int32
+		w.sweeper.Reread = func(context.Context) error { rereads.Add(1); return nil }
+		w.sweeper.ListAlive = func() map[string]bool { return map[string]bool{"u": !isDeleted.Load()} }
+		w.sweeper.MarkListed = func(_ context.Context, isListed func(string) bool) error {
+			passes.Add(1)
+			wasListed.CompareAndSwap(false, isListed("c1"))
+			return errors.New("the disk is full") // which must not stop a DEL
+		}
+		w.sweeper.Holdings = func(ctx context.Context) ([]Holding, error) {
+			holdings, err := w.holdings(ctx)
+			for i := range holdings {
+				holdings[i].HasEntry, holdings[i].WasListed = true, wasListed.Load()
+			}
+			return holdings, err
+		}
+		w.add("c1", "u")
+		w.sweep(func() {
+			after(2 * urgentPeriod)
+			w.cri.add(sandbox("c1", "u"))
+			after(2 * urgentPeriod)
+			before := passes.Load()
+			w.sweeper.Hurry.Notify()
+			if after(time.Minute); !wasListed.Load() || passes.Load() != before {
+				w.Errorf("listed: %t; %d passes on a quiet node", wasListed.Load(), passes.Load()-before)
+			}
+			isDeleted.Store(true)
+			w.sweeper.Hurry.Notify()
+			after(2 * urgentPeriod)
+			w.wantHeld("its sandbox still runs", "c1")
+			w.cri.remove("c1")
+			after(2 * urgentPeriod)
+			w.wantHeld("its sandbox is gone")
+		})
+		if diff := cmp.Diff([]map[Result]int{{Young: 1}, {Released: 1}}, w.results); diff != "" || rereads.Load() != 1 {
+			w.Errorf("%d rereads, want 1; results (-want +got):\n%s", rereads.Load(), diff)
 		}
 	})
 }

@@ -38,7 +38,9 @@ func (m *Monitor) adoptablePodUID(h ipam.Holding) string {
 func (m *Monitor) adoptAddresses(ctx context.Context, l launcher) error {
 	return m.withHostLock(ctx, func(ctx context.Context) (err error) {
 		for _, h := range l.held {
-			err = errors.Join(err, l.vms.Adopt(ctx, m.agent.Live, *l.Launcher, h))
+			if l.space.MayAdopt(ctx, l.PodState, h) {
+				err = errors.Join(err, l.space.VMs.Adopt(ctx, m.agent.Live, *l.Launcher, h))
+			}
 		}
 		return err
 	})

@@ -50,6 +50,8 @@ type Agent struct {
 type Space struct {
 	IPAM *ipam.Client
 	VMs  *vmipam.Client
+	// MayAdopt reports whether an ordinary address of a launcher may become that of its VM.
+	MayAdopt func(context.Context, kube.PodState, ipam.Holding) bool
 }
 
 // Arrivals is the watch of kube.WatchArrivals.
@@ -85,8 +87,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 // launcher is a pod of the node that runs a VM, or waits for one.
 type launcher struct {
 	kube.PodState
-	held []ipam.Holding // those that the pass is about
-	vms  *vmipam.Client // of their address space
+	held  []ipam.Holding // those that the pass is about
+	space Space          // of these addresses
 }
 
 // listLaunchers returns the launchers that have not finished, by UID.
@@ -125,7 +127,7 @@ func (m *Monitor) forEachLauncherIn(ctx context.Context, s Space, podOf func(ipa
 	}
 	for _, h := range held {
 		if l := launchers[podOf(h)]; l != nil {
-			l.held, l.vms = append(l.held, h), s.VMs
+			l.held, l.space = append(l.held, h), s
 		}
 	}
 	var g errgroup.Group

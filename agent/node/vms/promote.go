@@ -56,7 +56,7 @@ func (m *Monitor) promoteDueAddresses(ctx context.Context, l launcher, mustReadV
 			if err != nil || !due {
 				return err
 			}
-			return m.promoteAlternate(ctx, l.vms, h)
+			return m.promoteAlternate(ctx, l.space.VMs, h)
 		})
 	}
 	return errors.Join(err, g.Wait())

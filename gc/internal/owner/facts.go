@@ -4,7 +4,6 @@ package owner
 
 import (
 	"net/netip"
-	"time"
 
 	"github.com/allod/allod/ipam/block"
 )
@@ -14,13 +13,6 @@ type Holder struct {
 	Type block.Type // "" if the record cannot be read
 	block.Owner
 	Addr netip.Addr
-}
-
-// ReportChanges are facts that know when a pod has reported its addresses.
-type ReportChanges interface {
-	// NewlyReported returns a Holder for each address of the wanted pods. wanted gets the pod's creation time, and
-	// the time at which this process has seen its report. If current is false, reports may be missing.
-	NewlyReported(wanted func(created, reported time.Time) bool) (holders []Holder, current bool)
 }
 
 // VM is the state of the virtual machine that an allocation names. The zero value means that

@@ -38,7 +38,7 @@ type Booking struct {
 	// a new sequence, so a release that was planned before does nothing (INV-8).
 	Replaces uint64
 	// IsUncertain says that the owner may not use this address at all: the report can be forged, or may mean the
-	// same address in another address space. The collector takes no address from another owner for such a booking.
+	// same address in another address space. It has no effect, because the collector takes no address from an owner.
 	IsUncertain bool
 }
 
@@ -102,17 +102,19 @@ func readHome(ctx context.Context, homes home.Homes, key block.Affinity) (*home.
 	return h, h.Reread(ctx, records.FromStore, homes.Store.Fastest())
 }
 
-// BookOne records one address in the block cidr, and returns the block as it is afterwards.
-func BookOne(ctx context.Context, h *home.Home, cidr netip.Prefix, b Booking, decide Rule) (records.BlockEntry, error) {
+// BookOne records one address in the block cidr, and returns the block as it is afterwards. With mustBorrow the home
+// does not acquire the block.
+func BookOne(ctx context.Context, h *home.Home, cidr netip.Prefix, b Booking, decide Rule, mustBorrow bool) (records.BlockEntry, error) {
 	var refusal error
-	e, err := batch{cidr, []entry{{b, &refusal}}}.book(ctx, h, decide)
+	e, err := batch{cidr, []entry{{b, &refusal}}, mustBorrow}.book(ctx, h, decide)
 	return e, cmp.Or(err, refusal)
 }
 
 // batch has the bookings of one block.
 type batch struct {
-	cidr    netip.Prefix
-	entries []entry
+	cidr       netip.Prefix
+	entries    []entry
+	mustBorrow bool
 }
 
 // entry is a booking, and the place for its error.
@@ -134,7 +136,7 @@ func bookByBlock(ctx context.Context, find *records.BlockFinder, bookings []Book
 		byBlock[cidr] = append(byBlock[cidr], entry{b, &errs[i]})
 	}
 	for _, cidr := range slices.SortedFunc(maps.Keys(byBlock), netip.Prefix.Compare) {
-		b := batch{cidr, byBlock[cidr]}
+		b := batch{cidr: cidr, entries: byBlock[cidr]}
 		h, err := homeFor(b)
 		if err == nil {
 			_, err = b.book(ctx, h, decide)
@@ -173,7 +175,7 @@ func (b batch) book(ctx context.Context, h *home.Home, decide Rule) (records.Blo
 
 // write is one attempt of book: it obtains the block and records the bookings in one write.
 func (b batch) write(ctx context.Context, h *home.Home, p pool.Pool, decide Rule) (records.BlockEntry, error) {
-	seen, err := h.Obtain(ctx, home.Target{Pool: p, CIDR: b.cidr, Counted: []pool.Pool{p}}, home.Fallback{MayBorrow: true})
+	seen, err := h.Obtain(ctx, home.Target{Pool: p, CIDR: b.cidr, Counted: []pool.Pool{p}}, home.Fallback{MayBorrow: true, MustBorrow: b.mustBorrow})
 	if err != nil {
 		return seen, err
 	}

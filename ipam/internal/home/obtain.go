@@ -19,8 +19,10 @@ import (
 
 // Fallback says what a home may do if it does not have a block yet.
 type Fallback struct {
-	// CheckMissing, unless nil, returns why a block that does not exist must not be created.
-	CheckMissing func(context.Context, netip.Prefix) error
+	// CheckNotLost, unless nil, returns why a block that is missing or has no home must not be used.
+	CheckNotLost func(context.Context, netip.Prefix) error
+	// MustBorrow says that the home must not acquire the block. It needs MayBorrow.
+	MustBorrow bool
 	// MayBorrow says that the home may use a block that it cannot acquire.
 	MayBorrow bool
 }
@@ -46,11 +48,6 @@ func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e records.Bloc
 		if p.Deleting {
 			return e, fmt.Errorf("%w: IP pool %s is being deleted, and gets no new block", failure.ErrNoPool, p.Name)
 		}
-		if f.CheckMissing != nil {
-			if err := f.CheckMissing(ctx, cidr); err != nil {
-				return e, err
-			}
-		}
 		if !p.HasBlock(cidr) {
 			return e, fmt.Errorf("%w: the blockSize of IP pool %s was changed meanwhile; repeat the call", failure.ErrContention, p.Name)
 		}
@@ -59,9 +56,14 @@ func (h *Home) Obtain(ctx context.Context, t Target, f Fallback) (e records.Bloc
 	case h.HasAcquired(e):
 		return e, nil
 	}
+	if f.CheckNotLost != nil && e.Value.Affinity.IsZero() {
+		if err := f.CheckNotLost(ctx, cidr); err != nil {
+			return e, err
+		}
+	}
 
 	refusal := h.checkMayAcquire(t, seen)
-	if refusal == nil {
+	if refusal == nil && !f.MustBorrow {
 		return h.Acquire(ctx, t, seen, h.TryAcquire)
 	}
 

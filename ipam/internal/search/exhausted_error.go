@@ -170,7 +170,7 @@ func (p PoolReport) describeRange() string {
 func (e *ExhaustedError) hint() string {
 	switch {
 	case e.lostBlock != "":
-		return "make sure that the collector and the node agents run, because they restore the records"
+		return "make sure that the agent of the block's node runs, because it restores the records"
 	case e.isFull():
 		return e.hintForFullPools()
 	case len(e.subnets) > 0 && e.subnets[0].full.IsValid() && e.subnets[0].hasRanges:

@@ -110,7 +110,7 @@ func (s *Searcher) selectTarget(ctx context.Context, addr netip.Addr) (home.Targ
 }
 
 func (s *Searcher) obtain(ctx context.Context, t home.Target) (records.BlockEntry, error) {
-	return s.home.Obtain(ctx, t, home.Fallback{CheckMissing: s.checkBlockNotLost, MayBorrow: s.home.MayBorrowIn(t.Pool)})
+	return s.home.Obtain(ctx, t, home.Fallback{CheckNotLost: s.checkBlockNotLost, MayBorrow: s.home.MayBorrowIn(t.Pool)})
 }
 
 // ObtainBlockOf is [home.Home.Obtain] for the block cidr, which has the allocated address addr. It takes no address.

@@ -25,8 +25,8 @@ type Guard struct {
 
 // The refusals of a Guard.
 var (
-	ErrBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the collector restores them")
-	ErrWithheld    = errors.New("a running pod uses it, although it is not recorded")
+	ErrBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the agent of the block's node restores them")
+	ErrWithheld    = errors.New(`a running pod uses it, although it is not recorded; "kubectl allod who-has" names the pod`)
 	ErrNotCompared = errors.New("the store has lost addresses of this node: the agent compares them first")
 )
 
@@ -98,35 +98,52 @@ func (s *Searcher) guardTake(p pool.Pool, take takeFunc) takeFunc {
 	}
 }
 
-// checkBlockNotLost returns ErrBlockLost if the block cidr is missing although a host has used it.
-// Whoever created it again would find all its addresses free.
+// checkBlockNotLost returns ErrBlockLost if the block cidr is missing although a host has used it. Whoever created it
+// again would find all its addresses free. The same holds if a borrower has created it again, without a home.
 func (s *Searcher) checkBlockNotLost(ctx context.Context, cidr netip.Prefix) error {
-	guard := s.guard
-	if guard == nil {
+	if s.guard == nil {
 		return nil
 	}
-	all, err := s.home.ListAllAffinities(ctx)
+	hadHome, err := s.HasLostHome(ctx, cidr)
 	if err != nil {
 		return err
 	}
-	// A confirmed affinity proves that the block has existed. The host's own affinity is ignored if the host
-	// checks the store against its running pods, because then it may create its own blocks again.
-	provesUse := func(e records.AffinityEntry) bool {
-		if e.Key.CIDR != cidr || e.Value.State != datastore.Confirmed {
-			return false
-		}
-		return e.Key.Owner != s.home.Key || guard.IsCompared == nil
-	}
-	wasUsed := guard.WasUsed != nil && guard.WasUsed(cidr)
-	if !wasUsed && !slices.ContainsFunc(all, provesUse) {
+	wasUsed := s.guard.WasUsed != nil && s.guard.WasUsed(cidr)
+	if !wasUsed && !hadHome {
 		return nil
 	}
-	_, err = s.home.Store.Blocks.Get(ctx, cidr)
+	e, err := s.home.Store.Blocks.Get(ctx, cidr)
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
 		return ErrBlockLost
 	case err != nil:
 		return fmt.Errorf("read block %s: %w", cidr, err)
+	case hadHome && e.Value.Affinity.IsZero():
+		return ErrBlockLost
 	}
 	return nil
+}
+
+// HasLostHome is for a block that is missing or has no home. It reports whether a confirmed affinity proves that the
+// block has had a home, which has yet to write it again. The host's own affinity is ignored if the host checks the store
+// against its running pods. Without a Guard the answer is false.
+func (s *Searcher) HasLostHome(ctx context.Context, cidr netip.Prefix) (bool, error) {
+	if s.guard == nil {
+		return false, nil
+	}
+	all, err := s.home.ListAllAffinities(ctx)
+	return slices.ContainsFunc(all, func(e records.AffinityEntry) bool {
+		isIgnored := e.Key.Owner == s.home.Key && s.needsComparison()
+		return e.Key.CIDR == cidr && e.Value.State == datastore.Confirmed && !isIgnored
+	}), err
+}
+
+// skipLostBlock reports whether the search must pass over a block, and notes that for its error.
+func (s *search) skipLostBlock(ctx context.Context, p pool.Pool, cidr netip.Prefix) (bool, error) {
+	err := s.checkBlockNotLost(ctx, cidr)
+	if !errors.Is(err, ErrBlockLost) {
+		return false, err
+	}
+	s.lostBlock = fmt.Sprintf("block %s of pool %s", cidr, p.Name)
+	return true, nil
 }

@@ -57,12 +57,7 @@ func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Pre
 	if s.closedPools[p.Name] {
 		return nil
 	}
-	err := s.checkBlockNotLost(ctx, cidr)
-	if errors.Is(err, ErrBlockLost) {
-		s.lostBlock = fmt.Sprintf("block %s of pool %s", cidr, p.Name)
-		return nil
-	}
-	if err != nil {
+	if isLost, err := s.skipLostBlock(ctx, p, cidr); isLost || err != nil {
 		return err
 	}
 	e, err := s.home.Acquire(ctx, home.Target{Pool: p, CIDR: cidr, Counted: s.sel.Pools}, seen, acquire)

@@ -79,6 +79,11 @@ func (s *search) isInRanges(p pool.Pool, cidr netip.Prefix) bool {
 
 // borrowFrom takes from a block that is not the host's.
 func (s *search) borrowFrom(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
+	if e.Value.Affinity.IsZero() {
+		if isLost, err := s.skipLostBlock(ctx, p, e.Key); isLost || err != nil {
+			return err
+		}
+	}
 	switch err := s.home.CheckMayBorrow(ctx, p, e); {
 	case errors.Is(err, home.ErrPoolClosed):
 		s.closedPools[p.Name] = true

@@ -74,13 +74,22 @@ func (c *cluster) sweeps() {
 	agent, err := c.pod(metav1.NamespaceSystem, c.agentPod())
 	must(c.t, err)
 	s := sweep.Sweeper{
-		Runtimes: []sweep.Source{runtime}, Node: nodeName, OwnPod: string(agent.UID), Release: lib.ReleaseIPs, Log: slog.New(slog.NewTextHandler(c.t.Output(), nil)),
-		InFlight: func(block.Attachment) bool { return false },
+		Runtimes: []sweep.Source{runtime}, Node: nodeName, OwnPod: string(agent.UID), Log: slog.New(slog.NewTextHandler(c.t.Output(), nil)),
+		InFlight:   func(block.Attachment) bool { return false },
+		ListAlive:  func() map[string]bool { return nil },
+		Reread:     func(context.Context) error { return nil },
+		MarkListed: func(context.Context, func(string) bool) error { return nil },
+		Uptime:     func() time.Duration { return 24 * time.Hour },
+		Detach: func(ctx context.Context, h sweep.Holding) error {
+			o := h.Owner
+			_, err := lib.Detach(ctx, ipam.DetachRequest{Attachment: o.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node})
+			return err
+		},
 		Holdings: func(ctx context.Context) ([]sweep.Holding, error) {
 			held, err := lib.HostHoldings(ctx, nodeName)
 			var out []sweep.Holding
 			for _, h := range held {
-				out = append(out, sweep.Holding{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
+				out = append(out, sweep.Holding{Addr: h.Addr, Owner: h.Active, Type: h.Type, Seq: h.Seq})
 			}
 			return out, err
 		},

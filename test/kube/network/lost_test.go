@@ -101,13 +101,18 @@ var _ = Describe("after records were lost under running pods (INV-1)", Ordered, 
 		startPods(ctx, p.a, p.b)
 	})
 
-	It("the collector restores the block, the affinity and the tunnel address of a node whose agent is down", func(ctx SpecContext) {
+	It("the collector restores the block, the affinity and the tunnel address of a node whose agent is down, and withholds its pods' addresses", func(ctx SpecContext) {
 		p.a.Agent.Kill()
 		tunnelIP := must(p.a.TunnelIPs())[0]
 		deleteAll(ctx, v1alpha1.KindAffinity, v1alpha1.KindBlock)
-		Eventually(ctx, recorded).Should(ContainElements(p.podA.IPs[0], p.podB.IPs[0], tunnelIP))
+		Eventually(ctx, recorded).Should(ContainElements(p.podB.IPs[0], tunnelIP))
+		Eventually(ctx, func() (string, error) {
+			return p.Operator.Must(ctx, "", "show", "reservations", "-o", "json")
+		}).Should(ContainSubstring(p.podA.IPs[0].String() + "/32"))
+		Expect(recorded(ctx)).NotTo(ContainElement(p.podA.IPs[0]), "only its agent may record it")
 		startPods(ctx, p.a, p.b)
 		Expect(p.a.StartAgent(ctx)).To(Succeed())
+		Eventually(ctx, recorded).Should(ContainElement(p.podA.IPs[0]))
 		Expect(p.a.TunnelIPs()).To(ConsistOf(tunnelIP))
 	})
 

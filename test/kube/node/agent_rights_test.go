@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -82,7 +83,10 @@ func TestAgentTokenRefused(t *testing.T) {
 	a.verbose("[-] rights: the API server refuses this pod's token")
 	n.handedOver("STATUS", conf, fixture.Sandbox{}, "refuses this pod's token")
 
-	n.ok("DEL", n.conf(object{"socket": filepath.Join(n.dir, "none")}, nil), first) // behind the agent's back
+	found, err := c.library().Locate(t.Context(), running)
+	must(t, err)
+	_, err = c.library().ReleaseIPs(t.Context(), []ipam.Release{found[0].Release()}) // behind the node's back
+	must(t, err)
 	n.refused("ADD", n.conf(nil, object{"runtimeConfig": object{"ips": []string{running.String()}}}), n.pod("third"), 11, "a running pod uses it")
 	n.handedOver("DEL", conf, second)
 	c.counts(0)

@@ -166,8 +166,8 @@ func TestAgentCallsInASpace(t *testing.T) {
 	a.costs("DEL in a space", 0, 1)
 }
 
-// The records of a space are lost while the agent is down. Only Multus's annotation still shows the address, and only
-// the journal its space.
+// The records of a space are lost while the agent is down. Multus's annotation does not name the space, and the
+// other pod reports nothing. The ledger has both, and needs no journal.
 func TestAgentAdoptsInASpace(t *testing.T) {
 	c := newTwins(t)
 	n := c.node("node-a", nil)
@@ -191,13 +191,13 @@ func TestAgentAdoptsInASpace(t *testing.T) {
 	a.kill()
 	loseRecords()
 	a.start()
-	c.awaitTwinOwners("after the loss", "", "web", "")
+	c.awaitTwinOwners("after the loss", "", "web", "other")
 
 	a.kill()
 	loseRecords()
 	must(t, os.RemoveAll(journal.OfNode(n.state(), "").Dir))
 	a.start()
-	c.awaitTwinOwners("after the loss, without a journal", "web", "web", "web")
+	c.awaitTwinOwners("after the loss, without a journal", "", "web", "other")
 	n.ok("DEL", n.confIn("blue", nil), web)
-	c.awaitTwinOwners("after the DEL", "web", "", "web") // The wrong guesses may be the only records of other pods.
+	c.awaitTwinOwners("after the DEL", "", "", "other")
 }

@@ -118,15 +118,14 @@ func moveSpecs(c *cluster) {
 		c.judgeAllod()
 	})
 
-	It("leaves an old pod its address when its sandbox restarts, unless the cluster is large", func() {
+	It("leaves an old pod its address when its sandbox restarts", func() {
 		p := c.running()[0]
 		was := p.result.Addrs()
 		c.stopSandbox(p)
 		p.ContainerID = fixture.Digest("again")
 		Expect(c.add(p)).To(Succeed())
 		Expect(p.ofAllod()).To(BeTrue())
-		// The node's journal lacks a migrated record, and beyond 500 pods no agent reads all pods to resolve that doubt.
-		Expect(slices.Equal(p.result.Addrs(), was)).To(Equal(!*exhaustive), "it had %v, and has %v", was, p.result.Addrs())
+		Expect(p.result.Addrs()).To(Equal(was))
 		c.judgeAllod()
 	})
 

@@ -4,7 +4,9 @@ package clustertest
 
 import (
 	"fmt"
+	"net/netip"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -90,6 +93,26 @@ func (s *Server) FillTinyPool() {
 	s.putPod("a", "n0", "10.66.0.1", nil)
 	s.putPod("b", "n0", "10.66.0.2", nil)
 	s.putBlock("", "tiny", "10.66.0.0/30", block.Host("n0"), podLine(1, "a", "n0"), podLine(2, "b", "n0"))
+}
+
+// Withhold lets the pod "reporter" on node n1 report addresses on a second network, and withholds them. The pods "unscheduled"
+// and "unstarted" have copies of its annotation.
+func (s *Server) Withhold(addresses ...string) {
+	r := pool.Reservation{Name: withheld.ReservationName("")}
+	for _, a := range addresses {
+		r.CIDRs = append(r.CIDRs, netip.MustParsePrefix(a+"/32"))
+	}
+	s.Put(v1alpha1.FromReservation(r))
+	annotate := func(p *corev1.Pod) {
+		p.Annotations = map[string]string{"k8s.v1.cni.cncf.io/network-status": `[{"name":"shop/lan","interface":"net1","ips":["` + strings.Join(addresses, `","`) + `"]}]`}
+	}
+	s.putPod("reporter", "n1", "198.51.100.1", annotate)
+	s.putPod("unscheduled", "", "", annotate)
+	s.putPod("unstarted", "n0", "", func(p *corev1.Pod) {
+		annotate(p)
+		p.CreationTimestamp = metav1.Now()
+		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReadyToStartContainers, Status: corev1.ConditionFalse}}
+	})
 }
 
 // PutCollector stores the Lease of a collector outside the cluster.

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package show
+
+import (
+	"io"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
+)
+
+func TestWithheldAddress(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	s.PutNodes(nodes)
+	s.Withhold("10.64.1.5")
+	addrs := []netip.Addr{netip.MustParseAddr("10.64.1.5")}
+	part, err := readAddresses(t.Context(), s.Cluster, addrs, output.NewProgress(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	list.WriteTable(t.Output())
+	row := list.Addresses[0]
+	if len(row.UsedBy) != 1 || !strings.Contains(row.Why, "shop/reporter") || !strings.Contains(row.Advice, "agent of node n1") {
+		t.Errorf("want only the pod reporter, and what ends the wait: %+v", row)
+	}
+
+	for _, o := range []*showOptions{{format: formatTable}, {format: formatNetBox}} {
+		l, err := o.listReservations(nil, s.Cluster, part.Snapshot())
+		if err != nil {
+			t.Fatal(err)
+		}
+		var text strings.Builder
+		if err := o.write(&text, &text, l); err != nil {
+			t.Fatal(err)
+		}
+		if got := text.String(); strings.Contains(got, "10.64.1.5") || strings.Contains(got, "Allod's own") != (o.format == formatTable) {
+			t.Errorf("the reservation is shown as an operator's:\n%s", got)
+		}
+	}
+}

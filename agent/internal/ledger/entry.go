@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ledger
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+// Key identifies an entry: an attachment in an address space.
+type Key struct {
+	Space       string `json:"addressSpace,omitempty"`
+	Network     string `json:"network"`
+	ContainerID string `json:"containerID"`
+	IfName      string `json:"ifName"`
+}
+
+// Attachment returns the attachment of k.
+func (k Key) Attachment() block.Attachment {
+	return block.Attachment{Network: k.Network, ContainerID: k.ContainerID, IfName: k.IfName}
+}
+
+// Entry says that an interface of a sandbox has some addresses. Its slice must not be changed.
+type Entry struct {
+	Key
+	Namespace string       `json:"namespace"`
+	Pod       string       `json:"pod"`
+	PodUID    string       `json:"podUID,omitempty"` // an old runtime passes none
+	Claim     block.Keeper `json:"claim,omitempty"`  // the IPAMClaim of the interface
+	// VM and VMIUID name the instance that the pod runs, if it is a launcher.
+	VM        string    `json:"vm,omitempty"`
+	VMIUID    string    `json:"vmiUID,omitempty"`
+	Addresses []Address `json:"addresses"`
+	// IsGuess says that the entry comes from a record which was made from the pod's report. Its network and its address
+	// space may be wrong, and it displaces nobody.
+	IsGuess bool `json:"guess,omitempty"`
+	// WasListed says that the runtime has listed the sandbox, which is therefore no longer starting.
+	WasListed bool `json:"listed,omitempty"`
+}
+
+// Address is an address of an entry. BlockUID and Seq are those of its record when the entry was made, so they tell
+// whether another record of the address is older or newer.
+type Address struct {
+	Addr     netip.Addr `json:"addr"`
+	BlockUID string     `json:"blockUID"`
+	Seq      uint64     `json:"seq"`
+}
+
+// EntryOf returns an entry without addresses for a sandbox.
+func EntryOf(space string, o block.Owner) Entry {
+	e := Entry{
+		Key:       Key{Space: space, Network: o.Network, ContainerID: o.ContainerID, IfName: o.IfName},
+		Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, VM: o.VM, VMIUID: o.VMIUID,
+	}
+	if o.Keeper.IsClaim() {
+		e.Claim = o.Keeper
+	}
+	return e
+}
+
+// Owner returns the sandbox as an ordinary record on this node names it.
+func (e Entry) Owner(node string) block.Owner {
+	return block.Owner{
+		Network: e.Network, ContainerID: e.ContainerID, IfName: e.IfName, Namespace: e.Namespace, Pod: e.Pod, PodUID: e.PodUID, Node: node,
+	}
+}
+
+// Has reports whether addr is one of the addresses.
+func (e Entry) Has(addr netip.Addr) bool {
+	return slices.ContainsFunc(e.Addresses, func(a Address) bool { return a.Addr == addr })
+}
+
+// HasFamilyOf reports whether one of the addresses is of the same family as addr.
+func (e Entry) HasFamilyOf(addr netip.Addr) bool {
+	return slices.ContainsFunc(e.Addresses, func(a Address) bool { return a.Addr.Is4() == addr.Is4() })
+}
+
+// IsOf reports whether e is an entry of the attachment. A guessed network does not count.
+func (e Entry) IsOf(a block.Attachment) bool {
+	return e.ContainerID == a.ContainerID && e.IfName == a.IfName && (e.Network == a.Network || e.IsGuess)
+}
+
+// Excludes reports whether the attachment of other must not get the addresses of e. A pod's next sandbox may get
+// them, and so may the other launcher of a migration.
+func (e Entry) Excludes(other Entry) bool {
+	isPartner := e.VMIUID != "" && e.VMIUID == other.VMIUID && e.PodUID != other.PodUID && e.Namespace == other.Namespace
+	return e.Space == other.Space && !e.IsOf(other.Attachment()) && !e.isOtherSandboxOfPod(other) && !isPartner
+}
+
+// IsReplacedBy reports whether the ADD that writes next ends e. That ADD takes over or releases all that the interface
+// had in an earlier sandbox.
+func (e Entry) IsReplacedBy(next Entry) bool {
+	if e.Space != next.Space || e.Key == next.Key {
+		return false
+	}
+	inSameSandbox := next.Attachment()
+	inSameSandbox.ContainerID = e.ContainerID
+	sharesAddress := slices.ContainsFunc(next.Addresses, func(a Address) bool { return e.Has(a.Addr) })
+	return e.IsOf(next.Attachment()) || (e.isOtherSandboxOfPod(next) && (e.IsOf(inSameSandbox) || sharesAddress))
+}
+
+func (e Entry) isOtherSandboxOfPod(other Entry) bool {
+	return e.PodUID != "" && e.PodUID == other.PodUID && e.ContainerID != other.ContainerID
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ledger
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// unfinishedName is the file to which an entry is written before it gets its name.
+const unfinishedName = "unfinished"
+
+// Dir returns the directory that has the ledgers of all boots.
+func Dir(lockFile string) string { return lockFile + ".ledger" }
+
+// ReadBootID returns the ID that the kernel has drawn for this boot.
+func ReadBootID() (string, error) {
+	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return "", fmt.Errorf("the ID of this boot is unknown: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+// fileName is a hash, because the fields of a key can be long, and can have any character.
+func (k Key) fileName() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q%q%q%q", k.Space, k.Network, k.ContainerID, k.IfName))
+	return fmt.Sprintf("%x.json", sum[:16])
+}
+
+var errDamaged = errors.New("the entry is damaged")
+
+// parseEntry returns the entry in the file with this name and text.
+func parseEntry(name string, text []byte) (e Entry, err error) {
+	if err := json.Unmarshal(text, &e); err != nil {
+		return Entry{}, fmt.Errorf("%w: %w", errDamaged, err)
+	}
+	lacksAddress := len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, func(a Address) bool { return !a.Addr.IsValid() })
+	if lacksAddress || e.fileName() != name {
+		return Entry{}, errDamaged
+	}
+	return e, nil
+}
+
+func (l *Ledger) readFile(file fs.DirEntry) (Entry, error) {
+	if !file.Type().IsRegular() {
+		return Entry{}, errDamaged
+	}
+	text, err := os.ReadFile(filepath.Join(l.dir, file.Name()))
+	if err != nil {
+		return Entry{}, err
+	}
+	return parseEntry(file.Name(), text)
+}
+
+// readFiles returns the entries of this boot, and removes all other files.
+func (l *Ledger) readFiles() (entries []Entry, err error) {
+	boots, _ := os.ReadDir(filepath.Dir(l.dir)) // the next read reports the error
+	for _, boot := range boots {
+		if dir := filepath.Join(filepath.Dir(l.dir), boot.Name()); dir != l.dir {
+			_ = os.RemoveAll(dir) // it is never read
+		}
+	}
+	files, err := os.ReadDir(l.dir)
+	if err != nil && !isMissing(err) {
+		return nil, err
+	}
+	for _, file := range files {
+		path := filepath.Join(l.dir, file.Name())
+		switch e, err := l.readFile(file); {
+		case err == nil:
+			entries = append(entries, e)
+		case !errors.Is(err, errDamaged):
+			return nil, err
+		default:
+			if file.Name() != unfinishedName {
+				l.log.Warn("a damaged entry is removed from this node's ledger; the agent makes it again from the pod's record", "file", path, "err", err)
+			}
+			_ = os.RemoveAll(path) // the next read skips it again
+		}
+	}
+	return entries, nil
+}
+
+// writeFile does not sync, because no entry outlasts a power cut. A kill leaves the old entry or the new one.
+func (l *Ledger) writeFile(e Entry) error {
+	text, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(l.dir, 0o700); err != nil {
+		return err
+	}
+	unfinished := filepath.Join(l.dir, unfinishedName)
+	if err := os.WriteFile(unfinished, append(text, '\n'), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(unfinished, filepath.Join(l.dir, e.fileName()))
+}
+
+func (l *Ledger) removeFile(k Key) error {
+	if err := os.Remove(filepath.Join(l.dir, k.fileName())); !isMissing(err) {
+		return err
+	}
+	return nil
+}
+
+func isMissing(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package ledger keeps a node's own account of which sandbox has which address. It outlasts the agent and the store's
+// records, but not a reboot, which ends all sandboxes. The agent and direct mode share it.
+//
+// Each entry is a file beside the host lock. Whoever loads or changes the ledger must hold that lock.
+package ledger
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"sync"
+)
+
+// ErrTaken means that another sandbox of the node has an address.
+var ErrTaken = errors.New("another sandbox on this node still has it")
+
+// Ledger has the entries of one boot in memory, and writes each change through. Its methods are safe for concurrent use.
+type Ledger struct {
+	dir string
+	log *slog.Logger
+
+	mu      sync.Mutex
+	entries map[Key]*Entry
+	byAddr  map[netip.Addr][]*Entry
+}
+
+// New returns a ledger that is empty until Load.
+func New(lockFile, bootID string, log *slog.Logger) *Ledger {
+	dir := filepath.Join(Dir(lockFile), "boot-"+bootID)
+	return &Ledger{dir: dir, log: log, entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}}
+}
+
+// Load reads the files. It must be called again after another process has held the host lock.
+func (l *Ledger) Load() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	entries, err := l.readFiles()
+	if err != nil {
+		return fmt.Errorf("this node's ledger cannot be read: %w", err)
+	}
+	clear(l.entries)
+	clear(l.byAddr)
+	for _, e := range entries {
+		l.remember(e)
+	}
+	return nil
+}
+
+// Select returns the entries that match, in no order. matches must not use l.
+func (l *Ledger) Select(matches func(Entry) bool) (found []Entry) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.entries {
+		if matches(*e) {
+			found = append(found, *e)
+		}
+	}
+	return found
+}
+
+// HasHolder reports whether an entry that matches has addr. matches must not use l.
+func (l *Ledger) HasHolder(addr netip.Addr, matches func(Entry) bool) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.byAddr[addr], func(e *Entry) bool { return matches(*e) })
+}
+
+// ListTaken returns the addresses in cidr that the attachment of e must not get, in no order.
+func (l *Ledger) ListTaken(e Entry, cidr netip.Prefix) (addrs []netip.Addr) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for addr, holders := range l.byAddr {
+		if cidr.Contains(addr) && slices.ContainsFunc(holders, func(holder *Entry) bool { return holder.Excludes(e) }) {
+			addrs = append(addrs, addr)
+		}
+	}
+	return addrs
+}
+
+// CheckFree returns ErrTaken if the attachment of e must not get addr.
+func (l *Ledger) CheckFree(e Entry, addr netip.Addr) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.checkFree(e, addr)
+}
+
+func (l *Ledger) checkFree(e Entry, addr netip.Addr) error {
+	for _, holder := range l.byAddr[addr] {
+		if holder.Excludes(e) {
+			return fmt.Errorf("%s: %w, that of pod %s/%s; the wait ends when that sandbox is removed", addr, ErrTaken, holder.Namespace, holder.Pod)
+		}
+	}
+	return nil
+}
+
+// Put writes the entry of an ADD, and ends those that it replaces. It returns ErrTaken if another entry excludes it.
+func (l *Ledger) Put(e Entry) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, a := range e.Addresses {
+		if err := l.checkFree(e, a.Addr); err != nil {
+			return err
+		}
+	}
+	if err := l.write(e); err != nil { // first, so that no kill leaves an address without an entry
+		return err
+	}
+	return l.end(func(old Entry) bool { return old.IsReplacedBy(e) })
+}
+
+// PutMissing writes an entry that comes from records, unless it would contradict or replace another entry. The records of
+// the two families may appear one after the other, so it adds a family to the attachment's entry, unless it is less certain.
+func (l *Ledger) PutMissing(e Entry) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, old := range l.entries {
+		sharesAddress := slices.ContainsFunc(e.Addresses, func(a Address) bool { return old.Has(a.Addr) })
+		if sharesAddress && (old.Excludes(e) || old.IsReplacedBy(e)) {
+			return nil
+		}
+	}
+	old := l.entries[e.Key]
+	if old == nil {
+		return l.write(e)
+	}
+	added := slices.DeleteFunc(slices.Clone(e.Addresses), func(a Address) bool { return old.HasFamilyOf(a.Addr) })
+	if len(added) == 0 || (e.IsGuess && !old.IsGuess) {
+		return nil
+	}
+	e = *old
+	e.Addresses = slices.Concat(old.Addresses, added)
+	return l.write(e)
+}
+
+// MarkListed sets WasListed in the entries of the sandboxes that the runtime has listed.
+func (l *Ledger) MarkListed(isListed func(containerID string) bool) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.entries {
+		if e.WasListed || !isListed(e.ContainerID) {
+			continue
+		}
+		e.WasListed = true // also if the disk is full, because only the next agent needs the file
+		if err := l.writeFile(*e); err != nil {
+			return writeError(err)
+		}
+	}
+	return nil
+}
+
+// End removes the entries that match. It needs no room on the disk. matches must not use l.
+func (l *Ledger) End(matches func(Entry) bool) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.end(matches)
+}
+
+func (l *Ledger) end(matches func(Entry) bool) error {
+	for k, e := range l.entries {
+		if !matches(*e) {
+			continue
+		}
+		if err := l.removeFile(k); err != nil {
+			return writeError(err)
+		}
+		l.forget(k)
+	}
+	return nil
+}
+
+func (l *Ledger) write(e Entry) error {
+	if err := l.writeFile(e); err != nil {
+		return writeError(err)
+	}
+	l.forget(e.Key)
+	l.remember(e)
+	return nil
+}
+
+func writeError(err error) error {
+	reason := err
+	for errors.Unwrap(reason) != nil {
+		reason = errors.Unwrap(reason)
+	}
+	return fmt.Errorf("this node's ledger cannot be written (%s); make its directory writable, with free space: %w", reason.Error(), err)
+}
+
+func (l *Ledger) remember(e Entry) {
+	l.entries[e.Key] = &e
+	for _, a := range e.Addresses {
+		l.byAddr[a.Addr] = append(l.byAddr[a.Addr], &e)
+	}
+}
+
+func (l *Ledger) forget(k Key) {
+	e := l.entries[k]
+	if e == nil {
+		return
+	}
+	delete(l.entries, k)
+	for _, a := range e.Addresses {
+		l.byAddr[a.Addr] = slices.DeleteFunc(l.byAddr[a.Addr], func(holder *Entry) bool { return holder == e })
+		if len(l.byAddr[a.Addr]) == 0 {
+			delete(l.byAddr, a.Addr)
+		}
+	}
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ledger
+
+import (
+	"errors"
+	"flag"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+func ip(last byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, last}) }
+
+func entry(pod, sandbox string, lastBytes ...byte) Entry {
+	e := EntryOf("", block.Owner{Network: "net", ContainerID: sandbox, IfName: "eth0", Namespace: "shop", Pod: pod, PodUID: pod})
+	for _, last := range lastBytes {
+		e.Addresses = append(e.Addresses, Address{Addr: ip(last), BlockUID: "b", Seq: 1<<63 + 1})
+	}
+	return e
+}
+
+func must(t rapid.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// load returns the ledger as a new process finds it.
+func load(t rapid.TB, dir, boot string) *Ledger {
+	t.Helper()
+	l := New(filepath.Join(dir, "lock"), boot, slog.New(slog.DiscardHandler))
+	must(t, l.Load())
+	return l
+}
+
+func isAny(Entry) bool { return true }
+
+func wantEntries(t rapid.TB, l *Ledger, want ...Entry) {
+	t.Helper()
+	got := l.Select(isAny)
+	isAbsent := func(w Entry) bool {
+		return !slices.ContainsFunc(got, func(e Entry) bool { return reflect.DeepEqual(e, w) })
+	}
+	if len(got) != len(want) || slices.ContainsFunc(want, isAbsent) {
+		t.Fatalf("the ledger has %+v, want %+v", got, want)
+	}
+}
+
+func TestWhoMayHaveTheAddressOfAnEntry(t *testing.T) {
+	launchers := func(old, next *Entry) { old.VMIUID, next.VMIUID = "vmi", "vmi" }
+	onNet1 := func(_, next *Entry) { next.IfName = "net1" }
+	for name, tt := range map[string]struct {
+		next                 Entry
+		change               func(old, next *Entry)
+		excludes, isReplaced bool
+	}{
+		"a repeated ADD":                    {next: entry("a", "a1", 1)},
+		"another pod":                       {next: entry("b", "b1", 1), excludes: true},
+		"a tunnel or a device":              {excludes: true},
+		"another pod in another space":      {next: entry("b", "b1", 1), change: func(_, e *Entry) { e.Space = "blue" }},
+		"another interface":                 {next: entry("a", "a1", 1), change: onNet1, excludes: true},
+		"another network":                   {next: entry("a", "a1", 1), change: func(e, _ *Entry) { e.Network = "lan" }, excludes: true},
+		"the network was a guess":           {next: entry("a", "a1", 2), change: func(e, _ *Entry) { e.Network, e.IsGuess = "lan", true }, isReplaced: true},
+		"the next sandbox":                  {next: entry("a", "a2", 2), isReplaced: true},
+		"the next sandbox in another space": {next: entry("a", "a2", 1), change: func(_, e *Entry) { e.Space = "blue" }},
+		"its other interface":               {next: entry("a", "a2", 2), change: onNet1},
+		"its other interface takes over":    {next: entry("a", "a2", 1), change: onNet1, isReplaced: true},
+		"two pods without a UID":            {next: entry("", "b1", 1), change: func(e, _ *Entry) { e.PodUID = "" }, excludes: true},
+		"the other launcher":                {next: entry("b", "b1", 1), change: launchers},
+		"a launcher of the next instance":   {next: entry("b", "b1", 1), change: func(a, b *Entry) { a.VMIUID, b.VMIUID = "1", "2" }, excludes: true},
+		"a launcher in another namespace":   {next: entry("b", "b1", 1), change: func(a, b *Entry) { launchers(a, b); b.Namespace = "x" }, excludes: true},
+		"a launcher's other interface":      {next: entry("a", "a1", 1), change: func(a, b *Entry) { launchers(a, b); onNet1(a, b) }, excludes: true},
+	} {
+		old := entry("a", "a1", 1)
+		if tt.change != nil {
+			tt.change(&old, &tt.next)
+		}
+		if old.Excludes(tt.next) != tt.excludes || old.IsReplacedBy(tt.next) != tt.isReplaced {
+			t.Errorf("%s: excluded: %t, replaces: %t", name, old.Excludes(tt.next), old.IsReplacedBy(tt.next))
+		}
+	}
+}
+
+// The oracle is a map of ordinary pods, which shares no rule with the ledger (INV-1).
+func TestLedgerAgreesWithAMap(t *testing.T) {
+	if seed := flag.Lookup("rapid.seed").Value; seed.String() == "0" {
+		must(t, seed.Set("1"))
+	}
+	dir := t.TempDir()
+	rapid.Check(t, func(t *rapid.T) {
+		must(t, os.RemoveAll(dir))
+		boot, oracle := "1", map[Key]Entry{}
+		l, other := load(t, dir, boot), load(t, dir, boot)
+		draw := func(t *rapid.T) Entry {
+			pick := func(from ...string) string { return rapid.SampledFrom(from).Draw(t, "name") }
+			pod := pick("a", "b", "c")
+			e := entry(pod, pod+pick("1", "2"), rapid.SliceOfNDistinct(rapid.ByteRange(1, 5), 1, 2, rapid.ID).Draw(t, "addresses")...)
+			e.Space, e.IfName = pick("", "blue"), pick("eth0", "../net1")
+			return e
+		}
+		overlap := func(a, b Entry) bool {
+			return a.Space == b.Space && slices.ContainsFunc(a.Addresses, func(x Address) bool { return slices.Contains(b.Addresses, x) })
+		}
+		exists := func(is func(Entry) bool) bool { return slices.ContainsFunc(slices.Collect(maps.Values(oracle)), is) }
+		isTaken := func(e Entry) bool {
+			return exists(func(old Entry) bool {
+				return overlap(old, e) && (old.Pod != e.Pod || (old.ContainerID == e.ContainerID && old.IfName != e.IfName))
+			})
+		}
+		t.Repeat(map[string]func(*rapid.T){
+			"ADD": func(t *rapid.T) {
+				e := draw(t)
+				err := l.Put(e)
+				if isTaken(e) {
+					if !errors.Is(err, ErrTaken) {
+						t.Fatalf("got %v, want ErrTaken", err)
+					}
+					return
+				}
+				must(t, err)
+				maps.DeleteFunc(oracle, func(_ Key, old Entry) bool {
+					return overlap(old, e) || (old.Space == e.Space && old.Pod == e.Pod && old.IfName == e.IfName)
+				})
+				oracle[e.Key] = e
+			},
+			"missing entry": func(t *rapid.T) {
+				e := draw(t)
+				must(t, l.PutMissing(e))
+				if !exists(func(old Entry) bool { return old.Key == e.Key || overlap(old, e) }) {
+					oracle[e.Key] = e
+				}
+			},
+			"DEL": func(t *rapid.T) {
+				k := draw(t).Key
+				must(t, l.End(func(e Entry) bool { return e.Key == k }))
+				delete(oracle, k)
+			},
+			"listed": func(t *rapid.T) {
+				listed := draw(t).ContainerID
+				must(t, l.MarkListed(func(id string) bool { return id == listed }))
+				for k, e := range oracle {
+					e.WasListed = e.WasListed || k.ContainerID == listed
+					oracle[k] = e
+				}
+			},
+			"another process": func(t *rapid.T) {
+				if rapid.IntRange(0, 5).Draw(t, "reboot") == 3 {
+					boot += "1"
+					l, other = load(t, dir, boot), load(t, dir, boot)
+					clear(oracle)
+				}
+				l, other = other, l
+				must(t, l.Load())
+			},
+			"": func(t *rapid.T) {
+				wantEntries(t, l, slices.Collect(maps.Values(oracle))...)
+				e, cidr := draw(t), netip.PrefixFrom(ip(0), 30)
+				for _, a := range entry("", "", 1, 2, 3, 4, 5).Addresses {
+					e.Addresses = []Address{a}
+					isHeld := exists(func(old Entry) bool { return slices.Contains(old.Addresses, a) })
+					if l.HasHolder(a.Addr, isAny) != isHeld || errors.Is(l.CheckFree(e, a.Addr), ErrTaken) != isTaken(e) ||
+						slices.Contains(l.ListTaken(e, cidr), a.Addr) != (isTaken(e) && cidr.Contains(a.Addr)) {
+						t.Fatalf("%s: want held: %t, taken: %t", a.Addr, isHeld, isTaken(e))
+					}
+				}
+			},
+		})
+	})
+}

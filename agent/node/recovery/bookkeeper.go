@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+)
+
+// Bookkeeper keeps the ledger in step with the CNI requests of one address space. It keeps each ADD and each DEL away
+// from the addresses of other sandboxes. The agent and direct mode both use it, under the host lock.
+type Bookkeeper struct {
+	Node, Space string
+	Ledger      *ledger.Ledger
+	// Load brings the Ledger up to date at the start of a request.
+	Load    func() error
+	IPAM    *ipam.Client
+	ReadPod func(ctx context.Context, namespace, name string) (kube.PodState, error)
+	// ListReports, unless nil, returns the reports that withhold addresses of a block.
+	ListReports func(context.Context, blockQuery) ([]withheld.Report, error)
+	// IsReady, unless nil, reports whether the runtime shows that a sandbox runs.
+	IsReady func(ctx context.Context, containerID string) bool
+	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
+	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+}
+
+// errWithheld means that a pod reports an address which is not recorded for it.
+var errWithheld = errors.New("it is withheld, because another pod reports it")
+
+type attachFunc = func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
+
+// applicant is the state of one ADD. It travels in the context, which the library passes to its Guard and its store.
+type applicant struct {
+	entry  ledger.Entry // still without addresses
+	static []netip.Addr
+	// reserved has the addresses that the collector withholds, once the library has read the reservations. The library
+	// does not see those in exempt.
+	reserved, exempt []netip.Addr
+}
+
+type applicantKey struct{}
+
+// applicantOf returns who asks for addresses. For a tunnel or a device that is an entry which all others exclude.
+func (b *Bookkeeper) applicantOf(ctx context.Context) *applicant {
+	if a, ok := ctx.Value(applicantKey{}).(*applicant); ok {
+		return a
+	}
+	return &applicant{entry: ledger.EntryOf(b.Space, block.Owner{})}
+}
+
+// Cluster is the direct.Cluster of a node with a ledger.
+type Cluster struct {
+	podrequest.Surroundings
+	*Bookkeeper
+}
+
+// Inform implements direct.Cluster.
+func (c Cluster) Inform(ctx context.Context, r agentapi.AddRequest) (direct.Informed, error) {
+	if err := c.Load(); err != nil {
+		return direct.Informed{AddRequest: r}, err
+	}
+	if len(r.Probe.NewStrangers()) > 0 { // the sandbox will never have the addresses of the last answer
+		if err := c.endEntries(r.Attachment); err != nil {
+			return direct.Informed{AddRequest: r}, err
+		}
+	}
+	c.Supervise = c.supervise
+	return c.Surroundings.Inform(ctx, r)
+}
+
+// supervise wraps serve, so that an ADD returns only addresses that its entry has, and nobody else's. If the entry
+// cannot be written, the ADD fails, and the runtime's DEL releases the addresses.
+func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachFunc) attachFunc {
+	return func(ctx context.Context, r ipam.AttachRequest) (none ipam.Assigned, _ error) {
+		e := newEntry(b.Space, r.Owner, keeper, pod.Launcher)
+		who := &applicant{entry: e, static: r.Addrs}
+		ctx = context.WithValue(ctx, applicantKey{}, who)
+		if err := b.checkNotLate(ctx, e); err != nil {
+			return none, err
+		}
+		accept := r.Accept
+		r.Accept = func(got ipam.Assigned) error {
+			return errors.Join(accept(got), b.checkResult(ctx, e, pod.Launcher, got))
+		}
+		got, err := serve(ctx, r)
+		if errors.Is(err, ipam.ErrExhausted) {
+			if who.exempt = b.listWithheldForPod(ctx, who); len(who.exempt) > 0 {
+				got, err = serve(ctx, r)
+			}
+		}
+		if err != nil {
+			return none, err
+		}
+		for _, a := range got.All() {
+			e.Addresses = append(e.Addresses, ledger.Address{Addr: a.Addr, BlockUID: a.BlockUID, Seq: a.Seq})
+		}
+		return got, b.Ledger.Put(e)
+	}
+}
+
+func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launcher) ledger.Entry {
+	o.Keeper = keeper
+	if l != nil {
+		o.VM, o.VMIUID = l.VMI, l.VMIUID
+	}
+	return ledger.EntryOf(space, o)
+}
+
+// checkNotLate fails an ADD that would take the addresses of a running sandbox of its pod. The kubelet stops a sandbox
+// before it creates the next one, so such an ADD is for a sandbox that the runtime has given up.
+func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry) error {
+	if b.IsReady == nil {
+		return nil
+	}
+	for _, other := range b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }) {
+		if other.ContainerID != e.ContainerID && b.IsReady(ctx, other.ContainerID) {
+			return fmt.Errorf("the pod runs in the sandbox %.13s, which keeps its addresses until it stops", other.ContainerID)
+		}
+	}
+	return nil
+}
+
+// checkResult is the last check of an ADD. The library does not ask its Guard about the addresses that a VM keeps, so
+// they are checked here. The source of a migration is right to report those of the target.
+func (b *Bookkeeper) checkResult(ctx context.Context, e ledger.Entry, l *vmipam.Launcher, got ipam.Assigned) error {
+	for _, a := range got.All() {
+		if err := b.Ledger.CheckFree(e, a.Addr); err != nil {
+			return err
+		}
+		if l == nil || l.MigrationUID != "" || b.hasAlready(e, a.Addr) {
+			continue
+		}
+		if err := cmp.Or(b.checkNotReported(ctx, e, a.Addr, a.Block, a.BlockUID), b.checkNotReserved(ctx, a.Addr)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hasAlready reports whether the ledger has addr for the pod of e. A report never counts against that.
+func (b *Bookkeeper) hasAlready(e ledger.Entry, addr netip.Addr) bool {
+	return b.Ledger.HasHolder(addr, func(holder ledger.Entry) bool {
+		return holder.Key == e.Key || (holder.IsReplacedBy(e) && !holder.IsGuess)
+	})
+}
+
+func (b *Bookkeeper) listReportsOfOthers(ctx context.Context, e ledger.Entry, q blockQuery) ([]withheld.Report, error) {
+	if b.ListReports == nil {
+		return nil, nil
+	}
+	reports, err := b.ListReports(ctx, q)
+	return slices.DeleteFunc(reports, func(r withheld.Report) bool { return r.Pod.PodUID == e.PodUID }), err
+}
+
+// checkNotReported returns errWithheld if a report withholds an address that is kept for the pod of e.
+func (b *Bookkeeper) checkNotReported(ctx context.Context, e ledger.Entry, addr netip.Addr, cidr netip.Prefix, uid string) error {
+	reports, err := b.listReportsOfOthers(ctx, e, blockQuery{cidr: cidr, uid: uid, isForKept: true})
+	if i := slices.IndexFunc(reports, func(r withheld.Report) bool { return r.Addr == addr }); i >= 0 {
+		return fmt.Errorf("%s: %w: %s on node %s", addr, errWithheld, reports[i].Pod.PodName(), reports[i].Pod.Node)
+	}
+	return err
+}
+
+// ListWithheld is an ipam.Guard.Withheld.
+func (b *Bookkeeper) ListWithheld(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+	who := b.applicantOf(ctx)
+	if err := b.checkNotReserved(ctx, who.static...); err != nil { // the library gives a reserved address to whoever names it
+		return nil, err
+	}
+	addrs := b.Ledger.ListTaken(who.entry, cidr)
+	reports, err := b.listReportsOfOthers(ctx, who.entry, blockQuery{cidr: cidr, uid: uid})
+	for _, r := range reports {
+		addrs = append(addrs, r.Addr)
+	}
+	return addrs, err
+}
+
+// IsKeptFromApplicant is an ipam.Guard.IsDisputed. With the answer true the library releases the record, so that the
+// agent of the pod that reports the address can write its own.
+func (b *Bookkeeper) IsKeptFromApplicant(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
+	e := b.applicantOf(ctx).entry
+	if err := b.Ledger.CheckFree(e, h.Addr); err != nil || b.hasAlready(e, h.Addr) {
+		return false, err
+	}
+	err := cmp.Or(b.checkNotReported(ctx, e, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, h.Addr))
+	if errors.Is(err, errWithheld) && !isNeeded {
+		return true, nil
+	}
+	return false, err
+}
+
+// BeginDel ends the entries of an attachment. That comes first, so that it also holds for a DEL that is then queued.
+func (b *Bookkeeper) BeginDel(r agentapi.DelRequest) error {
+	if err := b.Load(); err != nil {
+		return err
+	}
+	return b.endEntries(r.Attachment)
+}
+
+func (b *Bookkeeper) endEntries(a agentapi.Attachment) error {
+	return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
+}
+
+// IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the
+// next one runs, and a record from a pod's report names neither.
+func (b *Bookkeeper) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+	return b.hidesEntry(h) || (!rebuilt.Holds(h.Slot, block.Attachment(r.Attachment)) && b.HasOtherSandbox(ctx, r, h))
+}
+
+// hidesEntry reports whether a sandbox has the address of h, and h does not name it.
+func (b *Bookkeeper) hidesEntry(h ipam.Holding) bool {
+	return b.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == b.Space && !h.Holds(e.Attachment()) })
+}
+
+// BeginGC ends the entries that are not valid, and returns the attachments whose records must stay all the same.
+func (b *Bookkeeper) BeginGC(ctx context.Context, r agentapi.GCRequest) (kept []block.Attachment, _ error) {
+	if err := b.Load(); err != nil {
+		return nil, err
+	}
+	isStale := func(e ledger.Entry) bool {
+		// A guessed network may be the wrong one, whose list would lack a valid sandbox.
+		return e.Network == r.Network && !e.IsGuess && !slices.Contains(r.Valid, agentapi.Attachment(e.Attachment()))
+	}
+	if err := b.Ledger.End(isStale); err != nil {
+		return nil, err
+	}
+	held, err := b.IPAM.HostHoldings(ctx, b.Node)
+	for _, h := range held {
+		for _, o := range h.Sandboxes() {
+			if b.hidesEntry(h) {
+				kept = append(kept, o.Attachment())
+			}
+		}
+	}
+	return kept, err
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// No comparison has run, so only the Bookkeeper knows that the free address is in use (INV-1).
+func TestAddAvoidsAnAddressWithoutARecord(t *testing.T) {
+	for name, use := range map[string]func(testSpace){
+		"an entry": func(s testSpace) { must(s.t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2"))) },
+		"a report": func(s testSpace) { s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSpace(t)
+			use(s)
+			if s.add(sandboxOwner("static"), addr2) == nil {
+				t.Error("another pod got the address by asking")
+			}
+			var err error
+			for i := 0; err == nil; i++ {
+				err = s.add(sandboxOwner(fmt.Sprint("pod", i)))
+			}
+			if h := s.readRecord(addr2); !errors.Is(err, ipam.ErrExhausted) || h.State == block.Allocated {
+				t.Errorf("got %v; the record is %+v", err, h)
+			}
+			must(t, s.add(nextSandbox(), addr2))
+			s.wantHolders(addr2, "next", "next")
+		})
+	}
+}
+
+func TestAddFailsWithoutItsEntry(t *testing.T) {
+	s, lock := newSpace(t), filepath.Join(t.TempDir(), "lock")
+	must(t, os.WriteFile(ledger.Dir(lock), nil, 0o600))
+	s.Books.Ledger = ledger.New(lock, "1", discard)
+	if s.add(sandboxOwner("u1")) == nil {
+		t.Error("the ADD has succeeded")
+	}
+}
+
+func TestAddTakesNothingFromARunningSandbox(t *testing.T) {
+	s := newSpace(t)
+	s.sandboxes = ready("u1")
+	must(t, s.add(sandboxOwner("u1"), addr2), s.add(sandboxOwner("u1")))
+	if s.add(nextSandbox()) == nil {
+		t.Error("the ADD has succeeded")
+	}
+	s.wantHolders(addr2, "u1", "u1")
+	s.sandboxes = ready()
+	must(t, s.add(nextSandbox()))
+	s.wantHolders(addr2, "next", "next")
+}
+
+func reserve(s testSpace) {
+	r := pool.Reservation{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.PrefixFrom(addr2, 32)}}
+	_, err := s.mem.Store().Reservations.Create(s.t.Context(), r.Name, r)
+	must(s.t, err)
+}
+
+func TestCollectorWithholdsAStaticAddressOnlyFromOthers(t *testing.T) {
+	s := newSpace(t)
+	reserve(s)
+	if err := s.add(sandboxOwner("u1"), addr2); !errors.Is(err, errWithheld) {
+		t.Errorf("got %v", err)
+	}
+	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
+	must(t, s.add(sandboxOwner("u1"), addr2), s.add(nextSandbox(), addr2), s.Books.Ledger.End(isAny))
+	if err := s.add(sandboxOwner("u1"), addr2); !errors.Is(err, errWithheld) {
+		t.Errorf("its own report is recorded, and so not the reason: got %v", err)
+	}
+}
+
+// The store keeps an address for pod u1 or its VM, but the record may come from a backup (INV-1).
+func TestKeptAddressThatAnotherPodHas(t *testing.T) {
+	report := func(s testSpace) { s.pods = []kube.PodState{adoptPod("u2", "10.0.0.2", nil)} }
+	for _, tt := range []struct {
+		name               string
+		use                func(testSpace)
+		want, wantOfTarget error
+	}{
+		{"an entry", func(s testSpace) { must(t, s.Books.Ledger.Put(entryOf("u2", "10.0.0.2"))) }, ledger.ErrTaken, ledger.ErrTaken},
+		{"a report", report, errWithheld, nil},
+		{"a reservation", reserve, errWithheld, nil},
+		{"a report against its entry", func(s testSpace) { report(s); must(t, s.Books.Ledger.Put(launcherEntry())) }, nil, nil},
+	} {
+		s := newSpace(t)
+		tt.use(s)
+		h := with(heldBy("u1", "10.0.0.2"), func(h *ipam.Holding) { h.Block = testBlock })
+		ctx := context.WithValue(t.Context(), applicantKey{}, &applicant{entry: ledger.EntryOf("", nextSandbox())})
+		_, err := Supervise(s.mem.Store()).Reservations.List(ctx, datastore.Query{}) // as the library does first
+		must(t, err)
+		if isKept, err := s.Books.IsKeptFromApplicant(ctx, h, true); isKept || !errors.Is(err, tt.want) {
+			t.Errorf("%s, the pod needs the address: %t, %v", tt.name, isKept, err)
+		}
+		if isKept, err := s.Books.IsKeptFromApplicant(ctx, h, false); isKept != errors.Is(tt.want, errWithheld) {
+			t.Errorf("%s, any address will do: %t, %v", tt.name, isKept, err)
+		}
+		got := ipam.Assigned{V4: []ipam.Assignment{{Addr: addr2, Block: testBlock}}}
+		for migration, want := range map[string]error{"": tt.want, "m": tt.wantOfTarget} {
+			if err := s.Books.checkResult(ctx, s.Books.applicantOf(ctx).entry, &vmipam.Launcher{MigrationUID: migration}, got); !errors.Is(err, want) {
+				t.Errorf("%s, a launcher with the migration %q: %v", tt.name, migration, err)
+			}
+		}
+	}
+}
+
+func delOf(uid string) agentapi.DelRequest {
+	return agentapi.DelRequest{Attachment: agentapi.Attachment(sandboxOwner(uid).Attachment())}
+}
+
+// A backup names pod u1 for the address that u2 has now (INV-2).
+func TestDelAndGCKeepTheAddressOfAnotherEntry(t *testing.T) {
+	s := newSpace(t)
+	b := s.Books
+	must(t, s.add(sandboxOwner("u1"), addr2), b.BeginDel(delOf("u1")), b.Ledger.Put(entryOf("u2", "10.0.0.2")), b.BeginDel(delOf("u1")))
+	for _, step := range []struct {
+		gc     agentapi.GCRequest
+		isKept bool
+	}{
+		{agentapi.GCRequest{Network: "lan"}, true},
+		{agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{delOf("u2").Attachment}}, true},
+		{agentapi.GCRequest{Network: "net"}, false},
+	} {
+		kept, err := b.BeginGC(t.Context(), step.gc)
+		isUsed := b.IsStillUsed(t.Context(), delOf("u1"), s.readRecord(addr2))
+		if err != nil || slices.Contains(kept, sandboxOwner("u1").Attachment()) != step.isKept || isUsed != step.isKept {
+			t.Errorf("%+v keeps %v, %v; the DEL keeps it: %t", step.gc, kept, err, isUsed)
+		}
+	}
+	s.hasOtherSandbox = true
+	if h := s.readRecord(addr2); b.IsStillUsed(t.Context(), delOf("u1"), h) || !b.IsStillUsed(t.Context(), delOf("earlier"), h) {
+		t.Error("another sandbox of the pod must count exactly if the record does not name that of the DEL")
+	}
+}
+
+func TestUnreadableLedgerFailsEachRequest(t *testing.T) {
+	b := &Bookkeeper{Load: func() error { return os.ErrPermission }}
+	_, errAdd := Cluster{Bookkeeper: b}.Inform(t.Context(), agentapi.AddRequest{})
+	_, errGC := b.BeginGC(t.Context(), agentapi.GCRequest{})
+	for verb, err := range map[string]error{"ADD": errAdd, "DEL": b.BeginDel(delOf("u1")), "GC": errGC} {
+		if !errors.Is(err, os.ErrPermission) {
+			t.Errorf("%s: %v", verb, err)
+		}
+	}
+}
+
+func TestAnsweredProbeEndsTheEntry(t *testing.T) {
+	for want, probe := range map[string]*agentapi.ProbeReport{"u1": {}, "": {Found: []agentapi.Stranger{{Addr: addr2}}}} {
+		s := newSpace(t)
+		must(t, s.add(sandboxOwner("u1"), addr2))
+		r := agentapi.AddRequest{Attachment: delOf("u1").Attachment, Probe: probe}
+		_, _ = Cluster{Bookkeeper: s.Books}.Inform(t.Context(), r) // the request names no pod, so it goes no further
+		s.wantHolders(addr2, "u1", want)
+	}
+}

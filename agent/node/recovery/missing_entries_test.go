@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"testing"
+
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+)
+
+// reportedSlot returns the record that a pool's activation makes from the report of pod u1.
+func reportedSlot() block.Slot {
+	return with(slotOf(sandboxOwner("u1")), func(s *block.Slot) {
+		s.Handle, s.Active.Network, s.Active.ContainerID = rebuilt.Handle("shop", "pod-u1"), "", ""
+	})
+}
+
+func nextSandbox() block.Owner {
+	return with(sandboxOwner("u1"), func(o *block.Owner) { o.ContainerID = "next" })
+}
+
+func TestMissingEntries(t *testing.T) {
+	added := slotOf(sandboxOwner("u1"))
+	stopped := func(s testSpace) { s.sandboxes["u1"] = sweep.Sandbox{ID: "u1", PodUID: "u1"} }
+	hasOther := func(change func(*ledger.Entry)) func(testSpace) {
+		return func(s testSpace) { must(s.t, s.Books.Ledger.Put(with(entryOf("u1", "10.0.0.3"), change))) }
+	}
+	replacedAt := func(seq uint64, running ...string) func(testSpace) {
+		return func(s testSpace) {
+			s.sandboxes = ready(running...)
+			hasOther(func(e *ledger.Entry) { e.ContainerID, e.Addresses[0].Seq = "next", seq })(s)
+		}
+	}
+	const earlier, later = 1, 1 << 63
+	for _, tt := range []struct {
+		name          string
+		slot          block.Slot
+		change        func(testSpace)
+		record, entry string
+	}{
+		{"its sandbox runs", added, func(s testSpace) { s.pods = nil }, "u1", "u1"},
+		{"its sandbox has stopped", added, stopped, "u1", ""},
+		{"only the report confirms it", added, func(s testSpace) { s.sandboxes = nil }, "u1", "u1"},
+		{"nothing confirms it", added, func(s testSpace) { s.sandboxes, s.pods[0].IPs = nil, nil }, "u1", ""},
+		{"it had a DEL", added, func(s testSpace) { s.hadDel = true }, "u1", ""},
+		{"its DEL is queued", added, func(s testSpace) { s.isDelQueued = true }, "u1", ""},
+		{"a later sandbox has an entry", added, replacedAt(later), "", ""},
+		{"the same for a sticky address", stickySlot(added, statefulSet), replacedAt(later), "", ""},
+		{"the same during a request", added, func(s testSpace) { replacedAt(later)(s); s.inFlight = "u1" }, "u1", ""},
+		{"the same while it runs", added, replacedAt(later, "u1"), "u1", "u1"},
+		{"an earlier sandbox has an entry", added, replacedAt(earlier), "u1", ""},
+		{"from a report", reportedSlot(), func(testSpace) {}, "u1", "u1?"},
+		{"from a report, stopped", reportedSlot(), stopped, "unnamed", ""},
+		{"from an outdated report", reportedSlot(), func(s testSpace) { s.pods[0].IPs = nil }, "unnamed", ""},
+		{"from a report against an entry", reportedSlot(), hasOther(func(*ledger.Entry) {}), "", ""},
+		{"from a report for another interface", reportedSlot(), hasOther(func(e *ledger.Entry) { e.IfName = "net1" }), "u1", "u1?"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newSpace(t)
+			s.pods, s.sandboxes = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}, ready("u1")
+			tt.change(s)
+			must(t, s.book(addr2, tt.slot), s.compare(), s.compare())
+			s.wantHolders(addr2, tt.record, tt.entry)
+			if h := s.readRecord(addr2); h.IsSticky() != tt.slot.IsSticky() {
+				t.Errorf("the record is %+v", h)
+			}
+		})
+	}
+}
+
+func TestMissingEntryKnowsItsClaimAndItsVM(t *testing.T) {
+	s := newSpace(t)
+	s.sandboxes, s.pods = ready("u1"), []kube.PodState{adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
+		p.Annotations, p.Launcher = map[string]string{"k8s.v1.cni.cncf.io/networks": claimOnNet1}, &vmipam.Launcher{VMI: "vm", VMIUID: "vmi"}
+	})}
+	must(t, s.book(addr2, slotOf(with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "net1" }))), s.compare())
+	if got := s.Books.Ledger.Select(isAny); len(got) != 1 || got[0].Claim.Name() != "db" || got[0].VMIUID != "vmi" {
+		t.Errorf("got %+v", got)
+	}
+}

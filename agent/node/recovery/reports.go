@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file has what a pod's report can do on a node: withhold an address, and never more.
+
+// listReports is Bookkeeper.ListReports.
+func (s *Space) listReports(ctx context.Context, q blockQuery) ([]withheld.Report, error) {
+	own, err := s.listOwnReports(ctx, q.cidr)
+	if err != nil {
+		return nil, err
+	}
+	others, err := s.others.listReports(ctx, q)
+	return append(own, others...), err
+}
+
+// listOwnReports returns the addresses in cidr that pods of this node report for an interface without an entry. They
+// come from another plugin, or from a version without a ledger.
+func (s *Space) listOwnReports(ctx context.Context, cidr netip.Prefix) (reports []withheld.Report, _ error) {
+	agent := s.node.agent
+	pods := agent.Host.SelectPods(func(p kube.PodState) bool {
+		lacksEntry := func(addr netip.Addr) bool {
+			return cidr.Contains(addr) && !agent.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return isPodOf(e, p) })
+		}
+		return slices.ContainsFunc(p.IPs, lacksEntry) || slices.ContainsFunc(p.Secondary, func(r kubefacts.ReportedAddress) bool { return lacksEntry(r.Addr) })
+	})
+	cached, _ := s.Cache.Known(cidr)
+	for _, p := range pods {
+		for _, r := range inuse.ListReports(p) {
+			slot, _ := cached.Value.Slot(r.Addr)
+			if !cidr.Contains(r.Addr) || r.IsRecordedIn(slot) || agent.Requests.HadDel(r.Pod) {
+				continue
+			}
+			r.HasOtherAddress = len(agent.Ledger.Select(func(e ledger.Entry) bool { return isPodOf(e, p) && e.IfName == r.Pod.IfName && e.HasFamilyOf(r.Addr) })) > 0
+			reports = append(reports, r)
+		}
+	}
+	return s.selectCounted(ctx, reports, pods, withheld.NoLoss)
+}
+
+// isPodOf reports whether e belongs to p. The name decides if the runtime has passed no UID.
+func isPodOf(e ledger.Entry, p kube.PodState) bool {
+	return e.Namespace == p.Namespace && (p.Is(e.PodUID) || (e.PodUID == "" && e.Pod == p.Name))
+}
+
+// selectCounted returns those reports of the pods that withhold their addresses.
+func (s *Space) selectCounted(ctx context.Context, reports []withheld.Report, pods []kube.PodState, loss withheld.Loss) ([]withheld.Report, error) {
+	if len(reports) == 0 {
+		return nil, nil
+	}
+	agent := s.node.agent
+	pools, err := s.listPools(ctx, datastore.Query{MayBeStale: true})
+	return inuse.Judge{
+		Pools: pools, Loss: loss, NamespaceLabels: agent.Host.NamespaceLabels,
+		ReadPod: func(_ context.Context, namespace, name string) (kube.PodState, error) {
+			return findPod(pods, func(p kube.PodState) bool { return p.Namespace == namespace && p.Name == name }), nil
+		},
+		IsAgentReady: func(ctx context.Context, node string) (bool, error) {
+			if node == agent.Node {
+				return true, nil
+			}
+			return agent.Cluster.IsAgentReady(ctx, node)
+		},
+	}.Select(ctx, reports), err
+}
+
+// findPod returns the first pod that matches, or the zero value.
+func findPod(pods []kube.PodState, matches func(kube.PodState) bool) kube.PodState {
+	if i := slices.IndexFunc(pods, matches); i >= 0 {
+		return pods[i]
+	}
+	return kube.PodState{}
+}
+
+// listPods implements clusterView.
+func (s *Space) listPods(ctx context.Context) (pods []kube.PodState, isSmall bool, err error) {
+	pods, isSmall, err = s.node.agent.Cluster.PodsOfSmallCluster(ctx, maxComparedPods)
+	return slices.DeleteFunc(pods, func(p kube.PodState) bool { return p.Node == s.node.agent.Node }), isSmall, err
+}
+
+// findWithheld implements clusterView.
+func (s *Space) findWithheld(ctx context.Context, pods []kube.PodState, slots map[netip.Addr]block.Slot, loss withheld.Loss) (reports []withheld.Report, _ error) {
+	agent := s.node.agent
+	pools, err := agent.Spaces.ListAllPools(ctx)
+	if err != nil {
+		return nil, err
+	}
+	hasRecord := map[withheld.Interface]bool{}
+	for addr, slot := range slots {
+		for _, o := range slot.Sandboxes() {
+			hasRecord[withheld.InterfaceOf(o, addr)] = true
+		}
+	}
+	for _, p := range pods {
+		for _, r := range inuse.ListReports(p) {
+			isItsPool := func(p pool.Pool) bool {
+				return p.Spec.AddressSpace == s.name && p.Status.Finalizer && p.Spec.CIDR.Contains(r.Addr)
+			}
+			if !r.IsRecordedIn(slots[r.Addr]) && slices.ContainsFunc(pools, isItsPool) {
+				r.HasOtherAddress = hasRecord[withheld.InterfaceOf(r.Pod, r.Addr)]
+				reports = append(reports, r)
+			}
+		}
+	}
+	if reports, err = inuse.CompareElsewhere(ctx, agent.Store, inuse.ListOtherSpaces(pools, s.name), reports); err != nil {
+		return nil, err
+	}
+	if reports, err = s.selectCounted(ctx, reports, pods, loss); err != nil {
+		return nil, err
+	}
+	devices, err := agent.Sources.ListOthers(ctx, s.name, pods)
+	for _, u := range devices {
+		if !u.IsNamedIn(slots[u.Addr]) {
+			reports = append(reports, withheld.Report{Addr: u.Addr, Pod: u.Owner})
+		}
+	}
+	return reports, err
+}
+
+// MayOutlive reports whether the ordinary record h of a pod may become sticky or a VM's. That must not happen if
+// another sandbox has the address. And a report must not get its pod's successors an address that they could not ask for.
+func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holding) bool {
+	if s.Books.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
+		return false
+	}
+	if !rebuilt.Is(h.Slot) {
+		return true
+	}
+	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true}) // the caller asks again
+	p, ok := inuse.FindPool(pools, h.Addr)
+	return ok && inuse.IsAdmitted(p, h.Addr, pod, s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace))
+}
+
+// isLauncherOf reports whether e and the pod belong to one instance of a VM.
+func isLauncherOf(e ledger.Entry, pod kube.PodState) bool {
+	return pod.Launcher != nil && pod.Launcher.VMIUID == e.VMIUID
+}

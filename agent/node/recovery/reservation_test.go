@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"errors"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func (s testSpace) reserve(name string, addrs ...netip.Addr) {
+	r := pool.Reservation{Name: name}
+	for _, addr := range addrs {
+		r.CIDRs = append(r.CIDRs, netip.PrefixFrom(addr, addr.BitLen()))
+	}
+	_, err := s.mem.Store().Reservations.Create(s.t.Context(), name, r)
+	must(s.t, err)
+}
+
+// A restored pod still reports its address, which is the last one of the pool.
+func TestReportDoesNotCountAgainstItsOwnPod(t *testing.T) {
+	for _, isOperatorsToo := range []bool{false, true} {
+		s := newSpace(t)
+		var others []netip.Addr
+		for addr := testBlock.Addr(); testBlock.Contains(addr); addr = addr.Next() {
+			if addr != addr2 || isOperatorsToo {
+				others = append(others, addr)
+			}
+		}
+		s.reserve("operator", others...)
+		s.reserve(withheld.ReservationName(""), addr2)
+		s.pods = []kube.PodState{adoptPod("u1", addr2.String(), func(*kube.PodState) {})}
+		if err := s.add(sandboxOwner("u2")); !errors.Is(err, ipam.ErrExhausted) {
+			t.Errorf("another pod: %v", err)
+		}
+		if err := s.add(sandboxOwner("u1")); (err != nil) != isOperatorsToo {
+			t.Errorf("the pod itself, with the operator's reservation %t: %v", isOperatorsToo, err)
+		}
+	}
+}
+
+func TestWithheldAddressOfAnEntryStartsAComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSpace(t)
+		must(t, s.add(sandboxOwner("u1"), addr2))
+		go func() { _ = s.answerCollector(t.Context()) }()
+		expect := func(when string, want bool) {
+			s.watched.Notify()
+			if synctest.Wait(); s.Compared.IsShut() != want {
+				t.Errorf("%s: a comparison is due: %t", when, !want)
+			}
+			must(t, s.compare())
+		}
+		s.reserve(withheld.ReservationName(""), addr2.Next())
+		expect("for another node's address", false)
+		s.reserve(withheld.ReservationName("")+"-2", addr2)
+		expect("for an own address", true)
+		expect("for the same address again", false)
+	})
+}
+
+func TestRecordOfAnotherPodIsNotThatOfAnEntry(t *testing.T) {
+	o := sandboxOwner("u1")
+	o.PodUID = "u2"
+	if isRecorded(entryOf("u1", "10.0.0.2"), slotOf(o)) {
+		t.Error("the ID of the sandbox was enough")
+	}
+}

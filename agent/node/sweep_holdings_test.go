@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package node
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+)
+
+// createVM creates the instance of launcherPod, and lets VMs keep their addresses.
+func (n *wiredNode) createVM() {
+	_, err := n.store.Config.Create(n.t.Context(), datastore.DefaultConfig, datastore.Config{AutoAllocateBlocks: true, KubeVirtVMAddressPersistence: true})
+	n.must(err)
+	n.api.set("/apis/kubevirt.io/v1/namespaces/shop/virtualmachineinstances/vm", map[string]any{
+		"metadata": map[string]any{"namespace": "shop", "name": "vm", "uid": "vmi"},
+		"status":   map[string]any{"phase": "Running", "nodeName": "node-a", "activePods": map[string]string{"u1": "node-a"}},
+	})
+}
+
+// Each interface of a removed sandbox loses its addresses long before the next periodic pass, also one that was
+// hot-plugged after the runtime last listed the sandbox (INV-3).
+func TestSweepServesALostDelPromptly(t *testing.T) {
+	for left, p := range map[block.Type]*corev1.Pod{"": newPod("u1"), block.Sticky: stickyPod("u1"), block.VM: launcherPod("u1")} {
+		onWiredNode(t, func(n *wiredNode) {
+			n.createVM()
+			n.setReady("u1")
+			n.runsAllParts = true
+			n.start()
+			first := n.runPod(p)
+			p.Status.PodIPs = []corev1.PodIP{{IP: first.String()}}
+			n.putPod(p)
+			settle()
+			r := addOf("u1", "u1")
+			r.Pod.Name, r.Network, r.IfName = p.Name, "lan", "pod16477688c0e"
+			plugged, err := n.agent.Add(n.t.Context(), r)
+			n.must(err)
+			if len(n.listEntryFiles()) != 2 {
+				t.Errorf("%q: the running sandbox has the entries %v", left, n.listEntryFiles())
+			}
+			n.setReady()
+			p.Status.Phase = corev1.PodFailed
+			n.putPod(p)
+			settle()
+			for _, addr := range []netip.Addr{first, plugged.Addresses[0].Addr} {
+				if got := n.record(addr); got.Type != left || len(got.Sandboxes()) > 0 || len(n.listEntryFiles()) > 0 {
+					t.Errorf("%q: the record is %+v, and the entries are %v", left, got, n.listEntryFiles())
+				}
+			}
+		})
+	}
+}
+
+// The target of a migration has lost its sandbox in a power cut. The source keeps the address (INV-2, INV-3).
+func TestSweepEndsAnAlternateOwner(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		addr, source, _ := n.bookMigration()
+		settle()
+		n.bootedAt, n.runsAllParts = time.Now(), true
+		n.setReady()
+		n.start()
+		if got := n.record(addr); got.Active != source || got.Alternate.HasPod() {
+			t.Errorf("the owners are %+v and %+v", got.Active, got.Alternate)
+		}
+	})
+}
+
+// A record that names no sandbox ends with the last sandbox of its pod, unless a user of the library has made it (INV-2, INV-3).
+func TestSweepOfRecordsWithoutASandbox(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		dropSandbox := func(o *block.Owner) { o.ContainerID = "" }
+		ended, running := n.bookReport("10.0.0.1", newPod("u1"), "net1"), n.bookReport("10.0.0.2", newPod("u2"), "net1")
+		sticky := n.book("10.0.0.3", block.Sticky, "shop.db-0", with(stickyOwner("u3"), dropSandbox))
+		ofLibrary := n.book("10.0.0.4", block.Workload, "own", with(sandboxOwner("u4"), dropSandbox))
+		<-time.After(time.Hour)
+		n.setReady("u2")
+		n.runsAllParts = true
+		n.start()
+		for addr, want := range map[netip.Addr]string{ended: "", running: "u2", ofLibrary: "u4"} {
+			if got := n.record(addr).Active.PodUID; got != want {
+				t.Errorf("%s belongs to %q, want %q", addr, got, want)
+			}
+		}
+		if got := n.record(sticky); !got.Retained() {
+			t.Errorf("the sticky record is %+v", got)
+		}
+	})
+}

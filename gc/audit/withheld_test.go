@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package audit
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func TestWithheldAddress(t *testing.T) {
+	for _, tc := range []struct {
+		name, addr string
+		pod        gc.Presence
+		code       Code
+		severity   Severity
+		action     string
+	}{
+		{"free", "10.64.0.66", gc.Present, UsedNotAllocated, SeverityProblem, "make sure"},
+		{"of a pod that is being deleted", "10.64.0.66", gc.Terminating, UsedNotAllocated, SeverityNotice, "make sure"},
+		{"of another running pod", "10.64.0.65", gc.Present, UsedByAnother, SeverityProblem, "delete the pod"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			s := snapshottest.Sound(t)
+			s.Reservations = []pool.Reservation{{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.MustParsePrefix(tc.addr + "/32")}}}
+			found := Owners(s, snapshottest.Cast{
+				Nodes: []string{"node-a"}, Is: map[string]gc.Presence{"77": tc.pod},
+				Pods: append(uses("95f1", "10.64.0.65"), snapshottest.Running("web-1", "77", tc.addr)),
+			})
+			if len(found) != 1 || found[0].Code != tc.code || found[0].Severity != tc.severity {
+				t.Fatalf("found %+v, want the %s %s", found, tc.severity, tc.code)
+			}
+			if f := found[0]; !strings.HasPrefix(f.Action, tc.action) || !strings.Contains(f.Action, "withheld until the agent of node node-a") {
+				t.Errorf("the action is %q", f.Action)
+			}
+		})
+	}
+}
+
+func TestServiceShowsWithheldAddress(t *testing.T) {
+	s, addr := snapshottest.Sound(t), netip.MustParseAddr("10.64.0.66")
+	s.Reservations = []pool.Reservation{{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.PrefixFrom(addr, 32)}}}
+	a := newAudit(s)
+	a.checkServices(oneService{Name: "shop/front", Shown: []netip.Addr{addr}, OwnerAt: func(block.Slot) block.Owner { return block.Owner{} }})
+	if len(a.findings) != 1 {
+		t.Errorf("found %+v, want one finding, because no operator has set the address aside", a.findings)
+	}
+}
+
+type oneService Service
+
+func (s oneService) Services() ([]Service, error) { return []Service{Service(s)}, nil }

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+const opWithhold = "withhold the addresses that pods report"
+
+const (
+	// calmInterval is the time between two searches for reports that lack a record.
+	calmInterval = 20 * time.Second
+	// alertInterval replaces it after a sign of a loss, and while there are such reports.
+	alertInterval = 5 * time.Second
+)
+
+// reservingFacts are the Facts of a collector that withholds addresses.
+type reservingFacts interface {
+	ReportFacts
+	withheld.Reserver
+}
+
+// withholder keeps the addresses that pods report without a record from other pods. Their agents
+// see the reservation, and record them. It also tells an agent that a block waits for it.
+type withholder struct {
+	*Runner
+	facts reservingFacts
+	// These are the results of the last search.
+	seen   map[withheld.ReportID]bool
+	closed map[datastore.AffinityKey]bool
+	signs  withheld.Signs
+}
+
+// withholdReported runs a withholder until ctx ends.
+func (r *Runner) withholdReported(ctx context.Context) error {
+	facts, ok := r.Facts.(reservingFacts)
+	if !ok {
+		return nil
+	}
+	w := withholder{Runner: r, facts: facts}
+	for interval := alertInterval; ; {
+		select {
+		case <-r.reportsDue:
+		case <-time.After(interval):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		isSecondLook := interval == alertInterval
+		interval = alertInterval
+		var found withheld.Findings
+		var toTouch []datastore.AffinityKey
+		isCurrent := false
+		r.withState(ctx, func(s *State) { found, toTouch, isCurrent = w.search(s) })
+		if !isCurrent {
+			interval = changeDelay
+			continue
+		}
+		err := facts.Reserve(ctx, found)
+		for _, k := range toTouch {
+			if errOfTouch := r.touchAffinity(ctx, k); errOfTouch != nil {
+				delete(w.closed, k) // The next search returns it again.
+				err = errors.Join(err, errOfTouch)
+			}
+		}
+		r.reportFailure(ctx, opWithhold, err)
+		// In a busy cluster some report always lags, so new ones get only one early look.
+		if err == nil && found.Loss == withheld.NoLoss && len(found.Reports) == 0 && (len(w.seen) == 0 || isSecondLook) {
+			interval = calmInterval
+		}
+	}
+}
+
+// search compares the reports with the records. It also returns the affinities of the blocks that are newly closed.
+//
+// A pod's report lags behind each ADD and DEL. So it is passed on only if the last search has found it too, or if
+// there was a sign of a loss since.
+func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datastore.AffinityKey, isCurrent bool) {
+	if s.Synced() != nil {
+		return found, nil, false
+	}
+	found = withheld.Findings{
+		Space: w.Store.Spaces.Name, Pools: slices.Collect(maps.Values(s.pools.items)), Reservations: slices.Collect(maps.Values(s.reservations.items)),
+		Loss: s.losses.signs.LossAt(time.Now()), Certain: slices.Clone(s.losses.waiting),
+	}
+	reports, isCurrent := s.listUnrecordedReports(w.facts, found.Pools)
+	if !isCurrent {
+		return found, nil, false
+	}
+	seen := map[withheld.ReportID]bool{}
+	isAfterSign := w.signs != s.losses.signs
+	for _, r := range reports {
+		seen[r.ID()] = true
+		if w.seen[r.ID()] || isAfterSign {
+			found.Reports = append(found.Reports, r)
+		}
+	}
+	closed := map[datastore.AffinityKey]bool{}
+	for _, k := range s.listClosed(w.Facts) {
+		closed[k] = true
+		if !w.closed[k] {
+			toTouch = append(toTouch, k)
+		}
+	}
+	w.seen, w.closed, w.signs = seen, closed, s.losses.signs
+	return found, toTouch, true
+}
+
+// listUnrecordedReports returns the addresses in the pools that pods report, and that are not recorded for them. It
+// looks at every pod while the State waits, so it unpacks only the few records that can matter.
+func (s *State) listUnrecordedReports(f ReportFacts, pools []pool.Pool) (reports []withheld.Report, isCurrent bool) {
+	var active []netip.Prefix
+	for _, p := range pools {
+		if p.Status.Finalizer { // a disabled pool still gives its retained addresses
+			active = append(active, p.Spec.CIDR)
+		}
+	}
+	holders, isCurrent := f.Reported(func(addr netip.Addr) bool {
+		return slices.ContainsFunc(active, func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
+	})
+	if !isCurrent {
+		return nil, false
+	}
+	isReporter := map[string]bool{} // by the pod's UID
+	for h := range holders {
+		held := s.heldAt(h.Addr, pools)
+		if held != nil && held.isPackedFor(h.Namespace, h.PodUID) {
+			continue
+		}
+		if r := (withheld.Report{Addr: h.Addr, Pod: h.Owner}); held == nil || !r.IsRecordedIn(held.slot()) {
+			reports = append(reports, r)
+			isReporter[h.PodUID] = true
+		}
+	}
+	if len(reports) == 0 {
+		return nil, true
+	}
+	hasRecord := map[withheld.Interface]bool{}
+	for _, r := range s.blocks.items {
+		for i := range r.held {
+			if held := &r.held[i]; held.other == nil && !isReporter[held.podUID()] {
+				continue
+			}
+			for _, o := range r.held[i].slot().Sandboxes() {
+				if isReporter[o.PodUID] {
+					hasRecord[withheld.InterfaceOf(o, r.cidr.Addr())] = true
+				}
+			}
+		}
+	}
+	for i, r := range reports {
+		reports[i].HasOtherAddress = hasRecord[withheld.InterfaceOf(r.Pod, r.Addr)]
+	}
+	return reports, true
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package gc
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// newWithholdingCluster has a collector that records nothing for pods.
+func newWithholdingCluster(t *testing.T) *reportingCluster {
+	c := newReportingCluster(t)
+	c.stop()
+	c.leavesPodsToAgents = true
+	c.startCollector()
+	after(2 * withheld.ComparedAfter)
+	return c
+}
+
+func (c *reportingCluster) Reserve(_ context.Context, found withheld.Findings) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.found = found
+	return nil
+}
+
+func (c *reportingCluster) findings() withheld.Findings {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.found
+}
+
+func (c *reportingCluster) listWithheld() []netip.Addr {
+	found := c.findings()
+	addrs := slices.Clone(found.Certain)
+	for _, r := range found.Reports {
+		addrs = append(addrs, r.Addr)
+	}
+	slices.SortFunc(addrs, netip.Addr.Compare)
+	return slices.Compact(addrs)
+}
+
+func (c *reportingCluster) wantWithheld(want ...netip.Addr) {
+	c.t.Helper()
+	if got := c.listWithheld(); !slices.Equal(got, want) {
+		c.t.Fatalf("withheld: %v, want %v", got, want)
+	}
+}
+
+// After a loss, a report withholds its address at once (INV-1), and makes no record. The agent is told once, because
+// it then lists its blocks.
+func TestReportAfterALossIsWithheld(t *testing.T) {
+	for loss, lose := range map[withheld.Loss]func(*reportingCluster, memstore.State){
+		withheld.SeenLoss: func(c *reportingCluster, _ memstore.State) { deleteAll(c, c.store.Blocks) },
+		withheld.SuspectedLoss: func(c *reportingCluster, backup memstore.State) {
+			c.stop()
+			c.mem.Restore(backup)
+			c.startCollector()
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newWithholdingCluster(t)
+			addr := c.run("node-a", "old")
+			backup := c.mem.Snapshot()
+			c.end("old")
+			c.run("node-a", "heir", addr)
+			lose(c, backup)
+			after(time.Second)
+			c.wantWithheld(addr)
+			if got := c.findings().Loss; got != loss {
+				t.Errorf("the loss is %d, want %d", got, loss)
+			}
+			told := listAll(c, c.store.Affinities)[0].Rev
+			after(5 * time.Minute)
+			c.wantWithheld(addr)
+			if listAll(c, c.store.Affinities)[0].Rev != told {
+				t.Error("the agent was told again")
+			}
+			if got, _ := ipam.New(c.store, ipam.Options{}).AssignmentAttributes(t.Context(), addr); got.Active.Pod == "heir" {
+				t.Errorf("the report has made the record %+v", got)
+			}
+			c.forget("heir")
+			after(calmInterval)
+			c.wantWithheld()
+		})
+	}
+}
+
+// A report lags behind each DEL, so it counts only in the second search. A broken watch must not end a reservation (INV-1).
+func TestSearchForReports(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/28", 28)
+	c.hear()
+	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client()})}
+	for i, step := range []struct {
+		isCurrent bool
+		reports   int
+	}{{true, 0}, {true, 1}, {false, 0}, {true, 1}} {
+		w.facts = struct {
+			reporting
+			withheld.Reserver
+		}{reporting: reporting{holders: []Holder{{Addr: addrAt(1)}}, current: step.isCurrent}}
+		if found, _, isCurrent := w.search(c.state); isCurrent != step.isCurrent || len(found.Reports) != step.reports {
+			t.Errorf("search %d: %+v, current: %t", i, found.Reports, isCurrent)
+		}
+	}
+	c.state.ApplyBlock(datastore.Change[netip.Prefix, block.Block]{})
+	if _, _, isCurrent := w.search(c.state); isCurrent {
+		t.Error("a search counts while the blocks are being listed")
+	}
+}
+
+func TestWhichReportsAreUnrecorded(t *testing.T) {
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	for name, tt := range map[string]struct {
+		slot                   block.Slot
+		edit                   func(*Holder)
+		isUnrecorded, hasOther bool
+	}{
+		"its own":                      {podSlot("c1"), func(*Holder) {}, false, false},
+		"its own, sticky":              {podSlot("c1", isSticky), func(*Holder) {}, false, false},
+		"retained":                     {podSlot("c1", isRetained), func(*Holder) {}, true, false},
+		"another pod's":                {podSlot("c1"), func(h *Holder) { h.PodUID = "other" }, true, false},
+		"a second IP":                  {podSlot("c1"), func(h *Holder) { h.Addr = addrAt(1) }, true, true},
+		"a second IP, sticky":          {podSlot("c1", isSticky), func(h *Holder) { h.Addr = addrAt(1) }, true, true},
+		"a second interface":           {podSlot("c1"), func(h *Holder) { h.Addr, h.IfName = addrAt(1), "net1" }, true, false},
+		"its UID in another namespace": {podSlot("c1"), func(h *Holder) { h.Namespace, h.IfName = "lab", "net1" }, true, false},
+	} {
+		s, h := NewState(), HolderOf(addrAt(0), tt.slot)
+		putBlocks(t, s, "b1", allocated{Slot: tt.slot})
+		h.Network, h.ContainerID = "", ""
+		tt.edit(&h)
+		got, _ := s.listUnrecordedReports(reporting{holders: []Holder{h}, current: true}, pools)
+		if (len(got) > 0) != tt.isUnrecorded || (len(got) > 0 && got[0].HasOtherAddress != tt.hasOther) {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+// A block stays closed until its agent learns of the loss, so a failed attempt to tell it is repeated.
+func TestAgentIsToldOfAClosedBlockAfterAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		c.run("node-a", "web")
+		c.forget("web")
+		c.stop()
+		deleteAll(c, c.store.Blocks)
+		before := listAll(c, c.store.Affinities)[0].Rev
+		store, faults := c.mem.Client("collector")
+		var works atomic.Bool
+		faults.Hook(func(_ context.Context, op memstore.Op) error {
+			if op.Table == kv.Affinities && op.Write > 0 && !works.Load() {
+				return errNoAnswer
+			}
+			return nil
+		})
+		c.store.Affinities = store.Affinities
+		c.startCollector()
+		after(time.Minute)
+		works.Store(true)
+		after(time.Minute)
+		if listAll(c, c.store.Affinities)[0].Rev == before {
+			t.Error("the affinity is unchanged")
+		}
+	})
+}
+
+// The record of a device would open a closed block, so its address is withheld instead (INV-1), until its pool is deleted.
+func TestDeviceOpensNoClosedBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		addr := c.run("node-a", "web")
+		c.stop()
+		deleteAll(c, c.store.Blocks)
+		c.pods["web"] = Holder{Type: block.DRA, Addr: addr, Owner: block.Owner{Pod: "web", PodUID: "web", Node: "node-a", Claim: "nic"}}
+		c.startCollector()
+		after(time.Second)
+		if got, blocks := c.findings().Certain, listAll(c, c.store.Blocks); !slices.Equal(got, []netip.Addr{addr}) || len(blocks) > 0 {
+			t.Errorf("%v are withheld, and %d blocks exist", got, len(blocks))
+		}
+		c.forget("web")
+		deleteAll(c, c.store.Pools)
+		after(time.Hour)
+		c.wantWithheld()
+	})
+}
+
+// No node can write a lost block of a pool that is being deleted. Its affinity routes the pods until they end.
+func TestClosedBlockDoesNotKeepADeletedPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		c.run("node-a", "web")
+		deleteAll(c, c.store.Blocks)
+		deleteAll(c, c.store.Pools)
+		after(time.Hour)
+		if n := len(listAll(c, c.store.Affinities)); n != 1 {
+			t.Errorf("%d affinities while the pod runs, want 1", n)
+		}
+		c.forget("web")
+		after(time.Hour)
+		if left := listAll(c, c.store.Pools); len(left) > 0 {
+			t.Errorf("the pool stays: %+v", left)
+		}
+	})
+}
