@@ -16,6 +16,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -95,6 +96,24 @@ func (m *member) stopMultus(ctx SpecContext) {
 	Eventually(m.runtimeNetworks, patience).WithContext(ctx).ShouldNot(ContainSubstring("multus-cni-network"))
 }
 
+// crashMultus leaves the node as a crash of thick Multus does: the daemon is down, and the runtime still calls its plugin.
+// A real kill would not last, because the kubelet restarts the container.
+func (m *member) crashMultus(ctx SpecContext) {
+	GinkgoHelper()
+	path := m.path(confDir, "00-multus.conf")
+	config := suite.Must(os.ReadFile(path))
+	m.stopMultus(ctx)
+	Expect(os.WriteFile(path, config, 0o600)).To(Succeed())
+	m.awaitRuntimeNetwork(ctx, "multus-cni-network")
+}
+
+// listSandboxesOf returns the sandboxes of the pods with this name, also those that have stopped.
+func (h *host) listSandboxesOf(ctx context.Context, pod string) ([]*runtimeapi.PodSandbox, error) {
+	filter := &runtimeapi.PodSandboxFilter{LabelSelector: map[string]string{"io.kubernetes.pod.name": pod}}
+	list, err := h.runtime.CRI.ListPodSandbox(ctx, &runtimeapi.ListPodSandboxRequest{Filter: filter})
+	return list.GetItems(), err
+}
+
 // awaitRuntimeNetwork waits until containerd has loaded the network configuration with this name.
 func (h *host) awaitRuntimeNetwork(ctx SpecContext, name string) {
 	GinkgoHelper()
@@ -131,6 +150,24 @@ func manualExample(page, heading string) string {
 	return example[1]
 }
 
+// createStickySet creates a StatefulSet with sticky addresses, and returns its pod for the caller to start.
+func (c *cluster) createStickySet(ctx SpecContext, name string) metav1.ObjectMeta {
+	GinkgoHelper()
+	labels := map[string]string{"app": name}
+	set := suite.Must(c.core.AppsV1().StatefulSets(metav1.NamespaceDefault).Create(ctx, &appsv1.StatefulSet{
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec: appsv1.StatefulSetSpec{
+			Selector: &metav1.LabelSelector{MatchLabels: labels},
+			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: workload()},
+		},
+	}, metav1.CreateOptions{}))
+	return metav1.ObjectMeta{
+		Name:            name + "-0",
+		Annotations:     map[string]string{"ipam.allod.io/sticky": "Retain"},
+		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))},
+	}
+}
+
 // attachedPod is a running pod with the IPv4 address of each of its interfaces.
 type attachedPod struct {
 	*fixture.Netns
@@ -142,7 +179,13 @@ func (m *member) startPod(meta metav1.ObjectMeta) attachedPod {
 	GinkgoHelper()
 	namespace := cmp.Or(meta.Namespace, metav1.NamespaceDefault)
 	m.create(meta.Name, namespace, corev1.PodTemplateSpec{ObjectMeta: meta, Spec: workload()})
-	m.awaitRunning(namespace, meta.Name)
+	return m.awaitAttached(meta)
+}
+
+// awaitAttached waits until a pod of the node runs, and reads its addresses from the kernel.
+func (m *member) awaitAttached(meta metav1.ObjectMeta) attachedPod {
+	GinkgoHelper()
+	m.awaitRunning(cmp.Or(meta.Namespace, metav1.NamespaceDefault), meta.Name)
 	sandboxes := slices.Collect(maps.Values(suite.Must(m.sandboxes())))
 	i := slices.IndexFunc(sandboxes, func(s fixture.Sandbox) bool { return s.Pod == meta.Name })
 	Expect(i).NotTo(Equal(-1), "a sandbox of %s", meta.Name)

@@ -17,7 +17,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/types"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
@@ -249,17 +248,8 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 		})
 
 		It("keeps the addresses of a sticky pod that comes back on another node", func(ctx SpecContext) {
-			labels := map[string]string{"app": "db"}
-			set := suite.Must(m.a.core.AppsV1().StatefulSets(metav1.NamespaceDefault).Create(ctx, &appsv1.StatefulSet{
-				ObjectMeta: metav1.ObjectMeta{Name: "db"},
-				Spec: appsv1.StatefulSetSpec{
-					Selector: &metav1.LabelSelector{MatchLabels: labels},
-					Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: workload()},
-				},
-			}, metav1.CreateOptions{}))
-			meta := podOn("db-0", "lan")
-			meta.Annotations["ipam.allod.io/sticky"] = "Retain"
-			meta.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind("StatefulSet"))}
+			meta := m.a.createStickySet(ctx, "db")
+			meta.Annotations[multusNetworks] = "lan"
 			first := m.a.startPod(meta)
 			Expect(first.addrs).To(haveInterfaces(beIn(podRange), beIn(lanRange)))
 			m.deletePods()
@@ -269,6 +259,34 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 			m.expectOnLAN(ctx, second)
 			Expect(fixture.Ping(ctx, m.a.net.Netns, second.addrs["eth0"])).Error().To(Succeed())
 		})
+
+		// Only the thick form has a daemon, without which its plugin drops a DEL and reports success.
+		if form == "thick" {
+			It("gives a sticky pod's addresses to its successor after a lost DEL (case R7)", func(ctx SpecContext) {
+				meta := m.a.createStickySet(ctx, "queue")
+				meta.Annotations[multusNetworks] = "lan"
+				first := m.a.startPod(meta)
+				Expect(first.addrs).To(haveInterfaces(beIn(podRange), beIn(lanRange)))
+				Expect(m.a.listSandboxesOf(ctx, meta.Name)).NotTo(BeEmpty())
+
+				m.a.crashMultus(ctx)
+				m.deletePods()
+				m.b.create(meta.Name, metav1.NamespaceDefault, corev1.PodTemplateSpec{ObjectMeta: meta, Spec: workload()})
+				// The runtime repeats the DEL when it removes the sandbox, so Multus stays down until then.
+				Eventually(m.a.listSandboxesOf, patience, 100*time.Millisecond).WithContext(ctx).WithArguments(meta.Name).Should(BeEmpty())
+				removed := time.Now()
+				m.a.startMultus(ctx)
+				back := time.Now()
+
+				second := m.b.awaitAttached(meta)
+				AddReportEntry("figures", fmt.Sprintf("the successor runs %.1f s after the old sandbox was removed, and %.1f s after Multus was back",
+					time.Since(removed).Seconds(), time.Since(back).Seconds()))
+				Expect(second.addrs).To(Equal(first.addrs))
+				m.expectOnLAN(ctx, second)
+				// The sweep counts no address that a DEL or the collector has taken from its sandbox before.
+				Eventually(m.a.metrics, patience, time.Second).Should(ContainSubstring(`ipam_sweep_addresses_total{result="retained"} 2` + "\n"))
+			})
+		}
 
 		It("gives the address of the manual's IPAMClaim to the next pod", func(ctx SpecContext) {
 			meta := m.a.applyExample(ctx, "sticky.md", "IPAMClaims")[0]
