@@ -28,7 +28,10 @@ func (c *cluster) restartAgent() {
 }
 
 // metrics returns the metrics of the node's agent.
-func (c *cluster) metrics() (string, error) {
+func (c *cluster) metrics() (string, error) { return c.askAgent("/metrics") }
+
+// askAgent returns a page of the node's agent, as curl on the node does.
+func (c *cluster) askAgent(path string) (string, error) {
 	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 		err = c.net.Do(func() error {
 			conn, err = new(net.Dialer).DialContext(ctx, network, address)
@@ -36,7 +39,7 @@ func (c *cluster) metrics() (string, error) {
 		})
 		return conn, err
 	}
-	r, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, "http://127.0.0.1:12464/metrics", http.NoBody)
+	r, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, "http://127.0.0.1:12464"+path, http.NoBody)
 	if err != nil {
 		return "", err
 	}
