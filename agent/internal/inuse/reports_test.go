@@ -139,8 +139,8 @@ func TestReservationFollowsTheVerdicts(t *testing.T) {
 		}{
 			{"the agent is Ready", func() {}, false},
 			{"the agent has just failed", func() { s.isAgentDown = true }, false},
-			{"the verdict has expired", func() { time.Sleep(verdictLasts) }, true},
-			{"the agent is back", func() { s.isAgentDown = false; time.Sleep(verdictLasts) }, false},
+			{"the verdict has expired", func() { <-time.After(verdictLasts) }, true},
+			{"the agent is back", func() { s.isAgentDown = false; <-time.After(verdictLasts) }, false},
 			{"records are lost", func() { found.Loss = withheld.SeenLoss }, true},
 			{"the pod has no sandbox", func() { facts.lacksSandbox = true }, false},
 			{"its node is silent", func() { facts.node = gc.Silent }, true},

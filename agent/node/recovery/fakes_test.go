@@ -120,9 +120,9 @@ func (f fake) ListSandboxes(context.Context) (map[string]sweep.Sandbox, error) {
 	return f.to.sandboxes, nil
 }
 
-func (f fake) Pods() []kube.PodState                       { return slices.Clone(f.to.pods) }
-func (fake) PodNetwork() string                            { return "net" }
-func (fake) WaitSynced(context.Context, *warm.Store) error { return nil }
+func (f fake) Pods() []kube.PodState                                   { return slices.Clone(f.to.pods) }
+func (fake) PodNetwork() string                                        { return "net" }
+func (fake) WaitSynced(context.Context, *warm.Store) error             { return nil }
 func (fake) NamespaceLabels(context.Context, string) map[string]string { return map[string]string{} }
 
 func (f fake) LockHost(context.Context) (func(), error) { return func() {}, f.to.lockHost() }
@@ -130,7 +130,7 @@ func (f fake) HadDel(block.Owner) bool                  { return f.to.hadDel }
 func (f fake) IsInFlight(a block.Attachment) bool       { return a.ContainerID == f.to.inFlight }
 func (fake) HurrySweep()                                {}
 func (fake) DoubtDels()                                 {}
-func (f fake) OpenUsed(context.Context) error { return f.to.errs["OpenUsed"] }
+func (f fake) OpenUsed(context.Context) error           { return f.to.errs["OpenUsed"] }
 
 func (f fake) IsAgentReady(context.Context, string) (bool, error)     { return !f.to.isAgentDown, nil }
 func (f fake) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return f.to.fate, nil }

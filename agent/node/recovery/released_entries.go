@@ -51,23 +51,24 @@ func (s *Space) hasOrphan() bool {
 	return len(s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && !exists[e.PodUID] })) > 0
 }
 
-type blockTable = datastore.Table[netip.Prefix, block.Block]
+// BlockTable has the blocks of a store.
+type BlockTable = datastore.Table[netip.Prefix, block.Block]
 
 // EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. The table looks for such entries
 // whenever an ADD reads the node's blocks. look returns the addresses in the node's containers, and whether these are all.
-func (b *Bookkeeper) EndReleasedEntries(blocks blockTable, look func(context.Context) ([]netip.Addr, bool)) blockTable {
+func (b *Bookkeeper) EndReleasedEntries(blocks BlockTable, look func(context.Context) ([]netip.Addr, bool)) BlockTable {
 	return comparedTable{blocks, b, look}
 }
 
 type comparedTable struct {
-	blockTable
+	BlockTable
 	books *Bookkeeper
 	look  func(context.Context) ([]netip.Addr, bool)
 }
 
 // List implements datastore.Table.
 func (t comparedTable) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[netip.Prefix, block.Block], error) {
-	blocks, err := t.blockTable.List(ctx, q)
+	blocks, err := t.BlockTable.List(ctx, q)
 	if err != nil || q.Node != t.books.Node || ctx.Value(applicantKey{}) == nil {
 		return blocks, err
 	}
