@@ -315,7 +315,7 @@ func (n *wiredNode) onceBeforeWrite(do func()) {
 	})
 }
 
-func (n *wiredNode) putPod(p *corev1.Pod) { n.api.set(podPath(p.Name), p) }
+func (n *wiredNode) putPod(p *corev1.Pod) { n.api.set(podPath(p.Name), p.DeepCopy()) }
 
 // addPod creates the pod, and sends the ADD of a sandbox whose ID is the pod's UID.
 func (n *wiredNode) addPod(p *corev1.Pod) (netip.Addr, error) {
