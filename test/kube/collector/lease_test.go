@@ -51,12 +51,16 @@ func TestLease(t *testing.T) {
 func handedOver(t *testing.T, c *cluster) {
 	c.node(t, "node-a")
 	c.node(t, "node-b")
-	first := c.start(t, "first", "--api-rate", "20", "--api-burst", "1")
-	first.awaitLeading()
+	activator := c.start(t, "activator")
+	activator.awaitLeading()
 	c.apply(t, v1alpha1.KindPool, "v4", "cidr: 10.3.0.0/24")
 	c.awaitConditions(t, "v4", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
+	activator.End(syscall.SIGTERM) // A replica can release leaks as fast as a busy machine makes them.
+
 	const leaks, together = 230, 100 // together is the number of leaks that are released at once, after a live read of each
 	c.leak(t, "v4", leaks)
+	first := c.start(t, "first", "--api-rate", "20", "--api-burst", "1")
+	first.awaitLeading()
 	next := c.start(t, "next")
 	must(t, next.AwaitReady(t.Context()))
 	if is := next.metric("ipam_gc_leader"); is != "0" {
