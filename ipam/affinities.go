@@ -60,8 +60,8 @@ func (c *Client) RepairHostAffinities(ctx context.Context, host string) error {
 // ReleaseAffinity takes a block away from its home, k.Owner.
 //
 // It first removes the home's name from the block. The home may be planning writes from its cache, and
-// these fail from now on. Only then does the affinity become pendingDeletion, and is deleted (INV-6). Last,
-// the block is deleted if it is unused. A second call completes the work after a crash.
+// these fail from now on. Only then does the affinity become pendingDeletion, and is deleted (INV-6), like
+// those of former homes. Last, the block is deleted if it is unused. A second call completes the work after a crash.
 //
 // With mustBeEmpty a block with allocated or cooling addresses stays as it is, and the error is
 // ErrBlockNotEmpty. A block that is being deleted and has somebody's finalizer also stays, with

@@ -377,3 +377,52 @@ func TestFailedRequestKeepsAnAddressInUse(t *testing.T) {
 		t.Errorf("the address has lost its record: %+v, %v", at, err)
 	}
 }
+
+// The affinity from before a take-over is no sign of a loss, so the released block must stay open.
+func TestReleaseDeletesTheAffinityOfAFormerHome(t *testing.T) {
+	const cidr = "10.0.0.0/30"
+	w := smallWorld(t)
+	w.mustAttach(pod("node-b", "u0", "c0"), 1, 0)
+	w.putAffinity("node-c", cidr, datastore.Affinity{State: datastore.Confirmed, Pool: "v4", BlockSeq: 1})
+	w.create(nil, w.c.ReleaseHostAffinities(t.Context(), "node-b", false))
+	c, _ := w.guarded(Guard{})
+	w.mustGet(c, newAddressRequests()["automatic"])
+}
+
+// Only the release of a block's home proves that the other affinities are out of date (INV-1).
+func TestReleaseOfAFormerHomeOpensNoLostBlock(t *testing.T) {
+	const cidr = "10.0.0.0/30"
+	w := smallWorld(t)
+	w.putAffinity("node-c", cidr, datastore.Affinity{State: datastore.Confirmed, Pool: "v4", BlockSeq: 1})
+	w.putAffinity("node-b", cidr, datastore.Affinity{State: datastore.Confirmed, Pool: "v4", BlockSeq: 2})
+	c, _ := w.guarded(Guard{})
+	w.recordOnNodeA(c)
+	w.create(nil, w.c.ReleaseHostAffinities(t.Context(), "node-c", false))
+	if got, err := w.attach(c, newAddressRequests()["automatic"]); !errors.Is(err, ErrExhausted) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+// The block's node may have more addresses than its pods report (INV-1).
+func TestActivationOpensNoLostBlockForAReport(t *testing.T) {
+	for _, tt := range []struct {
+		state       datastore.AffinityState
+		isUncertain bool
+		wantBlocks  int
+	}{{datastore.Confirmed, true, 0}, {datastore.Confirmed, false, 1}, {datastore.Pending, true, 1}} {
+		w := newWorld(t)
+		w.admitLater()
+		w.pool("v4", "10.0.0.0/29", size(30))
+		w.putAffinity("node-b", "10.0.0.4/30", datastore.Affinity{State: tt.state, Pool: "v4", BlockSeq: 1})
+		report := inUse("10.0.0.5", pod("node-b", "u1", "c1"))
+		report.IsUncertain = tt.isUncertain
+		c := New(w.mem.Store(), Options{Clock: w.clock, InUse: func(context.Context, []pool.Pool) (iter.Seq[Booking], error) {
+			return slices.Values([]Booking{report}), nil
+		}})
+		w.create(c.ReconcilePools(t.Context()))
+		if got := len(w.blocks()); got != tt.wantBlocks {
+			t.Errorf("%+v: %d blocks exist", tt, got)
+		}
+		w.mustAttach(pod("node-a", "u2", "c2"), 1, 0)
+	}
+}

@@ -81,7 +81,9 @@ func (c Cluster) find(ctx context.Context, pools []pool.Pool, listers ...lister)
 	return func(yield func(ipam.Booking) bool) {
 		for _, uses := range lists {
 			for u := range uses {
-				if _, isWanted := FindPool(pools, u.Addr); isWanted && !yield(u.Booking()) {
+				b := u.Booking()
+				b.IsUncertain = true // only the node knows
+				if _, isWanted := FindPool(pools, u.Addr); isWanted && !yield(b) {
 					return
 				}
 			}

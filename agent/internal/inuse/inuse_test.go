@@ -53,6 +53,9 @@ func find(t *testing.T, inUse ipam.InUseFunc, spec pool.Spec) (addrs []netip.Add
 		t.Fatal(err)
 	}
 	for b := range bookings {
+		if !b.IsUncertain {
+			t.Errorf("the record of %s could open a lost block", b.Addr)
+		}
 		addrs = append(addrs, b.Addr)
 	}
 	return addrs

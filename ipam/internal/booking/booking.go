@@ -38,7 +38,7 @@ type Booking struct {
 	// a new sequence, so a release that was planned before does nothing (INV-8).
 	Replaces uint64
 	// IsUncertain says that the owner may not use this address at all: the report can be forged, or may mean the
-	// same address in another address space. It has no effect, because the collector takes no address from an owner.
+	// same address in another address space. A pool's activation does not open a lost block for such a booking.
 	IsUncertain bool
 }
 

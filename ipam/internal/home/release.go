@@ -24,7 +24,7 @@ const (
 )
 
 // ReleaseAffinities tries to release all keys, and joins the errors (case R14). At the end it deletes the
-// blocks that have become unused, together with those in unused, so that it lists the affinities only once.
+// blocks that have become unused, together with those in unused, so that the number of lists does not grow with the keys.
 func (c Homes) ReleaseAffinities(
 	ctx context.Context, keys []datastore.AffinityKey, unused []records.BlockEntry, mustBeEmpty bool,
 ) error {
@@ -33,12 +33,16 @@ func (c Homes) ReleaseAffinities(
 		return err
 	}
 	var errs []error
+	released := map[netip.Prefix]uint64{}
 	for _, k := range keys {
 		if ctx.Err() != nil {
 			errs = append(errs, context.Cause(ctx))
 			break
 		}
-		e, err := c.releaseOneAffinity(ctx, v, k, mustBeEmpty)
+		e, wasHome, err := c.releaseOneAffinity(ctx, v, k, mustBeEmpty)
+		if wasHome {
+			released[k.CIDR] = e.Value.Seq
+		}
 		switch {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("release affinity of block %s from %s: %w", k.CIDR, k.Owner, err))
@@ -46,17 +50,37 @@ func (c Homes) ReleaseAffinities(
 			unused = append(unused, e)
 		}
 	}
+	errs = append(errs, c.deleteFormerAffinities(ctx, released))
 	_, err = c.DeleteUnusedBlocks(ctx, unused)
 	return errors.Join(append(errs, err)...)
 }
 
+// deleteFormerAffinities deletes the affinities that earlier homes still have for the blocks which were released at these
+// sequences. A host that takes over an empty block leaves one behind. Beside a block without a home it would count for
+// routes again, and close the block as a lost one.
+func (c Homes) deleteFormerAffinities(ctx context.Context, released map[netip.Prefix]uint64) error {
+	if len(released) == 0 {
+		return nil
+	}
+	all, err := c.Store.Affinities.List(ctx, datastore.Query{})
+	for _, a := range all {
+		if seq, ok := released[a.Key.CIDR]; ok && a.Value.State == datastore.Confirmed {
+			err = errors.Join(err, c.deleteAffinity(ctx, a.Key, seq))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("delete the affinities of former homes: %w", err)
+	}
+	return nil
+}
+
 // releaseOneAffinity removes the home k.Owner from its block, and then deletes the affinity. A recent
 // pending affinity stays if the block does not have that home yet. It returns the block as it is afterwards,
-// or the zero entry if there is no block or the affinity stays for that reason.
-func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datastore.AffinityKey, mustBeEmpty bool) (records.BlockEntry, error) {
+// or the zero entry if there is no block or the affinity stays for that reason. wasHome says that this call has removed the home.
+func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datastore.AffinityKey, mustBeEmpty bool) (_ records.BlockEntry, wasHome bool, _ error) {
 	seen, err := c.Store.Affinities.Get(ctx, k)
 	if err != nil && !errors.Is(err, datastore.ErrNotFound) {
-		return records.BlockEntry{}, fmt.Errorf("read affinity: %w", err)
+		return records.BlockEntry{}, false, fmt.Errorf("read affinity: %w", err)
 	}
 	namedHome := false // whether an attempt found the home's name in the block
 	e, err := c.Store.ChangeBlock(ctx, k.CIDR, nil, func(e records.BlockEntry) (block.Block, bool, error) {
@@ -83,12 +107,12 @@ func (c Homes) releaseOneAffinity(ctx context.Context, v *records.View, k datast
 	case errors.Is(err, datastore.ErrNotFound):
 		e = records.BlockEntry{}
 	case err != nil:
-		return e, err
+		return e, false, err
 	}
 	if seen.Value.State == datastore.Pending && !namedHome && !c.isAbandoned(seen.Value) {
-		return records.BlockEntry{}, nil // a request is about to create the block
+		return records.BlockEntry{}, false, nil // a request is about to create the block
 	}
-	return e, c.deleteAffinity(ctx, k, seq)
+	return e, namedHome && e.Value.Affinity.IsZero(), c.deleteAffinity(ctx, k, seq)
 }
 
 // DeleteUnusedBlocks deletes blocks that were just seen empty and without a home, and returns the CIDRs of
@@ -168,7 +192,7 @@ func (h *Home) giveUpBlock(ctx context.Context, cidr netip.Prefix, mustBeEmpty b
 	h.ForgetBlock(cidr)
 	ctx, cancel := h.Store.CleanupContext(ctx)
 	defer cancel()
-	if _, err := h.releaseOneAffinity(ctx, h.View, h.affinityKey(cidr), mustBeEmpty); err != nil && !errors.Is(err, failure.ErrBlockNotEmpty) {
+	if _, _, err := h.releaseOneAffinity(ctx, h.View, h.affinityKey(cidr), mustBeEmpty); err != nil && !errors.Is(err, failure.ErrBlockNotEmpty) {
 		h.Store.Log.WarnContext(ctx, "an unusable block could not be released; the collector will release it", "block", cidr, "node", h.Name(), "err", err)
 	}
 }

@@ -5,11 +5,13 @@ package pooladmin
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
 
 	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/booking"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -85,9 +87,40 @@ func (c Admin) recordInPools(
 	if len(bookings) == 0 {
 		return nil, nil, nil
 	}
+	lost, err := c.listLostBlocks(ctx, &ofPools, blocks)
+	if err != nil {
+		return nil, nil, err
+	}
+	bookings = slices.DeleteFunc(bookings, func(b booking.Booking) bool {
+		_, cidr, _ := ofPools.BlockOf(b.Addr)
+		return b.IsUncertain && lost[cidr]
+	})
 	v, err := c.Store.ReadView(ctx, datastore.Query{})
 	if err != nil {
 		return nil, nil, err
 	}
 	return bookings, booking.BookReported(ctx, c.Homes, v.Granted(pools), bookings), nil
+}
+
+// listLostBlocks returns the blocks of the pools that are missing or have no home, although a node has a confirmed
+// affinity. A record would open such a block, and only that node knows all its addresses in use. blocks may be late.
+func (c Admin) listLostBlocks(ctx context.Context, ofPools *records.View, blocks admission.Blocks) (map[netip.Prefix]bool, error) {
+	affinities, err := c.Store.Affinities.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list affinities: %w", err)
+	}
+	lost := map[netip.Prefix]bool{}
+	for _, a := range affinities {
+		cidr := a.Key.CIDR
+		_, isInPools := ofPools.PoolOf("", cidr)
+		if !isInPools || a.Key.Owner.Type != block.HostAffinity || a.Value.State != datastore.Confirmed || !blocks[cidr].Home.IsZero() {
+			continue
+		}
+		e, err := c.Store.Blocks.Get(ctx, cidr)
+		if err != nil && !errors.Is(err, datastore.ErrNotFound) {
+			return nil, fmt.Errorf("read block %s: %w", cidr, err)
+		}
+		lost[cidr] = e.Value.Affinity.IsZero()
+	}
+	return lost, nil
 }
