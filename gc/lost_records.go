@@ -34,7 +34,8 @@ type losses struct {
 	// an address in one such block.
 	nodes map[string]netip.Addr
 	// waiting are addresses of devices and tunnels that the last comparison could not record.
-	waiting []netip.Addr
+	waiting     []netip.Addr
+	wasCompared bool // a comparison has set waiting
 }
 
 // noteSign notes a sign that a range lacks records.
@@ -141,7 +142,7 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 // findUnrecorded returns the bookings for the wanted addresses that are in use and free. It notes those as waiting
 // that have another owner, or whose record would open a closed block.
 func (s *State) findUnrecorded(inUse iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
-	s.losses.waiting = slices.DeleteFunc(s.losses.waiting, wanted)
+	s.losses.waiting, s.losses.wasCompared = slices.DeleteFunc(s.losses.waiting, wanted), true
 	closed := s.listClosed(f)
 	for booking := range inUse {
 		if !wanted(booking.Addr) {

@@ -96,6 +96,7 @@ func (s *State) takeLosses() (due losses, pools []pool.Pool) {
 			pools = append(pools, p)
 		}
 	}
+	s.losses.wasCompared = s.losses.wasCompared || (len(due.ranges) > 0 && len(pools) == 0) // nothing can wait
 	return due, pools
 }
 

@@ -92,6 +92,9 @@ func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datast
 		Space: w.Store.Spaces.Name, Pools: slices.Collect(maps.Values(s.pools.items)), Reservations: slices.Collect(maps.Values(s.reservations.items)),
 		Loss: s.losses.signs.LossAt(time.Now()), Certain: slices.Clone(s.losses.waiting),
 	}
+	if w.InUse != nil && !s.losses.wasCompared { // The previous collector may have reserved them for devices or tunnels.
+		found.Certain = withheld.List(found.Reservations)
+	}
 	reports, isCurrent := s.listUnrecordedReports(w.facts, found.Pools)
 	if !isCurrent {
 		return found, nil, false

@@ -216,3 +216,27 @@ func TestClosedBlockDoesNotKeepADeletedPool(t *testing.T) {
 		}
 	})
 }
+
+// Only a comparison tells a new collector which devices and tunnels wait for a record (INV-1).
+func TestNewCollectorKeepsTheReservationUntilItHasCompared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		c.stop()
+		r := pool.Reservation{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.PrefixFrom(addrAt(1), 32)}}
+		_, err := c.store.Reservations.Create(t.Context(), r.Name, r)
+		c.must(err)
+		c.setFault(errNoAnswer)
+		c.startCollector()
+		after(time.Minute)
+		c.wantWithheld(addrAt(1))
+		c.setFault(nil)
+		after(time.Minute)
+		c.wantWithheld()
+
+		c.stop()
+		deleteAll(c, c.store.Pools) // so that there is nothing to compare
+		c.startCollector()
+		after(time.Minute)
+		c.wantWithheld()
+	})
+}
