@@ -70,7 +70,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
 	b := directNode{
-		name: name, stateDir: stateDir, space: c.AddressSpace,
+		name: name, stateDir: stateDir, space: c.AddressSpace, netns: c.Netns,
 		store: store.Store().Spaces, clock: store, facts: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
 		machine: machine{bootID: bootID, addrs: direct.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
 		permits: newRangeGuard(name, reader, reader.WholeNode, cfg).checkAddress,
@@ -90,6 +90,7 @@ type directNode struct {
 	name        string
 	stateDir    string
 	space       string // of the request's network
+	netns       string // the path of the request's network namespace
 	store       *datastore.Spaces
 	clock       clock.PassiveClock // of the store
 	facts       podrequest.Facts
@@ -115,7 +116,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		space := tables.Spaces.Name
 		books := &recovery.Bookkeeper{
 			Node: n.name, Space: space, Ledger: entries, Load: entries.Load,
-			ReadPod: n.readPod, HasOtherSandbox: n.machine.isUsedOutside,
+			ReadPod: n.readPod, IsLate: n.isLate, HasOtherSandbox: n.machine.isUsedOutside,
 		}
 		tables.Blocks = books.EndReleasedEntries(tables.Blocks, func(ctx context.Context) ([]netip.Addr, bool) { return n.machine.listOutside(ctx, 0) })
 		guard := n.newGuard(router, books)
@@ -141,6 +142,15 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		return listSpacesWithBlocks(ctx, n.store, n.name)
 	})
 	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service}
+}
+
+// isLate is a recovery.Bookkeeper.IsLate. The runtime removes the network namespace of a sandbox that it has given up.
+func (n directNode) isLate(ctx context.Context, _, other ledger.Entry) bool {
+	if _, err := n.machine.namespaceAt(n.netns); err == nil {
+		return false
+	}
+	onInterfaces, _ := n.machine.listOutside(ctx, 0)
+	return slices.ContainsFunc(onInterfaces, other.Has)
 }
 
 // newGuard returns the Guard of an address space. A pod from another plugin or an older version has no entry, and direct

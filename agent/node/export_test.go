@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -65,8 +64,8 @@ func (n SimulatedNode) describeMachine() machine {
 
 func (n SimulatedNode) lockFile() string { return filepath.Join(n.Dir, "lock") }
 
-// RemoveLedger makes the node look as if a version without a ledger had served its pods.
-func (n SimulatedNode) RemoveLedger() error { return os.RemoveAll(ledger.Dir(n.lockFile())) }
+// LedgerDir returns the directory of the ledger of a SimulatedNode with this Dir.
+func LedgerDir(dir string) string { return ledger.Dir(SimulatedNode{Dir: dir}.lockFile()) }
 
 // SimulatedAgent is the part of an Agent that allocates and releases the addresses of pods.
 type SimulatedAgent struct {
@@ -99,10 +98,10 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 	return SimulatedAgent{Backend: a.backend, Parts: append(a.listAllocatorParts(), writeJournal), NotePods: notePods}, err
 }
 
-// NewDirectMode returns the backend for one request on a network of the address space.
-func (n SimulatedNode) NewDirectMode(space string) agentapi.Backend {
+// NewDirectMode returns the backend for one request on a network of the address space. netns is its CNI_NETNS.
+func (n SimulatedNode) NewDirectMode(space, netns string) agentapi.Backend {
 	return directNode{
-		name: n.Name, stateDir: n.Dir, space: space, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
+		name: n.Name, stateDir: n.Dir, space: space, netns: netns, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
 		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), log: n.Log,
 	}.newBackend(direct.HostLock{Path: n.lockFile()}, delqueue.New(direct.QueueDir(n.Dir), n.Name, n.Log))
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rebuilt"
-	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -190,49 +189,6 @@ func (w *world) checkKeptAddress(u *use) {
 		isForSameInterface := s.Handle == now.Handle && s.Active.IfName == u.ifName && at.space == u.at.space && at.addr.Is4() == u.at.addr.Is4()
 		if at != u.at && s.Retained() && isForSameInterface && w.restores == 0 {
 			w.fail(takenSticky, at.addr.String(), "%s has got %s, although %s is %s", u.sandbox, u.at, at, describe(s))
-		}
-	}
-}
-
-// expectSticky fails unless a pod runs, and would keep all its addresses if it were deleted now.
-func (w *world) expectSticky(p pod) {
-	w.expectRunning(p)
-	for _, u := range w.judge.uses {
-		s := w.judge.records[u.at]
-		isRecordedInterface := func(i *iface) bool { return i.name == u.ifName && w.nameOf(i.network) == s.Active.Network }
-		if u.sandbox.pod.uid == p.uid && (!s.IsSticky() || s.Retained() || !slices.ContainsFunc(u.sandbox.interfaces, isRecordedInterface)) {
-			w.fail(takenSticky, u.at.addr.String(), "%s would lose %s, which is %s", u.sandbox, u.at, describe(s))
-		}
-	}
-}
-
-// expectRecorded fails unless a pod runs, and all its addresses are recorded for it.
-func (w *world) expectRecorded(p pod) {
-	w.expectRunning(p)
-	for _, u := range w.judge.uses {
-		if s := w.judge.records[u.at]; u.sandbox.pod.uid == p.uid && !u.isRecordedIn(s) {
-			w.fail(unrecorded, u.at.addr.String(), "%s has %s, which is %s", u.sandbox, u.at, describe(s))
-		}
-	}
-}
-
-func (w *world) expectRunning(p pod) {
-	if p.uid == "" || !w.isRunning(p) {
-		w.fail(waitingPod, p.name, "the script expects a pod that does not run")
-	}
-}
-
-// expectProtected fails unless a pod runs, and each of its addresses is recorded for it or withheld.
-func (w *world) expectProtected(p pod) {
-	w.expectRunning(p)
-	reservations, err := w.mem.Store().Spaces.Reservations.List(w.ctx, datastore.Query{})
-	w.must(err)
-	for _, u := range w.judge.uses {
-		isWithheld := slices.ContainsFunc(reservations, func(e datastore.Entry[string, pool.Reservation]) bool {
-			return e.Value.AddressSpace == u.at.space && withheld.IsListedIn(e.Value, u.at.addr)
-		})
-		if u.sandbox.pod.uid == p.uid && !isWithheld && !u.isRecordedIn(w.judge.records[u.at]) {
-			w.fail(unrecorded, u.at.addr.String(), "%s has %s, which is not withheld either", u.sandbox, u.at)
 		}
 	}
 }

@@ -35,13 +35,14 @@ type simNode struct {
 	boots        int
 	bootedAt     time.Time
 	workers      map[string]bool // the UIDs of the pods for which runPod runs
-	lacksLedger  bool            // the next agent finds no ledger
+	nextVersion  func() error    // unless nil, the next agent calls it before it starts
 	isOff        bool
 	isSilent     bool      // the kubelet does not reach the API server
 	slowUntil    time.Time // till then the kubelet is slow to report, and to stop pods
 	forgetUntil  time.Time // till then the runtime sends no DEL
 	isCollecting bool      // a CNI GC is under way, so no sandbox starts
 	sandboxes    []*sandbox
+	lastStopped  *sandbox // its DELs are over
 	agent        *process
 	backend      agentapi.Backend // of agent, once it serves
 	direct       *process
@@ -150,7 +151,7 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 		return true
 	})
 	for _, i := range templates[p.name].listInterfaces() {
-		if !n.add(s, i) {
+		if w.locked(func() { s.interfaces = append(s.interfaces, i) }); !n.add(s, i) {
 			return s, false
 		}
 	}
@@ -245,7 +246,7 @@ func (n *simNode) deleteAll(s *sandbox) {
 			sleep(w.ctx, 5*time.Second)
 		}
 	}
-	w.locked(func() { s.netns = 0 })
+	w.locked(func() { s.netns, n.lastStopped = 0, s })
 }
 
 func (n *simNode) dir() string { return filepath.Join(n.w.dir, n.name) }
@@ -282,10 +283,10 @@ func (n *simNode) startAgent() {
 			setup.Look, setup.NamespaceAt = nil, nil
 		}
 		w.locked(func() {
-			if n.lacksLedger {
-				w.must(setup.RemoveLedger())
+			if n.nextVersion != nil {
+				w.must(n.nextVersion())
 			}
-			n.lacksLedger = false
+			n.nextVersion = nil
 		})
 		agent, err := setup.NewAgent()
 		if err != nil {

@@ -37,10 +37,11 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 	if i.network == podNetwork && w.options.has("dual-stack") {
 		r.Num6 = 1
 	}
-	w.locked(func() { s.interfaces = append(s.interfaces, i) })
+	var netns string
+	w.locked(func() { netns = s.netnsPath() })
 	var reply agentapi.AddReply
 	began := time.Now()
-	by, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) (err error) {
+	by, err := n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
 		reply, err = b.Add(ctx, r)
 		return err
 	})
@@ -61,15 +62,31 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 	return isAdded
 }
 
+// netnsPath returns "" once the network namespace is gone. The caller holds the mutex, as for sendLateAdd.
+func (s *sandbox) netnsPath() string {
+	if s.netns == 0 {
+		return ""
+	}
+	return strconv.Itoa(s.netns)
+}
+
+// sendLateAdd sends an ADD for the sandbox that has stopped last, and the DEL with which the main plugin undoes it.
+func (n *simNode) sendLateAdd() {
+	if s := n.lastStopped; s != nil {
+		n.w.running.Go(func() {
+			n.add(s, s.interfaces[0])
+			_ = n.del(s, s.interfaces[0]) // the main plugin only logs it
+		})
+	}
+}
+
 // del sends the DEL of an interface, unless the runtime forgets it.
 func (n *simNode) del(s *sandbox, i *iface) error {
 	r := agentapi.DelRequest{AddressSpace: i.network.space}
 	r.Attachment, r.Pod = s.describe(i)
 	isForgotten := false
 	n.w.locked(func() {
-		if i.hadDel = true; s.netns != 0 {
-			r.Netns = strconv.Itoa(s.netns)
-		}
+		i.hadDel, r.Netns = true, s.netnsPath()
 		if isForgotten = s.losesDels || time.Now().Before(n.forgetUntil); !isForgotten {
 			n.w.note("DEL %s of %s in network namespace %s, which had %v", i.name, s, cmp.Or(r.Netns, "none"), i.addrs)
 		}
@@ -77,7 +94,7 @@ func (n *simNode) del(s *sandbox, i *iface) error {
 	if isForgotten {
 		return nil
 	}
-	_, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, r) })
+	_, err := n.serve(r.AddressSpace, r.Netns, func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, r) })
 	if err == nil && r.Netns != "" {
 		isQueued, errQueue := delqueue.New(direct.QueueDir(n.dir()), n.name, n.w.newLog("judge")).Has(r.Attachment)
 		n.w.locked(func() {
@@ -100,7 +117,7 @@ func (n *simNode) checkSandboxes() {
 			r := agentapi.CheckRequest{Addrs: i.addrs, AddressSpace: i.network.space}
 			r.Attachment, _ = s.describe(i)
 			w.running.Go(func() {
-				_, err := n.serve(r.AddressSpace, func(ctx context.Context, b agentapi.Backend) error { return b.Check(ctx, r) })
+				_, err := n.serve(r.AddressSpace, "", func(ctx context.Context, b agentapi.Backend) error { return b.Check(ctx, r) })
 				if err != nil && agentapi.AsError(err).Code == agentapi.CodeMismatch {
 					w.locked(func() { w.noteMismatch(s, err) })
 				}
@@ -126,15 +143,15 @@ func (n *simNode) collectGarbage() {
 	n.w.running.Go(func() {
 		for _, on := range []*network{podNetwork, lanNetwork, railNetwork, blueNetwork} {
 			r := agentapi.GCRequest{Network: n.w.nameOf(on), Valid: valid}
-			_, _ = n.serve(on.space, func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
+			_, _ = n.serve(on.space, "", func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
 		}
 		n.w.change(func() { n.isCollecting = false })
 	})
 }
 
 // serve passes a request to the agent, or without one to direct mode. It returns the process that has served it.
-func (n *simNode) serve(space string, request func(context.Context, agentapi.Backend) error) (*process, error) {
-	p, backend, leave := n.chooseBackend(space)
+func (n *simNode) serve(space, netns string, request func(context.Context, agentapi.Backend) error) (*process, error) {
+	p, backend, leave := n.chooseBackend(space, netns)
 	if p == nil {
 		return nil, memstore.ErrCrashed
 	}
@@ -149,7 +166,7 @@ func (n *simNode) serve(space string, request func(context.Context, agentapi.Bac
 }
 
 // chooseBackend waits for the agent, or for the host lock. It returns nil if the run ends first.
-func (n *simNode) chooseBackend(space string) (p *process, backend agentapi.Backend, leave func()) {
+func (n *simNode) chooseBackend(space, netns string) (p *process, backend agentapi.Backend, leave func()) {
 	w := n.w
 	for w.await(w.ctx, func() bool { return !n.agent.isAlive() || n.backend != nil }) {
 		w.locked(func() {
@@ -169,7 +186,7 @@ func (n *simNode) chooseBackend(space string) (p *process, backend agentapi.Back
 					p.kill()
 				}
 			})
-			return p, n.describe(p).NewDirectMode(space), func() { p.kill(); <-n.hostLock }
+			return p, n.describe(p).NewDirectMode(space, netns), func() { p.kill(); <-n.hostLock }
 		case <-time.After(100 * time.Millisecond): // an agent may have started
 		}
 	}

@@ -168,7 +168,9 @@ var stepKinds = []stepKind{
 		}
 		w.revive(n)
 	}},
-	{"upgrade", 0, false, []argument{aNode}, func(w *world, a []string) { w.kill(a[0]); w.nodes[a[0]].lacksLedger = true; w.start(a[0]) }},
+	{"roll-back", 4, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].changeVersion(rollBack) }},
+	{"upgrade", 4, true, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].changeVersion(upgrade) }},
+	{"late-add", 0, true, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].sendLateAdd() }},
 	{"out-of-service", 1, true, []argument{aNode}, func(w *world, a []string) {
 		if w.nodes[a[0]].isOff && w.objects.nodes[a[0]] == gc.Silent {
 			w.editObjects(func(o *objects) { o.nodes[a[0]] = gc.OutOfService })
@@ -226,6 +228,7 @@ var stepKinds = []stepKind{
 	{"copy", 1, true, []argument{aPod, aPod, aNode}, func(w *world, a []string) { w.createCopy(a[0], w.objects.pods[a[1]], a[2]) }},
 	{"expect-running", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRunning(w.objects.pods[a[0]]) }},
 	{"expect-protected", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectProtected(w.objects.pods[a[0]]) }},
+	{"expect-closed", 0, false, []argument{aNode}, func(w *world, a []string) { w.expectClosed(a[0]) }},
 	{"forge", 1, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
 	{"expect-sticky", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectSticky(w.objects.pods[a[0]]) }},
 	{"expect-recorded", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRecorded(w.objects.pods[a[0]]) }},
@@ -256,6 +259,12 @@ func findStep(words []string) (stepKind, error) {
 	return stepKind{}, fmt.Errorf("%s is no step: use one of %v", words[0], names)
 }
 
+// A random script has only one of these groups, because nothing can rebuild a record that is lost before it has an entry.
+var (
+	versionSteps = []string{"roll-back", "upgrade"}
+	lossSteps    = []string{"lose", "lose-one", "restore", "restore-records"}
+)
+
 // drawScript returns the script of a seed. It uses only some of the kinds of steps, pods and nodes. Otherwise frequent
 // faults would hide the states that need calm, and two steps would rarely meet at one pod.
 func drawScript(seed uint64) script {
@@ -267,8 +276,12 @@ func drawScript(seed uint64) script {
 		isRare[value] = r.IntN(2) == 0
 	}
 	var bag []stepKind
+	always, never := []string{"create"}, versionSteps
+	if r.IntN(4) == 0 {
+		always, never = append(always, versionSteps...), lossSteps
+	}
 	for _, k := range stepKinds {
-		if k.name == "create" || r.IntN(2) == 0 {
+		if slices.Contains(always, k.name) || (!slices.Contains(never, k.name) && r.IntN(2) == 0) {
 			bag = append(bag, slices.Repeat([]stepKind{k}, k.weight)...)
 		}
 	}

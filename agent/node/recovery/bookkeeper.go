@@ -33,8 +33,8 @@ type Bookkeeper struct {
 	ReadPod func(ctx context.Context, namespace, name string) (kube.PodState, error)
 	// ListReports, unless nil, returns the reports that withhold addresses of a block.
 	ListReports func(context.Context, blockQuery) ([]withheld.Report, error)
-	// IsReady, unless nil, reports whether the runtime shows that a sandbox runs.
-	IsReady func(ctx context.Context, containerID string) bool
+	// IsLate reports whether the runtime has given up the sandbox of an ADD for that of other, an entry of the same pod.
+	IsLate func(ctx context.Context, add, other ledger.Entry) bool
 	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
 	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
 }
@@ -121,14 +121,10 @@ func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launch
 	return ledger.EntryOf(space, o)
 }
 
-// checkNotLate fails an ADD that would take the addresses of a running sandbox of its pod. The kubelet stops a sandbox
-// before it creates the next one, so such an ADD is for a sandbox that the runtime has given up.
+// checkNotLate fails an ADD that would take the addresses of a later sandbox of its pod, because its DEL would free them.
 func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry) error {
-	if b.IsReady == nil {
-		return nil
-	}
 	for _, other := range b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }) {
-		if other.ContainerID != e.ContainerID && b.IsReady(ctx, other.ContainerID) {
+		if other.ContainerID != e.ContainerID && b.IsLate(ctx, e, other) {
 			return fmt.Errorf("the pod runs in the sandbox %.13s, which keeps its addresses until it stops", other.ContainerID)
 		}
 	}

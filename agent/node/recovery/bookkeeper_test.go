@@ -57,17 +57,24 @@ func TestAddFailsWithoutItsEntry(t *testing.T) {
 	}
 }
 
-func TestAddTakesNothingFromARunningSandbox(t *testing.T) {
-	s := newSpace(t)
-	s.sandboxes = ready("u1")
-	must(t, s.add(sandboxOwner("u1"), addr2), s.add(sandboxOwner("u1")))
-	if s.add(nextSandbox()) == nil {
-		t.Error("the ADD has succeeded")
+func TestLateAddTakesNothing(t *testing.T) {
+	for name, prove := range map[string]func(testSpace){
+		"the other sandbox runs":    func(s testSpace) { s.sandboxes = ready("u1") },
+		"its sandbox has had a DEL": func(s testSpace) { s.hadDel = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSpace(t)
+			prove(s)
+			must(t, s.add(sandboxOwner("u1"), addr2), s.add(sandboxOwner("u1")))
+			if s.add(nextSandbox()) == nil {
+				t.Error("the ADD has succeeded")
+			}
+			s.wantHolders(addr2, "u1", "u1")
+			s.sandboxes, s.hadDel = ready(), false
+			must(t, s.add(nextSandbox()))
+			s.wantHolders(addr2, "next", "next")
+		})
 	}
-	s.wantHolders(addr2, "u1", "u1")
-	s.sandboxes = ready()
-	must(t, s.add(nextSandbox()))
-	s.wantHolders(addr2, "next", "next")
 }
 
 func reserve(s testSpace) {

@@ -63,7 +63,7 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.Books = &Bookkeeper{
 		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger,
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
-		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsReady: s.isReady, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
+		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsLate: s.isLate, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
 	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.newGuard(o.IsUsedByPeer)
 	s.IPAM = ipam.New(Supervise(s.Cache.Store()), o.Client)
@@ -171,8 +171,10 @@ func (s *Space) listWithheld(ctx context.Context, cidr netip.Prefix, uid string)
 	return slices.Concat(addrs, s.adopter.pools.listWithheld(), s.adopter.listConflictsOfDevices()), err
 }
 
-func (s *Space) isReady(ctx context.Context, containerID string) bool {
-	return s.adopter.listSandboxes(ctx)[containerID].Ready
+// isLate is Bookkeeper.IsLate. The kubelet stops a sandbox, with a DEL, before it creates the next one.
+func (s *Space) isLate(ctx context.Context, add, other ledger.Entry) bool {
+	agent := s.node.agent
+	return agent.Requests.HadDel(add.Owner(agent.Node)) || s.adopter.listSandboxes(ctx)[other.ContainerID].Ready
 }
 
 // waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
