@@ -176,8 +176,8 @@ func TestEnded(t *testing.T) {
 		t.Error("it does not know the sandbox and the pod of a DEL, or takes others for them")
 	}
 	other := owner(attachment("c2"), agentapi.Pod{})
-	if e.forget(attachment("c3"), "u1"); !e.hadDel(sandbox) || e.hadDel(pod) || !e.hadDel(other) {
-		t.Error("a pod that has a sandbox again is taken for ended, or the DEL of another sandbox is forgotten")
+	if e.forget(attachment("c3"), "u1"); e.hadDel(sandbox) || e.hadDel(pod) || !e.hadDel(other) {
+		t.Error("a pod that has a sandbox again is taken for ended, or another's DEL is forgotten")
 	}
 	if e.forget(attachment("c2"), ""); e.hadDel(other) { // the runtime passes no UID (INV-1)
 		t.Error("a sandbox that has addresses again is taken for ended")

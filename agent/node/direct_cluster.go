@@ -116,7 +116,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		space := tables.Spaces.Name
 		books := &recovery.Bookkeeper{
 			Node: n.name, Space: space, Ledger: entries, Load: entries.Load,
-			ReadPod: n.readPod, IsLate: n.isLate, HasOtherSandbox: n.machine.isUsedOutside,
+			ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
 		}
 		tables.Blocks = books.EndReleasedEntries(tables.Blocks, func(ctx context.Context) ([]netip.Addr, bool) { return n.machine.listOutside(ctx, 0) })
 		guard := n.newGuard(router, books)
@@ -144,8 +144,8 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service}
 }
 
-// isLate is a recovery.Bookkeeper.IsLate. The runtime removes the network namespace of a sandbox that it has given up.
-func (n directNode) isLate(ctx context.Context, _, other ledger.Entry) bool {
+// isCurrent is a recovery.Bookkeeper.IsCurrent. The runtime removes the network namespace of a sandbox that it has given up.
+func (n directNode) isCurrent(ctx context.Context, other ledger.Entry) bool {
 	if _, err := n.machine.namespaceAt(n.netns); err == nil {
 		return false
 	}

@@ -101,12 +101,12 @@ func (e *servedDels) remove(d *servedDel) {
 	e.byPod.remove(d.request.Pod.UID, d)
 }
 
-// forget removes the DELs of an attachment that has addresses again. The other DELs of its pod then count only for their own sandboxes.
+// forget removes the DELs of an attachment that has addresses again, and the DELs of its pod.
 func (e *servedDels) forget(a agentapi.Attachment, podUID string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, d := range e.byPod[podUID] {
-		d.certain, d.mayHaveRun = false, false
+	for _, d := range slices.Clone(e.byPod[podUID]) {
+		e.remove(d)
 	}
 	for _, d := range slices.Clone(e.byContainer[a.ContainerID]) {
 		if d.request.Attachment == a {

@@ -186,7 +186,7 @@ func (all *spaces) requestSearch() {
 func (all *spaces) invalidate() {
 	for _, s := range all.list() {
 		s.recovery.Cache.Invalidate()
-		s.recovery.SuspectLoss()
+		s.recovery.NoteOtherWriter()
 	}
 	all.requestSearch()
 }

@@ -42,8 +42,9 @@ type Cluster interface {
 
 // sandboxChecker is a Cluster that knows which sandboxes of the node have which addresses.
 type sandboxChecker interface {
-	// BeginDel is called before a DEL asks the store.
+	// BeginDel is called before a DEL asks the store, and FinishDel afterwards, whatever the result.
 	BeginDel(r agentapi.DelRequest) error
+	FinishDel(r agentapi.DelRequest)
 	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
 	// BeginGC is BeginDel for a GC. It returns the attachments whose records must stay although they are not valid.
 	BeginGC(ctx context.Context, r agentapi.GCRequest) ([]block.Attachment, error)
@@ -264,6 +265,7 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 		if err := checker.BeginDel(r); err != nil {
 			return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
 		}
+		defer checker.FinishDel(r)
 	}
 	var had []netip.Addr
 	err := s.forEachService(ctx, &r, func(space *Service) error {

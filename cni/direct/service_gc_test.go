@@ -54,6 +54,7 @@ func TestGCKeepsWhatMayStillBeUsed(t *testing.T) {
 }
 
 func (c stillUsedCluster) BeginDel(agentapi.DelRequest) error { return c.err }
+func (stillUsedCluster) FinishDel(agentapi.DelRequest)        {}
 
 // An entry that outlived its DEL would bring the record back, so the DEL fails and is repeated (INV-3).
 func TestDelReleasesNothingIfItCannotBegin(t *testing.T) {
@@ -63,5 +64,25 @@ func TestDelReleasesNothingIfItCannotBegin(t *testing.T) {
 	_, err := s.Release(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")})
 	if got := held(t, mem); err == nil || len(got) != 1 {
 		t.Errorf("DEL: %v, and the store has %v", err, got)
+	}
+}
+
+// finishingCluster counts the calls of FinishDel.
+type finishingCluster struct {
+	stillUsedCluster
+	finished int
+}
+
+func (c *finishingCluster) FinishDel(agentapi.DelRequest) { c.finished++ }
+
+// The sandbox of a DEL has ended even if the store does not answer, so a later ADD for it is late (INV-2).
+func TestFailedDelIsFinishedToo(t *testing.T) {
+	s, _, _ := service(t)
+	cluster := &finishingCluster{}
+	s.Cluster = cluster
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := s.Release(ctx, agentapi.DelRequest{Attachment: attachment("c1")}); err == nil || cluster.finished != 1 {
+		t.Errorf("DEL: %v, and %d calls", err, cluster.finished)
 	}
 }

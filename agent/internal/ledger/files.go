@@ -4,6 +4,7 @@ package ledger
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,11 +31,13 @@ func ReadBootID() (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
-// fileName is a hash, because the fields of a key can be long, and can have any character.
-func (k Key) fileName() string {
+// hash stands for k on the disk, because its fields can be long, and can have any character.
+func (k Key) hash() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q%q%q%q", k.Space, k.Network, k.ContainerID, k.IfName))
-	return fmt.Sprintf("%x.json", sum[:16])
+	return hex.EncodeToString(sum[:16])
 }
+
+func (k Key) fileName() string { return k.hash() + ".json" }
 
 var errDamaged = errors.New("the entry is damaged")
 
@@ -61,11 +64,11 @@ func (l *Ledger) readFile(file fs.DirEntry) (Entry, error) {
 	return parseEntry(file.Name(), text)
 }
 
-// readFiles returns the entries of this boot, and removes all other files.
+// readFiles returns the entries of this boot, and removes damaged ones and those of other boots.
 func (l *Ledger) readFiles() (entries []Entry, err error) {
 	boots, _ := os.ReadDir(filepath.Dir(l.dir)) // the next read reports the error
 	for _, boot := range boots {
-		if dir := filepath.Join(filepath.Dir(l.dir), boot.Name()); dir != l.dir {
+		if dir := l.pathBesideBoots(boot.Name()); boot.IsDir() && dir != l.dir {
 			_ = os.RemoveAll(dir) // it is never read
 		}
 	}

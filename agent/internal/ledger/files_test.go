@@ -160,3 +160,18 @@ func TestRebootRemovesOnlyTheEntries(t *testing.T) {
 	_, err := os.Stat(lock)
 	must(t, err)
 }
+
+func TestEndedAttachmentsAreKnownForAWhile(t *testing.T) {
+	dir := t.TempDir()
+	l, replaced, running, deleted := load(t, dir, "1"), entry("a", "a1", 1), entry("a", "a2", 1), entry("b", "b1", 2)
+	l.NoteEnded(deleted.Attachment())
+	must(t, errors.Join(l.Put(replaced), l.Put(running)))
+	for fullFiles, want := range []bool{true, true, false} {
+		l = load(t, dir, "2")
+		if l.HasEnded(deleted.Attachment()) != want || l.HasEnded(replaced.Attachment()) != want || l.HasEnded(running.Attachment()) {
+			t.Errorf("after %d full files, the ended attachments must be known: %t", fullFiles, want)
+		}
+		must(t, os.Truncate(l.pathBesideBoots(endedName), maxEndedSize))
+		l.NoteEnded(entry("c", "c1", 3).Attachment())
+	}
+}

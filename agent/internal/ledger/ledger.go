@@ -110,7 +110,13 @@ func (l *Ledger) Put(e Entry) error {
 	if err := l.write(e); err != nil { // first, so that no kill leaves an address without an entry
 		return err
 	}
-	return l.end(func(old Entry) bool { return old.IsReplacedBy(e) })
+	return l.end(func(old Entry) bool {
+		isReplaced := old.IsReplacedBy(e)
+		if isReplaced && old.ContainerID != e.ContainerID {
+			l.noteEnded(old.Attachment())
+		}
+		return isReplaced
+	})
 }
 
 // PutMissing writes an entry that comes from records, unless it would contradict or replace another entry. The records of

@@ -33,8 +33,8 @@ type Bookkeeper struct {
 	ReadPod func(ctx context.Context, namespace, name string) (kube.PodState, error)
 	// ListReports, unless nil, returns the reports that withhold addresses of a block.
 	ListReports func(context.Context, blockQuery) ([]withheld.Report, error)
-	// IsLate reports whether the runtime has given up the sandbox of an ADD for that of other, an entry of the same pod.
-	IsLate func(ctx context.Context, add, other ledger.Entry) bool
+	// IsCurrent reports whether the node shows that the pod of an ADD runs in the sandbox of other, and not in that of the ADD.
+	IsCurrent func(ctx context.Context, other ledger.Entry) bool
 	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
 	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
 }
@@ -90,7 +90,7 @@ func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachF
 		e := newEntry(b.Space, r.Owner, keeper, pod.Launcher)
 		who := &applicant{entry: e, static: r.Addrs}
 		ctx = context.WithValue(ctx, applicantKey{}, who)
-		if err := b.checkNotLate(ctx, e); err != nil {
+		if err := b.checkNotLate(ctx, e, b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) })...); err != nil {
 			return none, err
 		}
 		accept := r.Accept
@@ -122,9 +122,13 @@ func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launch
 }
 
 // checkNotLate fails an ADD that would take the addresses of a later sandbox of its pod, because its DEL would free them.
-func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry) error {
-	for _, other := range b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }) {
-		if other.ContainerID != e.ContainerID && b.IsLate(ctx, e, other) {
+// The kubelet stops a sandbox before it creates the next one, so such an ADD is for one that the runtime has given up.
+func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry, others ...ledger.Entry) error {
+	for _, other := range others {
+		if !other.IsReplacedBy(e) || other.ContainerID == e.ContainerID || other.ContainerID == "" {
+			continue
+		}
+		if (b.Ledger.HasEnded(e.Attachment()) && !b.Ledger.HasEnded(other.Attachment())) || b.IsCurrent(ctx, other) {
 			return fmt.Errorf("the pod runs in the sandbox %.13s, which keeps its addresses until it stops", other.ContainerID)
 		}
 	}
@@ -193,7 +197,8 @@ func (b *Bookkeeper) IsKeptFromApplicant(ctx context.Context, h ipam.Holding, is
 	if err := b.Ledger.CheckFree(e, h.Addr); err != nil || b.hasAlready(e, h.Addr) {
 		return false, err
 	}
-	err := cmp.Or(b.checkNotReported(ctx, e, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, h.Addr))
+	errLate := b.checkNotLate(ctx, e, entryOfRecord(b.Space, h.Active, h)) // its sandbox may be older than the ledger
+	err := cmp.Or(errLate, b.checkNotReported(ctx, e, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, h.Addr))
 	if errors.Is(err, errWithheld) && !isNeeded {
 		return true, nil
 	}
@@ -208,6 +213,11 @@ func (b *Bookkeeper) BeginDel(r agentapi.DelRequest) error {
 	return b.endEntries(r.Attachment)
 }
 
+// FinishDel notes that an attachment has ended. That comes last, because hidesEntry needs to know whether it had before.
+func (b *Bookkeeper) FinishDel(r agentapi.DelRequest) {
+	b.Ledger.NoteEnded(block.Attachment(r.Attachment))
+}
+
 func (b *Bookkeeper) endEntries(a agentapi.Attachment) error {
 	return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
 }
@@ -220,7 +230,8 @@ func (b *Bookkeeper) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h i
 
 // hidesEntry reports whether a sandbox has the address of h, and h does not name it.
 func (b *Bookkeeper) hidesEntry(h ipam.Holding) bool {
-	return b.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == b.Space && !h.Holds(e.Attachment()) })
+	hidden := b.Ledger.Select(func(e ledger.Entry) bool { return e.Space == b.Space && e.Has(h.Addr) && !h.Holds(e.Attachment()) })
+	return slices.ContainsFunc(hidden, func(e ledger.Entry) bool { return !isOutdated(b.Ledger, b.Node, e, []ipam.Holding{h}) })
 }
 
 // BeginGC ends the entries that are not valid, and returns the attachments whose records must stay all the same.
@@ -231,6 +242,9 @@ func (b *Bookkeeper) BeginGC(ctx context.Context, r agentapi.GCRequest) (kept []
 	isStale := func(e ledger.Entry) bool {
 		// A guessed network may be the wrong one, whose list would lack a valid sandbox.
 		return e.Network == r.Network && !e.IsGuess && !slices.Contains(r.Valid, agentapi.Attachment(e.Attachment()))
+	}
+	for _, e := range b.Ledger.Select(isStale) {
+		b.Ledger.NoteEnded(e.Attachment())
 	}
 	if err := b.Ledger.End(isStale); err != nil {
 		return nil, err

@@ -59,18 +59,24 @@ func TestAddFailsWithoutItsEntry(t *testing.T) {
 
 func TestLateAddTakesNothing(t *testing.T) {
 	for name, prove := range map[string]func(testSpace){
-		"the other sandbox runs":    func(s testSpace) { s.sandboxes = ready("u1") },
-		"its sandbox has had a DEL": func(s testSpace) { s.hadDel = true },
+		"the other sandbox runs": func(s testSpace) { s.sandboxes = ready("u1") },
+		"its sandbox has had a DEL": func(s testSpace) {
+			s.Books.FinishDel(delOf("next"))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSpace(t)
 			prove(s)
 			must(t, s.add(sandboxOwner("u1"), addr2), s.add(sandboxOwner("u1")))
-			if s.add(nextSandbox()) == nil {
-				t.Error("the ADD has succeeded")
+			for _, entry := range []string{"u1", ""} {
+				if s.add(nextSandbox()) == nil {
+					t.Error("the ADD has succeeded")
+				}
+				s.wantHolders(addr2, "u1", entry)
+				must(t, s.Books.Ledger.End(isAny))
 			}
-			s.wantHolders(addr2, "u1", "u1")
-			s.sandboxes, s.hadDel = ready(), false
+			s.sandboxes = ready()
+			s.Books.FinishDel(delOf("u1"))
 			must(t, s.add(nextSandbox()))
 			s.wantHolders(addr2, "next", "next")
 		})
@@ -91,7 +97,8 @@ func TestCollectorWithholdsAStaticAddressOnlyFromOthers(t *testing.T) {
 	}
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 	must(t, s.add(sandboxOwner("u1"), addr2), s.add(nextSandbox(), addr2), s.Books.Ledger.End(isAny))
-	if err := s.add(sandboxOwner("u1"), addr2); !errors.Is(err, errWithheld) {
+	third := with(nextSandbox(), func(o *block.Owner) { o.ContainerID = "third" })
+	if err := s.add(third, addr2); !errors.Is(err, errWithheld) {
 		t.Errorf("its own report is recorded, and so not the reason: got %v", err)
 	}
 }
@@ -138,7 +145,9 @@ func delOf(uid string) agentapi.DelRequest {
 func TestDelAndGCKeepTheAddressOfAnotherEntry(t *testing.T) {
 	s := newSpace(t)
 	b := s.Books
-	must(t, s.add(sandboxOwner("u1"), addr2), b.BeginDel(delOf("u1")), b.Ledger.Put(entryOf("u2", "10.0.0.2")), b.BeginDel(delOf("u1")))
+	must(t, s.add(sandboxOwner("u1"), addr2), b.BeginDel(delOf("u1")))
+	b.FinishDel(delOf("u1"))
+	must(t, b.Ledger.Put(entryOf("u2", "10.0.0.2")), b.BeginDel(delOf("u1")))
 	for _, step := range []struct {
 		gc     agentapi.GCRequest
 		isKept bool

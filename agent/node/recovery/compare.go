@@ -56,6 +56,8 @@ type adopter struct {
 
 	// signs counts the signs of a loss, of which the agent's start is the first.
 	signs atomic.Uint64
+	// mayHaveOutdated says that another process may have served the node since the last search for outdated entries.
+	mayHaveOutdated atomic.Bool
 	// The next two fields belong to the comparisons. mayBeLost has the findings that have lasted since a sign of a
 	// loss. Any other record has gone because somebody has released it.
 	surveyedSigns uint64
@@ -103,6 +105,7 @@ func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.
 	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	a.suspectLoss()
+	a.mayHaveOutdated.Store(true)
 	return a
 }
 
@@ -251,8 +254,12 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	}
 	defer leave()
 	s.signs = a.signs.Load()
+	entries := a.Ledger.Select(func(e ledger.Entry) bool { return e.Space == a.name }) // held may lack the records of later ones
 	held, err := a.ipam.HostHoldings(ctx, a.Node)
 	if err != nil {
+		return s, err
+	}
+	if err := a.endOutdatedEntries(entries, held, s); err != nil {
 		return s, err
 	}
 	if err := a.Spaces.OpenUsed(ctx); kube.IsOutage(err) { // a space that the API server refuses must not stop this one

@@ -86,17 +86,9 @@ func (v evidence) decide() verdict {
 	return reportConflict
 }
 
-// wasReleased reports whether the record proves that the address was taken from the entry's sandbox: it cools down from
-// just that allocation, or a version without a ledger has since given it to another sandbox of this node.
-//
-// In another block of that name a later record proves less: the entry's block was emptied, or it was lost.
+// wasReleased reports whether the address cools down from just the entry's allocation.
 func (v evidence) wasReleased() bool {
-	s, isSameBlock := v.record.Slot, v.record.BlockUID == v.address.BlockUID
-	if s.State == block.Cooling {
-		return isSameBlock && s.Seq == v.address.Seq
-	}
-	isOfLaterSandbox := s.Type == block.Workload && s.Active.Node == v.node && rebuilt.ProvesSpace(s, s.Active) && s.Seq > v.address.Seq
-	return isOfLaterSandbox && (isSameBlock || !v.seemsToRun())
+	return v.record.State == block.Cooling && v.record.BlockUID == v.address.BlockUID && v.record.Seq == v.address.Seq
 }
 
 // seemsToRun reports whether the runtime shows that the entry's sandbox runs, or else nothing speaks against it. An entry

@@ -26,7 +26,7 @@ func TestEntryUndoesAReleaseOnlyIfItsSandboxRuns(t *testing.T) {
 // The ADD of the recorded sandbox may be about to replace the entry.
 func TestRecordIsNotReplacedDuringItsRequest(t *testing.T) {
 	s := newSpace(t)
-	s.SuspectLoss()
+	s.adopter.suspectLoss()
 	must(t, s.book(addr2, slotOf(nextSandbox())), s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
 	s.inFlight, s.pods = "next", []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 	if err := s.compare(); !errors.Is(err, errPostponed) || s.Ready.IsShut() {

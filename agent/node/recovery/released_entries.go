@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -54,8 +55,8 @@ func (s *Space) hasOrphan() bool {
 // BlockTable has the blocks of a store.
 type BlockTable = datastore.Table[netip.Prefix, block.Block]
 
-// EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. The table looks for such entries
-// whenever an ADD reads the node's blocks. look returns the addresses in the node's containers, and whether these are all.
+// EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. The table looks for such entries,
+// and for outdated ones, whenever an ADD reads the node's blocks. look returns the addresses in the node's containers, and whether these are all.
 func (b *Bookkeeper) EndReleasedEntries(blocks BlockTable, look func(context.Context) ([]netip.Addr, bool)) BlockTable {
 	return comparedTable{blocks, b, look}
 }
@@ -72,28 +73,25 @@ func (t comparedTable) List(ctx context.Context, q datastore.Query) ([]datastore
 	if err != nil || q.Node != t.books.Node || ctx.Value(applicantKey{}) == nil {
 		return blocks, err
 	}
-	unrecorded := t.books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == t.books.Space && !hasAnyRecord(e, blocks) })
+	var held []ipam.Holding
+	for _, b := range blocks {
+		held = append(held, ipam.HoldingsIn(b, q.Node)...)
+	}
+	unrecorded := t.books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == t.books.Space && lacksAllRecords(e, held) })
 	if len(unrecorded) == 0 {
 		return blocks, nil
 	}
 	onInterfaces, isComplete := t.look(ctx)
+	unexplained := slices.DeleteFunc(slices.Clone(onInterfaces), func(addr netip.Addr) bool {
+		return slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == addr })
+	})
 	for _, e := range unrecorded {
-		if isComplete && t.books.hasEnded(ctx, e, onInterfaces) {
+		hasSuccessor := !slices.ContainsFunc(unexplained, e.Has) && isOutdated(t.books.Ledger, q.Node, e, held)
+		if hasSuccessor || (isComplete && t.books.hasEnded(ctx, e, onInterfaces)) {
 			err = errors.Join(err, t.books.endEntries(agentapi.Attachment(e.Attachment())))
 		}
 	}
 	return blocks, err
-}
-
-func hasAnyRecord(e ledger.Entry, blocks []datastore.Entry[netip.Prefix, block.Block]) bool {
-	for _, b := range blocks {
-		for _, a := range e.Addresses {
-			if slot, _ := b.Value.Slot(a.Addr); isRecorded(e, slot) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // hasEnded reports whether no network namespace has an address of e, and its pod is gone or has ended.

@@ -69,7 +69,7 @@ func TestOutdatedEntryTakesNoNewerRecord(t *testing.T) {
 			s := newSpace(t)
 			must(t, s.Books.Ledger.Put(launcherEntry()), s.book(addr2, record))
 			outdate(s)
-			s.SuspectLoss()
+			s.adopter.suspectLoss()
 			must(t, s.compare())
 			if got := s.readRecord(addr2); got.Active != record.Active || got.Alternate.HasPod() {
 				t.Errorf("%s: a record of type %s has become %+v", name, record.Type, got.Slot)

@@ -63,7 +63,7 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.Books = &Bookkeeper{
 		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger,
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
-		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsLate: s.isLate, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
+		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsCurrent: s.isReady, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
 	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.newGuard(o.IsUsedByPeer)
 	s.IPAM = ipam.New(Supervise(s.Cache.Store()), o.Client)
@@ -100,7 +100,7 @@ func (s *Space) watchForLosses(o warm.Options) warm.Options {
 		// A watch that starts again repeats the pools. That may be the only sign of a restore, if this node has lost nothing.
 		if last, isKnown := seen[p.Name]; isKnown && last == p.Status {
 			s.others.noteSign(withheld.SuspectedLoss)
-			s.SuspectLoss()
+			s.adopter.suspectLoss()
 		}
 		seen[p.Name] = p.Status
 	}
@@ -171,10 +171,8 @@ func (s *Space) listWithheld(ctx context.Context, cidr netip.Prefix, uid string)
 	return slices.Concat(addrs, s.adopter.pools.listWithheld(), s.adopter.listConflictsOfDevices()), err
 }
 
-// isLate is Bookkeeper.IsLate. The kubelet stops a sandbox, with a DEL, before it creates the next one.
-func (s *Space) isLate(ctx context.Context, add, other ledger.Entry) bool {
-	agent := s.node.agent
-	return agent.Requests.HadDel(add.Owner(agent.Node)) || s.adopter.listSandboxes(ctx)[other.ContainerID].Ready
+func (s *Space) isReady(ctx context.Context, e ledger.Entry) bool {
+	return s.adopter.listSandboxes(ctx)[e.ContainerID].Ready
 }
 
 // waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
@@ -202,8 +200,11 @@ func (s *Space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
 	s.adopter.noteLoss(ipam.HoldingsIn(was, s.node.agent.Node))
 }
 
-// SuspectLoss says that the cache may miss a loss, for example because direct mode has written.
-func (s *Space) SuspectLoss() { s.adopter.suspectLoss() }
+// NoteOtherWriter says that direct mode has written, so that the cache may miss a loss. It may be a version without a ledger.
+func (s *Space) NoteOtherWriter() {
+	s.adopter.suspectLoss()
+	s.adopter.mayHaveOutdated.Store(true)
+}
 
 // Review starts a comparison if the cached blocks disagree with the ledger or with their affinities. It makes no call.
 func (s *Space) Review(ctx context.Context) {
