@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/bridges"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/probe/sockets"
@@ -66,7 +67,10 @@ func (a *Agent) listHostChecks() []report.Check {
 	links := &hostcheck.PodLinks{Node: node, Kernel: hostcheck.Kernel{}, Booted: hostcheck.BootTime(), Log: a.log}
 	services := &hostcheck.Services{Target: config.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.facts.Pods}
 	flannel := &hostcheck.Flannel{Node: node, IsSoleRouter: a.network.IsSoleRouter, ListRanges: kernel.ListNATRanges}
-	folders := []hostcheck.Folder{{Path: a.settings.StateDir, Loss: "the history of IPs has gaps, and no pod can end while the API server is unreachable"}}
+	folders := []hostcheck.Folder{
+		{Path: ledger.Dir(a.settings.LockFile), Loss: "no new pod gets an IP"},
+		{Path: a.settings.StateDir, Loss: "the history of IPs has gaps, and no pod can end while the API server is unreachable"},
+	}
 	if path := a.settings.DirectKubeconfig; path != "" {
 		folders = append(folders, hostcheck.Folder{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
 	}
@@ -193,10 +197,13 @@ func (a *Agent) checkPools(ctx context.Context) error {
 	})
 }
 
-// checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner.
+// checkConflicts returns an error if a pod of this node uses an address that is allocated to another owner. It names the
+// pod, because no command can find one that was deleted by force.
 func (a *Agent) checkConflicts(context.Context) error {
-	if a.backend.nodeRecovery.CountConflicts() == 0 {
+	conflicts := a.backend.nodeRecovery.ListConflicts()
+	if len(conflicts) == 0 {
 		return nil
 	}
-	return errors.New(`a pod on this node uses an IP address that is allocated to another owner. Find the pod with "allod-agent check" and delete it`)
+	return fmt.Errorf(`pod %s uses %s, which is allocated to another owner (conflicts on this node: %d). `+
+		`Delete the pod. If it is deleted already, stop its sandbox on the node with "crictl stopp"`, conflicts[0].Owner.PodName(), conflicts[0].Addr, len(conflicts))
 }

@@ -599,6 +599,9 @@ func TestOutdatedRecordGoesToTheRunningPod(t *testing.T) {
 				if conflicts := n.agent.nodeRecovery.CountConflicts(); (conflicts == 0) != corrected {
 					t.Errorf("%d conflicts", conflicts)
 				}
+				if err := (&Agent{backend: n.agent}).checkConflicts(t.Context()); !corrected && (err == nil || !strings.Contains(err.Error(), sandboxOwner("u1").PodName())) {
+					t.Errorf("the node's check does not name the pod: %v", err)
+				}
 			})
 		})
 	}

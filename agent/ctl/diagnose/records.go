@@ -124,7 +124,7 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
 		found.Next = sentence("do " + first.Action)
 		if first.Code == audit.LeakedAddress {
-			found.Evidence = []string{"The IP is unused, and becomes free again by itself."}
+			found.Evidence = []string{"The IP becomes free again by itself."}
 		}
 	}
 	var objects []string

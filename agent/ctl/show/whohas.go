@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -126,7 +127,19 @@ func readAddresses(ctx context.Context, st store.Store, addrs []netip.Addr, prog
 	if err := part.AddAddresses(ctx, addrs...); err != nil {
 		return nil, err
 	}
-	return part, part.AddRelatives(ctx, findPlaces(part.Stored(), addrs))
+	s := part.Stored()
+	places := findPlaces(s, addrs)
+	var mayBeClosed []datastore.Query
+	for _, at := range places {
+		// No selector finds the affinity of one block, so those of the pool are read only after a sign of a loss.
+		if at.Block.Affinity.IsZero() && len(withheld.List(s.In(at.AddressSpace).Reservations)) > 0 {
+			mayBeClosed = append(mayBeClosed, datastore.Query{Pool: at.Pool.Name})
+		}
+	}
+	if err := part.AddAffinities(ctx, mayBeClosed...); err != nil {
+		return nil, err
+	}
+	return part, part.AddRelatives(ctx, places)
 }
 
 func findPlaces(s snapshot.Snapshot, addrs []netip.Addr) []snapshot.Place {

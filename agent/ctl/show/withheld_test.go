@@ -10,6 +10,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 func TestWithheldAddress(t *testing.T) {
@@ -42,6 +45,28 @@ func TestWithheldAddress(t *testing.T) {
 		}
 		if got := text.String(); strings.Contains(got, "10.64.1.5") || strings.Contains(got, "Allod's own") != (o.format == formatTable) {
 			t.Errorf("the reservation is shown as an operator's:\n%s", got)
+		}
+	}
+}
+
+func TestFreeAddressInAClosedBlock(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	s.PutNodes(nodes)
+	s.Withhold("10.64.7.6")
+	lost := datastore.AffinityKey{Owner: block.Host("n1"), CIDR: netip.MustParsePrefix("10.64.7.0/28")}
+	s.Put(v1alpha1.FromAffinity(lost, datastore.Affinity{State: datastore.Confirmed, Pool: "v4", BlockSeq: 1}))
+	addrs := []netip.Addr{netip.MustParseAddr("10.64.7.5"), netip.MustParseAddr("10.64.7.70"), netip.MustParseAddr("10.64.0.9")}
+	part, err := readAddresses(t.Context(), s.Cluster, addrs, output.NewProgress(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, addr := range addrs {
+		if row := list.Addresses[i]; (row.Advice != "") != lost.CIDR.Contains(addr) {
+			t.Errorf("%s: %+v", addr, row)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -74,8 +75,22 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Why = "The IP is in no pool"
 	default:
 		r.Why = whyFree
+		r.addClosedBlock(s, at)
 	}
 	return r
+}
+
+// addClosedBlock says so if a free address is in a block that a node of a cluster has lost.
+func (r *HolderRow) addClosedBlock(s snapshot.Snapshot, at snapshot.Place) {
+	if s.Embedded || !at.Block.Affinity.IsZero() {
+		return
+	}
+	for _, a := range s.Affinities {
+		if k := a.Key; k.CIDR.Contains(at.Addr) && k.Owner.Type == block.HostAffinity && a.State == datastore.Confirmed {
+			r.AddReason(fmt.Sprintf("A pod may have it all the same: the records of block %s are lost, so it is closed until node %s records it again", k.CIDR, k.Owner.Name))
+			r.Advice = `Run "allod-agent check", which says what opens the block.`
+		}
+	}
 }
 
 // addRelease says when a leaked address will be released, or how to free the address of a dead node.

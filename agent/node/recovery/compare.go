@@ -163,7 +163,7 @@ func (a *adopter) run(ctx context.Context) error {
 			a.log.WarnContext(ctx, "new pods get no IP address from a pool until the addresses of this node's running pods are recorded in it", "err", err)
 		}
 		var retry <-chan time.Time
-		if err == nil && a.countConflicts() == 0 {
+		if err == nil && len(a.listConflicts()) == 0 {
 			retries = initialBackoff
 		} else {
 			retry = time.After(retries.Step())
@@ -311,20 +311,21 @@ func groupByPool(findings []finding, pools []pool.Pool) map[netip.Prefix][]findi
 
 // listConflictsOfDevices returns the addresses that devices of this node have, and that belong to another owner.
 func (a *adopter) listConflictsOfDevices() (addrs []netip.Addr) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, f := range a.conflicting {
-		if !f.IsOfSandbox() {
-			addrs = append(addrs, f.Addr)
+	for _, u := range a.listConflicts() {
+		if !u.IsOfSandbox() {
+			addrs = append(addrs, u.Addr)
 		}
 	}
 	return addrs
 }
 
-func (a *adopter) countConflicts() int {
+func (a *adopter) listConflicts() (uses []usage.Use) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.conflicting)
+	for _, f := range a.conflicting {
+		uses = append(uses, f.Use)
+	}
+	return uses
 }
 
 func (a *adopter) isKnownConflict(f finding) bool {

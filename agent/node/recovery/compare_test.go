@@ -84,7 +84,7 @@ func TestAdopt(t *testing.T) {
 		conflicts int
 	}{{"u2", 1}, {"u3", 0}} {
 		must(t, a.Ledger.End(func(e ledger.Entry) bool { return e.PodUID == step.del }), a.compareWithStore(t.Context()))
-		if n := a.countConflicts(); n != step.conflicts {
+		if n := len(a.listConflicts()); n != step.conflicts {
 			t.Errorf("%d conflicts after the DEL of %s", n, step.del)
 		}
 	}

@@ -104,15 +104,15 @@ func TestConflictIsRetriedAndStopsNoAdd(t *testing.T) {
 			a := runningAdopter(t, l)
 			go func() { _ = a.run(t.Context()) }()
 			synctest.Wait()
-			if !a.pools.isCompared(activePool("a", "10.1.0.0/24")) || a.countConflicts() != conflicts {
-				t.Errorf("%v: shut, or %d conflicts", taken, a.countConflicts())
+			if !a.pools.isCompared(activePool("a", "10.1.0.0/24")) || len(a.listConflicts()) != conflicts {
+				t.Errorf("%v: shut, or %d conflicts", taken, len(a.listConflicts()))
 			}
 			l.mu.Lock()
 			l.answers = nil
 			l.mu.Unlock()
 			<-time.After(time.Minute)
 			synctest.Wait()
-			if n := a.countConflicts(); n != 0 || !slices.Contains(l.reported, obs.Adopted) {
+			if n := len(a.listConflicts()); n != 0 || !slices.Contains(l.reported, obs.Adopted) {
 				t.Errorf("%v: %d conflicts after the address has become free; results: %v", taken, n, l.reported)
 			}
 		})

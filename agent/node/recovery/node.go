@@ -120,10 +120,14 @@ func (n *Node) listSpaces() []*Space {
 	return slices.Clone(n.spaces)
 }
 
-// CountConflicts returns the number of addresses that are in use on the node and belong to another owner.
-func (n *Node) CountConflicts() (sum int) {
+// ListConflicts returns the addresses that are in use on the node and belong to another owner, the lowest first.
+func (n *Node) ListConflicts() (uses []usage.Use) {
 	for _, s := range n.listSpaces() {
-		sum += s.adopter.countConflicts()
+		uses = append(uses, s.adopter.listConflicts()...)
 	}
-	return sum
+	slices.SortFunc(uses, func(x, y usage.Use) int { return x.Addr.Compare(y.Addr) })
+	return uses
 }
+
+// CountConflicts returns the length of ListConflicts.
+func (n *Node) CountConflicts() int { return len(n.ListConflicts()) }

@@ -25,7 +25,7 @@ type Guard struct {
 
 // The refusals of a Guard.
 var (
-	ErrBlockLost   = errors.New("the block's records were lost, and running pods may have its addresses; the agent of the block's node restores them")
+	ErrBlockLost   = errors.New("its records were lost, and running pods may have its addresses; the agent of the block's node restores them")
 	ErrWithheld    = errors.New(`a running pod uses it, although it is not recorded; "kubectl allod who-has" names the pod`)
 	ErrNotCompared = errors.New("the store has lost addresses of this node: the agent compares them first")
 )
@@ -114,12 +114,10 @@ func (s *Searcher) checkBlockNotLost(ctx context.Context, cidr netip.Prefix) err
 	}
 	e, err := s.home.Store.Blocks.Get(ctx, cidr)
 	switch {
-	case errors.Is(err, datastore.ErrNotFound):
-		return ErrBlockLost
+	case errors.Is(err, datastore.ErrNotFound), err == nil && hadHome && e.Value.Affinity.IsZero():
+		return fmt.Errorf("block %s is closed: %w", cidr, ErrBlockLost)
 	case err != nil:
 		return fmt.Errorf("read block %s: %w", cidr, err)
-	case hadHome && e.Value.Affinity.IsZero():
-		return ErrBlockLost
 	}
 	return nil
 }
