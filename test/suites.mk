@@ -310,7 +310,7 @@ simulate: ## agents and collectors under random faults: fresh seeds for DURATION
 
 .PHONY: bench
 bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)
-	$(OPT_IN_TEST) ./test/bench -long -rounds=$(ROUNDS) -writes=$(WRITES)
+	$(OPT_IN_TEST) ./test/bench -long -rounds=$(ROUNDS) -writes=$(WRITES) -before=$(abspath $(BEFORE))
 
 .PHONY: bench-scale
 bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, collector, commands, enforcer and API server at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)

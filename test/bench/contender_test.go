@@ -54,6 +54,7 @@ func network(t *testing.T, ipam object) []byte {
 type allod struct {
 	contender
 	c     *cluster
+	bin   string // the directory of its programs
 	dir   string
 	node  string
 	agent *fixture.Mode // nil: direct mode
@@ -65,7 +66,7 @@ func (a *allod) ipam(more object) []byte {
 	return network(a.c.T, fixture.Merge(object{
 		"type": "allod", "socket": filepath.Join(a.dir, "agent.sock"), "lockFile": filepath.Join(a.dir, "host.lock"),
 		"stateDir":    a.state,
-		"agentBinary": filepath.Join(programs.Bin, "allod-agent"),
+		"agentBinary": filepath.Join(a.bin, "allod-agent"),
 		"datastore":   object{"type": "kubernetes", "kubeconfig": filepath.Join(a.dir, "kubeconfig")},
 	}, more))
 }
@@ -73,7 +74,7 @@ func (a *allod) ipam(more object) []byte {
 // allod makes a node and installs Allod on it. It does not start an agent; start does.
 func (c *cluster) allod(name, node, account string) *allod {
 	c.Helper()
-	a := &allod{c: c, dir: c.TempDir(), node: node}
+	a := &allod{c: c, bin: programs.Bin, dir: c.TempDir(), node: node}
 	a.contender = contender{
 		name: name, line: openLine(c.T), user: "system:serviceaccount:kube-system:" + account, state: filepath.Join(a.dir, "state"),
 		plugin: fixture.Plugin{Binary: filepath.Join(programs.Bin, "allod")},
@@ -83,10 +84,16 @@ func (c *cluster) allod(name, node, account string) *allod {
 	return a
 }
 
+// usePrograms replaces the node's programs with those in the directory bin.
+func (a *allod) usePrograms(bin string) {
+	a.bin, a.plugin.Binary = bin, filepath.Join(bin, "allod")
+	a.config = a.ipam(nil)
+}
+
 // start starts the node's agent and returns when it is ready.
 func (a *allod) start() {
 	a.c.Helper()
-	agent, err := fixture.StartMode(filepath.Join(programs.Bin, "allod-agent"), []string{}, "node",
+	agent, err := fixture.StartMode(filepath.Join(a.bin, "allod-agent"), []string{}, "node",
 		"--node-name", a.node, "--kubeconfig", filepath.Join(a.dir, "kubeconfig"), "--socket", filepath.Join(a.dir, "agent.sock"),
 		"--lock-file", filepath.Join(a.dir, "host.lock"), "--state-dir", a.state,
 		"--http-address", "127.0.0.1:0", "--cri-socket", "off", "--pprof")

@@ -52,6 +52,14 @@ func TestNode(t *testing.T) {
 	if binary := os.Getenv("WHEREABOUTS"); *long && binary != "" { // it takes long
 		rivals = append(rivals, whereabouts(t, binary, agent.node, agent.pods))
 	}
+	if *before != "" {
+		earlier := c.allod("agent before", "node-c", "allod-agent")
+		earlier.usePrograms(*before)
+		c.halfFull(earlier.node)
+		earlier.pods = c.pods(earlier.node, "web", len(agent.pods))
+		earlier.start()
+		rivals = append(rivals, &earlier.contender)
+	}
 
 	found.bursts(t, size, rivals)
 	found.far(t, &many)
