@@ -6,6 +6,7 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -14,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
@@ -205,6 +207,9 @@ func (all *spaces) discoverIfDue(ctx context.Context) error {
 		return nil
 	}
 	err := all.discover(ctx)
+	if err == nil {
+		err = all.openWithAffinities(ctx)
+	}
 	if err != nil {
 		all.mustSearch.Store(true)
 	}
@@ -245,6 +250,27 @@ func (all *spaces) openInLedger() {
 			all.open(name)
 		}
 	}
+}
+
+// openWithAffinities opens each space in which the node has an affinity. If its block is lost, it stays closed until then.
+func (all *spaces) openWithAffinities(ctx context.Context) error {
+	if !hasUsedSpaces(all.stateDir) {
+		return nil
+	}
+	pools, _ := all.pools.listOutside("")
+	for _, name := range inuse.ListOtherSpaces(pools, "") {
+		if all.find(name) != nil {
+			continue
+		}
+		own, err := all.store.Spaces.Open(name).Affinities.List(ctx, datastore.Query{Owner: block.Host(all.node)})
+		switch {
+		case len(own) > 0:
+			all.open(name)
+		case err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err): // missing CRDs or rights must not stop the others
+			return fmt.Errorf("list the affinities of address space %s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // listUsed implements direct.Router.ListUsed. If a cache has the attachment of a DEL, the DEL needs no other space.
