@@ -6,6 +6,7 @@ package node
 
 import (
 	"container/list"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -40,9 +41,10 @@ type servedDel struct {
 	certain bool
 	epoch   uint64
 	place   *list.Element // in byAge
-	// mayHaveRun says that a DEL of the sandbox had a network namespace, or released addresses. Any other DEL says
-	// nothing about the pod, because the kubelet repeats that of a dead sandbox while the next one runs.
-	mayHaveRun bool
+	// hadNetns says that a DEL of the sandbox had a network namespace. Any other DEL tells only of the addresses that it has
+	// released, because the kubelet repeats that of a dead sandbox while the next one runs.
+	hadNetns bool
+	released []netip.Addr
 }
 
 // delIndex has the DELs of each container or pod.
@@ -56,7 +58,7 @@ func (x delIndex) remove(key string, d *servedDel) {
 }
 
 // add remembers a DEL, and forgets old ones. certain is explained at servedDel.
-func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
+func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool, released ...netip.Addr) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.byContainer == nil {
@@ -69,13 +71,13 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 		}
 		e.remove(oldest)
 	}
-	mayHaveRun := certain || r.Netns != ""
+	hadNetns := r.Netns != ""
 	if earlier := e.find(r); earlier != nil {
-		mayHaveRun = mayHaveRun || earlier.mayHaveRun
+		hadNetns, released = hadNetns || earlier.hadNetns, slices.Concat(released, earlier.released)
 		e.remove(earlier)
 	}
 	r.Netns = ""
-	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch, mayHaveRun: mayHaveRun}
+	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch, hadNetns: hadNetns, released: released}
 	d.place = e.byAge.PushBack(d)
 	e.byContainer[r.ContainerID] = append(e.byContainer[r.ContainerID], d)
 	if r.Pod.UID != "" {
@@ -130,14 +132,17 @@ func (e *servedDels) isComplete(r agentapi.DelRequest) bool {
 	return d != nil && d.certain && d.epoch == e.epoch
 }
 
-// hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts
-// that may have run until its DEL.
+// hasGivenUp reports whether a DEL has ended a pod's use of an address.
+func (e *servedDels) hasGivenUp(podUID string, addr netip.Addr) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.byPod[podUID], func(d *servedDel) bool { return d.hadNetns || slices.Contains(d.released, addr) })
+}
+
+// hadDel reports whether the sandbox of o had a DEL.
 func (e *servedDels) hadDel(o block.Owner) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if o.ContainerID == "" && slices.ContainsFunc(e.byPod[o.PodUID], func(d *servedDel) bool { return d.mayHaveRun }) {
-		return true
-	}
 	return slices.ContainsFunc(e.byContainer[o.ContainerID], func(d *servedDel) bool {
 		return d.request.Attachment == agentapi.Attachment(o.Attachment())
 	})

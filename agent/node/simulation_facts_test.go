@@ -206,7 +206,7 @@ func (f collectorFacts) Keeping(h gc.Holder) gc.Keeping {
 
 func (f collectorFacts) IsOnOtherInterface(h gc.Holder) bool {
 	o, _ := f.read()
-	reports := slices.DeleteFunc(o.pods[h.Pod].readReports(), func(r podstatus.Address) bool { return r.Addr != h.Addr })
+	reports := slices.DeleteFunc(slices.Clone(o.pods[h.Pod].readReports()), func(r podstatus.Address) bool { return r.Addr != h.Addr })
 	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r podstatus.Address) bool { return r.Interface == "" || r.Interface == h.IfName })
 }
 

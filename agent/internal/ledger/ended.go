@@ -64,6 +64,21 @@ func (l *Ledger) appendEnded(line []byte) error {
 func (l *Ledger) HasEnded(a block.Attachment) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.hasEnded(a)
+}
+
+// IsLate reports whether the sandbox of an ADD has ended, and the other one of its pod has not.
+func (l *Ledger) IsLate(add, other Entry) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.isLate(add, other)
+}
+
+func (l *Ledger) isLate(add, other Entry) bool {
+	return l.hasEnded(add.Attachment()) && !l.hasEnded(other.Attachment())
+}
+
+func (l *Ledger) hasEnded(a block.Attachment) bool {
 	return slices.ContainsFunc([]string{endedName, endedEarlierName}, func(name string) bool {
 		text, _ := os.ReadFile(l.pathBesideBoots(name)) // without it nothing is known
 		return bytes.Contains(text, endedLine(a))

@@ -166,6 +166,9 @@ func TestEndedAttachmentsAreKnownForAWhile(t *testing.T) {
 	l, replaced, running, deleted := load(t, dir, "1"), entry("a", "a1", 1), entry("a", "a2", 1), entry("b", "b1", 2)
 	l.NoteEnded(deleted.Attachment())
 	must(t, errors.Join(l.Put(replaced), l.Put(running)))
+	if err := l.Put(replaced); !errors.Is(err, ErrLate) {
+		t.Errorf("a late ADD: %v", err)
+	}
 	for fullFiles, want := range []bool{true, true, false} {
 		l = load(t, dir, "2")
 		if l.HasEnded(deleted.Attachment()) != want || l.HasEnded(replaced.Attachment()) != want || l.HasEnded(running.Attachment()) {

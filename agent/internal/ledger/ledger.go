@@ -19,6 +19,9 @@ import (
 // ErrTaken means that another sandbox of the node has an address.
 var ErrTaken = errors.New("another sandbox on this node still has it")
 
+// ErrLate means that an ADD is for a sandbox which the runtime has given up.
+var ErrLate = errors.New("the pod runs in another sandbox, which keeps its addresses until it stops")
+
 // Ledger has the entries of one boot in memory, and writes each change through. Its methods are safe for concurrent use.
 type Ledger struct {
 	dir string
@@ -98,13 +101,19 @@ func (l *Ledger) checkFree(e Entry, addr netip.Addr) error {
 	return nil
 }
 
-// Put writes the entry of an ADD, and ends those that it replaces. It returns ErrTaken if another entry excludes it.
+// Put writes the entry of an ADD, and ends those that it replaces. It returns ErrTaken if another entry excludes it,
+// and ErrLate if it would replace a later one.
 func (l *Ledger) Put(e Entry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, a := range e.Addresses {
 		if err := l.checkFree(e, a.Addr); err != nil {
 			return err
+		}
+	}
+	for _, other := range l.entries {
+		if other.IsReplacedBy(e) && l.isLate(e, *other) {
+			return ErrLate
 		}
 	}
 	if err := l.write(e); err != nil { // first, so that no kill leaves an address without an entry
@@ -164,6 +173,14 @@ func (l *Ledger) End(matches func(Entry) bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.end(matches)
+}
+
+// EndForGood is End for attachments that the runtime is done with, see NoteEnded.
+func (l *Ledger) EndForGood(matches func(Entry) bool) error {
+	for _, e := range l.Select(matches) {
+		l.NoteEnded(e.Attachment())
+	}
+	return l.End(matches)
 }
 
 func (l *Ledger) end(matches func(Entry) bool) error {

@@ -100,7 +100,7 @@ func TestLedgerAgreesWithAMap(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		must(t, os.RemoveAll(dir))
-		boot, oracle := "1", map[Key]Entry{}
+		boot, oracle, hasEnded := "1", map[Key]Entry{}, map[string]bool{}
 		l, other := load(t, dir, boot), load(t, dir, boot)
 		draw := func(t *rapid.T) Entry {
 			pick := func(from ...string) string { return rapid.SampledFrom(from).Draw(t, "name") }
@@ -128,10 +128,22 @@ func TestLedgerAgreesWithAMap(t *testing.T) {
 					}
 					return
 				}
+				isReplaced := func(old Entry) bool {
+					return old.Key != e.Key && (overlap(old, e) || (old.Space == e.Space && old.Pod == e.Pod && old.IfName == e.IfName))
+				}
+				if hasEnded[e.ContainerID+e.IfName] && exists(func(old Entry) bool { return isReplaced(old) && !hasEnded[old.ContainerID+old.IfName] }) {
+					if !errors.Is(err, ErrLate) {
+						t.Fatalf("got %v, want ErrLate", err)
+					}
+					return
+				}
 				must(t, err)
-				maps.DeleteFunc(oracle, func(_ Key, old Entry) bool {
-					return overlap(old, e) || (old.Space == e.Space && old.Pod == e.Pod && old.IfName == e.IfName)
-				})
+				for k, old := range oracle {
+					if isReplaced(old) {
+						delete(oracle, k)
+						hasEnded[old.ContainerID+old.IfName] = true
+					}
+				}
 				oracle[e.Key] = e
 			},
 			"missing entry": func(t *rapid.T) {

@@ -90,7 +90,7 @@ func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachF
 		e := newEntry(b.Space, r.Owner, keeper, pod.Launcher)
 		who := &applicant{entry: e, static: r.Addrs}
 		ctx = context.WithValue(ctx, applicantKey{}, who)
-		if err := b.checkNotLate(ctx, e, b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) })...); err != nil {
+		if err := b.checkNotLate(ctx, e); err != nil {
 			return none, err
 		}
 		accept := r.Accept
@@ -123,13 +123,13 @@ func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launch
 
 // checkNotLate fails an ADD that would take the addresses of a later sandbox of its pod, because its DEL would free them.
 // The kubelet stops a sandbox before it creates the next one, so such an ADD is for one that the runtime has given up.
-func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry, others ...ledger.Entry) error {
-	for _, other := range others {
+func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry, recorded ...ledger.Entry) error {
+	for _, other := range append(b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }), recorded...) {
 		if !other.IsReplacedBy(e) || other.ContainerID == e.ContainerID || other.ContainerID == "" {
 			continue
 		}
-		if (b.Ledger.HasEnded(e.Attachment()) && !b.Ledger.HasEnded(other.Attachment())) || b.IsCurrent(ctx, other) {
-			return fmt.Errorf("the pod runs in the sandbox %.13s, which keeps its addresses until it stops", other.ContainerID)
+		if b.Ledger.IsLate(e, other) || b.IsCurrent(ctx, other) {
+			return fmt.Errorf("%w: %.13s", ledger.ErrLate, other.ContainerID)
 		}
 	}
 	return nil
@@ -194,11 +194,11 @@ func (b *Bookkeeper) ListWithheld(ctx context.Context, cidr netip.Prefix, uid st
 // agent of the pod that reports the address can write its own.
 func (b *Bookkeeper) IsKeptFromApplicant(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
 	e := b.applicantOf(ctx).entry
-	if err := b.Ledger.CheckFree(e, h.Addr); err != nil || b.hasAlready(e, h.Addr) {
+	errLate := b.checkNotLate(ctx, e, entryOfRecord(b.Space, h.Active, h)) // its sandbox may have no entry, or none yet
+	if err := cmp.Or(errLate, b.Ledger.CheckFree(e, h.Addr)); err != nil || b.hasAlready(e, h.Addr) {
 		return false, err
 	}
-	errLate := b.checkNotLate(ctx, e, entryOfRecord(b.Space, h.Active, h)) // its sandbox may be older than the ledger
-	err := cmp.Or(errLate, b.checkNotReported(ctx, e, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, h.Addr))
+	err := cmp.Or(b.checkNotReported(ctx, e, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, h.Addr))
 	if errors.Is(err, errWithheld) && !isNeeded {
 		return true, nil
 	}
@@ -243,10 +243,7 @@ func (b *Bookkeeper) BeginGC(ctx context.Context, r agentapi.GCRequest) (kept []
 		// A guessed network may be the wrong one, whose list would lack a valid sandbox.
 		return e.Network == r.Network && !e.IsGuess && !slices.Contains(r.Valid, agentapi.Attachment(e.Attachment()))
 	}
-	for _, e := range b.Ledger.Select(isStale) {
-		b.Ledger.NoteEnded(e.Attachment())
-	}
-	if err := b.Ledger.End(isStale); err != nil {
+	if err := b.Ledger.EndForGood(isStale); err != nil {
 		return nil, err
 	}
 	held, err := b.IPAM.HostHoldings(ctx, b.Node)

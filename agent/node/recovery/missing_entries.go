@@ -53,13 +53,15 @@ func (a *adopter) makeMissingEntries(ctx context.Context, sandboxes map[string]s
 		pod := findPod(pods, func(p kube.PodState) bool { return p.Is(o.PodUID) && p.Namespace == o.Namespace })
 		g.Go(func() error {
 			disproved := slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !a.isDisproved(o, h, pod, sandboxes) })
+			seemsToRun := sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Holding) bool { return isReported(pod, h.Addr) })
 			switch {
+			case len(disproved) > 0 && seemsToRun && !rebuilt.Is(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
+				return nil // the entry may be outdated, and only look later by a wrong clock
 			case len(disproved) > 0:
 				return a.endRecords(ctx, o, disproved)
 			case o.ContainerID == "":
 				return a.completeRecords(ctx, o, held, pod, sandboxes)
-			case sandboxes[o.ContainerID].Ready,
-				sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Holding) bool { return isReported(pod, h.Addr) }):
+			case sandboxes[o.ContainerID].Ready, seemsToRun:
 				return a.makeEntry(ctx, o, held, pod, rebuilt.Is(held[0].Slot))
 			}
 			return nil
@@ -83,7 +85,7 @@ func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, 
 		case e.ContainerID == o.ContainerID || o.ContainerID == "":
 			return false
 		}
-		return h.Seq < e.Addresses[0].Seq && !sandboxes[o.ContainerID].Ready
+		return (!isLaterThan(h, e) || a.Ledger.HasEnded(o.Attachment())) && !sandboxes[o.ContainerID].Ready
 	})
 }
 

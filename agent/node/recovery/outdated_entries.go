@@ -4,7 +4,6 @@ package recovery
 
 import (
 	"slices"
-	"time"
 
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/internal/rebuilt"
@@ -14,9 +13,6 @@ import (
 
 // This file finds the entries of sandboxes that have ended while a version without a ledger served the node. Like an entry
 // after a loss, they lack their records. But the records name sandboxes that the ledger has never known.
-
-// maxClockError limits how far the sequences of two blocks can contradict the order of their writes.
-const maxClockError = 10 * time.Minute
 
 // entryOfRecord returns the entry that the sandbox o would have for the record h.
 func entryOfRecord(space string, o block.Owner, h ipam.Holding) ledger.Entry {
@@ -31,7 +27,7 @@ func lacksAllRecords(e ledger.Entry, held []ipam.Holding) bool {
 }
 
 // isOutdated reports whether a later sandbox of the node has the interface or an address of e.
-// A backup names earlier sandboxes, but the ledger knows that the recent ones have ended.
+// A record from a backup can look later too, after a change of its VM or by a wrong clock. But its sandbox has ended.
 func isOutdated(l *ledger.Ledger, node string, e ledger.Entry, held []ipam.Holding) bool {
 	return slices.ContainsFunc(held, func(h ipam.Holding) bool {
 		return slices.ContainsFunc(h.Sandboxes(), func(o block.Owner) bool {
@@ -40,16 +36,15 @@ func isOutdated(l *ledger.Ledger, node string, e ledger.Entry, held []ipam.Holdi
 			}
 			later := entryOfRecord(e.Space, o, h)
 			isSuccessor := e.IsReplacedBy(later) || (e.Has(h.Addr) && e.Excludes(later))
-			return isSuccessor && !isOlderThan(h, e) && !l.HasEnded(o.Attachment())
+			return isSuccessor && isLaterThan(h, e) && !l.HasEnded(o.Attachment())
 		})
 	})
 }
 
-// isOlderThan reports whether the record h was written before the entry e. Sequences rise within one block (INV-15).
-func isOlderThan(h ipam.Holding, e ledger.Entry) bool {
-	return slices.ContainsFunc(e.Addresses, func(a ledger.Address) bool {
-		return h.Seq <= a.Seq && (h.Block.Contains(a.Addr) || time.Duration(a.Seq-h.Seq) > maxClockError)
-	})
+// isLaterThan reports whether the record h was written after the entry e. Only within one block does that need no clock.
+func isLaterThan(h ipam.Holding, e ledger.Entry) bool {
+	inSameBlock := slices.IndexFunc(e.Addresses, func(a ledger.Address) bool { return h.Block.Contains(a.Addr) })
+	return h.Seq > e.Addresses[max(inSameBlock, 0)].Seq
 }
 
 // endOutdatedEntries is the agent's part. It is due after another process may have served the node.
@@ -63,7 +58,7 @@ func (a *adopter) endOutdatedEntries(entries []ledger.Entry, held []ipam.Holding
 	for _, e := range entries {
 		outdated[e.Key] = !s.sandboxes[e.ContainerID].Ready && lacksAllRecords(e, held) && isOutdated(a.Ledger, a.Node, e, settled)
 	}
-	err := a.Ledger.End(func(e ledger.Entry) bool { return outdated[e.Key] })
+	err := a.Ledger.EndForGood(func(e ledger.Entry) bool { return outdated[e.Key] })
 	if err != nil {
 		a.mayHaveOutdated.Store(true)
 	}

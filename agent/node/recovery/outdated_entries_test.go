@@ -32,8 +32,7 @@ func TestWhichEntriesAreOutdated(t *testing.T) {
 		"the other launcher":       {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active.PodUID, h.Active.VMIUID, h.Addr = "u2", "vmi", addr2 }, false},
 		"from a report":            {func(h *ipam.Holding, _ *ledger.Ledger) { h.Handle = rebuilt.Handle("shop", h.Active.Pod) }, false},
 		"older":                    {func(h *ipam.Holding, _ *ledger.Ledger) { h.Seq -= 2 }, false},
-		"older by another clock":   {func(h *ipam.Holding, _ *ledger.Ledger) { h.Block, h.Seq = otherBlock, h.Seq-2 }, true},
-		"older by any clock":       {func(h *ipam.Holding, _ *ledger.Ledger) { h.Block, h.Seq = otherBlock, 1 }, false},
+		"older, in another block":  {func(h *ipam.Holding, _ *ledger.Ledger) { h.Block, h.Seq = otherBlock, h.Seq-2 }, false},
 	} {
 		agent, _ := newAgent(t)
 		e, h := launcherEntry(), ipam.Holding{Addr: addr3}
@@ -83,4 +82,17 @@ func TestEntryOfARunningSandboxIsNotOutdated(t *testing.T) {
 		must(t, err)
 		s.wantHolders(addr2, "", want)
 	}
+}
+
+// By a wrong clock the outdated entry looks later than the record of the running sandbox (INV-2).
+func TestReportedRecordStaysUnlessItsSandboxHasEnded(t *testing.T) {
+	s := newSpace(t)
+	s.pods = []kube.PodState{adoptPod("u1", addr3.String(), nil)}
+	e := entryOf("u1", addr2.String())
+	e.Addresses[0].Seq = uint64(time.Now().Add(time.Hour).UnixNano())
+	must(t, s.Books.Ledger.Put(e), s.book(addr3, slotOf(nextSandbox())), s.compare())
+	s.wantHolders(addr3, "next", "")
+	s.Books.FinishDel(delOf("next"))
+	must(t, s.compare())
+	s.wantHolders(addr3, "", "")
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -82,13 +81,13 @@ func (t comparedTable) List(ctx context.Context, q datastore.Query) ([]datastore
 		return blocks, nil
 	}
 	onInterfaces, isComplete := t.look(ctx)
-	unexplained := slices.DeleteFunc(slices.Clone(onInterfaces), func(addr netip.Addr) bool {
-		return slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == addr })
-	})
 	for _, e := range unrecorded {
-		hasSuccessor := !slices.ContainsFunc(unexplained, e.Has) && isOutdated(t.books.Ledger, q.Node, e, held)
-		if hasSuccessor || (isComplete && t.books.hasEnded(ctx, e, onInterfaces)) {
-			err = errors.Join(err, t.books.endEntries(agentapi.Attachment(e.Attachment())))
+		successors := held
+		if slices.ContainsFunc(onInterfaces, e.Has) { // it runs, unless a later sandbox has got that address
+			successors = slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !e.Has(h.Addr) })
+		}
+		if isOutdated(t.books.Ledger, q.Node, e, successors) || (isComplete && t.books.hasEnded(ctx, e, onInterfaces)) {
+			err = errors.Join(err, t.books.Ledger.EndForGood(func(other ledger.Entry) bool { return other.Key == e.Key }))
 		}
 	}
 	return blocks, err
