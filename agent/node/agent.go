@@ -103,7 +103,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	}
 	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: store}
 	a.machine = machine{addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses, uptime: readUptime}
-	if a.machine.bootID, err = readBootID(o.LockFile); err != nil {
+	if a.machine.bootID, err = ledger.ReadBootID(o.LockFile); err != nil {
 		return nil, err
 	}
 	if o.PodUID == "" { // A pod cannot see the network namespaces of the other pods.

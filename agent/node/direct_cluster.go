@@ -62,7 +62,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	if err != nil {
 		return nil, kubeconfigError(err)
 	}
-	bootID, err := readBootID(c.LockFile)
+	bootID, err := ledger.ReadBootID(c.LockFile)
 	if err != nil {
 		return nil, err
 	}

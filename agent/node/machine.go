@@ -6,16 +6,13 @@ package node
 
 import (
 	"context"
-	"errors"
 	"math"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
@@ -34,19 +31,6 @@ type machine struct {
 	// look and namespaceAt are nil if the process cannot see the network namespaces of pods.
 	look        func(ctx context.Context, ids []string) (containers.Signs, error)
 	namespaceAt func(path string) (uint64, error)
-}
-
-// readBootID returns the ID of this boot for the ledger beside lockFile. A file system in memory ends with the boot anyway,
-// and needs none. That matters on a node that is a container itself, whose pods may see another ID than it does.
-func readBootID(lockFile string) (string, error) {
-	var fs unix.Statfs_t
-	for path := lockFile; errors.Is(unix.Statfs(path, &fs), unix.ENOENT) && path != filepath.Dir(path); {
-		path = filepath.Dir(path)
-	}
-	if fs.Type == unix.TMPFS_MAGIC {
-		return "current", nil
-	}
-	return ledger.ReadBootID()
 }
 
 // readUptime returns the time since the boot. If the kernel does not tell, nothing counts as older than the boot.

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
@@ -153,17 +152,4 @@ func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 		settle()
 		n.wantNeverAssigned(addr.String())
 	})
-}
-
-// The agent's pod and direct mode must agree, also before the directory exists.
-func TestLedgerInMemoryNeedsNoBootID(t *testing.T) {
-	ofKernel, err := ledger.ReadBootID()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for lockFile, wantsKernels := range map[string]bool{"/dev/shm/allod-missing/host.lock": false, "/proc/missing/host.lock": true} {
-		if id, err := readBootID(lockFile); err != nil || (id == ofKernel) != wantsKernels {
-			t.Errorf("%s: %q, %v", lockFile, id, err)
-		}
-	}
 }

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 )
 
@@ -21,15 +20,6 @@ const unfinishedName = "unfinished"
 
 // Dir returns the directory that has the ledgers of all boots.
 func Dir(lockFile string) string { return lockFile + ".ledger" }
-
-// ReadBootID returns the ID that the kernel has drawn for this boot.
-func ReadBootID() (string, error) {
-	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	if err != nil {
-		return "", fmt.Errorf("the ID of this boot is unknown: %w", err)
-	}
-	return strings.TrimSpace(string(text)), nil
-}
 
 // hash stands for k on the disk, because its fields can be long, and can have any character.
 func (k Key) hash() string {

@@ -178,3 +178,12 @@ func TestEndedAttachmentsAreKnownForAWhile(t *testing.T) {
 		l.NoteEnded(entry("c", "c1", 3).Attachment())
 	}
 }
+
+// The agent's pod and direct mode must agree, also before the directory exists.
+func TestLedgerInMemoryNeedsNoBootID(t *testing.T) {
+	for lockFile, wantsKernels := range map[string]bool{"/dev/shm/allod-missing/host.lock": false, "/proc/missing/host.lock": true} {
+		if id, err := ReadBootID(lockFile); err != nil || (id != bootInMemory) != wantsKernels {
+			t.Errorf("%s: %q, %v", lockFile, id, err)
+		}
+	}
+}

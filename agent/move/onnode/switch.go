@@ -8,11 +8,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/netip"
 	"path/filepath"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
@@ -95,10 +97,27 @@ func (w *taskRun) moveBack(ctx context.Context) error {
 	if err := w.removeLeases(f, ended); err != nil {
 		return err
 	}
+	if err := w.endEntries(); err != nil {
+		return err
+	}
 	if err := w.releaseAddresses(ctx, f.Abandoned()); err != nil {
 		return err
 	}
 	return w.removeFile(w.oldPath + copySuffix)
+}
+
+// endEntries removes the network from the node's ledger. Its DELs go to host-local now, and the agent would record the
+// addresses again.
+func (w *taskRun) endEntries() error {
+	bootID, err := ledger.ReadBootID(w.Lock.Path)
+	if err != nil {
+		return err
+	}
+	l := ledger.New(w.Lock.Path, bootID, slog.Default())
+	if err := l.Load(); err != nil {
+		return err
+	}
+	return l.End(func(e ledger.Entry) bool { return e.Space == "" && e.Network == w.network.Name })
 }
 
 // runSteps calls the steps in their order, up to the first error.

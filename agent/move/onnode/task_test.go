@@ -6,10 +6,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
@@ -63,5 +66,23 @@ func TestOnHost(t *testing.T) {
 		if got := task.hostPath(path); got != want {
 			t.Errorf("%q is %q, want %q", path, got, want)
 		}
+	}
+}
+
+// No DEL ends an entry once host-local serves the network, so its address would leak in the next migration (INV-3).
+func TestRollbackEndsTheEntriesOfItsNetwork(t *testing.T) {
+	m := newModel(t.Context(), t, t.TempDir())
+	m.Did = func(string) error { return nil }
+	moved, errMove := m.Run(t.Context(), Task{Action: Move})
+	bootID, err := ledger.ReadBootID(m.Lock.Path)
+	m.must(errors.Join(errMove, err))
+	l := ledger.New(m.Lock.Path, bootID, slog.Default())
+	for network, addr := range map[string]string{moved.Network: "10.0.0.2", "lan": "10.1.0.2"} {
+		m.must(l.Put(ledger.Entry{Key: ledger.Key{Network: network}, Addresses: []ledger.Address{{Addr: netip.MustParseAddr(addr)}}}))
+	}
+	_, err = m.Run(t.Context(), Task{Action: Back})
+	m.must(errors.Join(err, l.Load()))
+	if left := l.Select(func(ledger.Entry) bool { return true }); len(left) != 1 || left[0].Network != "lan" {
+		t.Errorf("the ledger has %+v", left)
 	}
 }

@@ -62,7 +62,7 @@ func (a *adopter) makeMissingEntries(ctx context.Context, sandboxes map[string]s
 			case o.ContainerID == "":
 				return a.completeRecords(ctx, o, held, pod, sandboxes)
 			case sandboxes[o.ContainerID].Ready, seemsToRun:
-				return a.makeEntry(ctx, o, held, pod, rebuilt.Is(held[0].Slot))
+				return a.makeEntry(ctx, o, held, pod, sandboxes[o.ContainerID], rebuilt.Is(held[0].Slot))
 			}
 			return nil
 		})
@@ -127,7 +127,7 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 		return nil
 	}
 	if sandbox.Ready {
-		if err := a.makeEntry(ctx, o, held, pod, true); err != nil {
+		if err := a.makeEntry(ctx, o, held, pod, sandbox, true); err != nil {
 			return err
 		}
 	}
@@ -148,13 +148,13 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 }
 
 // makeEntry writes the entry for the records of the sandbox o, unless that has had its DEL.
-func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Holding, pod kube.PodState, isGuess bool) error {
+func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Holding, pod kube.PodState, listed sweep.Sandbox, isGuess bool) error {
 	keeper := o.Keeper
 	if claim, _ := ipamclaim.Reference(pod.Annotations, o.IfName); claim != "" {
 		keeper = block.NewKeeper(block.ClaimKind, claim)
 	}
 	e := newEntry(a.name, o, keeper, pod.Launcher)
-	e.IsGuess = isGuess
+	e.IsGuess, e.WasListed = isGuess, listed.Ready
 	for _, h := range held {
 		e.Addresses = append(e.Addresses, ledger.Address{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq})
 	}

@@ -83,3 +83,13 @@ func TestMissingEntryKnowsItsClaimAndItsVM(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// The sandbox ends before the sweep has seen it, and its DEL goes to the previous plugin. It cannot be starting (INV-3).
+func TestMissingEntryOfASandboxThatIsGoneWritesNothing(t *testing.T) {
+	s := newSpace(t)
+	s.sandboxes = ready("u1")
+	must(t, s.book(addr2, slotOf(sandboxOwner("u1"))), s.compare(), s.deleteBlock())
+	s.sandboxes = ready()
+	must(t, s.compare())
+	s.wantHolders(addr2, "", "u1")
+}
