@@ -238,7 +238,7 @@ func (s *backend) detach(ctx context.Context, r agentapi.DelRequest) error {
 		return err
 	}
 	isCertain := len(released) > 0 // see servedDel
-	s.dels.add(r, time.Now(), isCertain, released...)
+	s.dels.add(r, time.Now(), isCertain)
 	return nil
 }
 

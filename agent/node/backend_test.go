@@ -165,22 +165,22 @@ func TestEnded(t *testing.T) {
 	var e servedDels
 	now := time.Now()
 	del := agentapi.DelRequest{Attachment: attachment("c1"), Pod: agentapi.Pod{UID: "u1"}}
-	addr := netip.MustParseAddr("10.0.0.2")
-	e.add(del, now.Add(-time.Hour), true, addr)
+	e.add(del, now.Add(-time.Hour), true)
 	e.add(agentapi.DelRequest{Attachment: attachment("c2")}, now, true)
-	sandbox := owner(del.Attachment, del.Pod)
-	if e.hadDel(sandbox) || e.hasGivenUp("u1", addr) {
+	sandbox, pod := owner(del.Attachment, del.Pod), block.Owner{PodUID: "u1"}
+	if e.hadDel(sandbox) || e.hadDel(pod) {
 		t.Error("remembered for more than an hour")
 	}
-	e.add(del, now, true, addr)
-	if e.hasGivenUp("u1", addr.Next()) {
-		t.Error("a repeated DEL counts for the address of the pod's next sandbox")
+	if e.add(del, now, true); e.hadDel(pod) {
+		t.Error("a repeated DEL counts for the pod's next sandbox")
 	}
-	if !e.hadDel(sandbox) || !e.hasGivenUp("u1", addr) || e.hadDel(block.Owner{}) || e.hadDel(owner(attachment("c3"), del.Pod)) {
+	del.Netns = "/run/netns/c1"
+	e.add(del, now, true)
+	if !e.hadDel(sandbox) || !e.hadDel(pod) || e.hadDel(block.Owner{}) || e.hadDel(owner(attachment("c3"), del.Pod)) {
 		t.Error("it does not know the sandbox and the pod of a DEL, or takes others for them")
 	}
 	other := owner(attachment("c2"), agentapi.Pod{})
-	if e.forget(attachment("c3"), "u1"); e.hadDel(sandbox) || e.hasGivenUp("u1", addr) || !e.hadDel(other) {
+	if e.forget(attachment("c3"), "u1"); e.hadDel(sandbox) || e.hadDel(pod) || !e.hadDel(other) {
 		t.Error("a pod that has a sandbox again is taken for ended, or another's DEL is forgotten")
 	}
 	if e.forget(attachment("c2"), ""); e.hadDel(other) { // the runtime passes no UID (INV-1)

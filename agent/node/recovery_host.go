@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -115,10 +114,6 @@ func (a recoveryHost) IsInFlight(k block.Attachment) bool { return a.isInFlight(
 func (a recoveryHost) HurrySweep() { a.hurrySweep() }
 
 func (a recoveryHost) HadDel(o block.Owner) bool { return a.backend.dels.hadDel(o) }
-
-func (a recoveryHost) HasGivenUp(podUID string, addr netip.Addr) bool {
-	return a.backend.dels.hasGivenUp(podUID, addr)
-}
 
 func (a recoveryHost) DoubtDels() { a.backend.dels.markAllUncertain() }
 

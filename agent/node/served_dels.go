@@ -6,7 +6,6 @@ package node
 
 import (
 	"container/list"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -41,10 +40,9 @@ type servedDel struct {
 	certain bool
 	epoch   uint64
 	place   *list.Element // in byAge
-	// hadNetns says that a DEL of the sandbox had a network namespace. Any other DEL tells only of the addresses that it has
-	// released, because the kubelet repeats that of a dead sandbox while the next one runs.
-	hadNetns bool
-	released []netip.Addr
+	// mayHaveRun says that a DEL of the sandbox had a network namespace. Any other DEL says
+	// nothing about the pod, because the kubelet repeats that of a dead sandbox while the next one runs.
+	mayHaveRun bool
 }
 
 // delIndex has the DELs of each container or pod.
@@ -58,7 +56,7 @@ func (x delIndex) remove(key string, d *servedDel) {
 }
 
 // add remembers a DEL, and forgets old ones. certain is explained at servedDel.
-func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool, released ...netip.Addr) {
+func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.byContainer == nil {
@@ -71,13 +69,13 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool, rel
 		}
 		e.remove(oldest)
 	}
-	hadNetns := r.Netns != ""
+	mayHaveRun := r.Netns != ""
 	if earlier := e.find(r); earlier != nil {
-		hadNetns, released = hadNetns || earlier.hadNetns, slices.Concat(released, earlier.released)
+		mayHaveRun = mayHaveRun || earlier.mayHaveRun
 		e.remove(earlier)
 	}
 	r.Netns = ""
-	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch, hadNetns: hadNetns, released: released}
+	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch, mayHaveRun: mayHaveRun}
 	d.place = e.byAge.PushBack(d)
 	e.byContainer[r.ContainerID] = append(e.byContainer[r.ContainerID], d)
 	if r.Pod.UID != "" {
@@ -132,17 +130,14 @@ func (e *servedDels) isComplete(r agentapi.DelRequest) bool {
 	return d != nil && d.certain && d.epoch == e.epoch
 }
 
-// hasGivenUp reports whether a DEL has ended a pod's use of an address.
-func (e *servedDels) hasGivenUp(podUID string, addr netip.Addr) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return slices.ContainsFunc(e.byPod[podUID], func(d *servedDel) bool { return d.hadNetns || slices.Contains(d.released, addr) })
-}
-
-// hadDel reports whether the sandbox of o had a DEL.
+// hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts
+// that may have run until its DEL.
 func (e *servedDels) hadDel(o block.Owner) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if o.ContainerID == "" && slices.ContainsFunc(e.byPod[o.PodUID], func(d *servedDel) bool { return d.mayHaveRun }) {
+		return true
+	}
 	return slices.ContainsFunc(e.byContainer[o.ContainerID], func(d *servedDel) bool {
 		return d.request.Attachment == agentapi.Attachment(o.Attachment())
 	})

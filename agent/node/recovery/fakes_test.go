@@ -126,7 +126,6 @@ func (fake) WaitSynced(context.Context, *warm.Store) error             { return 
 func (fake) NamespaceLabels(context.Context, string) map[string]string { return map[string]string{} }
 
 func (f fake) LockHost(context.Context) (func(), error) { return func() {}, f.to.lockHost() }
-func (f fake) HasGivenUp(string, netip.Addr) bool       { return f.to.hadDel }
 func (f fake) HadDel(block.Owner) bool                  { return f.to.hadDel }
 func (f fake) IsInFlight(a block.Attachment) bool       { return a.ContainerID == f.to.inFlight }
 func (fake) HurrySweep()                                {}

@@ -11,7 +11,6 @@ package recovery
 import (
 	"context"
 	"errors"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -84,8 +83,6 @@ type Requests interface {
 	// HurrySweep is called after a comparison, which may have met the records of ended sandboxes.
 	HurrySweep()
 	HadDel(block.Owner) bool
-	// HasGivenUp reports whether a DEL has ended a pod's use of an address, which the pod may still report.
-	HasGivenUp(podUID string, addr netip.Addr) bool
 	// DoubtDels is called after a loss, which may have brought back what a DEL has released.
 	DoubtDels()
 	// WithTimeout is context.WithTimeout, with more time while the API server is slow.

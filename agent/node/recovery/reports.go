@@ -45,7 +45,7 @@ func (s *Space) listOwnReports(ctx context.Context, cidr netip.Prefix) (reports 
 	for _, p := range pods {
 		for _, r := range inuse.ListReports(p) {
 			slot, _ := cached.Value.Slot(r.Addr)
-			if !cidr.Contains(r.Addr) || r.IsRecordedIn(slot) || agent.Requests.HasGivenUp(r.Pod.PodUID, r.Addr) {
+			if !cidr.Contains(r.Addr) || r.IsRecordedIn(slot) || agent.Requests.HadDel(r.Pod) {
 				continue
 			}
 			r.HasOtherAddress = len(agent.Ledger.Select(func(e ledger.Entry) bool { return isPodOf(e, p) && e.IfName == r.Pod.IfName && e.HasFamilyOf(r.Addr) })) > 0

@@ -15,6 +15,9 @@ import (
 // gives up after twice its runtimeRequestTimeout.
 const startTimeout = 4 * time.Minute
 
+// podsKnownAfter is the time after which a new agent's watch shows whether a pod waits for a sandbox.
+const podsKnownAfter = 2 * urgentPeriod
+
 // Holding is an address that a record or an entry of the ledger gives to somebody on this node.
 type Holding struct {
 	Space string
@@ -129,14 +132,20 @@ func (v passInput) classifyHoldings() []Result {
 }
 
 // mayBeStarting reports whether the runtime may not list the sandbox of h yet. An operator can raise the kubelet's timeout,
-// so the last ADD of a pod that still waits for a sandbox has no limit.
+// so the last ADD of a pod that still waits for a sandbox has no limit. The age of a record may come from a wrong clock,
+// so it does not count for such a pod.
 func (v passInput) mayBeStarting(h Holding) bool {
-	uid := h.Owner.PodUID
-	if h.HasEntry && v.isAlive[uid] && !slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.Ready && s.PodUID == uid }) {
+	uid, watched := h.Owner.PodUID, v.first.ageOf(h, v.now)
+	isWaiting := v.isAlive[uid] && !slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.Ready && s.PodUID == uid })
+	switch isOld := !h.HasEntry && h.Age >= min(startTimeout, v.uptime); {
+	case h.HasEntry && isWaiting:
 		return true
+	case isOld && h.Owner.ContainerID == "": // no ADD has written it
+		return false
+	case isOld && !isWaiting:
+		return watched < podsKnownAfter
 	}
-	isOld := !h.HasEntry && h.Age >= min(startTimeout, v.uptime)
-	return !isOld && v.first.ageOf(h, v.now) < startTimeout
+	return watched < startTimeout
 }
 
 // hasEnded reports whether a listed sandbox has lost its addresses. That it is not READY is no proof, because its network

@@ -75,9 +75,9 @@ func TestJudge(t *testing.T) {
 
 		{name: "it was listed", holdings: one(func(h *Holding) { h.WasListed = true }), ages: justSeen, want: []Result{missing}},
 		{name: "its other interface was listed", holdings: []Holding{held(func(h *Holding) { h.WasListed = true }), held(net1)}, ages: justSeen, want: []Result{missing, missing}},
-		{name: "an old record", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: justSeen, want: []Result{missing}},
+		{name: "an old record", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: []time.Duration{podsKnownAfter}, want: []Result{missing}},
 		{name: "an old record with an entry", holdings: one(func(h *Holding) { h.Age, h.HasEntry = time.Hour, true }), ages: justSeen, want: []Result{Young}},
-		{name: "a record from before the boot", holdings: one(func(h *Holding) { h.Age = time.Minute }), ages: justSeen, uptime: time.Minute, want: []Result{missing}},
+		{name: "a record from before the boot", holdings: one(func(h *Holding) { h.Age = time.Minute }), ages: []time.Duration{podsKnownAfter}, uptime: time.Minute, want: []Result{missing}},
 		{name: "stopped by a reboot", holdings: one(nil), ages: justSeen, sandboxes: []Sandbox{own, beforeBoot}, want: []Result{gone}},
 		{name: "stopped, and the clock has jumped", holdings: one(func(h *Holding) { h.HasEntry = true }), sandboxes: []Sandbox{own, beforeBoot}, want: []Result{Live}},
 		{name: "replaced", holdings: one(nil), sandboxes: []Sandbox{own, stopped, next}, want: []Result{gone}},
