@@ -76,6 +76,8 @@ func TestJudge(t *testing.T) {
 		{name: "it was listed", holdings: one(func(h *Holding) { h.WasListed = true }), ages: justSeen, want: []Result{missing}},
 		{name: "its other interface was listed", holdings: []Holding{held(func(h *Holding) { h.WasListed = true }), held(net1)}, ages: justSeen, want: []Result{missing, missing}},
 		{name: "an old record", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: []time.Duration{podsKnownAfter}, want: []Result{missing}},
+		{name: "an old record, just seen", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: justSeen, want: []Result{Young}},
+		{name: "an old record of a waiting pod", holdings: one(func(h *Holding) { h.Age = time.Hour }), ages: []time.Duration{time.Minute}, isAlive: true, want: []Result{Young}},
 		{name: "an old record with an entry", holdings: one(func(h *Holding) { h.Age, h.HasEntry = time.Hour, true }), ages: justSeen, want: []Result{Young}},
 		{name: "a record from before the boot", holdings: one(func(h *Holding) { h.Age = time.Minute }), ages: []time.Duration{podsKnownAfter}, uptime: time.Minute, want: []Result{missing}},
 		{name: "stopped by a reboot", holdings: one(nil), ages: justSeen, sandboxes: []Sandbox{own, beforeBoot}, want: []Result{gone}},
