@@ -179,8 +179,15 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 			w.revive(w.nodes[name])
 		}
 	})
-	sleep(ctx, 20*time.Second)
+	const interval = 20 * time.Second
+	for sleep(ctx, interval) && !w.arePoolsActive() && time.Since(w.began) < settleLimit { // a slow store needs longer
+	}
 	return w
+}
+
+func (w *world) arePoolsActive() bool {
+	pools, err := w.mem.Store().Spaces.Pools.List(w.ctx, datastore.Query{})
+	return err == nil && !slices.ContainsFunc(pools, func(e datastore.Entry[string, pool.Pool]) bool { return !e.Value.Status.Allocatable })
 }
 
 func (w *world) hasFailed() (failed bool) {
