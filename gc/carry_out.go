@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -60,8 +61,13 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 		r.reportFailure(ctx, opAdmit, err)
 		admitted = err == nil
 	}
+	confirmed := r.confirmGraceStarts(ctx, p)
+	progressed = progressed || len(confirmed) > 0
 	return func(s *State) bool {
 		s.plans++
+		for _, k := range confirmed {
+			s.startGrace(k, time.Now())
+		}
 		for _, l := range p.Leaks {
 			s.Released(l, failed[l.identity()])
 		}

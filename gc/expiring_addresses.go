@@ -15,6 +15,8 @@ func (p *pass) judgeExpiring(h slotInBlock, holder *Holder) {
 		p.strangers[h.pool] = append(p.strangers[h.pool], holding)
 	}
 	seen := p.trackAbsence(h.identity(), Unknown, Absent)
+	seen.awaitsRead = false // no object could contradict the age
+	p.gone[h.identity()] = seen
 	age := max(p.now.Sub(seen.since), p.storeNow.Sub(s.Since))
 	if verdict, reason := Classify(s.Type, Unknown, Unknown, p.policy, age); verdict == Leaked {
 		p.addSuspect(h, Leak{Addr: holder.Addr, Verdict: verdict, Reason: reason}, seen)

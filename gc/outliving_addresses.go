@@ -202,11 +202,10 @@ func (r *Runner) recordAdoption(ctx context.Context, h ipam.Holding) error {
 	return r.vms.Rebind(ctx, h, vm.AdoptedBy)
 }
 
-// clearDeadOwner takes a dead pod off its address, as its DEL would have. It returns errOwned if live reads
-// find that the pod may run.
-func (r *Runner) clearDeadOwner(ctx context.Context, d DeadOwner, p Policy) error {
+// confirmDeadOwner returns errOwned if live reads find that the pod may run.
+func confirmDeadOwner(ctx context.Context, live *liveReads, d DeadOwner, p Policy) error {
 	var sandboxes []owner.Sandbox
-	err := newLiveReads(r.Live).withLookup(ctx, func(l owner.Lookup) { sandboxes = owner.SandboxesOf(l, d.Addr, &d.Slot) })
+	err := live.withLookup(ctx, func(l owner.Lookup) { sandboxes = owner.SandboxesOf(l, d.Addr, &d.Slot) })
 	if err != nil {
 		return err
 	}
@@ -214,6 +213,14 @@ func (r *Runner) clearDeadOwner(ctx context.Context, d DeadOwner, p Policy) erro
 	gone := countedAbsence(d.GoneFor, d.Reason, dead.NodeIs)
 	if verdict, _ := classifySandbox(dead.NodeIs, dead.PodIs, p, gone); verdict != Leaked {
 		return errOwned
+	}
+	return nil
+}
+
+// clearDeadOwner takes a dead pod off its address, as its DEL would have, if confirmDeadOwner agrees.
+func (r *Runner) clearDeadOwner(ctx context.Context, d DeadOwner, p Policy) error {
+	if err := confirmDeadOwner(ctx, newLiveReads(r.Live), d, p); err != nil {
+		return err
 	}
 	if d.Slot.Type.Migrates() {
 		return r.clearLauncher(ctx, d)

@@ -69,6 +69,8 @@ type Plan struct {
 	// Admit reports that the admission of pools has work to do; see [State.Unadmitted].
 	Admit bool
 	hints int // admissionHints.count at the pass
+	// graceStarts are the grace periods to start, after a live read.
+	graceStarts []graceStart
 }
 
 // GoneNode is a node that is gone, with all its affinities. The name would not be enough: a search for
@@ -81,7 +83,7 @@ type GoneNode struct {
 // Empty reports whether there is nothing to do.
 func (p Plan) Empty() bool {
 	return len(p.Leaks)+len(p.Collect)+len(p.Claims)+len(p.Repair)+len(p.Nodes)+len(p.Relabel) == 0 && !p.Admit &&
-		len(p.DeadOwners)+len(p.Rebind)+len(p.Intents) == 0
+		len(p.DeadOwners)+len(p.Rebind)+len(p.Intents)+len(p.graceStarts) == 0
 }
 
 // Snapshot says how the address space was used at one pass. Nobody may change it.

@@ -161,6 +161,7 @@ func passInterval(grace time.Duration) time.Duration {
 // except for the admission of pools: an operator who has changed a pool does not wait.
 func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 	s := NewState()
+	s.hasRunner = true
 	next := newPassTimer()
 	defer next.Stop()
 	done := make(chan func(*State) bool, 1) // receives the result of carryOut

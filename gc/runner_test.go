@@ -159,6 +159,7 @@ func TestRunnerAtWorkIsNotBlind(t *testing.T) {
 		}}); err != nil {
 			t.Fatal(err)
 		}
+		<-time.After(time.Hour)                                                                    // the read that starts the grace period
 		<-time.After(datastore.ConfigDefaults().LeakGracePeriod + 2*maxPassInterval - time.Minute) // the release is under way
 		create("b", "10.0.1.0/24")
 		<-time.After(maxPassInterval)

@@ -34,6 +34,7 @@ func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
 	p.judgeStrandedTunnels()
 	p.planReleases()
 	p.planOwnerChanges()
+	p.planGraceStarts()
 	p.planIntents()
 	p.planCollection()
 	p.planAffinities()
@@ -334,7 +335,8 @@ func (p *pass) trackAbsence(k allocationID, node, ownerIs Presence) absence {
 	}
 	wasUnknownTooLong := !absent.unknown.IsZero() && p.now.Sub(absent.unknown) > p.policy.Grace/2
 	isNodeBack := absent.wasNodeOff && node == Present
-	if !wasGone || wasUnknownTooLong || absent.owner != ownerIs || isNodeBack {
+	if !wasGone || absent.awaitsRead || wasUnknownTooLong || absent.owner != ownerIs || isNodeBack {
+		absent.awaitsRead = p.state.hasRunner
 		absent.since = p.now
 		absent.owner = ownerIs
 	}

@@ -32,6 +32,8 @@ type State struct {
 
 	gone map[allocationID]absence
 	idle map[idleID]time.Time
+	// hasRunner says that a Runner carries out the Plans, and starts each grace period with a live read.
+	hasRunner bool
 
 	losses losses
 	// plans is the number of Plans that were carried out.
@@ -66,6 +68,7 @@ type absence struct {
 	since      time.Time
 	owner      Presence // unchanged since then
 	wasNodeOff bool     // the node was gone or out of service at the last pass
+	awaitsRead bool     // no live read has confirmed the absence, so since moves on with each pass
 	// unknown is the time since when nobody can tell whether the owner exists; zero if it is known.
 	unknown time.Time
 	tries   int
@@ -283,6 +286,7 @@ func (s *State) Released(l Leak, err error) {
 		delete(s.gone, k)
 	default:
 		a.tries++
+		a.awaitsRead = a.awaitsRead || (s.hasRunner && isOwned(err))
 		s.gone[k] = a
 	}
 }
