@@ -91,6 +91,8 @@ type PodState struct {
 	HasHostPorts4, HasHostPorts6 bool
 	// LacksSandbox says that the kubelet reports no sandbox. The addresses are then those of an earlier one.
 	LacksSandbox bool
+	// HasSandbox says that the kubelet reports one. An old kubelet reports neither.
+	HasSandbox bool
 	// Requested are the secondary interfaces that the pod asks Multus for.
 	Requested []string
 }
@@ -104,7 +106,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 		Deleting:    p.DeletionTimestamp != nil,
 	}
 	s.Node = p.Spec.NodeName
-	s.LacksSandbox = podstatus.LacksSandbox(p)
+	s.LacksSandbox, s.HasSandbox = podstatus.LacksSandbox(p), podstatus.HasSandbox(p)
 	s.ResourceClaims = listResourceClaims(p)
 	for _, c := range p.Spec.Containers {
 		for _, port := range c.Ports {

@@ -96,6 +96,8 @@ func (p pod) object() *corev1.Pod {
 	}
 	if p.lacksSandbox {
 		o.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReadyToStartContainers, Status: corev1.ConditionFalse}}
+	} else if len(p.status) > 0 {
+		o.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReadyToStartContainers, Status: corev1.ConditionTrue}}
 	}
 	for _, addr := range p.status {
 		o.Status.PodIPs = append(o.Status.PodIPs, corev1.PodIP{IP: addr.String()})

@@ -83,6 +83,27 @@ func TestLateAddTakesNothing(t *testing.T) {
 	}
 }
 
+func TestWithoutARuntimeTheKubeletSaysWhichSandboxRuns(t *testing.T) {
+	for name, end := range map[string]func(testSpace){
+		"the kubelet reports no sandbox": func(s testSpace) { s.pods[0].HasSandbox = false },
+		"it reports another address":     func(s testSpace) { s.pods[0].IPs = []netip.Addr{addr2.Next()} },
+		"the sandbox has had a DEL":      func(s testSpace) { s.Books.FinishDel(delOf("u1")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSpace(t)
+			s.sandboxes = nil
+			must(t, s.add(sandboxOwner("u1"), addr2))
+			s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
+			s.pods[0].HasSandbox = true
+			if err := s.add(nextSandbox()); !errors.Is(err, ledger.ErrLate) {
+				t.Errorf("got %v", err)
+			}
+			end(s)
+			must(t, s.add(nextSandbox()))
+		})
+	}
+}
+
 func reserve(s testSpace) {
 	r := pool.Reservation{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.PrefixFrom(addr2, 32)}}
 	_, err := s.mem.Store().Reservations.Create(s.t.Context(), r.Name, r)

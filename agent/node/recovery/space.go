@@ -63,7 +63,7 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.Books = &Bookkeeper{
 		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger,
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
-		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsCurrent: s.isReady, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
+		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
 	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.newGuard(o.IsUsedByPeer)
 	s.IPAM = ipam.New(Supervise(s.Cache.Store()), o.Client)
@@ -171,8 +171,14 @@ func (s *Space) listWithheld(ctx context.Context, cidr netip.Prefix, uid string)
 	return slices.Concat(addrs, s.adopter.pools.listWithheld(), s.adopter.listConflictsOfDevices()), err
 }
 
-func (s *Space) isReady(ctx context.Context, e ledger.Entry) bool {
-	return s.adopter.listSandboxes(ctx)[e.ContainerID].Ready
+// isCurrent is a Bookkeeper.IsCurrent. Without a runtime it asks the kubelet's report. If that is out of date, the ADD
+// of the next sandbox fails only until the kubelet has reported that the pod lacks one.
+func (s *Space) isCurrent(ctx context.Context, e ledger.Entry) bool {
+	if sandboxes := s.adopter.listSandboxes(ctx); sandboxes != nil {
+		return sandboxes[e.ContainerID].Ready
+	}
+	pod := findPod(s.node.agent.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) })
+	return pod.HasSandbox && slices.ContainsFunc(pod.ListReported(), e.Has) && !s.node.agent.Ledger.HasEnded(e.Attachment())
 }
 
 // waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
