@@ -310,7 +310,11 @@ simulate: ## agents and collectors under random faults: fresh seeds for DURATION
 
 .PHONY: bench
 bench: build cni-plugins etcd kube-apiserver whereabouts ## figures of the design, each against another of the same run: ROUNDS (10) of WRITES (100)
-	$(OPT_IN_TEST) ./test/bench -long -rounds=$(ROUNDS) -writes=$(WRITES) -before=$(abspath $(BEFORE))
+	$(OPT_IN_TEST) ./test/bench -skip TestCrowd -long -rounds=$(ROUNDS) -writes=$(WRITES) -before=$(abspath $(BEFORE))
+
+.PHONY: bench-crowd
+bench-crowd: build cni-plugins etcd kube-apiserver whereabouts ## many real agents on one small range, against the real whereabouts; RUN=regexp selects, BEFORE=DIR adds other programs
+	$(OPT_IN_TEST) ./test/bench -run $(call quote,TestCrowd/$(value RUN)) -long -before=$(abspath $(BEFORE))
 
 .PHONY: bench-scale
 bench-scale: root build cni-plugins etcd kube-apiserver ## the cost of agent, collector, commands, enforcer and API server at two sizes of a cluster; RUN=regexp selects, SCALE has flags, MEASURE=DIR has other programs (root)

@@ -24,17 +24,16 @@ import (
 
 const namespace = "shop"
 
+const namespaceManifest = `
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: shop}}
+---
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: shop}}
+`
+
 // Three pools: one for the whole cluster; one of 128 blocks that all get full; and one with
 // blocks of one address, so that every ADD claims another block.
 const poolManifest = `
-apiVersion: v1
-kind: Namespace
-metadata: {name: shop}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: default, namespace: shop}
----
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata: {name: cluster}
@@ -65,8 +64,8 @@ type cluster struct {
 	full  int // addresses of the pool of that name
 }
 
-// newCluster makes the pools, and other nodes with one affinity each.
-func newCluster(t *testing.T, size sizes) *cluster {
+// newEmptyCluster makes only the namespace.
+func newEmptyCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{T: t}
 	core, err := kubernetes.NewForConfig(server.Config())
@@ -76,6 +75,14 @@ func newCluster(t *testing.T, size sizes) *cluster {
 	t.Cleanup(store.Close)
 	c.core, c.store = core, store.Store()
 	c.lib = ipam.New(c.store, ipam.Options{Clock: store})
+	c.must(server.Apply(t.Context(), []byte(namespaceManifest)))
+	return c
+}
+
+// newCluster makes the pools, and other nodes with one affinity each.
+func newCluster(t *testing.T, size sizes) *cluster {
+	t.Helper()
+	c := newEmptyCluster(t)
 	c.must(server.Apply(t.Context(), fmt.Appendf(nil, poolManifest, size.full)))
 	pools, err := c.lib.ReconcilePools(t.Context())
 	c.must(err)
@@ -131,17 +138,25 @@ func (c *cluster) pods(node, name string, n int) []fixture.Sandbox {
 	c.Helper()
 	all := make([]fixture.Sandbox, n)
 	for i := range all {
-		p, err := c.core.CoreV1().Pods(namespace).Create(c.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%s-%03d", name, node, i)},
-			Spec:       corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "c", Image: "none"}}},
-		}, metav1.CreateOptions{})
-		c.must(err)
-		all[i] = fixture.Sandbox{
-			ContainerID: fixture.Digest(string(p.UID)), Netns: "/var/run/netns/" + p.Name,
-			Namespace: namespace, Pod: p.Name, UID: string(p.UID),
-		}
+		all[i] = c.pod(node, metav1.ObjectMeta{Name: fmt.Sprintf("%s-%s-%03d", name, node, i)})
 	}
 	return all
+}
+
+// pod makes a pod and returns its sandbox.
+func (c *cluster) pod(node string, meta metav1.ObjectMeta) fixture.Sandbox {
+	c.Helper()
+	p, err := c.core.CoreV1().Pods(namespace).Create(c.Context(), &corev1.Pod{
+		ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "c", Image: "none"}}},
+	}, metav1.CreateOptions{})
+	c.must(err)
+	return sandboxOf(p)
+}
+
+func sandboxOf(p *corev1.Pod) fixture.Sandbox {
+	return fixture.Sandbox{
+		ContainerID: fixture.Digest(string(p.UID)), Netns: "/var/run/netns/" + p.Name, Namespace: namespace, Pod: p.Name, UID: string(p.UID),
+	}
 }
 
 // fill gives n addresses of a pool to pods of a node that does not exist on the API server.

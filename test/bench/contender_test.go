@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -193,6 +194,7 @@ subjects: [{kind: ServiceAccount, name: whereabouts, namespace: kube-system}]
 // cost has the calls of a contender to the API server, and their bytes.
 type cost struct {
 	reads, writes int
+	conflicts     int // writes that the API server has refused with 409
 	bytes         int64
 	writing       time.Duration // the API server's time for the writes
 }
@@ -226,6 +228,9 @@ func (c *contender) calls(t *testing.T) (n cost) {
 			n.reads++
 		default:
 			n.writes++
+			if call.ResponseStatus.Code == http.StatusConflict {
+				n.conflicts++
+			}
 			n.writing += call.Ended.Sub(call.Began)
 		}
 	}

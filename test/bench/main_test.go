@@ -24,7 +24,7 @@ var (
 	long   = flag.Bool("long", false, "measure at the sizes that the design names, with etcd's fsync")
 	rounds = flag.Int("rounds", 3, "rounds, in each of which everything is measured in turn")
 	writes = flag.Int("writes", 50, "writes of one round")
-	before = flag.String("before", "", "the directory with the programs of another version, which TestNode measures too")
+	before = flag.String("before", "", "the directory with the programs of another version, which TestNode and TestCrowd measure too")
 	host   = flag.Bool("host", false, "start no API server: for -run TestOneHost")
 )
 

@@ -34,6 +34,8 @@ type Audited struct {
 	User struct{ Username string }
 	URI  string `json:"requestURI"`
 
+	ResponseStatus struct{ Code int }
+
 	Began time.Time `json:"requestReceivedTimestamp"`
 	Ended time.Time `json:"stageTimestamp"`
 }
