@@ -21,6 +21,9 @@ const (
 	// After an answer, the next one may take slack times as long, but no longer than longestSilence.
 	slack          = 4
 	longestSilence = 30 * time.Second
+	// afterConflict is the time that requests get after a conflict. The server works, and they only wait for their turn
+	// among other nodes, with pauses of up to two seconds.
+	afterConflict = 8 * time.Second
 	// longestRequest limits a request however slow the API server is. The plugin waits for 90 s.
 	longestRequest = 80 * time.Second
 )
@@ -30,7 +33,7 @@ const (
 // A request needs up to twenty calls, one after the other. A fixed time limit is either too short for
 // a server that takes seconds for each call, so that no attempt ever succeeds, or too long for a server
 // that is down. So Pace measures the calls of a process, and extends its time limits while slow answers
-// keep coming. The methods are safe for concurrent use.
+// or conflicts keep coming. The methods are safe for concurrent use.
 type Pace struct {
 	expired wake.Signal // pending after a time limit has expired
 
@@ -87,10 +90,20 @@ func (p *Pace) currentLimits() (patience, left time.Duration) {
 // Observe records the latency of a call that the API server has answered. The next answer may take a multiple of
 // that time. If the call was slow, no running time limit expires until then.
 func (p *Pace) Observe(took time.Duration) {
+	patience := min(slack*took, longestSilence)
+	if took >= slowAnswer {
+		p.extendBy(patience)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.patience = min(slack*took, longestSilence)
-	if until := time.Now().Add(p.patience); took >= slowAnswer && until.After(p.until) {
+	p.patience = patience
+}
+
+// extendBy keeps all time limits from expiring for the time d.
+func (p *Pace) extendBy(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if until := time.Now().Add(d); until.After(p.until) {
 		p.until = until
 	}
 }
@@ -136,6 +149,9 @@ func (t pacedCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, context.Cause(ctx) // a derived context would report an expired limit as a cancellation
 	case err != nil:
 		return nil, err
+	case resp.StatusCode == http.StatusConflict:
+		t.pace.extendBy(afterConflict)
+		fallthrough
 	case resp.StatusCode < http.StatusInternalServerError: // a server without etcd is slow to say that it has failed
 		t.pace.Observe(time.Since(began))
 	}

@@ -39,7 +39,7 @@ func callThrough(ctx context.Context, p *Pace, server delayed) error {
 }
 
 // A request makes calls until its time is up.
-func TestPaceExtendsALimitOnlyForSlowAnswers(t *testing.T) {
+func TestPaceExtendsALimitOnlyForSlowAnswersAndConflicts(t *testing.T) {
 	const limit = 6 * time.Second
 	for name, tt := range map[string]struct {
 		server delayed
@@ -49,6 +49,7 @@ func TestPaceExtendsALimitOnlyForSlowAnswers(t *testing.T) {
 		"fast":          {delayed{http.StatusOK, 7 * time.Millisecond}, limit},
 		"slow":          {delayed{http.StatusOK, 3300 * time.Millisecond}, longestRequest},
 		"slow to fail":  {delayed{http.StatusGatewayTimeout, 3300 * time.Millisecond}, limit},
+		"fast conflict": {delayed{http.StatusConflict, 7 * time.Millisecond}, longestRequest},
 		"slow conflict": {delayed{http.StatusConflict, 3300 * time.Millisecond}, longestRequest},
 	} {
 		t.Run(name, func(t *testing.T) {
