@@ -47,7 +47,7 @@ type clusterView interface {
 // otherNodes finds the addresses that pods of other nodes report, and that the store lacks. Their own agent records
 // them, and the collector withholds them until then, but both may be down or still starting.
 //
-// It reads at the agent's start. After that an ADD makes it read only after a sign of a loss, for a block with
+// It reads for the agent's first ADD, so that a rolling update reads nothing. A later ADD makes it read only after a sign of a loss, for a block with
 // such addresses, or for a block that the last result does not cover.
 type otherNodes struct {
 	store   datastore.Store
@@ -121,13 +121,8 @@ func (o *otherNodes) listIn(cidr netip.Prefix) []withheld.Report {
 	return slices.DeleteFunc(slices.Clone(o.reports), func(r withheld.Report) bool { return !cidr.Contains(r.Addr) })
 }
 
-// compareAtStart makes the first comparison, so that the first ADD need not. After an error that ADD repeats it.
-func (o *otherNodes) compareAtStart(ctx context.Context) {
-	o.started.Do(func() {
-		o.noteSign(withheld.SuspectedLoss)
-		_, _ = o.listReports(ctx, blockQuery{}) // for no block in particular
-	})
-}
+// noteStart is called when the cache is complete. Records may have been lost while the agent was away.
+func (o *otherNodes) noteStart() { o.started.Do(func() { o.noteSign(withheld.SuspectedLoss) }) }
 
 // isCurrentFor reports whether the last result holds for a block.
 func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {

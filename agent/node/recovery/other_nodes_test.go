@@ -29,6 +29,21 @@ func newNeighbours(t *testing.T, changes ...func(*pool.Spec)) *neighbours {
 	return c
 }
 
+func (c *neighbours) compareFirst() {
+	c.others.noteStart()
+	_, err := c.others.listReports(c.t.Context(), blockQuery{})
+	must(c.t, err)
+}
+
+func TestFirstAddComparesEvenForAKeptAddress(t *testing.T) {
+	c := newNeighbours(t)
+	must(t, c.waitSynced(t.Context()))
+	c.startPod()
+	if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, isForKept: true}); err != nil || len(got) != 1 {
+		t.Errorf("withheld: %v, %v", got, err)
+	}
+}
+
 func (c *neighbours) startPod() {
 	c.otherPods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Node = "node-b" })}
 }
@@ -50,7 +65,7 @@ func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c := newNeighbours(t)
 			c.isLarge, c.isBorrowed = tt.isLarge, tt.isBorrowed
-			c.others.compareAtStart(t.Context())
+			c.compareFirst()
 			if tt.isSeen {
 				_, _ = c.listReports(t.Context(), blockQuery{cidr: cidr, uid: "first"})
 			}
@@ -72,7 +87,7 @@ func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
 func TestKeptAddressInAnUnseenBlockNeedsASignOfALoss(t *testing.T) {
 	c := newNeighbours(t)
 	c.isBorrowed = true
-	c.others.compareAtStart(t.Context())
+	c.compareFirst()
 	c.startPod()
 	for want := range 2 {
 		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: "unseen", isForKept: true}); err != nil || len(got) != want {
@@ -97,7 +112,7 @@ func TestFailedComparisonOfOtherNodesIsRepeated(t *testing.T) {
 		"pools": func(c *neighbours) { c.faults.PlanRead(c.faults.Reads()+2, memstore.ErrUnreachable) },
 	} {
 		c := newNeighbours(t)
-		c.others.compareAtStart(t.Context())
+		c.compareFirst()
 		c.startPod()
 		c.others.noteSign(withheld.SuspectedLoss)
 		fail(c)

@@ -181,15 +181,14 @@ func (s *Space) isCurrent(ctx context.Context, e ledger.Entry) bool {
 	return pod.HasSandbox && slices.ContainsFunc(pod.ListReported(), e.Has) && !s.node.agent.Ledger.HasEnded(e.Attachment())
 }
 
-// waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14). It
-// also makes the first comparison of other nodes' pods with the store.
+// waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14).
 func (s *Space) waitSynced(ctx context.Context) error {
 	ctx, cancel := s.node.agent.Requests.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()
 	if err := s.node.agent.Host.WaitSynced(ctx, s.Cache); err != nil {
 		return err
 	}
-	s.others.compareAtStart(ctx)
+	s.others.noteStart()
 	return nil
 }
 
