@@ -15,7 +15,7 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: allod, app.kubernetes.io/component: node }
   updateStrategy:
-    rollingUpdate: { maxUnavailable: 10% }    # direct mode serves these nodes during the update
+    rollingUpdate: { maxUnavailable: 1% }    # rounded up; more starts at once can overload the API server of a large cluster
   template:
     metadata:
       labels: { app.kubernetes.io/name: allod, app.kubernetes.io/component: node }
