@@ -39,7 +39,7 @@ func (c *Client) newAssigner(ctx context.Context, r AssignRequest, from records.
 }
 
 func (c *Client) newSearcher(h *home.Home, criteria search.Criteria) *search.Searcher {
-	return search.New(h, criteria, c.guard.forSearch(), &c.demand)
+	return search.New(h, criteria, c.guard.forSearch(), &c.searches)
 }
 
 // lacksRoom reports whether r asks for the family, and no block of h can have a free address of it.

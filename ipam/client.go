@@ -76,7 +76,7 @@ type Client struct {
 	homes     home.Homes
 	pools     pooladmin.Admin
 	guard     *Guard
-	demand    search.Demand
+	searches  search.Shared
 	strangers sync.Mutex // held by RecordStrangers, so that each call counts the records of the others
 }
 

@@ -243,7 +243,11 @@ func (c *Client) releaseListed(ctx context.Context, list []blockEntry, filter re
 // releaseMatching applies filter to one listed block by compare-and-swap, and returns the released addresses.
 func (c *Client) releaseMatching(ctx context.Context, listed blockEntry, filter releaseFilter) ([]netip.Addr, error) {
 	var released []netip.Addr // kept from one attempt to the next
-	_, err := c.store.ChangeBlock(ctx, listed.Key, &listed, func(e blockEntry) (block.Block, bool, error) {
+	hint := &listed
+	if c.store.Commits.IsShared(listed.Key) {
+		hint = nil
+	}
+	_, err := c.store.ChangeBlock(ctx, listed.Key, hint, func(e blockEntry) (block.Block, bool, error) {
 		next, freed, changed := filter.apply(e.Value, listed.Value, c.store.Clock.Now())
 		if !changed {
 			// An earlier attempt may have released them and lost its reply. Report those that are still free.

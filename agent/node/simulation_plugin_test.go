@@ -37,6 +37,9 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 	if i.network == podNetwork && w.options.has("dual-stack") {
 		r.Num6 = 1
 	}
+	if i.network == lanNetwork && w.options.has("crowd") {
+		r.HostMask, r.Segment = false, true
+	}
 	var netns string
 	w.locked(func() { netns = s.netnsPath() })
 	var reply agentapi.AddReply

@@ -29,7 +29,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store", "crowd"}
 
 // These are options of written scripts only.
 const (
@@ -128,6 +128,11 @@ var stepKinds = []stepKind{
 	{"fill", 2, false, []argument{aNode}, func(w *world, a []string) {
 		for _, name := range podNames {
 			w.createPod(name, a[0])
+		}
+	}},
+	{"crowd", 2, false, []argument{aNode}, func(w *world, a []string) {
+		for i, name := range podNames {
+			w.createPod(name, nodeNames[(i+slices.Index(nodeNames, a[0]))%len(nodeNames)])
 		}
 	}},
 	{"drain", 2, false, []argument{aNode}, func(w *world, a []string) { w.evict(func(p pod) bool { return p.node == a[0] }) }},
@@ -495,6 +500,9 @@ func (w *world) install() {
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
 		spec.BlockSize = spec.CIDR.Addr().BitLen() - 2
+		if name == "lan" && w.options.has("crowd") { // two blocks for three nodes
+			spec.BlockSize--
+		}
 		_, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
 		w.must(err)
 	}

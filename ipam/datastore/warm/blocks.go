@@ -78,12 +78,14 @@ func (s status) isDoubtful() bool { return s == outdated || s == unsettled }
 // and only with MayBeStale. All other queries go to the store.
 func (t *blocks) List(ctx context.Context, q datastore.Query) ([]blockEntry, error) {
 	switch {
-	case q.Sticky != "" && !q.MayBeStale:
+	case (q.Sticky != "" || q.Space != nil) && !q.MayBeStale:
 		// Cache the answer, so that the next write starts from these blocks and not from older ones.
 		began, _ := t.readCounters()
 		list, err := t.Table.List(ctx, q)
 		for _, e := range list {
-			t.addRead(e, began)
+			if _, isUsed, _ := t.findHome(e.Key); isUsed || q.Sticky != "" {
+				t.addRead(e, began)
+			}
 		}
 		return list, err
 	case q.Node != t.node || hasOtherFilter(q) || q.Strict:

@@ -48,10 +48,7 @@ func NewBackoff(r *rand.Rand, retried func()) Backoff {
 // by half in both directions. It returns an error if ctx ends first.
 func (b Backoff) Pause(ctx context.Context, attempt int) error {
 	d := min(firstPause<<min(attempt, 20), lastPause)
-	b.mu.Lock()
-	d = d/2 + time.Duration(b.rand.Int64N(int64(d)))
-	b.mu.Unlock()
-	t := time.NewTimer(d)
+	t := time.NewTimer(d/2 + b.UpTo(d))
 	defer t.Stop()
 	select {
 	case <-ctx.Done():
@@ -61,12 +58,19 @@ func (b Backoff) Pause(ctx context.Context, attempt int) error {
 	}
 }
 
+// UpTo returns a random time below d.
+func (b Backoff) UpTo(d time.Duration) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return time.Duration(b.rand.Int64N(int64(d)))
+}
+
 // A Func returns the new value of an object, and whether to write it. It is pure, is called once for
 // each attempt with the present value, and must recognise its own effect: for a value that it has already
 // changed there is nothing to write. So CompareAndSwap can be repeated after a lost reply (INV-7).
 type Func[K comparable, V any] = func(datastore.Entry[K, V]) (next V, write bool, err error)
 
-// CompareAndSwap applies fn to an object, and is the only retry loop for writes. It starts from hint if the
+// CompareAndSwap applies fn to an object. It starts from hint if the
 // caller knows the object, and otherwise reads it. After a conflict it pauses, reads the object again, and
 // calls fn again.
 //
@@ -80,6 +84,16 @@ type Func[K comparable, V any] = func(datastore.Entry[K, V]) (next V, write bool
 // lost every race. Errors of fn and datastore.ErrNotFound are returned as they are.
 func CompareAndSwap[K comparable, V any](
 	ctx context.Context, b Backoff, t datastore.Table[K, V], key K, hint *datastore.Entry[K, V], fn Func[K, V],
+) (datastore.Entry[K, V], error) {
+	return compareAndSwap(ctx, b, t, key, hint, fn, false /* yields */)
+}
+
+// errOvertaken says that another writer was faster, and that no write of the call has been or can be applied.
+var errOvertaken = errors.New("another writer was faster")
+
+// compareAndSwap is CompareAndSwap. If it yields, it returns errOvertaken where it can, and leaves the repetition to its caller.
+func compareAndSwap[K comparable, V any](
+	ctx context.Context, b Backoff, t datastore.Table[K, V], key K, hint *datastore.Entry[K, V], fn Func[K, V], yields bool,
 ) (datastore.Entry[K, V], error) {
 	var lost error // why the outcome of the last write is unknown
 	var lostRev datastore.Rev
@@ -116,6 +130,9 @@ func CompareAndSwap[K comparable, V any](
 		case errors.Is(err, datastore.ErrConflict):
 			// The other write may be our own lost one, so its outcome stays unknown until a read tells.
 			b.retried()
+			if yields && lost == nil {
+				return datastore.Entry[K, V]{}, errOvertaken
+			}
 		default:
 			faults++
 			if faults == MaxFaults || ctx.Err() != nil {
@@ -131,7 +148,11 @@ func CompareAndSwap[K comparable, V any](
 	if lost != nil {
 		return datastore.Entry[K, V]{}, &unknownWrite{cause: lost}
 	}
-	return datastore.Entry[K, V]{}, fmt.Errorf("%v after %d attempts: %w", key, maxAttempts, failure.ErrContention)
+	return datastore.Entry[K, V]{}, contentionError(key)
+}
+
+func contentionError[K comparable](key K) error {
+	return fmt.Errorf("%v after %d attempts: %w", key, maxAttempts, failure.ErrContention)
 }
 
 // joinLostWrite returns err, wrapped as ErrUnknownOutcome if lost is not nil. lost is the error of an

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -30,14 +31,16 @@ type BlockFunc = Func[netip.Prefix, block.Block]
 // leader. There is one leader at a time, and no goroutine in the background. The leader takes all waiting
 // changes, applies them in order to one copy of the block, writes that, and hands out the results. Changes
 // that arrive meanwhile form the next batch. Every change is pure and recognises its own effect. So a batch
-// is such a change too, and CompareAndSwap can repeat it after a conflict or a lost reply.
+// is such a change too, and CompareAndSwap can repeat it after a lost reply. After a conflict the batch goes back into
+// the queue, and grows during the pause: see contention.go.
 type Group struct {
 	blocks  datastore.Table[netip.Prefix, block.Block]
 	backoff Backoff
 	options GroupOptions
 
-	mu     sync.Mutex // guards queues, and users and waiting of each
-	queues map[netip.Prefix]*commitQueue
+	mu         sync.Mutex // guards the maps, and users and waiting of each queue
+	queues     map[netip.Prefix]*commitQueue
+	conflictAt map[netip.Prefix]time.Time // see IsShared
 }
 
 // commitQueue has the changes that wait for one block. It exists while somebody waits for a change of the
@@ -45,16 +48,19 @@ type Group struct {
 type commitQueue struct {
 	users   int
 	waiting []*queuedChange
-	turn    chan struct{} // holds a token while a leader writes; the leader alone uses next
-	next    *time.Timer   // after a batch of several changes, fires when the next batch may begin
+	turn    chan struct{} // holds a token while a leader writes; the leader alone uses the fields below
+	next    time.Time     // when the next batch may begin
+	rivals  rivalry
 }
 
 // queuedChange is one change that waits, and its result.
 type queuedChange struct {
-	hint      *BlockEntry
-	fn        BlockFunc
-	cancelled <-chan struct{} // closed when the caller gives up
-	cause     func() error    // why it gave up; batchContext tells a deadline from a cancellation
+	hint        *BlockEntry
+	fn          BlockFunc
+	cancelled   <-chan struct{} // closed when the caller gives up
+	cause       func() error    // why it gave up; batchContext tells a deadline from a cancellation
+	hasDeadline bool
+	conflicts   int
 
 	entry BlockEntry
 	err   error
@@ -80,7 +86,7 @@ func NewGroup(t datastore.Table[netip.Prefix, block.Block], b Backoff, o GroupOp
 	if o.Batch == nil {
 		o.Batch = func(int) {}
 	}
-	return &Group{blocks: t, backoff: b, options: o, queues: make(map[netip.Prefix]*commitQueue)}
+	return &Group{blocks: t, backoff: b, options: o, queues: map[netip.Prefix]*commitQueue{}, conflictAt: map[netip.Prefix]time.Time{}}
 }
 
 // Known returns the cache's latest copy of a block, or false if there is none.
@@ -104,28 +110,54 @@ func (c *Group) Submit(ctx context.Context, key netip.Prefix, hint *BlockEntry, 
 		fn = tracker.wrap(fn)
 	}
 	m := &queuedChange{hint: hint, fn: fn, cancelled: ctx.Done(), cause: func() error { return context.Cause(ctx) }, done: make(chan struct{})}
+	_, m.hasDeadline = ctx.Deadline()
 	q := c.enqueue(key, m)
 	defer c.releaseQueue(key, q)
 	if invite != nil && invite() {
 		<-time.After(joinWindow)
 	}
-	select {
-	case <-m.done: // another caller has written the change
-	case q.turn <- struct{}{}: // this caller is the leader now
-		c.leadBatch(ctx, key, q)
-		<-q.turn
-	case <-ctx.Done():
-		if c.dequeue(q, m) {
-			return BlockEntry{}, context.Cause(ctx)
+	for !isClosed(m.done) {
+		select {
+		case <-m.done: // another caller has written the change
+		case q.turn <- struct{}{}: // this caller is the leader now
+			c.leadBatch(ctx, key, q, m)
+			<-q.turn
+		case <-ctx.Done():
+			if c.dequeue(q, m) {
+				m.giveUp()
+			}
+			<-m.done
 		}
 	}
-	<-m.done
 	if m.err == nil {
 		for _, change := range tracker.result {
 			c.options.Changed(ctx, change)
 		}
 	}
 	return m.entry, m.err
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+func (m *queuedChange) fail(err error) {
+	m.err = err
+	close(m.done)
+}
+
+// giveUp fails a change whose caller has given up.
+func (m *queuedChange) giveUp() {
+	if m.conflicts < 2 { // one conflict only shows an old copy
+		m.fail(m.cause())
+		return
+	}
+	m.fail(fmt.Errorf("%w: others have written first %d times: %w", failure.ErrContention, m.conflicts, m.cause()))
 }
 
 // enqueue adds m to the queue of a block, which it creates if needed. The caller must call releaseQueue
@@ -165,23 +197,36 @@ func (c *Group) dequeue(q *commitQueue, m *queuedChange) bool {
 }
 
 // leadBatch writes all changes that wait in q as one batch. Only the caller that holds q.turn may call it.
-// The queue may be empty, because the previous leader may have written this caller's change too.
-func (c *Group) leadBatch(ctx context.Context, key netip.Prefix, q *commitQueue) {
-	if q.next != nil {
-		<-q.next.C
-		q.next = nil
+// It does nothing if the previous leader has written that caller's change.
+func (c *Group) leadBatch(ctx context.Context, key netip.Prefix, q *commitQueue, own *queuedChange) {
+	if isClosed(own.done) {
+		return
+	}
+	if pause := time.Until(q.next); pause > 0 && backoff.Sleep(ctx, pause) != nil {
+		return
 	}
 	runtime.Gosched() // give requests that are about to join a chance to run
 	batch := c.takeBatch(q)
 	if len(batch) == 0 {
 		return
 	}
-	if len(batch) > 1 && c.options.Gather > 0 { // under load, a pause lets more requests share the next write
-		q.next = time.NewTimer(c.options.Gather)
-	}
 	ctx, cancel := c.batchContext(ctx, batch)
 	defer cancel()
-	c.writeBatch(ctx, key, batch)
+	start := c.startingBlock(key, batch)
+	if q.rivals.estimate > 0 {
+		start = nil // a read costs less than a write that fails
+	}
+	began := time.Now()
+	switch overtaken := c.writeBatch(ctx, key, start, batch); {
+	case len(overtaken) > 0:
+		q.next = time.Now().Add(c.backoff.UpTo(q.rivals.noteConflict(time.Since(began), start == nil)))
+		c.requeue(key, q, overtaken)
+	case len(batch) > 1: // under load, a pause lets more requests share the next write
+		q.next = began.Add(c.options.Gather)
+		fallthrough
+	default:
+		q.rivals.noteSuccess()
+	}
 }
 
 // takeBatch empties the queue and returns its changes. A change whose caller has given up fails instead.
@@ -190,11 +235,9 @@ func (c *Group) takeBatch(q *commitQueue) []*queuedChange {
 	defer c.mu.Unlock()
 	var batch []*queuedChange
 	for _, m := range q.waiting {
-		select {
-		case <-m.cancelled:
-			m.err = m.cause()
-			close(m.done)
-		default:
+		if isClosed(m.cancelled) {
+			m.giveUp()
+		} else {
 			batch = append(batch, m)
 		}
 	}
@@ -247,17 +290,23 @@ func (c *Group) batchContext(ctx context.Context, batch []*queuedChange) (contex
 // A batch is not split after a write of unknown outcome. That write has the changes of all callers and may
 // still be applied. So every caller gets ErrUnknownOutcome, even one whose change failed in a later
 // attempt.
-func (c *Group) writeBatch(ctx context.Context, key netip.Prefix, batch []*queuedChange) {
-	e, err := CompareAndSwap(ctx, c.backoff, c.blocks, key, c.startingBlock(key, batch), combineChanges(batch))
+//
+// start is the copy of the block to begin with, or nil. The changes that have met a conflict get no result, and are returned.
+func (c *Group) writeBatch(ctx context.Context, key netip.Prefix, start *BlockEntry, batch []*queuedChange) (overtaken []*queuedChange) {
+	e, err := compareAndSwap(ctx, c.backoff, c.blocks, key, start, combineChanges(batch), true /* yields */)
+	if errors.Is(err, errOvertaken) {
+		return batch
+	}
 	cause := context.Cause(ctx)
 	if err != nil && cause != nil && !errors.Is(err, cause) {
 		err = fmt.Errorf("%w: %w", err, cause) // the store may only say that its call was cancelled
 	}
 	unknown := errors.Is(err, failure.ErrUnknownOutcome)
 	if len(batch) > 1 && errors.Is(err, datastore.ErrRefused) && !unknown {
-		c.writeBatch(ctx, key, batch[:len(batch)/2])
-		c.writeBatch(ctx, key, batch[len(batch)/2:])
-		return
+		for _, half := range [][]*queuedChange{batch[:len(batch)/2], batch[len(batch)/2:]} {
+			overtaken = append(overtaken, c.writeBatch(ctx, key, c.startingBlock(key, half), half)...)
+		}
+		return overtaken
 	}
 	c.options.Batch(len(batch))
 	for _, m := range batch {
@@ -267,6 +316,7 @@ func (c *Group) writeBatch(ctx context.Context, key netip.Prefix, batch []*queue
 		}
 		close(m.done)
 	}
+	return nil
 }
 
 // startingBlock returns the copy of the block on which a batch is tried first, or nil if the block must be read.

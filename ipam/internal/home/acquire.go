@@ -22,6 +22,8 @@ type Target struct {
 	CIDR netip.Prefix
 	// Counted are the pools whose blocks count for the home's block limit. Without any there is no limit.
 	Counted []pool.Pool
+	// YieldsToRival says that the home gives up if its cache shows that another has begun to acquire the block first.
+	YieldsToRival bool
 }
 
 // Acquire makes the host the home of the block of t.
@@ -107,6 +109,10 @@ func (h *Home) runAcquisitionSteps(ctx context.Context, t Target, seen *records.
 		}
 		if err := h.ensurePendingAffinity(ctx, p.Name, cidr); err != nil {
 			return records.BlockEntry{}, err
+		}
+		if t.YieldsToRival && round == 0 && h.hasEarlierRival(ctx, t) {
+			h.withdrawFailed(ctx, cidr)
+			return records.BlockEntry{}, ErrOtherHome
 		}
 		if err := h.checkBlockLimit(ctx, t); err != nil {
 			h.withdrawFailed(ctx, cidr)

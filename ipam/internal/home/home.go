@@ -154,6 +154,17 @@ func (h *Home) ListAllAffinities(ctx context.Context) ([]records.AffinityEntry, 
 	return h.all, nil
 }
 
+// RefreshAllAffinities is ListAllAffinities, but asks the cache again if there is one.
+func (h *Home) RefreshAllAffinities(ctx context.Context) ([]records.AffinityEntry, error) {
+	if h.Store.HasCache {
+		h.all = nil
+	}
+	return h.ListAllAffinities(ctx)
+}
+
+// SeenAffinities returns the affinities of all homes as they were last read, or nil if they were not.
+func (h *Home) SeenAffinities() []records.AffinityEntry { return h.all }
+
 // RememberAllAffinities keeps the affinities of all homes as they were just read.
 func (h *Home) RememberAllAffinities(all []records.AffinityEntry) {
 	h.all = all
@@ -258,6 +269,12 @@ func (h *Home) affinity(cidr netip.Prefix) (e records.AffinityEntry, ok bool) {
 func (h *Home) HasAcquired(b records.BlockEntry) bool {
 	a, ok := h.affinity(b.Key)
 	return ok && b.Value.Affinity == h.Key && isConfirmedFor(a, b)
+}
+
+// HasAcquiredAll reports whether the host has acquired each block that names it, and has no other affinity.
+func (h *Home) HasAcquiredAll() bool {
+	own := slices.Concat(h.OwnBlocks(pool.V4), h.OwnBlocks(pool.V6))
+	return len(own) == len(h.Affinities) && !slices.ContainsFunc(own, func(e records.BlockEntry) bool { return !h.HasAcquired(e) })
 }
 
 // isConfirmedFor reports whether the affinity is confirmed and belongs to the block b and its present home.

@@ -148,6 +148,9 @@ func (h *Home) createWithoutHome(ctx context.Context, p pool.Pool, cidr netip.Pr
 // reads the pool from the store, unless e has a confirmed affinity: the block's home has then made the same
 // check. A virtual home's check does not count for a node, because it goes on in a pool that has lost its ranges for pods.
 func (h *Home) CheckMayBorrow(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
+	if h.Store.HasCache {
+		_, _ = h.ListAllAffinities(ctx) // without them the pool is read
+	}
 	isSameCheck := h.IsVirtual() || e.Value.Affinity.Type != block.VirtualAffinity
 	if isSameCheck && slices.ContainsFunc(h.all, func(a records.AffinityEntry) bool { return isConfirmedFor(a, e) }) {
 		return nil

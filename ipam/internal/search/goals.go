@@ -33,9 +33,10 @@ type goal interface {
 type visit struct {
 	pool  pool.Pool
 	block records.BlockEntry
-	// isAllowed and invite are those of take.Write, and may be nil.
-	isAllowed func(block.Block) bool
-	invite    func() bool
+	// These are those of take.Write, and may be zero.
+	isOutdated bool
+	isAllowed  func(block.Block) bool
+	invite     func() bool
 }
 
 // TakeNew takes w.N new addresses with the record r. It takes from the pools of last resort only if the others are full.
@@ -81,6 +82,7 @@ func (g newAddresses) visit(ctx context.Context, v visit, missing int) (after re
 	}
 	after, served, err = g.taker.Do(ctx, take.Write{
 		Record: g.record, Pool: v.pool, Block: v.block, Take: g.guardTake(v.pool, allocate), IsAllowed: v.isAllowed, Invite: v.invite,
+		IsOutdated: v.isOutdated,
 	})
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):

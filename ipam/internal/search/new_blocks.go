@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
+	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
@@ -25,7 +27,7 @@ func (s *search) takeFromNewBlocks(ctx context.Context) error {
 		if s.need == 0 || exists || !isSelected || !p.AcceptsBlock(affinity.Key.CIDR) {
 			continue
 		}
-		if err := s.acquireAndTake(ctx, p, affinity.Key.CIDR, nil, s.home.TryAcquire); err != nil {
+		if err := s.acquireAndTake(ctx, home.Target{Pool: p, CIDR: affinity.Key.CIDR}, nil, s.home.TryAcquire); err != nil {
 			return err
 		}
 	}
@@ -34,7 +36,7 @@ func (s *search) takeFromNewBlocks(ctx context.Context) error {
 			s.reachedLimit = s.home.BlockLimit()
 			return nil
 		}
-		if s.occupied == nil {
+		if s.occupied == nil || s.heedsRivals() {
 			if err := s.listOccupied(ctx); err != nil {
 				return err
 			}
@@ -44,23 +46,29 @@ func (s *search) takeFromNewBlocks(ctx context.Context) error {
 			return nil
 		}
 		s.tried = append(s.tried, cidr)
-		if err := s.acquireAndTake(ctx, p, cidr, nil, s.home.TryAcquire); err != nil {
+		if err := s.acquireAndTake(ctx, home.Target{Pool: p, CIDR: cidr, YieldsToRival: s.heedsRivals()}, nil, s.home.TryAcquire); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// heedsRivals reports whether the search leaves a block to another host that is acquiring it. It does not in later
+// rounds, because that host may be gone.
+func (s *search) heedsRivals() bool { return s.home.Store.HasCache && !s.isRepeated }
+
 // acquireAndTake acquires a block and takes from it. It is no error if the host does not get the block,
 // because the caller tries the next one.
-func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Prefix, seen *records.BlockEntry, acquire home.TakeOver) error {
+func (s *search) acquireAndTake(ctx context.Context, t home.Target, seen *records.BlockEntry, acquire home.TakeOver) error {
+	p, cidr := t.Pool, t.CIDR
+	t.Counted = s.sel.Pools
 	if s.closedPools[p.Name] {
 		return nil
 	}
 	if isLost, err := s.skipLostBlock(ctx, p, cidr); isLost || err != nil {
 		return err
 	}
-	e, err := s.home.Acquire(ctx, home.Target{Pool: p, CIDR: cidr, Counted: s.sel.Pools}, seen, acquire)
+	e, err := s.home.Acquire(ctx, t, seen, acquire)
 	switch {
 	case errors.Is(err, home.ErrPoolClosed):
 		s.closedPools[p.Name] = true
@@ -69,6 +77,7 @@ func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Pre
 		s.reachedLimit, s.stale = s.home.BlockLimit(), true
 		return nil
 	case errors.Is(err, home.ErrOtherHome):
+		s.isListed = false // an earlier list may lack the block
 		return nil
 	case err != nil:
 		return fmt.Errorf("claim block %s: %w", cidr, err)
@@ -83,7 +92,7 @@ func (s *search) acquireAndTake(ctx context.Context, p pool.Pool, cidr netip.Pre
 // listOccupied sets s.occupied to the blocks for which any host has an affinity, in any state. That only
 // saves attempts that would fail; the compare-and-swap on a block decides who gets it.
 func (s *search) listOccupied(ctx context.Context) error {
-	all, err := s.home.ListAllAffinities(ctx)
+	all, err := s.home.RefreshAllAffinities(ctx)
 	if err != nil {
 		return err
 	}
@@ -147,4 +156,27 @@ func (s *survey) hasRoomInNewBlock(p pool.Pool, cidr netip.Prefix) bool {
 	}
 	b, _ = s.home.Reserve(b)
 	return s.countFree(p, b) > 0
+}
+
+const (
+	fewBlocks  = 8
+	maxStagger = 250 * time.Millisecond
+)
+
+// staggerFirstBlock pauses before a host acquires its first block, if only a few are left and borrowing is as good. When
+// many hosts start pods at once, most of them then see that the blocks are taken, and do not race for them.
+func (s *search) staggerFirstBlock(ctx context.Context) error {
+	if !slices.ContainsFunc(s.sel.Pools, s.isBorrowingAsGood) || s.home.CountBlocks(s.sel.Pools, netip.Prefix{}) > 0 || s.mustBorrow(ctx) {
+		return nil
+	}
+	taken := s.unavailableBlocks()
+	for range fewBlocks + 1 {
+		_, cidr, ok := s.nextCandidate(taken)
+		if !ok {
+			draw := s.home.Store.Backoff.UpTo
+			return backoff.Sleep(ctx, max(draw(maxStagger), draw(maxStagger))) // few hosts come early
+		}
+		taken = append(taken, cidr)
+	}
+	return nil
 }

@@ -3,10 +3,13 @@
 package search
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/fnv"
+	"math"
 	"net/netip"
 	"slices"
 
@@ -20,11 +23,24 @@ import (
 // takeFromOtherBlocks takes from existing blocks that are not the host's. It needs one list for each pool,
 // and reads no block by itself (case E3).
 func (s *search) takeFromOtherBlocks(ctx context.Context) error {
-	s.otherBlocks = nil
-	if err := s.listOtherBlocks(ctx, block.SpaceFree, block.SpaceCooling); err != nil {
+	if err := s.listBlocksWithRoom(ctx); err != nil {
 		return err
 	}
 	return s.reclaimOrBorrow(ctx)
+}
+
+// listBlocksWithRoom sets s.otherBlocks, once in a round.
+func (s *search) listBlocksWithRoom(ctx context.Context) error {
+	if s.isListed {
+		return nil
+	}
+	if s.heedsRivals() {
+		if err := s.home.AwaitRivals(ctx, s.sel.Pools); err != nil {
+			return err
+		}
+	}
+	s.isListed, s.listedAfter, s.otherBlocks = true, s.home.SeenAffinities(), nil
+	return s.listOtherBlocks(ctx, block.SpaceFree, block.SpaceCooling)
 }
 
 // takeFromMislabelled takes addresses from blocks whose label says that all free addresses are reserved,
@@ -54,22 +70,36 @@ func (s *search) reclaimOrBorrow(ctx context.Context) error {
 	if s.goal.needsOwnBlock() {
 		return nil
 	}
+	return s.borrowFromListed(ctx)
+}
+
+// borrowFromListed borrows from s.otherBlocks.
+func (s *search) borrowFromListed(ctx context.Context) error {
+	invite := s.shareLenders()
 	for i, e := range s.otherBlocks {
 		if s.need == 0 {
 			return nil
 		}
-		p, ok := s.selectedPool(e.Key)
-		if !ok || !s.home.MayBorrowIn(p) || !p.AcceptsBlock(e.Key) || !s.isInRanges(p, e.Key) {
+		p, ok := s.findLendingPool(e.Key)
+		if !ok {
 			continue
 		}
-		if err := s.borrowFrom(ctx, p, e); err != nil {
+		if err := s.borrowFrom(ctx, visit{pool: p, block: e, invite: invite}); err != nil {
 			return err
 		}
+		invite = nil
 		if current, ok := s.home.Block(e.Key); ok { // the error of an exhausted search reports what is left now
 			s.otherBlocks[i] = current
+			s.stale = s.stale || current.Rev != e.Rev // other blocks may have got room meanwhile
 		}
 	}
 	return nil
+}
+
+// findLendingPool returns the pool of the block cidr, if the request may borrow from that block.
+func (s *search) findLendingPool(cidr netip.Prefix) (pool.Pool, bool) {
+	p, ok := s.selectedPool(cidr)
+	return p, ok && s.home.MayBorrowIn(p) && p.AcceptsBlock(cidr) && s.isInRanges(p, cidr)
 }
 
 // isInRanges reports whether the block cidr has an address of the ranges that serve the request.
@@ -78,7 +108,9 @@ func (s *search) isInRanges(p pool.Pool, cidr netip.Prefix) bool {
 }
 
 // borrowFrom takes from a block that is not the host's.
-func (s *search) borrowFrom(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
+func (s *search) borrowFrom(ctx context.Context, v visit) error {
+	p, e := v.pool, v.block
+	defer s.dropSpentLender(p, e)
 	if e.Value.Affinity.IsZero() {
 		if isLost, err := s.skipLostBlock(ctx, p, e.Key); isLost || err != nil {
 			return err
@@ -91,26 +123,54 @@ func (s *search) borrowFrom(ctx context.Context, p pool.Pool, e records.BlockEnt
 	case err != nil:
 		return err
 	}
-	return s.takeFromBlock(ctx, visit{pool: p, block: e})
+	return s.takeFromBlock(ctx, v)
 }
 
 // listOtherBlocks adds to s.otherBlocks the blocks of the selected pools that have one of these labels.
-// Each host begins at another block, so that hosts which borrow do not all write the same one.
 func (s *search) listOtherBlocks(ctx context.Context, space ...block.Space) error {
 	for _, p := range s.sel.Pools {
 		list, err := s.home.Store.Blocks.List(ctx, datastore.Query{Pool: p.Name, Space: space})
 		if err != nil {
 			return fmt.Errorf("list blocks of IP pool %s: %w", p.Name, err)
 		}
-		start := 0
-		if len(list) > 0 {
-			h := fnv.New32a()
-			h.Write([]byte(s.home.Name()))
-			start = int(h.Sum32() % uint32(len(list)))
+		rank := make(map[netip.Prefix]float64, len(list))
+		for _, e := range list {
+			rank[e.Key] = s.rankBlock(p, e)
 		}
-		s.otherBlocks = slices.Concat(s.otherBlocks, list[start:], list[:start])
+		slices.SortStableFunc(list, func(x, y records.BlockEntry) int { return cmp.Compare(rank[x.Key], rank[y.Key]) })
+		s.otherBlocks = append(s.otherBlocks, list...)
 	}
 	return nil
+}
+
+// rankBlock orders the blocks for one host, lowest first. The share of the hosts that begin at a block is its share of
+// the free addresses (weighted rendezvous hashing). So they neither all write one block, nor queue for one that is soon full.
+func (s *search) rankBlock(p pool.Pool, e records.BlockEntry) float64 {
+	if s.isOwnBlock(e.Value) {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(s.home.Name() + " " + e.Key.String()))
+	lot := (float64(binary.BigEndian.Uint32(sum[:])) + 0.5) / (1 << 32)
+	return -math.Log(lot) / float64(s.countFree(p, s.home.Collect(e.Value)))
+}
+
+// isBorrowingAsGood reports whether all nodes share one subnet, so that no route depends on the home of a block of p.
+func (s *search) isBorrowingAsGood(p pool.Pool) bool {
+	return s.Segment && !s.BlockMask && s.home.MayBorrowIn(p) && !s.goal.needsOwnBlock()
+}
+
+// findReclaimable returns the pool of the block e, if the host may take the block over and would gain by it.
+func (s *search) findReclaimable(e records.BlockEntry) (pool.Pool, bool) {
+	p, ok := s.selectedPool(e.Key)
+	if !ok || s.closedPools[p.Name] || !p.AcceptsBlock(e.Key) || s.home.HasSubnetIn(p, e.Key) {
+		return p, false
+	}
+	if s.isBorrowingAsGood(p) && !e.Value.Affinity.IsZero() {
+		return p, false // the nodes would only pass the block around
+	}
+	b := s.home.Collect(e.Value)
+	_, ok = s.home.TryReclaim(b)
+	return p, ok && s.goal.countRoom(p, b) != 0
 }
 
 // reclaimUnused acquires those of s.otherBlocks that have no home (case E6) or that another host has left
@@ -128,22 +188,18 @@ func (s *search) reclaimUnused(ctx context.Context) error {
 			s.reachedLimit = s.home.BlockLimit()
 			return nil
 		}
-		p, ok := s.selectedPool(e.Key)
-		if !ok || s.closedPools[p.Name] || !p.AcceptsBlock(e.Key) || s.home.HasSubnetIn(p, e.Key) {
+		p, ok := s.findReclaimable(e)
+		if !ok {
 			continue
 		}
-		b := s.home.Collect(e.Value)
-		if _, ok := s.home.TryReclaim(b); !ok || s.goal.countRoom(p, b) == 0 {
-			continue
-		}
-		isKept, err := s.home.IsKeptSubnet(ctx, p, b)
+		isKept, err := s.home.IsKeptSubnet(ctx, p, s.home.Collect(e.Value))
 		if err != nil {
 			return err
 		}
 		if isKept {
 			continue
 		}
-		if err := s.acquireAndTake(ctx, p, e.Key, &e, s.home.TryReclaim); err != nil {
+		if err := s.acquireAndTake(ctx, home.Target{Pool: p, CIDR: e.Key}, &e, s.home.TryReclaim); err != nil {
 			return err
 		}
 	}

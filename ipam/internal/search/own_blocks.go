@@ -41,12 +41,12 @@ func (s *search) takeFromOwnBlocksIn(ctx context.Context, p pool.Pool) error {
 		if room == 0 || !s.home.HasAcquired(e) {
 			continue
 		}
-		leave, ok := s.demand.join(e.Key, s.need, room)
+		leave, ok := s.shared.demand.join(e.Key, s.need, room)
 		if !ok {
 			crowded = append(crowded, e)
 			continue
 		}
-		err := s.takeFromBlock(ctx, visit{pool: p, block: e, isAllowed: s.isOwnBlock})
+		err := s.takeFromOwnBlock(ctx, p, e)
 		leave()
 		if err != nil {
 			return err
@@ -56,11 +56,15 @@ func (s *search) takeFromOwnBlocksIn(ctx context.Context, p pool.Pool) error {
 		if s.need == 0 {
 			return nil
 		}
-		if err := s.takeFromBlock(ctx, visit{pool: p, block: e, isAllowed: s.isOwnBlock}); err != nil {
+		if err := s.takeFromOwnBlock(ctx, p, e); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (s *search) takeFromOwnBlock(ctx context.Context, p pool.Pool, e records.BlockEntry) error {
+	return s.takeFromBlock(ctx, visit{pool: p, block: e, isAllowed: s.isOwnBlock, isOutdated: s.home.Store.Commits.IsShared(e.Key)})
 }
 
 // unknownRoom is the result of estimateRoom for a block that must be tried, however many requests wait for it.
@@ -82,15 +86,15 @@ func (s *search) estimateRoom(p pool.Pool, e records.BlockEntry) int {
 // isOwnBlock reports whether b names the host.
 func (s *search) isOwnBlock(b block.Block) bool { return b.Affinity == s.home.Key }
 
-// Demand counts the addresses that requests are about to take from each block. The zero value is ready.
-type Demand struct {
+// demand counts the addresses that requests are about to take from each block. The zero value is ready.
+type demand struct {
 	mu      sync.Mutex
 	byBlock map[netip.Prefix]int
 }
 
 // join counts n more addresses for a block, until leave is called. It returns false, and counts nothing, if the
 // earlier requests will use up the block's room.
-func (d *Demand) join(cidr netip.Prefix, n, room int) (leave func(), ok bool) {
+func (d *demand) join(cidr netip.Prefix, n, room int) (leave func(), ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if room != unknownRoom && d.byBlock[cidr] >= room {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -36,9 +37,11 @@ func (s *Searcher) newSurvey(w Want, sel pool.Selection) survey {
 // search visits blocks of one family until it has reached its goal.
 type search struct {
 	survey
-	goal       goal
-	stale      bool // something was not as the search had read it
-	isRepeated bool // the first round is over
+	goal        goal
+	stale       bool                    // something was not as the search had read it
+	isRepeated  bool                    // the first round is over
+	isListed    bool                    // this round has listed otherBlocks
+	listedAfter []records.AffinityEntry // those of all homes before that list; nil if they were not read
 }
 
 // runSearch serves w for the goal g. It looks in the host's own blocks first. If they are full,
@@ -61,6 +64,11 @@ func (s *search) run(ctx context.Context) (err error) {
 		return fmt.Errorf("assign %s: %w", s.want.Family, err)
 	}
 	defer func() { leave(err) }()
+	if s.need > 0 && s.home.Turns != nil {
+		if err := s.beginTurn(ctx); err != nil {
+			return fmt.Errorf("assign %s: %w", s.want.Family, err)
+		}
+	}
 	if s.need == 0 {
 		return nil
 	}
@@ -84,6 +92,21 @@ func (s *search) run(ctx context.Context) (err error) {
 		}
 	}
 	return s.takeLastResort(ctx, s.explainExhaustion())
+}
+
+// beginTurn tries the short way of lenders.go. If that is not enough, it reads the host's blocks from the store, because
+// the cache may have missed that one was released or has room (INV-14).
+func (s *search) beginTurn(ctx context.Context) error {
+	if err := s.home.Reread(ctx, records.FromCache, records.FromCache); err != nil {
+		return err
+	}
+	if err := s.staggerFirstBlock(ctx); err != nil {
+		return err
+	}
+	if err := s.borrowFromNewLenders(ctx); err != nil || s.need == 0 {
+		return err
+	}
+	return s.home.Reread(ctx, records.FromStore, records.FromCache)
 }
 
 // selectForSearch selects the pools for w. If the cached pools cannot serve it, they are read again from the
@@ -122,7 +145,7 @@ func (s *search) takeLastResort(ctx context.Context, exhausted error) error {
 
 // prepareNextRound reads the affinities again after a round that found too few addresses, and resets the
 // state of the search. It reports whether another round can find more: a block or a pool has changed since
-// the search read it, the host has a new affinity, or a block is left to acquire.
+// the search read it, a host has a new affinity, or a block is left to acquire.
 func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
 	again := len(s.closedPools) > 0 || s.stale
 	s.stale = false
@@ -140,6 +163,7 @@ func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	s.occupied = []netip.Prefix{}
+	wasConfirmed := home.CollectConfirmed(s.listedAfter)
 	for _, e := range all {
 		switch {
 		case e.Key.Owner == s.home.Key:
@@ -148,6 +172,8 @@ func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
 		case e.Value.State == datastore.Confirmed:
 			// A pending affinity no longer keeps the search away, because its host may be gone.
 			s.occupied = append(s.occupied, e.Key.CIDR)
+			_, isSelected := s.selectedPool(e.Key.CIDR)
+			again = again || (isSelected && s.listedAfter != nil && !wasConfirmed[e.Key.CIDR]) // the list may lack this block
 		}
 	}
 
@@ -156,7 +182,7 @@ func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
 		s.tried = nil
 	}
 	s.reachedLimit = 0
-	s.otherBlocks = nil
+	s.otherBlocks, s.isListed = nil, false
 	_, _, hasCandidate := s.nextCandidate(s.unavailableBlocks())
 	return again || (hasCandidate && s.canAcquireAnother()), nil
 }
@@ -190,9 +216,8 @@ func (s *survey) selectedPool(cidr netip.Prefix) (pool.Pool, bool) {
 	return pool.Pool{}, false
 }
 
-// takeOwnOrAwaitTurn takes from the host's blocks. If that is not enough, it waits for the turn to look
-// further. With the turn it reads the host's blocks from the store, because the cache may have missed that
-// one was released or has room (INV-14). The caller must call leave with the result of its search.
+// takeOwnOrAwaitTurn takes from the host's blocks and from its lenders. If that is not enough, it waits for the turn to look
+// further. The caller must call leave with the result of its search.
 //
 // A client without a cache has no turns. In direct mode the host's lock does their job.
 func (s *search) takeOwnOrAwaitTurn(ctx context.Context) (leave func(error), err error) {
@@ -206,20 +231,19 @@ func (s *search) takeOwnOrAwaitTurn(ctx context.Context) (leave func(error), err
 		if err := s.takeFromOwnBlocks(ctx); err != nil || s.need == 0 {
 			return nothing, err
 		}
+		if err := s.borrowFromLenders(ctx); err != nil || s.need == 0 {
+			return nothing, err
+		}
 		key := s.equivalenceKey()
 		hasTurn, err := t.Enter(ctx, key, grown, begun)
 		if err != nil {
 			return nothing, err
 		}
-		if !hasTurn { // another request has acquired a block, and the cache has it
+		if !hasTurn { // another request has found lenders, or has acquired a block that the cache now has
 			if err := s.home.Reread(ctx, records.FromCache, records.FromCache); err != nil {
 				return nothing, err
 			}
 			continue
-		}
-		if err := s.home.Reread(ctx, records.FromStore, records.FromCache); err != nil {
-			s.home.TurnEnder(key, s.want.Family)(err)
-			return nothing, err
 		}
 		return s.home.TurnEnder(key, s.want.Family), nil
 	}

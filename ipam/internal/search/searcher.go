@@ -71,7 +71,7 @@ type Searcher struct {
 	Criteria // with the labels that have been looked up
 	home     *home.Home
 	guard    *Guard // may be nil
-	demand   *Demand
+	shared   *Shared
 
 	barred   []string     // see BarPools
 	withheld []netip.Addr // see Guard.Withheld
@@ -80,10 +80,16 @@ type Searcher struct {
 	excludedBy *records.View
 }
 
-// New returns a Searcher for the home h. The searchers of one client share demand. guard may be nil.
-func New(h *home.Home, c Criteria, guard *Guard, demand *Demand) *Searcher {
+// Shared is what the searchers of one client know of each other. The zero value is ready.
+type Shared struct {
+	demand  demand
+	lenders lenders
+}
+
+// New returns a Searcher for the home h. guard may be nil.
+func New(h *home.Home, c Criteria, guard *Guard, shared *Shared) *Searcher {
 	c.Use = cmp.Or(c.Use, pool.UseWorkload)
-	return &Searcher{Criteria: c, home: h, guard: guard, demand: demand}
+	return &Searcher{Criteria: c, home: h, guard: guard, shared: shared}
 }
 
 // BarPools makes the Searcher skip the pools with these names from now on.

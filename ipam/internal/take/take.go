@@ -37,6 +37,8 @@ type Write struct {
 	// Block is the block as the caller has seen it. Nothing is taken from an object that has replaced it, because that
 	// may belong to another pool.
 	Block records.BlockEntry
+	// IsOutdated says that others have probably written the block since, so that it is read first.
+	IsOutdated bool
 	// Take takes the addresses from the block. It must be pure.
 	Take func(block.Block) (block.Block, []block.Allocation, error)
 	// IsAllowed, unless nil, is asked before each attempt whether the home may take from the block as it is now.
@@ -62,7 +64,11 @@ func New(h *home.Home) *Taker { return &Taker{home: h} }
 // 0 if the block was replaced, is not allowed or cannot allocate.
 func (t *Taker) Do(ctx context.Context, w Write) (after records.BlockEntry, taken int, err error) {
 	made := &Made{Write: w, home: t.home, view: t.home.View}
-	after, err = t.home.Store.Commits.Submit(ctx, w.Block.Key, &w.Block, made.apply, w.Invite)
+	hint := &w.Block
+	if w.IsOutdated {
+		hint = nil
+	}
+	after, err = t.home.Store.Commits.Submit(ctx, w.Block.Key, hint, made.apply, w.Invite)
 	if errors.Is(err, datastore.ErrNotFound) {
 		t.home.ForgetBlock(w.Block.Key)
 	}

@@ -111,7 +111,30 @@ func TestAgentCallsAtTheEndOfAPool(t *testing.T) {
 	n.add(one, next)
 	a.costs("ADD that claims a block", 2, 4)
 	n.add(full, last)
-	a.costs("ADD of the last address of 128 blocks", 2, 1)
+	a.costs("ADD of the last address of 128 blocks", 1, 1)
 	n.refused("ADD", full, none, 11, "pool v4 is full", "10.0.0.0/24", "add a pool")
 	a.costs("ADD when 128 blocks are full", 3, 0)
+}
+
+// Without a pod network, a start reads only the node's own pods and blocks, and nothing for routes.
+func TestAgentCallsAtItsStart(t *testing.T) {
+	c := newCluster(t)
+	c.pools(poolManifest("v4", "cidr: 10.0.0.0/16"))
+	n := c.node("node-a", nil)
+	a := n.startAgent()
+	n.add(n.conf(nil, nil), n.pod("web"))
+	a.kill()
+	a.log.take(t)
+	a.start()
+	a.awaitReady()
+	calls := a.log.take(t)
+	t.Attr("figures", fmt.Sprintf("a start: %d calls", len(calls)))
+	for _, call := range calls {
+		r := call.right()
+		readsAll := (r.verb == "list" || r.verb == "watch") && !call.query.Has("labelSelector") && !call.query.Has("fieldSelector")
+		isLarge := r.resource == "pods" || r.resource == "ipamblocks" || r.resource == "nodes"
+		if (readsAll && isLarge) || r.resource == "tunnelendpoints" || r.resource == "servicecidrs" {
+			t.Errorf("the agent has called %+v", call)
+		}
+	}
 }
