@@ -91,14 +91,18 @@ func (c Admin) recordInPools(
 	if err != nil {
 		return nil, nil, err
 	}
-	bookings = slices.DeleteFunc(bookings, func(b booking.Booking) bool {
-		_, cidr, _ := ofPools.BlockOf(b.Addr)
-		return b.IsUncertain && lost[cidr]
-	})
 	v, err := c.Store.ReadView(ctx, datastore.Query{})
 	if err != nil {
 		return nil, nil, err
 	}
+	bookings = slices.DeleteFunc(bookings, func(b booking.Booking) bool {
+		p, cidr, _ := ofPools.BlockOf(b.Addr)
+		// Another caller may have activated the pool. The report may then be of an address that was given and released since.
+		isUnchanged := slices.ContainsFunc(v.Pools, func(now pool.Pool) bool {
+			return now.UID == p.UID && now.Generation == p.Generation && now.Status == p.Status
+		})
+		return !isUnchanged || (b.IsUncertain && lost[cidr])
+	})
 	return bookings, booking.BookReported(ctx, c.Homes, v.Granted(pools), bookings), nil
 }
 

@@ -52,3 +52,22 @@ func TestAdmissionRecordsTheFormerGateway(t *testing.T) {
 		}
 	}
 }
+
+func TestOvertakenActivationRecordsNothing(t *testing.T) {
+	store, addr := memstore.New(memstore.Options{AdmitLater: true}).Store(), netip.MustParseAddr("10.0.0.5")
+	slow := ipam.New(store, ipam.Options{InUse: func(ctx context.Context, _ []pool.Pool) (iter.Seq[ipam.Booking], error) {
+		_, err := ipam.New(store, ipam.Options{}).ReconcilePools(ctx)
+		owner := block.Owner{Namespace: "shop", Pod: "web", PodUID: "u1", Node: "node-a"}
+		return slices.Values([]ipam.Booking{{Addr: addr, Type: block.Workload, Handle: "shop.web", Owner: owner}}), err
+	}})
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()
+	if _, err := store.Pools.Create(t.Context(), "lan", pool.Pool{Name: "lan", Spec: spec}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := slow.ReconcilePools(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if found, err := slow.Locate(t.Context(), addr); err != nil || len(found) > 0 {
+		t.Errorf("recorded: %+v, %v", found, err)
+	}
+}
