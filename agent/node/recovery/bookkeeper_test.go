@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
@@ -102,6 +104,20 @@ func TestWithoutARuntimeTheKubeletSaysWhichSandboxRuns(t *testing.T) {
 			must(t, s.add(nextSandbox()))
 		})
 	}
+}
+
+func TestNewRecordWithoutAnEntryWaitsForTheKubelet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSpace(t)
+		s.sandboxes = nil
+		must(t, s.add(sandboxOwner("u1"), addr2), s.Books.Ledger.End(isAny))
+		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.LacksSandbox = true })}
+		if err := s.add(nextSandbox()); !errors.Is(err, ledger.ErrLate) {
+			t.Errorf("got %v", err)
+		}
+		<-time.After(reportDelay)
+		must(t, s.add(nextSandbox()))
+	})
 }
 
 func reserve(s testSpace) {

@@ -171,14 +171,27 @@ func (s *Space) listWithheld(ctx context.Context, cidr netip.Prefix, uid string)
 	return slices.Concat(addrs, s.adopter.pools.listWithheld(), s.adopter.listConflictsOfDevices()), err
 }
 
-// isCurrent is a Bookkeeper.IsCurrent. Without a runtime it asks the kubelet's report. If that is out of date, the ADD
-// of the next sandbox fails only until the kubelet has reported that the pod lacks one.
+// reportDelay is the time that a kubelet may need to report a new sandbox.
+const reportDelay = time.Minute
+
+// isCurrent is a Bookkeeper.IsCurrent. Without a runtime it goes by the kubelet's report, and waits for that if a version
+// without a ledger has just served e. An outdated report only delays the ADD of the next sandbox.
 func (s *Space) isCurrent(ctx context.Context, e ledger.Entry) bool {
 	if sandboxes := s.adopter.listSandboxes(ctx); sandboxes != nil {
 		return sandboxes[e.ContainerID].Ready
 	}
-	pod := findPod(s.node.agent.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) })
-	return pod.HasSandbox && slices.ContainsFunc(pod.ListReported(), e.Has) && !s.node.agent.Ledger.HasEnded(e.Attachment())
+	agent, first := s.node.agent, e.Addresses[0]
+	pod := findPod(agent.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) })
+	switch {
+	case agent.Ledger.HasEnded(e.Attachment()), !pod.HasSandbox && !pod.LacksSandbox:
+		return false
+	case pod.HasSandbox && slices.ContainsFunc(pod.ListReported(), e.Has):
+		return true
+	}
+	hasEntry := agent.Ledger.HasHolder(first.Addr, func(holder ledger.Entry) bool { return holder.Key == e.Key })
+	return !hasEntry && slices.ContainsFunc(s.ListCached(), func(h ipam.Holding) bool {
+		return h.Addr == first.Addr && time.Since(h.Since).Abs() < reportDelay
+	})
 }
 
 // waitSynced waits until the cache and the node's pods are complete, because ADDs are decided on them (INV-14).
