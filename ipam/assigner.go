@@ -79,7 +79,7 @@ func (a *assigner) takeGiven(ctx context.Context, willProbe bool) error {
 // rollBack undoes a request that has failed with err, and returns err joined with its own failures. It has a deadline
 // of its own, because the request may have run out of time (case R8).
 func (a *assigner) rollBack(ctx context.Context, err error) error {
-	ctx, cancel := a.home.Store.CleanupContext(ctx)
+	ctx, cancel := a.home.Store.UndoContext(ctx)
 	defer cancel()
 	return errors.Join(err, a.taker.RollBack(ctx), a.client.correctReleaseTimes(ctx, a.home, err))
 }

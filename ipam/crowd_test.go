@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
@@ -22,8 +24,9 @@ import (
 // borrowers are agents that share a range on a LAN. They need a synctest bubble.
 type borrowers struct {
 	*world
-	agents []remembering
-	gap    time.Duration // between two pods
+	agents   []remembering
+	withheld []netip.Addr
+	gap      time.Duration // between two pods
 }
 
 // newBorrowers starts the agents. Their store has two processors, and takes as long as an API server.
@@ -48,6 +51,10 @@ func newBorrowers(t *testing.T, nodes int, addresses pool.Interval) *borrowers {
 			return nil
 		})
 		options := Options{Rand: rand.New(rand.NewPCG(1, uint64(i))), Warm: &Warm{Known: cache.Known, Gather: 25 * time.Millisecond}}
+		options.Guard = &Guard{Withheld: func(_ context.Context, cidr netip.Prefix, _ string) ([]netip.Addr, error) {
+			return slices.DeleteFunc(slices.Clone(b.withheld), func(a netip.Addr) bool { return !cidr.Contains(a) }), nil
+		}}
+		options.CleanupTimeout = 100 * time.Millisecond
 		b.agents = append(b.agents, remembering{New(cache.Store(), options), faults, cache})
 	}
 	return b
@@ -103,6 +110,13 @@ func addOnLAN(ctx context.Context, c *Client, o block.Owner) (netip.Addr, error)
 func addStickyOnLAN(ctx context.Context, c *Client, o block.Owner) (netip.Addr, error) {
 	o.Keeper = block.NewKeeper(block.StatefulSetKind, "web")
 	return addOnLAN(ctx, c, o)
+}
+
+func refuseOnLAN(ctx context.Context, c *Client, o block.Owner) (netip.Addr, error) {
+	if addr, err := addOnLAN(ctx, c, o); !errors.Is(err, ErrExhausted) {
+		return addr, errors.Join(errors.New("the range should be full"), err)
+	}
+	return netip.Addr{}, nil
 }
 
 func delOnLAN(ctx context.Context, c *Client, o block.Owner) (netip.Addr, error) {
@@ -246,17 +260,11 @@ func TestFullRangeCostsEachNodeTheSameEveryTime(t *testing.T) {
 		const nodes = 12
 		b := newBorrowers(t, nodes, hundredAddresses)
 		b.runPods(0, 100, 0, addOnLAN)
-		refused := func(ctx context.Context, c *Client, o block.Owner) (netip.Addr, error) {
-			if addr, err := addOnLAN(ctx, c, o); !errors.Is(err, ErrExhausted) {
-				t.Errorf("%s has got %s, %v", o.Pod, addr, err)
-			}
-			return netip.Addr{}, nil
-		}
-		b.runPods(100, 200, 0, refused) // each node learns that its lenders are full
+		b.runPods(100, 200, 0, refuseOnLAN) // each node learns that its lenders are full
 		b.gap = 0
 		for _, waiting := range []int{nodes, 20 * nodes, nodes} {
 			searches := min(waiting, 2*nodes) // a search answers the requests that came before it
-			if got := b.runPods(100, 100+waiting, 0, refused); got > 3*searches {
+			if got := b.runPods(100, 100+waiting, 0, refuseOnLAN); got > 3*searches {
 				t.Errorf("%d calls refuse %d pods", got, waiting)
 			}
 		}
@@ -264,5 +272,60 @@ func TestFullRangeCostsEachNodeTheSameEveryTime(t *testing.T) {
 			b.runPods(0, 1, i, delOnLAN)
 			b.runPods(0, 1, i+1, addOnLAN)
 		}
+	})
+}
+
+// The blocks seem to have room, so each search wakes the waiting requests in vain.
+func TestWaitingPodsShareTheRefusalOfWithheldAddresses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 2, "10.0.0.60-10.0.0.67")
+		b.gap, b.withheld = 0, []netip.Addr{addrOf("10.0.0.60"), addrOf("10.0.0.67")}
+		b.runPods(0, 6, 0, addOnLAN)
+		if got := b.runPods(100, 300, 0, refuseOnLAN); got > 50 {
+			t.Errorf("%d calls refuse 200 pods", got)
+		}
+	})
+}
+
+func TestRecordedAddressCountsAsInUseAlthoughItIsWithheld(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 1, "10.0.0.1-10.0.0.2")
+		b.withheld = append(b.mustAttach(pod("other", "u1", "c1"), 1, 0), addrOf("10.0.0.2"))
+		_, err := addOnLAN(t.Context(), b.agents[0].Client, pod("n0", "u2", "c2"))
+		if full, ok := errors.AsType[*ExhaustedError](err); !ok || full.Pools[0].Barred != "1" {
+			t.Errorf("got %v, want one excluded address", err)
+		}
+	})
+}
+
+// Each ADD takes an address and then fails (INV-11).
+func TestUndoOutlastsContention(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 20, "10.0.0.1-10.0.0.63")
+		b.runPods(0, 20, 0, func(ctx context.Context, c *Client, o block.Owner) (netip.Addr, error) {
+			if _, err := c.Attach(ctx, request(o, 1, 1)); !errors.Is(err, ErrNoPool) {
+				t.Errorf("without an IPv6 pool: %v", err)
+			}
+			return netip.Addr{}, nil
+		})
+		if left := b.blocks()[0].Value.Counts().Allocated; left != 0 {
+			t.Errorf("%d addresses are left", left)
+		}
+	})
+}
+
+func TestBorrowerLeavesABlockOnWhichItLosesEveryRace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 3, "10.0.0.64-10.0.0.191")
+		b.runPods(0, 2, 0, addOnLAN)
+		busy := ""
+		b.agents[2].faults.Hook(func(_ context.Context, op memstore.Op) error {
+			if op.Verb == memstore.Update && (busy == "" || busy == op.Key) {
+				busy = op.Key
+				return datastore.ErrConflict
+			}
+			return nil
+		})
+		b.runPods(2, 3, 0, addOnLAN)
 	})
 }

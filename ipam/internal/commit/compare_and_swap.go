@@ -88,10 +88,13 @@ func CompareAndSwap[K comparable, V any](
 	return compareAndSwap(ctx, b, t, key, hint, fn, false /* yields */)
 }
 
-// errOvertaken says that another writer was faster, and that no write of the call has been or can be applied.
-var errOvertaken = errors.New("another writer was faster")
+// overtakenError says that another writer was faster, so that no write of the call can be applied any more. Unless lost
+// is nil, one may have been.
+type overtakenError struct{ lost error }
 
-// compareAndSwap is CompareAndSwap. If it yields, it returns errOvertaken where it can, and leaves the repetition to its caller.
+func (overtakenError) Error() string { return "another writer was faster" }
+
+// compareAndSwap is CompareAndSwap. If it yields, it returns an overtakenError after a conflict, and its caller repeats it.
 func compareAndSwap[K comparable, V any](
 	ctx context.Context, b Backoff, t datastore.Table[K, V], key K, hint *datastore.Entry[K, V], fn Func[K, V], yields bool,
 ) (datastore.Entry[K, V], error) {
@@ -130,8 +133,8 @@ func compareAndSwap[K comparable, V any](
 		case errors.Is(err, datastore.ErrConflict):
 			// The other write may be our own lost one, so its outcome stays unknown until a read tells.
 			b.retried()
-			if yields && lost == nil {
-				return datastore.Entry[K, V]{}, errOvertaken
+			if yields {
+				return datastore.Entry[K, V]{}, overtakenError{lost}
 			}
 		default:
 			faults++

@@ -19,13 +19,18 @@ import (
 // busyBlock is a block on which every write meets a conflict, until a time.
 type busyBlock struct {
 	datastore.Table[netip.Prefix, block.Block]
-	until  time.Time
-	stored []uint64 // the sequence of each write that succeeded
+	until    time.Time
+	firstErr error    // of the first write
+	stored   []uint64 // the sequence of each write that succeeded
 }
 
 func (*busyBlock) Get(context.Context, netip.Prefix) (BlockEntry, error) { return BlockEntry{}, nil }
 
 func (b *busyBlock) Update(_ context.Context, e BlockEntry) (BlockEntry, error) {
+	if err := b.firstErr; err != nil {
+		b.firstErr = nil
+		return e, err
+	}
 	if time.Now().Before(b.until) {
 		return e, datastore.ErrConflict
 	}
@@ -64,4 +69,19 @@ func TestChangesOutlastContentionUntilTheirDeadlines(t *testing.T) {
 			t.Errorf("stored %b, want 1010 once", table.stored)
 		}
 	})
+}
+
+// A caller that gives up must learn that its first write may have been applied (INV-7).
+func TestContentionAfterALostReply(t *testing.T) {
+	for limit, want := range map[time.Duration]error{time.Hour: nil, 30 * time.Second: failure.ErrUnknownOutcome} {
+		synctest.Test(t, func(t *testing.T) {
+			table := &busyBlock{until: time.Now().Add(time.Minute), firstErr: errors.New("connection reset")}
+			ctx, cancel := context.WithTimeout(t.Context(), limit)
+			defer cancel()
+			write := func(e BlockEntry) (block.Block, bool, error) { return e.Value, true, nil }
+			if _, err := NewGroup(table, NewBackoff(nil, nil), GroupOptions{}).Submit(ctx, netip.Prefix{}, nil, write, nil); !errors.Is(err, want) {
+				t.Errorf("within %v: got %v, want %v", limit, err, want)
+			}
+		})
+	}
 }

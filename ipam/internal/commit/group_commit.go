@@ -3,6 +3,7 @@
 package commit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,7 @@ type queuedChange struct {
 	cause       func() error    // why it gave up; batchContext tells a deadline from a cancellation
 	hasDeadline bool
 	conflicts   int
+	lost        error // of a write in an earlier batch that may have been applied
 
 	entry BlockEntry
 	err   error
@@ -147,7 +149,7 @@ func isClosed(c <-chan struct{}) bool {
 }
 
 func (m *queuedChange) fail(err error) {
-	m.err = err
+	m.err = joinLostWrite(m.lost, err)
 	close(m.done)
 }
 
@@ -294,7 +296,10 @@ func (c *Group) batchContext(ctx context.Context, batch []*queuedChange) (contex
 // start is the copy of the block to begin with, or nil. The changes that have met a conflict get no result, and are returned.
 func (c *Group) writeBatch(ctx context.Context, key netip.Prefix, start *BlockEntry, batch []*queuedChange) (overtaken []*queuedChange) {
 	e, err := compareAndSwap(ctx, c.backoff, c.blocks, key, start, combineChanges(batch), true /* yields */)
-	if errors.Is(err, errOvertaken) {
+	if conflict, ok := errors.AsType[overtakenError](err); ok {
+		for _, m := range batch {
+			m.lost = cmp.Or(conflict.lost, m.lost)
+		}
 		return batch
 	}
 	cause := context.Cause(ctx)
@@ -311,6 +316,10 @@ func (c *Group) writeBatch(ctx context.Context, key netip.Prefix, start *BlockEn
 	c.options.Batch(len(batch))
 	for _, m := range batch {
 		m.entry = e
+		if m.lost != nil && err != nil && !unknown && !errors.Is(err, datastore.ErrNotFound) {
+			m.fail(err)
+			continue
+		}
 		if m.err == nil || unknown {
 			m.err = err
 		}

@@ -47,7 +47,7 @@ func (t *Turns) Observe() (grown <-chan struct{}, begun uint64) {
 	return t.grown, t.begun
 }
 
-// AnnounceBlock tells the waiting requests that the host has got a block. It returns whether any request waits.
+// AnnounceBlock tells the waiting requests that the host has got a block, or lenders. It returns whether any request waits.
 func (t *Turns) AnnounceBlock() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -76,8 +76,8 @@ func (t *Turns) await(ctx context.Context, grown <-chan struct{}) (ok bool, err 
 	}
 }
 
-// Enter waits for the turn, for a search with this key. grown and begunBefore are the
-// results of an earlier call of Observe. Enter returns false if the host has got a block since that call. It
+// Enter waits for the turn, for a search with this key. grown and begunBefore are
+// results of earlier calls of Observe. Enter returns false if the host has got a block or lenders since then. It
 // returns false and an error if an equivalent search has begun since then and failed with that error.
 func (t *Turns) Enter(ctx context.Context, key string, grown <-chan struct{}, begunBefore uint64) (ok bool, err error) {
 	if ok, err := t.await(ctx, grown); !ok {

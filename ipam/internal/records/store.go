@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
 )
@@ -79,6 +80,25 @@ func (c *Store) QueryForNode(node string) datastore.Query {
 // the request's context may have ended (case R8).
 func (c *Store) CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), c.CleanupTimeout)
+}
+
+// UndoContext is CleanupContext, but also has the time that is left of the request. An undo may have to wait for other
+// hosts as long as the write did.
+func (c *Store) UndoContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, ok := ctx.Deadline()
+	if !ok || ctx.Err() != nil {
+		return c.CleanupContext(ctx)
+	}
+	undo, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline.Add(c.CleanupTimeout))
+	undo, expire := context.WithCancelCause(undo)
+	stop := context.AfterFunc(ctx, func() {
+		_ = backoff.Sleep(undo, c.CleanupTimeout) // it fails if undo has ended already
+		expire(context.DeadlineExceeded)
+	})
+	return undo, func() {
+		stop()
+		cancel()
+	}
 }
 
 // ListHostBlocks returns the blocks that belong to a node or have one of its addresses, or none and an error.

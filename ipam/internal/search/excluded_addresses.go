@@ -34,10 +34,14 @@ func (s *Searcher) excludedIn(p pool.Pool) pool.Unassignable {
 	}
 	u, ok := s.excluded[key]
 	if !ok {
-		u = s.PermitFor(p.Family()).Skipped(p, s.home.View.UnassignableIn(p)).And(pool.Excluded{Addrs: s.withheld})
+		u = s.excludeWith(p, s.withheld)
 		s.excluded[key] = u
 	}
 	return u
+}
+
+func (s *Searcher) excludeWith(p pool.Pool, withheld []netip.Addr) pool.Unassignable {
+	return s.PermitFor(p.Family()).Skipped(p, s.home.View.UnassignableIn(p)).And(pool.Excluded{Addrs: withheld})
 }
 
 // countFree returns the number of free addresses in b that the request may have.

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
+	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -251,10 +252,20 @@ func (s *survey) exhaustedError() *ExhaustedError {
 	return e
 }
 
+// listFreeWithheld returns the withheld addresses that the search has seen without an owner. The others count as in use.
+func (s *survey) listFreeWithheld() []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(s.withheld), func(addr netip.Addr) bool {
+		return !slices.ContainsFunc(s.otherBlocks, func(e records.BlockEntry) bool {
+			slot, _ := e.Value.Slot(addr)
+			return e.Key.Contains(addr) && slot.State != block.Allocated
+		})
+	})
+}
+
 // reportPool returns the figures of p from the blocks that the search has seen. It also notes in e when the
 // next address is free, whether other hosts have free addresses, and which blocks cannot be used.
 func (s *survey) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
-	excluded := s.excludedIn(p)
+	excluded := s.excludeWith(p, s.listFreeWithheld())
 	reserved := s.home.View.UnassignableIn(p).Within(p.Spec.Ranges).Count(p.Spec.CIDR)
 	barred := excluded.Count(p.Spec.CIDR)
 	e.usable[p.Name] = pool.UsageOf(p.Spec.CIDR, excluded, nil, nil).Available

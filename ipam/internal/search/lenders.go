@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
@@ -91,8 +90,7 @@ func (s *search) borrowFromLenders(ctx context.Context) error {
 		if !ok || s.need == 0 {
 			continue
 		}
-		hasSameHome := func(b block.Block) bool { return b.Affinity == e.Value.Affinity }
-		if err := s.borrowFrom(ctx, visit{pool: p, block: e, isOutdated: true, isAllowed: hasSameHome}); err != nil {
+		if err := s.borrowFrom(ctx, visit{pool: p, block: e, isOutdated: true}); err != nil {
 			return err
 		}
 	}

@@ -107,6 +107,10 @@ func (s *search) isInRanges(p pool.Pool, cidr netip.Prefix) bool {
 	return len(p.Spec.Ranges) == 0 || !s.excludedIn(p).Covers(cidr)
 }
 
+// attemptsPerLender limits the first round's attempts on one block. A slow host can lose every race for a busy block,
+// while the next one is idle.
+const attemptsPerLender = 8
+
 // borrowFrom takes from a block that is not the host's.
 func (s *search) borrowFrom(ctx context.Context, v visit) error {
 	p, e := v.pool, v.block
@@ -123,7 +127,15 @@ func (s *search) borrowFrom(ctx context.Context, v visit) error {
 	case err != nil:
 		return err
 	}
-	return s.takeFromBlock(ctx, v)
+	attempts := 0
+	v.isAllowed = func(b block.Block) bool {
+		attempts++
+		hasLeftItsHome := v.isOutdated && b.Affinity != e.Value.Affinity // the checks above were for that home
+		return !hasLeftItsHome && (s.isRepeated || attempts <= attemptsPerLender)
+	}
+	err := s.takeFromBlock(ctx, v)
+	s.stale = s.stale || attempts > attemptsPerLender
+	return err
 }
 
 // listOtherBlocks adds to s.otherBlocks the blocks of the selected pools that have one of these labels.

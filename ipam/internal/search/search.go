@@ -226,15 +226,20 @@ func (s *search) takeOwnOrAwaitTurn(ctx context.Context) (leave func(error), err
 	if t == nil {
 		return nothing, s.takeFromOwnBlocks(ctx)
 	}
+	_, begun := t.Observe()
+	wanted := ""
 	for {
-		grown, begun := t.Observe()
+		grown, _ := t.Observe()
 		if err := s.takeFromOwnBlocks(ctx); err != nil || s.need == 0 {
 			return nothing, err
+		}
+		if wanted == "" { // a visit to a lender would change it
+			wanted = s.equivalenceKey()
 		}
 		if err := s.borrowFromLenders(ctx); err != nil || s.need == 0 {
 			return nothing, err
 		}
-		key := s.equivalenceKey()
+		key := fmt.Sprint(s.need, wanted)
 		hasTurn, err := t.Enter(ctx, key, grown, begun)
 		if err != nil {
 			return nothing, err
