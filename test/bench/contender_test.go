@@ -194,7 +194,8 @@ subjects: [{kind: ServiceAccount, name: whereabouts, namespace: kube-system}]
 // cost has the calls of a contender to the API server, and their bytes.
 type cost struct {
 	reads, writes int
-	conflicts     int // writes that the API server has refused with 409
+	conflicts     int            // writes that the API server has refused with 409
+	byKind        map[string]int // the calls by verb and resource
 	bytes         int64
 	writing       time.Duration // the API server's time for the writes
 }
@@ -221,9 +222,11 @@ func (c *contender) calls(t *testing.T) (n cost) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	n.byKind = map[string]int{}
 	for _, call := range all {
 		switch {
 		case call.User.Username != c.user, call.Verb == "watch", strings.Contains(call.URI, "/selfsubject"):
+			continue
 		case call.Verb == "get", call.Verb == "list":
 			n.reads++
 		default:
@@ -233,6 +236,7 @@ func (c *contender) calls(t *testing.T) (n cost) {
 			}
 			n.writing += call.Ended.Sub(call.Began)
 		}
+		n.byKind[call.Verb+" "+call.ObjectRef.Resource]++
 	}
 	return n
 }

@@ -247,6 +247,7 @@ func (c *crowd) runTogether(w workload, name string, members []member, step func
 		running.Wait()
 		took = time.Since(began)
 	})
+	c.Logf("%s, %s: %v", w, name, spent.byKind)
 	perPod := float64(spent.reads+spent.writes) / float64(len(members))
 	c.results.row(c.shape.name, c.product, w, name, fmt.Sprintf("%.1f s", took.Seconds()), figure(perPod), spent.reads, spent.writes, spent.conflicts, failed.Load())
 }

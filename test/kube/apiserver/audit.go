@@ -34,6 +34,7 @@ type Audited struct {
 	User struct{ Username string }
 	URI  string `json:"requestURI"`
 
+	ObjectRef      struct{ Resource string }
 	ResponseStatus struct{ Code int }
 
 	Began time.Time `json:"requestReceivedTimestamp"`
