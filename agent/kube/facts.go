@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -177,9 +178,17 @@ func (f *Facts) Pod(ctx context.Context, namespace, name, uid string) (Meta, err
 	return f.live.Pod(ctx, namespace, name, uid)
 }
 
+// namespacesTimeout is how long the first pods wait for the watch of namespaces, which saves each of them a call.
+const namespacesTimeout = time.Second
+
 // Namespace returns a namespace.
 func (f *Facts) Namespace(ctx context.Context, name string) (Meta, error) {
-	f.askedOnce.Do(func() { close(f.namespaceAsked) })
+	f.askedOnce.Do(func() {
+		close(f.namespaceAsked)
+		ctx, cancel := context.WithTimeout(ctx, namespacesTimeout)
+		defer cancel()
+		_ = f.namespaces.Wait(ctx) // without the watch each caller asks the API server
+	})
 	if m, found, current := f.namespaces.Get(name); found && current {
 		return m, nil
 	}

@@ -22,7 +22,7 @@ const (
 	slack          = 4
 	longestSilence = 30 * time.Second
 	// afterConflict is the time that requests get after a conflict. The server works, and they only wait for their turn
-	// among other nodes, with pauses of up to two seconds.
+	// among other nodes.
 	afterConflict = 8 * time.Second
 	// longestRequest limits a request however slow the API server is. The plugin waits for 90 s.
 	longestRequest = 80 * time.Second
