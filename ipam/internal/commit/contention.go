@@ -21,7 +21,7 @@ const (
 	firstEstimate = 8
 	maxEstimate   = 64
 	// maxRivalPause leaves a DEL time for another attempt.
-	maxRivalPause = 2 * time.Second
+	maxRivalPause = 1500 * time.Millisecond
 )
 
 // noteConflict returns the time over which to spread the next attempt. took is the duration of this one. Unless it

@@ -160,7 +160,7 @@ func (s *survey) hasRoomInNewBlock(p pool.Pool, cidr netip.Prefix) bool {
 
 const (
 	fewBlocks  = 8
-	maxStagger = 250 * time.Millisecond
+	maxStagger = 750 * time.Millisecond
 )
 
 // staggerFirstBlock pauses before a host acquires its first block, if only a few are left and borrowing is as good. When
