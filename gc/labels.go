@@ -32,6 +32,25 @@ func (p *pass) planRelabel() {
 		s.labelsToCheck = nil
 	}
 	p.plan.Relabel = slices.Clone(s.relabel)
+	for cidr, r := range s.blocks.items {
+		if p.hidesRoom(r) && !slices.ContainsFunc(s.relabel, cidr.Overlaps) && len(p.plan.Relabel) < Batch {
+			p.plan.Relabel = append(p.plan.Relabel, cidr)
+		}
+	}
+}
+
+// hidesRoom reports whether the label of a block counts addresses as reserved that are not. A node that has not yet
+// seen the end of a reservation writes such a label, even after the blocks were relabelled.
+func (p *pass) hidesRoom(r *blockRecord) bool {
+	if r.closed || (r.space != block.SpaceReserved && r.space != block.SpaceCooling) {
+		return false
+	}
+	i := p.poolOf(r)
+	if i < 0 {
+		return false
+	}
+	want := r.computeSpace(p.unassignable[i])
+	return want != r.space && (want == block.SpaceFree || want == block.SpaceCooling)
 }
 
 // findMislabelled returns the CIDRs of the blocks and affinities that ipam.Client.RelabelBlocks would write.

@@ -75,6 +75,20 @@ func TestNameOfADeletedPoolIsCorrected(t *testing.T) {
 	}
 }
 
+func TestLateLabelOfAnEndedReservationIsCorrected(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/24", 30)
+	c.run("node-a", "web")
+	c.collect()
+	e, err := c.mem.Store().Blocks.Get(t.Context(), c.blocks()[0].CIDR)
+	c.must(err)
+	e.Value = e.Value.Relabel("v4", func(netip.Addr) bool { return false })
+	c.state.ApplyBlock(datastore.Change[netip.Prefix, block.Block]{Kind: datastore.Put, Entry: e})
+	if plan, _ := c.pass(c.mem.Store()); !slices.Contains(plan.Relabel, e.Key) {
+		t.Errorf("the plan labels %v", plan.Relabel)
+	}
+}
+
 // Nobody gets the gateway of a waiting edit, so the labels change when the edit is made and when it is taken back (INV-13).
 func TestWaitingGatewayRelabelsThePool(t *testing.T) {
 	c := newCluster(t)
