@@ -92,7 +92,7 @@ func New(s datastore.Store, o Options) *Client {
 	if store.Log == nil {
 		store.Log = slog.New(slog.DiscardHandler)
 	}
-	homes, group := home.Homes{Store: store}, commit.GroupOptions{Changed: o.Changed, Grace: store.CleanupTimeout}
+	homes, group := home.Homes{Store: store}, commit.GroupOptions{Now: clock.RealClock{}.Now, Changed: o.Changed, Grace: store.CleanupTimeout}
 	if w := o.Warm; w != nil {
 		homes.Turns, homes.Continue = home.NewTurns(), w.Continue
 		group.Gather, group.Known, group.Batch, group.OutlivesCaller = w.Gather, w.Known, w.Batch, true

@@ -48,7 +48,12 @@ func NewBackoff(r *rand.Rand, retried func()) Backoff {
 // by half in both directions. It returns an error if ctx ends first.
 func (b Backoff) Pause(ctx context.Context, attempt int) error {
 	d := min(firstPause<<min(attempt, 20), lastPause)
-	t := time.NewTimer(d/2 + b.UpTo(d))
+	return b.Sleep(ctx, d/2+b.UpTo(d))
+}
+
+// Sleep waits for the time d. It returns an error if ctx ends first.
+func (Backoff) Sleep(ctx context.Context, d time.Duration) error {
+	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
 	case <-ctx.Done():

@@ -40,8 +40,8 @@ func (r *rivalry) noteSuccess() { r.estimate /= 2 }
 func (c *Group) requeue(key netip.Prefix, q *commitQueue, batch []*queuedChange) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.conflictAt, func(_ netip.Prefix, at time.Time) bool { return time.Since(at) >= sharedFor })
-	c.conflictAt[key] = time.Now()
+	maps.DeleteFunc(c.conflictAt, func(_ netip.Prefix, at time.Time) bool { return c.options.Now().Sub(at) >= sharedFor })
+	c.conflictAt[key] = c.options.Now()
 	var again []*queuedChange
 	for _, m := range batch {
 		m.conflicts++
@@ -64,7 +64,7 @@ const sharedFor = time.Minute
 // probably outdated, and a read before the write saves a call.
 func (c *Group) IsShared(cidr netip.Prefix) bool {
 	c.mu.Lock()
-	isRecent := time.Since(c.conflictAt[cidr]) < sharedFor
+	isRecent := c.options.Now().Sub(c.conflictAt[cidr]) < sharedFor
 	c.mu.Unlock()
 	if !isRecent {
 		return false

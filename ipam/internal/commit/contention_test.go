@@ -42,7 +42,7 @@ func (b *busyBlock) Update(_ context.Context, e BlockEntry) (BlockEntry, error) 
 func TestChangesOutlastContentionUntilTheirDeadlines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		table := &busyBlock{until: time.Now().Add(time.Minute)}
-		g := NewGroup(table, NewBackoff(nil, nil), GroupOptions{})
+		g := NewGroup(table, NewBackoff(nil, nil), GroupOptions{Now: time.Now})
 		var callers sync.WaitGroup
 		for i, tt := range []struct {
 			limit time.Duration
@@ -79,7 +79,7 @@ func TestContentionAfterALostReply(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()
 			write := func(e BlockEntry) (block.Block, bool, error) { return e.Value, true, nil }
-			if _, err := NewGroup(table, NewBackoff(nil, nil), GroupOptions{}).Submit(ctx, netip.Prefix{}, nil, write, nil); !errors.Is(err, want) {
+			if _, err := NewGroup(table, NewBackoff(nil, nil), GroupOptions{Now: time.Now}).Submit(ctx, netip.Prefix{}, nil, write, nil); !errors.Is(err, want) {
 				t.Errorf("within %v: got %v, want %v", limit, err, want)
 			}
 		})

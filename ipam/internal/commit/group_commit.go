@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -69,8 +68,10 @@ type queuedChange struct {
 	done  chan struct{} // closed when entry and err are set
 }
 
-// GroupOptions are the settings of a Group. The functions may be nil.
+// GroupOptions are the settings of a Group. The functions may be nil, except Now.
 type GroupOptions struct {
+	// Now reads the clock by which timers run. It only decides pauses and reads.
+	Now func() time.Time
 	// Gather, Known and Batch are those of ipam.Warm.
 	Gather time.Duration
 	Known  func(netip.Prefix) (BlockEntry, bool)
@@ -204,7 +205,7 @@ func (c *Group) leadBatch(ctx context.Context, key netip.Prefix, q *commitQueue,
 	if isClosed(own.done) {
 		return
 	}
-	if pause := time.Until(q.next); pause > 0 && backoff.Sleep(ctx, pause) != nil {
+	if pause := q.next.Sub(c.options.Now()); pause > 0 && c.backoff.Sleep(ctx, pause) != nil {
 		return
 	}
 	runtime.Gosched() // give requests that are about to join a chance to run
@@ -218,10 +219,10 @@ func (c *Group) leadBatch(ctx context.Context, key netip.Prefix, q *commitQueue,
 	if q.rivals.estimate > 0 {
 		start = nil // a read costs less than a write that fails
 	}
-	began := time.Now()
+	began := c.options.Now()
 	switch overtaken := c.writeBatch(ctx, key, start, batch); {
 	case len(overtaken) > 0:
-		q.next = time.Now().Add(c.backoff.UpTo(q.rivals.noteConflict(time.Since(began), start == nil)))
+		q.next = c.options.Now().Add(c.backoff.UpTo(q.rivals.noteConflict(c.options.Now().Sub(began), start == nil)))
 		c.requeue(key, q, overtaken)
 	case len(batch) > 1: // under load, a pause lets more requests share the next write
 		q.next = began.Add(c.options.Gather)

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -41,7 +42,7 @@ func TestStartingBlockOfABatch(t *testing.T) {
 
 // A Group lives as long as its process, and must not keep a queue for every block that it has ever written.
 func TestQueuesEndWithTheirLastChange(t *testing.T) {
-	g := NewGroup(memstore.New(memstore.Options{}).Store().Blocks, NewBackoff(nil, nil), GroupOptions{})
+	g := NewGroup(memstore.New(memstore.Options{}).Store().Blocks, NewBackoff(nil, nil), GroupOptions{Now: time.Now})
 	var callers sync.WaitGroup
 	for range 20 {
 		callers.Go(func() {

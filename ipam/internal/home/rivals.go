@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
@@ -52,7 +51,7 @@ func (h *Home) AwaitRivals(ctx context.Context, pools []pool.Pool) error {
 		if !slices.ContainsFunc(all, isAwaited) {
 			return nil
 		}
-		if err := backoff.Sleep(ctx, rivalPoll); err != nil {
+		if err := h.Store.Backoff.Sleep(ctx, rivalPoll); err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,6 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
 )
@@ -92,7 +91,7 @@ func (c *Store) UndoContext(ctx context.Context) (context.Context, context.Cance
 	undo, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline.Add(c.CleanupTimeout))
 	undo, expire := context.WithCancelCause(undo)
 	stop := context.AfterFunc(ctx, func() {
-		_ = backoff.Sleep(undo, c.CleanupTimeout) // it fails if undo has ended already
+		_ = c.Backoff.Sleep(undo, c.CleanupTimeout) // it fails if undo has ended already
 		expire(context.DeadlineExceeded)
 	})
 	return undo, func() {

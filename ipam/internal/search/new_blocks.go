@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
@@ -174,7 +173,7 @@ func (s *search) staggerFirstBlock(ctx context.Context) error {
 		_, cidr, ok := s.nextCandidate(taken)
 		if !ok {
 			draw := s.home.Store.Backoff.UpTo
-			return backoff.Sleep(ctx, max(draw(maxStagger), draw(maxStagger))) // few hosts come early
+			return s.home.Store.Backoff.Sleep(ctx, max(draw(maxStagger), draw(maxStagger))) // few hosts come early
 		}
 		taken = append(taken, cidr)
 	}
