@@ -166,6 +166,54 @@ func TestCallsOfOneBorrower(t *testing.T) {
 	}
 }
 
+func TestBorrowerReadsNoBlockThatHasFilledUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes = 12
+		b := newBorrowers(t, nodes, hundredAddresses)
+		b.runPods(0, 99, 0, addOnLAN)
+		for i := range nodes {
+			<-time.After(3 * time.Second)
+			isHome := slices.ContainsFunc(b.blocks(), func(e datastore.Entry[netip.Prefix, block.Block]) bool {
+				return e.Value.Affinity.Name == fmt.Sprint("n", i)
+			})
+			if got := b.runPods(10*nodes, 10*nodes+1, i, addOnLAN); got > 2 && !isHome {
+				t.Errorf("node %d: %d calls for the last address", i, got)
+			}
+			b.runPods(10*nodes, 10*nodes+1, i, delOnLAN)
+		}
+	})
+}
+
+func TestUnfinishedBlockOfAnotherPoolDelaysNoBorrower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 2, "10.0.0.1-10.0.0.63")
+		b.pool("other", "10.1.0.0/24", func(s *pool.Spec) { s.AssignmentMode = pool.Manual })
+		b.runPods(0, 1, 0, addOnLAN)
+		key := datastore.AffinityKey{Owner: block.Host("n1"), CIDR: netip.MustParsePrefix("10.1.0.0/26")}
+		if _, err := b.agents[1].memory.Store().Affinities.Create(t.Context(), key, datastore.Affinity{State: datastore.Pending, Pool: "other", PendingSince: time.Now()}); err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now() // of the bubble
+		if got := b.runPods(1, 2, 0, addOnLAN); got > 2 || time.Since(began) > 20*time.Millisecond {
+			t.Errorf("%d calls in %v", got, time.Since(began))
+		}
+	})
+}
+
+// A block without a home, for which a confirmed affinity exists, has lost its records.
+func TestLenderThatHasLostItsHomeIsCheckedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 2, "10.0.0.1-10.0.0.63")
+		b.runPods(0, 2, 0, addOnLAN)
+		lender := b.blocks()[0]
+		lender.Value.Affinity = block.Affinity{}
+		if _, err := b.agents[0].memory.Store().Blocks.Update(t.Context(), lender); err != nil {
+			t.Fatal(err)
+		}
+		b.runPods(3, 4, 0, refuseOnLAN)
+	})
+}
+
 func TestSharedBlockIsReadBeforeItIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBorrowers(t, 2, "10.0.0.1-10.0.0.63")

@@ -271,10 +271,14 @@ func (h *Home) HasAcquired(b records.BlockEntry) bool {
 	return ok && b.Value.Affinity == h.Key && isConfirmedFor(a, b)
 }
 
-// HasAcquiredAll reports whether the host has acquired each block that names it, and has no other affinity.
-func (h *Home) HasAcquiredAll() bool {
-	own := slices.Concat(h.OwnBlocks(pool.V4), h.OwnBlocks(pool.V6))
-	return len(own) == len(h.Affinities) && !slices.ContainsFunc(own, func(e records.BlockEntry) bool { return !h.HasAcquired(e) })
+// HasAcquiredAllIn reports whether the host has acquired each block of the pools that names it or that it has an affinity for.
+func (h *Home) HasAcquiredAllIn(pools []pool.Pool) bool {
+	isUnfinished := func(cidr netip.Prefix) bool {
+		e, exists := h.Block(cidr)
+		return isBlockOfAny(pools, cidr) && (!exists || !h.HasAcquired(e))
+	}
+	return !slices.ContainsFunc(h.Affinities, func(e records.AffinityEntry) bool { return isUnfinished(e.Key.CIDR) }) &&
+		!slices.ContainsFunc(h.Blocks, func(e records.BlockEntry) bool { return e.Value.Affinity == h.Key && isUnfinished(e.Key) })
 }
 
 // isConfirmedFor reports whether the affinity is confirmed and belongs to the block b and its present home.

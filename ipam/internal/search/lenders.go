@@ -24,6 +24,9 @@ const (
 	maxLenders = 4
 	// lendersFor limits how long a host overlooks a block that it could take over.
 	lendersFor = home.MinTenure
+	// fewLendersFor applies instead if there are fewer than maxLenders. The range is then small or filling up, and a new
+	// list costs less than the reads of full blocks. So only requests that come together share them.
+	fewLendersFor = 2 * time.Second
 )
 
 // lenders has the blocks that had room in the last list, for each selection of pools. The zero value is ready.
@@ -35,6 +38,11 @@ type lenders struct {
 type listedLenders struct {
 	blocks []records.BlockEntry // never changed
 	at     time.Time
+}
+
+func (l listedLenders) hasExpired(now time.Time) bool {
+	age := now.Sub(l.at).Abs()
+	return age >= lendersFor || (len(l.blocks) < maxLenders && age >= fewLendersFor)
 }
 
 func (l *lenders) set(selection string, blocks []records.BlockEntry, now time.Time) {
@@ -49,7 +57,7 @@ func (l *lenders) set(selection string, blocks []records.BlockEntry, now time.Ti
 func (l *lenders) list(selection string, now time.Time) []records.BlockEntry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.bySelection, func(_ string, old listedLenders) bool { return now.Sub(old.at).Abs() >= lendersFor })
+	maps.DeleteFunc(l.bySelection, func(_ string, old listedLenders) bool { return old.hasExpired(now) })
 	return l.bySelection[selection].blocks
 }
 
@@ -72,11 +80,10 @@ func (s *search) describeSelection() (key string) {
 
 // mustBorrow reports whether the cache shows that the host has no block to acquire, and none to repair.
 func (s *search) mustBorrow(ctx context.Context) bool {
-	if s.goal.needsOwnBlock() || !slices.ContainsFunc(s.sel.Pools, s.home.MayBorrowIn) || !s.home.HasAcquiredAll() || s.listOccupied(ctx) != nil {
+	if s.goal.needsOwnBlock() || !slices.ContainsFunc(s.sel.Pools, s.home.MayBorrowIn) || !s.home.HasAcquiredAllIn(s.sel.Pools) || s.listOccupied(ctx) != nil {
 		return false
 	}
-	_, _, hasCandidate := s.nextCandidate(s.unavailableBlocks())
-	return !hasCandidate || !s.canAcquireAnother()
+	return s.countCandidates(1) == 0 || !s.canAcquireAnother()
 }
 
 // borrowFromLenders takes from the blocks that an earlier request has listed.

@@ -165,17 +165,28 @@ const (
 // staggerFirstBlock pauses before a host acquires its first block, if only a few are left and borrowing is as good. When
 // many hosts start pods at once, most of them then see that the blocks are taken, and do not race for them.
 func (s *search) staggerFirstBlock(ctx context.Context) error {
-	if !slices.ContainsFunc(s.sel.Pools, s.isBorrowingAsGood) || s.home.CountBlocks(s.sel.Pools, netip.Prefix{}) > 0 || s.mustBorrow(ctx) {
+	if !slices.ContainsFunc(s.sel.Pools, s.isBorrowingAsGood) || s.home.CountBlocks(s.sel.Pools, netip.Prefix{}) > 0 || !s.canAcquireAnother() {
 		return nil
 	}
+	if err := s.listOccupied(ctx); err != nil {
+		return err
+	}
+	if left := s.countCandidates(fewBlocks + 1); left == 0 || left > fewBlocks {
+		return nil
+	}
+	draw := s.home.Store.Backoff.UpTo
+	return s.home.Store.Backoff.Sleep(ctx, max(draw(maxStagger), draw(maxStagger))) // few hosts come early
+}
+
+// countCandidates returns the number of blocks that the host could try to acquire, up to limit.
+func (s *survey) countCandidates(limit int) int {
 	taken := s.unavailableBlocks()
-	for range fewBlocks + 1 {
+	for n := range limit {
 		_, cidr, ok := s.nextCandidate(taken)
 		if !ok {
-			draw := s.home.Store.Backoff.UpTo
-			return s.home.Store.Backoff.Sleep(ctx, max(draw(maxStagger), draw(maxStagger))) // few hosts come early
+			return n
 		}
 		taken = append(taken, cidr)
 	}
-	return nil
+	return limit
 }

@@ -183,8 +183,7 @@ func (s *search) prepareNextRound(ctx context.Context) (bool, error) {
 	}
 	s.reachedLimit = 0
 	s.otherBlocks, s.isListed = nil, false
-	_, _, hasCandidate := s.nextCandidate(s.unavailableBlocks())
-	return again || (hasCandidate && s.canAcquireAnother()), nil
+	return again || (s.countCandidates(1) > 0 && s.canAcquireAnother()), nil
 }
 
 // selectPoolsAgain starts from a consistent list of the pools, after one has changed during the search.
