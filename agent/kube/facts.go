@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -45,6 +46,7 @@ type Facts struct {
 
 	askedOnce      sync.Once     // closes namespaceAsked
 	namespaceAsked chan struct{} // closed by the first call of Namespace
+	namespaceReads singleflight.Group
 }
 
 // NewFacts returns the Facts of a node. It makes no call; Run does. Errors of the watches go to
@@ -192,7 +194,13 @@ func (f *Facts) Namespace(ctx context.Context, name string) (Meta, error) {
 	if m, found, current := f.namespaces.Get(name); found && current {
 		return m, nil
 	}
-	return f.live.Namespace(ctx, name)
+	// On a busy node the watch can be late for many pods. An error may be that of another caller's context.
+	shared, err, isShared := f.namespaceReads.Do(name, func() (any, error) { return f.live.Namespace(ctx, name) })
+	if err != nil && isShared {
+		return f.live.Namespace(ctx, name)
+	}
+	m, _ := shared.(Meta)
+	return m, err
 }
 
 // Node returns a node. The node of these Facts needs no call.
