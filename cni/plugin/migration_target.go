@@ -10,10 +10,10 @@ import (
 )
 
 // silenceTarget keeps the target of a live migration from taking the traffic of its guest, which still runs on another
-// node. The bridge plugin calls this plugin before it sets the link up, so the link has sent nothing yet. Under ptp the
-// routes decide who gets the traffic, and the pod needs ARP to find its gateway.
+// node. The bridge plugin, under any name, calls this plugin before it sets the link up, so the link has sent nothing yet.
+// Under ptp the routes decide who gets the traffic, and the pod needs ARP to find its gateway.
 func (c Conf) silenceTarget(link string, reply agentapi.AddReply) {
-	if !reply.AwaitsGuest || c.Type != "bridge" {
+	if !reply.AwaitsGuest || !c.Segment {
 		return
 	}
 	if err := probe.NewLink(c.Netns, link).Silence(); err != nil {

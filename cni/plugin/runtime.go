@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/cni/internal/agentapi"
 )
@@ -94,16 +95,25 @@ func (c *Conf) parseStatic(name string, raw json.RawMessage) error {
 	return nil
 }
 
-// parseRuntime reads the capability "dns". Each of its lists replaces the configured one.
+// parseRuntime reads the capability "dns". Each of its lists replaces the configured one. containerd writes the
+// keys with capitals.
 func (d *DNS) parseRuntime(name string, raw json.RawMessage) error {
 	if isNull(raw) {
 		return nil
 	}
-	return decodeObject(name, raw, fields{
+	var asSent map[string]json.RawMessage
+	_ = json.Unmarshal(raw, &asSent) // decodeObject reports the error
+	known := fields{
 		"servers":  newSetter(&d.Nameservers, parseNameservers),
 		"searches": newSetter(&d.Search, parseWords),
 		"options":  newSetter(&d.Options, parseWords),
-	})
+	}
+	for key := range asSent {
+		if set := known.findIgnoringCase(key); set != nil {
+			known[key] = set
+		}
+	}
+	return decodeObject(name, raw, known)
 }
 
 // jsonRange is a range of host-local's configuration.
@@ -114,15 +124,30 @@ type jsonRange struct {
 	Gateway    string `json:"gateway"`
 }
 
+// decodeRangeSets decodes the capability "ipRanges". The library of containerd sends one flat list, which counts as one
+// set for each family.
+func decodeRangeSets(name string, raw json.RawMessage) (sets [][]jsonRange, _ error) {
+	groupByFamily := func(flat []jsonRange) ([][]jsonRange, error) {
+		isIPv6 := func(r jsonRange) bool { return strings.Contains(r.Subnet, ":") }
+		both := [][]jsonRange{slices.DeleteFunc(slices.Clone(flat), isIPv6), slices.DeleteFunc(flat, func(r jsonRange) bool { return !isIPv6(r) })}
+		return slices.DeleteFunc(both, func(set []jsonRange) bool { return len(set) == 0 }), nil
+	}
+	if newSetter(&sets, groupByFamily)(name, raw) == nil {
+		return sets, nil
+	}
+	err := newSetter(&sets, func(s [][]jsonRange) ([][]jsonRange, error) { return s, nil })(name, raw)
+	return sets, err
+}
+
 // parseRanges reads the capability "ipRanges". It has one list for each requested address,
 // with the subnets to choose from. Each subnet must be the CIDR of a pool. The lists replace the
 // configured families and pools.
 func (c *Conf) parseRanges(name string, raw json.RawMessage) error {
-	var sets [][]jsonRange
 	if isNull(raw) {
 		return nil
 	}
-	if err := newSetter(&sets, func(s [][]jsonRange) ([][]jsonRange, error) { return s, nil })(name, raw); err != nil {
+	sets, err := decodeRangeSets(name, raw)
+	if err != nil {
 		return err
 	}
 	pools := map[Family][]string{}

@@ -84,6 +84,7 @@ func TestRangesChoosePools(t *testing.T) {
 		"one of two":  {ranges(`[[{"subnet":"10.1.0.0/16"},{"subnet":"10.2.0.0/16"}]]`), request(1, 0, []string{p, q}, nil)},
 		"dual stack":  {ranges(`[[{"subnet":"10.1.0.0/16"}],[{"subnet":"fd00:0::/64"}]]`), request(1, 1, []string{p}, []string{six})},
 		"whole range": {ranges(`[[{"subnet":"10.1.0.0/16","rangeStart":"10.1.0.1","rangeEnd":"10.1.255.254"}]]`), request(1, 0, []string{p}, nil)},
+		"containerd":  {ranges(`[{"Subnet":"fd00::/64","RangeStart":"","RangeEnd":"","Gateway":""},{"Subnet":"10.1.0.0/16"}]`), request(1, 1, []string{p}, []string{six})},
 		"none":        {ranges(`[]`), request(1, 1, []string{"p"}, nil)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -131,5 +132,13 @@ func TestGatewayIsThePools(t *testing.T) {
 				t.Errorf("the backend was asked for gateways %v, want %s", asked, gateway)
 			}
 		}
+	}
+}
+
+func TestDNSAsContainerdSendsIt(t *testing.T) {
+	got := DNS{Options: []string{"ndots:1"}}
+	err := got.parseRuntime("dns", []byte(`{"Servers":["10.96.0.10"],"Searches":["cluster.local"],"Options":null}`))
+	if diff := cmp.Diff(DNS{Nameservers: []string{"10.96.0.10"}, Search: []string{"cluster.local"}, Options: []string{"ndots:1"}}, got); err != nil || diff != "" {
+		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 }
