@@ -87,6 +87,8 @@ type Part struct {
 	InUse  int            `json:"inUse"`            // addresses with a live owner, on either side
 	Booked int            `json:"booked"`           // addresses in use that Allod has recorded
 	Detail string         `json:"detail,omitempty"` // explains the state
+	// Stranded are the networks that still call the old allocator, although Allod has taken over.
+	Stranded []string `json:"stranded,omitempty"`
 }
 
 // State says which allocator serves a part.

@@ -5,6 +5,7 @@ package migrate
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
@@ -13,13 +14,14 @@ import (
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/pool"
 )
 
 var errNotCompared = errors.New("only check and migrate status do that")
 
 // AddFindings returns the findings of check, adjusted for the migrations that are under way. For each migration it
 // tells package audit which ranges the other allocator may still serve, and where the two sides conflict. Reading
-// the other side can start pods, so it is done only with compares.
+// the other side starts pods, except for whereabouts, so it is done only with compares.
 func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, found []audit.Finding, compares bool, p *output.Progress) ([]audit.Finding, error) {
 	names, err := listRunningMigrations(ctx, c)
 	if err != nil {
@@ -28,7 +30,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 	for _, name := range names {
 		m := audit.Move{Source: name}
 		status, err := move.Status{}, errNotCompared
-		if compares {
+		if compares || name == migration.Whereabouts {
 			status, err = new(nodeOptions).readStatus(ctx, name, c, p)
 		}
 		if err != nil {
@@ -44,7 +46,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 		for _, part := range status.Parts {
 			switch part.State {
 			case move.Closed:
-				closed = append(closed, part.Name)
+				closed = append(closed, describeClosed(part))
 			case move.Waiting, move.Unknown:
 				waiting = append(waiting, part.Name)
 			default:
@@ -60,5 +62,28 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 		}
 		found = audit.WithMove(found, m)
 	}
+	isFromWhereabouts := func(p pool.Pool) bool { return migration.SourceOf(p) == migration.Whereabouts }
+	if !slices.Contains(names, migration.Whereabouts) && slices.ContainsFunc(s.AllPools(), isFromWhereabouts) {
+		found = append(found, findStranded(ctx, c, p)...)
+	}
 	return found, nil
+}
+
+func describeClosed(part move.Part) string {
+	if len(part.Stranded) == 0 {
+		return part.Name
+	}
+	return part.Name + " (whereabouts is closed, and still called by " + listing.FirstFew(part.Stranded) + ")"
+}
+
+// findStranded reports the networks that call whereabouts again after a finished migration. Only an account that could
+// migrate sees them.
+func findStranded(ctx context.Context, c *store.Cluster, p *output.Progress) (found []audit.Finding) {
+	status, _ := new(nodeOptions).readStatus(ctx, migration.Whereabouts, c, p)
+	for _, part := range status.Parts {
+		if len(part.Stranded) > 0 {
+			found = audit.WithMove(found, audit.Move{Source: migration.Whereabouts, Closed: describeClosed(part)})
+		}
+	}
+	return slices.DeleteFunc(found, func(f audit.Finding) bool { return f.Code == audit.MoveUnderWay })
 }

@@ -77,7 +77,7 @@ func (w *world) compareRange(r *addrRange) *comparison {
 		}
 	}
 	for place := range allocationsIn(w.later.In(r.space).Blocks, r.cidr) {
-		if c.mayHaveServed && c.isCandidate(place.Addr, podNameOf(place.Slot.Active)) {
+		if c.mayHaveServed && (c.isCandidate(place.Addr, podNameOf(place.Slot.Active)) || c.isCandidate(place.Addr, podNameOf(place.Slot.Alternate))) {
 			places[place.Addr] = place
 		}
 	}
@@ -208,12 +208,18 @@ func (c *comparison) mayStillUse(a netip.Addr, s block.Slot) bool {
 	return p != nil && !p.terminating && !p.hasOtherAddress(a, s.Active.IfName, c.r.cidr)
 }
 
+// isCopy reports whether a record only repeats what whereabouts has assigned. That holds also after an agent has made it
+// sticky, or handed it to a VM.
+func (c *comparison) isCopy(s block.Slot) bool {
+	return !c.mayHaveServed && (s.Type.EndsWithSandbox() || s.Outlives())
+}
+
 // judgeAllodOnly handles an allocation of Allod for which no pod is a candidate. While only whereabouts has served
 // the range, it is released if its pod no longer uses the address. Otherwise it counts as in use, unless its pod
 // has ended.
 func (c *comparison) judgeAllodOnly(place snapshot.Place) {
 	switch s := place.Slot; {
-	case !c.mayHaveServed && s.Type.EndsWithSandbox() && !c.mayStillUse(place.Addr, s): // whereabouts has served a DEL since the booking
+	case c.isCopy(s) && !c.mayStillUse(place.Addr, s): // whereabouts has served a DEL since the booking
 		c.release = append(c.release, ipam.Release{Block: place.Block.CIDR, Release: block.Release{Addr: place.Addr, Seq: s.Seq, Handle: s.Handle, BlockUID: place.Block.UID}})
 	case !c.w.hasPodEnded(s):
 		c.inUse++
@@ -233,19 +239,25 @@ func (c *comparison) chooseOwner(a netip.Addr, recorded block.Slot) {
 		c.nodes[owner.Node] = true
 	}
 	exists := recorded.State == block.Allocated
-	isSamePod := exists && podNameOf(recorded.Active) == podNameOf(owner) && recorded.Active.PodUID == owner.PodUID
+	isRecorded := func(k candidate) bool {
+		return exists && slices.ContainsFunc([]block.Owner{recorded.Active, recorded.Alternate}, func(o block.Owner) bool {
+			return podNameOf(o) == podNameOf(k.owner) && o.PodUID == k.owner.PodUID
+		})
+	}
+	// Both launchers of a migrating VM have its address.
+	rivals := filter(strong, func(k candidate) bool { return k != best && (!isRecorded(k) || !isRecorded(best)) })
 	// Until Allod has served the range, an entry with another sandbox of the same pod replaces the record.
-	isRecordCurrent := c.mayHaveServed || recorded.Active == owner || owner.ContainerID == ""
+	isRecordCurrent := c.mayHaveServed || recorded.Active.Attachment() == owner.Attachment() || owner.ContainerID == ""
 	mayBeAssignedByAllod := exists && c.mayHaveServed
 	switch {
-	case len(strong) > 1:
-		c.addConflict(a, "pod "+podNameOf(owner), "pod "+podNameOf(strong[1].owner))
+	case len(rivals) > 0:
+		c.addConflict(a, "pod "+podNameOf(owner), "pod "+podNameOf(rivals[0].owner))
 	case a == c.gateway():
 		c.addObstacle("pod "+podNameOf(owner), fmt.Sprintf("it has %s, the gateway of its network", a),
 			fmt.Sprintf(`add "%s/%d" to "exclude" of the network, and delete the pod while whereabouts serves`, a, a.BitLen()))
-	case isSamePod && isRecordCurrent, mayBeAssignedByAllod && best.isWeak:
+	case isRecorded(best) && isRecordCurrent, mayBeAssignedByAllod && best.isWeak:
 		c.booked++
-	case exists && !recorded.Type.EndsWithSandbox(), mayBeAssignedByAllod && c.mayStillUse(a, recorded):
+	case exists && !recorded.Type.EndsWithSandbox() && !c.isCopy(recorded), mayBeAssignedByAllod && c.mayStillUse(a, recorded):
 		c.addConflict(a, "pod "+podNameOf(owner), snapshot.OwnerOf(recorded)+" in Allod")
 	default:
 		b := ipam.Booking{Addr: a, Handle: ipam.SandboxHandle(owner.Network, owner.ContainerID), Type: block.Workload, Owner: owner, Replaces: recorded.Seq}

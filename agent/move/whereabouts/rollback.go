@@ -164,6 +164,11 @@ func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block)
 			switch {
 			case w.hasPodEnded(place.Slot): // the address becomes free
 			case r.isShared() && place.Slot.Type == block.LoadBalancer:
+			case place.Slot.Alternate.MigrationUID != "" && w.podOf(place.Slot.Alternate) != nil:
+				obstacles = append(obstacles, move.Obstacle{
+					Object: "address " + place.Addr.String(), What: fmt.Sprintf("%s is migrating with it, and whereabouts can record only one pod", snapshot.OwnerOf(place.Slot)),
+					Action: "repeat the command when the VM has arrived",
+				})
 			case o.Pod == "":
 				obstacles = append(obstacles, move.Obstacle{
 					Object: "address " + place.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", snapshot.OwnerOf(place.Slot)),

@@ -33,6 +33,7 @@ import (
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/ipam"
 )
 
 var (
@@ -125,7 +126,6 @@ type stepAdder struct {
 // addStep adds a step that reads the cluster again and then calls do. If an object has changed between the
 // read and a write, the step begins again. It fails if another command has changed the direction of the move.
 func (t stepAdder) addStep(text string, depth readDepth, do func(context.Context, *world) error) {
-	isLostRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
 	t.plan.Add(text, func(ctx context.Context) error {
 		return retry.OnError(wait.Backoff{Steps: 30, Duration: 10 * time.Millisecond, Jitter: 5}, isLostRace, func() error {
 			w, err := t.s.readWorld(ctx, depth)
@@ -138,6 +138,12 @@ func (t stepAdder) addStep(text string, depth readDepth, do func(context.Context
 			return do(ctx, w)
 		})
 	})
+}
+
+// isLostRace reports whether another writer came between a read and a write. A booking meets an address in use if an agent
+// has changed the record that it was to replace.
+func isLostRace(err error) bool {
+	return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) || errors.Is(err, ipam.ErrAddressInUse)
 }
 
 func (t stepAdder) addDirectionStep(text string) {

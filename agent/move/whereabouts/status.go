@@ -46,6 +46,9 @@ func (w *world) buildStatus() move.Status {
 		}
 		part := move.Part{Name: r.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}
 		part.State, part.Detail = w.stateOf(r)
+		for _, n := range filter(r.networks, func(n *network) bool { return !n.moved && w.isServing(r) && !r.hasIPPoolAt(open) }) {
+			part.Stranded = append(part.Stranded, n.String())
+		}
 		status.Parts = append(status.Parts, part)
 		status.Differences = append(status.Differences, c.differences...)
 	}
