@@ -25,6 +25,7 @@ type assigner struct {
 	search *search.Searcher // chooses among them
 	taker  *take.Taker      // has the addresses that the request has taken
 	kept   []Assignment     // the addresses that the owner has had before
+	spare  []holding        // the sticky addresses that it takes over from other interfaces of the owner
 }
 
 // newAssigner reads what r needs; see [home.Homes.Read]. r must have its defaults.

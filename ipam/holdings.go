@@ -4,8 +4,10 @@ package ipam
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
@@ -95,8 +97,10 @@ func (r AssignRequest) isSameOwner(s block.Slot) bool {
 	if r.isForSandbox() {
 		return rebuilt.Holds(s, r.Owner.Attachment())
 	}
-	anyInterface := r.isSticky() && r.Owner.Keeper.IsClaim() // an IPAMClaim stands for one interface, whatever its name
-	return s.Handle == r.Handle && s.Active.Network == r.Owner.Network && (anyInterface || s.Active.IfName == r.Owner.IfName)
+	if r.isSticky() {
+		return s.Handle == r.Handle && kept.Interface{Owner: r.Owner}.FindTie(netip.Addr{}, s.Active) == kept.Own
+	}
+	return s.Handle == r.Handle && s.Active.Network == r.Owner.Network && s.Active.IfName == r.Owner.IfName
 }
 
 // isSticky reports whether the addresses of the request pass from pod to pod.

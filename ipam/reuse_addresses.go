@@ -46,7 +46,7 @@ func (s surplus) all() []Release { return slices.Concat(s.own, s.stale, s.disput
 // result of prepareSticky.
 func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused surplus, err error) {
 	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
-	for _, h := range a.req.findHoldings(a.home) {
+	for _, h := range a.listHoldings() {
 		p, reusable, err := a.isReusableLive(ctx, h)
 		if err != nil {
 			return unused, err

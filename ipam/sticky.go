@@ -115,7 +115,7 @@ func (r stickyCoverage) isIncomplete() bool { return len(r.missing) > 0 }
 // It fails if another pod still has one of them. These blocks may come from the cache, so after any error
 // the caller must use findStickyAnywhere.
 func (a *assigner) findStickyOnHost(ctx context.Context) (stickyCoverage, error) {
-	if slices.ContainsFunc(a.req.findHoldings(a.home), a.isHeldByOtherPod) {
+	if slices.ContainsFunc(a.listHoldings(), a.isHeldByOtherPod) {
 		return stickyCoverage{}, ErrAddressInUse
 	}
 	return a.measureCoverage(ctx)
@@ -139,8 +139,11 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding,
 	if err := a.checkClaimIsFree(listed); err != nil {
 		return nil, err
 	}
+	if err := a.chooseSpare(ctx); err != nil {
+		return nil, err
+	}
 	asked := map[string]bool{} // by pod UID
-	for _, h := range a.req.findHoldings(a.home) {
+	for _, h := range a.listHoldings() {
 		o := h.slot.Active
 		if !a.isHeldByOtherPod(h) || asked[o.PodUID] {
 			continue
@@ -192,7 +195,7 @@ func (a *assigner) checkClaimIsFree(listed []Holding) error {
 func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage, err error) {
 	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
 	var replaced []string
-	for _, h := range a.req.findHoldings(a.home) {
+	for _, h := range a.listHoldings() {
 		if !h.slot.IsSticky() {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -45,7 +46,7 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 			return got, err
 		}
 	}
-	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity}
+	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity, mayRenumber: !config.KubeVirtVMAddressPersistence}
 	if a.reservations, err = c.readReservations(ctx); err != nil {
 		return ipam.Assigned{}, err
 	}
@@ -79,12 +80,12 @@ func (c *Client) attachToVM(ctx context.Context, k Cluster, a arrival, isFirstAd
 }
 
 // readInstanceAndLabels fills in the VMI, the VM's identity in a.Owner, and the labels of the node. It returns
-// ErrCannotMigrate for the receiver of a decentralized migration.
+// ErrCannotMigrate for the receiver of a decentralized migration, unless persistence is disabled.
 func (a *arrival) readInstanceAndLabels(ctx context.Context, k Cluster) (err error) {
 	if a.vmi, err = readInstance(ctx, k, a.Owner.Namespace, a.launcher); err != nil {
 		return err
 	}
-	if a.vmi.Decentralized {
+	if a.vmi.Decentralized && !a.mayRenumber {
 		return fmt.Errorf("%w: in a decentralized migration the guest comes from another VM; migrate without sendTo and receive, "+
 			"or set kubeVirtVMAddressPersistence to Disabled for this migration, and the guest gets new addresses", ErrCannotMigrate)
 	}
@@ -175,7 +176,7 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 		return rec, chosen, err
 	}
 	unlisted := filter(labelled, func(h ipam.Holding) bool {
-		return h.Active.Network == a.Owner.Network && !slices.Contains(addrsOf(rec.slots), h.Addr)
+		return a.findTie(h.Addr, h.Slot) != kept.None && !slices.Contains(addrsOf(rec.slots), h.Addr)
 	})
 	if len(unlisted) == 0 {
 		return rec, chosen, nil
@@ -233,7 +234,7 @@ func (a arrival) checkNotAbandoned() error {
 	return a.Abandoned()
 }
 
-// findAddrsInUse returns the addresses on this network that the pod, the source of its migration or its
+// findAddrsInUse returns the addresses for this interface that the pod, the source of its migration or its
 // IPAMClaim has. The VM's intent is not enough to find them: it lists neither the addresses that a launcher
 // got as an ordinary pod, nor those of an earlier VM with the same claim.
 func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.Addr, err error) {
@@ -257,12 +258,10 @@ func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.A
 	}
 	for _, h := range held {
 		switch {
-		case !a.isOnNetwork(h.Active):
-			continue
-		case a.isClaimTakenByPod(h.Slot):
+		case h.Active.Network == a.Owner.Network && a.isClaimTakenByPod(h.Slot):
 			return nil, fmt.Errorf("%w: %s has %s for pod %s, which runs no VM; give the VM a claim of its own",
 				ipam.ErrInvalid, a.Owner.KeeperName(), h.Addr, h.Active.PodName())
-		case a.isOfVM(h.Slot):
+		case a.isOfVM(h.Slot) && a.findTie(h.Addr, h.Slot) != kept.None:
 			addrs = append(addrs, h.Addr)
 		}
 	}

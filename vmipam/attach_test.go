@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
@@ -386,21 +387,31 @@ func TestLauncherKeepsItsAddressesWithoutPersistence(t *testing.T) {
 	})
 }
 
-// A stopped VM has addresses on two networks. The ADD of one network neither gets nor releases those of the other (INV-2).
+// A stopped VM has addresses on another network and interface. The ADD neither gets nor releases them (INV-2).
 func TestADDLeavesOtherNetworksAlone(t *testing.T) {
-	for _, ifName := range []string{"eth0", "net1"} {
-		inWorld(t, func(w *world) {
-			v := w.create("a", "b-c")
-			v.interfaces = map[string]string{"blue": "eth0"}
-			had := w.run(v).guest.uses["blue"]
-			w.do(w.stop(v))
-			v.interfaces = map[string]string{podNet: ifName}
-			got, err := w.attach(w.plain, w.start(v, nodeA), podNet)
-			if err != nil || slices.Contains(had, got[0]) {
-				t.Errorf("%s gets %v, %v; the other network has %v", ifName, got, err, had)
-			}
-		})
-	}
+	inWorld(t, func(w *world) {
+		v := w.create("a", "b-c")
+		v.interfaces = map[string]string{"blue": "eth0"}
+		had := w.run(v).guest.uses["blue"]
+		w.do(w.stop(v))
+		v.interfaces = map[string]string{podNet: "net1"}
+		got, err := w.attach(w.plain, w.start(v, nodeA), podNet)
+		if err != nil || slices.Contains(had, got[0]) {
+			t.Errorf("got %v, %v; the other network has %v", got, err, had)
+		}
+	})
+}
+
+func TestReceiverWithAClaimStartsWithoutPersistence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.togglePersistence()
+		v := w.create("a", "b-c")
+		receiver := w.start(v, nodeA)
+		v.vmi.Decentralized, receiver.MigrationUID = true, "m1"
+		_, err := w.attach(w.plain, receiver, podNet, func(r *ipam.AttachRequest) { r.Owner.Keeper = block.NewKeeper(block.ClaimKind, "disk") })
+		w.must(err)
+	})
 }
 
 // A launcher has an ordinary address, and its repeated ADD asks for a second family too. The address in use must

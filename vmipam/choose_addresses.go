@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -33,6 +34,7 @@ type arrival struct {
 	launcher           Launcher
 	vmi                Instance
 	strictAffinity     bool
+	mayRenumber        bool // persistence is disabled
 	reservations       []pool.Reservation
 	// deniedBlocks are blocks without a node that the pod's node has tried to acquire, and may not have.
 	deniedBlocks []netip.Prefix
@@ -46,11 +48,27 @@ func (a arrival) isSource(o block.Owner) bool {
 	return a.isTarget() && o.Node == a.vmi.Node && (o.VMIUID == a.vmi.UID || slices.Contains(a.vmi.Pods, o.PodUID))
 }
 
-// isOnNetwork reports whether the recorded owner o is on the network of the ADD. An owner without a sandbox comes from
-// the report of its pod, so its network is a guess. The launchers of a VM have the same names for their interfaces.
-func (a arrival) isOnNetwork(o block.Owner) bool {
-	isReported := o.ContainerID == "" && (a.isSource(o) || isPod(a.Owner)(o))
-	return o.Network == a.Owner.Network || (isReported && o.IfName == a.Owner.IfName)
+// findTie says how an address of the VM belongs to the interface of the ADD.
+func (a arrival) findTie(addr netip.Addr, s block.Slot) kept.Tie {
+	o := ownersOf(s)
+	self, isOfPod := o.find(isPod(a.Owner))
+	source, isOfSource := o.find(a.isSource)
+	last := o.active
+	switch {
+	case isOfPod:
+		last = self
+	case isOfSource:
+		last = a.vmi.withIdentity(source)
+	case a.isOfOtherClaim(s):
+		return kept.None // the address stays with that claim
+	case !last.HasPod() && o.alternate.HasPod():
+		last = o.alternate
+	}
+	// An owner without a sandbox comes from the report of its pod, so its network is a guess.
+	if (isOfPod || isOfSource) && last.ContainerID == "" && last.IfName == a.Owner.IfName {
+		last.Network = a.Owner.Network
+	}
+	return kept.Interface{Owner: a.Owner, Named: a.Addrs, Siblings: a.launcher.Interfaces}.FindTie(addr, last)
 }
 
 // isEarlier reports whether o is a pod of another run of the VM.
@@ -103,7 +121,10 @@ func (a arrival) ownersAfterAdd(s block.Slot) owners {
 	case hasSource:
 		// The source becomes active even if it is still the alternate owner, because its agent has missed
 		// the end of the last migration.
-		me.MigrationUID, source.Network = a.launcher.MigrationUID, me.Network
+		me.MigrationUID = a.launcher.MigrationUID
+		if source.ContainerID == "" { // its network is a guess
+			source.Network = me.Network
+		}
 		return owners{asRunning(a.vmi.withIdentity(source)), me}
 	case !a.isTarget() && !a.isEarlier(o.alternate):
 		// The source of a migration has got a new sandbox, and the target still waits.
@@ -121,9 +142,9 @@ type choice struct {
 // chooseAddrs decides which of the addresses that were read the pod gets, and which ones the interface
 // gives up. It returns ErrCannotMigrate if the running guest uses an address that the target cannot have.
 func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
-	own, spare := a.findCandidates(slots)
+	own, others := a.findCandidates(slots)
 	need := map[pool.Family]int{pool.V4: a.Num4, pool.V6: a.Num6}
-	all := slices.Concat(own, spare)
+	all := slices.Concat(own, others)
 	slices.SortStableFunc(all, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
 	for _, s := range all {
 		family := pool.FamilyOf(s.Addr)
@@ -142,7 +163,7 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
 			return c, fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
 				ErrCannotMigrate, s.Addr, a.Host.Name, obstacle)
 		case !slices.Contains(addrsOf(own), s.Addr):
-			// A spare address stays with the VM, for another interface.
+			// It stays with the VM, until the collector finds that the VM has given it up.
 		case isUsedBySource && len(a.Addrs) > 0:
 			return c, fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, s.Addr, a.Addrs)
 		default:
@@ -153,11 +174,11 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
 }
 
 // judge decides whether the pod may have the VM's address s. A running guest cannot change its address, so no rule
-// applies to the target of a migration.
+// applies to the target of a migration, unless the interface has moved to another network.
 func (a arrival) judge(s ipam.Located) permit.Verdict {
-	way := permit.Kept
+	way, hasMoved := permit.Kept, a.findTie(s.Addr, s.Slot) == kept.Moved
 	switch o, isStatic := ownersOf(s.Slot), len(a.Addrs) > 0; {
-	case o.has(a.isSource), isStatic && o.has(isPod(a.Owner)):
+	case o.has(a.isSource) && !hasMoved, isStatic && o.has(isPod(a.Owner)):
 		return permit.Verdict{}
 	case o.has(isPod(a.Owner)):
 		way = permit.Repeated
@@ -167,6 +188,7 @@ func (a arrival) judge(s ipam.Located) permit.Verdict {
 	r := permit.Request{
 		Requested: a.Pools6, Use: pool.UseWorkload, Namespace: a.Namespace, Owner: pool.Owner{Name: a.Owner.Pod, Labels: a.OwnerLabels},
 		Host: a.Host.Name, HostAddrs: a.HostAddrs, Reservations: a.reservations,
+		HadRequested: hasMoved, // a Manual pool serves only the networks that name it
 	}
 	if s.Addr.Is4() {
 		r.Requested = a.Pools4
@@ -174,42 +196,16 @@ func (a arrival) judge(s ipam.Located) permit.Verdict {
 	return r.Judge(s.Pool, s.Addr, way)
 }
 
-// findCandidates returns the addresses of this interface, the newest first, and the spare addresses of the
-// VM. An address is spare if the pod has no interface of the recorded name, which happens because KubeVirt
-// renames interfaces. It is also spare if no pod uses it and the request names it.
-func (a arrival) findCandidates(slots []ipam.Located) (own, spare []ipam.Located) {
-	for _, s := range slots {
-		if !a.isOfVM(s.Slot) {
-			continue
-		}
-		o := ownersOf(s.Slot)
-		self, isOfPod := o.find(isPod(a.Owner))
-		source, isOfSource := o.find(a.isSource)
-		user := o.active // its record says which interface has the address
-		switch {
-		case isOfPod:
-			user = self
-		case isOfSource:
-			user = source
-		case a.isOfOtherClaim(s.Slot):
-			continue // the address stays with that claim
-		}
-		isOnNetwork := a.isOnNetwork(user)
-		lostInterface := !isOfPod && !slices.Contains(a.launcher.Interfaces, interfaceOf(user))
-		isRequested := len(o.pods()) == 0 && slices.Contains(a.Addrs, s.Addr)
-		switch {
-		case isOnNetwork && interfaceOf(user) == a.Owner.IfName:
-			own = append(own, s)
-		case isOnNetwork && lostInterface, isRequested:
-			spare = append(spare, s)
-		}
+// findCandidates returns the interface's own addresses, the newest first, and the other ones that it may get.
+func (a arrival) findCandidates(slots []ipam.Located) (own, others []ipam.Located) {
+	with := func(tie kept.Tie) []ipam.Located {
+		found := filter(slots, func(s ipam.Located) bool { return a.isOfVM(s.Slot) && a.findTie(s.Addr, s.Slot) == tie })
+		slices.SortFunc(found, func(x, y ipam.Located) int { return cmp.Compare(y.Seq, x.Seq) })
+		return found
 	}
-	slices.SortFunc(own, func(x, y ipam.Located) int { return cmp.Compare(y.Seq, x.Seq) })
-	slices.SortFunc(spare, func(x, y ipam.Located) int { // net1, net2 … net10, as Multus adds them
-		m, n := x.Active.IfName, y.Active.IfName
-		return cmp.Or(len(m)-len(n), cmp.Compare(m, n), cmp.Compare(y.Seq, x.Seq))
-	})
-	return own, spare
+	spare := with(kept.Spare)
+	slices.SortFunc(spare, func(x, y ipam.Located) int { return kept.CompareSpare(x.Slot, y.Slot) })
+	return with(kept.Own), append(with(kept.Moved), spare...)
 }
 
 // rank orders the addresses that an interface can choose from; the lowest rank goes first. An interface has
@@ -299,8 +295,12 @@ func (a arrival) displacedPods(c choice) (pods []block.Owner) {
 }
 
 // releasableSurplus returns the surplus addresses that may be released. An address stays if another pod of the
-// VM's current run still has it.
+// VM's current run still has it, or if the running guest may have it.
 func (a arrival) releasableSurplus(c choice) []ipam.Located {
 	isOtherCurrentPod := func(o block.Owner) bool { return !isPod(a.Owner)(o) && !a.isEarlier(o) }
-	return filter(c.surplus, func(s ipam.Located) bool { return !ownersOf(s.Slot).has(isOtherCurrentPod) })
+	run := kept.Run{VMIUID: a.vmi.UID, GuestLinks: []string{a.Owner.IfName}}
+	return filter(c.surplus, func(s ipam.Located) bool {
+		mayBeInGuest := a.launcher.MigrationUID != "" && s.Type == block.VM && !run.HasGivenUp(s.Active)
+		return !mayBeInGuest && !ownersOf(s.Slot).has(isOtherCurrentPod)
+	})
 }

@@ -134,7 +134,7 @@ func TestWhatAnInterfaceKeepsAndReleases(t *testing.T) {
 		"one is of an earlier VM":        {"", false, owners{active: stopped}, owners{active: changed(stopped, func(o *block.Owner) { o.VMUID = "old" })}, [2]string{keeps, releases}},
 		"an earlier run has the surplus": {"", false, owners{active: me}, owners{active: launcherOn("node-c", "earlier", "earlier")}, [2]string{keeps, releases}},
 		"the guest has one":              {"m", false, owners{active: source}, owners{active: launcherOn("node-a", "dead", "vmi")}, [2]string{keeps, leaves}},
-		"another interface and network":  {"", false, owners{active: named(stopped, "net1")}, owners{active: onBlue}, [2]string{leaves, leaves}},
+		"the interface has moved":        {"", false, owners{active: named(stopped, "net1")}, owners{active: onBlue}, [2]string{leaves, keeps}},
 		"a spare one":                    {"", false, owners{active: stopped}, owners{active: named(stopped, "gone")}, [2]string{keeps, leaves}},
 		"a spare one on another network": {"", false, owners{active: named(me, "gone")}, owners{active: named(onBlue, "gone")}, [2]string{leaves, leaves}},
 		"the pod's other interface":      {"m", false, owners{source, named(me, "net1")}, owners{stopped, named(source, "net1")}, [2]string{leaves, leaves}},

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/multus"
 )
 
@@ -99,7 +100,7 @@ func ParseInstance(text []byte) (Instance, error) {
 			Annotations          map[string]string
 			OwnerReferences      []Reference
 		}
-		Spec   instanceSpec
+		Spec   guest.Spec
 		Status struct {
 			Phase, NodeName string
 			ActivePods      map[string]string
@@ -117,8 +118,8 @@ func ParseInstance(text []byte) (Instance, error) {
 		Node: o.Status.NodeName, Pods: slices.Sorted(maps.Keys(o.Status.ActivePods)),
 		Decentralized: phase == "WaitingForSync" || awaitsGuest || m.isReceiving(meta.UID),
 		Finished:      phase == "Succeeded" || phase == "Failed",
-		BridgedLinks:  o.Spec.listBridgedLinks(),
-		LacksPodIP:    o.Spec.lacksPodIP(),
+		BridgedLinks:  o.Spec.ListLinks(guest.Interface.IsBridged),
+		LacksPodIP:    o.Spec.LacksPodIP(),
 		Migration:     m.parse(),
 	}
 	for _, r := range meta.OwnerReferences {

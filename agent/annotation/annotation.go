@@ -22,15 +22,16 @@ import (
 
 // The keys.
 const (
-	Prefix       = "ipam.allod.io/"
-	IPv4PoolsKey = Prefix + "ipv4pools"
-	IPv6PoolsKey = Prefix + "ipv6pools"
-	AddrsKey     = Prefix + "ipAddrs"    // not on namespaces
-	FamiliesKey  = Prefix + "ipFamilies" // not on Services
-	NetworksKey  = Prefix + "networks"   // not on Services
-	StickyKey    = Prefix + "sticky"     // not on Services
-	PinnedKey    = Prefix + "pinned"     // not on Services
-	SharingKey   = Prefix + "sharingKey" // only on Services
+	Prefix        = "ipam.allod.io/"
+	IPv4PoolsKey  = Prefix + "ipv4pools"
+	IPv6PoolsKey  = Prefix + "ipv6pools"
+	AddrsKey      = Prefix + "ipAddrs"    // not on namespaces
+	ReplicaIPsKey = Prefix + "replicaIPs" // only on pods
+	FamiliesKey   = Prefix + "ipFamilies" // not on Services
+	NetworksKey   = Prefix + "networks"   // not on Services
+	StickyKey     = Prefix + "sticky"     // not on Services
+	PinnedKey     = Prefix + "pinned"     // not on Services
+	SharingKey    = Prefix + "sharingKey" // only on Services
 )
 
 // MaxSize and MaxItems limit the size of an annotation, because everybody who may create pods
@@ -74,7 +75,7 @@ func NearMisses(annotations map[string]string) []string {
 // findMeantKey returns our key that has the same name as key, or "". Other products use "networks", "sticky" and
 // "pinned" for other things, so these names count only behind a prefix that resembles ours.
 func findMeantKey(key string) string {
-	candidates := []string{IPv4PoolsKey, IPv6PoolsKey, AddrsKey, FamiliesKey}
+	candidates := []string{IPv4PoolsKey, IPv6PoolsKey, AddrsKey, ReplicaIPsKey, FamiliesKey}
 	if strings.HasPrefix(key, "ipam.") || HasMisspeltPrefix(key) {
 		candidates = append(candidates, NetworksKey, StickyKey, PinnedKey)
 	}
@@ -197,8 +198,8 @@ func Addrs(name, value string) ([]netip.Addr, error) {
 	}
 	var addrs []netip.Addr
 	for _, s := range list {
-		a, err := netip.ParseAddr(s)
-		if err != nil || a.Zone() != "" || a.Is4In6() {
+		a, ok := parseAddr(s)
+		if !ok {
 			return nil, fmt.Errorf("%s: %.80q is not an IPv4 or IPv6 address", name, s)
 		}
 		if slices.Contains(addrs, a) {
@@ -207,4 +208,13 @@ func Addrs(name, value string) ([]netip.Addr, error) {
 		addrs = append(addrs, a)
 	}
 	return addrs, nil
+}
+
+// parseAddr accepts what Multus does in "ips". It drops a prefix length, because the network decides that.
+func parseAddr(text string) (_ netip.Addr, ok bool) {
+	if p, err := netip.ParsePrefix(text); err == nil {
+		return p.Addr().Unmap(), true
+	}
+	a, err := netip.ParseAddr(text)
+	return a.Unmap(), err == nil && a.Zone() == ""
 }

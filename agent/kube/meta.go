@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
@@ -25,11 +26,12 @@ import (
 // addresses. The maps are shared and must not be changed.
 type Meta struct {
 	UID         string
-	Labels      map[string]string // never nil
-	Annotations map[string]string // with the prefix ipam.allod.io/, those of Multus that name a claim, and the kubelet's two on a mirror pod
-	Node        string            // of a pod: the node that it runs on; "" before it is scheduled
-	Launcher    *vmipam.Launcher  // of a pod that runs a VM, else nil
-	Controller  block.Keeper      // "" if it has none
+	Labels      map[string]string   // never nil
+	Annotations map[string]string   // with the prefix ipam.allod.io/, those of Multus that name a claim, and the kubelet's two on a mirror pod
+	Node        string              // of a pod: the node that it runs on; "" before it is scheduled
+	Launcher    *vmipam.Launcher    // of a pod that runs a VM, else nil
+	Networks    []selection.Network // of a pod: the secondary networks that it asks Multus for
+	Controller  block.Keeper        // "" if it has none
 	Created     time.Time
 	// GeneratedName: the object has a generateName. A StatefulSet sets the field too, and names the pod itself.
 	GeneratedName bool
@@ -56,6 +58,7 @@ func metaOf(o metav1.Object) Meta {
 		m.Launcher = vmipam.LauncherOf(controller, m.Labels, o.GetAnnotations())
 		m.Controller = block.NewKeeper(schema.FromAPIVersionAndKind(c.APIVersion, c.Kind).GroupKind().String(), c.Name)
 	}
+	m.Networks = selection.Parse(o.GetAnnotations()[multus.NetworksKey], o.GetNamespace())
 	m.NearMisses = annotation.NearMisses(o.GetAnnotations())
 	for key, value := range o.GetAnnotations() {
 		if !isKeptAnnotation(key) && !ipamclaim.Mentioned(key, value) {

@@ -3,6 +3,7 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,6 +22,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -34,16 +36,65 @@ var ErrNoInstance = errors.New("no VirtualMachineInstance")
 
 // Instance implements vmipam.Cluster.
 func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	raw, err := r.readInstance(ctx, namespace, name)
+	if err != nil {
+		return vmipam.Instance{}, err
+	}
+	return vmipam.ParseInstance(raw)
+}
+
+// InstanceWithTaps is Instance, and adds the links with a binding plugin of the type managedTap to BridgedLinks. If the
+// types cannot be read, it returns the instance without these links, and the error.
+func (r *Reader) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	raw, err := r.readInstance(ctx, namespace, name)
+	if err != nil {
+		return vmipam.Instance{}, err
+	}
+	var o struct{ Spec guest.Spec }
+	vmi, err := vmipam.ParseInstance(raw)
+	hasPlugin := func(i guest.Interface) bool { return i.Binding.Name != "" }
+	if err := cmp.Or(err, json.Unmarshal(raw, &o)); err != nil || len(o.Spec.ListLinks(hasPlugin)) == 0 {
+		return vmi, err
+	}
+	plugins, err := r.readBindingPlugins(ctx)
+	isTap := func(i guest.Interface) bool { return plugins[i.Binding.Name].DomainAttachmentType == "managedTap" }
+	vmi.BridgedLinks = append(vmi.BridgedLinks, o.Spec.ListLinks(isTap)...)
+	return vmi, err
+}
+
+type bindingPlugins map[string]struct{ DomainAttachmentType string }
+
+// readBindingPlugins reads the object KubeVirt, of which a cluster has one in any namespace.
+func (r *Reader) readBindingPlugins(ctx context.Context) (bindingPlugins, error) {
+	raw, err := r.core.Get().AbsPath("/apis", vmiResource.Group, vmiResource.Version).Resource("kubevirts").DoRaw(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the binding plugins of KubeVirt: %w", kubewatch.Advised(err, "the verb list on kubevirts"))
+	}
+	var list struct {
+		Items []struct {
+			Spec struct {
+				Configuration struct {
+					Network struct{ Binding bindingPlugins }
+				}
+			}
+		}
+	}
+	if err := json.Unmarshal(raw, &list); err != nil || len(list.Items) == 0 {
+		return nil, err
+	}
+	return list.Items[0].Spec.Configuration.Network.Binding, nil
+}
+
+func (r *Reader) readInstance(ctx context.Context, namespace, name string) ([]byte, error) {
 	res := r.core.Get().AbsPath("/apis", vmiResource.Group, vmiResource.Version).Namespace(namespace).Resource(vmiResource.Resource).Name(name).Do(ctx)
 	what := "VirtualMachineInstance " + namespace + "/" + name
 	switch err := res.Error(); {
 	case apierrors.IsNotFound(err):
-		return vmipam.Instance{}, fmt.Errorf("the API server %s has %w %s/%s; if the VM was stopped or KubeVirt was removed, delete the pod", r.server, ErrNoInstance, namespace, name)
+		return nil, fmt.Errorf("the API server %s has %w %s/%s; if the VM was stopped or KubeVirt was removed, delete the pod", r.server, ErrNoInstance, namespace, name)
 	case err != nil:
-		return vmipam.Instance{}, fmt.Errorf("read %s: %w", what, kubewatch.Advised(err, "the verb get on "+vmiResource.Resource))
+		return nil, fmt.Errorf("read %s: %w", what, kubewatch.Advised(err, "the verb get on "+vmiResource.Resource))
 	}
-	raw, _ := res.Raw()
-	return vmipam.ParseInstance(raw)
+	return res.Raw()
 }
 
 // Fate implements vmipam.Cluster. It reads the pod that o names, and its node.

@@ -277,7 +277,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.vms = vmipam.New(s.recovery.IPAM, recovery.Supervise(s.recovery.Cache.Store()), s.log)
 	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	around := podrequest.Surroundings{
-		Facts: a.cluster, IPAM: s.recovery.IPAM, AllSpaces: a.spaces.router, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
+		Facts: a.cluster, IPAM: s.recovery.IPAM, AllSpaces: a.spaces.router, Pools: store.Spaces.Pools, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
 		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
 	}
 	s.Service = &direct.Service{

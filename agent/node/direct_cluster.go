@@ -123,7 +123,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
 		books.IPAM = lib
 		around := podrequest.Surroundings{
-			Facts: n.facts, IPAM: lib, AllSpaces: router, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
+			Facts: n.facts, IPAM: lib, AllSpaces: router, Pools: tables.Spaces.Pools, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
 			Claims: n.claims, Clock: n.clock, Log: n.log,
 		}
 		s := &direct.Service{

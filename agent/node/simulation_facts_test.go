@@ -23,8 +23,10 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -82,7 +84,7 @@ func (o objects) keeping(h gc.Holder) gc.Keeping {
 	switch {
 	case !exists, p.state().Terminal, h.Keeper.IsClaim():
 		k.Successor = gc.Absent
-	case len(p.status) > 0 && !p.isDeleting && !isReported:
+	case len(p.status) > 0 && !p.isDeleting && !isReported && kept.Run{LacksNetwork: podstatus.LacksNetwork(p.object())}.HasGivenUp(h.Owner):
 		k.Successor = gc.Unplugged
 	}
 	return k
@@ -106,8 +108,13 @@ func (p pod) object() *corev1.Pod {
 	for _, r := range p.annotated {
 		networks = append(networks, fmt.Sprintf(`{"name":"%s/%s","interface":%q,"ips":[%q]}`, namespace, r.Definition, r.Interface, r.Addr))
 	}
+	var asked []string
+	for _, i := range p.listAsked() {
+		asked = append(asked, i.network.definition+"@"+i.name)
+	}
+	o.Namespace, o.Annotations = namespace, map[string]string{multus.NetworksKey: strings.Join(asked, ",")}
 	if len(networks) > 0 {
-		o.Annotations = map[string]string{multus.StatusKey: "[" + strings.Join(networks, ",") + "]"}
+		o.Annotations[multus.StatusKey] = "[" + strings.Join(networks, ",") + "]"
 	}
 	return o
 }
@@ -137,10 +144,7 @@ func (p pod) state() kube.PodState {
 	t := templates[p.name]
 	s := kube.PodStateOf(p.object())
 	s.Namespace, s.Name, s.Deleting = namespace, p.name, p.isDeleting
-	s.Meta = kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher}
-	for _, i := range t.listInterfaces()[1:] {
-		s.Requested = append(s.Requested, i.name)
-	}
+	s.Meta = kube.Meta{UID: p.uid, Node: p.node, Annotations: t.annotations(), Launcher: p.launcher, Networks: s.Networks}
 	if t.isSticky {
 		s.Controller = block.NewKeeper(block.StatefulSetKind, statefulSet)
 	}
@@ -380,6 +384,14 @@ func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, er
 }
 
 func (nodeFacts) Outside(context.Context, string, string, string) (string, error) { return "", nil }
+
+func (f nodeFacts) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	return f.Instance(ctx, namespace, name)
+}
+
+func (nodeFacts) NetworkConfig(context.Context, selection.Network) (string, error) {
+	return "", errors.New("only a pod beside another CNI plugin needs the configurations of its networks")
+}
 
 func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {
 	return nil, errors.New("only a migration from another plugin reads a whole Node")

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
@@ -97,6 +98,8 @@ type judge struct {
 	lastLoss        time.Time
 	mayActivate     bool // a pool was changed, and its activation records what pods report
 	keepersReturned time.Time
+	rewired         []pod // all pods with the name rewiredPod, in order
+	lease           lease
 	excused         map[netip.Addr]bool // the addresses that two pods have had under an exception
 	violation       *violation
 }
@@ -186,7 +189,7 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, began time.
 func (w *world) checkKeptAddress(u *use) {
 	now := w.judge.records[u.at]
 	for at, s := range w.judge.records {
-		isForSameInterface := s.Handle == now.Handle && s.Active.IfName == u.ifName && at.space == u.at.space && at.addr.Is4() == u.at.addr.Is4()
+		isForSameInterface := s.Handle == now.Handle && (s.Active.IfName == u.ifName || s.Active.Network == now.Active.Network) && at.space == u.at.space && at.addr.Is4() == u.at.addr.Is4()
 		if at != u.at && s.Retained() && isForSameInterface && w.restores == 0 {
 			w.fail(takenSticky, at.addr.String(), "%s has got %s, although %s is %s", u.sandbox, u.at, at, describe(s))
 		}
@@ -310,6 +313,7 @@ func (w *world) write(by string, do func() error) error {
 		return err
 	}
 	l.writes++
+	w.checkLease()
 	for i := firstEvent; i < len(w.events); i++ {
 		w.events[i] += ", by " + by
 	}
@@ -353,7 +357,7 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 	l := &w.judge
 	// A release that was confirmed while the keeper was missing may arrive after the longest pause.
 	wasKeeperMissing := !w.objects.hasKeepers || time.Since(l.keepersReturned) < 4*time.Minute
-	if wasKeeperMissing || l.excused[at.addr] || len(l.listUses(at)) > 0 {
+	if wasKeeperMissing || w.hasLeftNetwork(was) || l.excused[at.addr] || len(l.listUses(at)) > 0 {
 		return true
 	}
 	for other, s := range l.records { // an older copy of a block can give the pod two addresses
@@ -363,7 +367,7 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 		}
 	}
 	runsWithAnother := func(u *use) bool { // and the restore has taken that record
-		isSameInterface := u.sandbox.pod.name == was.Active.Pod && u.ifName == was.Active.IfName
+		isSameInterface := u.sandbox.pod.name == was.Active.Pod && (u.ifName == "eth0") == (was.Active.IfName == "eth0")
 		return isSameInterface && u.isLost && u.at.space == at.space && u.at.addr.Is4() == at.addr.Is4()
 	}
 	if w.restores > 0 && slices.ContainsFunc(l.uses, runsWithAnother) {
@@ -437,10 +441,12 @@ func (w *world) isInAPool(at place) bool {
 func (w *world) isNeeded(at place, s block.Slot) bool {
 	switch {
 	case s.IsSticky():
-		return w.objects.hasKeepers
+		p := w.objects.pods[s.Active.Pod]
+		return w.objects.hasKeepers && (p.hasEnded || !p.hasLeft(s.Active.Network) || slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == at.addr }))
 	case s.OfVM():
 		guest := w.objects.pods[w.objects.vm.guestPod]
-		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0"))
+		mayBeLeased := s.Active.IfName == guestLink && s.Active.VMIUID == w.objects.vm.instance.UID && w.objects.vm.network != nil
+		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0") || guest.reports(at.addr, guestLink) || mayBeLeased)
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
 	}

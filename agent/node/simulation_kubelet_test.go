@@ -150,7 +150,7 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 		n.sandboxes = append(n.sandboxes, s)
 		return true
 	})
-	for _, i := range templates[p.name].listInterfaces() {
+	for _, i := range p.listInterfaces() {
 		if w.locked(func() { s.interfaces = append(s.interfaces, i) }); !n.add(s, i) {
 			return s, false
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -25,7 +26,8 @@ type virtualMachine struct {
 	uid       string          // "" if it does not exist
 	instance  vmipam.Instance // zero while it is stopped
 	isRunning bool
-	guestPod  string // the name of the launcher that has the guest
+	network   *network // of its second interface, or nil
+	guestPod  string   // the name of the launcher that has the guest
 }
 
 // createLauncher creates a pod of the instance. The caller holds the mutex, as for all methods of the world here.
@@ -33,6 +35,9 @@ func (w *world) createLauncher(onNode, migrationUID string) pod {
 	w.serial++
 	p := pod{name: fmt.Sprint("launcher-", w.serial), uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
 	p.launcher = &vmipam.Launcher{VMI: vmName, VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID, Interfaces: []string{"eth0"}}
+	if on := w.objects.vm.network; on != nil {
+		p.wiring.asked, p.launcher.Interfaces = []*network{on}, []string{"eth0", guestLink}
+	}
 	w.editObjects(func(o *objects) {
 		o.pods[p.name] = p
 		o.vm.instance.Pods = append(slices.Clone(o.vm.instance.Pods), p.uid)
@@ -58,7 +63,7 @@ func (w *world) startVM(onNode string) {
 
 // stopVM deletes the instance and its pods.
 func (w *world) stopVM() {
-	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid} })
+	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid, network: o.vm.network} })
 	w.evict(func(p pod) bool { return p.launcher != nil })
 }
 
@@ -78,6 +83,7 @@ func (w *world) noteLauncher(s *sandbox) {
 		w.stopVM()
 	default:
 		w.editObjects(func(o *objects) { o.vm.isRunning = true })
+		w.noteGuestIn(s.pod)
 	}
 }
 
@@ -125,6 +131,7 @@ func (w *world) endMigration(m vmipam.Migration, source, target pod) {
 		return
 	}
 	w.editObjects(func(o *objects) { o.vm.instance.Node, o.vm.guestPod = m.TargetNode, target.name })
+	w.noteGuestIn(target)
 	w.editPod(target, func(p *pod) {
 		p.launcher = new(*p.launcher)
 		p.launcher.Arrived = true
@@ -135,7 +142,13 @@ func (w *world) endMigration(m vmipam.Migration, source, target pod) {
 func (o objects) describeVM(owner block.Owner) gc.VM {
 	i := o.vm.instance
 	vm := gc.VMOf(owner, o.vm.uid, gc.VMI{UID: i.UID, VMUID: i.VMUID, Running: o.vm.isRunning && o.nodes[i.Node] == gc.Present})
-	vm.Reported = o.pods[o.vm.guestPod].status
+	for _, r := range o.pods[o.vm.guestPod].listReports() {
+		vm.Reported = append(vm.Reported, r.Addr)
+	}
+	run := kept.Run{VMIUID: i.UID, GuestLinks: []string{guestLink}}
+	if vm.Running != "" && !owner.HasPod() && o.vm.network != nil && !run.HasGivenUp(owner) {
+		vm.Is = gc.Waiting
+	}
 	return vm
 }
 

@@ -137,14 +137,14 @@ func (n *simNode) collectGarbage() {
 	n.isCollecting = true
 	valid := []agentapi.Attachment{}
 	for _, s := range n.sandboxes {
-		for _, i := range templates[s.pod.name].listInterfaces() {
+		for _, i := range s.pod.listInterfaces() {
 			if attachment, _ := s.describe(i); s.netns != 0 {
 				valid = append(valid, attachment)
 			}
 		}
 	}
 	n.w.running.Go(func() {
-		for _, on := range []*network{podNetwork, lanNetwork, railNetwork, blueNetwork} {
+		for _, on := range []*network{podNetwork, lanNetwork, newLANNetwork, railNetwork, blueNetwork} {
 			r := agentapi.GCRequest{Network: n.w.nameOf(on), Valid: valid}
 			_, _ = n.serve(on.space, "", func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
 		}

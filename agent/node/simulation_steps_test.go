@@ -9,6 +9,7 @@ package node_test
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -156,6 +157,8 @@ var stepKinds = []stepKind{
 	}},
 	{"start-vm", 3, false, []argument{aNode}, func(w *world, a []string) { w.startVM(a[0]) }},
 	{"migrate-vm", 3, false, []argument{aNode, {"well", "well", "badly"}}, func(w *world, a []string) { w.migrateVM(a[0], a[1] == "badly") }},
+	{"rewire-pod", 3, false, []argument{slices.Sorted(maps.Keys(podWirings)), aNode}, func(w *world, a []string) { w.rewirePod(a[0], a[1]) }},
+	{"rewire-vm", 3, false, []argument{slices.Sorted(maps.Keys(guestNetworks)), aNode}, func(w *world, a []string) { w.rewireVM(guestNetworks[a[0]], a[1]) }},
 	{"stop-vm", 1, false, nil, func(w *world, _ []string) { w.stopVM() }},
 	{"delete-vm", 1, false, nil, func(w *world, _ []string) { w.deleteVM() }},
 	{"slow-kubelet", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].slowUntil = w.until(a[1]) }},
@@ -348,7 +351,10 @@ func (w *world) createPod(name, onNode string) {
 		return
 	}
 	w.serial++
-	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
+	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now(), wiring: w.chooseWiring(name)}
+	if name == rewiredPod {
+		w.judge.rewired = append(w.judge.rewired, p)
+	}
 	w.editObjects(func(o *objects) { o.pods[name] = p })
 	w.nodes[onNode].startWorker(p)
 }

@@ -44,10 +44,11 @@ type network struct {
 
 // The pools are small, so that an address is soon used again. The blue network has the addresses of the pod network.
 var (
-	podNetwork  = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
-	lanNetwork  = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
-	railNetwork = &network{name: "rail", definition: "rail", pools: []string{"rail"}, cidrs: prefixes("10.5.0.0/27")} // with nodeSubnets
-	blueNetwork = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
+	podNetwork    = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
+	lanNetwork    = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
+	newLANNetwork = &network{name: "new-lan", definition: "new-lan", pools: lanNetwork.pools, cidrs: lanNetwork.cidrs}
+	railNetwork   = &network{name: "rail", definition: "rail", pools: []string{"rail"}, cidrs: prefixes("10.5.0.0/27")} // with nodeSubnets
+	blueNetwork   = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
 )
 
 func prefixes(texts ...string) (list []netip.Prefix) {
@@ -88,14 +89,6 @@ var (
 	collectorNames = []string{"gc1", "gc2"}
 )
 
-func (t template) listInterfaces() []*iface {
-	list := []*iface{{name: "eth0", network: podNetwork}}
-	for index, on := range t.secondary {
-		list = append(list, &iface{name: fmt.Sprint("net", index+1), network: on})
-	}
-	return list
-}
-
 func (t template) hasKeeper() bool { return t.isSticky || t.hasClaim }
 
 func (t template) annotations() map[string]string {
@@ -120,7 +113,8 @@ type pod struct {
 	isDeleting, hasEnded bool
 	lacksSandbox         bool             // as its condition says
 	launcher             *vmipam.Launcher // nil unless it runs the VM
-	parsed               *parsedPod       // nil until the pod is stored
+	wiring               wiring
+	parsed               *parsedPod // nil until the pod is stored
 }
 
 // listReports returns the addresses in the status, and then those in the annotation.
@@ -169,6 +163,7 @@ type world struct {
 	backup      *backup
 	restores    int
 	isMigrating bool
+	nextWiring  string // a key of podWirings, for the next rewiredPod
 	outageUntil time.Time
 	judge       judge
 	events      []string

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/wake"
 )
@@ -130,10 +131,11 @@ func (f *Facts) successorPresence(h gc.Holder) gc.Presence {
 // presenceAsSuccessor returns gc.Keeping.Successor for the pod with the name of h. A pod reports its first address
 // after the ADDs of all its interfaces, so before that nothing is known (case K2).
 func (p *pod) presenceAsSuccessor(h gc.Holder) gc.Presence {
+	runsWithout := p.running && !p.deleting && !p.hasUnreadable && !slices.Contains(p.addrs(), h.Addr)
 	switch {
 	case p.finished:
 		return gc.Absent
-	case p.running && !p.deleting && !p.hasUnreadable && !slices.Contains(p.addrs(), h.Addr):
+	case runsWithout && kept.Run{LacksNetwork: p.lacksNetwork}.HasGivenUp(h.Owner):
 		return gc.Unplugged
 	}
 	return gc.Present

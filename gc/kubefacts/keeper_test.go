@@ -30,6 +30,7 @@ func TestSuccessor(t *testing.T) {
 		"it has a status of Multus, no sandbox":  {corev1.Pod{ObjectMeta: status(`[{"ips": ["10.0.0.2"]}]`)}, gc.Present},
 		"it runs with other addresses":           {corev1.Pod{Status: others}, gc.Unplugged},
 		"it has the address on a second network": {corev1.Pod{ObjectMeta: status(`[{"ips": ["10.0.0.1"]}]`), Status: others}, gc.Present},
+		"it has started without Multus":          {corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{multus.NetworksKey: "lan"}}, Status: others}, gc.Present},
 		"its report cannot be read":              {corev1.Pod{ObjectMeta: status(`[{`), Status: others}, gc.Present},
 		"it is being deleted":                    {corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}, Status: others}, gc.Present},
 		"it was evicted":                         {corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed}}, gc.Absent},
@@ -47,8 +48,8 @@ const (
 	setPath = "/apps/v1/namespaces/shop/statefulsets/web"
 )
 
-// kept returns the holder of a sticky IP of shop/web on the network net.
-func kept(by block.Keeper) gc.Holder {
+// keptBy returns the holder of a sticky IP of shop/web on the network net.
+func keptBy(by block.Keeper) gc.Holder {
 	return holder(uidA, func(h *gc.Holder) { h.Type, h.Keeper, h.Network = block.Sticky, by, "net" })
 }
 
@@ -64,20 +65,20 @@ func claimFor(network string) *unstructured.Unstructured {
 func TestKeeping(t *testing.T) {
 	clusterScoped := object("Cluster", "web", uidA, nil)
 	clusterScoped.SetNamespace("")
-	scaled := kept(set)
+	scaled := keptBy(set)
 	scaled.Pod, scaled.Retention = "web-6", block.ReleaseWhenScaled
 	for name, tt := range map[string]struct {
 		h            gc.Holder
 		keepers      []any
 		want, broken gc.Keeping
 	}{
-		"the set exists":              {kept(set), []any{statefulSet(0, 0)}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
-		"the set is deleted":          {kept(set), nil, keeping(gc.Absent, gc.Present), gc.Keeping{}},
+		"the set exists":              {keptBy(set), []any{statefulSet(0, 0)}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
+		"the set is deleted":          {keptBy(set), nil, keeping(gc.Absent, gc.Present), gc.Keeping{}},
 		"the set has the ordinal":     {scaled, []any{statefulSet(5, 2)}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Unknown)},
 		"the set is scaled down":      {scaled, []any{statefulSet(5, 1)}, keeping(gc.Absent, gc.Absent), gc.Keeping{}},
-		"the keeper has no namespace": {kept(cluster), []any{clusterScoped}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
-		"the claim exists":            {kept(claim), []any{claimFor("net")}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Absent)},
-		"it names another network":    {kept(claim), []any{claimFor("other")}, keeping(gc.Absent, gc.Absent), keeping(gc.Unknown, gc.Absent)},
+		"the keeper has no namespace": {keptBy(cluster), []any{clusterScoped}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
+		"the claim exists":            {keptBy(claim), []any{claimFor("net")}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Absent)},
+		"it names another network":    {keptBy(claim), []any{claimFor("other")}, keeping(gc.Absent, gc.Absent), keeping(gc.Unknown, gc.Absent)},
 	} {
 		f := served(t, nil)
 		keepers := f.keepers.cacheOf(tt.h.Keeper.Kind())
@@ -148,7 +149,7 @@ func TestLiveKeeping(t *testing.T) {
 		"its kind is missing":      {cluster, discovery(namespaced, others...), gc.Keeping{}},
 		"its group is missing":     {cluster, nil, gc.Keeping{}},
 	} {
-		if got, err := served(t, tt.objects).Live().Keeping(t.Context(), kept(tt.by)); got != tt.want || (err != nil) != (tt.want == gc.Keeping{}) {
+		if got, err := served(t, tt.objects).Live().Keeping(t.Context(), keptBy(tt.by)); got != tt.want || (err != nil) != (tt.want == gc.Keeping{}) {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
 		}
 	}

@@ -127,7 +127,7 @@ func TestReadFails(t *testing.T) {
 
 // A VM, keeper or successor counts as gone only if it was asked for, and its read has succeeded (INV-2).
 func TestReadVMsAndKeepers(t *testing.T) {
-	holders := []gc.Holder{{Type: block.VM, Owner: db}, kept(set)}
+	holders := []gc.Holder{{Type: block.VM, Owner: db}, keptBy(set)}
 	for name, tt := range map[string]struct {
 		objects     map[string]any
 		holders     []gc.Holder
@@ -143,7 +143,7 @@ func TestReadVMsAndKeepers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if vm, keeping := s.VM(db), s.Keeping(kept(set)); vm.Is != tt.want || keeping != (gc.Keeping{Keeper: tt.want, Successor: tt.later}) {
+		if vm, keeping := s.VM(db), s.Keeping(keptBy(set)); vm.Is != tt.want || keeping != (gc.Keeping{Keeper: tt.want, Successor: tt.later}) {
 			t.Errorf("%s: %+v, %+v", name, vm, keeping)
 		}
 	}
@@ -166,12 +166,12 @@ func TestListVMsAndKeepers(t *testing.T) {
 	lists := map[string]any{"/virtualmachines": listOf("List"), "/virtualmachineinstances": listOf("List"), "/statefulsets": listOf("List")}
 	for want, objects := range map[gc.Presence]map[string]any{gc.Absent: lists, gc.Unknown: {"/virtualmachineinstances": listOf("List")}} {
 		f := served(t, objects)
-		for _, err := range []error{f.ListVMs(t.Context()), f.ListKeepers(t.Context(), []gc.Holder{kept(set)})} {
+		for _, err := range []error{f.ListVMs(t.Context()), f.ListKeepers(t.Context(), []gc.Holder{keptBy(set)})} {
 			if (err != nil) != (want == gc.Unknown) {
 				t.Errorf("want %v: %v", want, err)
 			}
 		}
-		if vm, keeper := f.VM(db).Is, f.Keeping(kept(set)).Keeper; vm != want || keeper != want {
+		if vm, keeper := f.VM(db).Is, f.Keeping(keptBy(set)).Keeper; vm != want || keeper != want {
 			t.Errorf("the VM is %v, and the keeper %v; want %v", vm, keeper, want)
 		}
 	}

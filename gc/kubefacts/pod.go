@@ -61,6 +61,7 @@ type podFields struct {
 	running       bool // it reports the addresses of a sandbox
 	deleting      bool
 	lacksSandbox  bool          // whatever addresses it reports
+	lacksNetwork  bool          // see podstatus.LacksNetwork
 	hasClaims     bool          // it has ResourceClaims
 	inStatus      uint8         // so many of the addresses come from the status, and the rest from an annotation
 	first         [2]netip.Addr // reported addresses on all networks
@@ -88,7 +89,7 @@ func podOf(o *corev1.Pod) pod {
 	p.finished = podstatus.HasEnded(o)
 	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
 	p.running = len(o.Status.PodIPs) > 0
-	p.lacksSandbox = podstatus.LacksSandbox(o)
+	p.lacksSandbox, p.lacksNetwork = podstatus.LacksSandbox(o), podstatus.LacksNetwork(o)
 	report := podstatus.Read(o)
 	p.hasUnreadable, p.inStatus = report.HasUnreadable, uint8(len(report.IPs))
 	addrs := report.IPs

@@ -75,7 +75,7 @@ func (f *Facts) VM(o block.Owner) gc.VM {
 	vmi, _, vmisCurrent := f.virt.instances.Get(name)
 	// The phase of an instance may be outdated while its node is not Ready.
 	vmi.Running = vmi.Running && f.Node(vmi.node) == gc.Present
-	vm := gc.VMOf(o, vmUID, vmi.VMI)
+	vm := vmi.describeVM(o, vmUID)
 	switch {
 	case vmsCurrent && vmisCurrent:
 		return vm
@@ -114,7 +114,7 @@ func (l *Live) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
 	if err != nil {
 		return gc.VM{}, err
 	}
-	vm := gc.VMOf(o, m.vmUID, m.vmi.VMI)
+	vm := m.vmi.describeVM(o, m.vmUID)
 	vm.Reported = m.reported
 	return vm, nil
 }
@@ -136,7 +136,7 @@ func (s *Some) VM(o block.Owner) gc.VM {
 	if !read {
 		return gc.VM{}
 	}
-	return gc.VMOf(o, m.vmUID, m.vmi.VMI)
+	return m.vmi.describeVM(o, m.vmUID)
 }
 
 // VMFault returns why a VM could not be read, or nil.

@@ -4,6 +4,7 @@ package kubefacts
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/netip"
 
@@ -15,7 +16,10 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -40,6 +44,16 @@ func (n vmName) isValid() bool { return n.namespace != "" && n.name != "" }
 type instance struct {
 	gc.VMI
 	node string
+	run  kept.Run // only a live read knows whether its launcher lacks a network
+}
+
+// describeVM returns the state of the VM that o names.
+func (i instance) describeVM(o block.Owner, vmUID string) gc.VM {
+	vm := gc.VMOf(o, vmUID, i.VMI)
+	if i.run.HasGivenUp(o) {
+		return vm
+	}
+	return owner.KeepingIdle(vm)
 }
 
 // trimVM returns the UID of a VirtualMachine.
@@ -54,7 +68,11 @@ func trimInstance(o metav1.Object) (vmName, instance, bool) {
 	}
 	phase, _, _ := unstructured.NestedString(u.Object, "status", "phase")
 	node, _, _ := unstructured.NestedString(u.Object, "status", "nodeName")
-	i := instance{gc.VMI{UID: string(u.GetUID()), Running: phase == "Running" && node != "" && u.GetDeletionTimestamp() == nil}, node}
+	var spec guest.Spec
+	text, _ := json.Marshal(u.Object["spec"]) // it was JSON
+	_ = json.Unmarshal(text, &spec)           // the schema of the CRD has checked the types
+	run := kept.Run{VMIUID: string(u.GetUID()), GuestLinks: spec.ListLinks(guest.Interface.MayHaveAddress)}
+	i := instance{gc.VMI{UID: string(u.GetUID()), Running: phase == "Running" && node != "" && u.GetDeletionTimestamp() == nil}, node, run}
 	if by := metav1.GetControllerOf(u); by != nil && by.Kind == "VirtualMachine" {
 		i.VMUID = string(by.UID)
 	}
@@ -100,29 +118,34 @@ func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 		return found, ignoreNotFound(err, VMIResource.GroupResource(), n.name)
 	}
 	_, found.vmi, _ = trimInstance(vmi)
-	if found.vmi.Running {
-		found.reported, found.vmi.Running, err = s.findRunningLauncher(ctx, n.namespace, found.vmi)
+	if !found.vmi.Running {
+		return found, nil
+	}
+	launchers, err := s.listRunningLaunchers(ctx, n.namespace, found.vmi)
+	found.vmi.Running = len(launchers) > 0
+	for _, p := range launchers {
+		found.reported = append(found.reported, p.addrs()...)
+		found.vmi.run.LacksNetwork = found.vmi.run.LacksNetwork || p.lacksNetwork
 	}
 	return found, err
 }
 
-// findRunningLauncher reports whether a launcher pod of an instance runs on the instance's node, and the node
+// listRunningLaunchers returns the launcher pods of an instance that run on the instance's node, if the node
 // is Ready. The phase of the instance is no proof: while KubeVirt is down, it stays Running after
-// the guest has shut down. It also returns the addresses that the pod reports.
-func (s *server) findRunningLauncher(ctx context.Context, namespace string, i instance) (reported []netip.Addr, runs bool, err error) {
+// the guest has shut down.
+func (s *server) listRunningLaunchers(ctx context.Context, namespace string, i instance) (launchers []pod, err error) {
 	n, err := s.readNode(ctx, i.node)
 	if n == nil || nodePresence(n) != gc.Present {
-		return nil, false, err
+		return nil, err
 	}
 	var list corev1.PodList
 	if err := s.core.Get().Namespace(namespace).Resource(pods).Param("labelSelector", createdBy+"="+i.UID).Do(ctx).Into(&list); err != nil {
-		return nil, false, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))
+		return nil, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))
 	}
 	for _, p := range list.Items {
 		if p.Spec.NodeName == i.node && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil {
-			runs = true
-			reported = append(reported, new(podOf(&p)).addrs()...)
+			launchers = append(launchers, podOf(&p))
 		}
 	}
-	return reported, runs, nil
+	return launchers, nil
 }

@@ -4,6 +4,8 @@ package kubefacts
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"log/slog"
 	"maps"
 	"net/netip"
@@ -163,6 +165,22 @@ func TestLiveVM(t *testing.T) {
 		maps.DeleteFunc(objects, func(_ string, o any) bool { return o == nil })
 		if got, err := served(t, objects).Live().VM(t.Context(), db); !reflect.DeepEqual(got, tt.want) || (err != nil) != (tt.want.Is == gc.Unknown) {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
+		}
+	}
+}
+
+// The interface has moved to another network, and its launcher has another address (INV-2).
+func TestGuestKeepsTheAddressOfItsInterface(t *testing.T) {
+	for state, want := range map[string]gc.Presence{"up": gc.Waiting, "absent": gc.Unplugged} {
+		vmi, f := runningInstance(""), still(t, nil, "node-1")
+		spec := `{"spec": {"networks": [{"name": "lan", "multus": {}}], "domain": {"devices": {"interfaces": [{"name": "lan", "state": "` + state + `"}]}}}}`
+		if err := errors.Join(json.Unmarshal([]byte(spec), &vmi.Object), f.virt.instances.Set([]any{vmi}), f.virt.vms.Set(nil)); err != nil {
+			t.Fatal(err)
+		}
+		s := block.Slot{State: block.Allocated, Type: block.VM, Handle: "lan.shop-db", Active: db}
+		s.Active.IfName = "pod094a367b026"
+		if _, got := gc.PresenceOf(f, netip.MustParseAddr("10.0.0.1"), s); got != want {
+			t.Errorf("%s: %v", state, got)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/multus"
 )
@@ -98,6 +99,29 @@ func ReadAnnotation(annotations map[string]string, limit int) (addrs []Address, 
 		}
 	}
 	return addrs, err == nil
+}
+
+// LacksNetwork reports whether a pod asks Multus for a network that it does not report. It may have started without Multus.
+func LacksNetwork(p *corev1.Pod) bool {
+	if p.Annotations[multus.StatusKey] == "" {
+		return strings.Trim(p.Annotations[multus.NetworksKey]+p.Annotations[multus.DefaultNetworkKey], "[] \t\r\n") != ""
+	}
+	asked := selection.Parse(p.Annotations[multus.NetworksKey], p.Namespace)
+	if len(asked) == 0 {
+		return false
+	}
+	unmatched, _ := multus.ParseStatus(p.Annotations[multus.StatusKey]) // an unreadable network is missing
+	for _, n := range asked {
+		i := slices.IndexFunc(unmatched, func(s multus.Status) bool {
+			hasOldForm := !strings.Contains(s.Name, "/") // the name is that in the CNI configuration
+			return s.Interface != FirstInterface && (s.Name == n.Definition() || (hasOldForm && s.Interface == n.Interface))
+		})
+		if i < 0 {
+			return true
+		}
+		unmatched = slices.Delete(unmatched, i, i+1)
+	}
+	return false
 }
 
 // HasEnded reports whether the pod's phase is Succeeded or Failed. Only a static pod starts again afterwards.

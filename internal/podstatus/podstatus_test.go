@@ -95,3 +95,26 @@ func TestSandbox(t *testing.T) {
 		}
 	}
 }
+
+func TestLacksNetwork(t *testing.T) {
+	const lan = `[{"name": "pods", "interface": "eth0"}, {"name": "shop/lan", "interface": "net1"}]`
+	for _, tt := range []struct {
+		key, asked, status string
+		want               bool
+	}{
+		{multus.NetworksKey, "[]", "", false},
+		{multus.NetworksKey, "", lan, false},
+		{multus.NetworksKey, "lan", lan, false},
+		{multus.NetworksKey, "lan", `[{"name": "from-an-old-multus", "interface": "net1"}]`, false},
+		{multus.NetworksKey, "lan", "", true},
+		{multus.NetworksKey, "lan,lan", lan, true},
+		{multus.NetworksKey, "other/lan", lan, true},
+		{multus.DefaultNetworkKey, "lan", "", true},
+	} {
+		p := &corev1.Pod{}
+		p.Namespace, p.Annotations = "shop", map[string]string{tt.key: tt.asked, multus.StatusKey: tt.status}
+		if LacksNetwork(p) != tt.want {
+			t.Errorf("%+v", tt)
+		}
+	}
+}

@@ -6,12 +6,12 @@
 package multus
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/netip"
-	"strconv"
 	"strings"
+
+	"github.com/allod/allod/internal/selection"
 )
 
 const (
@@ -46,19 +46,9 @@ func ParseSelections(text string) ([]Selection, error) {
 // short form "network@interface, …". An interface without a name is called net1, net2 and so on, by its
 // position. Multus can add networks that the annotation lacks, so such a name is only a guess.
 func SecondaryInterfaces(text string) []string {
-	var selections []Selection
-	switch {
-	case strings.ContainsAny(text, `[{"`): // the rule by which Multus tells the forms apart
-		selections, _ = ParseSelections(text) // Multus starts no pod whose annotation is invalid
-	case text != "":
-		for item := range strings.SplitSeq(text, ",") {
-			_, name, _ := strings.Cut(item, "@")
-			selections = append(selections, Selection{Interface: strings.TrimSpace(name)})
-		}
-	}
 	var names []string
-	for i, s := range selections {
-		names = append(names, cmp.Or(s.Interface, "net"+strconv.Itoa(i+1)))
+	for _, n := range selection.Parse(text, "") {
+		names = append(names, n.Interface)
 	}
 	return names
 }

@@ -34,8 +34,11 @@ rules:
 - apiGroups: [kubevirt.io]
   resources: [virtualmachineinstances]
   verbs: [get]
+- apiGroups: [kubevirt.io]
+  resources: [kubevirts]                              # the types of binding plugins
+  verbs: [list]
 - apiGroups: [k8s.cni.cncf.io]
-  resources: [ipamclaims]
+  resources: [ipamclaims, network-attachment-definitions]
   verbs: [get]
 - apiGroups: [k8s.cni.cncf.io]
   resources: [ipamclaims/status]

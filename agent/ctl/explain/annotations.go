@@ -3,19 +3,14 @@
 package explain
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc/snapshot"
 )
 
 // NetworkRow is an interface of a pod on a network that Allod serves.
@@ -48,7 +43,9 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 	maps.Copy(e.Annotations, p.Annotations)
 	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
 	if len(e.Annotations) > 0 {
-		e.addNetworks(ns, p)
+		requests := requestCase{s: k.s, name: e.Pod.Pod, ns: ns, pod: p}
+		e.Networks = requests.listRows()
+		e.Findings.addAll(requests.explainIneffective(ctx, r)...)
 	}
 	return explainSticky(ctx, c, k, e, ns, p)
 }
@@ -62,35 +59,4 @@ func explainNearMisses(whose string, m kube.Meta) (all []Finding) {
 		})
 	}
 	return all
-}
-
-// addNetworks adds a row for each interface on which the pod has an allocated address, with what the annotations
-// ask for there. If an annotation has entries for other networks, it adds a finding.
-func (e *Explanation) addNetworks(ns, pod kube.Meta) {
-	var joined []agentapi.Attachment
-	for _, a := range e.Addresses {
-		attachment := agentapi.Attachment{Network: a.Network, IfName: a.IfName} // without the sandbox
-		// During the migration of a VM, the pod may be the alternate owner of the address.
-		alternate := a.AlternateOrZero()
-		isAlternate := pod.Is(alternate.PodUID)
-		if isAlternate {
-			attachment.IfName = alternate.IfName
-		}
-		isOwner := isAlternate || pod.Is(a.PodUID)
-		if a.State == snapshot.StateAllocated && isOwner && a.ResourceClaim == "" && !slices.Contains(joined, attachment) {
-			joined = append(joined, attachment)
-		}
-	}
-	slices.SortFunc(joined, func(x, y agentapi.Attachment) int { return cmp.Compare(x.IfName, y.IfName) })
-	if len(joined) == 0 {
-		return // only Multus knows which networks the pod will join
-	}
-	asks, unusedEntries := podrequest.Requests(joined, ns, pod)
-	for i, a := range joined {
-		e.Networks = append(e.Networks, NetworkRow{Interface: a.IfName, Network: a.Network, Asks: asks[i]})
-	}
-	if len(unusedEntries) > 0 {
-		e.Findings.add("these entries have no effect, because no interface of the pod is on their network: "+strings.Join(unusedEntries, ", "),
-			"Each key must be the name in the network's CNI configuration, as listed under Interfaces.")
-	}
 }

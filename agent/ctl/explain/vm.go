@@ -80,7 +80,15 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 	if err := readVMCase(ctx, c, part, &v); err != nil {
 		return nil, err
 	}
-	return v.buildExplanation(), nil
+	r, err := kube.NewReader(c.Config)
+	if err != nil {
+		return nil, err
+	}
+	e := v.buildExplanation()
+	if v.unknown == "" {
+		e.Findings.addAll(explainLauncherRequests(ctx, r, v)...)
+	}
+	return e, nil
 }
 
 // findAddresses returns the addresses under the VM's name, and the addresses that its launchers have as

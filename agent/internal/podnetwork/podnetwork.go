@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package podnetwork reads the network configuration in a NodeReport with the parser of Allod's plugin. So the agent,
+// Package podnetwork reads a network configuration with the parser of Allod's plugin. So the agent,
 // the collector and the commands agree with each other, and with what an ADD would do.
 package podnetwork
 
@@ -30,7 +30,7 @@ const (
 	Allod
 )
 
-// Network is the network of the pods' first interface.
+// Network is a CNI network.
 type Network struct {
 	Name string
 	IPAM IPAM
@@ -60,16 +60,37 @@ func (c pluginConf) callsAllod() bool {
 	return json.Unmarshal(c["ipam"], &section) == nil && section.readType() == "allod"
 }
 
+type pluginList struct {
+	Name       string       `json:"name"`
+	CNIVersion string       `json:"cniVersion"`
+	Plugins    []pluginConf `json:"plugins"`
+}
+
 // Parse reads the field status.cni.config of a NodeReport.
 func Parse(config string) Network {
-	var list struct {
-		Name       string       `json:"name"`
-		CNIVersion string       `json:"cniVersion"`
-		Plugins    []pluginConf `json:"plugins"`
-	}
+	var list pluginList
 	if json.Unmarshal([]byte(config), &list) != nil || len(list.Plugins) == 0 {
 		return Network{}
 	}
+	return list.describe()
+}
+
+// ParseDefinition reads the field spec.config of the NetworkAttachmentDefinition with this name. It may have a single
+// plugin, and Multus fills in a missing name.
+func ParseDefinition(config, name string) Network {
+	var list pluginList
+	var single pluginConf
+	if json.Unmarshal([]byte(config), &list) != nil || json.Unmarshal([]byte(config), &single) != nil {
+		return Network{}
+	}
+	list.Name = cmp.Or(list.Name, name)
+	if len(list.Plugins) == 0 {
+		list.Plugins = []pluginConf{single}
+	}
+	return list.describe()
+}
+
+func (list pluginList) describe() Network {
 	i := slices.IndexFunc(list.Plugins, pluginConf.callsAllod)
 	conf := list.Plugins[max(i, 0)]
 	n := Network{Name: list.Name, IPAM: Other, Plugin: conf.readType()}

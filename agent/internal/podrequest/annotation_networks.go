@@ -118,7 +118,7 @@ func parseNetworkEntry(whose, key string, text json.RawMessage) (source, error) 
 		case !slices.Contains(plainKeys, plain):
 			known := strings.ReplaceAll(strings.Join(plainKeys, ", "), annotation.Prefix, "")
 			errs = append(errs, fmt.Errorf("%s: %q is unknown; use one of %s", name, key, known))
-		case plain == annotation.AddrsKey && !s.isExclusive:
+		case slices.Contains(staticKeys, plain) && !s.isExclusive:
 			errs = append(errs, errors.New(s.describeKey(plain)+": "+onlyPods))
 		default:
 			s.values[plain] = toPlainValue(plain, members[key])

@@ -202,7 +202,7 @@ func TestEntriesAsWritten(t *testing.T) {
 		{"a list in a list", `{"lan": {"ipv4pools": [["a"]]}}`, `ipv4pools of "lan" in pod annotation ` + annotation.NetworksKey + `: want a JSON list of strings`},
 		{"a pool that is null", `{"lan": {"ipv4pools": null}}`, `want a JSON list of strings`},
 		{"a family that does not exist", `{"lan": {"ipFamilies": ["ipv4"]}}`, `ipFamilies of "lan"`},
-		{"a prefix length", `{"lan": {"ipAddrs": ["10.0.0.5/24"]}}`, `"10.0.0.5/24" is not an IPv4 or IPv6 address`},
+		{"a wrong prefix length", `{"lan": {"ipAddrs": ["10.0.0.5/33"]}}`, `"10.0.0.5/33" is not an IPv4 or IPv6 address`},
 	} {
 		_, _, err := annotated(on("main", "eth0"), nil, networks(tt.value), false)
 		if tt.says == "" && err != nil || tt.says != "" && (err == nil || !strings.Contains(err.Error(), tt.says)) {

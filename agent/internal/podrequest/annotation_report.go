@@ -4,6 +4,8 @@ package podrequest
 
 import (
 	"fmt"
+	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/annotation"
@@ -58,4 +60,26 @@ func (s sources) describe(isSecondary bool) []string {
 		out = append(out, text)
 	}
 	return out
+}
+
+// StaticRequest is an address that an annotation names.
+type StaticRequest struct {
+	Addr netip.Addr
+	By   string // names the annotation
+}
+
+// ListAllStatic returns the addresses that the valid annotations of the pod with this name ask for, on any interface.
+func ListAllStatic(name string, pod kube.Meta) (all []StaticRequest) {
+	entries, _ := parseNetworkEntries("pod", pod.Annotations) // Requests reports the errors
+	places := []source{{whose: "pod", values: pod.Annotations}}
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		places = append(places, entries[key])
+	}
+	for _, place := range places {
+		values, _ := sources{place}.parseFor(name, pod)
+		for _, addr := range values.addrs.list {
+			all = append(all, StaticRequest{addr, values.addrs.by})
+		}
+	}
+	return all
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"go4.org/netipx"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/allod/allod/agent/annotation"
@@ -21,7 +22,10 @@ import (
 
 // plainKeys are the annotations that override the network's configuration. NetworksKey has an entry
 // for each network; an entry has the plain keys without their prefix.
-var plainKeys = []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.FamiliesKey, annotation.AddrsKey, annotation.StickyKey, annotation.PinnedKey}
+var plainKeys = []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.FamiliesKey, annotation.AddrsKey, annotation.ReplicaIPsKey, annotation.StickyKey, annotation.PinnedKey}
+
+// staticKeys are the plain keys that name addresses.
+var staticKeys = []string{annotation.AddrsKey, annotation.ReplicaIPsKey}
 
 func checkKeysKnown(whose string, annotations map[string]string) error {
 	return annotation.Unknown(whose, annotations, append(slices.Clip(plainKeys), annotation.NetworksKey)...)
@@ -56,8 +60,10 @@ func sourcesOf(a agentapi.Attachment, namespace, pod kube.Meta) (sources, error)
 	ofNamespace, errNamespace := parseNetworkEntries("namespace", namespace.Annotations)
 	ofPod, errPod := parseNetworkEntries("pod", pod.Annotations)
 	err := errors.Join(checkKeysKnown("namespace", namespace.Annotations), checkKeysKnown("pod", pod.Annotations), errNamespace, errPod)
-	if _, ok := namespace.Annotations[annotation.AddrsKey]; ok {
-		err = errors.Join(err, errors.New("namespace annotation "+annotation.AddrsKey+": "+onlyPods))
+	for _, key := range staticKeys {
+		if _, ok := namespace.Annotations[key]; ok {
+			err = errors.Join(err, errors.New("namespace annotation "+key+": "+onlyPods))
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -84,7 +90,7 @@ func (s sources) hasPlainRequest() bool {
 		if src.entry != "" {
 			continue
 		}
-		for _, key := range []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.AddrsKey} {
+		for _, key := range []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey, annotation.AddrsKey, annotation.ReplicaIPsKey} {
 			if _, ok := src.values[key]; ok {
 				return true
 			}
@@ -106,6 +112,7 @@ func (s sources) forSecondaryInterface(r agentapi.AddRequest) sources {
 		src.isExclusive = false
 		src.values = maps.Clone(src.values)
 		delete(src.values, annotation.AddrsKey)
+		delete(src.values, annotation.ReplicaIPsKey)
 		if len(r.Pools4) > 0 || impliesPools {
 			delete(src.values, annotation.IPv4PoolsKey)
 		}
@@ -130,19 +137,24 @@ type annotationValues struct {
 	pools4, pools6 asked[string]
 	families       asked[pool.Family]
 	addrs          asked[netip.Addr]
+	replicaIPs     asked[netipx.IPRange]
 	sticky         asked[block.Retention]
 	pinned         asked[bool]
 }
 
 // parse returns the value of each key, and the errors of all keys.
 func (s sources) parse() (values annotationValues, err error) {
-	var errs [6]error
+	var errs [8]error
 	values.pools4, errs[0] = readKey(s, annotation.IPv4PoolsKey, annotation.Strings)
 	values.pools6, errs[1] = readKey(s, annotation.IPv6PoolsKey, annotation.Strings)
 	values.families, errs[2] = readKey(s, annotation.FamiliesKey, annotation.Families)
 	values.addrs, errs[3] = readKey(s, annotation.AddrsKey, annotation.Addrs)
 	values.sticky, errs[4] = readKey(s, annotation.StickyKey, parseRetention)
 	values.pinned, errs[5] = readKey(s, annotation.PinnedKey, parsePinned)
+	values.replicaIPs, errs[6] = readKey(s, annotation.ReplicaIPsKey, annotation.Ranges)
+	if values.addrs.by != "" && values.replicaIPs.by != "" {
+		errs[7] = fmt.Errorf("%s and %s both name IPs; remove one of them", values.addrs.by, values.replicaIPs.by)
+	}
 	return values, errors.Join(errs[:]...)
 }
 
@@ -157,13 +169,9 @@ func readKey[T any](s sources, key string, parse func(name, value string) ([]T, 
 	return asked[T]{}, nil
 }
 
-// applyTo returns r with the addresses, families and pools that the sources ask for. by names the annotations that
+// applyTo returns r with the addresses, families and pools that the annotations ask for. by names the annotations that
 // decided about pools and addresses; it is "" if there is none.
-func (s sources) applyTo(r agentapi.AddRequest) (out agentapi.AddRequest, by string, err error) {
-	asks, err := s.parse()
-	if err != nil {
-		return r, "", err
-	}
+func (asks annotationValues) applyTo(r agentapi.AddRequest) (out agentapi.AddRequest, by string, err error) {
 	hasStaticAddrs := asks.addrs.list != nil
 	switch {
 	case hasStaticAddrs && len(r.Addrs) > 0 && !sets.New(r.Addrs...).Equal(sets.New(asks.addrs.list...)):

@@ -23,7 +23,11 @@ func annotated(r agentapi.AddRequest, namespace, pod map[string]string, second b
 	if second {
 		s = s.forSecondaryInterface(r)
 	}
-	return s.applyTo(r)
+	values, err := s.parse()
+	if err != nil {
+		return r, "", err
+	}
+	return values.applyTo(r)
 }
 
 func TestAnnotated(t *testing.T) {
@@ -77,7 +81,7 @@ func TestAnnotated(t *testing.T) {
 		{"twice", nil, kv{annotation.IPv6PoolsKey: `["a","a"]`}, base, "twice"},
 		{"too long", nil, kv{annotation.IPv6PoolsKey: `["` + strings.Repeat("a", annotation.MaxSize) + `"]`}, base, "longer than"},
 		{"bad family", nil, kv{annotation.FamiliesKey: `["ipv4"]`}, base, `"ipv4" is neither IPv4 nor IPv6`},
-		{"bad address", nil, kv{annotation.AddrsKey: `["10.0.0.5/24"]`}, base, `"10.0.0.5/24" is not an IPv4 or IPv6 address`},
+		{"bad address", nil, kv{annotation.AddrsKey: `["10.0.0.5/33"]`}, base, `"10.0.0.5/33" is not an IPv4 or IPv6 address`},
 		{"address of a namespace", kv{annotation.AddrsKey: `["10.0.0.5"]`}, nil, base, "on a pod only"},
 		{"all that is wrong is told", kv{annotation.IPv4PoolsKey: "[x"}, kv{annotation.IPv6PoolsKey: "[y"}, base, "pod annotation ipam.allod.io/ipv6pools"},
 	}

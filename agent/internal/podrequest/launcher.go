@@ -28,11 +28,11 @@ func (s Surroundings) awaitsGuest(ctx context.Context, r agentapi.AddRequest, l 
 	if l == nil || l.MigrationUID == "" || !r.Segment || s.VMs == nil {
 		return false
 	}
-	vmi, err := s.Live.Instance(ctx, r.Pod.Namespace, l.VMI)
-	if err != nil {
+	vmi, err := s.Live.InstanceWithTaps(ctx, r.Pod.Namespace, l.VMI)
+	awaits := l.AwaitsGuestOn(r.IfName, vmi, s.Node)
+	if err != nil && !awaits {
 		s.Log.WarnContext(ctx, "the target of a migration is not silenced, so it may take its guest's traffic until the guest arrives",
 			"namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", err)
-		return false
 	}
-	return l.AwaitsGuestOn(r.IfName, vmi, s.Node)
+	return awaits
 }

@@ -19,9 +19,11 @@ type oneInstance struct {
 	reads int
 }
 
-func (o *oneInstance) Instance(context.Context, string, string) (vmipam.Instance, error) {
-	o.reads++
-	return vmipam.Instance{Node: "source", BridgedLinks: []string{"net1"}}, o.err
+func (o *oneInstance) InstanceWithTaps(context.Context, string, string) (vmipam.Instance, error) {
+	if o.reads++; o.err != nil {
+		return vmipam.Instance{}, o.err
+	}
+	return vmipam.Instance{Node: "source", BridgedLinks: []string{"net1"}}, nil
 }
 
 func TestOnlyATargetOnASegmentAsksForItsGuest(t *testing.T) {

@@ -18,9 +18,11 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -38,6 +40,8 @@ type Facts interface {
 type LiveReader interface {
 	vmipam.Cluster
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
+	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
+	NetworkConfig(context.Context, selection.Network) (string, error)
 }
 
 // sandboxIPAM serves the node's sandboxes; ipam.Client implements it.
@@ -55,6 +59,8 @@ type Surroundings struct {
 	Node  string
 	// AllSpaces, unless nil, finds the first interface of a sandbox in another address space than IPAM's.
 	AllSpaces *direct.Router
+	// Pools has those of all address spaces. Only the ADD of a secondary interface needs it.
+	Pools datastore.Table[string, pool.Pool]
 	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
 	// ordinary pods.
 	VMs  *vmipam.Client
@@ -105,54 +111,75 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	}
 	s.warnOfNearMisses(ctx, r.Pod, "pod", pod)
 	s.warnOfNearMisses(ctx, r.Pod, "namespace", ns)
-	badAnnotation := func(err error) error {
-		return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", r.Pod.Namespace, r.Pod.Name, err)}
-	}
-	asks, err := sourcesOf(r.Attachment, ns, pod)
+	asks, values, err := s.readAnnotations(ctx, r, ns, pod)
 	if err != nil {
-		return none, badAnnotation(err)
+		return none, err
 	}
-	if r.IfName != vmipam.FirstInterface && asks.hasPlainRequest() {
-		sandboxHas := s.IPAM.SandboxHas
-		if s.AllSpaces != nil {
-			sandboxHas = s.AllSpaces.SandboxHas
-		}
-		servesFirst, err := sandboxHas(ctx, s.Node, r.ContainerID, vmipam.FirstInterface)
-		if err != nil {
-			return none, err
-		}
-		if servesFirst {
-			asks = asks.forSecondaryInterface(r)
-		}
-	}
-	request, by, err := asks.applyTo(r)
+	request, by, err := values.applyTo(r)
 	if err != nil {
-		return none, badAnnotation(err)
+		return none, badAnnotationError(r.Pod, err)
 	}
 	informed := direct.Informed{
 		AddRequest: request, By: by, Namespace: pool.Namespace{Name: r.Pod.Namespace, Labels: ns.Labels}, PodLabels: pod.Labels,
 	}
 	keeping, err := asks.decideKeeping(r.IfName, r.Pod.Name, pod)
 	if err != nil {
-		return none, badAnnotation(err)
+		return none, badAnnotationError(r.Pod, err)
 	}
 	informed.AwaitsGuest = s.awaitsGuest(ctx, r, pod.Launcher)
 	informed.Attach = s.chooseAttach(keeping, pod)
 	if informed.Attach != nil {
 		informed.Pod.UID = cmp.Or(informed.Pod.UID, pod.UID) // an old runtime passes no UID
 	}
-	if s.Supervise == nil {
+	if s.IPAM == nil { // the caller only asks what the pod wants
 		return informed, nil
 	}
 	if informed.Attach == nil {
 		informed.Attach = s.IPAM.Attach
 	}
-	informed.Attach = s.Supervise(pod, keeping.Keeper, informed.Attach)
+	if s.Supervise != nil {
+		informed.Attach = s.Supervise(pod, keeping.Keeper, informed.Attach)
+	}
+	if values.addrs.list != nil && values.replicaIPs.list == nil && isInStatefulSet(r.Pod.Name, pod) {
+		informed.Attach = adviseReplicaIPs(informed.Attach)
+	}
 	return informed, nil
 }
 
-// ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Surroundings.Inform] would
-// without a call. servesFirst says that the sandbox has its first interface from Allod.
+// readAnnotations returns the sources that apply to the interface of r, and what they ask for there.
+func (s Surroundings) readAnnotations(ctx context.Context, r agentapi.AddRequest, ns, pod kube.Meta) (asks sources, values annotationValues, err error) {
+	if asks, err = sourcesOf(r.Attachment, ns, pod); err != nil {
+		return nil, values, badAnnotationError(r.Pod, err)
+	}
+	isPlainOnSecondary := r.IfName != vmipam.FirstInterface && asks.hasPlainRequest()
+	if isPlainOnSecondary {
+		sandboxHas := s.IPAM.SandboxHas
+		if s.AllSpaces != nil {
+			sandboxHas = s.AllSpaces.SandboxHas
+		}
+		servesFirst, err := sandboxHas(ctx, s.Node, r.ContainerID, vmipam.FirstInterface)
+		if err != nil {
+			return nil, values, err
+		}
+		if servesFirst {
+			asks = asks.forSecondaryInterface(r)
+		}
+	}
+	if values, err = asks.parseFor(r.Pod.Name, pod); err != nil {
+		return nil, values, badAnnotationError(r.Pod, err)
+	}
+	if isPlainOnSecondary {
+		values.addrs, err = s.selectStatic(ctx, r, pod, values.addrs)
+	}
+	return asks, values, err
+}
+
+func badAnnotationError(p agentapi.Pod, err error) error {
+	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err)}
+}
+
+// ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Surroundings.Inform] would.
+// It makes no call, and so does not divide them among several networks. servesFirst says that the sandbox has its first interface from Allod.
 func ListStatic(r agentapi.AddRequest, pod kube.Meta, servesFirst bool) ([]netip.Addr, error) {
 	asks, err := sourcesOf(r.Attachment, kube.Meta{}, pod) // A namespace cannot name an address.
 	if err != nil {
@@ -161,7 +188,11 @@ func ListStatic(r agentapi.AddRequest, pod kube.Meta, servesFirst bool) ([]netip
 	if r.IfName != vmipam.FirstInterface && asks.hasPlainRequest() && servesFirst {
 		asks = asks.forSecondaryInterface(r)
 	}
-	request, _, err := asks.applyTo(r)
+	values, err := asks.parseFor(r.Pod.Name, pod)
+	if err != nil {
+		return nil, err
+	}
+	request, _, err := values.applyTo(r)
 	return request.Addrs, err
 }
 

@@ -39,8 +39,8 @@ func TestAddressesAsPeopleWriteThem(t *testing.T) {
 
 func TestRefusedRequests(t *testing.T) {
 	for _, tc := range []struct{ key, value, want string }{
-		{annotation.AddrsKey, "192.0.2.1/32", `"192.0.2.1/32" is not an IPv4 or IPv6 address`},
-		{annotation.AddrsKey, "::ffff:192.0.2.1", "is not an IPv4 or IPv6 address"},
+		{annotation.AddrsKey, "192.0.2.1/33", `"192.0.2.1/33" is not an IPv4 or IPv6 address`},
+		{annotation.AddrsKey, "fe80::1%eth1", "is not an IPv4 or IPv6 address"},
 		{annotation.AddrsKey, "192.0.2.1,192.0.2.2", "are both IPv4"},
 		{annotation.AddrsKey, "[192.0.2.1]", "want a JSON list"},
 		{annotation.AddrsKey, strings.Repeat("1", 9000), "longer than 8192 bytes"},

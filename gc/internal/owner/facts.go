@@ -25,6 +25,14 @@ type VM struct {
 	AdoptedBy string
 	// Reported has the addresses that the running launcher reports. Only a live read knows them.
 	Reported []netip.Addr
+
+	keepsIdle bool
+}
+
+// KeepingIdle returns vm as one that has not given the address up, even if it runs in a pod without it.
+func KeepingIdle(vm VM) VM {
+	vm.keepsIdle = true
+	return vm
 }
 
 // Keeping is the state of the objects that can keep an address after its pod has ended. The zero value
@@ -33,7 +41,7 @@ type Keeping struct {
 	// Keeper is Present while the keeper exists and wants the address, see gc.Keeper.Wants.
 	Keeper Presence
 	// Successor is the presence of the pod that has the name of the address's pod. It is Unplugged if that
-	// pod runs without the address, and Present while it may take the address. A claim has no successor.
+	// pod has given the address up, and Present while it may take the address. A claim has no successor.
 	Successor Presence
 }
 

@@ -69,9 +69,12 @@ func likeliestNode(launchers []Sandbox) Presence {
 }
 
 // presenceOfVM returns the presence of a VM as the owner of one address. launchers are the pods that the
-// allocation names. A running VM with no such pod runs without the address, and is Unplugged.
+// allocation names. A running VM with no such pod is Unplugged if it has given the address up.
 func presenceOfVM(vm VM, launchers []Sandbox) Presence {
 	if vm.Is == Present && vm.Running != "" && len(launchers) == 0 {
+		if vm.keepsIdle {
+			return Waiting
+		}
 		return Unplugged
 	}
 	if vm.Is != Absent {
@@ -111,6 +114,10 @@ func unitOfVM(s block.Slot) Unit {
 
 func explainVM(r Reason, s block.Slot) string {
 	switch r {
+	case Retained:
+		if s.Keeper() == "" { // the usual words are for an IPAMClaim
+			return "Retained: the VM's pod runs without this IP, but the guest may still have it. Restart the VM, and an IP that it does not get again is released"
+		}
 	case OwnerEnding:
 		return "Not released: the VM was deleted, but one of its pods has not finished"
 	case SiblingIsInUse:

@@ -66,7 +66,7 @@ func (h kubeadmHost) installOtherNetwork(ctx SpecContext, number int, peer kubea
 var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the README's", func() {
 	const section = "Fixed IPs beside your CNI plugin"
 
-	It("pod keeps its IP on a second network, also on another node", func(ctx SpecContext) {
+	It("pod keeps its IP on a second network, also on another node, and so does each replica", func(ctx SpecContext) {
 		underlay := suite.Must(workspace.NewUnderlay(ctx, "beside"))
 		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
@@ -103,5 +103,46 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the REA
 		expectServedFrom(worker.net.Name)
 		admin.run(ctx, "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-", "kubectl cordon "+worker.net.Name, "kubectl delete pod web-0")
 		expectServedFrom(admin.net.Name)
+
+		admin.run(ctx, "kubectl uncordon "+worker.net.Name)
+		admin.expectReplicasKeepTheirIPs(ctx, worker, router)
 	})
 })
+
+// expectReplicasKeepTheirIPs gives the README's StatefulSet the manual's replicaIPs, and changes it as users do.
+func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmHost, router *fixture.Netns) {
+	expectListedIPsOn := func(ifName string) {
+		GinkgoHelper()
+		h.run(ctx, "kubectl rollout status statefulset/web --timeout 5m")
+		for i := range 3 {
+			ip := fmt.Sprint("192.168.10.", 21+i)
+			h.await(ctx, fmt.Sprintf("kubectl exec web-%d -- /busybox ip address show %s | grep -F ' %s/24 '", i, ifName, ip))
+			Eventually(ctx, router.Run, patience).WithArguments("timeout 3 busybox wget -q -O - http://" + ip).Should(ContainSubstring("hello"))
+		}
+	}
+	annotate := func(annotations string) {
+		h.run(ctx, `kubectl patch statefulset web -p '{"spec": {"template": {"metadata": {"annotations": {`+annotations+`}}}}}'`)
+	}
+	h.write("/var/lib/release/replicas.yaml", manualExample("sticky.md", "Choose the IP of each replica"))
+	h.write("/var/lib/release/more.yaml", moreNetworks)
+	h.run(ctx, "kubectl apply -f more.yaml", "kubectl patch statefulset web --patch-file replicas.yaml")
+	expectListedIPsOn("net1")
+
+	By("draining a node")
+	h.run(ctx, "kubectl get pods -l app=web -o wide | grep "+worker.net.Name,
+		"kubectl drain "+worker.net.Name+" --pod-selector app=web", "kubectl uncordon "+worker.net.Name)
+	expectListedIPsOn("net1")
+
+	By("scaling down and up")
+	h.run(ctx, "kubectl scale statefulset web --replicas 1", "kubectl wait --for delete pod/web-1 --timeout 5m", "kubectl scale statefulset web --replicas 3")
+	expectListedIPsOn("net1")
+
+	By("adding a network in front")
+	annotate(`"` + multusNetworks + `": "lab, lan"`)
+	expectListedIPsOn("net2")
+
+	By("changing the order, without the list")
+	annotate(`"` + multusNetworks + `": "lan, lab", "ipam.allod.io/replicaIPs": null`)
+	expectListedIPsOn("net1")
+	h.run(ctx, "kubectl allod check")
+}

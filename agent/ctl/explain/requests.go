@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+)
+
+// requestCase compares what the annotations of a pod ask for with what the pod has got.
+type requestCase struct {
+	s       snapshot.Snapshot
+	name    string
+	ns, pod kube.Meta
+}
+
+// findInterfaces returns the interfaces on which the pod has addresses, in order, and the interface of each address.
+func (k requestCase) findInterfaces() (joined []agentapi.Attachment, of map[netip.Addr]agentapi.Attachment) {
+	of = map[netip.Addr]agentapi.Attachment{}
+	isPod := func(o block.Owner) bool { return k.pod.Is(o.PodUID) && o.Claim == "" } // no annotation applies to a DRA device
+	for _, at := range k.s.WhereInAllSpaces(func(s block.Slot) bool { return s.State == block.Allocated && (isPod(s.Active) || isPod(s.Alternate)) }) {
+		o := at.Slot.Active
+		if isPod(at.Slot.Alternate) {
+			o = at.Slot.Alternate
+		}
+		of[at.Addr] = agentapi.Attachment{Network: o.Network, IfName: o.IfName}
+		if !slices.Contains(joined, of[at.Addr]) {
+			joined = append(joined, of[at.Addr])
+		}
+	}
+	slices.SortFunc(joined, func(x, y agentapi.Attachment) int { return cmp.Compare(x.IfName, y.IfName) })
+	return joined, of
+}
+
+func (k requestCase) listRows() (rows []NetworkRow) {
+	joined, _ := k.findInterfaces()
+	asks, _ := podrequest.Requests(joined, k.ns, k.pod)
+	for i, a := range joined {
+		rows = append(rows, NetworkRow{Interface: a.IfName, Network: a.Network, Asks: asks[i]})
+	}
+	return rows
+}
+
+// explainIneffective returns a finding for each request that has no effect, or whose address does not fit its network.
+func (k requestCase) explainIneffective(ctx context.Context, live podrequest.LiveReader) (all findings) {
+	joined, interfaceOf := k.findInterfaces()
+	if len(joined) == 0 {
+		return nil // the pod has not started, or not on a network of Allod
+	}
+	if _, unused := podrequest.Requests(joined, k.ns, k.pod); len(unused) > 0 {
+		var names []string
+		for _, a := range joined {
+			names = append(names, fmt.Sprintf("%q", a.Network))
+		}
+		all.add("these entries have no effect, because no interface of the pod is on their network: "+strings.Join(unused, ", "),
+			"Each key must be the name in the network's CNI configuration: "+strings.Join(slices.Compact(names), ", ")+".")
+	}
+	static := podrequest.ListAllStatic(k.name, k.pod)
+	if len(static) == 0 {
+		return all
+	}
+	networks, err := podrequest.ReadNetworks(ctx, live, k.pod)
+	if err != nil {
+		all.add("whether the static IPs fit their networks is unknown: "+output.OneLine(err), "")
+	}
+	for _, asked := range static {
+		on, hasGot := interfaceOf[asked.Addr]
+		i := slices.IndexFunc(networks, func(n agentapi.AddRequest) bool { return n.Attachment == on })
+		switch {
+		case !hasGot:
+			all.add(fmt.Sprintf("no interface has got %s, which %s asks for", asked.Addr, asked.By),
+				"An annotation counts when the pod starts, and an entry for a network replaces all other annotations there. Correct it, and restart the pod or the VM.")
+		case i >= 0 && !podrequest.IsInPoolsOf(networks[i], asked.Addr, k.s.AllPools()):
+			all.add(fmt.Sprintf("%s is outside the pools of network %q, so it may not work on %s", asked.Addr, on.Network, on.IfName),
+				"Choose an IP of "+strings.Join(slices.Concat(networks[i].Pools4, networks[i].Pools6), ", ")+" in "+asked.By+".")
+		}
+	}
+	return all
+}
+
+// explainLauncherRequests is explainIneffective for the running launcher of a VM, which has the annotations of its template.
+func explainLauncherRequests(ctx context.Context, r *kube.Reader, v vmCase) findings {
+	places := v.findAddresses()
+	i := slices.IndexFunc(places, func(at snapshot.Place) bool { return !v.IsPodGone(at.Slot.Active) })
+	if i < 0 {
+		return nil
+	}
+	o := places[i].Slot.Active
+	pod, err := r.Pod(ctx, o.Namespace, o.Pod, "")
+	if err != nil {
+		return findings{{What: "the annotations of the VM were not checked: " + output.OneLine(err)}}
+	}
+	return append(requestCase{s: v.s, name: o.Pod, pod: pod}.explainIneffective(ctx, r), explainNearMisses("the VM's template", pod)...)
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podrequest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam"
+)
+
+// parseFor is parse for the pod with this name. The addresses that replicaIPs has for it become its static ones.
+func (s sources) parseFor(name string, pod kube.Meta) (annotationValues, error) {
+	values, err := s.parse()
+	listed := values.replicaIPs
+	if err != nil || listed.list == nil {
+		return values, err
+	}
+	ordinal, err := strconv.ParseInt(name[strings.LastIndex(name, "-")+1:], 10, 64)
+	if err != nil || !isInStatefulSet(name, pod) {
+		return values, fmt.Errorf("%s: the pod is no replica of a StatefulSet; use ipAddrs for a single pod or a VM", listed.by)
+	}
+	addrs, err := annotation.NthOfEachFamily(listed.list, ordinal)
+	if err != nil {
+		return values, fmt.Errorf("%s: %w", listed.by, err)
+	}
+	values.addrs = asked[netip.Addr]{list: addrs, by: listed.by}
+	return values, nil
+}
+
+// adviseReplicaIPs wraps the ADD of a replica that asks for the same addresses as all others.
+func adviseReplicaIPs(serve attach) attach {
+	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+		got, err := serve(ctx, r)
+		if errors.Is(err, ipam.ErrAddressInUse) {
+			err = fmt.Errorf("%w; each replica asks for all of ipAddrs, so use %s to give each its own IP", err, annotation.ReplicaIPsKey)
+		}
+		return got, err
+	}
+}

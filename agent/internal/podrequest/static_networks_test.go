@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podrequest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// besideCluster has one pod, whose eth0 is not Allod's.
+type besideCluster struct {
+	plainFacts
+	LiveReader
+	pod kube.Meta
+}
+
+func (c besideCluster) Pod(context.Context, string, string, string) (kube.Meta, error) {
+	return c.pod, nil
+}
+
+func (besideCluster) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
+	switch n.Name {
+	case "sriov":
+		return `{"type": "sriov", "ipam": {"type": "static"}}`, nil
+	case "secret":
+		return "", apierrors.NewForbidden(schema.GroupResource{}, n.Name, errors.New("no"))
+	case "flaky":
+		return "", errors.New("timeout")
+	}
+	section := map[string]string{
+		"a": `"ipv4Pools": ["a"]`, "b": `"ipv4Pools": ["b"]`, "any": `"routes": []`, "blue": `"addressSpace": "blue"`,
+		"low": `"ipv4Pools": ["b/low"]`, "high": `"ipv4Pools": ["b/high"]`,
+	}[n.Name]
+	return `{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "allod", ` + section + `}}`, nil
+}
+
+func newSurroundings(t *testing.T, pod kube.Meta) Surroundings {
+	store, c := memstore.New(memstore.Options{}).Store(), besideCluster{pod: pod}
+	ranges := []pool.AddressRange{{Name: "low", Addresses: []pool.Interval{"10.2.0.0/25"}}, {Name: "high", Addresses: []pool.Interval{"10.2.0.128/25"}}}
+	for name, spec := range map[string]pool.Spec{
+		"a":    {CIDR: netip.MustParsePrefix("10.1.0.0/24")},
+		"b":    {CIDR: netip.MustParsePrefix("10.2.0.0/24"), Ranges: ranges},
+		"blue": {CIDR: netip.MustParsePrefix("10.1.0.0/24"), AddressSpace: "blue", AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload}},
+	} {
+		if _, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(t.Context(), name, pool.Pool{Name: name, Spec: spec.WithDefaults()}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return Surroundings{Facts: c, Live: c, Node: "n1", IPAM: ipam.New(store, ipam.Options{}), Pools: store.Spaces.Pools, Log: slog.New(slog.DiscardHandler)}
+}
+
+// describeStatic returns the static addresses of each interface that is Allod's, or "refused".
+func describeStatic(t *testing.T, name string, pod kube.Meta) (text string) {
+	s := newSurroundings(t, pod)
+	for _, n := range pod.Networks {
+		config, _ := s.Live.NetworkConfig(t.Context(), n)
+		if parsed := podnetwork.ParseDefinition(config, n.Name); parsed.IsServed() {
+			r := parsed.Request
+			r.ContainerID, r.IfName, r.Pod = "c1", n.Interface, agentapi.Pod{Namespace: "shop", Name: name}
+			got, err := s.Inform(t.Context(), r)
+			if err != nil {
+				t.Log(err)
+				return "refused"
+			}
+			text += fmt.Sprint(got.Addrs)
+		}
+	}
+	return text
+}
+
+func TestStaticAddressGoesToItsNetwork(t *testing.T) {
+	for _, tt := range []struct{ networks, addrs, want string }{
+		{"a,b", "10.2.0.5/24", "[][10.2.0.5]"},
+		{"b,sriov,a", "10.1.0.5, 10.2.0.5", "[10.2.0.5][10.1.0.5]"},
+		{"any,b", "10.1.0.5, 10.2.0.5", "[10.1.0.5][10.2.0.5]"},
+		{"low,high", "10.2.0.200", "[][10.2.0.200]"},
+		{"a,blue", "10.1.0.5", "[10.1.0.5][10.1.0.5]"},
+		{"a", "10.2.0.5", "[10.2.0.5]"},
+		{"a,sriov", "10.2.0.5", "[10.2.0.5]"},
+		{"a,secret", "10.2.0.5", "[10.2.0.5]"},
+		{"a,flaky", "10.2.0.5", "refused"},
+		{"a,b", "10.3.0.5", "refused"},
+		{"a,a", "10.1.0.5", "refused"},
+	} {
+		pod := kube.Meta{Networks: selection.Parse(tt.networks, "shop"), Annotations: map[string]string{annotation.AddrsKey: tt.addrs}}
+		if got := describeStatic(t, "web", pod); got != tt.want {
+			t.Errorf("%s on %s: %s, want %s", tt.addrs, tt.networks, got, tt.want)
+		}
+	}
+}
+
+func TestEachReplicaAsksForItsOwnAddresses(t *testing.T) {
+	const set, list = block.StatefulSetKind + "/db", "10.2.0.9, 10.2.0.1-10.2.0.2"
+	type notes = map[string]string
+	for _, tt := range []struct {
+		name        string
+		controller  block.Keeper
+		annotations notes
+		want        string
+	}{
+		{"db-0", set, notes{annotation.ReplicaIPsKey: list}, "[][10.2.0.9]"},
+		{"db-2", set, notes{annotation.ReplicaIPsKey: list}, "[][10.2.0.2]"},
+		{"db-1", set, notes{annotation.NetworksKey: `{"a": {"replicaIPs": ["10.1.0.1-10.1.0.3"]}, "b": {"replicaIPs": "` + list + `"}}`}, "[10.1.0.2][10.2.0.1]"},
+		{"db-3", set, notes{annotation.ReplicaIPsKey: list}, "refused"},
+		{"db-0", "ReplicaSet.apps/db", notes{annotation.ReplicaIPsKey: list}, "refused"},
+		{"db-0", set, notes{annotation.ReplicaIPsKey: list, annotation.AddrsKey: "10.2.0.9"}, "refused"},
+	} {
+		pod := kube.Meta{Controller: tt.controller, Networks: selection.Parse("a,b", "shop"), Annotations: tt.annotations}
+		if got := describeStatic(t, tt.name, pod); got != tt.want {
+			t.Errorf("%+v: %s", tt, got)
+		}
+	}
+	for _, ofNamespace := range []notes{{annotation.ReplicaIPsKey: list}, {annotation.NetworksKey: `{"a": {"replicaIPs": "10.1.0.1"}}`}} {
+		if _, err := sourcesOf(agentapi.Attachment{}, kube.Meta{Annotations: ofNamespace}, kube.Meta{}); err == nil {
+			t.Errorf("a namespace may have %v", ofNamespace)
+		}
+	}
+}
+
+func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
+	s := newSurroundings(t, kube.Meta{Controller: block.StatefulSetKind + "/db", Annotations: map[string]string{annotation.AddrsKey: "10.1.0.5, 10.1.0.6"}})
+	for i, name := range []string{"db-0", "db-1"} {
+		got, err := s.Inform(t.Context(), agentapi.AddRequest{Attachment: agentapi.Attachment{IfName: "eth0"}, Pod: agentapi.Pod{Namespace: "shop", Name: name}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := ipam.AttachRequest{Addrs: got.Addrs}
+		r.Host.Name, r.Owner = "n1", block.Owner{Network: "a", ContainerID: name, IfName: "eth0"}
+		if _, err := got.Attach(t.Context(), r); strings.Contains(fmt.Sprint(err), annotation.ReplicaIPsKey) != (i == 1) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestSiblingsAreOnTheSameDefinition(t *testing.T) {
+	networks := selection.Parse("lan, other/lan, shop/lan@spare", "shop")
+	for ifName, want := range map[string]string{"net1": "[net1 spare]", "net2": "[net2]", "eth0": "[net1 net2 spare]"} {
+		if got := fmt.Sprint(listSiblings(ifName, networks)); got != want {
+			t.Errorf("%s: %s", ifName, got)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"net/http"
+	"testing"
+)
+
+func TestOnlyAManagedTapJoinsTheBridgedLinks(t *testing.T) {
+	const vmi = `{"spec": {"networks": [{"name": "default", "pod": {}}], "domain": {"devices": {"interfaces": [{"name": "default", "binding": {"name": "x"}}]}}}}`
+	for attachment, want := range map[string]int{"managedTap": 1, "": 0} {
+		r, err := NewReader(api(t, func(path string) (int, string) {
+			if path == "/apis/kubevirt.io/v1/kubevirts" {
+				return http.StatusOK, `{"items": [{"spec": {"configuration": {"network": {"binding": {"x": {"domainAttachmentType": "` + attachment + `"}}}}}}]}`
+			}
+			return http.StatusOK, vmi
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := r.InstanceWithTaps(t.Context(), "shop", "db"); err != nil || len(got.BridgedLinks) != want {
+			t.Errorf("%q: %v, %v", attachment, got.BridgedLinks, err)
+		}
+	}
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package guest reads from the spec of a KubeVirt VirtualMachineInstance how its guest is connected.
+package guest
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// FirstLink is the launcher's link on the pod network.
+const FirstLink = "eth0"
+
+// Spec is a part of the spec of an instance, for encoding/json.
+type Spec struct {
+	Networks []struct {
+		Name   string
+		Multus *struct{ Default bool }
+	}
+	Domain struct {
+		Devices struct {
+			Interfaces             []Interface
+			AutoattachPodInterface *bool
+		}
+	}
+}
+
+// Interface is an interface of the guest.
+type Interface struct {
+	Name, State        string
+	Bridge, Masquerade *struct{}
+	Binding            struct{ Name string } // a binding plugin, which the object KubeVirt describes
+}
+
+// IsBridged reports whether the binding is "bridge".
+func (i Interface) IsBridged() bool { return i.Bridge != nil }
+
+// MayHaveAddress reports whether the guest may have the address of the launcher's link: it is neither unplugged nor behind NAT.
+func (i Interface) MayHaveAddress() bool { return i.State != "absent" && i.Masquerade == nil }
+
+// ListLinks returns the names that the launcher's links of the matching interfaces can have. KubeVirt names the link of a
+// secondary network after a hash. A VM that an old version of KubeVirt has started keeps net1, net2 and so on.
+func (s Spec) ListLinks(matches func(Interface) bool) (links []string) {
+	ordinal := 0
+	for _, network := range s.Networks {
+		names := []string{FirstLink}
+		if network.Multus != nil && !network.Multus.Default {
+			ordinal++
+			hash := sha256.Sum256([]byte(network.Name))
+			names = []string{"pod" + hex.EncodeToString(hash[:])[:11], ordinalPrefix + strconv.Itoa(ordinal)}
+		}
+		if slices.ContainsFunc(s.Domain.Devices.Interfaces, func(i Interface) bool { return i.Name == network.Name && matches(i) }) {
+			links = append(links, names...)
+		}
+	}
+	return links
+}
+
+const ordinalPrefix = "net"
+
+// IsOrdinal reports whether a link is named after its position, which another interface may have after a restart.
+func IsOrdinal(link string) bool { return strings.HasPrefix(link, ordinalPrefix) }
+
+// LacksPodIP reports whether the guest does not have the address of the launcher's first link: it is not on that
+// network, or behind NAT. An instance without any network gets that one by default.
+func (s Spec) LacksPodIP() bool {
+	devices := s.Domain.Devices
+	for _, network := range s.Networks {
+		if network.Multus == nil || network.Multus.Default {
+			return slices.ContainsFunc(devices.Interfaces, func(i Interface) bool { return i.Name == network.Name && i.Masquerade != nil })
+		}
+	}
+	return len(s.Networks) > 0 || (devices.AutoattachPodInterface != nil && !*devices.AutoattachPodInterface)
+}

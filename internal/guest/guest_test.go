@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package guest
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+)
+
+func TestLinksWhoseAddressTheGuestMayHave(t *testing.T) {
+	var s Spec
+	err := json.Unmarshal([]byte(`{"networks": [{"name": "nat", "pod": {}}, {"name": "old", "multus": {}}, {"name": "lan", "multus": {}}], "domain": {"devices": {
+		"interfaces": [{"name": "nat", "masquerade": {}}, {"name": "old", "bridge": {}, "state": "absent"}, {"name": "lan", "sriov": {}}]}}}`), &s)
+	if got := s.ListLinks(Interface.MayHaveAddress); err != nil || !slices.Equal(got, []string{"pod094a367b026", "net2"}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}

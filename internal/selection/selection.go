@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package selection reads which secondary networks a pod asks Multus for. The pod's author chooses all names, and they
+// are not validated.
+package selection
+
+import (
+	"cmp"
+	"encoding/json"
+	"strconv"
+	"strings"
+)
+
+// Network is one attachment that a pod asks for.
+type Network struct {
+	Namespace, Name string // of the NetworkAttachmentDefinition
+	// Interface is net1, net2 and so on, by position, unless the pod names it. That is wrong if Multus adds networks
+	// of its own.
+	Interface string
+}
+
+// Definition returns the name of the NetworkAttachmentDefinition as Multus reports it.
+func (n Network) Definition() string { return n.Namespace + "/" + n.Name }
+
+// Parse reads the annotation k8s.v1.cni.cncf.io/networks of a pod in this namespace, in JSON or in the short form
+// "namespace/network@interface, …". Of an invalid one it returns what it can read, because Multus starts no such pod.
+func Parse(text, namespace string) (networks []Network) {
+	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
+	switch {
+	case strings.ContainsAny(text, `[{"`): // the rule by which Multus tells the forms apart
+		_ = json.Unmarshal([]byte(text), &networks)
+	case text != "":
+		for item := range strings.SplitSeq(text, ",") {
+			networks = append(networks, parseShort(item))
+		}
+	}
+	for i := range networks {
+		n := &networks[i]
+		n.Namespace, n.Interface = cmp.Or(n.Namespace, namespace), cmp.Or(n.Interface, "net"+strconv.Itoa(i+1))
+	}
+	return networks
+}
+
+func parseShort(item string) Network {
+	definition, ifName, _ := strings.Cut(item, "@")
+	namespace, name, hasNamespace := strings.Cut(definition, "/")
+	if !hasNamespace {
+		namespace, name = "", definition
+	}
+	return Network{strings.TrimSpace(namespace), strings.TrimSpace(name), strings.TrimSpace(ifName)}
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ipam
+
+import (
+	"context"
+	"slices"
+
+	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file gives a sticky pod its addresses although its interface has another name now.
+
+// chooseSpare sets a.spare to the addresses that suit the request, as far as the interface lacks its own.
+func (a *assigner) chooseSpare(ctx context.Context) error {
+	spare := a.listSpare(ctx)
+	if len(spare) == 0 {
+		return nil
+	}
+	own := a.req.findHoldings(a.home)
+	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
+	for i, h := range slices.Concat(own, spare) {
+		family := pool.FamilyOf(h.Addr)
+		if need[family] == 0 {
+			continue
+		}
+		_, isReusable, err := a.isReusableLive(ctx, h)
+		if err != nil {
+			return err
+		}
+		if isReusable {
+			need[family]--
+		}
+		if isReusable && i >= len(own) {
+			a.spare = append(a.spare, h)
+		}
+	}
+	return nil
+}
+
+func (a *assigner) listSpare(ctx context.Context) (spare []holding) {
+	siblings, areKnown := kept.SiblingsIn(ctx)
+	if !areKnown {
+		return nil
+	}
+	me := kept.Interface{Owner: a.req.Owner, Named: a.req.Addrs, Siblings: siblings}
+	for _, h := range stickyIn(a.home.Blocks, a.req.Handle) {
+		if h.IsSticky() && me.FindTie(h.Addr, h.Active) == kept.Spare {
+			spare = append(spare, holding{Assignment{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Seq: h.Seq}, h.Slot, true})
+		}
+	}
+	slices.SortFunc(spare, func(x, y holding) int { return kept.CompareSpare(x.slot, y.slot) })
+	return spare
+}
+
+// listHoldings returns the addresses from which the request is served, in the order of its preference.
+func (a *assigner) listHoldings() []holding { return append(a.req.findHoldings(a.home), a.spare...) }

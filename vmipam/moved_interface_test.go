@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package vmipam_test
+
+import (
+	"net/netip"
+	"testing"
+	"testing/synctest"
+
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func inPools(names ...string) option { return func(r *ipam.AttachRequest) { r.Pools4 = names } }
+
+// vmOnLAN returns a running VM whose only interface has an address of the pool lan.
+func vmOnLAN(t *testing.T) (*world, *vm, netip.Addr) {
+	w := newWorld(t)
+	w.num6 = 0
+	w.pool("lan", pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual})
+	v := w.create("shop", "db")
+	v.interfaces = map[string]string{"old": "pod1"}
+	got, err := w.attach(w.plain, w.start(v, nodeA), "old", inPools("lan"))
+	w.must(err)
+	v.boot()
+	return w, v, got[0]
+}
+
+// moveInterface migrates v to a node and a network, and returns the address of the target.
+func (w *world) moveInterface(v *vm, node, network string, pools ...string) netip.Addr {
+	v.interfaces = map[string]string{network: "pod1"}
+	source, target := v.guest, w.migrate(v, node)
+	got, err := w.attach(w.plain, target, network, inPools(pools...))
+	w.must(err)
+	v.switchOver()
+	v.complete()
+	w.end(source)
+	w.do(w.monitor(target), w.del(source))
+	return got[0]
+}
+
+func TestMovedInterfaceKeepsAnAddressThatItsNetworkMayHave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, v, had := vmOnLAN(t)
+		if got := w.moveInterface(v, nodeB, "new", "lan"); got != had {
+			t.Errorf("the target has got %s", got)
+		}
+		if now, err := w.plain.lib.AssignmentAttributes(t.Context(), had); err != nil || now.Alternate.HasPod() {
+			t.Errorf("after the DEL of the source: %+v, %v", now, err)
+		}
+		w.do(w.stop(v))
+		v.interfaces = map[string]string{"newer": "pod1"}
+		if got, err := w.attach(w.plain, w.start(v, nodeC), "newer", inPools("lan")); err != nil || got[0] != had {
+			t.Errorf("after a restart: %v, %v", got, err)
+		}
+	})
+}
+
+func TestMigrationsReleaseNoAddressOfTheGuest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, v, had := vmOnLAN(t)
+		if w.moveInterface(v, nodeB, "new") == had {
+			t.Error("a network that names no pool has got an address of a Manual one")
+		}
+		w.moveInterface(v, nodeC, "old", "lan", "v4")
+		if now, err := w.plain.lib.AssignmentAttributes(t.Context(), had); err != nil || !now.OfVM() {
+			t.Errorf("%s is %+v, %v", had, now, err)
+		}
+	})
+}
