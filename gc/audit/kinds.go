@@ -394,7 +394,7 @@ var kinds = map[Code]advice{
 	MoveInterrupted: {
 		severity: SeverityProblem,
 		why:      "neither the old allocator nor Allod allocates IP addresses there, so new pods cannot start",
-		action:   "if a migrate command is running, wait for it; otherwise run the interrupted command again with the same flags",
+		action:   "if a migrate command is running, wait for it; if one was interrupted, run it again with the same flags; otherwise see \"allod-agent migrate status\"",
 	},
 	MoveConflict: {
 		severity: SeverityProblem,

@@ -73,7 +73,7 @@ func describeClosed(part move.Part) string {
 	if len(part.Stranded) == 0 {
 		return part.Name
 	}
-	return part.Name + " (whereabouts is closed, and still called by " + listing.FirstFew(part.Stranded) + ")"
+	return part.Name + " (" + part.Detail + ")"
 }
 
 // findStranded reports the networks that call whereabouts again after a finished migration. Only an account that could

@@ -71,7 +71,11 @@ func (w *world) reviewFinish(plan *move.Plan) {
 	}
 	for _, r := range w.rangesInUse() {
 		if state, _ := w.stateOf(r); state != move.Moved {
-			plan.Refuse("range "+r.String(), fmt.Sprintf("it is %s, not moved", state), action)
+			remedy := action
+			for _, n := range w.listStranded(r) {
+				remedy += fmt.Sprintf("; or, if the rewrite of %s was undone, %s", n, w.describeEdit(n))
+			}
+			plan.Refuse("range "+r.String(), fmt.Sprintf("it is %s, not moved", state), remedy)
 			continue
 		}
 		for _, d := range filter(w.compareRange(r).differences, func(d move.Difference) bool { return d.Conflict }) {

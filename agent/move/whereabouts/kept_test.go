@@ -95,3 +95,13 @@ func TestRevertedNetworkIsStranded(t *testing.T) {
 		equal(t, "reverted", s.world().buildStatus().Parts[0].Stranded, "NetworkAttachmentDefinition shop/lan")
 	}
 }
+
+func TestRollbackNamesANetworkThatItCannotRestore(t *testing.T) {
+	s := newScene(t)
+	s.moved()
+	equal(t, "with its saved configuration", s.plan(migration.Rollback).Notes)
+	s.definitions[0].SetAnnotations(nil)
+	if notes := fmt.Sprint(s.plan(migration.Rollback).Notes); !strings.Contains(notes, "shop/lan") {
+		t.Errorf("notes: %s", notes)
+	}
+}

@@ -80,11 +80,10 @@ func (w *world) reviewNetwork(plan *move.Plan, n *network) {
 	if n.moved {
 		return
 	}
-	if rewritten, err := w.rewriteNetwork(n); err != nil {
+	if _, err := w.rewriteNetwork(n); err != nil {
 		plan.Refuse(n.String(), "Allod's plugin would refuse the "+err.Error(), "correct the configuration")
-	} else {
-		n.noteManager(plan, rewritten)
 	}
+	w.noteManager(plan, n)
 	if n.space != "" {
 		plan.Note("%s gets the address space %s, because its network_name is used to tell equal addresses apart", n, n.space)
 	}

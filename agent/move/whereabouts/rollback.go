@@ -125,6 +125,7 @@ func (w *world) withoutSavedConfig(config func(now, original string) string) (ob
 func (w *world) reviewRollback(plan *move.Plan) {
 	plan.Obstacles = append(plan.Obstacles, w.damaged...)
 	w.refuseUnreadable(plan)
+	w.noteUnsaved(plan)
 	_, obstacles := w.ipPoolsForRollback(func(space string) []snapshot.Block { return w.allod.In(space).Blocks })
 	plan.Obstacles = append(plan.Obstacles, obstacles...)
 	for _, r := range w.rangesToReturn() {
@@ -172,7 +173,7 @@ func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block)
 			case o.Pod == "":
 				obstacles = append(obstacles, move.Obstacle{
 					Object: "address " + place.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", snapshot.OwnerOf(place.Slot)),
-					Action: `start or delete the owner, or use "allod-agent release"`,
+					Action: `start, restart or delete the owner, or use "allod-agent release"`,
 				})
 			case len(targets) == 0:
 				obstacles = append(obstacles, move.Obstacle{Object: "pod " + podNameOf(o), What: fmt.Sprintf("no IPPool of whereabouts can record its address %s", place.Addr), Action: "delete the pod"})

@@ -46,7 +46,7 @@ func (w *world) buildStatus() move.Status {
 		}
 		part := move.Part{Name: r.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}
 		part.State, part.Detail = w.stateOf(r)
-		for _, n := range filter(r.networks, func(n *network) bool { return !n.moved && w.isServing(r) && !r.hasIPPoolAt(open) }) {
+		for _, n := range w.listStranded(r) {
 			part.Stranded = append(part.Stranded, n.String())
 		}
 		status.Parts = append(status.Parts, part)
@@ -73,7 +73,7 @@ func (w *world) stateOf(r *addrRange) (state move.State, detail string) {
 	case !w.isServing(r):
 		return move.Closed, fmt.Sprintf("pool %s allocates no addresses", r.poolName())
 	case len(unmoved) > 0:
-		return move.Closed, fmt.Sprintf("%s names whereabouts", unmoved[0])
+		return move.Closed, fmt.Sprintf("%s names whereabouts; if its rewrite was undone, %s", unmoved[0], w.describeEdit(unmoved[0]))
 	case r.hasIPPoolAt(closed, returned):
 		return move.Unknown, "an IPPool of whereabouts is not recorded"
 	case r.hasIPPoolAt(booked):
