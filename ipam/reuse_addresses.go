@@ -70,6 +70,8 @@ func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused 
 			switch {
 			case a.isHeldByOtherPod(h):
 				// That pod may still run, so only the collector may release the address (INV-2).
+			case maySiblingGet(ctx, h):
+				// If none takes it, the collector finds that the pod has given it up.
 			case h.isOwn:
 				unused.own = append(unused.own, h.asRelease())
 			default:

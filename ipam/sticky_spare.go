@@ -14,9 +14,9 @@ import (
 
 // chooseSpare sets a.spare to the addresses that suit the request, as far as the interface lacks its own.
 func (a *assigner) chooseSpare(ctx context.Context) error {
-	spare := a.listSpare(ctx)
+	spare, err := a.listSpare(ctx)
 	if len(spare) == 0 {
-		return nil
+		return err
 	}
 	own := a.req.findHoldings(a.home)
 	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
@@ -39,19 +39,32 @@ func (a *assigner) chooseSpare(ctx context.Context) error {
 	return nil
 }
 
-func (a *assigner) listSpare(ctx context.Context) (spare []holding) {
-	siblings, areKnown := kept.SiblingsIn(ctx)
-	if !areKnown {
-		return nil
-	}
-	me := kept.Interface{Owner: a.req.Owner, Named: a.req.Addrs, Siblings: siblings}
+func (a *assigner) listSpare(ctx context.Context) (spare []holding, err error) {
+	listSiblings := kept.SiblingsIn(ctx)
 	for _, h := range stickyIn(a.home.Blocks, a.req.Handle) {
-		if h.IsSticky() && me.FindTie(h.Addr, h.Active) == kept.Spare {
+		me := kept.Interface{Owner: a.req.Owner, Named: a.req.Addrs}
+		if listSiblings == nil || !h.IsSticky() || me.FindTie(h.Addr, h.Active) != kept.Spare {
+			continue // the siblings cost calls, and can only rule an address out
+		}
+		if me.Siblings, err = listSiblings(ctx, h.Addr); err != nil {
+			return nil, err
+		}
+		if me.FindTie(h.Addr, h.Active) == kept.Spare {
 			spare = append(spare, holding{Assignment{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Seq: h.Seq}, h.Slot, true})
 		}
 	}
 	slices.SortFunc(spare, func(x, y holding) int { return kept.CompareSpare(x.slot, y.slot) })
-	return spare
+	return spare, nil
+}
+
+// maySiblingGet reports whether another interface of the pod may want a retained address that the request does not use.
+func maySiblingGet(ctx context.Context, h holding) bool {
+	listSiblings := kept.SiblingsIn(ctx)
+	if listSiblings == nil || !h.slot.Retained() || h.slot.Keeper().IsClaim() {
+		return false
+	}
+	siblings, err := listSiblings(ctx, h.Addr)
+	return err != nil || len(siblings) > 0
 }
 
 // listHoldings returns the addresses from which the request is served, in the order of its preference.

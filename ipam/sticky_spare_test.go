@@ -3,6 +3,7 @@
 package ipam
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"testing"
@@ -10,23 +11,28 @@ import (
 	"github.com/allod/allod/internal/kept"
 )
 
+func withSiblings(t *testing.T, names ...string) context.Context {
+	return kept.WithSiblings(t.Context(), func(context.Context, netip.Addr) ([]string, error) { return names, nil })
+}
+
 func TestStickyAddressOnAnotherInterface(t *testing.T) {
 	for name, tt := range map[string]struct {
 		siblings []string
 		change   func(r *AttachRequest, had netip.Addr)
 		isKept   bool
 	}{
-		"a new name":                {nil, func(*AttachRequest, netip.Addr) {}, true},
-		"a second attachment":       {[]string{"net1"}, func(*AttachRequest, netip.Addr) {}, false},
-		"another pool":              {nil, func(r *AttachRequest, _ netip.Addr) { r.Pools4 = []string{"blue"} }, false},
-		"another network":           {nil, func(r *AttachRequest, _ netip.Addr) { r.Owner.Network = "new" }, false},
-		"named, on another network": {nil, func(r *AttachRequest, had netip.Addr) { r.Owner.Network, r.Addrs = "new", []netip.Addr{had} }, true},
+		"a new name":                      {nil, func(*AttachRequest, netip.Addr) {}, true},
+		"a second attachment":             {[]string{"net1"}, func(*AttachRequest, netip.Addr) {}, false},
+		"another pool":                    {nil, func(r *AttachRequest, _ netip.Addr) { r.Pools4 = []string{"blue"} }, false},
+		"its pool has moved to a sibling": {[]string{"net2"}, func(r *AttachRequest, _ netip.Addr) { r.Owner.IfName, r.Pools4 = "net1", []string{"blue"} }, false},
+		"another network":                 {nil, func(r *AttachRequest, _ netip.Addr) { r.Owner.Network = "new" }, false},
+		"named, on another network":       {nil, func(r *AttachRequest, had netip.Addr) { r.Owner.Network, r.Addrs = "new", []netip.Addr{had} }, true},
 	} {
 		w, first, next := stickyWorld(t), inSet("node-a", 1), inSet("node-b", 2)
 		first.Owner.IfName, next.Owner.IfName = "net1", "net2"
 		had := w.left(first)[0]
 		tt.change(&next, had)
-		got, err := w.c.Attach(kept.WithSiblings(t.Context(), tt.siblings), next)
+		got, err := w.c.Attach(withSiblings(t, tt.siblings...), next)
 		if err != nil || (got.V4[0].Addr == had) != tt.isKept {
 			t.Errorf("%s: got %v after %s: %v", name, got.V4, had, err)
 		}
@@ -40,7 +46,7 @@ func TestRenamedInterfaceWaitsForThePreviousPod(t *testing.T) {
 	w, next := stickyWorld(t), inSet("node-b", 2)
 	had := w.mustGet(w.c, inSet("node-a", 1))
 	next.Owner.IfName = "net2"
-	if _, err := w.c.Attach(kept.WithSiblings(t.Context(), nil), next); !errors.Is(err, ErrAddressInUse) {
+	if _, err := w.c.Attach(withSiblings(t), next); !errors.Is(err, ErrAddressInUse) {
 		t.Errorf("got %v", err)
 	}
 	w.onlySticky("c1", had...)

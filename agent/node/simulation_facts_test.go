@@ -389,8 +389,11 @@ func (f nodeFacts) InstanceWithTaps(ctx context.Context, namespace, name string)
 	return f.Instance(ctx, namespace, name)
 }
 
-func (nodeFacts) NetworkConfig(context.Context, selection.Network) (string, error) {
-	return "", errors.New("only a pod beside another CNI plugin needs the configurations of its networks")
+func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network) (string, error) {
+	all := []*network{lanNetwork, newLANNetwork, railNetwork, blueNetwork}
+	n := all[slices.IndexFunc(all, func(n *network) bool { return n.definition == selected.Name })]
+	_, err := f.readLive(ctx)
+	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "type": "macvlan", "ipam": {"type": "allod", "addressSpace": %q, "ipv4Pools": [%q]}}`, n.name, n.space, n.pools[0]), err
 }
 
 func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {

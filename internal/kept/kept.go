@@ -80,15 +80,18 @@ func (r Run) HasGivenUp(last block.Owner) bool {
 	return !r.LacksNetwork && !mayBeInGuest
 }
 
+// SiblingsFunc returns the other interfaces of a pod that are on the network of an ADD, and could get addr.
+type SiblingsFunc func(ctx context.Context, addr netip.Addr) ([]string, error)
+
 type siblingsKey struct{}
 
-// WithSiblings passes Interface.Siblings to package ipam, whose released requests have no field for them.
-func WithSiblings(ctx context.Context, siblings []string) context.Context {
-	return context.WithValue(ctx, siblingsKey{}, siblings)
+// WithSiblings passes list to package ipam, whose released requests have no field for it.
+func WithSiblings(ctx context.Context, list SiblingsFunc) context.Context {
+	return context.WithValue(ctx, siblingsKey{}, list)
 }
 
-// SiblingsIn returns the value of WithSiblings. Without one, every recorded interface may still exist.
-func SiblingsIn(ctx context.Context) (siblings []string, areKnown bool) {
-	siblings, areKnown = ctx.Value(siblingsKey{}).([]string)
-	return siblings, areKnown
+// SiblingsIn returns the function of WithSiblings. It is nil if the caller knows nothing of the pod's other interfaces.
+func SiblingsIn(ctx context.Context) SiblingsFunc {
+	list, _ := ctx.Value(siblingsKey{}).(SiblingsFunc)
+	return list
 }

@@ -17,6 +17,7 @@ type Network struct {
 	// Interface is net1, net2 and so on, by position, unless the pod names it. That is wrong if Multus adds networks
 	// of its own.
 	Interface string
+	IPs       []string // the static addresses that Multus passes on
 }
 
 // Definition returns the name of the NetworkAttachmentDefinition as Multus reports it.
@@ -47,5 +48,5 @@ func parseShort(item string) Network {
 	if !hasNamespace {
 		namespace, name = "", definition
 	}
-	return Network{strings.TrimSpace(namespace), strings.TrimSpace(name), strings.TrimSpace(ifName)}
+	return Network{Namespace: strings.TrimSpace(namespace), Name: strings.TrimSpace(name), Interface: strings.TrimSpace(ifName)}
 }

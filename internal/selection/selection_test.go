@@ -3,17 +3,17 @@
 package selection
 
 import (
-	"slices"
+	"fmt"
 	"testing"
 )
 
 func TestBothForms(t *testing.T) {
-	want := []Network{{"shop", "lan", "net1"}, {"infra", "lab", "data"}, {"shop", "lan", "net3"}}
+	want := "[{shop lan net1 []} {infra lab data []} {shop lan net3 []}]"
 	for _, text := range []string{
 		"lan, infra/lab@data,\r\n lan\n",
-		`[{"name": "lan"}, {"name": "lab", "namespace": "infra", "interface": "data"}, {"name": "lan", "ips": ["10.0.0.1"]}]`,
+		`[{"name": "lan"}, {"name": "lab", "namespace": "infra", "interface": "data"}, {"name": "lan", "mac": "02:00:00:00:00:01"}]`,
 	} {
-		if got := Parse(text, "shop"); !slices.Equal(got, want) {
+		if got := Parse(text, "shop"); fmt.Sprint(got) != want {
 			t.Errorf("%q: %v", text, got)
 		}
 	}

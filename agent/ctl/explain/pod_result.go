@@ -287,7 +287,7 @@ func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
 		return nil
 	}
 	return []Finding{{
-		What: failure.Summary(), Action: "Correct the network or its pool. The kubelet keeps retrying. To see the networks:",
+		What: failure.Summary(), Action: "Correct what the error names: an annotation, the network or its pool. The kubelet keeps retrying. To see the networks:",
 		Command: advice.Kubectl("get network-attachment-definitions.k8s.cni.cncf.io -A -o yaml"),
 	}}
 }

@@ -79,7 +79,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 	}
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
 	r := &rehearsal{s: s, client: lib, Cluster: podrequest.Surroundings{
-		Facts: facts, IPAM: lib, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
+		Facts: facts, IPAM: lib, Pools: copied.Pools, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
 		Claims: facts.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
 	}}
 	agent := direct.Service{IPAM: lib, AddressSpace: n.request.AddressSpace, Node: pool.Node{Name: pod.Node}, Cluster: r}

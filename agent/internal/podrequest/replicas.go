@@ -39,7 +39,7 @@ func adviseReplicaIPs(serve attach) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		got, err := serve(ctx, r)
 		if errors.Is(err, ipam.ErrAddressInUse) {
-			err = fmt.Errorf("%w; each replica asks for all of ipAddrs, so use %s to give each its own IP", err, annotation.ReplicaIPsKey)
+			err = fmt.Errorf("%w; if that is another replica, replace ipAddrs with %s, which gives each its own IP", err, annotation.ReplicaIPsKey)
 		}
 		return got, err
 	}

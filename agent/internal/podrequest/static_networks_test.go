@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,6 +41,8 @@ func (besideCluster) NetworkConfig(_ context.Context, n selection.Network) (stri
 	switch n.Name {
 	case "sriov":
 		return `{"type": "sriov", "ipam": {"type": "static"}}`, nil
+	case "alias":
+		return `{"cniVersion": "1.0.0", "name": "a", "plugins": [{"type": "macvlan", "ipam": {"type": "allod", "ipv4Pools": ["b"]}}]}`, nil
 	case "secret":
 		return "", apierrors.NewForbidden(schema.GroupResource{}, n.Name, errors.New("no"))
 	case "flaky":
@@ -47,7 +50,7 @@ func (besideCluster) NetworkConfig(_ context.Context, n selection.Network) (stri
 	}
 	section := map[string]string{
 		"a": `"ipv4Pools": ["a"]`, "b": `"ipv4Pools": ["b"]`, "any": `"routes": []`, "blue": `"addressSpace": "blue"`,
-		"low": `"ipv4Pools": ["b/low"]`, "high": `"ipv4Pools": ["b/high"]`,
+		"six": `"families": ["IPv6"]`, "low": `"ipv4Pools": ["b/low"]`, "high": `"ipv4Pools": ["b/high"]`,
 	}[n.Name]
 	return `{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "allod", ` + section + `}}`, nil
 }
@@ -75,6 +78,7 @@ func describeStatic(t *testing.T, name string, pod kube.Meta) (text string) {
 		if parsed := podnetwork.ParseDefinition(config, n.Name); parsed.IsServed() {
 			r := parsed.Request
 			r.ContainerID, r.IfName, r.Pod = "c1", n.Interface, agentapi.Pod{Namespace: "shop", Name: name}
+			r.Addrs, _ = annotation.Addrs("ips", strings.Join(n.IPs, ","))
 			got, err := s.Inform(t.Context(), r)
 			if err != nil {
 				t.Log(err)
@@ -98,6 +102,8 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{"a,secret", "10.2.0.5", "[10.2.0.5]"},
 		{"a,flaky", "10.2.0.5", "refused"},
 		{"a,b", "10.3.0.5", "refused"},
+		{"a,six", "10.2.0.5", "refused"},
+		{`[{"name": "a", "ips": ["10.1.0.9/24"]}, {"name": "a"}]`, "10.1.0.5", "[10.1.0.9][10.1.0.5]"},
 		{"a,a", "10.1.0.5", "refused"},
 	} {
 		pod := kube.Meta{Networks: selection.Parse(tt.networks, "shop"), Annotations: map[string]string{annotation.AddrsKey: tt.addrs}}
@@ -150,11 +156,22 @@ func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
 	}
 }
 
-func TestSiblingsAreOnTheSameDefinition(t *testing.T) {
-	networks := selection.Parse("lan, other/lan, shop/lan@spare", "shop")
-	for ifName, want := range map[string]string{"net1": "[net1 spare]", "net2": "[net2]", "eth0": "[net1 net2 spare]"} {
-		if got := fmt.Sprint(listSiblings(ifName, networks)); got != want {
-			t.Errorf("%s: %s", ifName, got)
+func TestSiblingsHaveTheNetworksNameAndCouldGetTheAddress(t *testing.T) {
+	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "secret,secret": "[net2]"} {
+		i := podInterface{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}
+		i.Network, i.IfName, i.Pools4 = "a", "net1", []string{"a"}
+		if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err != nil || fmt.Sprint(got) != want {
+			t.Errorf("%s: %v, %v", networks, got, err)
 		}
+	}
+}
+
+func TestEntryOfTheNamespaceDecidesWhereAStaticAddressGoes(t *testing.T) {
+	i := podInterface{pod: kube.Meta{Networks: selection.Parse("a,b", "shop")}}
+	i.ns.Annotations = map[string]string{annotation.NetworksKey: `{"a": {"ipv4pools": "b"}, "b": {"ipv4pools": "a"}}`}
+	i.Network, i.IfName, i.Num4, i.Pools4 = "a", "net1", 1, []string{"a"}
+	both := []netip.Addr{netip.MustParseAddr("10.1.0.5"), netip.MustParseAddr("10.2.0.5")}
+	if got, err := newSurroundings(t, i.pod).selectStatic(t.Context(), i, asked[netip.Addr]{list: both}); err != nil || !slices.Equal(got.list, both[1:]) {
+		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/kept"
-	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
@@ -34,10 +32,10 @@ const pinAdvice = `annotate the pod with ` + annotation.PinnedKey + `: "true" (i
 const adoptionWait = 5 * time.Minute
 
 // attachSticky returns the function that serves the ADD of a pod whose addresses have a keeper.
-func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
+func (s Surroundings) attachSticky(k Keeping, i podInterface) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		r.Owner.Keeper, r.Owner.Retention = k.Keeper, k.Retention
-		if err := s.checkRecordsRestored(ctx, r.Owner, pod); err != nil {
+		if err := s.checkRecordsRestored(ctx, r.Owner, i.pod); err != nil {
 			return ipam.Assigned{}, err
 		}
 		r.Sticky = &ipam.Sticky{
@@ -45,24 +43,13 @@ func (s Surroundings) attachSticky(k Keeping, pod kube.Meta) attach {
 			MayDisplace: s.mayDisplace,
 			Outside:     func(ctx context.Context, p pool.Pool) (string, error) { return s.findNodeOutsidePool(ctx, r.Owner, p) },
 		}
-		ctx = kept.WithSiblings(ctx, listSiblings(r.Owner.IfName, pod.Networks))
+		ctx = kept.WithSiblings(ctx, s.siblingsOf(i))
 		got, err := s.requireNoOldRoute(errStillUsed, s.IPAM.Attach)(ctx, r)
 		if errors.Is(err, ipam.ErrCannotStay) {
 			err = fmt.Errorf("%w; or, if the pod never changes its node or zone, %s", err, pinAdvice)
 		}
 		return got, err
 	}
-}
-
-// listSiblings returns the interfaces of a pod that may be on the same network as ifName.
-func listSiblings(ifName string, networks []selection.Network) (siblings []string) {
-	self := slices.IndexFunc(networks, func(n selection.Network) bool { return n.Interface == ifName })
-	for _, n := range networks {
-		if self < 0 || n.Definition() == networks[self].Definition() {
-			siblings = append(siblings, n.Interface)
-		}
-	}
-	return siblings
 }
 
 // checkRecordsRestored returns an error while a restore may still bring back the recorded address of a sticky pod.

@@ -59,7 +59,7 @@ type Surroundings struct {
 	Node  string
 	// AllSpaces, unless nil, finds the first interface of a sandbox in another address space than IPAM's.
 	AllSpaces *direct.Router
-	// Pools has those of all address spaces. Only the ADD of a secondary interface needs it.
+	// Pools has those of all address spaces. Only a pod with several networks needs it.
 	Pools datastore.Table[string, pool.Pool]
 	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
 	// ordinary pods.
@@ -127,7 +127,7 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		return none, badAnnotationError(r.Pod, err)
 	}
 	informed.AwaitsGuest = s.awaitsGuest(ctx, r, pod.Launcher)
-	informed.Attach = s.chooseAttach(keeping, pod)
+	informed.Attach = s.chooseAttach(keeping, podInterface{r, ns, pod})
 	if informed.Attach != nil {
 		informed.Pod.UID = cmp.Or(informed.Pod.UID, pod.UID) // an old runtime passes no UID
 	}
@@ -169,7 +169,7 @@ func (s Surroundings) readAnnotations(ctx context.Context, r agentapi.AddRequest
 		return nil, values, badAnnotationError(r.Pod, err)
 	}
 	if isPlainOnSecondary {
-		values.addrs, err = s.selectStatic(ctx, r, pod, values.addrs)
+		values.addrs, err = s.selectStatic(ctx, podInterface{r, ns, pod}, values.addrs)
 	}
 	return asks, values, err
 }
@@ -207,12 +207,13 @@ func (s Surroundings) warnOfNearMisses(ctx context.Context, p agentapi.Pod, whos
 }
 
 // chooseAttach returns the function that serves an interface whose addresses outlive the pod, or nil.
-func (s Surroundings) chooseAttach(k Keeping, pod kube.Meta) (serve attach) {
+func (s Surroundings) chooseAttach(k Keeping, i podInterface) (serve attach) {
+	pod := i.pod
 	switch {
 	case pod.Launcher != nil && s.VMs != nil:
 		serve = s.attachVM(*pod.Launcher)
 	case k.Keeper != "":
-		serve = s.attachSticky(k, pod)
+		serve = s.attachSticky(k, i)
 	}
 	if k.Keeper.IsClaim() {
 		return s.attachClaim(k.Keeper, pod, serve)

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podrequest
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// This file tells an ADD what the pod's other secondary interfaces ask for.
+
+// ReadNetworks returns what each secondary interface of a pod asks of Allod, by the configuration of its network.
+func ReadNetworks(ctx context.Context, live LiveReader, pod kube.Meta) (requests []agentapi.AddRequest, _ error) {
+	byDefinition := map[string]podnetwork.Network{}
+	for _, selected := range pod.Networks {
+		n, isRead := byDefinition[selected.Definition()]
+		if !isRead {
+			config, err := live.NetworkConfig(ctx, selected)
+			if err != nil {
+				return nil, err
+			}
+			n = podnetwork.ParseDefinition(config, selected.Name)
+			byDefinition[selected.Definition()] = n
+		}
+		if n.IsServed() {
+			n.Request.IfName = selected.Interface
+			n.Request.Addrs, _ = annotation.Addrs("ips", strings.Join(selected.IPs, ",")) // Multus has checked them
+			requests = append(requests, n.Request)
+		}
+	}
+	return requests, nil
+}
+
+// podInterface is the interface of an ADD.
+type podInterface struct {
+	agentapi.AddRequest // as the plugin has sent it
+	ns, pod             kube.Meta
+}
+
+// readOthers returns the requests of the other interfaces that are Allod's, and the pools if there are any such.
+func (s Surroundings) readOthers(ctx context.Context, i podInterface) (others []agentapi.AddRequest, pools []pool.Pool, err error) {
+	others, err = ReadNetworks(ctx, s.Live, i.pod)
+	if apierrors.IsForbidden(err) { // the role is older than the program
+		s.Log.WarnContext(ctx, "an interface is served as if it were the pod's only one", "namespace", i.Pod.Namespace, "pod", i.Pod.Name, "err", err)
+		return nil, nil, nil
+	}
+	self := slices.IndexFunc(others, func(n agentapi.AddRequest) bool { return n.Network == i.Network && n.IfName == i.IfName })
+	if self < 0 && i.IfName != vmipam.FirstInterface { // Multus has added a network, and so numbers the interfaces otherwise
+		self = slices.IndexFunc(others, func(n agentapi.AddRequest) bool { return n.Network == i.Network })
+	}
+	if self >= 0 {
+		others = slices.Delete(others, self, self+1)
+	}
+	if len(others) == 0 {
+		return nil, nil, err
+	}
+	for n := range others {
+		others[n] = i.applyEntry(others[n])
+	}
+	entries, err := s.Pools.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	for _, e := range entries {
+		pools = append(pools, e.Value)
+	}
+	return others, pools, nil
+}
+
+// applyEntry returns r with what the pod or its namespace asks for on that network alone. The ADD of r reports any fault.
+func (i podInterface) applyEntry(r agentapi.AddRequest) agentapi.AddRequest {
+	asks, _ := sourcesOf(r.Attachment, i.ns, i.pod)
+	values, _ := slices.DeleteFunc(asks, func(s source) bool { return s.entry == "" }).parseFor(i.Pod.Name, i.pod)
+	r, _, _ = values.applyTo(r)
+	return r
+}
+
+// siblingsOf returns the kept.SiblingsFunc of i. Several NetworkAttachmentDefinitions can have one network's name.
+func (s Surroundings) siblingsOf(i podInterface) kept.SiblingsFunc {
+	return func(ctx context.Context, addr netip.Addr) (siblings []string, _ error) {
+		if !slices.ContainsFunc(i.pod.Networks, func(n selection.Network) bool { return n.Interface != i.IfName }) {
+			return nil, nil
+		}
+		others, pools, err := s.readOthers(ctx, i)
+		for _, name := range i.listOnSameDefinition() { // its configuration may be unknown
+			if !slices.ContainsFunc(others, func(other agentapi.AddRequest) bool { return other.IfName == name }) {
+				siblings = append(siblings, name)
+			}
+		}
+		for _, other := range others {
+			// If the address suits i, it suits a twin too, whichever annotation has chosen the pools of both.
+			isTwin := slices.Equal(slices.Concat(other.Pools4, other.Pools6), slices.Concat(i.Pools4, i.Pools6))
+			fit := measureFit(addr, other, pools)
+			couldGet := slices.Contains(other.Addrs, addr) || (len(other.Addrs) == 0 && (isTwin || fit == inAnyPool || fit == inNamedPool))
+			if other.Network == i.Network && other.AddressSpace == i.AddressSpace && couldGet {
+				siblings = append(siblings, other.IfName)
+			}
+		}
+		return siblings, err
+	}
+}
+
+// listOnSameDefinition returns the other interfaces with the NetworkAttachmentDefinition of i.
+func (i podInterface) listOnSameDefinition() (names []string) {
+	all := i.pod.Networks
+	self := slices.IndexFunc(all, func(n selection.Network) bool { return n.Interface == i.IfName })
+	for _, n := range all {
+		if self >= 0 && n.Interface != i.IfName && n.Definition() == all[self].Definition() {
+			names = append(names, n.Interface)
+		}
+	}
+	return names
+}
