@@ -103,10 +103,9 @@ func (s Surroundings) siblingsOf(i podInterface) kept.SiblingsFunc {
 			}
 		}
 		for _, other := range others {
-			// If the address suits i, it suits a twin too, whichever annotation has chosen the pools of both.
-			isTwin := slices.Equal(slices.Concat(other.Pools4, other.Pools6), slices.Concat(i.Pools4, i.Pools6))
+			asks, _ := sourcesOf(other.Attachment, i.ns, i.pod)
 			fit := measureFit(addr, other, pools)
-			couldGet := slices.Contains(other.Addrs, addr) || (len(other.Addrs) == 0 && (isTwin || fit == inAnyPool || fit == inNamedPool))
+			couldGet := (fit != outsidePools && fit != inOtherRange) || asks.hasPlainRequest() // that may override its pools
 			if other.Network == i.Network && other.AddressSpace == i.AddressSpace && couldGet {
 				siblings = append(siblings, other.IfName)
 			}

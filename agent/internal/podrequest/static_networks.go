@@ -23,15 +23,12 @@ func (s Surroundings) selectStatic(ctx context.Context, i podInterface, all aske
 	}
 	others, pools, err := s.readOthers(ctx, i)
 	entries, _ := parseNetworkEntries("pod", i.pod.Annotations) // sourcesOf has reported the errors
-	hasOwnRequest := func(r agentapi.AddRequest) bool {
+	others = slices.DeleteFunc(others, func(r agentapi.AddRequest) bool {
 		_, hasEntry := entries.find(r.Attachment)
-		return hasEntry || len(r.Addrs) > 0
-	}
-	switch others = slices.DeleteFunc(others, hasOwnRequest); {
-	case len(others) == 0:
+		return hasEntry
+	})
+	if len(others) == 0 {
 		return all, err
-	case hasOwnRequest(i.AddRequest):
-		return own, nil
 	}
 	r := i.applyEntry(i.AddRequest)
 	for _, addr := range all.list {
@@ -63,7 +60,7 @@ func isForInterface(addr netip.Addr, r agentapi.AddRequest, others []agentapi.Ad
 	}
 	switch {
 	case !fitsAny:
-		return false, fmt.Errorf("%s is in no pool of the pod's networks", addr)
+		return false, fmt.Errorf("%s is in no pool from which one of the pod's networks chooses an %s address", addr, pool.FamilyOf(addr))
 	case equal != "":
 		return false, fmt.Errorf("%s is in the pools of both %s (network %q) and %s", addr, r.IfName, r.Network, equal)
 	}
@@ -78,6 +75,7 @@ const (
 	inAnyPool        // the network names no pool
 	inOtherRange     // of a pool of which the network names a range
 	inNamedPool
+	inOwnList // the interface names its addresses itself
 )
 
 func measureFit(addr netip.Addr, r agentapi.AddRequest, pools []pool.Pool) (best fit) {
@@ -85,8 +83,11 @@ func measureFit(addr netip.Addr, r agentapi.AddRequest, pools []pool.Pool) (best
 	if addr.Is4() {
 		request.Requested, count = r.Pools4, r.Num4
 	}
-	if count+len(request.Requested) == 0 {
-		return outsidePools // the network does not have this family
+	switch {
+	case slices.Contains(r.Addrs, addr):
+		return inOwnList
+	case len(r.Addrs) > 0, count+len(request.Requested) == 0: // it wants other addresses, or none of this family
+		return outsidePools
 	}
 	for _, p := range pools {
 		if p.Spec.AddressSpace != r.AddressSpace || !p.Spec.CIDR.Contains(addr) {

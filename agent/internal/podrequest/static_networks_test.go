@@ -104,6 +104,8 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{"a,b", "10.3.0.5", "refused"},
 		{"a,six", "10.2.0.5", "refused"},
 		{`[{"name": "a", "ips": ["10.1.0.9/24"]}, {"name": "a"}]`, "10.1.0.5", "[10.1.0.9][10.1.0.5]"},
+		{`[{"name": "a", "ips": ["10.1.0.9"]}, {"name": "b"}]`, "10.1.0.9", "[10.1.0.9][]"},
+		{`[{"name": "a", "ips": ["10.1.0.9"]}, {"name": "b"}]`, "10.1.0.5", "refused"},
 		{"a,a", "10.1.0.5", "refused"},
 	} {
 		pod := kube.Meta{Networks: selection.Parse(tt.networks, "shop"), Annotations: map[string]string{annotation.AddrsKey: tt.addrs}}
@@ -172,6 +174,14 @@ func TestEntryOfTheNamespaceDecidesWhereAStaticAddressGoes(t *testing.T) {
 	i.Network, i.IfName, i.Num4, i.Pools4 = "a", "net1", 1, []string{"a"}
 	both := []netip.Addr{netip.MustParseAddr("10.1.0.5"), netip.MustParseAddr("10.2.0.5")}
 	if got, err := newSurroundings(t, i.pod).selectStatic(t.Context(), i, asked[netip.Addr]{list: both}); err != nil || !slices.Equal(got.list, both[1:]) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestPlainPoolsMakeASibling(t *testing.T) {
+	i := podInterface{pod: kube.Meta{Networks: selection.Parse("a,alias", "shop"), Annotations: map[string]string{annotation.IPv4PoolsKey: "a"}}}
+	i.Network, i.IfName = "a", "net1"
+	if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err != nil || len(got) != 1 {
 		t.Errorf("got %v, %v", got, err)
 	}
 }
