@@ -29,6 +29,10 @@ func TestKubeVirtRights(t *testing.T) {
 		t.Run(r.String(), func(t *testing.T) {
 			g := h.guest(t)
 			s := g.start(g.a)
+			if r.resource == "kubevirts" { // without it a target starts, but is not silenced
+				targetAsksForBindingPlugins(g)
+				return
+			}
 			if r.verb == "update" { // a second interface changes the intent
 				nic{name: "net1"}.add(g.a, s)
 			}
@@ -39,6 +43,18 @@ func TestKubeVirtRights(t *testing.T) {
 			give()
 			g.awaitOwners(eth0.add(g.a, s), s.Pod, "")
 		})
+	}
+}
+
+func targetAsksForBindingPlugins(g guest) {
+	must(g.t, g.PatchInstance(g.t.Context(), object{"spec": object{
+		"networks": []object{{"name": "default", "pod": object{}}},
+		"domain":   object{"devices": object{"interfaces": []object{{"name": "default", "binding": object{"name": "tap"}}}}},
+	}}))
+	target, _ := g.migrate(g.b)
+	g.b.add(g.b.conf(nil, object{"type": "bridge", "mode": nil}), target)
+	if calls := g.b.log.take(g.t); !needs(calls, "kubevirts", "list") {
+		g.t.Errorf("the ADD has called %v", rights(calls))
 	}
 }
 

@@ -49,10 +49,10 @@ func changedNetworks(g guest) {
 	g.same("net2, renamed", nicOn("lan", "poda").add(g.b, target), second)
 	g.same("repeated", nicOn("lan", "podz").add(g.b, target), first)
 	plugged, moved := nicOn("lab", "podnew").add(g.b, target), nicOn("dmz", "podlab").add(g.b, target)
-	g.other("a new interface and a new network", slices.Concat(plugged, moved), slices.Concat(first, second, lab))
-	g.awaitOwners(slices.Concat(first, second), source.Pod, target.Pod)
-	g.awaitOwners(slices.Concat(plugged, moved), target.Pod, "")
-	g.awaitOwners(lab, source.Pod, "")
+	g.other("a new interface", plugged, slices.Concat(first, second, lab))
+	g.same("a new network with the same pool", moved, lab)
+	g.awaitOwners(slices.Concat(first, second, lab), source.Pod, target.Pod)
+	g.awaitOwners(plugged, target.Pod, "")
 }
 
 func changedRequests(g guest) {
