@@ -118,7 +118,7 @@ func TestRoleOfOperators(t *testing.T) {
 	o.run("", "split", "ippool/v4", "--into", "2").ends(0)
 	o.run("", "release", got.Addr.String(), "--force").ends(0, "released")
 	foreign := netip.MustParseAddr("10.65.0.7") // of another CNI plugin
-	withStaticIP := func(p *corev1.Pod) { // explain compares it with the pod's networks
+	withStaticIP := func(p *corev1.Pod) {       // explain compares it with the pod's networks
 		p.Annotations = map[string]string{"k8s.v1.cni.cncf.io/networks": "lan", "ipam.allod.io/ipAddrs": foreign.String()}
 	}
 	report(t, start(t, "node-z", "foreign", withStaticIP), corev1.PodRunning, foreign)
