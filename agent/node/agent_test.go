@@ -193,6 +193,7 @@ func TestWorkNeedsTheHostLockAndTheTurn(t *testing.T) {
 					switch obstacle {
 					case "nothing":
 						n.must(tt.do(ctx, n))
+						synctest.Wait() // the work may have started a comparison, which takes the lock too
 						if isLocked(n.agent.lock) || n.isInFlight(block.Attachment(own)) {
 							t.Error("the lock or the turn is still held")
 						}
