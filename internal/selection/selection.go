@@ -7,9 +7,13 @@ package selection
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 )
+
+// MaxNetworks limits the networks of a pod, because each takes memory in every process that reads the pod.
+const MaxNetworks = 256
 
 // Network is one attachment that a pod asks for.
 type Network struct {
@@ -25,13 +29,15 @@ func (n Network) Definition() string { return n.Namespace + "/" + n.Name }
 
 // Parse reads the annotation k8s.v1.cni.cncf.io/networks of a pod in this namespace, in JSON or in the short form
 // "namespace/network@interface, …". Of an invalid one it returns what it can read, because Multus starts no such pod.
+// It returns at most one network more than MaxNetworks.
 func Parse(text, namespace string) (networks []Network) {
 	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
 	switch {
 	case strings.ContainsAny(text, `[{"`): // the rule by which Multus tells the forms apart
 		_ = json.Unmarshal([]byte(text), &networks)
+		networks = slices.Clone(networks[:min(len(networks), MaxNetworks+1)])
 	case text != "":
-		for item := range strings.SplitSeq(text, ",") {
+		for _, item := range strings.SplitN(text, ",", MaxNetworks+1) {
 			networks = append(networks, parseShort(item))
 		}
 	}

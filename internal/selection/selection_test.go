@@ -4,6 +4,7 @@ package selection
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -15,6 +16,14 @@ func TestBothForms(t *testing.T) {
 	} {
 		if got := Parse(text, "shop"); fmt.Sprint(got) != want {
 			t.Errorf("%q: %v", text, got)
+		}
+	}
+}
+
+func TestLongListIsCut(t *testing.T) {
+	for _, text := range []string{strings.Repeat(",", 1<<18), "[" + strings.Repeat("{},", 1<<16) + "{}]"} {
+		if got := Parse(text, "shop"); len(got) != MaxNetworks+1 || cap(got) > 4*MaxNetworks {
+			t.Errorf("%.9s: %d networks, with room for %d", text, len(got), cap(got))
 		}
 	}
 }

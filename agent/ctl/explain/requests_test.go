@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
@@ -46,5 +48,13 @@ func TestRequestsWithoutTheirEffect(t *testing.T) {
 		if got := k.explainIneffective(t.Context(), poolPerNetwork{}); (len(got) == 0) != (tt.named == "") || !strings.Contains(fmt.Sprint(got), tt.named) {
 			t.Errorf("%+v: %v", tt, got)
 		}
+	}
+}
+
+func TestRequestOnTheControllerInsteadOfItsTemplate(t *testing.T) {
+	k := stickyCase{controller: &unstructured.Unstructured{}, pod: kube.Meta{Annotations: map[string]string{annotation.IPv4PoolsKey: "lan"}}}
+	k.controller.SetAnnotations(map[string]string{annotation.ReplicaIPsKey: "10.1.0.5", annotation.IPv4PoolsKey: "lan", "team": "shop"})
+	if got := k.explainMisplaced(); len(got) != 1 || !strings.Contains(got[0].What, annotation.ReplicaIPsKey) {
+		t.Errorf("got %v", got)
 	}
 }

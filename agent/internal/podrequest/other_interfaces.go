@@ -26,6 +26,9 @@ import (
 
 // ReadNetworks returns what each secondary interface of a pod asks of Allod, by the configuration of its network.
 func ReadNetworks(ctx context.Context, live LiveReader, pod kube.Meta) (requests []agentapi.AddRequest, _ error) {
+	if len(pod.Networks) > selection.MaxNetworks {
+		return nil, fmt.Errorf("the pod asks for more than %d networks, among which Allod does not divide static or sticky IPs", selection.MaxNetworks)
+	}
 	byDefinition := map[string]podnetwork.Network{}
 	for _, selected := range pod.Networks {
 		n, isRead := byDefinition[selected.Definition()]

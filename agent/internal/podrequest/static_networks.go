@@ -107,5 +107,6 @@ func measureFit(addr netip.Addr, r agentapi.AddRequest, pools []pool.Pool) (best
 
 // IsInPoolsOf reports whether addr lies in a pool from which the network of r takes addresses.
 func IsInPoolsOf(r agentapi.AddRequest, addr netip.Addr, pools []pool.Pool) bool {
+	r.Num4, r.Num6 = 1, 1 // a static address needs no request for its family
 	return measureFit(addr, r, pools) > outsidePools
 }

@@ -100,6 +100,8 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{"a", "10.2.0.5", "[10.2.0.5]"},
 		{"a,sriov", "10.2.0.5", "[10.2.0.5]"},
 		{"a,secret", "10.2.0.5", "[10.2.0.5]"},
+		{"a" + strings.Repeat(",sriov", selection.MaxNetworks-1), "10.1.0.5", "[10.1.0.5]"},
+		{"a" + strings.Repeat(",sriov", selection.MaxNetworks), "10.1.0.5", "refused"},
 		{"a,flaky", "10.2.0.5", "refused"},
 		{"a,b", "10.3.0.5", "refused"},
 		{"a,six", "10.2.0.5", "refused"},
@@ -183,5 +185,15 @@ func TestPlainPoolsMakeASibling(t *testing.T) {
 	i.Network, i.IfName = "a", "net1"
 	if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err != nil || len(got) != 1 {
 		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestNetworkWithoutPoolsOfAFamilyTakesAny(t *testing.T) {
+	six := []pool.Pool{{Name: "six", Spec: pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64")}.WithDefaults()}}
+	for _, named := range [][]string{nil, {"other"}} {
+		r := agentapi.AddRequest{Num4: 1, Pools4: []string{"a"}, Pools6: named}
+		if got := IsInPoolsOf(r, netip.MustParseAddr("fd00::5"), six); got != (named == nil) {
+			t.Errorf("with %v: %t", named, got)
+		}
 	}
 }
