@@ -46,9 +46,13 @@ func (c *Client) AssignIP(ctx context.Context, r AssignIPRequest) (Assignment, e
 
 // recordAddr is AssignIP for an address in use. It books the address, also if the configuration is faulty (INV-1).
 func (c *Client) recordAddr(ctx context.Context, r AssignRequest) (Assignment, error) {
+	asked := r.Owner
 	r, err := r.withDefaults()
 	if err != nil {
 		return Assignment{}, err
+	}
+	if r.Type == block.VM && !asked.HasPod() { // such an address is on no node
+		r.Owner = asked
 	}
 	h, err := c.homes.Read(ctx, r.Home, r.terms(), c.store.Fastest(), nil)
 	if err != nil {

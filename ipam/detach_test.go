@@ -111,3 +111,13 @@ func TestRebuiltRecordServesItsPod(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressOfAVMWithoutAPodIsRecordedOnNoNode(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/30", size(30))
+	r := AssignIPRequest{AutoAssignRequest: auto("node-a", "lan.shop-db", 0, 0), Addr: netip.MustParseAddr("10.0.0.2"), InUse: true}
+	r.Type, r.Owner = block.VM, block.Owner{Network: "lan", Namespace: "shop", VM: "db", VMUID: "vm"}
+	if _, err := w.c.AssignIP(t.Context(), r); err != nil || w.slot(r.Addr).Active != r.Owner {
+		t.Errorf("the record is %+v: %v", w.slot(r.Addr), err)
+	}
+}

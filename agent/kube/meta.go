@@ -96,8 +96,8 @@ type PodState struct {
 	LacksSandbox bool
 	// HasSandbox says that the kubelet reports one. An old kubelet reports neither.
 	HasSandbox bool
-	// Requested are the secondary interfaces that the pod asks Multus for.
-	Requested []string
+	// HasNetworkStatus says that Multus has reported the pod's networks, and that Secondary has all their addresses.
+	HasNetworkStatus bool
 }
 
 // PodStateOf copies the fields of a pod that Allod uses.
@@ -119,7 +119,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 		}
 	}
 	report := podstatus.Read(p)
-	s.IPs, s.Requested = report.IPs, multus.SecondaryInterfaces(p.Annotations[multus.NetworksKey])
+	s.IPs, s.HasNetworkStatus = report.IPs, p.Annotations[multus.StatusKey] != "" && !report.HasUnreadable
 	for _, a := range report.Annotated {
 		// Multus reports a new sandbox before the kubelet does, so the address counts. But a record of the first interface
 		// is trusted like the status, and an annotation can be forged.

@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -140,7 +139,7 @@ func TestReadPod(t *testing.T) {
 		http.StatusForbidden: status(http.StatusForbidden, metav1.StatusReasonForbidden),
 	} {
 		got, err := readerOf(t, code, body).ReadPod(t.Context(), "shop", "web")
-		if (err != nil) != (code == http.StatusForbidden) || got.Is("u1") != (code == http.StatusOK) || got.Is("u1") != slices.Contains(got.Requested, "net1") {
+		if (err != nil) != (code == http.StatusForbidden) || got.Is("u1") != (code == http.StatusOK) || got.Is("u1") != (len(got.Networks) == 1) {
 			t.Errorf("status %d: got %+v, %v", code, got, err)
 		}
 	}

@@ -57,7 +57,9 @@ func (r *Reader) InstanceWithTaps(ctx context.Context, namespace, name string) (
 		return vmi, err
 	}
 	plugins, err := r.readBindingPlugins(ctx)
-	isTap := func(i guest.Interface) bool { return plugins[i.Binding.Name].DomainAttachmentType == "managedTap" }
+	isTap := func(i guest.Interface) bool {
+		return i.MayHaveAddress() && plugins[i.Binding.Name].DomainAttachmentType == "managedTap"
+	}
 	vmi.BridgedLinks = append(vmi.BridgedLinks, o.Spec.ListLinks(isTap)...)
 	return vmi, err
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -356,7 +357,7 @@ func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
 		n := newLossyNode(t)
 		n.tunnels = []usage.Use{{Addr: onLink, Owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}}
 		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-			p.Requested = []string{"net1"}
+			p.Networks = selection.Parse("lan", "shop")
 			p.Secondary = []kubefacts.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
 		}))
 		n.createPool("p", "10.0.0.0/29", 29)

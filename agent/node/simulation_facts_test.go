@@ -105,6 +105,9 @@ func (p pod) object() *corev1.Pod {
 		o.Status.PodIPs = append(o.Status.PodIPs, corev1.PodIP{IP: addr.String()})
 	}
 	var networks []string
+	if len(p.status) > 0 && !p.wiring.lacksMultus { // Multus lists the default network too (CmdAdd in pkg/multus/multus.go)
+		networks = append(networks, `{"name":"pods","interface":"eth0"}`)
+	}
 	for _, r := range p.annotated {
 		networks = append(networks, fmt.Sprintf(`{"name":"%s/%s","interface":%q,"ips":[%q]}`, namespace, r.Definition, r.Interface, r.Addr))
 	}
@@ -386,11 +389,17 @@ func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, er
 func (nodeFacts) Outside(context.Context, string, string, string) (string, error) { return "", nil }
 
 func (f nodeFacts) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
-	return f.Instance(ctx, namespace, name)
+	vmi, err := f.Instance(ctx, namespace, name)
+	f.w.locked(func() {
+		if f.w.objects.vm.network != nil {
+			vmi.BridgedLinks = []string{guestLink}
+		}
+	})
+	return vmi, err
 }
 
 func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network) (string, error) {
-	all := []*network{lanNetwork, newLANNetwork, railNetwork, blueNetwork}
+	all := []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork}
 	n := all[slices.IndexFunc(all, func(n *network) bool { return n.definition == selected.Name })]
 	_, err := f.readLive(ctx)
 	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "type": "macvlan", "ipam": {"type": "allod", "addressSpace": %q, "ipv4Pools": [%q]}}`, n.name, n.space, n.pools[0]), err

@@ -98,7 +98,7 @@ type judge struct {
 	lastLoss        time.Time
 	mayActivate     bool // a pool was changed, and its activation records what pods report
 	keepersReturned time.Time
-	rewired         []pod // all pods with the name rewiredPod, in order
+	rewired         []pod // the pod with the name rewiredPod, each time that it was created, started or restored
 	lease           lease
 	excused         map[netip.Addr]bool // the addresses that two pods have had under an exception
 	violation       *violation
@@ -172,6 +172,7 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, began time.
 			}
 		}
 		w.checkKeptAddress(u)
+		w.checkNotLeased(u)
 		if i.network == railNetwork {
 			w.checkSubnet(s.node.name, addr)
 		}
@@ -247,6 +248,7 @@ func (w *world) noteMismatch(s *sandbox, err error) {
 
 // noteObjects notes which pods an operator has declared dead.
 func (w *world) noteObjects() {
+	w.noteRewired()
 	for _, u := range w.judge.uses {
 		p := w.objects.pods[u.sandbox.pod.name]
 		exists := p.uid == u.sandbox.pod.uid
@@ -407,6 +409,9 @@ func (w *world) findUnrest() *violation {
 		if !u.isRecordedIn(l.records[at]) && !w.isShared(at.addr) && w.isInAPool(at) {
 			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
 		}
+	}
+	if w.isLeaseInLedger() && l.records[l.lease.at].State != block.Allocated {
+		return &violation{unrecorded, l.lease.at.addr.String(), fmt.Sprintf("the guest has %s", l.lease.at)}
 	}
 	for _, s := range w.objects.services {
 		if len(s.Shown) == 0 {

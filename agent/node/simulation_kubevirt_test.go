@@ -97,6 +97,9 @@ func (w *world) migrateVM(toNode string, shouldFail bool) {
 	m := vmipam.Migration{UID: fmt.Sprint("m", w.serial), SourcePod: vm.guestPod, TargetNode: toNode}
 	source, target := w.objects.pods[vm.guestPod], w.createLauncher(toNode, m.UID)
 	m.TargetPod = target.name
+	if s := w.judge.records[w.judge.lease.at]; s.OfVM() && s.Active.VMIUID == vm.instance.UID {
+		w.judge.lease.recordedFor = target.uid
+	}
 	canGoOn := func() bool {
 		current := w.objects.pods[target.name]
 		return w.objects.vm.guestPod == source.name && len(current.status) > 0 && !current.isDeleting

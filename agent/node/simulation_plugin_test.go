@@ -144,7 +144,7 @@ func (n *simNode) collectGarbage() {
 		}
 	}
 	n.w.running.Go(func() {
-		for _, on := range []*network{podNetwork, lanNetwork, newLANNetwork, railNetwork, blueNetwork} {
+		for _, on := range []*network{podNetwork, lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork} {
 			r := agentapi.GCRequest{Network: n.w.nameOf(on), Valid: valid}
 			_, _ = n.serve(on.space, "", func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it
 		}

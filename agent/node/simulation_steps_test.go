@@ -352,9 +352,6 @@ func (w *world) createPod(name, onNode string) {
 	}
 	w.serial++
 	p := pod{name: name, uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now(), wiring: w.chooseWiring(name)}
-	if name == rewiredPod {
-		w.judge.rewired = append(w.judge.rewired, p)
-	}
 	w.editObjects(func(o *objects) { o.pods[name] = p })
 	w.nodes[onNode].startWorker(p)
 }
@@ -502,6 +499,7 @@ func (w *world) install() {
 		"v6":        {CIDR: podNetwork.cidrs[2]},
 		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
 		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
+		"yard":      {CIDR: yardNetwork.cidrs[0], AssignmentMode: pool.Manual},
 		"rail":      {CIDR: railNetwork.cidrs[0], AssignmentMode: pool.Manual, NodeSubnets: true},
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {

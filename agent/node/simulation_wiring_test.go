@@ -34,7 +34,7 @@ var (
 		"removed": {},
 		"missing": {asked: []*network{blueNetwork}, lacksMultus: true},
 	}
-	guestNetworks = map[string]*network{"none": nil, "lan": lanNetwork, "new-lan": newLANNetwork, "blue": blueNetwork}
+	guestNetworks = map[string]*network{"none": nil, "lan": lanNetwork, "new-lan": newLANNetwork, "yard": yardNetwork, "blue": blueNetwork}
 )
 
 func (p pod) listAsked() (list []*iface) {
@@ -88,39 +88,67 @@ func (w *world) rewireVM(on *network, toNode string) {
 	w.migrateVM(toNode, false)
 }
 
-// hasLeftNetwork reports whether a pod that came after the last user of a sticky address has left its network. A restore
-// can bring an earlier pod back.
+func (w *world) noteRewired() {
+	now, all := w.objects.pods[rewiredPod], w.judge.rewired
+	if last := len(all) - 1; last < 0 || all[last].uid != now.uid || len(all[last].status) != len(now.status) {
+		w.judge.rewired = append(w.judge.rewired, now)
+	}
+}
+
+// hasLeftNetwork reports whether a pod has run without the network of a sticky address, after the last user of that address.
 func (w *world) hasLeftNetwork(was block.Slot) bool {
 	last := slices.IndexFunc(w.judge.rewired, func(p pod) bool { return p.uid == was.Active.PodUID })
-	if w.restores > 0 {
-		last = -1
-	}
-	return was.Active.Pod == rewiredPod && slices.ContainsFunc(w.judge.rewired[last+1:], func(p pod) bool { return p.hasLeft(was.Active.Network) })
+	ranWithout := func(p pod) bool { return len(p.status) > 0 && p.hasLeft(was.Active.Network) }
+	return was.Active.Pod == rewiredPod && slices.ContainsFunc(w.judge.rewired[last+1:], ranWithout)
 }
 
 // lease is the address that a guest has learnt on its second interface. It keeps it, whatever its launchers get.
 type lease struct {
 	at     place
 	vmiUID string
+	// recordedFor is the UID of the last launcher at whose creation the lease was recorded.
+	recordedFor string
+	// keeper is the interface of such a launcher, in the address space of the lease.
+	keeper *use
 }
 
-// hasLease reports whether the guest has a lease that Allod can know. Only its record remembers it.
+// hasLease reports whether the guest has a lease.
 func (w *world) hasLease() bool {
-	return w.judge.lease.vmiUID != "" && w.judge.lease.vmiUID == w.objects.vm.instance.UID && w.judge.lastLoss.IsZero()
+	return w.judge.lease.vmiUID != "" && w.judge.lease.vmiUID == w.objects.vm.instance.UID
+}
+
+// isLeaseInLedger reports whether the entry of a running launcher must remember the lease.
+func (w *world) isLeaseInLedger() bool {
+	keeper := w.judge.lease.keeper
+	return w.hasLease() && slices.Contains(w.judge.uses, keeper) && !keeper.isForfeit
+}
+
+// checkNotLeased fails if another pod on the node of that launcher has got the lease.
+func (w *world) checkNotLeased(u *use) {
+	if l := w.judge.lease; w.isLeaseInLedger() && u.at == l.at && u.sandbox.node == l.keeper.sandbox.node && u.sandbox.pod.launcher == nil {
+		w.fail(duplicate, u.at.addr.String(), "%s has got %s, which the guest has", u.sandbox, u.at)
+	}
 }
 
 // noteGuestIn is called when the guest begins to run in a launcher.
 func (w *world) noteGuestIn(p pod) {
-	for _, u := range w.judge.uses {
-		if u.sandbox.pod.uid == p.uid && u.ifName == guestLink && !w.hasLease() && w.objects.vm.network != nil {
-			w.judge.lease = lease{u.at, p.launcher.VMIUID}
+	l := &w.judge
+	for _, u := range l.uses {
+		if u.sandbox.pod.uid != p.uid || u.ifName != guestLink || w.objects.vm.network == nil {
+			continue
+		}
+		if !w.hasLease() {
+			l.lease = lease{at: u.at, vmiUID: p.launcher.VMIUID}
+		}
+		if u.at.space == l.lease.at.space && l.lease.recordedFor == p.uid && l.lastLoss.Before(p.created) {
+			l.lease.keeper = u
 		}
 	}
 }
 
 // checkLease fails if the guest's address is no longer the VM's, or its launcher has another one of the same pool.
 func (w *world) checkLease() {
-	if !w.hasLease() {
+	if !w.hasLease() || !w.judge.lastLoss.IsZero() { // after a loss, checkNotLeased and findUnrest judge it
 		return
 	}
 	at := w.judge.lease.at
@@ -128,7 +156,8 @@ func (w *world) checkLease() {
 		w.fail(releasedIP, at.addr.String(), "the guest still has %s", at)
 	}
 	for _, u := range w.judge.uses {
-		if u.sandbox.pod.name == w.objects.vm.guestPod && u.ifName == guestLink && u.at.space == at.space && u.at != at {
+		isInSamePool := u.at.space == at.space && yardNetwork.cidrs[0].Contains(u.at.addr) == yardNetwork.cidrs[0].Contains(at.addr)
+		if u.sandbox.pod.name == w.objects.vm.guestPod && u.ifName == guestLink && isInSamePool && u.at != at {
 			w.fail(wrongIP, at.addr.String(), "%s has got %s, and its guest has %s", u.sandbox, u.at, at)
 		}
 	}

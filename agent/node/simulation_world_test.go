@@ -47,6 +47,7 @@ var (
 	podNetwork    = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
 	lanNetwork    = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
 	newLANNetwork = &network{name: "new-lan", definition: "new-lan", pools: lanNetwork.pools, cidrs: lanNetwork.cidrs}
+	yardNetwork   = &network{name: "yard", definition: "yard", pools: []string{"yard"}, cidrs: prefixes("10.6.0.0/29")}
 	railNetwork   = &network{name: "rail", definition: "rail", pools: []string{"rail"}, cidrs: prefixes("10.5.0.0/27")} // with nodeSubnets
 	blueNetwork   = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
 )
@@ -70,6 +71,7 @@ var templates = map[string]template{
 	"web-0": {}, "web-1": {}, "web-2": {}, "web-3": {},
 	"lan-0":   {secondary: []*network{lanNetwork, lanNetwork}},
 	"lan-1":   {secondary: []*network{lanNetwork}},
+	"yard-0":  {secondary: []*network{yardNetwork}},
 	"rail-0":  {secondary: []*network{railNetwork}},
 	"rail-1":  {secondary: []*network{railNetwork, railNetwork}},
 	"blue-0":  {secondary: []*network{blueNetwork}},

@@ -35,8 +35,8 @@ type Interface struct {
 	Binding            struct{ Name string } // a binding plugin, which the object KubeVirt describes
 }
 
-// IsBridged reports whether the binding is "bridge".
-func (i Interface) IsBridged() bool { return i.Bridge != nil }
+// IsBridged reports whether the binding is "bridge", and the interface is plugged in.
+func (i Interface) IsBridged() bool { return i.Bridge != nil && i.MayHaveAddress() }
 
 // MayHaveAddress reports whether the guest may have the address of the launcher's link: it is neither unplugged nor behind NAT.
 func (i Interface) MayHaveAddress() bool { return i.State != "absent" && i.Masquerade == nil }

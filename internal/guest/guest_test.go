@@ -15,4 +15,7 @@ func TestLinksWhoseAddressTheGuestMayHave(t *testing.T) {
 	if got := s.ListLinks(Interface.MayHaveAddress); err != nil || !slices.Equal(got, []string{"pod094a367b026", "net2"}) {
 		t.Errorf("got %v, %v", got, err)
 	}
+	if got := s.ListLinks(Interface.IsBridged); got != nil {
+		t.Errorf("an unplugged interface has the links %v", got)
+	}
 }

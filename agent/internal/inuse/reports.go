@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -93,9 +94,9 @@ func (j Judge) counts(ctx context.Context, r withheld.Report, p pool.Pool, agent
 
 // isOfRequestedNetwork reports whether addr is the first of its family on a secondary interface that the pod asks for.
 func isOfRequestedNetwork(pod kube.PodState, addr netip.Addr) bool {
-	return slices.ContainsFunc(pod.Requested, func(ifName string) bool {
+	return slices.ContainsFunc(pod.Networks, func(n selection.Network) bool {
 		i := slices.IndexFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool {
-			return cmp.Or(r.Interface, ifName) == ifName && r.Addr.Is4() == addr.Is4()
+			return cmp.Or(r.Interface, n.Interface) == n.Interface && r.Addr.Is4() == addr.Is4()
 		})
 		return i >= 0 && pod.Secondary[i].Addr == addr
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -42,8 +43,8 @@ type scene struct {
 
 func newScene() *scene {
 	return &scene{pool: lan(), report: reported, labels: map[string]string{"team": "a"}, pod: kube.PodState{
-		Namespace: "shop", Name: "web", Meta: kube.Meta{UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
-		Requested: []string{"net1"}, Secondary: []kubefacts.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
+		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: selection.Parse("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
+		Secondary: []kubefacts.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
 	}}
 }
 
@@ -79,7 +80,7 @@ func TestWhichReportsCount(t *testing.T) {
 	type edit = func(*scene)
 	down := func(s *scene) { s.isAgentDown = true }
 	hasOther := func(s *scene) { s.report.HasOtherAddress = true }
-	unasked := func(s *scene) { s.pod.Requested = nil }
+	unasked := func(s *scene) { s.pod.Networks = nil }
 	after := func(loss withheld.Loss) edit { return func(s *scene) { s.loss = loss } }
 	namespaces := func(selector string) edit { return func(s *scene) { s.pool.Spec.NamespaceSelector = selector } }
 	pods := func(selector string) edit {
@@ -129,7 +130,7 @@ func TestWhichReportsCount(t *testing.T) {
 func TestReservationFollowsTheVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, facts := newScene(), &onePod{node: gc.Present, owner: gc.Present}
-		s.pod.Requested = nil
+		s.pod.Networks = nil
 		r := Reserver{Cluster: clusterOf(facts), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
 		found := withheld.Findings{Pools: []pool.Pool{s.pool}, Reports: []withheld.Report{reported}}
 		for _, step := range []struct {

@@ -22,7 +22,7 @@ func (k Key) Attachment() block.Attachment {
 	return block.Attachment{Network: k.Network, ContainerID: k.ContainerID, IfName: k.IfName}
 }
 
-// Entry says that an interface of a sandbox has some addresses. Its slice must not be changed.
+// Entry says that an interface of a sandbox has some addresses. Its slices must not be changed.
 type Entry struct {
 	Key
 	Namespace string       `json:"namespace"`
@@ -33,9 +33,12 @@ type Entry struct {
 	VM        string    `json:"vm,omitempty"`
 	VMIUID    string    `json:"vmiUID,omitempty"`
 	Addresses []Address `json:"addresses"`
+	Leases    []Lease   `json:"leases,omitempty"`
 	// IsGuess says that the entry comes from a record which was made from the pod's report. Its network and its address
 	// space may be wrong, and it displaces nobody.
 	IsGuess bool `json:"guess,omitempty"`
+	// IsUnasked marks a guess for a secondary interface that the pod had not asked for, and so may never have had.
+	IsUnasked bool `json:"unasked,omitempty"`
 	// WasListed says that the runtime has listed the sandbox, which is therefore no longer starting.
 	WasListed bool `json:"listed,omitempty"`
 }
@@ -46,6 +49,12 @@ type Address struct {
 	Addr     netip.Addr `json:"addr"`
 	BlockUID string     `json:"blockUID"`
 	Seq      uint64     `json:"seq"`
+}
+
+// Lease is an address that an earlier launcher of the same instance has had on the interface. The guest may still use it.
+type Lease struct {
+	Addr    netip.Addr `json:"addr"`
+	Network string     `json:"network"`
 }
 
 // EntryOf returns an entry without addresses for a sandbox.
@@ -72,6 +81,16 @@ func (e Entry) Has(addr netip.Addr) bool {
 	return slices.ContainsFunc(e.Addresses, func(a Address) bool { return a.Addr == addr })
 }
 
+func (e Entry) listWithLeases() (addrs []netip.Addr) {
+	for _, a := range e.Addresses {
+		addrs = append(addrs, a.Addr)
+	}
+	for _, lease := range e.Leases {
+		addrs = append(addrs, lease.Addr)
+	}
+	return addrs
+}
+
 // HasFamilyOf reports whether one of the addresses is of the same family as addr.
 func (e Entry) HasFamilyOf(addr netip.Addr) bool {
 	return slices.ContainsFunc(e.Addresses, func(a Address) bool { return a.Addr.Is4() == addr.Is4() })
@@ -87,6 +106,11 @@ func (e Entry) IsOf(a block.Attachment) bool {
 func (e Entry) Excludes(other Entry) bool {
 	isPartner := e.VMIUID != "" && e.VMIUID == other.VMIUID && e.PodUID != other.PodUID && e.Namespace == other.Namespace
 	return e.Space == other.Space && !e.IsOf(other.Attachment()) && !e.isOtherSandboxOfPod(other) && !isPartner
+}
+
+// keepsFrom is Excludes for one address or lease. The records decide which interface of its VM gets a lease.
+func (e Entry) keepsFrom(other Entry, addr netip.Addr) bool {
+	return e.Excludes(other) && (e.Has(addr) || e.VM != other.VM || e.Namespace != other.Namespace)
 }
 
 // IsReplacedBy reports whether the ADD that writes next ends e. That ADD takes over or releases all that the interface

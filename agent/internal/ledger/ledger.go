@@ -29,7 +29,7 @@ type Ledger struct {
 
 	mu      sync.Mutex
 	entries map[Key]*Entry
-	byAddr  map[netip.Addr][]*Entry
+	byAddr  map[netip.Addr][]*Entry // with the leases
 }
 
 // New returns a ledger that is empty until Load.
@@ -70,7 +70,7 @@ func (l *Ledger) Select(matches func(Entry) bool) (found []Entry) {
 func (l *Ledger) HasHolder(addr netip.Addr, matches func(Entry) bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.ContainsFunc(l.byAddr[addr], func(e *Entry) bool { return matches(*e) })
+	return slices.ContainsFunc(l.byAddr[addr], func(e *Entry) bool { return e.Has(addr) && matches(*e) })
 }
 
 // ListTaken returns the addresses in cidr that the attachment of e must not get, in no order.
@@ -78,7 +78,7 @@ func (l *Ledger) ListTaken(e Entry, cidr netip.Prefix) (addrs []netip.Addr) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for addr, holders := range l.byAddr {
-		if cidr.Contains(addr) && slices.ContainsFunc(holders, func(holder *Entry) bool { return holder.Excludes(e) }) {
+		if cidr.Contains(addr) && slices.ContainsFunc(holders, func(holder *Entry) bool { return holder.keepsFrom(e, addr) }) {
 			addrs = append(addrs, addr)
 		}
 	}
@@ -94,7 +94,7 @@ func (l *Ledger) CheckFree(e Entry, addr netip.Addr) error {
 
 func (l *Ledger) checkFree(e Entry, addr netip.Addr) error {
 	for _, holder := range l.byAddr[addr] {
-		if holder.Excludes(e) {
+		if holder.keepsFrom(e, addr) {
 			return fmt.Errorf("%s: %w, that of pod %s/%s; the wait ends when that sandbox is removed", addr, ErrTaken, holder.Namespace, holder.Pod)
 		}
 	}
@@ -168,6 +168,18 @@ func (l *Ledger) MarkListed(isListed func(containerID string) bool) error {
 	return nil
 }
 
+// EndLeases removes the leases of an entry, if it exists.
+func (l *Ledger) EndLeases(k Key) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.entries[k] == nil {
+		return nil
+	}
+	e := *l.entries[k]
+	e.Leases = nil
+	return l.write(e)
+}
+
 // End removes the entries that match. It needs no room on the disk. matches must not use l.
 func (l *Ledger) End(matches func(Entry) bool) error {
 	l.mu.Lock()
@@ -215,8 +227,8 @@ func writeError(err error) error {
 
 func (l *Ledger) remember(e Entry) {
 	l.entries[e.Key] = &e
-	for _, a := range e.Addresses {
-		l.byAddr[a.Addr] = append(l.byAddr[a.Addr], &e)
+	for _, addr := range e.listWithLeases() {
+		l.byAddr[addr] = append(l.byAddr[addr], &e)
 	}
 }
 
@@ -226,10 +238,10 @@ func (l *Ledger) forget(k Key) {
 		return
 	}
 	delete(l.entries, k)
-	for _, a := range e.Addresses {
-		l.byAddr[a.Addr] = slices.DeleteFunc(l.byAddr[a.Addr], func(holder *Entry) bool { return holder == e })
-		if len(l.byAddr[a.Addr]) == 0 {
-			delete(l.byAddr, a.Addr)
+	for _, addr := range e.listWithLeases() {
+		l.byAddr[addr] = slices.DeleteFunc(l.byAddr[addr], func(holder *Entry) bool { return holder == e })
+		if len(l.byAddr[addr]) == 0 {
+			delete(l.byAddr, addr)
 		}
 	}
 }

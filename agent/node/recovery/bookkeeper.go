@@ -93,6 +93,10 @@ func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachF
 		if err := b.checkNotLate(ctx, e); err != nil {
 			return none, err
 		}
+		leases, err := b.findLeases(ctx, e, pod.Launcher)
+		if err != nil {
+			return none, err
+		}
 		accept := r.Accept
 		r.Accept = func(got ipam.Assigned) error {
 			return errors.Join(accept(got), b.checkResult(ctx, e, pod.Launcher, got))
@@ -109,6 +113,7 @@ func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachF
 		for _, a := range got.All() {
 			e.Addresses = append(e.Addresses, ledger.Address{Addr: a.Addr, BlockUID: a.BlockUID, Seq: a.Seq})
 		}
+		e.Leases = slices.DeleteFunc(leases, func(l ledger.Lease) bool { return e.Has(l.Addr) })
 		return got, b.Ledger.Put(e)
 	}
 }

@@ -90,6 +90,7 @@ func sandboxOwner(uid string) block.Owner {
 // answers are those of the agent and the address space to an adopter. A test may replace them at any time.
 type answers struct {
 	pods, otherPods []kube.PodState
+	livePods        []kube.PodState          // newer than pods
 	sandboxes       map[string]sweep.Sandbox // nil: no runtime can tell
 	fate            vmipam.Fate
 	vmi             vmipam.Instance
@@ -168,11 +169,15 @@ func (f fake) PodsOfSmallCluster(context.Context, int) ([]kube.PodState, bool, e
 }
 
 func (f fake) ReadPod(_ context.Context, _, name string) (kube.PodState, error) {
-	return findPod(f.to.pods, func(p kube.PodState) bool { return p.Name == name }), nil
+	return findPod(slices.Concat(f.to.livePods, f.to.pods), func(p kube.PodState) bool { return p.Name == name }), nil
 }
 
 func (f fake) Instance(context.Context, string, string) (vmipam.Instance, error) {
 	return f.to.vmi, f.to.errs["Instance"]
+}
+
+func (f fake) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	return f.Instance(ctx, namespace, name)
 }
 
 func (f fake) listPools(ctx context.Context, _ datastore.Query) ([]pool.Pool, error) {

@@ -71,6 +71,7 @@ type Reader interface {
 	// PodsOfSmallCluster returns all pods of the cluster. If there are more than limit it returns none, and false.
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
+	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
 	IsAgentReady(ctx context.Context, node string) (bool, error)
 }
 

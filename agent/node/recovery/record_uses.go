@@ -74,7 +74,8 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	if err = pools.Wait(); err == nil {
 		a.noteResults(s, results)
 	}
-	return cmp.Or(err, a.space.repairAffinities(ctx), a.makeMissingEntries(ctx, s.sandboxes), postponed) // no failure stops a later step
+	// No failure stops a later step.
+	return cmp.Or(err, a.recordLeases(ctx), a.space.repairAffinities(ctx), a.endWithdrawn(ctx), a.makeMissingEntries(ctx, s.sandboxes), postponed)
 }
 
 func (a *adopter) noteResults(s survey, results map[finding]obs.Adoption) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -14,10 +15,10 @@ import (
 func onlyForTeam(s *pool.Spec) { s.NamespaceSelector = "team=x" }
 
 func TestReportOfThisNodeOnlyWithholds(t *testing.T) {
-	annotate := func(requested ...string) func(testSpace) {
+	annotate := func(networks string) func(testSpace) {
 		return func(s testSpace) {
 			p := &s.pods[0]
-			p.IPs, p.Requested, p.Secondary = nil, requested, []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+			p.IPs, p.Networks, p.Secondary = nil, selection.Parse(networks, "shop"), []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 		}
 	}
 	for _, tt := range []struct {
@@ -32,9 +33,9 @@ func TestReportOfThisNodeOnlyWithholds(t *testing.T) {
 		{"the node's own address", func(s testSpace) { s.pods[0].HostNetwork = true }, "", 0},
 		{"it had a DEL", func(s testSpace) { s.hadDel = true }, "", 0},
 		{"its entry has another address", func(s testSpace) { must(s.t, s.add(sandboxOwner("u1"), addr3)) }, "", 0},
-		{"a network that it asks for", annotate("net1"), "", 1},
-		{"a forged network", annotate(), "", 0},
-		{"another team's pool", annotate("net1"), "team=x", 0},
+		{"a network that it asks for", annotate("lan"), "", 1},
+		{"a forged network", annotate(""), "", 0},
+		{"another team's pool", annotate("lan"), "team=x", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSpace(t, func(spec *pool.Spec) { spec.NamespaceSelector = tt.selector })

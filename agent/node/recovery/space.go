@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
@@ -85,7 +86,22 @@ func (s *Space) Run(ctx context.Context) error {
 	g.Go(func() error { return s.adopter.run(journal.WithCause(ctx, journal.ByRecovery)) })
 	g.Go(func() error { return s.answerCollector(ctx) })
 	g.Go(func() error { return s.followReleases(ctx) })
+	g.Go(func() error { return s.compareEachMinute(ctx) })
 	return g.Wait()
+}
+
+// compareEachMinute starts comparisons for what changes no block of this node: the loss of a lease, and a corrected annotation.
+func (s *Space) compareEachMinute(ctx context.Context) error {
+	for {
+		select {
+		case <-time.After(beat.UntilNext(time.Minute)):
+		case <-ctx.Done():
+			return nil
+		}
+		if len(s.adopter.listEntriesWithLeases()) > 0 || len(s.adopter.listWithdrawn(s.ListCached())) > 0 {
+			s.adopter.requestComparison()
+		}
+	}
 }
 
 // RequestComparison starts a comparison that delays no ADD by itself.

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ledger
+
+import (
+	"errors"
+	"log/slog"
+	"net/netip"
+	"path/filepath"
+	"testing"
+)
+
+func TestLeaseIsKeptFromAllButItsVM(t *testing.T) {
+	l, old := New(filepath.Join(t.TempDir(), "lock"), "1", slog.New(slog.DiscardHandler)), netip.MustParseAddr("10.1.0.5")
+	launcher := Entry{Key: Key{ContainerID: "c1"}, Namespace: "shop", VM: "db", Addresses: []Address{{Addr: old.Next()}}, Leases: []Lease{{Addr: old}}}
+	isAny := func(Entry) bool { return true }
+	if err := errors.Join(l.Put(launcher), l.Load()); err != nil || l.HasHolder(old, isAny) {
+		t.Fatalf("the launcher itself has the lease, or: %v", err)
+	}
+	for _, other := range []Entry{{Namespace: "shop"}, {Namespace: "lab", VM: "db"}, {Namespace: "shop", VM: "db"}} {
+		isItsVM := other.Namespace == "shop" && other.VM == "db"
+		if taken, err := l.ListTaken(other, netip.PrefixFrom(old, 32)), l.CheckFree(other, old); (err == nil) != isItsVM || (taken == nil) != isItsVM {
+			t.Errorf("%+v: %v, %v", other, taken, err)
+		}
+	}
+	if err := errors.Join(l.End(isAny), l.CheckFree(Entry{}, old)); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+import (
+	"testing"
+
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
+	vm := block.Owner{Network: "old", IfName: "pod1", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
+	keepFor := func(s testSpace, o block.Owner) {
+		b := ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(o)[0], Owner: o}
+		must(s.t, s.operator.Book(s.t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{b})...)
+	}
+	for _, tt := range []struct {
+		name             string
+		change           func(testSpace)
+		isBack, isLeased bool
+	}{
+		{"the guest runs", func(testSpace) {}, true, true},
+		{"a backup has it for a stopped VM", func(s testSpace) { keepFor(s, with(vm, func(o *block.Owner) { o.VMIUID = "earlier" })) }, true, true},
+		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
+		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
+		{"the guest has stopped", func(s testSpace) { s.vmi.Finished = true }, false, false},
+		{"the VM has restarted", func(s testSpace) { s.vmi.UID = "later" }, false, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newSpace(t)
+			s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"pod1"}}
+			keepFor(s, vm)
+			r := ipam.AttachRequest{Accept: func(ipam.Assigned) error { return nil }}
+			r.Host.Name, r.Use, r.Num4, r.Owner = "node-a", pool.UseWorkload, 1, with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "pod1" })
+			target := kube.Meta{Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
+			must(t, s.compare())
+			_, err := s.Books.supervise(target, "", s.IPAM.Attach)(t.Context(), r)
+			must(t, err, s.deleteBlock())
+			tt.change(s)
+			must(t, s.compare())
+			if got := s.readRecord(addr2); (got.Active == vm) != tt.isBack {
+				t.Errorf("the record is %+v", got)
+			}
+			if err := s.Books.Ledger.CheckFree(ledger.Entry{}, addr2); (err != nil) != tt.isLeased {
+				t.Errorf("the ledger says: %v", err)
+			}
+		})
+	}
+}
