@@ -162,6 +162,10 @@ func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Nod
 	})
 }
 
+func (h lossyHost) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	return h.Instance(ctx, namespace, name)
+}
+
 func (lossyHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
 	return cache.WaitSynced(ctx)
 }
