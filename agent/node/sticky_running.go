@@ -131,6 +131,9 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if rebuilt.Is(h.Slot) && slices.ContainsFunc(others, isInUse) {
 			return nil // the record comes from the report of an earlier sandbox, and ends with that report
 		}
+		if isQueued, err := a.queue.Has(agentapi.Attachment(h.Active.Attachment())); isQueued || err != nil {
+			return err // after the DEL the next pod may be getting a new address, and would then have two
+		}
 		if err := s.releaseRetained(ctx, others); err != nil {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
@@ -347,6 +348,27 @@ func TestRebuiltRecordInAnotherSpace(t *testing.T) {
 					t.Errorf("the record is %+v", got)
 				}
 			})
+		})
+	}
+}
+
+func TestAddressDoesNotBecomeStickyAfterItsDel(t *testing.T) {
+	for _, isQueued := range []bool{false, true} {
+		onWiredNode(t, func(n *wiredNode) {
+			n.start()
+			addr := n.runPod(with(stickyPod("u1"), func(p **corev1.Pod) { clear((*p).Annotations) }))
+			settle()
+			if isQueued {
+				n.must(n.queue.Put(del("u1"), memstore.ErrUnreachable))
+			}
+			leave, err := n.lockHost(n.t.Context())
+			n.must(err)
+			defer leave()
+			s := n.agent.findSpace("")
+			n.must(n.makeSticky(n.t.Context(), s, kube.PodStateOf(stickyPod("u1")), s.recovery.ListCached()[0]))
+			if got := n.record(addr); got.IsSticky() == isQueued {
+				t.Errorf("with a queued DEL: %t, the record is %+v", isQueued, got)
+			}
 		})
 	}
 }
