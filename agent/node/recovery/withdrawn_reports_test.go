@@ -22,6 +22,7 @@ func TestRecordOfAnUnaskedInterfaceEndsWithItsReport(t *testing.T) {
 		{"it is still reported", "", true, func(testSpace) {}, "u1", "u1?"},
 		{"withdrawn", "", true, withdraw, "", ""},
 		{"withdrawn without a runtime", "", false, withdraw, "", ""},
+		{"a backup has another address", "", true, func(s testSpace) { s.pods[0].Secondary[0].Addr = addr3 }, "u1", "u1?"},
 		{"the annotation is gone", "", true, func(s testSpace) { withdraw(s); s.pods[0].HasNetworkStatus = false }, "u1", "u1?"},
 		{"only the watch lacks it", "", true, func(s testSpace) { s.livePods = append(s.livePods, s.pods...); withdraw(s) }, "u1", "u1?"},
 		{"the pod asks for the interface", "other", false, withdraw, "unnamed", ""},
