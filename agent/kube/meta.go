@@ -98,6 +98,8 @@ type PodState struct {
 	HasSandbox bool
 	// HasNetworkStatus says that Multus has reported the pod's networks, and that Secondary has all their addresses.
 	HasNetworkStatus bool
+	// LacksNetwork says that the pod asks Multus for a network that it does not report.
+	LacksNetwork bool
 }
 
 // PodStateOf copies the fields of a pod that Allod uses.
@@ -110,6 +112,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 	}
 	s.Node = p.Spec.NodeName
 	s.LacksSandbox, s.HasSandbox = podstatus.LacksSandbox(p), podstatus.HasSandbox(p)
+	s.LacksNetwork = podstatus.LacksNetwork(p)
 	s.ResourceClaims = listResourceClaims(p)
 	for _, c := range p.Spec.Containers {
 		for _, port := range c.Ports {

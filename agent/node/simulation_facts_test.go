@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
@@ -68,6 +69,8 @@ func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
 		return gc.Absent
 	case p.isDeleting:
 		return gc.Terminating
+	case p.state().LacksNetwork && rebuilt.MayBeOfAnyNetwork(h.Owner):
+		return gc.Present
 	case !slices.ContainsFunc(reports, isThis) && slices.ContainsFunc(reports, isInItsPlace):
 		return gc.Unreported
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/staticpod"
 )
 
@@ -171,7 +172,7 @@ func podPresence(p *pod, h *gc.Holder) gc.Presence {
 	if p != nil {
 		hasSameUID := recordedUID == p.static || (isUUID && id == p.uid)
 		if hasSameUID || recordedUID == "" {
-			return p.presenceFor(h.Addr, h.IfName)
+			return p.presenceFor(h)
 		}
 	}
 	if isUUID || recordedUID == "" {
@@ -183,13 +184,15 @@ func podPresence(p *pod, h *gc.Holder) gc.Presence {
 // presenceFor returns the presence of the pod, for an address that was assigned to it. A pod may not
 // report the address yet (case D3). For a static pod the status does not count: the pod exists as
 // long as its file on the node, and starts again under the same UID (case S6).
-func (p *pod) presenceFor(a netip.Addr, ifName string) gc.Presence {
+func (p *pod) presenceFor(h *gc.Holder) gc.Presence {
 	switch {
 	case p.finished && p.static == "":
 		return gc.Absent // case R10
 	case p.deleting:
 		return gc.Terminating
-	case p.static == "" && !p.hasUnreadable && p.reportsOthers(a, ifName):
+	case p.lacksNetwork && rebuilt.MayBeOfAnyNetwork(h.Owner):
+		return gc.Present
+	case p.static == "" && !p.hasUnreadable && p.reportsOthers(h.Addr, h.IfName):
 		return gc.Unreported
 	}
 	return gc.Present

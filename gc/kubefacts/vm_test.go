@@ -24,6 +24,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -151,6 +152,7 @@ func TestLiveVM(t *testing.T) {
 		"it is starting":                {map[string]any{vmiPath: object("VirtualMachineInstance", "db", uidB, map[string]any{"status": map[string]any{"nodeName": "node-1"}})}, exists},
 		"its node is silent":            {map[string]any{nodePath: nodeThatIs(corev1.ConditionUnknown)}, exists},
 		"its node is deleted":           {map[string]any{nodePath: nil}, exists},
+		"its launcher lacks a network":  {map[string]any{launchers: launcher(reports("10.0.0.5"), asksForLAN)}, owner.KeepingIdle(runs)},
 		"its launcher has finished":     {map[string]any{launchers: launcher(in(corev1.PodSucceeded))}, exists},
 		"its launcher is being deleted": {map[string]any{launchers: launcher(deleted)}, exists},
 		"its launcher is elsewhere":     {map[string]any{launchers: launcher(func(p *corev1.Pod) { p.Spec.NodeName = "node-2" })}, exists},

@@ -53,3 +53,7 @@ func IsOfInterface(o block.Owner, podUID string, a block.Attachment) bool {
 func IsFromReport(s block.Slot) bool {
 	return s.State == block.Allocated && s.Type == block.Workload && s.Active.Network == "" && s.Active.PodUID != ""
 }
+
+// MayBeOfAnyNetwork reports whether o may come from an annotation that named no interface, and was recorded for the first one.
+// While its pod lacks a network in that annotation, the address may be the one of that network.
+func MayBeOfAnyNetwork(o block.Owner) bool { return o.Network == "" && o.IfName == "eth0" }

@@ -81,6 +81,12 @@ func (e Entry) Has(addr netip.Addr) bool {
 	return slices.ContainsFunc(e.Addresses, func(a Address) bool { return a.Addr == addr })
 }
 
+// WithLeases returns e with those of the leases that are not its own addresses.
+func (e Entry) WithLeases(leases []Lease) Entry {
+	e.Leases = slices.DeleteFunc(slices.Clone(leases), func(l Lease) bool { return e.Has(l.Addr) })
+	return e
+}
+
 func (e Entry) listWithLeases() (addrs []netip.Addr) {
 	for _, a := range e.Addresses {
 		addrs = append(addrs, a.Addr)

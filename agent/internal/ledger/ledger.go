@@ -149,7 +149,7 @@ func (l *Ledger) PutMissing(e Entry) error {
 	}
 	e = *old
 	e.Addresses = slices.Concat(old.Addresses, added)
-	return l.write(e)
+	return l.write(e.WithLeases(e.Leases))
 }
 
 // MarkListed sets WasListed in the entries of the sandboxes that the runtime has listed.

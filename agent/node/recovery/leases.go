@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -20,12 +21,14 @@ import (
 // This file protects the address that a guest keeps when its interface moves to a network with other pools. No pod
 // has or reports that address, so the entry of each later launcher remembers it.
 
-// findLeases returns the addresses that the guest may bring along to the secondary interface e of a migration's target.
-func (b *Bookkeeper) findLeases(ctx context.Context, e ledger.Entry, l *vmipam.Launcher) (leases []ledger.Lease, _ error) {
-	if l == nil || l.MigrationUID == "" || e.IfName == vmipam.FirstInterface {
+var errLeaseTaken = errors.New("the guest may still use this address of its earlier network, which now has another owner")
+
+// findLeases returns the addresses that the guest may bring along to the interface e of a migration's target.
+func findLeases(ctx context.Context, records library, e ledger.Entry, l *vmipam.Launcher) (leases []ledger.Lease, _ error) {
+	if l == nil || l.MigrationUID == "" {
 		return nil, nil
 	}
-	held, err := b.IPAM.StickyAddrs(ctx, block.Owner{Namespace: e.Namespace, VM: e.VM}.VMKey())
+	held, err := records.StickyAddrs(ctx, block.Owner{Namespace: e.Namespace, VM: e.VM}.VMKey())
 	run := kept.Run{VMIUID: e.VMIUID, GuestLinks: []string{e.IfName}}
 	for _, h := range held {
 		if !run.HasGivenUp(h.Active) {
@@ -39,13 +42,38 @@ func (a *adopter) listEntriesWithLeases() []ledger.Entry {
 	return a.Ledger.Select(func(e ledger.Entry) bool { return e.Space == a.name && len(e.Leases) > 0 })
 }
 
+// notePartingLeases has the leases of an ending entry compared once more. If their records were lost a moment ago, the
+// next launcher has not learnt of them.
+func (a *adopter) notePartingLeases(e ledger.Entry) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.parting = append(a.parting, e)
+	a.requestComparisonLocked()
+}
+
 func (a *adopter) recordLeases(ctx context.Context) (errs error) {
-	for _, e := range a.listEntriesWithLeases() {
+	a.mu.Lock()
+	parting, known := a.parting, a.conflictingLeases
+	a.mu.Unlock()
+	var conflicting []usage.Use
+	for _, e := range append(a.listEntriesWithLeases(), parting...) {
 		for _, lease := range e.Leases {
-			if err := a.recordLease(ctx, e, lease); err != nil && !errors.Is(err, ipam.ErrNotInPool) {
+			u := usage.Use{Addr: lease.Addr, Owner: e.Owner(a.Node)}
+			switch err := a.recordLease(ctx, e, lease); {
+			case errors.Is(err, errLeaseTaken):
+				if conflicting = append(conflicting, u); !slices.Contains(known, u) {
+					a.log.ErrorContext(ctx, "duplicate IP address: restart the VM of this pod", "addr", u.Addr, "namespace", e.Namespace, "pod", e.Pod, "err", err)
+					a.Report(obs.Conflict)
+				}
+			case err != nil && !errors.Is(err, ipam.ErrNotInPool):
 				errs = errors.Join(errs, fmt.Errorf("record %s for VM %s/%s: %w", lease.Addr, e.Namespace, e.VM, err))
 			}
 		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if errs == nil {
+		a.parting, a.conflictingLeases = a.parting[len(parting):], conflicting
 	}
 	return errs
 }
@@ -73,10 +101,7 @@ func (a *adopter) recordLease(ctx context.Context, e ledger.Entry, lease ledger.
 	case slices.Contains(vmi.Pods, record.Active.PodUID): // the agent of that launcher hands it to the VM
 		return nil
 	default:
-		a.log.ErrorContext(ctx, "duplicate IP address: a guest may still use an address of its earlier network that now has another owner: restart the VM",
-			"addr", lease.Addr, "namespace", e.Namespace, "pod", e.Pod)
-		a.Report(obs.Conflict)
-		return nil
+		return errLeaseTaken
 	}
 	if err == nil {
 		a.Report(obs.Adopted)

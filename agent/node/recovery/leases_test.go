@@ -7,6 +7,7 @@ import (
 
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -27,6 +28,9 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 		{"the guest runs", func(testSpace) {}, true, true},
 		{"a backup has it for a stopped VM", func(s testSpace) { keepFor(s, with(vm, func(o *block.Owner) { o.VMIUID = "earlier" })) }, true, true},
 		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
+		{"the guest has migrated on", func(s testSpace) {
+			must(s.t, s.Books.endEntries(agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}))
+		}, true, false},
 		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
 		{"the guest has stopped", func(s testSpace) { s.vmi.Finished = true }, false, false},
 		{"the VM has restarted", func(s testSpace) { s.vmi.UID = "later" }, false, false},
@@ -46,9 +50,24 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 			if got := s.readRecord(addr2); (got.Active == vm) != tt.isBack {
 				t.Errorf("the record is %+v", got)
 			}
+			if got := s.adopter.listConflicts(); (len(got) > 0) != (tt.isLeased && !tt.isBack) || len(s.adopter.parting) > 0 {
+				t.Errorf("the conflicts are %v, and %v is still to be checked", got, s.adopter.parting)
+			}
 			if err := s.Books.Ledger.CheckFree(ledger.Entry{}, addr2); (err != nil) != tt.isLeased {
 				t.Errorf("the ledger says: %v", err)
 			}
 		})
+	}
+}
+
+func TestMissingEntryGetsItsLeases(t *testing.T) {
+	s := newSpace(t)
+	s.sandboxes, s.pods = ready("u1"), []kube.PodState{adoptPod("u1", "10.0.0.3", nil)}
+	s.pods[0].Launcher = &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}
+	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
+	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
+	must(t, s.book(addr3, slotOf(sandboxOwner("u1"))), s.compare())
+	if got := s.adopter.listEntriesWithLeases(); len(got) != 1 || got[0].Leases[0].Addr != addr2 {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -77,6 +77,9 @@ func isReported(pod kube.PodState, addr netip.Addr) bool {
 // isDisproved reports whether the interface of o has an entry with other addresses than h, and that entry is the later one.
 func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
 	mayBeOnAnyInterface := slices.ContainsFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr && r.Interface == "" })
+	if pod.LacksNetwork && rebuilt.MayBeOfAnyNetwork(o) && !slices.Contains(pod.IPs, h.Addr) {
+		return false
+	}
 	entries := a.Ledger.Select(func(e ledger.Entry) bool { return !e.IsGuess && e.PodUID == o.PodUID && e.IfName == o.IfName })
 	return slices.ContainsFunc(entries, func(e ledger.Entry) bool {
 		switch {
@@ -158,6 +161,10 @@ func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Hold
 	for _, h := range held {
 		e.Addresses = append(e.Addresses, ledger.Address{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq})
 	}
+	leases, err := findLeases(ctx, a.ipam, e, pod.Launcher)
+	if err != nil {
+		return err
+	}
 	leave, err := a.takeTurn(ctx, e.Key)
 	if leave == nil {
 		return err
@@ -166,5 +173,5 @@ func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Hold
 	if a.Requests.HadDel(o) {
 		return nil
 	}
-	return a.Ledger.PutMissing(e)
+	return a.Ledger.PutMissing(e.WithLeases(leases))
 }

@@ -58,6 +58,10 @@ func TestMissingEntries(t *testing.T) {
 		{"from a report, stopped", reportedSlot(), stopped, "unnamed", ""},
 		{"from an outdated report", reportedSlot(), func(s testSpace) { s.pods[0].IPs = nil }, "unnamed", ""},
 		{"from a report against an entry", reportedSlot(), hasOther(func(*ledger.Entry) {}), "", ""},
+		{"from a report that now lacks a network", reportedSlot(), func(s testSpace) {
+			hasOther(func(*ledger.Entry) {})(s)
+			s.pods[0].IPs[0], s.pods[0].LacksNetwork = addr3, true
+		}, "unnamed", ""},
 		{"from a report for another interface", reportedSlot(), hasOther(func(e *ledger.Entry) { e.IfName = "net1" }), "u1", "u1?"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -70,6 +70,7 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.IPAM = ipam.New(Supervise(s.Cache.Store()), o.Client)
 	s.Books.IPAM = s.IPAM
 	s.adopter = newAdopter(n.agent, s.name, s.IPAM, s, s.log)
+	s.Books.NoteParting = s.adopter.notePartingLeases
 	s.Ready, s.Compared = s.adopter.gate, s.adopter.compared
 	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 
