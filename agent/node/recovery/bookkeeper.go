@@ -175,7 +175,7 @@ func (b *Bookkeeper) listReportsOfOthers(ctx context.Context, e ledger.Entry, q 
 
 // checkNotReported returns errWithheld if a report withholds an address that is kept for the pod of e.
 func (b *Bookkeeper) checkNotReported(ctx context.Context, e ledger.Entry, addr netip.Addr, cidr netip.Prefix, uid string) error {
-	reports, err := b.listReportsOfOthers(ctx, e, blockQuery{cidr: cidr, uid: uid, isForKept: true})
+	reports, err := b.listReportsOfOthers(ctx, e, blockQuery{cidr: cidr, uid: uid, kept: addr})
 	if i := slices.IndexFunc(reports, func(r withheld.Report) bool { return r.Addr == addr }); i >= 0 {
 		return fmt.Errorf("%s: %w: %s on node %s", addr, errWithheld, reports[i].Pod.PodName(), reports[i].Pod.Node)
 	}

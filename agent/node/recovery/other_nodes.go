@@ -64,6 +64,7 @@ type otherNodes struct {
 	isLarge  bool                    // the cluster had too many pods at the last read
 	compared map[netip.Prefix]string // the UIDs of the blocks that the result covers
 	reports  []withheld.Report
+	beganAt  time.Time // of the last read
 	readAt   time.Time
 }
 
@@ -88,14 +89,15 @@ func (o *otherNodes) findLoss() withheld.Loss {
 type blockQuery struct {
 	cidr netip.Prefix
 	uid  string
-	// isForKept says that the address is kept for the pod. Such a pod often comes with a block that the node has never
+	// kept is that address, if it is kept for the pod. Such a pod often comes with a block that the node has never
 	// seen, and that alone is not worth a list of all pods.
-	isForKept bool
+	kept netip.Addr
 }
 
 // listReports returns the reports that withhold addresses of a block. It compares again
 // unless the last result holds for that block.
 func (o *otherNodes) listReports(ctx context.Context, q blockQuery) ([]withheld.Report, error) {
+	askedAt := time.Now()
 	if err := o.reading.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
@@ -104,10 +106,12 @@ func (o *otherNodes) listReports(ctx context.Context, q blockQuery) ([]withheld.
 		return nil, nil
 	}
 	_, wasSeen := o.compared[q.cidr]
-	switch isOutdated := o.isOutdated.Swap(false); {
+	// An earlier result must not fail the ADD of a kept address: it may have the report of the pod's predecessor.
+	refusesKept := slices.ContainsFunc(o.reports, func(r withheld.Report) bool { return r.Addr == q.kept })
+	switch isOutdated := o.isOutdated.Swap(false) || (refusesKept && o.beganAt.Before(askedAt)); {
 	case !isOutdated && o.isCurrentFor(q.cidr, q.uid):
 		o.compared[q.cidr] = q.uid // so that a young block is noticed when it is replaced
-	case !isOutdated && q.isForKept && !wasSeen && len(o.listIn(q.cidr)) == 0:
+	case !isOutdated && q.kept.IsValid() && !wasSeen && len(o.listIn(q.cidr)) == 0:
 	default:
 		if err := o.compareWithStore(ctx); err != nil {
 			o.isOutdated.Store(true)
@@ -139,6 +143,7 @@ func (o *otherNodes) isCurrentFor(cidr netip.Prefix, uid string) bool {
 // compareWithStore sets o.reports. In a large cluster it finds no address, and reads no block. It reads the pods
 // before the blocks, because in the other order a new pod would look unrecorded.
 func (o *otherNodes) compareWithStore(ctx context.Context) error {
+	o.beganAt = time.Now()
 	pods, isSmall, err := o.cluster.listPods(ctx)
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ func TestFirstAddComparesEvenForAKeptAddress(t *testing.T) {
 	c := newNeighbours(t)
 	must(t, c.waitSynced(t.Context()))
 	c.startPod()
-	if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, isForKept: true}); err != nil || len(got) != 1 {
+	if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, kept: addr2}); err != nil || len(got) != 1 {
 		t.Errorf("withheld: %v, %v", got, err)
 	}
 }
@@ -90,7 +90,7 @@ func TestKeptAddressInAnUnseenBlockNeedsASignOfALoss(t *testing.T) {
 	c.compareFirst()
 	c.startPod()
 	for want := range 2 {
-		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: "unseen", isForKept: true}); err != nil || len(got) != want {
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: "unseen", kept: addr2}); err != nil || len(got) != want {
 			t.Errorf("after %d signs: %v, %v", want, got, err)
 		}
 		c.others.noteSign(withheld.SuspectedLoss)
@@ -174,6 +174,22 @@ func TestReportCountsOnlyWhileItsAgentCannotSpeak(t *testing.T) {
 			if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: c.readRecord(addr3).BlockUID}); err != nil || len(got) != step.want {
 				t.Errorf("%s: withheld: %v, %v", step.name, got, err)
 			}
+		}
+	})
+}
+
+func TestPredecessorThatIsGoneWithholdsNoKeptAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newNeighbours(t)
+		c.startPod()
+		c.compareFirst()
+		c.otherPods = nil
+		<-time.After(unrecordedFor / 2)
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, kept: addr3}); err != nil || len(got) != 1 {
+			t.Errorf("the ADD of another address does not share the result: %v, %v", got, err)
+		}
+		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, kept: addr2}); err != nil || len(got) != 0 {
+			t.Errorf("withheld: %v, %v", got, err)
 		}
 	})
 }
