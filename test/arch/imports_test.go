@@ -80,7 +80,7 @@ var layers = []layer{
 	{pkg: "gc/snapshot", own: append([]string{"internal/usage", "ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
 	{pkg: "gc/audit", own: append([]string{"internal/permit", "internal/usage", "internal/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
-	{pkg: "gc/kubefacts", own: append([]string{"internal/guest", "internal/kept", "internal/nodestatus", "internal/podstatus", "gc", "gc/internal/owner", "gc/kubewatch", "internal/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
+	{pkg: "gc/kubefacts", own: append([]string{"internal/guest", "internal/kept", "internal/nodestatus", "internal/podstatus", "internal/rebuilt", "gc", "gc/internal/owner", "gc/kubewatch", "internal/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/internal/agentapi"},
 	{pkg: "cni/agentapi", own: []string{"cni/internal/agentapi"}},
