@@ -35,6 +35,8 @@ type Meta struct {
 	Created     time.Time
 	// GeneratedName: the object has a generateName. A StatefulSet sets the field too, and names the pod itself.
 	GeneratedName bool
+	// NamesFirstNetwork says that a pod asks Multus for the network of its first interface.
+	NamesFirstNetwork bool
 	// NearMisses are the keys of annotations that look like ours and have no effect.
 	NearMisses []string
 }
@@ -59,6 +61,7 @@ func metaOf(o metav1.Object) Meta {
 		m.Controller = block.NewKeeper(schema.FromAPIVersionAndKind(c.APIVersion, c.Kind).GroupKind().String(), c.Name)
 	}
 	m.Networks = selection.Parse(o.GetAnnotations()[multus.NetworksKey], o.GetNamespace())
+	m.NamesFirstNetwork = o.GetAnnotations()[multus.DefaultNetworkKey] != ""
 	m.NearMisses = annotation.NearMisses(o.GetAnnotations())
 	for key, value := range o.GetAnnotations() {
 		if !isKeptAnnotation(key) && !ipamclaim.Mentioned(key, value) {

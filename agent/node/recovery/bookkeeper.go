@@ -95,7 +95,7 @@ func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachF
 		if err := b.checkNotLate(ctx, e); err != nil {
 			return none, err
 		}
-		leases, err := findLeases(ctx, b.IPAM, e, pod.Launcher)
+		leases, err := findLeases(ctx, b.IPAM, e, pod)
 		if err != nil {
 			return none, err
 		}

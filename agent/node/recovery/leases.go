@@ -24,8 +24,9 @@ import (
 var errLeaseTaken = errors.New("the guest may still use this address of its earlier network, which now has another owner")
 
 // findLeases returns the addresses that the guest may bring along to the interface e of a migration's target.
-func findLeases(ctx context.Context, records library, e ledger.Entry, l *vmipam.Launcher) (leases []ledger.Lease, _ error) {
-	if l == nil || l.MigrationUID == "" {
+func findLeases(ctx context.Context, records library, e ledger.Entry, pod kube.Meta) (leases []ledger.Lease, _ error) {
+	canMove := e.IfName != vmipam.FirstInterface || pod.NamesFirstNetwork // the pod network is always the same
+	if pod.Launcher == nil || pod.Launcher.MigrationUID == "" || !canMove {
 		return nil, nil
 	}
 	held, err := records.StickyAddrs(ctx, block.Owner{Namespace: e.Namespace, VM: e.VM}.VMKey())

@@ -63,6 +63,7 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 func TestMissingEntryGetsItsLeases(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes, s.pods = ready("u1"), []kube.PodState{adoptPod("u1", "10.0.0.3", nil)}
+	s.pods[0].NamesFirstNetwork = true
 	s.pods[0].Launcher = &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}
 	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
