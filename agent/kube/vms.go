@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -46,22 +47,34 @@ func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.I
 // InstanceWithTaps is Instance, and adds the links with a binding plugin of the type managedTap to BridgedLinks. If the
 // types cannot be read, it returns the instance without these links, and the error.
 func (r *Reader) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
-	raw, err := r.readInstance(ctx, namespace, name)
-	if err != nil {
-		return vmipam.Instance{}, err
-	}
-	var o struct{ Spec guest.Spec }
-	vmi, err := vmipam.ParseInstance(raw)
+	vmi, spec, err := r.readInstanceWithSpec(ctx, namespace, name)
 	hasPlugin := func(i guest.Interface) bool { return i.Binding.Name != "" }
-	if err := cmp.Or(err, json.Unmarshal(raw, &o)); err != nil || len(o.Spec.ListLinks(hasPlugin)) == 0 {
+	if err != nil || len(spec.ListLinks(hasPlugin)) == 0 {
 		return vmi, err
 	}
 	plugins, err := r.readBindingPlugins(ctx)
 	isTap := func(i guest.Interface) bool {
 		return i.MayHaveAddress() && plugins[i.Binding.Name].DomainAttachmentType == "managedTap"
 	}
-	vmi.BridgedLinks = append(vmi.BridgedLinks, o.Spec.ListLinks(isTap)...)
+	vmi.BridgedLinks = append(vmi.BridgedLinks, spec.ListLinks(isTap)...)
 	return vmi, err
+}
+
+// ReadGuest is Instance, and also tells the links whose addresses the guest may have.
+func (r *Reader) ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error) {
+	vmi, spec, err := r.readInstanceWithSpec(ctx, namespace, name)
+	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: spec.ListLinks(guest.Interface.MayHaveAddress)}, err
+}
+
+func (r *Reader) readInstanceWithSpec(ctx context.Context, namespace, name string) (vmipam.Instance, guest.Spec, error) {
+	raw, err := r.readInstance(ctx, namespace, name)
+	if err != nil {
+		return vmipam.Instance{}, guest.Spec{}, err
+	}
+	var o struct{ Spec guest.Spec }
+	vmi, err := vmipam.ParseInstance(raw)
+	err = cmp.Or(err, json.Unmarshal(raw, &o))
+	return vmi, o.Spec, err
 }
 
 type bindingPlugins map[string]struct{ DomainAttachmentType string }

@@ -22,5 +22,8 @@ func TestOnlyAManagedTapJoinsTheBridgedLinks(t *testing.T) {
 		if got, err := r.InstanceWithTaps(t.Context(), "shop", "db"); err != nil || len(got.BridgedLinks) != want {
 			t.Errorf("%q: %v, %v", attachment, got.BridgedLinks, err)
 		}
+		if _, run, err := r.ReadGuest(t.Context(), "shop", "db"); err != nil || len(run.GuestLinks) != 1 {
+			t.Errorf("%q: a guest may have the address of any plugin's link: %v, %v", attachment, run, err)
+		}
 	}
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/hostcheck"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
@@ -102,7 +103,9 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: store}
-	a.machine = machine{addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses, uptime: readUptime}
+	a.machine = machine{
+		addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses, addrsBeside: hostcheck.ListAddressesBeside, uptime: readUptime,
+	}
 	if a.machine.bootID, err = ledger.ReadBootID(o.LockFile); err != nil {
 		return nil, err
 	}

@@ -204,6 +204,9 @@ func (a *Agent) checkConflicts(context.Context) error {
 	if len(conflicts) == 0 {
 		return nil
 	}
+	if u := conflicts[0]; u.Type == block.VM {
+		return fmt.Errorf("VM %s/%s may still use %s of its earlier network, which is allocated to another owner. Restart the VM", u.Owner.Namespace, u.Owner.VM, u.Addr)
+	}
 	return fmt.Errorf(`pod %s uses %s, which is allocated to another owner (conflicts on this node: %d). `+
 		`Delete the pod. If it is deleted already, stop its sandbox on the node with "crictl stopp"`, conflicts[0].Owner.PodName(), conflicts[0].Addr, len(conflicts))
 }

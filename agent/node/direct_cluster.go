@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
@@ -117,6 +118,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		books := &recovery.Bookkeeper{
 			Node: n.name, Space: space, Ledger: entries, Load: entries.Load,
 			ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
+			Leases: recovery.LeaseFinder{Store: n.store, ListAllPools: inuse.Cluster{Spaces: n.store}.ListAllPools},
 		}
 		tables.Blocks = books.EndReleasedEntries(tables.Blocks, func(ctx context.Context) ([]netip.Addr, bool) { return n.machine.listOutside(ctx, 0) })
 		guard := n.newGuard(router, books)

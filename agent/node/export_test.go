@@ -36,16 +36,17 @@ import (
 
 // SimulatedNode is all that the simulation gives to the agent or to direct mode.
 type SimulatedNode struct {
-	Name, Dir string
-	BootID    string
-	BootedAt  time.Time
-	Store     datastore.Store
-	Clock     clock.PassiveClock
-	Facts     nodeFacts
-	Live      clusterReader
-	Claims    podrequest.Claims
-	Runtimes  []sweep.Source
-	Arrivals  vms.Arrivals
+	Name, Dir       string
+	BootID          string
+	BootedAt        time.Time
+	Store           datastore.Store
+	Clock           clock.PassiveClock
+	Facts           nodeFacts
+	Live            clusterReader
+	Claims          podrequest.Claims
+	Runtimes        []sweep.Source
+	Arrivals        vms.Arrivals
+	AddressesBeside func(netip.Addr) ([]netip.Addr, error)
 	// Look and NamespaceAt are nil for an agent in a pod.
 	Look        func(context.Context, []string) (containers.Signs, error)
 	NamespaceAt func(string) (uint64, error)
@@ -58,7 +59,7 @@ func (n SimulatedNode) describeMachine() machine {
 		podLink:         func(netip.Addr) (string, error) { return "", nil },
 		tunnelAddresses: func() map[netip.Addr]tunnel.Type { return nil },
 		bootID:          n.BootID, uptime: func() time.Duration { return time.Since(n.BootedAt) },
-		look: n.Look, namespaceAt: n.NamespaceAt,
+		addrsBeside: n.AddressesBeside, look: n.Look, namespaceAt: n.NamespaceAt,
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
@@ -162,8 +163,9 @@ func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Nod
 	})
 }
 
-func (h lossyHost) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
-	return h.Instance(ctx, namespace, name)
+func (h lossyHost) ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error) {
+	vmi, err := h.Instance(ctx, namespace, name)
+	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: vmi.BridgedLinks}, err
 }
 
 func (lossyHost) WaitSynced(ctx context.Context, cache *warm.Store) error {

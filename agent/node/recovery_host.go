@@ -37,7 +37,7 @@ func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
 			Name: a.settings.Name, API: a.cfg, ServesDevices: a.settings.DRANETSocket != "", ReadUID: a.readNodeUID,
 			LinkAddresses: a.machine.tunnelAddresses, ListAllPools: a.spaces.ListAllPools, OpenSpace: func(name string) { a.spaces.open(name) },
 		},
-		Ledger: a.backend.ledger,
+		Ledger: a.backend.ledger, ListAddressesBeside: a.machine.addrsBeside,
 		Report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
 	})
 }

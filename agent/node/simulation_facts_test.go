@@ -401,6 +401,11 @@ func (f nodeFacts) InstanceWithTaps(ctx context.Context, namespace, name string)
 	return vmi, err
 }
 
+func (f nodeFacts) ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error) {
+	vmi, err := f.InstanceWithTaps(ctx, namespace, name)
+	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: vmi.BridgedLinks}, err
+}
+
 func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network) (string, error) {
 	all := []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork}
 	n := all[slices.IndexFunc(all, func(n *network) bool { return n.definition == selected.Name })]

@@ -410,7 +410,7 @@ func (w *world) findUnrest() *violation {
 			return &violation{unrecorded, at.addr.String(), fmt.Sprintf("%s has %s", u.sandbox, at)}
 		}
 	}
-	if w.isLeaseInLedger() && l.records[l.lease.at].State != block.Allocated {
+	if (w.isLeaseInLedger() || w.isLeaseRemembered()) && l.records[l.lease.at].State != block.Allocated {
 		return &violation{unrecorded, l.lease.at.addr.String(), fmt.Sprintf("the guest has %s", l.lease.at)}
 	}
 	for _, s := range w.objects.services {

@@ -98,7 +98,9 @@ func (w *world) noteRewired() {
 // hasLeftNetwork reports whether a pod has run without the network of a sticky address, after the last user of that address.
 func (w *world) hasLeftNetwork(was block.Slot) bool {
 	last := slices.IndexFunc(w.judge.rewired, func(p pod) bool { return p.uid == was.Active.PodUID })
-	ranWithout := func(p pod) bool { return len(p.status) > 0 && p.hasLeft(was.Active.Network) }
+	ranWithout := func(p pod) bool {
+		return p.uid != was.Active.PodUID && len(p.status) > 0 && p.hasLeft(was.Active.Network)
+	}
 	return was.Active.Pod == rewiredPod && slices.ContainsFunc(w.judge.rewired[last+1:], ranWithout)
 }
 
@@ -108,13 +110,19 @@ type lease struct {
 	vmiUID string
 	// recordedFor is the UID of the last launcher at whose creation the lease was recorded.
 	recordedFor string
-	// keeper is the interface of such a launcher, in the address space of the lease.
+	// keeper is the interface of such a launcher.
 	keeper *use
 }
 
 // hasLease reports whether the guest has a lease.
 func (w *world) hasLease() bool {
 	return w.judge.lease.vmiUID != "" && w.judge.lease.vmiUID == w.objects.vm.instance.UID
+}
+
+// isLeaseRemembered reports whether a node must remember the lease, because such a launcher has run there since its boot.
+func (w *world) isLeaseRemembered() bool {
+	l := w.judge.lease
+	return w.hasLease() && l.keeper != nil && !l.keeper.isForfeit && l.keeper.at != l.at && l.keeper.sandbox.created.After(l.keeper.sandbox.node.bootedAt)
 }
 
 // isLeaseInLedger reports whether the entry of a running launcher must remember the lease.
@@ -140,7 +148,7 @@ func (w *world) noteGuestIn(p pod) {
 		if !w.hasLease() {
 			l.lease = lease{at: u.at, vmiUID: p.launcher.VMIUID}
 		}
-		if u.at.space == l.lease.at.space && l.lease.recordedFor == p.uid && l.lastLoss.Before(p.created) {
+		if l.lease.recordedFor == p.uid && l.lastLoss.Before(p.created) {
 			l.lease.keeper = u
 		}
 	}

@@ -93,7 +93,7 @@ func (c Cluster) find(ctx context.Context, pools []pool.Pool, listers ...lister)
 
 func (c Cluster) listOfSources(ctx context.Context, facts Facts, pools []pool.Pool) (iter.Seq[usage.Use], error) {
 	uses, err := scope{
-		api: c.API, space: pools[0].Spec.AddressSpace, pools: pools, listAllPools: c.listAllPools,
+		api: c.API, space: pools[0].Spec.AddressSpace, pools: pools, listAllPools: c.ListAllPools,
 		nodesOfClaims: facts.NodesOfPodsWithClaims(), nodeUID: facts.NodeUID,
 	}.listUses(ctx, sources)
 	return slices.Values(uses), err
@@ -110,7 +110,7 @@ func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool)
 			}
 		}
 	}
-	all, err := c.listAllPools(ctx)
+	all, err := c.ListAllPools(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,8 @@ func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
 	return p.Spec.CIDR.Contains(addr) && !permit.IsLeftToOthers(p, addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
 }
 
-func (c Cluster) listAllPools(ctx context.Context) (pools []pool.Pool, err error) {
+// ListAllPools returns the pools of all address spaces.
+func (c Cluster) ListAllPools(ctx context.Context) (pools []pool.Pool, err error) {
 	entries, err := c.Spaces.Pools.List(ctx, datastore.Query{})
 	if err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)

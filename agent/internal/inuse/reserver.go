@@ -77,7 +77,7 @@ func (r *Reserver) judgeReports(ctx context.Context, found withheld.Findings, re
 	if len(reports) == 0 {
 		return verdicts, nil
 	}
-	all, err := r.Cluster.listAllPools(ctx)
+	all, err := r.Cluster.ListAllPools(ctx)
 	if err != nil {
 		return nil, err
 	}

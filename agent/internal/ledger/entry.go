@@ -54,6 +54,7 @@ type Address struct {
 // Lease is an address that an earlier launcher of the same instance has had on the interface. The guest may still use it.
 type Lease struct {
 	Addr    netip.Addr `json:"addr"`
+	Space   string     `json:"addressSpace,omitempty"`
 	Network string     `json:"network"`
 }
 
@@ -83,7 +84,7 @@ func (e Entry) Has(addr netip.Addr) bool {
 
 // WithLeases returns e with those of the leases that are not its own addresses.
 func (e Entry) WithLeases(leases []Lease) Entry {
-	e.Leases = slices.DeleteFunc(slices.Clone(leases), func(l Lease) bool { return e.Has(l.Addr) })
+	e.Leases = slices.DeleteFunc(slices.Clone(leases), func(l Lease) bool { return l.Space == e.Space && e.Has(l.Addr) })
 	return e
 }
 
@@ -116,7 +117,8 @@ func (e Entry) Excludes(other Entry) bool {
 
 // keepsFrom is Excludes for one address or lease. The records decide which interface of its VM gets a lease.
 func (e Entry) keepsFrom(other Entry, addr netip.Addr) bool {
-	return e.Excludes(other) && (e.Has(addr) || e.VM != other.VM || e.Namespace != other.Namespace)
+	isLeased := slices.ContainsFunc(e.Leases, func(l Lease) bool { return l.Addr == addr && l.Space == other.Space })
+	return (e.Has(addr) && e.Excludes(other)) || (isLeased && (e.VM != other.VM || e.Namespace != other.Namespace))
 }
 
 // IsReplacedBy reports whether the ADD that writes next ends e. That ADD takes over or releases all that the interface

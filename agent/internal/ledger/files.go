@@ -12,11 +12,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 )
 
 // unfinishedName is the file to which an entry is written before it gets its name.
 const unfinishedName = "unfinished"
+
+// partedSuffix ends the file name of an entry that has ended, and is kept for its leases.
+const partedSuffix = ".parted"
 
 // Dir returns the directory that has the ledgers of all boots.
 func Dir(lockFile string) string { return lockFile + ".ledger" }
@@ -37,7 +41,7 @@ func parseEntry(name string, text []byte) (e Entry, err error) {
 		return Entry{}, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	lacksAddress := len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, func(a Address) bool { return !a.Addr.IsValid() })
-	if lacksAddress || e.fileName() != name {
+	if lacksAddress || e.fileName() != strings.TrimSuffix(name, partedSuffix) {
 		return Entry{}, errDamaged
 	}
 	return e, nil
@@ -55,7 +59,8 @@ func (l *Ledger) readFile(file fs.DirEntry) (Entry, error) {
 }
 
 // readFiles returns the entries of this boot, and removes damaged ones and those of other boots.
-func (l *Ledger) readFiles() (entries []Entry, err error) {
+func (l *Ledger) readFiles() (entries []Entry, parted map[Key]Entry, err error) {
+	parted = map[Key]Entry{}
 	boots, _ := os.ReadDir(filepath.Dir(l.dir)) // the next read reports the error
 	for _, boot := range boots {
 		if dir := l.pathBesideBoots(boot.Name()); boot.IsDir() && dir != l.dir {
@@ -64,15 +69,17 @@ func (l *Ledger) readFiles() (entries []Entry, err error) {
 	}
 	files, err := os.ReadDir(l.dir)
 	if err != nil && !isMissing(err) {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, file := range files {
 		path := filepath.Join(l.dir, file.Name())
 		switch e, err := l.readFile(file); {
+		case err == nil && strings.HasSuffix(path, partedSuffix):
+			parted[e.Key] = e
 		case err == nil:
 			entries = append(entries, e)
 		case !errors.Is(err, errDamaged):
-			return nil, err
+			return nil, nil, err
 		default:
 			if file.Name() != unfinishedName {
 				l.log.Warn("a damaged entry is removed from this node's ledger; the agent makes it again from the pod's record", "file", path, "err", err)
@@ -80,7 +87,7 @@ func (l *Ledger) readFiles() (entries []Entry, err error) {
 			_ = os.RemoveAll(path) // the next read skips it again
 		}
 	}
-	return entries, nil
+	return entries, parted, nil
 }
 
 // writeFile does not sync, because no entry outlasts a power cut. A kill leaves the old entry or the new one.
@@ -99,8 +106,16 @@ func (l *Ledger) writeFile(e Entry) error {
 	return os.Rename(unfinished, filepath.Join(l.dir, e.fileName()))
 }
 
-func (l *Ledger) removeFile(k Key) error {
-	if err := os.Remove(filepath.Join(l.dir, k.fileName())); !isMissing(err) {
+// keepAsParted only logs a failure, because a full disk must not fail a DEL.
+func (l *Ledger) keepAsParted(k Key) {
+	path := filepath.Join(l.dir, k.fileName())
+	if err := os.Rename(path, path+partedSuffix); err != nil {
+		l.log.Warn("this node's ledger cannot keep the earlier IP addresses of a VM", "err", err)
+	}
+}
+
+func (l *Ledger) removeFile(name string) error {
+	if err := os.Remove(filepath.Join(l.dir, name)); !isMissing(err) {
 		return err
 	}
 	return nil

@@ -30,24 +30,27 @@ type Ledger struct {
 	mu      sync.Mutex
 	entries map[Key]*Entry
 	byAddr  map[netip.Addr][]*Entry // with the leases
+	// parted has the ended entries whose guests may still use their leases. Only ListWithLeases returns them.
+	parted map[Key]Entry
 }
 
 // New returns a ledger that is empty until Load.
 func New(lockFile, bootID string, log *slog.Logger) *Ledger {
 	dir := filepath.Join(Dir(lockFile), "boot-"+bootID)
-	return &Ledger{dir: dir, log: log, entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}}
+	return &Ledger{dir: dir, log: log, entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}, parted: map[Key]Entry{}}
 }
 
 // Load reads the files. It must be called again after another process has held the host lock.
 func (l *Ledger) Load() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	entries, err := l.readFiles()
+	entries, parted, err := l.readFiles()
 	if err != nil {
 		return fmt.Errorf("this node's ledger cannot be read: %w", err)
 	}
 	clear(l.entries)
 	clear(l.byAddr)
+	l.parted = parted
 	for _, e := range entries {
 		l.remember(e)
 	}
@@ -168,10 +171,31 @@ func (l *Ledger) MarkListed(isListed func(containerID string) bool) error {
 	return nil
 }
 
-// EndLeases removes the leases of an entry, if it exists.
+// ListWithLeases returns the entries with a lease in an address space, also those that have ended. The guest's next
+// launcher learns only of leases that are recorded at its ADD.
+func (l *Ledger) ListWithLeases(space string) []Entry {
+	hasLease := func(e Entry) bool {
+		return slices.ContainsFunc(e.Leases, func(l Lease) bool { return l.Space == space })
+	}
+	found := l.Select(hasLease)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range l.parted {
+		if hasLease(e) {
+			found = append(found, e)
+		}
+	}
+	return found
+}
+
+// EndLeases removes the leases of an entry, also after its end.
 func (l *Ledger) EndLeases(k Key) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if err := l.removeFile(k.fileName() + partedSuffix); err != nil {
+		return writeError(err)
+	}
+	delete(l.parted, k)
 	if l.entries[k] == nil {
 		return nil
 	}
@@ -200,7 +224,11 @@ func (l *Ledger) end(matches func(Entry) bool) error {
 		if !matches(*e) {
 			continue
 		}
-		if err := l.removeFile(k); err != nil {
+		if len(e.Leases) > 0 {
+			l.parted[k] = *e
+			l.keepAsParted(k)
+		}
+		if err := l.removeFile(k.fileName()); err != nil {
 			return writeError(err)
 		}
 		l.forget(k)

@@ -37,8 +37,7 @@ type Bookkeeper struct {
 	IsCurrent func(ctx context.Context, other ledger.Entry) bool
 	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
 	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
-	// NoteParting, unless nil, gets each entry with leases that a DEL ends.
-	NoteParting func(ledger.Entry)
+	Leases          LeaseFinder
 }
 
 // errWithheld means that a pod reports an address which is not recorded for it.
@@ -95,7 +94,7 @@ func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachF
 		if err := b.checkNotLate(ctx, e); err != nil {
 			return none, err
 		}
-		leases, err := findLeases(ctx, b.IPAM, e, pod)
+		leases, err := b.Leases.find(ctx, e, pod)
 		if err != nil {
 			return none, err
 		}
@@ -225,13 +224,7 @@ func (b *Bookkeeper) FinishDel(r agentapi.DelRequest) {
 }
 
 func (b *Bookkeeper) endEntries(a agentapi.Attachment) error {
-	isEnding := func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) }
-	for _, e := range b.Ledger.Select(isEnding) {
-		if len(e.Leases) > 0 && e.Space == b.Space && b.NoteParting != nil {
-			b.NoteParting(e)
-		}
-	}
-	return b.Ledger.End(isEnding)
+	return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
 }
 
 // IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the

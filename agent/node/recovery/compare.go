@@ -63,12 +63,11 @@ type adopter struct {
 	surveyedSigns uint64
 	mayBeLost     map[finding]bool
 
-	mu                sync.Mutex     // held while a gate is opened or shut
-	lostDevices       []usage.Use    // allocations that the store has lost, and has not taken back
-	conflicting       []finding      // addresses that belonged to another owner at the last comparison
-	otherUses         []usage.Use    // the result of listOwnUses at the last comparison
-	conflictingLeases []usage.Use    // leases that belonged to another owner at the last comparison
-	parting           []ledger.Entry // ended entries whose leases the next comparison checks
+	mu                sync.Mutex  // held while a gate is opened or shut
+	lostDevices       []usage.Use // allocations that the store has lost, and has not taken back
+	conflicting       []finding   // addresses that belonged to another owner at the last comparison
+	otherUses         []usage.Use // the result of listOwnUses at the last comparison
+	conflictingLeases []usage.Use // leases that belonged to another owner at the last comparison
 	// goneSince has since when each comparison has missed the pod of an unrecorded entry on a Ready node.
 	goneSince map[ledger.Key]time.Time
 }
@@ -83,7 +82,6 @@ type finding struct {
 // library has the methods of ipam.Client that an adopter calls.
 type library interface {
 	HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
-	StickyAddrs(ctx context.Context, h block.HandleID) ([]ipam.Holding, error)
 	AssignIP(ctx context.Context, r ipam.AssignIPRequest) (ipam.Assignment, error)
 	AssignmentAttributes(ctx context.Context, addr netip.Addr) (ipam.Attributes, error)
 	ReleaseIPs(ctx context.Context, releases []ipam.Release) (ipam.Released, error)

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -97,6 +98,7 @@ type answers struct {
 	inFlight        string // a container ID
 	devices         []usage.Use
 	allPools        []pool.Pool
+	inNamespace     []netip.Addr // of any pod
 	cachedBlocks    []netip.Addr
 	lockHost        func() error
 
@@ -176,8 +178,8 @@ func (f fake) Instance(context.Context, string, string) (vmipam.Instance, error)
 	return f.to.vmi, f.to.errs["Instance"]
 }
 
-func (f fake) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
-	return f.Instance(ctx, namespace, name)
+func (f fake) ReadGuest(context.Context, string, string) (vmipam.Instance, kept.Run, error) {
+	return f.to.vmi, kept.Run{VMIUID: f.to.vmi.UID, GuestLinks: f.to.vmi.BridgedLinks}, f.to.errs["Instance"]
 }
 
 func (f fake) listPools(ctx context.Context, _ datastore.Query) ([]pool.Pool, error) {
@@ -207,7 +209,8 @@ func newAgent(t *testing.T) (Agent, *answers) {
 	}}
 	return Agent{
 		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(obs.Adoption) {},
-		Ledger: ledger.New(filepath.Join(t.TempDir(), "lock"), "1", discard),
+		Ledger:              ledger.New(filepath.Join(t.TempDir(), "lock"), "1", discard),
+		ListAddressesBeside: func(netip.Addr) ([]netip.Addr, error) { return f.to.inNamespace, f.to.errs["ListAddressesBeside"] },
 	}, f.to
 }
 

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/obs"
@@ -15,55 +18,64 @@ import (
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
 // This file protects the address that a guest keeps when its interface moves to a network with other pools. No pod
-// has or reports that address, so the entry of each later launcher remembers it.
+// has or reports that address, so the node of each later launcher remembers it for as long as the guest runs.
 
 var errLeaseTaken = errors.New("the guest may still use this address of its earlier network, which now has another owner")
 
-// findLeases returns the addresses that the guest may bring along to the interface e of a migration's target.
-func findLeases(ctx context.Context, records library, e ledger.Entry, pod kube.Meta) (leases []ledger.Lease, _ error) {
+// LeaseFinder looks for leases in all address spaces.
+type LeaseFinder struct {
+	Store        *datastore.Spaces
+	ListAllPools func(context.Context) ([]pool.Pool, error)
+}
+
+func (a Agent) leaseFinder() LeaseFinder { return LeaseFinder{a.Store, a.Spaces.ListAllPools} }
+
+// find returns the addresses that the guest may bring along to the interface e of a migration's target.
+func (f LeaseFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (leases []ledger.Lease, _ error) {
 	canMove := e.IfName != vmipam.FirstInterface || pod.NamesFirstNetwork // the pod network is always the same
 	if pod.Launcher == nil || pod.Launcher.MigrationUID == "" || !canMove {
 		return nil, nil
 	}
-	held, err := records.StickyAddrs(ctx, block.Owner{Namespace: e.Namespace, VM: e.VM}.VMKey())
+	pools, err := f.ListAllPools(ctx)
+	if err != nil {
+		return nil, err
+	}
 	run := kept.Run{VMIUID: e.VMIUID, GuestLinks: []string{e.IfName}}
-	for _, h := range held {
-		if !run.HasGivenUp(h.Active) {
-			leases = append(leases, ledger.Lease{Addr: h.Addr, Network: h.Active.Network})
+	for _, space := range append(inuse.ListOtherSpaces(pools, e.Space), e.Space) {
+		held, err := ipam.New(f.Store.Open(space), ipam.Options{}).StickyAddrs(ctx, block.Owner{Namespace: e.Namespace, VM: e.VM}.VMKey())
+		if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) { // such a space serves no ADD
+			return nil, err
+		}
+		for _, h := range held {
+			if !run.HasGivenUp(h.Active) {
+				leases = append(leases, ledger.Lease{Addr: h.Addr, Space: space, Network: h.Active.Network})
+			}
 		}
 	}
-	return leases, err
-}
-
-func (a *adopter) listEntriesWithLeases() []ledger.Entry {
-	return a.Ledger.Select(func(e ledger.Entry) bool { return e.Space == a.name && len(e.Leases) > 0 })
-}
-
-// notePartingLeases has the leases of an ending entry compared once more. If their records were lost a moment ago, the
-// next launcher has not learnt of them.
-func (a *adopter) notePartingLeases(e ledger.Entry) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.parting = append(a.parting, e)
-	a.requestComparisonLocked()
+	return leases, nil
 }
 
 func (a *adopter) recordLeases(ctx context.Context) (errs error) {
 	a.mu.Lock()
-	parting, known := a.parting, a.conflictingLeases
+	known := a.conflictingLeases
 	a.mu.Unlock()
 	var conflicting []usage.Use
-	for _, e := range append(a.listEntriesWithLeases(), parting...) {
+	for _, e := range a.Ledger.ListWithLeases(a.name) {
 		for _, lease := range e.Leases {
-			u := usage.Use{Addr: lease.Addr, Owner: e.Owner(a.Node)}
+			if lease.Space != a.name {
+				continue
+			}
+			u := usage.Use{Addr: lease.Addr, Owner: block.Owner{Namespace: e.Namespace, VM: e.VM}, Type: block.VM}
 			switch err := a.recordLease(ctx, e, lease); {
 			case errors.Is(err, errLeaseTaken):
 				if conflicting = append(conflicting, u); !slices.Contains(known, u) {
-					a.log.ErrorContext(ctx, "duplicate IP address: restart the VM of this pod", "addr", u.Addr, "namespace", e.Namespace, "pod", e.Pod, "err", err)
+					a.log.ErrorContext(ctx, "duplicate IP address: restart the VM", "addr", u.Addr, "namespace", e.Namespace, "vm", e.VM, "err", err)
 					a.Report(obs.Conflict)
 				}
 			case err != nil && !errors.Is(err, ipam.ErrNotInPool):
@@ -74,25 +86,28 @@ func (a *adopter) recordLeases(ctx context.Context) (errs error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if errs == nil {
-		a.parting, a.conflictingLeases = a.parting[len(parting):], conflicting
+		a.conflictingLeases = conflicting
 	}
 	return errs
 }
 
 // recordLease gives a free address back to its VM, while the same guest has the interface.
 func (a *adopter) recordLease(ctx context.Context, e ledger.Entry, lease ledger.Lease) error {
-	record, err := a.ipam.AssignmentAttributes(ctx, lease.Addr)
-	if (err != nil && !errors.Is(err, ipam.ErrNotAllocated)) || (record.State == block.Allocated && record.Active.VMIUID == e.VMIUID) {
+	record, err := a.ipam.AssignmentAttributes(ctx, lease.Addr) // first, so that a release at the guest's end is not undone
+	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) && !errors.Is(err, ipam.ErrNotInPool) {
 		return err
 	}
-	vmi, err := a.Cluster.InstanceWithTaps(ctx, e.Namespace, e.VM)
+	vmi, run, err := a.Cluster.ReadGuest(ctx, e.Namespace, e.VM)
 	if err != nil && !errors.Is(err, kube.ErrNoInstance) {
 		return err
 	}
-	if vmi.UID != e.VMIUID || vmi.Finished || !slices.Contains(vmi.BridgedLinks, e.IfName) {
+	vm := block.Owner{Network: lease.Network, IfName: e.IfName, Namespace: e.Namespace, VM: e.VM, VMUID: vmi.VMUID, VMIUID: e.VMIUID}
+	if vmi.Finished || run.HasGivenUp(vm) {
 		return a.Ledger.EndLeases(e.Key)
 	}
-	vm := block.Owner{Network: lease.Network, IfName: e.IfName, Namespace: e.Namespace, VM: e.VM, VMUID: vmi.VMUID, VMIUID: vmi.UID}
+	if record.State == block.Allocated && record.Active.VMIUID == e.VMIUID {
+		return nil
+	}
 	b := ipam.Booking{Addr: lease.Addr, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}
 	switch {
 	case record.State != block.Allocated || record.IsForeign():

@@ -30,6 +30,7 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
 		{"the guest has migrated on", func(s testSpace) {
 			must(s.t, s.Books.endEntries(agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}))
+			must(s.t, s.Books.Ledger.Load(), s.compare(), s.deleteBlock()) // a new agent, and a second loss
 		}, true, false},
 		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
 		{"the guest has stopped", func(s testSpace) { s.vmi.Finished = true }, false, false},
@@ -50,8 +51,8 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 			if got := s.readRecord(addr2); (got.Active == vm) != tt.isBack {
 				t.Errorf("the record is %+v", got)
 			}
-			if got := s.adopter.listConflicts(); (len(got) > 0) != (tt.isLeased && !tt.isBack) || len(s.adopter.parting) > 0 {
-				t.Errorf("the conflicts are %v, and %v is still to be checked", got, s.adopter.parting)
+			if got := s.adopter.listConflicts(); (len(got) > 0) != (tt.isLeased && !tt.isBack) {
+				t.Errorf("the conflicts are %v", got)
 			}
 			if err := s.Books.Ledger.CheckFree(ledger.Entry{}, addr2); (err != nil) != tt.isLeased {
 				t.Errorf("the ledger says: %v", err)
@@ -68,7 +69,25 @@ func TestMissingEntryGetsItsLeases(t *testing.T) {
 	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
 	must(t, s.book(addr3, slotOf(sandboxOwner("u1"))), s.compare())
-	if got := s.adopter.listEntriesWithLeases(); len(got) != 1 || got[0].Leases[0].Addr != addr2 {
+	if got := s.Books.Ledger.ListWithLeases(""); len(got) != 1 || got[0].Leases[0].Addr != addr2 {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestLeasesAreFoundInOtherSpacesButNotOnThePodNetwork(t *testing.T) {
+	s := newSpace(t)
+	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
+	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
+	e, target := ledger.EntryOf("blue", vm), kube.Meta{Launcher: &vmipam.Launcher{MigrationUID: "m1"}}
+	if leases, err := s.Books.Leases.find(t.Context(), e, target); err != nil || len(leases) > 0 {
+		t.Errorf("on the pod network: %v, %v", leases, err)
+	}
+	target.NamesFirstNetwork, e.Addresses = true, []ledger.Address{{Addr: addr3}}
+	leases, err := s.Books.Leases.find(t.Context(), e, target)
+	must(t, err, s.Books.Ledger.Put(e.WithLeases(leases)))
+	for space, isTaken := range map[string]bool{"": true, "blue": false} {
+		if err := s.Books.Ledger.CheckFree(ledger.EntryOf(space, sandboxOwner("u2")), addr2); (err != nil) != isTaken {
+			t.Errorf("in the space %q: %v", space, err)
+		}
 	}
 }

@@ -161,7 +161,7 @@ func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Hold
 	for _, h := range held {
 		e.Addresses = append(e.Addresses, ledger.Address{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq})
 	}
-	leases, err := findLeases(ctx, a.ipam, e, pod.Meta)
+	leases, err := a.leaseFinder().find(ctx, e, pod.Meta)
 	if err != nil {
 		return err
 	}

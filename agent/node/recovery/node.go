@@ -11,6 +11,7 @@ package recovery
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -47,6 +49,8 @@ type Agent struct {
 	Sources  Sources
 	Ledger   *ledger.Ledger
 	Report   func(obs.Adoption) // counts a result
+	// ListAddressesBeside returns the addresses in the network namespace of a pod, or none if the node cannot see it.
+	ListAddressesBeside func(podIP netip.Addr) ([]netip.Addr, error)
 }
 
 // Host tells what runs on the node.
@@ -71,7 +75,7 @@ type Reader interface {
 	// PodsOfSmallCluster returns all pods of the cluster. If there are more than limit it returns none, and false.
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
-	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
+	ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error)
 	IsAgentReady(ctx context.Context, node string) (bool, error)
 }
 

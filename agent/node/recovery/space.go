@@ -62,7 +62,7 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.Cache = warm.New(store, n.agent.Node, s.watchForLosses(o.Cache))
 	o.Warm.Known = s.Cache.Known
 	s.Books = &Bookkeeper{
-		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger,
+		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger, Leases: n.agent.leaseFinder(),
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
 		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
 	}
@@ -70,7 +70,6 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.IPAM = ipam.New(Supervise(s.Cache.Store()), o.Client)
 	s.Books.IPAM = s.IPAM
 	s.adopter = newAdopter(n.agent, s.name, s.IPAM, s, s.log)
-	s.Books.NoteParting = s.adopter.notePartingLeases
 	s.Ready, s.Compared = s.adopter.gate, s.adopter.compared
 	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 
@@ -99,7 +98,8 @@ func (s *Space) compareEachMinute(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		if len(s.adopter.listEntriesWithLeases()) > 0 || len(s.adopter.listWithdrawn(s.ListCached())) > 0 {
+		_ = s.node.agent.Spaces.OpenUsed(ctx) // a new lease can be in another space; the comparisons report a failure
+		if len(s.Books.Ledger.ListWithLeases(s.name)) > 0 || len(s.adopter.listWithdrawn(s.ListCached())) > 0 {
 			s.adopter.requestComparison()
 		}
 	}

@@ -5,6 +5,7 @@ package recovery
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/internal/ledger"
@@ -18,7 +19,8 @@ import (
 )
 
 // This file ends the records that rest on nothing but an annotation, once that is corrected. A pool's activation cannot
-// tell a forged address from one on a network that Multus adds to all pods.
+// tell a forged address from one on a network that Multus adds to all pods. The pod's author can edit the annotation, so
+// the kernel must confirm it. The kernel alone is no proof either, because a driver in user space has no link.
 
 // isUnasked reports whether o is a secondary interface of the pod, which asks neither for it nor for its network.
 func isUnasked(pod kube.PodState, o block.Owner) bool {
@@ -26,13 +28,24 @@ func isUnasked(pod kube.PodState, o block.Owner) bool {
 	return pod.Is(o.PodUID) && cmp.Or(o.IfName, podstatus.FirstInterface) != podstatus.FirstInterface && !slices.ContainsFunc(pod.Networks, isIt)
 }
 
-// hasWithdrawn reports whether the pod lists its networks without the interface of h. A missing annotation says nothing,
-// and one with another address may come from a backup.
+// hasWithdrawn reports whether the pod neither asks for the interface of h, nor reports its address.
 func hasWithdrawn(pod kube.PodState, h ipam.Holding) bool {
-	isListed := slices.ContainsFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool {
-		return r.Addr == h.Addr || r.Interface == h.Active.IfName || r.Interface == ""
-	})
-	return pod.HasNetworkStatus && !isListed && isUnasked(pod, h.Active)
+	return isUnasked(pod, h.Active) && !slices.ContainsFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
+}
+
+// isSeenWithout reports whether the kernel shows the pod's network namespace, and no secondary interface with addr.
+func (a *adopter) isSeenWithout(pod kube.PodState, addr netip.Addr) bool {
+	if len(pod.IPs) == 0 {
+		return false
+	}
+	addrs, err := a.ListAddressesBeside(pod.IPs[0])
+	if err != nil || len(addrs) == 0 {
+		return false
+	}
+	if slices.Contains(pod.IPs, addr) { // eth0 has it once, in another address space
+		addrs = addrs[slices.Index(addrs, addr)+1:]
+	}
+	return !slices.Contains(addrs, addr)
 }
 
 // listWithdrawn returns the records whose only ground was a report that their pod no longer makes.
@@ -42,7 +55,10 @@ func (a *adopter) listWithdrawn(held []ipam.Holding) (withdrawn []ipam.Holding) 
 			return a.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == a.name && e.IsUnasked == isUnasked })
 		}
 		restsOnReport := rebuilt.Is(h.Slot) && !hasEntry(false) && (h.Active.ContainerID == "" || hasEntry(true))
-		if restsOnReport && len(a.Host.SelectPods(func(p kube.PodState) bool { return hasWithdrawn(p, h) })) > 0 {
+		if !restsOnReport {
+			continue
+		}
+		if pods := a.Host.SelectPods(func(p kube.PodState) bool { return hasWithdrawn(p, h) }); len(pods) > 0 && a.isSeenWithout(pods[0], h.Addr) {
 			withdrawn = append(withdrawn, h)
 		}
 	}
