@@ -99,6 +99,8 @@ type PodState struct {
 	LacksSandbox bool
 	// HasSandbox says that the kubelet reports one. An old kubelet reports neither.
 	HasSandbox bool
+	// HasNetworkStatus says that Multus has reported the pod's networks, and that Secondary has all their addresses.
+	HasNetworkStatus bool
 	// LacksNetwork says that the pod asks Multus for a network that it does not report.
 	LacksNetwork bool
 }
@@ -123,7 +125,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 		}
 	}
 	report := podstatus.Read(p)
-	s.IPs = report.IPs
+	s.IPs, s.HasNetworkStatus = report.IPs, p.Annotations[multus.StatusKey] != "" && !report.HasUnreadable
 	for _, a := range report.Annotated {
 		// Multus reports a new sandbox before the kubelet does, so the address counts. But a record of the first interface
 		// is trusted like the status, and an annotation can be forged.

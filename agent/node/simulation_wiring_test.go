@@ -112,6 +112,8 @@ type lease struct {
 	recordedFor string
 	// keeper is the interface of such a launcher.
 	keeper *use
+	// holder is the interface of the guest's last launcher that has had the address itself.
+	holder *use
 }
 
 // hasLease reports whether the guest has a lease.
@@ -119,10 +121,11 @@ func (w *world) hasLease() bool {
 	return w.judge.lease.vmiUID != "" && w.judge.lease.vmiUID == w.objects.vm.instance.UID
 }
 
-// isLeaseRemembered reports whether a node must remember the lease, because such a launcher has run there since its boot.
+// isLeaseRemembered reports whether a node must remember the lease, because its keeper or its holder has run there since its boot.
 func (w *world) isLeaseRemembered() bool {
 	l := w.judge.lease
-	return w.hasLease() && l.keeper != nil && !l.keeper.isForfeit && l.keeper.at != l.at && l.keeper.sandbox.created.After(l.keeper.sandbox.node.bootedAt)
+	remembers := func(u *use) bool { return u != nil && !u.isForfeit && u.sandbox.created.After(u.sandbox.node.bootedAt) }
+	return w.hasLease() && (remembers(l.holder) || (remembers(l.keeper) && l.keeper.at != l.at))
 }
 
 // isLeaseInLedger reports whether the entry of a running launcher must remember the lease.
@@ -147,6 +150,9 @@ func (w *world) noteGuestIn(p pod) {
 		}
 		if !w.hasLease() {
 			l.lease = lease{at: u.at, vmiUID: p.launcher.VMIUID}
+		}
+		if u.at == l.lease.at {
+			l.lease.holder = u
 		}
 		if l.lease.recordedFor == p.uid && l.lastLoss.Before(p.created) {
 			l.lease.keeper = u

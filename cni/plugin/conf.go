@@ -53,6 +53,7 @@ type Conf struct {
 	copiesDeviceRoutes bool // the main plugin copies the routes of its device
 
 	gatewayLink string // the link on which the bridge plugin sets the gateway; "": none
+	hostLink    string // the link of the host to which the interface is attached; "": unknown
 
 	names []string // all different values of the key "name"; Name is the last
 	podRequest

@@ -23,15 +23,19 @@ func (c *Conf) noteMainPlugin(n netconf) {
 	c.Segment = c.Type != "ptp" && !isRoutedIPVLAN
 	c.addsDefaultRoute = isBridge && isTrue(n.IsDefaultGateway)
 	c.copiesDeviceRoutes = c.Type == "host-device" && isTrue(n.UseInterfaceNetwork)
+	if isBridge {
+		c.hostLink = cmp.Or(lenientString(n.Bridge), "cni0")
+	} else if slices.Contains([]string{"macvlan", "ipvlan", "vlan"}, c.Type) && !isTrue(n.LinkInContainer) {
+		c.hostLink = lenientString(n.Master)
+	}
 	if isBridgeWithGateway {
-		c.gatewayLink = gatewayLinkOf(n)
+		c.gatewayLink = gatewayLinkOf(c.hostLink, n)
 	}
 }
 
 // gatewayLinkOf returns the name of the link on which the bridge plugin sets the gateway. That is the bridge, or
 // with a VLAN a veth that leads to the bridge.
-func gatewayLinkOf(n netconf) string {
-	bridge := cmp.Or(lenientString(n.Bridge), "cni0")
+func gatewayLinkOf(bridge string, n netconf) string {
 	var vlan int
 	_ = json.Unmarshal(n.VLAN, &vlan) // The bridge plugin reports an invalid value.
 	if vlan == 0 {

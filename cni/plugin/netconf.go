@@ -44,6 +44,8 @@ type netconf struct {
 	IsGateway           json.RawMessage `json:"isGateway"`
 	IsDefaultGateway    json.RawMessage `json:"isDefaultGateway"`
 	Bridge              json.RawMessage `json:"bridge"`
+	Master              json.RawMessage `json:"master"`
+	LinkInContainer     json.RawMessage `json:"linkInContainer"`
 	VLAN                json.RawMessage `json:"vlan"`
 	Mode                json.RawMessage `json:"mode"`
 	UseInterfaceNetwork json.RawMessage `json:"useInterfaceNetwork"`

@@ -110,19 +110,22 @@ func TestConf(t *testing.T) {
 		"ptp needs a gateway": {strings.Replace(conf(""), "macvlan", "ptp", 1), func(c *Conf) { c.Type, c.NeedGateway, c.Segment = "ptp", true, false }},
 		"a bridge that is gateway needs one": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":true`, 1),
-			func(c *Conf) { c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "cni0" },
+			func(c *Conf) { c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "cni0"; c.hostLink = "cni0" },
 		},
 		"a bridge that is default gateway needs one": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isDefaultGateway":true`, 1),
-			func(c *Conf) { c.Type, c.NeedGateway, c.addsDefaultRoute, c.gatewayLink = "bridge", true, true, "cni0" },
+			func(c *Conf) {
+				c.Type, c.NeedGateway, c.addsDefaultRoute, c.gatewayLink = "bridge", true, true, "cni0"
+				c.hostLink = "cni0"
+			},
 		},
 		"the gateway of a VLAN is on a link of its own": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":true,"bridge":"br1","vlan":7`, 1),
-			func(c *Conf) { c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "br1.7" },
+			func(c *Conf) { c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "br1.7"; c.hostLink = "br1" },
 		},
 		"a plain bridge needs none": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":false,"isDefaultGateway":"maybe"`, 1),
-			func(c *Conf) { c.Type = "bridge" },
+			func(c *Conf) { c.Type, c.hostLink = "bridge", "cni0" },
 		},
 		"isGateway of another plugin": {strings.Replace(conf(""), `"macvlan"`, `"macvlan","isGateway":true`, 1), func(*Conf) {}},
 	} {

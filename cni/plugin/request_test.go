@@ -76,7 +76,7 @@ func TestAddRequest(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(c.want, got, byValue); diff != "" {
+			if diff := cmp.Diff(c.want, got, byValue, ignoreWiring); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

@@ -92,7 +92,7 @@ func TestRangesChoosePools(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(c.want, got, byValue); diff != "" {
+			if diff := cmp.Diff(c.want, got, byValue, ignoreWiring); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -34,6 +35,7 @@ type Entry struct {
 	VMIUID    string    `json:"vmiUID,omitempty"`
 	Addresses []Address `json:"addresses"`
 	Leases    []Lease   `json:"leases,omitempty"`
+	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
 	// IsGuess says that the entry comes from a record which was made from the pod's report. Its network and its address
 	// space may be wrong, and it displaces nobody.
 	IsGuess bool `json:"guess,omitempty"`
@@ -51,11 +53,22 @@ type Address struct {
 	Seq      uint64     `json:"seq"`
 }
 
+// Wiring says how the ADD has connected an interface.
+type Wiring struct {
+	Plugin string `json:"plugin,omitempty"`
+	// Link is the link of the host, if the configuration names one. A link that is created again has another index.
+	Link          string `json:"link,omitempty"`
+	LinkIndex     int    `json:"linkIndex,omitempty"`
+	IsSegment     bool   `json:"segment,omitempty"`
+	ImpliesRoutes bool   `json:"impliesRoutes,omitempty"`
+}
+
 // Lease is an address that an earlier launcher of the same instance has had on the interface. The guest may still use it.
 type Lease struct {
 	Addr    netip.Addr `json:"addr"`
 	Space   string     `json:"addressSpace,omitempty"`
 	Network string     `json:"network"`
+	Seq     uint64     `json:"seq"` // as in Address
 }
 
 // EntryOf returns an entry without addresses for a sandbox.
@@ -85,6 +98,16 @@ func (e Entry) Has(addr netip.Addr) bool {
 // WithLeases returns e with those of the leases that are not its own addresses.
 func (e Entry) WithLeases(leases []Lease) Entry {
 	e.Leases = slices.DeleteFunc(slices.Clone(leases), func(l Lease) bool { return l.Space == e.Space && e.Has(l.Addr) })
+	return e
+}
+
+// asParted returns an entry after its end. The guest of a launcher may take its addresses along to another network.
+func (e Entry) asParted() Entry {
+	if isOnSecondNetwork := e.IfName != guest.FirstLink || e.Wiring.Link != ""; e.VM != "" && !e.IsGuess && isOnSecondNetwork {
+		for _, a := range e.Addresses {
+			e.Leases = append(slices.Clip(e.Leases), Lease{Addr: a.Addr, Space: e.Space, Network: e.Network, Seq: a.Seq})
+		}
+	}
 	return e
 }
 

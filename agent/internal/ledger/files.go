@@ -75,7 +75,7 @@ func (l *Ledger) readFiles() (entries []Entry, parted map[Key]Entry, err error) 
 		path := filepath.Join(l.dir, file.Name())
 		switch e, err := l.readFile(file); {
 		case err == nil && strings.HasSuffix(path, partedSuffix):
-			parted[e.Key] = e
+			parted[e.Key] = e.asParted()
 		case err == nil:
 			entries = append(entries, e)
 		case !errors.Is(err, errDamaged):

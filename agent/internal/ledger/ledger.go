@@ -188,6 +188,23 @@ func (l *Ledger) ListWithLeases(space string) []Entry {
 	return found
 }
 
+// AddLeases adds the leases that an entry lacks, if it exists.
+func (l *Ledger) AddLeases(k Key, leases []Lease) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	e := l.entries[k]
+	if e == nil {
+		return nil
+	}
+	added := slices.DeleteFunc(e.WithLeases(leases).Leases, func(lease Lease) bool {
+		return slices.ContainsFunc(e.Leases, func(known Lease) bool { return known.Addr == lease.Addr && known.Space == lease.Space })
+	})
+	if len(added) == 0 {
+		return nil
+	}
+	return l.write(e.WithLeases(slices.Concat(e.Leases, added)))
+}
+
 // EndLeases removes the leases of an entry, also after its end.
 func (l *Ledger) EndLeases(k Key) error {
 	l.mu.Lock()
@@ -224,8 +241,8 @@ func (l *Ledger) end(matches func(Entry) bool) error {
 		if !matches(*e) {
 			continue
 		}
-		if len(e.Leases) > 0 {
-			l.parted[k] = *e
+		if parted := e.asParted(); len(parted.Leases) > 0 {
+			l.parted[k] = parted
 			l.keepAsParted(k)
 		}
 		if err := l.removeFile(k.fileName()); err != nil {

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/internal/hostlink"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
@@ -80,15 +81,22 @@ func (c Cluster) Inform(ctx context.Context, r agentapi.AddRequest) (direct.Info
 			return direct.Informed{AddRequest: r}, err
 		}
 	}
-	c.Supervise = c.supervise
+	w := ledger.Wiring{Plugin: r.MainPlugin, Link: r.HostLink, IsSegment: r.Segment, ImpliesRoutes: r.ImpliesRoutes}
+	if w.Link != "" {
+		w.LinkIndex = hostlink.FindIndex(w.Link)
+	}
+	c.Supervise = func(pod kube.Meta, keeper block.Keeper, serve attachFunc) attachFunc {
+		return c.supervise(pod, keeper, w, serve)
+	}
 	return c.Surroundings.Inform(ctx, r)
 }
 
 // supervise wraps serve, so that an ADD returns only addresses that its entry has, and nobody else's. If the entry
 // cannot be written, the ADD fails, and the runtime's DEL releases the addresses.
-func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, serve attachFunc) attachFunc {
+func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, w ledger.Wiring, serve attachFunc) attachFunc {
 	return func(ctx context.Context, r ipam.AttachRequest) (none ipam.Assigned, _ error) {
 		e := newEntry(b.Space, r.Owner, keeper, pod.Launcher)
+		e.Wiring = w
 		who := &applicant{entry: e, static: r.Addrs}
 		ctx = context.WithValue(ctx, applicantKey{}, who)
 		if err := b.checkNotLate(ctx, e); err != nil {

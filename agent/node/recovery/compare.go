@@ -96,7 +96,7 @@ type spaceView interface {
 	listOwnUses(context.Context, []kube.PodState) ([]usage.Use, error)
 	ListCached() []ipam.Holding
 	repairAffinities(context.Context) error
-	readGracePeriod(context.Context) (time.Duration, error)
+	readConfig(context.Context) (datastore.Config, error)
 }
 
 func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.Logger) *adopter {

@@ -194,10 +194,12 @@ func (f fake) listCachedBlocks(cidr netip.Prefix) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(f.to.cachedBlocks), func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }
 
-func (f fake) waitSynced(context.Context) error                     { return f.to.errs["waitSynced"] }
-func (fake) ListCached() []ipam.Holding                             { return nil }
-func (fake) repairAffinities(context.Context) error                 { return nil }
-func (fake) readGracePeriod(context.Context) (time.Duration, error) { return time.Hour, nil }
+func (f fake) waitSynced(context.Context) error     { return f.to.errs["waitSynced"] }
+func (fake) ListCached() []ipam.Holding             { return nil }
+func (fake) repairAffinities(context.Context) error { return nil }
+func (fake) readConfig(context.Context) (datastore.Config, error) {
+	return datastore.Config{LeakGracePeriod: time.Hour}, nil
+}
 
 var discard = slog.New(slog.DiscardHandler)
 
@@ -283,7 +285,7 @@ func (s testSpace) add(o block.Owner, addrs ...netip.Addr) error {
 	if len(addrs) == 0 {
 		r.Num4 = 1
 	}
-	_, err := s.Books.supervise(kube.Meta{}, "", s.IPAM.Attach)(s.t.Context(), r)
+	_, err := s.Books.supervise(kube.Meta{}, "", ledger.Wiring{}, s.IPAM.Attach)(s.t.Context(), r)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -54,11 +55,59 @@ func (f LeaseFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (l
 		}
 		for _, h := range held {
 			if !run.HasGivenUp(h.Active) {
-				leases = append(leases, ledger.Lease{Addr: h.Addr, Space: space, Network: h.Active.Network})
+				leases = append(leases, ledger.Lease{Addr: h.Addr, Space: space, Network: h.Active.Network, Seq: h.Seq})
 			}
 		}
 	}
 	return leases, nil
+}
+
+// learnLeases repeats the search of each launcher's ADD, at which a record may have been lost. It is called each minute, and
+// counts these calls by entry. Each search is a list, so the pauses double.
+func (s *Space) learnLeases(ctx context.Context, before map[ledger.Key]uint) (minutes map[ledger.Key]uint) {
+	minutes = map[ledger.Key]uint{}
+	for _, e := range s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && e.VM != "" }) {
+		if minutes[e.Key] = before[e.Key] + 1; bits.OnesCount(minutes[e.Key]) > 1 {
+			continue
+		}
+		if err := s.adopter.addLeases(ctx, e); err != nil {
+			s.log.DebugContext(ctx, "the earlier IP addresses of a VM are not known yet", "err", err)
+			minutes[e.Key]--
+		}
+	}
+	return minutes
+}
+
+func (a *adopter) addLeases(ctx context.Context, e ledger.Entry) error {
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
+	defer cancel()
+	leases, err := a.leaseFinder().find(ctx, e, findPod(a.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) }).Meta)
+	if len(e.WithLeases(leases).Leases) == 0 {
+		return err
+	}
+	leave, err := a.Requests.LockHost(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return a.Ledger.AddLeases(e.Key, leases)
+}
+
+// isHandedOver reports whether all leases of an ended entry are its own addresses, and need it no more: the next launcher has
+// them, or they do not outlive a launcher.
+func (a *adopter) isHandedOver(ctx context.Context, e ledger.Entry) bool {
+	if e.Space != a.name || len(e.WithLeases(e.Leases).Leases) > 0 {
+		return false
+	}
+	config, err := a.space.readConfig(ctx)
+	if err == nil && !config.KubeVirtVMAddressPersistence && e.Claim == "" {
+		return true
+	}
+	return !slices.ContainsFunc(e.Leases, func(lease ledger.Lease) bool {
+		record, _ := a.ipam.AssignmentAttributes(ctx, lease.Addr) // recordLease reports the error
+		isOfNext := func(o block.Owner) bool { return o.VMIUID == e.VMIUID && o.PodUID != e.PodUID }
+		return record.Seq <= lease.Seq || !slices.ContainsFunc(record.Sandboxes(), isOfNext)
+	})
 }
 
 func (a *adopter) recordLeases(ctx context.Context) (errs error) {
@@ -67,6 +116,10 @@ func (a *adopter) recordLeases(ctx context.Context) (errs error) {
 	a.mu.Unlock()
 	var conflicting []usage.Use
 	for _, e := range a.Ledger.ListWithLeases(a.name) {
+		if a.isHandedOver(ctx, e) {
+			errs = errors.Join(errs, a.Ledger.EndLeases(e.Key))
+			continue
+		}
 		for _, lease := range e.Leases {
 			if lease.Space != a.name {
 				continue
@@ -112,7 +165,7 @@ func (a *adopter) recordLease(ctx context.Context, e ledger.Entry, lease ledger.
 	switch {
 	case record.State != block.Allocated || record.IsForeign():
 		err = a.book(ctx, b)
-	case record.Outlives() && len(record.Sandboxes()) == 0: // from a backup
+	case record.Outlives() && len(record.Sandboxes()) == 0 && record.Seq <= lease.Seq: // from a backup
 		err = a.setOwner(ctx, lease.Addr, record.Slot, replaceWith(b))
 	case slices.Contains(vmi.Pods, record.Active.PodUID): // the agent of that launcher hands it to the VM
 		return nil

@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"math"
 	"testing"
 
 	"github.com/allod/allod/agent/internal/ledger"
@@ -16,6 +17,7 @@ import (
 
 func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 	vm := block.Owner{Network: "old", IfName: "pod1", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
+	stopped := with(vm, func(o *block.Owner) { o.VM, o.VMIUID = "other", "other" })
 	keepFor := func(s testSpace, o block.Owner) {
 		b := ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(o)[0], Owner: o}
 		must(s.t, s.operator.Book(s.t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{b})...)
@@ -26,7 +28,19 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 		isBack, isLeased bool
 	}{
 		{"the guest runs", func(testSpace) {}, true, true},
-		{"a backup has it for a stopped VM", func(s testSpace) { keepFor(s, with(vm, func(o *block.Owner) { o.VMIUID = "earlier" })) }, true, true},
+		{"another VM has got it, and stopped", func(s testSpace) { keepFor(s, stopped) }, false, true},
+		{"a backup has it for a stopped VM", func(s testSpace) {
+			keepFor(s, stopped)
+			e := s.Books.Ledger.ListWithLeases("")[0]
+			must(s.t, s.Books.Ledger.Put(e.WithLeases([]ledger.Lease{{Addr: addr2, Network: "old", Seq: math.MaxUint64}})))
+		}, true, true},
+		{"it was lost at the ADD", func(s testSpace) {
+			keepFor(s, vm)
+			must(s.t, s.Books.Ledger.EndLeases(s.Books.Ledger.ListWithLeases("")[0].Key))
+			s.pods = []kube.PodState{{Meta: kube.Meta{UID: "u1", Launcher: &vmipam.Launcher{MigrationUID: "m1"}}}}
+			s.learnLeases(s.t.Context(), nil)
+			must(s.t, s.deleteBlock())
+		}, true, true},
 		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
 		{"the guest has migrated on", func(s testSpace) {
 			must(s.t, s.Books.endEntries(agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}))
@@ -44,7 +58,7 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 			r.Host.Name, r.Use, r.Num4, r.Owner = "node-a", pool.UseWorkload, 1, with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "pod1" })
 			target := kube.Meta{Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
 			must(t, s.compare())
-			_, err := s.Books.supervise(target, "", s.IPAM.Attach)(t.Context(), r)
+			_, err := s.Books.supervise(target, "", ledger.Wiring{}, s.IPAM.Attach)(t.Context(), r)
 			must(t, err, s.deleteBlock())
 			tt.change(s)
 			must(t, s.compare())
@@ -88,6 +102,21 @@ func TestLeasesAreFoundInOtherSpacesButNotOnThePodNetwork(t *testing.T) {
 	for space, isTaken := range map[string]bool{"": true, "blue": false} {
 		if err := s.Books.Ledger.CheckFree(ledger.EntryOf(space, sandboxOwner("u2")), addr2); (err != nil) != isTaken {
 			t.Errorf("in the space %q: %v", space, err)
+		}
+	}
+}
+
+func TestEndedLauncherKeepsItsAddressUntilTheNextHasIt(t *testing.T) {
+	for _, hasNext := range []bool{false, true} {
+		s := newSpace(t)
+		s.vmi = vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"pod1"}}
+		e := with(entryOf("u1", addr2.String()), func(e *ledger.Entry) { e.IfName, e.VM, e.VMIUID = "pod1", "db", "vmi" })
+		if next := with(sandboxOwner("u2"), func(o *block.Owner) { o.VM, o.VMUID, o.VMIUID = "db", "vm", "vmi" }); hasNext {
+			must(t, s.book(addr2, block.Slot{Type: block.VM, Handle: vmipam.Handles(next)[0], Active: next}))
+		}
+		must(t, s.Books.Ledger.Put(e), s.Books.endEntries(agentapi.Attachment(e.Attachment())), s.compare())
+		if got, kept := s.readRecord(addr2), s.Books.Ledger.ListWithLeases(""); !got.OfVM() || (len(kept) == 0) != hasNext {
+			t.Errorf("next launcher %t: the record is %+v, and the ledger keeps %v", hasNext, got, kept)
 		}
 	}
 }

@@ -118,7 +118,8 @@ func reportsOthers(pod kube.PodState, e ledger.Entry) bool {
 // operator has declared dead. The collector measures that for a recorded address, and its release ends the entry.
 func (a *adopter) hasExpired(ctx context.Context, e ledger.Entry) bool {
 	fate, errFate := a.Cluster.Fate(ctx, e.Owner(a.Node))
-	grace, errGrace := a.space.readGracePeriod(ctx)
+	config, errGrace := a.space.readConfig(ctx)
+	grace := config.LeakGracePeriod
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if errFate != nil || errGrace != nil || fate != vmipam.Ending {

@@ -92,12 +92,14 @@ func (s *Space) Run(ctx context.Context) error {
 
 // compareEachMinute starts comparisons for what changes no block of this node: the loss of a lease, and a corrected annotation.
 func (s *Space) compareEachMinute(ctx context.Context) error {
+	var minutes map[ledger.Key]uint
 	for {
 		select {
 		case <-time.After(beat.UntilNext(time.Minute)):
 		case <-ctx.Done():
 			return nil
 		}
+		minutes = s.learnLeases(ctx, minutes)
 		_ = s.node.agent.Spaces.OpenUsed(ctx) // a new lease can be in another space; the comparisons report a failure
 		if len(s.Books.Ledger.ListWithLeases(s.name)) > 0 || len(s.adopter.listWithdrawn(s.ListCached())) > 0 {
 			s.adopter.requestComparison()
@@ -296,12 +298,12 @@ func (s *Space) ListCached() (held []ipam.Holding) {
 	return held
 }
 
-func (s *Space) readGracePeriod(ctx context.Context) (time.Duration, error) {
+func (s *Space) readConfig(ctx context.Context) (datastore.Config, error) {
 	configs, err := s.Cache.Store().Config.List(ctx, datastore.Query{MayBeStale: true})
 	if len(configs) == 0 {
-		return datastore.ConfigDefaults().LeakGracePeriod, err
+		return datastore.ConfigDefaults(), err
 	}
-	return configs[0].Value.LeakGracePeriod, err
+	return configs[0].Value, err
 }
 
 // listCachedBlocks returns one address of each cached block in the range.

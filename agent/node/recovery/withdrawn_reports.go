@@ -28,9 +28,13 @@ func isUnasked(pod kube.PodState, o block.Owner) bool {
 	return pod.Is(o.PodUID) && cmp.Or(o.IfName, podstatus.FirstInterface) != podstatus.FirstInterface && !slices.ContainsFunc(pod.Networks, isIt)
 }
 
-// hasWithdrawn reports whether the pod neither asks for the interface of h, nor reports its address.
+// hasWithdrawn reports whether the pod lists its networks without the interface of h. A missing annotation says nothing,
+// and one with another address may come from a backup.
 func hasWithdrawn(pod kube.PodState, h ipam.Holding) bool {
-	return isUnasked(pod, h.Active) && !slices.ContainsFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr })
+	isListed := slices.ContainsFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool {
+		return r.Addr == h.Addr || r.Interface == h.Active.IfName || r.Interface == ""
+	})
+	return pod.HasNetworkStatus && !isListed && isUnasked(pod, h.Active)
 }
 
 // isSeenWithout reports whether the kernel shows the pod's network namespace, and no secondary interface with addr.

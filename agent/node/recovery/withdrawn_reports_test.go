@@ -28,6 +28,8 @@ func TestRecordOfAnUnaskedInterfaceEndsWithItsReport(t *testing.T) {
 		{"its namespace is not seen", "", true, func(s testSpace) { withdraw(s); s.inNamespace = nil }, "u1", "u1?"},
 		{"the kernel refuses", "", true, func(s testSpace) { withdraw(s); s.errs["ListAddressesBeside"] = os.ErrPermission }, "u1", "u1?"},
 		{"the pod reports no IP yet", "", true, func(s testSpace) { withdraw(s); s.pods[0].IPs = nil }, "u1", "u1?"},
+		{"a backup has another address", "", true, func(s testSpace) { s.pods[0].Secondary[0].Addr = addr3 }, "u1", "u1?"},
+		{"the annotation is gone", "", true, func(s testSpace) { withdraw(s); s.pods[0].HasNetworkStatus = false }, "u1", "u1?"},
 		{"only the watch lacks it", "", true, func(s testSpace) { s.livePods = append(s.livePods, s.pods...); withdraw(s) }, "u1", "u1?"},
 		{"the pod asks for the interface", "other", false, withdraw, "unnamed", ""},
 		{"the pod asks for the network", "lan@data", false, withdraw, "unnamed", ""},
@@ -36,7 +38,7 @@ func TestRecordOfAnUnaskedInterfaceEndsWithItsReport(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSpace(t)
 			s.pods = []kube.PodState{adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-				p.Networks, s.inNamespace = selection.Parse(tt.networks, "shop"), p.IPs
+				p.Networks, p.HasNetworkStatus, s.inNamespace = selection.Parse(tt.networks, "shop"), true, p.IPs
 				p.Secondary = []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net1", Definition: "lan"}}
 			})}
 			if tt.hasRuntime {

@@ -91,6 +91,11 @@ type AddRequest struct {
 	// Probe, unless nil, says that the plugin probes the addresses. An older agent ignores this field, and sends
 	// no AddReply.Probe.
 	Probe *ProbeReport `json:"probe,omitempty"`
+	// MainPlugin is the type of the plugin that calls Allod, and HostLink the link of the host that its configuration names.
+	// ImpliesRoutes says that it has no ipam.routes, and so gives a default route. The three only serve the node's report.
+	MainPlugin    string `json:"mainPlugin,omitempty"`
+	HostLink      string `json:"hostLink,omitempty"`
+	ImpliesRoutes bool   `json:"impliesRoutes,omitempty"`
 }
 
 // CheckGateways returns an error if a requested gateway is not the gateway of any address in
