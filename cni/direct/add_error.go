@@ -7,24 +7,49 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam"
 )
 
 // explainAddError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
 // last, because an Event may be cut off, and a container's ID alone has 64 characters.
 func (s *Service) explainAddError(r Informed, err error) error {
+	var tag string
 	if s.Cluster != nil {
-		if len(r.Addrs) > 0 && errors.Is(err, ipam.ErrAddressInUse) {
-			err = fmt.Errorf("%w; ask for another address, or wait until its owner releases it", err)
-		}
-		err = clusterError{err}
+		tag, err = findCause(r, err).Tag(), clusterError{err}
 	}
 	if r.By == "" {
-		return Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
+		return Coded(fmt.Errorf("%w (ADD %s)%s", err, r.Attachment, tag))
 	}
-	return Coded(fmt.Errorf("%w (requested by %s; ADD %s)", err, r.By, r.Attachment))
+	return Coded(fmt.Errorf("%w (requested by %s; ADD %s)%s", err, r.By, r.Attachment, tag))
+}
+
+// findCause returns the cause of a failed ADD, for the operator's commands.
+func findCause(r Informed, err error) refusal.Cause {
+	if known, ok := refusal.Find(err); ok {
+		return known
+	}
+	var addrs, pools []string
+	for _, addr := range r.Addrs {
+		addrs = append(addrs, addr.String())
+	}
+	switch full, isFull := errors.AsType[*ipam.ExhaustedError](err); {
+	case isFull && !errors.Is(err, ipam.ErrBlockLimit) && !errors.Is(err, ipam.ErrStrictAffinity):
+		for _, p := range full.Pools {
+			pools = append(pools, p.Name)
+		}
+		return refusal.Cause{Code: refusal.PoolFull, Subjects: pools}
+	case errors.Is(err, ipam.ErrNoPool):
+		return refusal.Cause{Code: refusal.NoEligiblePool, Subjects: slices.Concat(addrs, r.Pools4, r.Pools6)}
+	case errors.Is(err, ipam.ErrAddressCooling):
+		return refusal.Cause{Code: refusal.AddressCooling, Subjects: addrs}
+	case errors.Is(err, ipam.ErrNotInPool), errors.Is(err, ipam.ErrReserved):
+		return refusal.Cause{Code: refusal.AddressNotAllowed, Subjects: addrs}
+	}
+	return refusal.Cause{Code: refusal.Other}
 }
 
 // clusterError words an error of the library for the Event of a pod.

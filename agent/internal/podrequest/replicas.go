@@ -3,8 +3,6 @@
 package podrequest
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/ipam"
 )
 
 // parseFor is parse for the pod with this name. The addresses that replicaIPs has for it become its static ones.
@@ -32,15 +29,4 @@ func (s sources) parseFor(name string, pod kube.Meta) (annotationValues, error) 
 	}
 	values.addrs = asked[netip.Addr]{list: addrs, by: listed.by}
 	return values, nil
-}
-
-// adviseReplicaIPs wraps the ADD of a replica that asks for the same addresses as all others.
-func adviseReplicaIPs(serve attach) attach {
-	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-		got, err := serve(ctx, r)
-		if errors.Is(err, ipam.ErrAddressInUse) {
-			err = fmt.Errorf("%w; if that is another replica, replace ipAddrs with %s, which gives each its own IP", err, annotation.ReplicaIPsKey)
-		}
-		return got, err
-	}
 }

@@ -37,6 +37,11 @@ func (c besideCluster) Pod(context.Context, string, string, string) (kube.Meta, 
 	return c.pod, nil
 }
 
+func (c besideCluster) ReadPod(_ context.Context, namespace, name string) (kube.PodState, error) {
+	c.pod.UID = name
+	return kube.PodState{Namespace: namespace, Name: name, Meta: c.pod}, nil
+}
+
 func (besideCluster) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
 	switch n.Name {
 	case "sriov":
@@ -153,7 +158,7 @@ func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := ipam.AttachRequest{Addrs: got.Addrs}
-		r.Host.Name, r.Owner = "n1", block.Owner{Network: "a", ContainerID: name, IfName: "eth0"}
+		r.Host.Name, r.Owner = "n1", block.Owner{Network: "a", ContainerID: name, IfName: "eth0", Namespace: "shop", Pod: name, PodUID: name}
 		if _, err := got.Attach(t.Context(), r); strings.Contains(fmt.Sprint(err), annotation.ReplicaIPsKey) != (i == 1) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -75,8 +75,8 @@ func (s Surroundings) mayDisplace(ctx context.Context, other block.Owner) error 
 	if err != nil {
 		return err
 	}
-	if obstacle := fate.Obstacle(other); obstacle != "" {
-		return fmt.Errorf("%w: %s", errStillUsed, obstacle)
+	if fate.Obstacle(other) != "" {
+		return withFate(errStillUsed, fate, other)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
@@ -39,6 +40,7 @@ type Facts interface {
 // LiveReader reads objects that no cache may answer for; kube.Reader implements it.
 type LiveReader interface {
 	vmipam.Cluster
+	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
 	NetworkConfig(context.Context, selection.Network) (string, error)
@@ -48,6 +50,7 @@ type LiveReader interface {
 type sandboxIPAM interface {
 	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
+	AssignmentAttributes(context.Context, netip.Addr) (ipam.Attributes, error)
 	StickyAddrs(ctx context.Context, h block.HandleID) ([]ipam.Holding, error)
 }
 
@@ -140,8 +143,8 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	if s.Supervise != nil {
 		informed.Attach = s.Supervise(pod, keeping.Keeper, informed.Attach)
 	}
-	if values.addrs.list != nil && values.replicaIPs.list == nil && isInStatefulSet(r.Pod.Name, pod) {
-		informed.Attach = adviseReplicaIPs(informed.Attach)
+	if len(request.Addrs) > 0 {
+		informed.Attach = s.explainInUse(pod, informed.Attach)
 	}
 	return informed, nil
 }
@@ -175,7 +178,7 @@ func (s Surroundings) readAnnotations(ctx context.Context, r agentapi.AddRequest
 }
 
 func badAnnotationError(p agentapi.Pod, err error) error {
-	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err)}
+	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err) + refusal.Cause{Code: refusal.BadAnnotation}.Tag()}
 }
 
 // ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Surroundings.Inform] would.

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podrequest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+)
+
+// This file finds out what ends the wait of a pod whose address has another owner.
+
+// explainInUse wraps the ADD of a pod with static addresses. If a read fails, the error stays without advice.
+func (s Surroundings) explainInUse(pod kube.Meta, serve attach) attach {
+	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+		got, err := serve(ctx, r)
+		if !errors.Is(err, ipam.ErrAddressInUse) {
+			return got, err
+		}
+		for _, addr := range r.Addrs {
+			record, _ := s.IPAM.AssignmentAttributes(ctx, addr)
+			o := record.Active
+			isOwn := pod.Is(o.PodUID) || (record.Retained() && o.PodName() == r.Owner.PodName())
+			if record.State != block.Allocated || record.IsForeign() || isOwn {
+				continue
+			}
+			c := contest{addr: addr, record: record.Slot, pod: kube.PodState{Namespace: r.Owner.Namespace, Name: r.Owner.Pod, Meta: pod}}
+			if s.readHolder(ctx, &c) == nil {
+				return got, c.explain(err)
+			}
+		}
+		return got, err
+	}
+}
+
+// contest is a request for an address that is allocated.
+type contest struct {
+	addr        netip.Addr
+	record      block.Slot
+	pod, holder kube.PodState // holder is zero unless a pod has the address, and exists
+	fate        vmipam.Fate   // of the holder
+}
+
+func (s Surroundings) readHolder(ctx context.Context, c *contest) error {
+	o := c.record.Active
+	if o.Pod == "" || o.Node == "" {
+		return nil
+	}
+	holder, err := s.Live.ReadPod(ctx, o.Namespace, o.Pod)
+	if err != nil {
+		return err
+	}
+	if holder.Is(o.PodUID) {
+		c.holder = holder
+	}
+	if c.holder.UID == "" || c.holder.Terminal {
+		c.fate, err = s.Live.Fate(ctx, o)
+	}
+	return err
+}
+
+func (c contest) explain(err error) error {
+	advise := func(code refusal.Code, subject, advice string) error {
+		return refusal.Wrap(fmt.Errorf("%w; %s", err, advice), code, subject)
+	}
+	o, addr := c.record.Active, c.addr.String()
+	isNeighbour := c.holder.Namespace == c.pod.Namespace
+	isReplica := isNeighbour && c.pod.Controller != "" && c.holder.Controller == c.pod.Controller
+	switch deployment := findDeployment(c.pod.Meta); {
+	case c.record.Outlives() && len(c.record.Sandboxes()) == 0:
+		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`"`)
+	case c.fate == vmipam.Ended:
+		return advise(refusal.OwnerEnding, o.Node, "that pod's node is gone or out of service, so the collector is about to release it")
+	case c.fate != vmipam.Alive:
+		return withFate(err, c.fate, o)
+	case c.holder.Deleting:
+		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
+	case isReplica && c.pod.Annotations[annotation.ReplicaIPsKey] == "":
+		return advise(refusal.ReplicasShareIP, addr, "that is another replica; only a StatefulSet with "+annotation.ReplicaIPsKey+" gives each its own IP")
+	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:
+		return advise(refusal.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")
+	}
+	return advise(refusal.AddressInUse, addr, "ask for another address, or remove its owner")
+}
+
+// withFate adds to err what keeps the address with the pod o.
+func withFate(err error, fate vmipam.Fate, o block.Owner) error {
+	err = fmt.Errorf("%w: %s", err, fate.Obstacle(o))
+	if code, ok := map[vmipam.Fate]refusal.Code{vmipam.Ending: refusal.OwnerEnding, vmipam.Silent: refusal.OwnerUnreachable}[fate]; ok {
+		return refusal.Wrap(err, code, o.Node)
+	}
+	return err
+}
+
+// findDeployment returns the Deployment of a pod, or "". It names its ReplicaSets after itself and the hash in their pods' label.
+func findDeployment(pod kube.Meta) string {
+	name, hasHash := strings.CutSuffix(pod.Controller.Name(), "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+	if !hasHash || pod.Controller.Kind() != "ReplicaSet.apps" {
+		return ""
+	}
+	return name
+}
