@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -184,7 +185,7 @@ func (d usageDescs) describe(out chan<- *prometheus.Desc) {
 
 func (d usageDescs) collect(out chan<- prometheus.Metric, u pool.Usage, hasOnlyBroadcastLeft bool, labels ...string) {
 	if hasOnlyBroadcastLeft {
-		u.Available = new(big.Int)
+		u = fullness.ReserveRest(u)
 	}
 	for desc, n := range map[*prometheus.Desc]*big.Int{
 		d.size: u.Capacity, d.allocated: u.Allocated, d.cooling: u.Cooling, d.reserved: u.Reserved, d.available: u.Available,

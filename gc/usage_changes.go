@@ -5,6 +5,8 @@ package gc
 import (
 	"math"
 	"net/netip"
+
+	"github.com/allod/allod/internal/fullness"
 )
 
 // usageChanges decides whether the addresses must be counted again soon. A pass looks at every
@@ -36,7 +38,7 @@ func (u *usageChanges) noteBlock(cidr netip.Prefix, before, after *blockRecord) 
 		}
 		// A released address may have to cool down, so it does not count as room.
 		p.left -= max(gained, 0)
-		if p.left <= 1 { // The last address may be the broadcast address, which no pod gets.
+		if p.left <= fullness.MostEnds { // The last addresses may be those that no pod gets.
 			u.isUrgent = true
 		}
 	}
@@ -52,8 +54,7 @@ func (u *usageChanges) noteSnapshot(s Snapshot) {
 		}
 		u.pools = append(u.pools, room)
 		// The end of a cooldown gives a full pool room again, and changes no block.
-		isFull := room.left == 0 || p.OnlyBroadcastLeft
-		if isFull && p.Usage.Cooling.Sign() > 0 {
+		if room.left <= fullness.MostEnds && p.Usage.Cooling.Sign() > 0 {
 			u.isUrgent = true
 		}
 	}

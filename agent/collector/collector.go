@@ -60,6 +60,7 @@ type Collector struct {
 	reserver    *reserver
 	janitor     *endpointJanitor
 	endpoints   *kube.Endpoints
+	segments    *segments
 	policies    *policyChecker
 }
 
@@ -85,7 +86,7 @@ func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, er
 			return nil, err
 		}
 	}
-	c.rights = kube.NewRights(cfg, requiredAccess(o), log)
+	c.rights = kube.NewRights(cfg, kube.SelectAccess(requiredAccess(o), o.WithoutPodNetwork), log)
 	cfg.Wrap(c.rights.Watch)
 	if c.election, err = newElection(cfg, o, log); err != nil {
 		return nil, err
@@ -158,6 +159,12 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		task: newTask(spacesPause), pools: pools.list, withBlocks: store.Store().Spaces.WithBlocks, report: c.report,
 		running: map[string]spaceRunner{},
 	}
+	own, err := apiclient.AllodREST(cfg)
+	if err != nil {
+		return err
+	}
+	c.segments = newSegments(own, c.spaces.hurry, c.log)
+	c.report.isOnSegment = c.segments.has
 	c.reserver = &reserver{
 		task: newTask(reserverPause), store: store.Store(), pools: pools.list, occupants: occupied, watchServices: serviceCIDRs.Watch,
 		serviceAddresses: c.services.Addresses, afterWrite: c.spaces.hurry, failed: c.report.warn, log: c.log,
@@ -289,10 +296,13 @@ func (c *Collector) collect(ctx context.Context) error {
 	c.metrics.Lead(true)
 	defer c.metrics.Lead(false)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, part := range []func(context.Context) error{
-		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses,
-		c.services.Run, c.serveServices, c.reserver.run, c.cleanEndpoints, c.policies.run,
-	} {
+	parts := []func(context.Context) error{
+		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.segments.run,
+	}
+	if !c.o.WithoutPodNetwork {
+		parts = append(parts, c.cleanEndpoints, c.policies.run)
+	}
+	for _, part := range parts {
 		g.Go(func() error { return part(ctx) })
 	}
 	if err := g.Wait(); !errors.Is(err, context.Canceled) && !errors.Is(err, errLeaseLost) {

@@ -117,7 +117,7 @@ func (c *Collector) awaitMachines(ctx context.Context) error {
 	if err := c.facts.WaitNodes(ctx); err != nil {
 		return err
 	}
-	if fault := c.endpoints.Fault(); apierrors.IsForbidden(fault) || apierrors.IsNotFound(fault) {
+	if fault := c.endpoints.Fault(); c.o.WithoutPodNetwork || apierrors.IsForbidden(fault) || apierrors.IsNotFound(fault) {
 		return nil
 	}
 	return c.endpoints.Wait(ctx)

@@ -68,11 +68,12 @@ type reporter struct {
 	write      func(ctx context.Context, name, uid string, want v1alpha1.IPPoolStatus) (was v1alpha1.IPPoolStatus, err error)
 	writeEvent func(ctx context.Context, p pool.Pool, kind, reason, message string) error
 	// occupied returns the addresses of the cluster's nodes and Services, or nil and an error.
-	occupied func(ctx context.Context) ([]pool.Occupied, error)
-	claims   *claimReporter // may be nil
-	overlaps overlapReporter
-	log      *slog.Logger
-	changed  wake.Signal // pending after a new Snapshot
+	occupied    func(ctx context.Context) ([]pool.Occupied, error)
+	isOnSegment func(poolName string) bool
+	claims      *claimReporter // may be nil
+	overlaps    overlapReporter
+	log         *slog.Logger
+	changed     wake.Signal // pending after a new Snapshot
 
 	mu        sync.Mutex
 	bySpace   map[string]gc.Snapshot
@@ -91,7 +92,7 @@ type releasedLeaks struct {
 
 func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
 	return &reporter{
-		Metrics: m, log: log, changed: wake.New(),
+		Metrics: m, log: log, changed: wake.New(), isOnSegment: func(string) bool { return false },
 		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
 		newClaims: map[string][]gc.ClaimUse{}, lastPass: map[string]time.Time{},
 	}

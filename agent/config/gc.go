@@ -29,14 +29,15 @@ const MaxReleaseWorkers = 100
 // GC has all settings of "allod-agent gc". Call AddFlags before the command line is parsed, and
 // Load after.
 type GC struct {
-	Kubeconfig     string // "": the cluster in which the collector's pod runs
-	LeaseName      string
-	LeaseNamespace string
-	Identity       string // of this replica; "": the host's name
-	APIRate        int    // calls a second
-	APIBurst       int
-	ReleaseWorkers int // 1 to MaxReleaseWorkers
-	PerNodeMetrics bool
+	Kubeconfig        string // "": the cluster in which the collector's pod runs
+	LeaseName         string
+	LeaseNamespace    string
+	Identity          string // of this replica; "": the host's name
+	APIRate           int    // calls a second
+	APIBurst          int
+	ReleaseWorkers    int // 1 to MaxReleaseWorkers
+	PerNodeMetrics    bool
+	WithoutPodNetwork bool
 	// The settings for Services of type LoadBalancer.
 	LoadBalancerClasses  Classes
 	LoadBalancerWithdraw bool
@@ -52,6 +53,7 @@ func (g *GC) settings() []setting {
 		{"lease-name", DefaultLeaseName, field[string]{&g.LeaseName, parseObjectName}, "name of the Lease for leader election"},
 		{"lease-namespace", DefaultLeaseNamespace, field[string]{&g.LeaseNamespace, parseNamespace}, "namespace of the Lease; the manifests set the namespace of the collector's pod"},
 		{"identity", "", field[string]{&g.Identity, parseString}, "name of this replica in the Lease, followed by a unique suffix; default: the hostname"},
+		withoutPodNetwork(&g.WithoutPodNetwork),
 		{"api-rate", "50", field[int]{&g.APIRate, parsePositive}, "maximum API requests per second, not counting leader election and permission checks; a leaked IP address takes up to two requests, and each node with leaks one more"},
 		{"api-burst", "100", field[int]{&g.APIBurst, parsePositive}, "maximum burst of API requests"},
 		{

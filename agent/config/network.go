@@ -25,7 +25,12 @@ type Network struct {
 	SysctlDir string
 	Resync    time.Duration
 	// ProbeInterval is the time between two rounds of probes. 0 turns them off.
-	ProbeInterval time.Duration
+	ProbeInterval     time.Duration
+	WithoutPodNetwork bool
+}
+
+func withoutPodNetwork(value *bool) setting {
+	return setting{"without-pod-network", "false", field[bool]{value, parseBool}, "do without the permissions and capabilities for tunnels, NAT and NetworkPolicies; the chart value podNetwork: false sets it"}
 }
 
 func (n *Network) settings() []setting {
@@ -38,6 +43,7 @@ func (n *Network) settings() []setting {
 		{"network-resync", "10s", field[time.Duration]{&n.Resync, parseResync}, "how often the agent checks and repairs its links, routes and rules, 100ms to 1h; large clusters multiply it by nodes/250, up to 10m"},
 		{"probe-interval", "10s", field[time.Duration]{&n.ProbeInterval, parseProbeInterval}, "time between two rounds of probes to up to 8 other nodes, 100ms to 1h; 0s turns the probes off"},
 		{"sysctl-dir", sysctlDir, field[string]{&n.SysctlDir, parseAbsolutePath}, "directory with a writable mount of the host's " + sysctlDir},
+		withoutPodNetwork(&n.WithoutPodNetwork),
 		{"ready-file", "", field[string]{&n.ReadyFile, parseOptionalPath}, "file to create when the node's network is set up, for ipam.readyFile of the network configuration; default: none"},
 	}
 }

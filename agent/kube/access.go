@@ -27,6 +27,18 @@ type Access struct {
 	Namespace       string // "": the whole cluster
 	Name            string // of one object; "": all objects
 	Optional        bool   // the mode works without this right. An upgrade of the image alone can leave it missing
+	IsForPodNetwork bool
+}
+
+// ForPodNetwork marks a right that only Allod's own pod network uses.
+func (a Access) ForPodNetwork() Access {
+	a.IsForPodNetwork = true
+	return a
+}
+
+// SelectAccess returns the rights that an installation with or without a pod network needs.
+func SelectAccess(all []Access, withoutPodNetwork bool) []Access {
+	return slices.DeleteFunc(slices.Clone(all), func(a Access) bool { return a.IsForPodNetwork && withoutPodNetwork })
 }
 
 // String returns the text for messages: "get, list on ippools.ipam.allod.io".

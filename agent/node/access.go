@@ -41,6 +41,6 @@ var agentAccess = []kube.Access{
 	// Only "status" and "explain" need the report.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindNodeReport).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only the network between nodes needs the rest.
-	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
-	kube.ServicesAccess,
+	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true, IsForPodNetwork: true},
+	kube.ServicesAccess.ForPodNetwork(),
 }

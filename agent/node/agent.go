@@ -244,7 +244,7 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 			return err
 		}
 	}
-	a.rights = kube.NewRights(a.cfg, agentAccess, a.log)
+	a.rights = kube.NewRights(a.cfg, kube.SelectAccess(agentAccess, a.settings.Network.WithoutPodNetwork), a.log)
 	a.cfg.Wrap(a.rights.Watch)
 	boundNode, err := kube.BoundNode(a.cfg)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/bridges"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/node/hostcheck"
@@ -33,7 +33,7 @@ import (
 )
 
 // listChecks returns the checks of /readyz and of the NodeReport, causes before their effects.
-func (a *Agent) listChecks() []report.Check {
+func (a *Agent) listChecks(networks *hostcheck.Networks) []report.Check {
 	const (
 		healthy = v1alpha1.ConditionAgentHealthy
 		readLog = "The agent's log on this node has the details."
@@ -56,12 +56,12 @@ func (a *Agent) listChecks() []report.Check {
 		{Name: "network", Run: a.network.Check}, // The TunnelEndpoint shows it.
 		{Name: "addresses", Condition: healthy, Reason: "AddressConflict", Run: a.checkConflicts},
 		{Name: "del-queue", Condition: healthy, Reason: "ReleaseFailed", Run: a.checkDelQueues},
-	}, a.listHostChecks()...)
+	}, a.listHostChecks(networks)...)
 }
 
 // listHostChecks returns the checks of the machine. The agent cannot mend most of their failures, so none of them
 // affects its readiness.
-func (a *Agent) listHostChecks() []report.Check {
+func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 	const often, seldom = 15 * time.Second, 30 * time.Second
 	node := hostcheck.Node{Pods: a.facts.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.findRecord}
 	links := &hostcheck.PodLinks{Node: node, Kernel: hostcheck.Kernel{}, Booted: hostcheck.BootTime(), Log: a.log}
@@ -74,28 +74,33 @@ func (a *Agent) listHostChecks() []report.Check {
 	if path := a.settings.DirectKubeconfig; path != "" {
 		folders = append(folders, hostcheck.Folder{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
 	}
-	return []report.Check{
+	checks := []report.Check{
+		{Name: "links", Reason: catalog.LinksBroken, Interval: 5 * time.Second, HasStableText: true, Run: networks.Check},
 		{
-			Name: "conntrack", Condition: nodecheck.ConntrackHasRoom, Reason: "ConntrackFull", Interval: often,
+			Name: "conntrack", Reason: "ConntrackFull", Interval: often,
 			Run: func(context.Context) error { return hostcheck.Conntrack(a.settings.Network.SysctlDir) },
 		},
-		{Name: "pod-links", Condition: nodecheck.PodsConnected, Reason: "PodRouteLost", Interval: often, HasStableText: true, Run: links.Check},
-		{Name: "services", Condition: nodecheck.ServicesReachable, Reason: "ServicesUnreachable", Interval: seldom, FailsBriefly: true, Run: services.Check},
+		{Name: "pod-links", Reason: "PodRouteLost", Interval: often, HasStableText: true, Run: links.Check},
+		{Name: "services", Reason: "ServicesUnreachable", Interval: seldom, FailsBriefly: true, Run: services.Check},
 		{
-			Name: "host-ports", Condition: nodecheck.HostPortsForwarded, Reason: "HostPortRulesLost", Interval: seldom, HasStableText: true, FailsBriefly: true,
+			Name: "host-ports", Reason: "HostPortRulesLost", Interval: seldom, HasStableText: true, FailsBriefly: true,
 			Run: hostcheck.HostPorts{Node: node, ReadRules: hostcheck.ReadHostPortRules}.Check,
 		},
-		{Name: "flannel", Condition: nodecheck.PodIPsPreserved, Reason: "FlannelLeftovers", Interval: often, Run: flannel.Check},
-		{Name: "bridges", Condition: nodecheck.BridgesFitSubnets, Reason: string(audit.BridgeMismatch), Interval: often, FailsBriefly: true, Run: a.checkBridges},
+		{Name: "flannel", Reason: "FlannelLeftovers", Interval: often, Run: flannel.Check},
+		{Name: "bridges", Reason: string(audit.BridgeMismatch), Interval: often, FailsBriefly: true, Run: a.checkBridges},
 		{
-			Name: "disk", Condition: nodecheck.DiskHasRoom, Reason: "DiskFull", Interval: seldom,
+			Name: "disk", Reason: "DiskFull", Interval: seldom,
 			Run: func(context.Context) error { return hostcheck.Disks(folders) },
 		},
 		{
-			Name: "clock", Condition: nodecheck.ClockInSync, Reason: "ClockSkew", Interval: seldom, FailsBriefly: true,
+			Name: "clock", Reason: "ClockSkew", Interval: seldom, FailsBriefly: true,
 			Run: func(context.Context) error { return hostcheck.Clock(time.Now(), a.cluster.clock.Now()) },
 		},
 	}
+	for i, check := range checks {
+		checks[i].Condition = catalog.Find(check.Reason).Condition
+	}
+	return checks
 }
 
 // findRecord implements hostcheck.Node.FindRecord.

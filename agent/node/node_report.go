@@ -10,11 +10,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/hostlink"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
+	"github.com/allod/allod/agent/node/hostcheck"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -36,6 +38,9 @@ func (a *Agent) buildReporter(version string) (err error) {
 	if a.prober.Interval != 0 {
 		features, paths = append(features, v1alpha1.FeatureProbes), a.prober.Results
 	}
+	networks := &hostcheck.Networks{
+		Entries: a.backend.ledger.Select, Pods: a.facts.Pods, Pools: a.spaces.ListAllPools, FindIndex: hostlink.FindIndex, ReadState: hostlink.ReadState,
+	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
 		Features: features, Paths: paths, AreProbesDue: a.prober.IsBehind,
@@ -44,7 +49,8 @@ func (a *Agent) buildReporter(version string) (err error) {
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
 		},
 		NodeUID:         a.readNodeUID,
-		Checks:          a.listChecks(),
+		Checks:          a.listChecks(networks),
+		Networks:        networks.List,
 		CNI:             a.describeCNISources(),
 		IgnoredSettings: config.UnknownVariables(),
 

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -318,11 +318,11 @@ var alertCases = []struct {
 		c.pass(7 * time.Minute)
 	}, fires: []string{"AllodNodeConditionFailed"}},
 	{name: "all checks of a machine fail", do: func(c *cluster) {
-		for _, name := range nodecheck.Conditions() {
+		for _, name := range catalog.ListConditions() {
 			c.a.failedConditions.WithLabelValues(name).Set(1)
 		}
 		c.pass(10 * time.Minute)
-	}, fires: slices.Repeat([]string{"AllodNodeConditionFailed"}, len(nodecheck.Conditions())-1)}, // not for the clock
+	}, fires: slices.Repeat([]string{"AllodNodeConditionFailed"}, len(catalog.ListConditions())-1)}, // not for the clock
 	{name: "a path is broken in each way", do: func(c *cluster) {
 		c.a.failedConditions.WithLabelValues("PeersReachable").Set(1)
 		for _, result := range []string{"TunnelBlocked", "MTUTooSmall", "NoRoute"} {

@@ -34,6 +34,12 @@ const MostEnds = 2
 // IsFull reports whether a pod gets no address, whatever its network is.
 func (l Level) IsFull() bool { return l >= OnlyBroadcast }
 
+// ReserveRest returns the figures of a full pool or range. The addresses that no pod gets count as reserved.
+func ReserveRest(u pool.Usage) pool.Usage {
+	u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int)
+	return u
+}
+
 // Of returns the level of the pool p, whose figures are u. isAvailable reports whether an address is among u.Available;
 // it is asked only if few are.
 func Of(p pool.Pool, u pool.Usage, isAvailable func(netip.Addr) bool) Level {

@@ -106,9 +106,14 @@ func LacksNetwork(p *corev1.Pod) bool {
 	if p.Annotations[multus.StatusKey] == "" {
 		return strings.Trim(p.Annotations[multus.NetworksKey]+p.Annotations[multus.DefaultNetworkKey], "[] \t\r\n") != ""
 	}
+	return len(ListLacking(p)) > 0
+}
+
+// ListLacking returns the secondary networks that a pod asks Multus for, and does not report.
+func ListLacking(p *corev1.Pod) (lacking []selection.Network) {
 	asked := selection.Parse(p.Annotations[multus.NetworksKey], p.Namespace)
 	if len(asked) == 0 {
-		return false
+		return nil
 	}
 	unmatched, _ := multus.ParseStatus(p.Annotations[multus.StatusKey]) // an unreadable network is missing
 	for _, n := range asked {
@@ -117,11 +122,12 @@ func LacksNetwork(p *corev1.Pod) bool {
 			return s.Interface != FirstInterface && (s.Name == n.Definition() || (hasOldForm && s.Interface == n.Interface))
 		})
 		if i < 0 {
-			return true
+			lacking = append(lacking, n)
+			continue
 		}
 		unmatched = slices.Delete(unmatched, i, i+1)
 	}
-	return false
+	return lacking
 }
 
 // HasEnded reports whether the pod's phase is Succeeded or Failed. Only a static pod starts again afterwards.

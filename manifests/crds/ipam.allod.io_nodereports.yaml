@@ -91,6 +91,12 @@ spec:
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: atomic
+                  multus:
+                    description: |-
+                      Multus is Called if the container runtime calls Multus. Otherwise it is Bypassed, RenamedByCilium or Absent, by
+                      what has become of Multus's configuration. It is empty if the agent cannot tell.
+                    maxLength: 32
+                    type: string
                 type: object
               conditions:
                 description: |-
@@ -162,6 +168,57 @@ spec:
                 items:
                   maxLength: 64
                   type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
+              networks:
+                description: Networks are the second networks on which pods of the
+                  node have IP addresses from Allod.
+                items:
+                  description: NetworkReport describes a second network on a node.
+                    A network is listed twice if its pods differ in one of these fields.
+                  properties:
+                    cutOff:
+                      description: CutOff are the first pods whose link is not up,
+                        as NAMESPACE/NAME.
+                      items:
+                        type: string
+                      maxItems: 256
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    defaultRoute:
+                      description: DefaultRoute says that pods have got a second default
+                        route, because the configuration has no ipam.routes.
+                      type: boolean
+                    link:
+                      description: Link is the link of the node that the configuration
+                        names as "master" or "bridge".
+                      type: string
+                    linkState:
+                      description: LinkState is LinkUp, LinkDown, LinkMissing or LinkRecreated.
+                        It is empty if the link was not checked.
+                      type: string
+                    name:
+                      description: Name is the name in the network's CNI configuration.
+                      type: string
+                    plugin:
+                      description: Plugin is the type of its main plugin.
+                      type: string
+                    pools:
+                      description: Pools are the pools from which the pods have their
+                        IP addresses.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    segment:
+                      description: Segment says that the network is a layer-2 segment,
+                        whose pods cannot use the first and the last address of a
+                        pool.
+                      type: boolean
+                  required:
+                  - name
+                  type: object
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic

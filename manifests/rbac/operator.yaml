@@ -43,7 +43,7 @@ rules:
   verbs: [get, list]
 - apiGroups: [k8s.cni.cncf.io]
   resources: [network-attachment-definitions]
-  verbs: [get]
+  verbs: [get, list]
 - apiGroups: [k8s.cni.cncf.io]
   resources: [ipamclaims]
   verbs: [get, list]

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/subnets"
@@ -25,7 +25,7 @@ func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapsh
 	if !slices.ContainsFunc(s.AllPools(), subnets.HasGatewayPerBlock) {
 		return nil, nil
 	}
-	reports, err := agents.ReportsWith(ctx, c, nodecheck.BridgesFitSubnets)
+	reports, err := agents.ReportsWith(ctx, c, catalog.Find(string(audit.BridgeMismatch)).Condition)
 	if err != nil && !store.IsForbidden(err) && !apierrors.IsNotFound(err) { // an older version has no NodeReports
 		return nil, c.Diagnose(err)
 	}
@@ -34,7 +34,7 @@ func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapsh
 
 func listBridgeFindings(reports map[string]*v1alpha1.NodeReport) (found []audit.Finding) {
 	for _, node := range slices.Sorted(maps.Keys(reports)) {
-		if c := meta.FindStatusCondition(reports[node].Status.Conditions, nodecheck.BridgesFitSubnets); c != nil && c.Status == metav1.ConditionFalse {
+		if c := meta.FindStatusCondition(reports[node].Status.Conditions, catalog.Find(string(audit.BridgeMismatch)).Condition); c != nil && c.Status == metav1.ConditionFalse {
 			found = append(found, audit.Bridge("node "+node, c.Message))
 		}
 	}

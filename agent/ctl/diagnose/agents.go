@@ -34,11 +34,13 @@ func judgeAgents(f Facts, earlier causes) Part {
 	p := Part{Name: Agents, State: OK}
 	if len(f.nodes.value) == 0 && f.scope == everything {
 		p.add(Finding{
-			Code: "NoNodes", State: Unknown, Cause: "The cluster has no Linux node, so no agent runs.",
-			Next: "Join a node, then look for it:", Command: advice.Kubectl("get nodes"),
+			Code: "NoNodes", Cause: "The cluster has no Linux node, so no agent runs.",
+			Command: advice.Kubectl("get nodes"),
 		})
 	}
-	f.addConditions(&p, earlier, "")
+	f.addConditions(&p, earlier, isOfAgents)
+	f.addMachineChecks(&p, earlier)
+	f.addNodesStillOutOfService(&p)
 	f.addAbsentAgents(&p, append(slices.Clone(earlier), &p))
 	if f.reports.err != nil {
 		p.add(unreadFinding("NodeReports", f.reports.err))
@@ -189,13 +191,21 @@ func adviseStoppedPod(pod agents.Agent) (next string, command advice.Command) {
 	return "Read the pod's Events:", podCommand("describe pod", pod)
 }
 
+const adviseInstallation = "Allod has no pod at all. If it was uninstalled, install it again: its pools and IPs are still there. To see what is left:"
+
+func (f Facts) isUninstalled() bool {
+	return f.scope != oneNode && f.agents.err == nil && len(f.agents.value)+len(f.collectorPods.value) == 0 && len(f.reports.value) > 0 && f.isCollectorDown()
+}
+
 func (f Facts) missingAgentFinding(nodes []node) Finding {
 	names := namesOf(nodes)
 	found := Finding{
-		Code: "AgentMissing", State: Failed, Nodes: names, effects: NewPods | Traffic,
+		Code: "AgentMissing", Nodes: names,
 		Cause:   fmt.Sprintf("No agent runs on %s: there is no agent pod.", nameAll("node", names)),
-		Next:    "Check the DaemonSet's node selector, affinity, tolerations and Events:",
 		Command: advice.Kubectl("describe daemonset -A -l " + ofAllod),
+	}
+	if f.isUninstalled() {
+		found.Next, found.Command = adviseInstallation, advice.Kubectl("get daemonsets,deployments -A -l "+ofAllod)
 	}
 	first := nodes[0].name
 	report := f.reports.value[first]
@@ -243,7 +253,7 @@ func (f Facts) describeMissingRoutes(node string, since time.Time, isExact bool)
 func (f Facts) stoppedAgentFinding(state string, nodes []node) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	found := Finding{
-		Code: "AgentNotRunning", State: Failed, Nodes: names, effects: NewPods | Traffic,
+		Code: "AgentNotRunning", Nodes: names,
 		Cause:    fmt.Sprintf("The agent is not running (%s) on %s.", cmp.Or(state, "Pending"), nameAll("node", names)),
 		Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", agent.Pod, f.timeAndAge(agent.Since))},
 	}
@@ -255,19 +265,19 @@ func (f Facts) stoppedAgentFinding(state string, nodes []node) Finding {
 func (f Facts) unreadyAgentFinding(nodes []node) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return f.withComplaint(Finding{
-		Code: "AgentNotReady", State: Failed, Nodes: names, effects: NewPods | Traffic,
+		Code: "AgentNotReady", Nodes: names,
 		Cause:    fmt.Sprintf("The agent is not ready on %s. It hangs, or the API server does not answer it or refuses it.", nameAll("node", names)),
 		Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", agent.Pod, f.timeAndAge(agent.Since))},
-		Next:     "If its log has stopped, delete the pod. Read the log:", Command: podCommand("logs", agent),
+		Command:  podCommand("logs", agent),
 	})
 }
 
 func (f Facts) silentAgentFinding(nodes []node) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return f.withComplaint(Finding{
-		Code: "ReportMissing", State: Unknown, Nodes: names,
+		Code: "ReportMissing", Nodes: names,
 		Cause:    fmt.Sprintf("The agent has not reported its health on %s. It is too old to report, it lacks the permission, or its NodeReport was deleted.", nameAll("node", names)),
 		Evidence: []string{fmt.Sprintf("Pod %s runs the image %s.", agent.Pod, agent.Image)},
-		Next:     "A deleted report returns within 4 minutes. Otherwise finish the upgrade, or read the agent's log:", Command: podCommand("logs", agent),
+		Command:  podCommand("logs", agent),
 	})
 }

@@ -2,19 +2,21 @@
 
 package diagnose
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/ipam/pool"
+)
 
 // Effect is a set of things that a cause stops on a node.
-type Effect uint8
+type Effect = catalog.Effect
 
 // The effects.
 const (
-	// NewPods get no IP.
-	NewPods Effect = 1 << iota
-	// Traffic does not pass between the node's pods and those of other nodes.
-	Traffic
-	// ClusterIPs cannot be reached. That includes the API server, unless the agent has its own address.
-	ClusterIPs
+	NewPods    = catalog.NewPods
+	Traffic    = catalog.Traffic
+	ClusterIPs = catalog.ClusterIPs
 )
 
 // Stops reports whether the finding has one of the effects on a node.
@@ -57,6 +59,16 @@ func (c causes) ofNode(node string, e Effect) *Finding {
 func (c causes) ofPool(name string) *Finding {
 	return c.find(func(f *Finding) bool { return f.effects&NewPods != 0 && slices.Contains(f.Pools, name) })
 }
+
+// ofSkipped returns the failure because of which a request cannot use one of its pools, or nil.
+func (c causes) ofSkipped(chosen pool.Selection) *Finding {
+	return c.find(func(f *Finding) bool {
+		isOfSkipped := slices.ContainsFunc(chosen.Skipped, func(s pool.Skipped) bool { return slices.Contains(f.Pools, s.Pool) })
+		return isOfSkipped && f.effects&NewPods != 0 && f.State == Failed && !f.isAboutFullness()
+	})
+}
+
+func (f Finding) isAboutFullness() bool { return f.Code == "PoolFull" || f.Code == "RangeFull" }
 
 // withCode returns the finding with a code, or nil.
 func (c causes) withCode(code string) *Finding {

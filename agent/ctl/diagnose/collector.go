@@ -71,14 +71,17 @@ func (f Facts) isCollectorDown() bool {
 
 func (f Facts) collectorDownFinding() Finding {
 	found := Finding{
-		Code: collectorDown, State: Failed, effects: NewPods,
-		Cause: "No collector runs, so new pools stay inactive, Services get no IP and leaked IPs are not released.",
-		Next:  "Find out why its pods do not run:", Command: listCollectorPods(),
+		Code:    collectorDown,
+		Cause:   "No collector runs, so new pools stay inactive, Services get no IP and leaked IPs are not released.",
+		Command: listCollectorPods(),
 	}
 	if f.collectorPods.err == nil && len(f.collectorPods.value) == 0 {
 		found.Evidence = append(found.Evidence, "The cluster has no collector pod.")
 		found.Next = "Check the replicas and Events of the Deployment allod-gc:"
 		found.Command = advice.Kubectl("describe deployment -A -l " + ofAllod)
+	}
+	if f.isUninstalled() {
+		found.Next = adviseInstallation
 	}
 	for _, pod := range f.collectorPods.value[:min(len(f.collectorPods.value), 3)] {
 		state := pod.State

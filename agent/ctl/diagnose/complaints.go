@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -70,14 +71,14 @@ func (f Facts) withComplaint(found Finding) Finding {
 		return found
 	}
 	found.Evidence = append(found.Evidence, fmt.Sprintf("Pod %s reports: %s", f.agents.value[name].Pod, withFullStop(plaintext.Shorten(c.text, maxEventLength))))
+	found.State = catalog.Find(found.Code).State
 	switch c.kind {
 	case tokenRefused:
 		found.Code, found.Cause = "CredentialRefused", fmt.Sprintf("The API server refuses the token of the agent on %s.", nodes)
-		found.Next = "Apply the chart or the manifests again, if the ServiceAccounts are gone. Then replace the pods:"
 		found.Command = advice.Kubectl("-n %s delete pod -l "+ofAllod, f.agents.value[name].Namespace)
 	case rightsMissing, reportRefused:
 		found.Code, found.Cause = "PermissionDenied", fmt.Sprintf("The agent on %s lacks a permission or a CRD, so it cannot report its health.", nodes)
-		found.Next, found.Command = "Apply the whole chart or install.yaml of the agent's version. A new image alone is not enough.", advice.Command{}
+		found.Command = advice.Command{}
 	case noComplaint, otherWarning:
 	}
 	return found

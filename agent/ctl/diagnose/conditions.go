@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -22,29 +23,23 @@ type conditionKey struct {
 	status                metav1.ConditionStatus
 }
 
-// effectsOfReasons says what a condition that is False stops. An agent with another problem, such as a duplicate IP,
-// still serves new pods.
-var effectsOfReasons = map[string]Effect{
-	"CredentialRefused":   NewPods | Traffic,
-	"PermissionDenied":    NewPods | Traffic,
-	"NotReady":            NewPods | Traffic,
-	"NetworkNotReady":     NewPods | Traffic,
-	"NetworkOutdated":     Traffic,
-	"ConntrackFull":       NewPods | Traffic | ClusterIPs,
-	"ServicesUnreachable": ClusterIPs,
-	"BridgeMismatch":      NewPods,
-}
-
 // followsFromClusterIPs reports whether a condition also fails on a node that cannot reach the ClusterIPs.
 func followsFromClusterIPs(c metav1.Condition) bool {
 	return isUsualAtStart(c) || c.Reason == "NetworkOutdated" || c.Type == nodecheck.ServicesReachable
 }
 
-// ofOtherParts are the conditions that do not belong to the part Agents.
-var ofOtherParts = []string{
-	v1alpha1.ConditionPeersReachable, v1alpha1.ConditionNetworkPolicyEnforced,
-	nodecheck.ConntrackHasRoom, nodecheck.PodsConnected, nodecheck.ServicesReachable, nodecheck.HostPortsForwarded, nodecheck.PodIPsPreserved,
-	nodecheck.BridgesFitSubnets,
+// isOfAgents reports whether a condition belongs to the part Agents, and is no check of the machine.
+func isOfAgents(c metav1.Condition) bool {
+	return c.Type != v1alpha1.ConditionPeersReachable && c.Type != v1alpha1.ConditionNetworkPolicyEnforced && !slices.Contains(catalog.ListConditions(), c.Type)
+}
+
+// addMachineChecks adds the failed checks of the machines that belong to a part.
+func (f Facts) addMachineChecks(p *Part, earlier causes) {
+	for _, check := range catalog.ListMachineChecks() {
+		if PartName(check.Part) == p.Name {
+			f.addConditions(p, earlier, func(c metav1.Condition) bool { return c.Type == check.Condition })
+		}
+	}
 }
 
 // listConditions returns the conditions of a node's current report. It adds the one that an older agent lacks.
@@ -64,15 +59,13 @@ func (f Facts) listConditions(n node) []metav1.Condition {
 	return status.Conditions
 }
 
-// addConditions adds a finding for each cause in the conditions of a type that are not True. The type "" stands for
-// all of the part Agents, which includes those of later versions.
-func (f Facts) addConditions(p *Part, earlier causes, conditionType string) {
+// addConditions adds a finding for each cause in the wanted conditions that are not True.
+func (f Facts) addConditions(p *Part, earlier causes, isWanted func(metav1.Condition) bool) {
 	var byCause groups[conditionKey, nodeMessage]
 	var explained groups[*Finding, nodeMessage]
 	for _, n := range f.nodes.value {
 		for _, c := range f.listConditions(n) {
-			isWanted := c.Type == conditionType || (conditionType == "" && !slices.Contains(ofOtherParts, c.Type))
-			if !isWanted || c.Status == metav1.ConditionTrue || f.isLeaving(n) {
+			if c.Status == metav1.ConditionTrue || !isWanted(c) || f.isLeaving(n) || !f.applies(c.Reason, n) {
 				continue
 			}
 			if (followsFromClusterIPs(c) && f.isStarting(n)) || (c.Type == nodecheck.ServicesReachable && f.isPodChanging(f.proxyPods[n.name])) {
@@ -80,7 +73,7 @@ func (f Facts) addConditions(p *Part, earlier causes, conditionType string) {
 			}
 			message := nodeMessage{n.name, cmp.Or(c.Message, c.Type+" is "+string(c.Status))}
 			if cause := earlier.ofNode(n.name, ClusterIPs); cause != nil && followsFromClusterIPs(c) {
-				cause.stop(n.name, effectsOfReasons[c.Reason])
+				cause.stop(n.name, catalog.Find(c.Reason).Stops)
 				explained.add(cause, message)
 			} else {
 				byCause.add(conditionKey{c.Type, c.Reason, c.Status}, message)
@@ -99,7 +92,7 @@ func (f Facts) addConditions(p *Part, earlier causes, conditionType string) {
 func (f Facts) conditionFinding(key conditionKey, messages []nodeMessage) Finding {
 	found := findingOfMessages(messages)
 	first := found.Nodes[0]
-	found.Code, found.State, found.effects = key.reason, Failed, effectsOfReasons[key.reason]
+	found.Code, found.State = key.reason, cmp.Or(catalog.Find(key.reason).State, Failed)
 	found.Next, found.Command = "For details:", explainNodeCommand(first)
 	if key.conditionType == v1alpha1.ConditionCNIConfigured {
 		found.effects = NewPods
@@ -107,8 +100,6 @@ func (f Facts) conditionFinding(key conditionKey, messages []nodeMessage) Findin
 	switch {
 	case key.status != metav1.ConditionFalse:
 		found.State, found.effects = Unknown, 0
-	case key.conditionType == nodecheck.DiskHasRoom, key.conditionType == nodecheck.ClockInSync: // pods work
-		found.State = Warning
 	case key.reason == "PluginsMissing": // The message says which plugins a new agent pod installs.
 		found.Next, found.Command = "For node "+first+", run:", podCommand("delete pod", f.agents.value[first])
 	case key.conditionType == nodecheck.ServicesReachable && f.proxyPods[first].Pod != "":

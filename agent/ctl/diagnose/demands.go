@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/advice"
@@ -30,14 +29,14 @@ func (f Facts) listDemands() (demands []demand) {
 	pools := f.snapshot.value.AllPools()
 	for _, n := range f.nodes.value {
 		if report := f.currentReport(n); report != nil {
-			demands = append(demands, f.listDemandsOf(n, report, pools)...)
+			demands = append(demands, f.listDemandsOf(n, f.networkOf(report), pools)...)
 		}
 	}
 	return demands
 }
 
-func (f Facts) listDemandsOf(n node, report *v1alpha1.NodeReport, pools []pool.Pool) (demands []demand) {
-	for _, r := range listRequests(f.networkOf(report)) {
+func (f Facts) listDemandsOf(n node, network podnetwork.Network, pools []pool.Pool) (demands []demand) {
+	for _, r := range listRequests(network) {
 		r.Node = pool.Node{Name: n.name, Labels: n.labels}
 		r.Namespace = pool.Namespace{Name: "any"} // with unknown labels
 		r.NodeNetwork = f.snapshot.value.Settings().NodeNetwork == datastore.NetworkEnabled
@@ -69,7 +68,7 @@ func (f Facts) parseNetworks() map[string]podnetwork.Network {
 // listRequests returns a request for each address family of a network, if Allod serves it.
 func listRequests(n podnetwork.Network) (requests []pool.Request) {
 	add := n.Request
-	r := pool.Request{Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace, NeedGateway: add.NeedGateway, BlockMask: add.BlockMask}
+	r := pool.Request{Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace, NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment}
 	if add.Num4 > 0 {
 		r.Family, r.Requested = pool.V4, add.Pools4
 		requests = append(requests, r)
@@ -123,10 +122,9 @@ func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 			continue
 		}
 		found := Finding{
-			Code: "PoolWithoutGateway", State: OK, Pools: []string{candidate.Name}, effects: NewPods,
+			Code: "PoolWithoutGateway", Pools: []string{candidate.Name},
 			Cause:    fmt.Sprintf("Pool %s has no gateway, so pods get no IP from it.", candidate.Name),
 			Evidence: []string{fmt.Sprintf("The main plugin of network %s needs a gateway.", demands[i].request.Network)},
-			Next:     "Set spec.gateway:",
 			Command:  advice.PatchPool(candidate.Name, fmt.Sprintf(`"gateway":"%s"`, candidate.Spec.CIDR.Addr().Next())),
 		}
 		withoutNeed := demands[i].request
@@ -155,10 +153,9 @@ func addPoolsOfLastResort(p *Part, demands []demand) {
 			}
 			isReported[candidate.Name] = true
 			p.add(Finding{
-				Code: "AutomaticPoolWithoutTunnel", State: Warning, Pools: []string{candidate.Name},
+				Code: "AutomaticPoolWithoutTunnel", Pools: []string{candidate.Name},
 				Cause:    fmt.Sprintf("Pool %s has no tunnel, and ordinary pods get its IPs when the other pools are full.", candidate.Name),
 				Evidence: []string{"Other nodes reach such a pod only if your network routes the pool."},
-				Next:     "If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
 				Command:  advice.PatchPool(candidate.Name, `"assignmentMode":"Manual"`),
 			})
 		}
@@ -167,22 +164,14 @@ func addPoolsOfLastResort(p *Part, demands []demand) {
 
 // addUnservedNodes reports the nodes on which no pool can assign an IP of a family that their pods ask for.
 func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
-	// A pool or a range with a selector for namespaces or pods serves those that it is meant for.
-	pools := slices.Clone(f.snapshot.value.AllPools())
-	for i, candidate := range pools {
-		pools[i].Spec = candidate.Spec.WithoutOwnerSelectors()
-	}
+	pools := f.listPoolsForAnyOwner()
 	var unserved groups[pool.Family, demand]
 	var explained groups[*Finding, string]
 	for _, d := range demands {
 		if len(d.selection.Pools) > 0 || len(pool.Select(pools, d.request).Pools) > 0 {
 			continue
 		}
-		cause := earlier.find(func(c *Finding) bool {
-			isOfSkipped := slices.ContainsFunc(d.selection.Skipped, func(s pool.Skipped) bool { return slices.Contains(c.Pools, s.Pool) })
-			return isOfSkipped && c.effects&NewPods != 0 && c.State == Failed && c.Code != "PoolFull" && c.Code != "RangeFull"
-		})
-		if cause != nil {
+		if cause := earlier.ofSkipped(d.selection); cause != nil {
 			explained.add(cause, d.request.Node.Name)
 		} else {
 			unserved.add(d.request.Family, d)
@@ -192,7 +181,7 @@ func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
 		cause.affect(names...)
 	}
 	for family, group := range unserved.all {
-		found := Finding{Code: "NoPoolForNode", State: Warning, effects: NewPods}
+		found := Finding{Code: "NoPoolForNode"}
 		for _, d := range group {
 			found.Nodes = append(found.Nodes, d.request.Node.Name)
 			if !canServeByName(pools, d.request) {
@@ -212,12 +201,21 @@ func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
 		for _, s := range skipped[:min(len(skipped), 3)] {
 			found.Evidence = append(found.Evidence, fmt.Sprintf("Pool %s: %s", s.Pool, withFullStop(s.Reason)))
 		}
-		found.Next, found.Command = "Change a pool or the node's labels, or add a pool. For details:", explainNodeCommand(found.Nodes[0])
+		found.Command = explainNodeCommand(found.Nodes[0])
 		if len(group[0].request.Requested) > 0 {
 			found.Next = "Correct the pools that the node's network configuration names, or create or change those pools. For details:"
 		}
 		p.add(found)
 	}
+}
+
+// listPoolsForAnyOwner leaves out the selectors for namespaces and pods. A pool serves those that it is meant for.
+func (f Facts) listPoolsForAnyOwner() []pool.Pool {
+	pools := slices.Clone(f.snapshot.value.AllPools())
+	for i, p := range pools {
+		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
+	}
+	return pools
 }
 
 // canServeByName reports whether pods get an IP if an annotation names a pool or a range. Some clusters have only
@@ -245,7 +243,7 @@ func (f Facts) addPoolsOverNodes(p *Part, demands []demand) {
 		}
 	}
 	for _, candidate := range f.snapshot.value.Pools {
-		isReported := slices.ContainsFunc(p.findings, func(found *Finding) bool { return strings.Contains(found.Cause, candidate.Spec.CIDR.String()) })
+		isReported := slices.ContainsFunc(p.findings, func(found *Finding) bool { return found.isOfAudit && slices.Contains(found.Pools, candidate.Name) })
 		if !isRouted[candidate.Name] || isReported {
 			continue
 		}
@@ -260,10 +258,9 @@ func (f Facts) addPoolsOverNodes(p *Part, demands []demand) {
 			continue
 		}
 		p.add(Finding{
-			Code: "PoolOverlapsNodes", State: Warning, Pools: []string{candidate.Name},
+			Code: "PoolOverlapsNodes", Pools: []string{candidate.Name},
 			Cause:    fmt.Sprintf("Pool %s (%s) overlaps the nodes' subnet, so a pod can get the IP of another machine.", candidate.Name, candidate.Spec.CIDR),
 			Evidence: []string{"It contains " + listing.FirstFew(inside) + "."},
-			Next:     "Replace the pool by one with another CIDR, or reserve the machines' IPs with an IPReservation.",
 		})
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/preflight"
@@ -67,6 +68,10 @@ type Facts struct {
 	hasNetwork    bool // the agents maintain tunnels and NAT
 	pods          source[[]pendingPod]
 	foreignPods   []foreignPod
+	runningPods   []runningPod
+	added         map[string][]string                   // see findAddedInterfaces; Judge sets it
+	definitions   source[map[string]podnetwork.Network] // the NetworkAttachmentDefinitions, by NAMESPACE/NAME
+	misplaced     source[map[string][]string]           // the keys of Allod's annotations on each StatefulSet itself
 	isMigrating   source[bool]
 	services      source[[]*owners.Service]
 	announcers    []string
@@ -84,16 +89,17 @@ type Facts struct {
 
 // node has the fields of a Node that the rules need.
 type node struct {
-	name       string
-	labels     map[string]string
-	addrs      []netip.Addr
-	internal   netip.Addr // its first InternalIP
-	created    time.Time
-	isDown     bool      // the kubelet has stopped reporting
-	isReady    bool      // a node whose kubelet runs is not Ready, for example, while it has no pod network
-	readySince time.Time // when the condition Ready last changed
-	whyUnready string    // "" if the node is Ready, or has no such condition
-	isDrained  bool      // it is cordoned, or an autoscaler is about to remove it
+	name           string
+	labels         map[string]string
+	addrs          []netip.Addr
+	internal       netip.Addr // its first InternalIP
+	created        time.Time
+	isDown         bool      // the kubelet has stopped reporting
+	isReady        bool      // a node whose kubelet runs is not Ready, for example, while it has no pod network
+	readySince     time.Time // when the condition Ready last changed
+	whyUnready     string    // "" if the node is Ready, or has no such condition
+	isOutOfService bool
+	isDrained      bool // it is cordoned, or an autoscaler is about to remove it
 }
 
 // findNode returns false for a node that does not exist, or was not read.
@@ -120,9 +126,34 @@ func (f Facts) currentReport(n node) *v1alpha1.NodeReport {
 	return report
 }
 
+// isBeside reports whether another CNI plugin is the pod network of a node. An outdated report still tells that.
+func (f Facts) isBeside(nodeName string) bool {
+	if report := f.reports.value[nodeName]; report != nil {
+		return nodecheck.IsBeside(report)
+	}
+	return f.IsBeside()
+}
+
+// IsBeside reports whether that is so on all nodes that have a pod network.
+func (f Facts) IsBeside() (hasAny bool) {
+	for _, report := range f.reports.value {
+		if nodecheck.IsBeside(report) {
+			hasAny = true
+		} else if report.Status.CNI.Config != "" {
+			return false
+		}
+	}
+	return hasAny
+}
+
+// applies reports whether Allod is to judge a cause on a node.
+func (f Facts) applies(code string, n node) bool {
+	return catalog.Find(code).AppliesTo != catalog.PodNetwork || !f.isBeside(n.name)
+}
+
 // Judge returns the report on the facts.
 func Judge(f Facts) Report {
-	f.networks = f.parseNetworks()
+	f.networks, f.added = f.parseNetworks(), f.findAddedInterfaces()
 	return newReport(f.storeName, f.now, judgeParts(f))
 }
 
@@ -139,9 +170,9 @@ func judgeParts(f Facts) []Part {
 	// The rules run from causes to effects, and each sees the findings of those before it.
 	network, proxy := Part{Name: Network, State: Unused}, Part{Name: KubeProxy, State: Unused}
 	earlier := causes{&network, &proxy}
-	f.addConditions(&network, nil, nodecheck.ConntrackHasRoom)
+	f.addMachineChecks(&network, nil)
 	f.addStoppedProxies(&proxy)
-	f.addConditions(&proxy, earlier, nodecheck.ServicesReachable)
+	f.addMachineChecks(&proxy, earlier)
 	agentPart, collectorPart := judgeAgents(f, earlier), judgeCollector(f)
 	earlier = append(earlier, &agentPart, &collectorPart)
 	poolPart := judgePools(f, earlier)

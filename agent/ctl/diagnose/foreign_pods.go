@@ -46,7 +46,7 @@ func (f Facts) addForeignPods(p *Part) {
 	for _, pod := range f.foreignPods {
 		byNode.add(pod.node, pod)
 	}
-	found := Finding{Code: "PodsOutsidePools", State: Warning, Next: "Delete each pod."}
+	found := Finding{Code: "PodsOutsidePools"}
 	// Without Allod's node network, whatever routes the pools may also route these pods.
 	isCutOff := f.snapshot.value.Settings().NodeNetwork == datastore.NetworkEnabled
 	var names []string
@@ -56,7 +56,7 @@ func (f Facts) addForeignPods(p *Part) {
 			continue
 		}
 		if isBypassed(report) {
-			isCutOff, found.Next = true, "Correct the node's CNI configuration first. If Allod is to be its pod network, then delete each pod."
+			isCutOff, found.Next = true, "Correct the node's CNI configuration first. If Allod is to be its pod network, then delete each pod. For the first:"
 		} else if f.networkOf(report).IPAM != podnetwork.Allod { // Allod serves only secondary networks.
 			continue
 		}
@@ -74,7 +74,6 @@ func (f Facts) addForeignPods(p *Part) {
 	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
 	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, listing.FirstFew(names))
 	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
-	found.Next += " A pod without a controller must be created again. For the first:"
 	found.Command = advice.Kubectl("delete pod -n %s %s", first.namespace, first.name)
 	p.Summary = fmt.Sprintf("%d outside the pools", len(names))
 	p.add(found)

@@ -38,11 +38,11 @@ func judgeADDs(f Facts) Part {
 	for network, refusals := range byNetwork.all {
 		last := refusals[len(refusals)-1]
 		found := Finding{
-			Code: "ADDsRefused", State: Failed,
+			Code:  "ADDsRefused",
 			Cause: fmt.Sprintf("A container got no IP on network %s: %s", network, withFullStop(plaintext.Shorten(last.Error, maxEventLength))),
 			Evidence: []string{fmt.Sprintf("Allod has refused %s there, the last at %s. None has succeeded since.",
 				output.Count(len(refusals), "CNI ADD"), f.timeAndAge(last.Time))},
-			Next: "Remove the cause, then start a container on that network. To list the pools:", Command: advice.Own("show"),
+			Command: advice.Own("show"),
 		}
 		if f.now.Sub(last.Time) > freshRefusal {
 			found.State = Warning
@@ -65,19 +65,17 @@ func judgeJournal(f Facts) Part {
 	case f.journal.err != nil:
 		p.Summary = "unusable"
 		p.add(Finding{
-			Code: "JournalUnusable", State: Warning,
+			Code:     "JournalUnusable",
 			Cause:    "The history journal cannot be read or written, so refused ADDs and past owners of IPs may be missing.",
 			Evidence: []string{sentence(output.OneLine(f.journal.err))},
-			Next:     "Run the command as root. Check that the path is a directory on a writable disk.",
 		})
 	case len(gaps) > 0:
 		last := gaps[len(gaps)-1]
 		p.Summary = "incomplete"
 		p.add(Finding{
-			Code: "JournalIncomplete", State: Warning,
+			Code:     "JournalIncomplete",
 			Cause:    `The history journal has lost entries, so "who-has --at" has a gap.`,
 			Evidence: []string{fmt.Sprintf("The last gap is from %s to %s.", output.Time(last.From), f.timeAndAge(last.Until))},
-			Next:     "Check that the store's disk is writable and not full. This warning ends a day after the gap.",
 		})
 	}
 	return p

@@ -30,14 +30,14 @@ type proxySettings struct {
 func (f Facts) addStoppedProxies(p *Part) {
 	var byState groups[string, string]
 	for _, n := range f.nodes.value {
-		if pod, hasPod := f.proxyPods[n.name]; hasPod && !pod.Running && !n.isDown && !f.isLeaving(n) && !f.isPodChanging(pod) {
+		if pod, hasPod := f.proxyPods[n.name]; hasPod && !pod.Running && !n.isDown && !f.isLeaving(n) && !f.isPodChanging(pod) && f.applies("KubeProxyNotRunning", n) {
 			byState.add(pod.State, n.name)
 		}
 	}
 	for state, names := range byState.all {
 		pod := f.proxyPods[names[0]]
 		found := Finding{
-			Code: "KubeProxyNotRunning", State: Failed, Nodes: names, effects: ClusterIPs,
+			Code: "KubeProxyNotRunning", Nodes: names,
 			Cause:    fmt.Sprintf("kube-proxy is not running (%s) on %s, so Services there are outdated or do not work.", cmp.Or(state, "Pending"), nameAll("node", names)),
 			Evidence: []string{fmt.Sprintf("Pod %s has not been ready since %s.", pod.Pod, f.timeAndAge(pod.Since))},
 		}
@@ -48,6 +48,10 @@ func (f Facts) addStoppedProxies(p *Part) {
 
 // completeKubeProxy adds the verdict. Only the agents' connections through a ClusterIP are evidence that Services work.
 func (f Facts) completeKubeProxy(p *Part) {
+	if f.IsBeside() {
+		p.Summary = "not checked"
+		return
+	}
 	working, failure := 0, summarizeFailures(p.findings)
 	for _, n := range f.nodes.value {
 		if meta.IsStatusConditionTrue(f.listConditions(n), nodecheck.ServicesReachable) {
@@ -80,9 +84,9 @@ func (f Facts) addNodesWithoutProxy(p *Part) {
 	if len(names) > 0 {
 		p.Summary = "missing on " + output.Count(len(names), "node")
 		p.add(Finding{
-			Code: "KubeProxyMissing", State: Warning, Nodes: names,
-			Cause: fmt.Sprintf("kube-proxy has no pod on %s, and no connection to a Service has worked there.", nameAll("node", names)),
-			Next:  "Check its node selector and tolerations:", Command: advice.Kubectl("-n kube-system describe daemonset kube-proxy"),
+			Code: "KubeProxyMissing", Nodes: names,
+			Cause:   fmt.Sprintf("kube-proxy has no pod on %s, and no connection to a Service has worked there.", nameAll("node", names)),
+			Command: advice.Kubectl("-n kube-system describe daemonset kube-proxy"),
 		})
 	}
 }
@@ -154,9 +158,9 @@ func (f Facts) addUnappliedSettings(p *Part) {
 	}
 	if len(names) > 0 && f.isWithin(arrivalPatience, f.kubeProxy.value.changed) {
 		p.add(Finding{
-			Code: "KubeProxyOutdated", State: Note,
-			Cause: fmt.Sprintf("kube-proxy on %s has started before its ConfigMap was changed, so it may still use the former settings.", nameAll("node", names)),
-			Next:  "Restart it:", Command: advice.Kubectl("-n kube-system rollout restart daemonset kube-proxy"),
+			Code:    "KubeProxyOutdated",
+			Cause:   fmt.Sprintf("kube-proxy on %s has started before its ConfigMap was changed, so it may still use the former settings.", nameAll("node", names)),
+			Command: advice.Kubectl("-n kube-system rollout restart daemonset kube-proxy"),
 		})
 	}
 }

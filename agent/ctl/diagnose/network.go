@@ -11,7 +11,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -20,9 +19,6 @@ import (
 // completeNetwork checks the tunnels that the nodes have published, the paths that the agents have probed, and the
 // links of the pods.
 func (f Facts) completeNetwork(p *Part, earlier causes) {
-	f.addConditions(p, earlier, nodecheck.PodsConnected)
-	f.addConditions(p, earlier, nodecheck.PodIPsPreserved)
-	f.addConditions(p, earlier, nodecheck.BridgesFitSubnets)
 	if f.snapshot.err != nil {
 		p.Summary = p.addUnread(theRecords, f.snapshot.err)
 		return
@@ -31,12 +27,18 @@ func (f Facts) completeNetwork(p *Part, earlier causes) {
 		p.Summary = p.addUnread("TunnelEndpoints", f.tunnels.err)
 		return
 	}
-	f.addTunnelProblems(p, earlier)
+	if !f.IsBeside() || f.hasNetwork {
+		f.addTunnelProblems(p, earlier)
+	}
+	links := f.addSecondNetworks(p, earlier)
 	failure := summarizeFailures(p.findings)
 	kinds := f.listTunnelKinds()
 	paths := f.listPaths()
 	if len(kinds) == 0 && len(paths) == 0 {
 		p.Summary = "no tunnels" + output.Prefixed(", ", failure)
+		if f.IsBeside() {
+			p.Summary = cmp.Or(failure, links)
+		}
 		return
 	}
 	p.worsen(OK)
@@ -116,13 +118,16 @@ func (f Facts) addTunnelProblems(p *Part, earlier causes) {
 func (f Facts) judgeTunnelProblem(problem tunnels.Problem, name string, earlier causes) State {
 	n, isLinux := f.findNode(name)
 	hasNoAgent := n.isDown || f.isInOperation(n) || (f.agents.err == nil && !f.agents.value[name].Running)
+	isNew := func(p pool.Pool) bool {
+		return problem.Code == tunnels.EndpointOutdated && f.isWithin(startPatience, p.Created)
+	}
 	isLate := problem.Code == tunnels.NoEndpoint || problem.Code == tunnels.EndpointOutdated
 	switch {
 	case f.nodes.err == nil && (!isLinux || hasNoAgent), problem.Code == tunnels.NodeNotReady:
 		return OK
 	case (isLate || problem.Code == tunnel.EndpointRefused) && earlier.ofNode(name, Traffic) != nil:
 		return OK
-	case isLate && f.hasJustStarted(name):
+	case isLate && (f.hasJustStarted(name) || slices.ContainsFunc(f.snapshot.value.Pools, isNew)):
 		return Note
 	case problem.Severity == audit.SeverityProblem:
 		return Failed
@@ -166,9 +171,8 @@ func (f Facts) addPoolsWithoutNAT(p *Part) {
 		return
 	}
 	p.add(Finding{
-		Code: "PoolWithoutNAT", State: Note, Pools: names,
+		Code: "PoolWithoutNAT", Pools: names,
 		Cause:   fmt.Sprintf("Pods in %s have no NAT, so they reach the outside only if your routers have a route back.", nameAll("pool", names)),
-		Next:    "If they need it, set natOutgoing:",
 		Command: advice.PatchPool(names[0], `"natOutgoing":true`),
 	})
 }

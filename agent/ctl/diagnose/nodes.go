@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/internal/advice"
@@ -16,13 +18,12 @@ import (
 func (f Facts) downNodeFinding(nodes []node) Finding {
 	names, first := namesOf(nodes), nodes[0]
 	return Finding{
-		Code: "NodeUnreachable", State: Unknown, Nodes: names, effects: NewPods | Traffic,
+		Code: "NodeUnreachable", Nodes: names,
 		Cause: sentence(fmt.Sprintf("%s %s unreachable (NotReady), so the state of Allod there is unknown", nameAll("node", names), output.IsOrAre(len(names)))),
 		Evidence: []string{
 			fmt.Sprintf("The kubelet of %s has been silent since %s.", first.name, f.timeAndAge(first.readySince)),
 			"The IPs of its pods stay allocated, because the pods may still run.",
 		},
-		Next:    "Repair the node. Only if the machine is switched off, release its IPs:",
 		Command: advice.Kubectl("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", first.name),
 	}
 }
@@ -54,7 +55,7 @@ func (f Facts) renamedNodeFinding(old node) Finding {
 		affected = append(affected, name)
 	}
 	return Finding{
-		Code: nodeRenamed, State: Failed, Nodes: affected, effects: Traffic,
+		Code: nodeRenamed, Nodes: affected,
 		Cause:    fmt.Sprintf("Node %s is stale: its address %s belongs to node %s now, so other nodes may not reach that node's pods.", old.name, old.internal, name),
 		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", old.name, f.timeAndAge(old.readySince))},
 		Next:     fmt.Sprintf("Delete the Node %s. If the machine was renamed, and pods still run on it with their IPs, first run:", old.name),
@@ -72,7 +73,7 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 	for _, n := range f.nodes.value {
 		switch {
 		case n.isDown || n.whyUnready == "" || f.isInOperation(n):
-		case !lacksPodNetwork(n):
+		case !lacksPodNetwork(n) || !f.applies("RuntimeHasNoNetwork", n):
 			others = append(others, n)
 		case earlier.ofNode(n.name, NewPods) == nil:
 			withoutNetwork = append(withoutNetwork, n)
@@ -80,9 +81,9 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 	}
 	if names := namesOf(others); len(names) > 0 { // It is only a warning, because Allod is not the cause.
 		p.add(Finding{
-			Code: "NodeNotReady", State: Warning, Nodes: names, effects: NewPods,
-			Cause: sentence(fmt.Sprintf("%s %s not Ready: %s", nameAll("node", names), output.IsOrAre(len(names)), others[0].whyUnready)),
-			Next:  "See its conditions:", Command: advice.Kubectl("describe node %s", names[0]),
+			Code: "NodeNotReady", Nodes: names,
+			Cause:   sentence(fmt.Sprintf("%s %s not Ready: %s", nameAll("node", names), output.IsOrAre(len(names)), others[0].whyUnready)),
+			Command: advice.Kubectl("describe node %s", names[0]),
 		})
 	}
 	if len(withoutNetwork) == 0 {
@@ -90,14 +91,23 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 	}
 	names, first := namesOf(withoutNetwork), withoutNetwork[0]
 	found := Finding{
-		Code: "RuntimeHasNoNetwork", State: Failed, Nodes: names, effects: NewPods,
+		Code: "RuntimeHasNoNetwork", Nodes: names,
 		Cause:    fmt.Sprintf("The container runtime finds no pod network on %s.", nameAll("node", names)),
 		Evidence: []string{"The kubelet says: " + withFullStop(first.whyUnready)},
-		Next:     "If the runtime reads other CNI directories, set the chart values agent.cniConfDir and agent.cniBinDir. To find them:",
 		Command:  advice.Own("preflight"),
 	}
 	if report := f.currentReport(first); report != nil && report.Status.CNI.File != "" {
 		found.Evidence = append(found.Evidence, "The agent sees the configuration "+report.Status.CNI.File+".")
 	}
 	p.add(found)
+}
+
+// addNodesStillOutOfService reminds of a taint that nothing removes when its machine is back.
+func (f Facts) addNodesStillOutOfService(p *Part) {
+	if names := namesOf(slices.DeleteFunc(slices.Clone(f.nodes.value), func(n node) bool { return !n.isReady || !n.isOutOfService })); len(names) > 0 {
+		p.add(Finding{
+			Code: "NodeStillOutOfService", Nodes: names, Command: advice.Kubectl("taint node %s "+corev1.TaintNodeOutOfService+"-", names[0]),
+			Cause: fmt.Sprintf("The taint out-of-service is still on the Ready %s, so no pod stays there.", nameAll("node", names)),
+		})
+	}
 }

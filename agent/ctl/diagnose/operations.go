@@ -39,12 +39,19 @@ func (f Facts) isWithin(patience time.Duration, since time.Time) bool {
 // isPodChanging reports whether a pod is about to run, or to be replaced.
 func (f Facts) isPodChanging(pod agents.Agent) bool {
 	switch {
+	case isAfterBoot(pod):
+		return f.isWithin(arrivalPatience, pod.Since)
 	case pod.HasFailed:
 		return false
 	case pod.Terminating:
 		return f.isWithin(startPatience, pod.Changed)
 	}
 	return !pod.Running && f.isWithin(arrivalPatience, pod.Changed)
+}
+
+// isAfterBoot reports whether the container runtime does not know how a pod's container has ended, as after a reboot.
+func isAfterBoot(pod agents.Agent) bool {
+	return !pod.Running && strings.HasSuffix(pod.State, "Unknown")
 }
 
 // hasJustStarted reports whether the agent of a node may still be making its first steps.
@@ -59,7 +66,7 @@ func (f Facts) isStarting(n node) bool {
 	last := f.reports.value[n.name]
 	isFirst := last == nil || last.CreationTimestamp.Time.Before(n.created)
 	switch {
-	case n.isDown || agent.HasFailed:
+	case n.isDown || (agent.HasFailed && !isAfterBoot(agent)):
 		return false
 	case !hasPod && isFirst:
 		return f.isWithin(gapPatience, n.created)
@@ -90,16 +97,12 @@ func (f Facts) isLeaving(n node) bool {
 func (f Facts) isInOperation(n node) bool { return f.isStarting(n) || f.isLeaving(n) }
 
 func awaitedNote(code, cause string, nodes []string) Finding {
-	return Finding{
-		Code: code, State: Note, IsAwaited: true, Cause: cause, Nodes: nodes,
-		Next: "To wait for it:", Command: advice.Own("status --wait"),
-	}
+	return Finding{Code: code, IsAwaited: true, Cause: cause, Nodes: nodes, Command: advice.Own("status --wait")}
 }
 
 func (f Facts) startingAgentFinding(nodes []node) Finding {
 	names := namesOf(nodes)
 	found := awaitedNote("AgentStarting", fmt.Sprintf("The agent is starting or being replaced on %s.", nameAll("node", names)), names)
-	found.effects = NewPods | Traffic
 	if agent, hasPod := f.agents.value[names[0]]; hasPod {
 		change := "was created"
 		if agent.Terminating {
@@ -112,9 +115,9 @@ func (f Facts) startingAgentFinding(nodes []node) Finding {
 
 func leavingNodeFinding(names []string) Finding {
 	return Finding{
-		Code: "NodeLeaving", State: Note, IsAwaited: true, Nodes: names, effects: NewPods | Traffic | ClusterIPs,
-		Cause: sentence(fmt.Sprintf("%s %s drained, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
-		Next:  "If the machine does not come back, delete its Node:", Command: advice.Kubectl("delete node %s", names[0]),
+		Code: "NodeLeaving", IsAwaited: true, Nodes: names,
+		Cause:   sentence(fmt.Sprintf("%s %s drained, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
+		Command: advice.Kubectl("delete node %s", names[0]),
 	}
 }
 
@@ -160,8 +163,8 @@ func (f Facts) addRollout(p *Part, versions groups[string, node]) {
 		}
 	}
 	found := Finding{
-		Code: "RolloutUnfinished", State: Warning, IsAwaited: isUnfinished, Cause: "A rollout has replaced only some of the agents.",
-		Next: "See whether the rollout goes on:", Command: advice.Kubectl("get daemonset -A -l " + ofAllod),
+		Code: "RolloutUnfinished", IsAwaited: isUnfinished, Cause: "A rollout has replaced only some of the agents.",
+		Command: advice.Kubectl("get daemonset -A -l " + ofAllod),
 	}
 	if len(versions.keys) > 1 {
 		var each []string

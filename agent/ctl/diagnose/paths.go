@@ -199,9 +199,8 @@ func (f Facts) addUnprobedNodes(p *Part) {
 	}
 	if len(off) > 0 {
 		p.add(Finding{
-			Code: "ProbesOff", State: Unknown, Tolerated: true, Nodes: off,
+			Code: "ProbesOff", Tolerated: true, Nodes: off,
 			Cause: fmt.Sprintf("Probes are switched off on %s, so a broken path would go unnoticed.", nameAll("node", off)),
-			Next:  "To switch them on, remove the agents' setting ALLOD_PROBE_INTERVAL.",
 		})
 	}
 }

@@ -3,7 +3,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -33,7 +32,8 @@ type pendingPod struct {
 	event                 string // the last one about its sandbox, or ""
 	eventAt               time.Time
 	pulledAt              time.Time // of its last Event about an image, which the kubelet pulls only for a pod with a sandbox
-	hasOtherCause         bool      // an Event shows that it waits for an image, a volume or a device
+	networks              []selection.Network
+	hasOtherCause         bool // an Event shows that it waits for an image, a volume or a device
 }
 
 // judgePods reports the pods that wait for an IP. If an earlier finding explains why a pod waits, the pod becomes
@@ -43,11 +43,12 @@ func judgePods(f Facts, earlier causes) Part {
 		return unreadPart(Pods, "pods or their Events", f.pods.err)
 	}
 	p := Part{Name: Pods, State: OK, Summary: "none waits for an IP"}
-	f.addConditions(&p, earlier, nodecheck.HostPortsForwarded)
+	f.addMachineChecks(&p, earlier)
 	if len(p.findings) > 0 {
 		p.Summary = "hostPorts do not work"
 	}
 	f.addForeignPods(&p)
+	f.addIgnoredAnnotations(&p)
 	waiting := f.listWaitingPods()
 	if len(waiting) == 0 {
 		return p
@@ -57,7 +58,7 @@ func judgePods(f Facts, earlier causes) Part {
 	var failing groups[string, pendingPod]
 	var stalled []pendingPod
 	for _, pod := range waiting {
-		switch cause := cmp.Or(earlier.ofPool(f.firstPoolIn(pod.event)), earlier.ofNode(pod.node, NewPods)); {
+		switch cause := f.findEarlierCause(pod, earlier); {
 		case cause != nil:
 			explained.add(cause, pod)
 		case blamesNetwork(pod.event):
@@ -101,12 +102,13 @@ func listNodesOf(pods []pendingPod) (names []string) {
 // failingPodFinding returns the finding for pods whose Events have the same error.
 func (f Facts) failingPodFinding(pods []pendingPod) Finding {
 	first := pods[0]
-	found := Finding{
-		Code: "PodsWaiting", State: Failed, Nodes: listNodesOf(pods),
-		Cause: sentence(first.shortEvent()), Evidence: []string{"An Event of the pod says so.", f.describeWait(pods)},
-		Next: "For details:", Command: advice.Own("explain pod %s", first.namespace+"/"+first.name),
+	found := f.explainFailure(first)
+	found.Nodes, found.Evidence = listNodesOf(pods), append(found.Evidence, f.describeWait(pods))
+	if found.Reason == "" {
+		found.Evidence = slices.Insert(found.Evidence, 0, "An Event of the pod says so.")
+		found.Command = advice.Own("explain pod %s", first.namespace+"/"+first.name)
 	}
-	if f.isWithin(patience, first.since) {
+	if found = found.complete(); found.State == Failed && f.isWithin(patience, first.since) {
 		found.State = Warning
 	}
 	return found
@@ -139,7 +141,7 @@ func (f Facts) listWaitingPods() (waiting []pendingPod) {
 			pod.event = ""
 		}
 		isStalled := !pod.hasOtherCause && !blamesImage(pod.event) && !f.isWithin(owners.SandboxPatience, laterOf(pod.since, n.readySince))
-		if (blamesNetwork(pod.event) || isStalled) && !f.isGone(pod.node) {
+		if (blamesNetwork(pod.event) || isStalled) && !f.isGone(pod.node) && f.mayWaitForAllod(pod) {
 			waiting = append(waiting, pod)
 		}
 	}
@@ -166,7 +168,7 @@ func (p pendingPod) quoteEvent() string {
 func (f Facts) stalledPodFinding(pods []pendingPod) Finding {
 	first := pods[0]
 	found := Finding{
-		Code: "PodsStalled", State: Warning, Nodes: listNodesOf(pods), Evidence: []string{f.describeWait(pods), "No error is recorded yet."},
+		Code: "PodsStalled", Nodes: listNodesOf(pods), Evidence: []string{f.describeWait(pods), "No error is recorded yet."},
 		Next:    "Look for a hung CNI plugin on node " + first.node + ", and read the logs of its kubelet and runtime. For the pod's volumes and Events:",
 		Command: advice.Kubectl("describe pod -n %s %s", first.namespace, first.name),
 	}
@@ -185,18 +187,6 @@ func (f Facts) describeWait(pods []pendingPod) string {
 		text += fmt.Sprintf(", and %s %s too", output.Count(others, "other pod"), verbFor(others, "waits", "wait"))
 	}
 	return text + "."
-}
-
-var poolInText = regexp.MustCompile(`(?i)\bpool "?([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?)`)
-
-// firstPoolIn returns the first existing pool that an error names, or "". Later ones are only those that were skipped.
-func (f Facts) firstPoolIn(text string) string {
-	for _, match := range poolInText.FindAllStringSubmatch(text, -1) {
-		if _, exists := f.snapshot.value.OfPool(match[1]).Pool(match[1]); exists {
-			return match[1]
-		}
-	}
-	return ""
 }
 
 var identifier = regexp.MustCompile(`[0-9a-f-]{12,}|[0-9]+`)

@@ -17,7 +17,9 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -79,6 +81,7 @@ func judgePools(f Facts, earlier causes) Part {
 		}
 	}
 	f.addLeftoverGuards(&p)
+	f.addSharedPools(&p)
 	f.addPoolsWithoutGateway(&p, demands)
 	addPoolsOfLastResort(&p, demands)
 	f.addUnservedNodes(&p, append(slices.Clone(earlier), &p), demands)
@@ -89,8 +92,8 @@ func judgePools(f Facts, earlier causes) Part {
 	}
 	if f.isEmbedded && len(active) == 0 {
 		p.add(Finding{
-			Code: "NoActivePool", State: Failed, Cause: "No pool is active, so no container gets an IP.",
-			Next: "See the status of each pool:", Command: advice.Own("show"),
+			Code: "NoActivePool", Cause: "No pool is active, so no container gets an IP.",
+			Command: advice.Own("show"),
 		})
 	}
 	p.Summary = summarizePools(active, len(pools), inactive)
@@ -100,19 +103,30 @@ func judgePools(f Facts, earlier causes) Part {
 // countAddresses counts the addresses of the pools of one address space, and of their ranges. Free addresses that no
 // pod would get count as reserved.
 func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
-	reserveRest := func(u *pool.Usage) { u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int) }
+	isFull := func(level fullness.Level, part poolPart, u pool.Usage) bool {
+		return level.IsFull() || (level == fullness.OnlyEnds && f.isOnSegment(part.pool)) || f.isRefusedAsFull(part, u)
+	}
 	all := s.Utilization(s.Reserved()).Pools
 	for i, u := range all {
-		if view.Fullness(s, s.Pools[i], u.Usage).IsFull() || f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
-			reserveRest(&all[i].Usage)
+		if isFull(view.Fullness(s, s.Pools[i], u.Usage), poolPart{pool: u.Name}, u.Usage) {
+			all[i].Usage = fullness.ReserveRest(u.Usage)
 		}
 		for j, r := range u.Ranges {
-			if view.FullnessOfRange(s, s.Pools[i], r).IsFull() || f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
-				reserveRest(&u.Ranges[j].Usage)
+			if isFull(view.FullnessOfRange(s, s.Pools[i], r), poolPart{u.Name, r.Range.String()}, r.Usage) {
+				u.Ranges[j].Usage = fullness.ReserveRest(r.Usage)
 			}
 		}
 	}
 	return all
+}
+
+func (f Facts) isOnSegment(poolName string) bool {
+	for _, report := range f.reports.value {
+		if slices.Contains(nodecheck.ListSegmentPools(report), poolName) {
+			return true
+		}
+	}
+	return false
 }
 
 // nearlyFull is the percentage of used IPs from which status warns. The alert has the same threshold.
@@ -158,10 +172,13 @@ func percentUsed(u pool.Usage) int {
 
 func (f Facts) noPoolsFinding() Finding {
 	found := Finding{
-		Code: "NoPools", State: Failed, Nodes: namesOf(f.nodes.value), effects: NewPods,
+		Code: "NoPools", Nodes: namesOf(f.nodes.value),
 		Cause: "No IPPool exists, so no pod gets an IP.",
 		Next: "Create a pool. With the chart, set the value podCIDR, or read why the Job allod-pools has failed. " +
 			"Otherwise check the CIDR in the release's default-pool.yaml and run:", Command: advice.Kubectl("apply -f default-pool.yaml"),
+	}
+	if f.IsBeside() { // That is how the installation begins.
+		return Finding{Code: "NoPools", State: Note, Cause: "No IPPool exists yet.", Next: "Apply one for each network that uses Allod, or for LoadBalancer Services."}
 	}
 	if f.isEmbedded {
 		found.Cause = "No IPPool exists, so no container gets an IP."
@@ -180,9 +197,9 @@ func (f Facts) addInactivePool(p *Part, name string) {
 		return
 	}
 	p.add(Finding{
-		Code: "PoolNotActive", State: Failed, Pools: []string{name}, effects: NewPods,
-		Cause: fmt.Sprintf("Pool %s is not active yet. The collector activates a new or changed pool within seconds.", name),
-		Next:  "If this lasts, read the collector's log, or activate the pool yourself:", Command: advice.Own("apply -f POOL.yaml"),
+		Code: "PoolNotActive", Pools: []string{name},
+		Cause:   fmt.Sprintf("Pool %s is not active yet. The collector activates a new or changed pool within seconds.", name),
+		Command: advice.Own("apply -f POOL.yaml"),
 	})
 }
 
@@ -193,9 +210,9 @@ func (f Facts) addPoolWithoutNodes(p *Part, active pool.Pool) {
 		return
 	}
 	p.add(Finding{
-		Code: "PoolSelectsNoNode", State: Warning, Pools: []string{active.Name},
-		Cause: fmt.Sprintf("Pool %s is active, but its nodeSelector %q matches no node.", active.Name, active.Spec.NodeSelector),
-		Next:  "Correct the selector, or label the nodes:", Command: advice.Kubectl("get nodes --show-labels"),
+		Code: "PoolSelectsNoNode", Pools: []string{active.Name},
+		Cause:   fmt.Sprintf("Pool %s is active, but its nodeSelector %q matches no node.", active.Name, active.Spec.NodeSelector),
+		Command: advice.Kubectl("get nodes --show-labels"),
 	})
 }
 
@@ -207,13 +224,13 @@ func showAddressesCommand(poolName string) advice.Command {
 // pool, because an operator may have added another pool for this very reason.
 func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	found := Finding{
-		Code: "PoolFull", State: Warning, Pools: []string{u.Name}, effects: NewPods,
+		Code: "PoolFull", Pools: []string{u.Name},
 		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, countUsable(u.Usage)),
 		Next:  view.AdviseGrowth(len(u.Ranges)) + ", or see who uses it:", Command: showAddressesCommand(u.Name),
 	}
 	if countUsable(u.Usage).Sign() == 0 {
 		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
-		found.Next, found.Command = "Shrink the reservation, or add a pool:", advice.Own("show reservations")
+		found.Next, found.Command = "", advice.Own("show reservations")
 		return f.withWithheld(found, u.Name, u.CIDR.Contains)
 	}
 	if u.Cooling.Sign() > 0 {
@@ -263,6 +280,8 @@ func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users 
 				if firstRelease.IsZero() || slot.Released.Before(firstRelease) {
 					firstRelease = slot.Released
 				}
+			case slot.Outlives() && len(slot.Sandboxes()) == 0:
+				counts["absent pods or stopped VMs, for which they are retained"]++
 			case slot.Active.Namespace != "":
 				counts["namespace "+slot.Active.Namespace]++
 			case slot.Active.Network != "":
@@ -281,9 +300,9 @@ func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users 
 
 func (f Facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 	return Finding{
-		Code: "PoolNearlyFull", State: Warning, Pools: []string{u.Name},
-		Cause: fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, countUsable(u.Usage)),
-		Next:  "Add a pool, or see who uses it:", Command: showAddressesCommand(u.Name),
+		Code: "PoolNearlyFull", Pools: []string{u.Name},
+		Cause:   fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, countUsable(u.Usage)),
+		Command: showAddressesCommand(u.Name),
 	}
 }
 
@@ -296,10 +315,10 @@ func (f Facts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
 				continue
 			}
 			p.add(Finding{
-				Code: "BroadcastInUse", State: Warning, Pools: []string{candidate.Name},
+				Code: "BroadcastInUse", Pools: []string{candidate.Name},
 				Cause:    fmt.Sprintf("The broadcast address %s of pool %s is in use, so other pods of the pool may not reach it.", at.Addr, candidate.Name),
 				Evidence: []string{"It is allocated to " + at.Slot.DescribeOwner() + "."},
-				Next:     "For the remedy:", Command: advice.Own("who-has %s", at.Addr.String()),
+				Command:  advice.Own("who-has %s", at.Addr.String()),
 			})
 		}
 	}

@@ -32,14 +32,14 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 	for _, r := range u.Ranges {
 		name := fmt.Sprintf("Range %s of pool %s", ipam.DescribeRange(r.Range), u.Name)
 		found := Finding{
-			Code: "RangeFull", State: Warning, Pools: []string{u.Name}, effects: NewPods,
-			Next: "Add addresses to the range, or see who uses it:", Command: showAddressesCommand(u.Name),
+			Code: "RangeFull", Pools: []string{u.Name},
+			Command: showAddressesCommand(u.Name),
 		}
 		switch usable := countUsable(r.Usage); {
 		case percentUsed(r.Usage) < nearlyFull:
 			continue
 		case r.Available.Sign() > 0:
-			found.Code, found.effects = "RangeNearlyFull", 0
+			found.Code = "RangeNearlyFull"
 			found.Cause = fmt.Sprintf("%s is %d%% full, with %s of %s IPs free.", name, percentUsed(r.Usage), r.Available, usable)
 		case usable.Sign() == 0:
 			found.Cause = name + " has only reserved IPs."
@@ -60,9 +60,9 @@ func (f Facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
 		hasSelector := r.NamespaceSelector != "" || r.PodSelector != ""
 		if f.isEmbedded && hasSelector {
 			p.add(Finding{
-				Code: "RangeNeedsLabels", State: Warning, Pools: []string{active.Name},
-				Cause: fmt.Sprintf("Range %s of pool %s assigns no IPs, because its selectors need labels and one host has none.", ipam.DescribeRange(r), active.Name),
-				Next:  "Remove the selectors from the range:", Command: advice.Own("apply -f POOL.yaml"),
+				Code: "RangeNeedsLabels", Pools: []string{active.Name},
+				Cause:   fmt.Sprintf("Range %s of pool %s assigns no IPs, because its selectors need labels and one host has none.", ipam.DescribeRange(r), active.Name),
+				Command: advice.Own("apply -f POOL.yaml"),
 			})
 		}
 	}
@@ -74,10 +74,10 @@ func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
 		return
 	}
 	p.add(Finding{
-		Code: "PoolEditPending", State: Warning, Pools: []string{edited.Name},
+		Code: "PoolEditPending", Pools: []string{edited.Name},
 		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
 		Evidence: []string{sentence(store.DescribeEdit(*edited.Edit))},
-		Next:     "Remove the obstacle, or undo the edit. For the settings in effect:", Command: advice.Own("explain pool %s", edited.Name),
+		Command:  advice.Own("explain pool %s", edited.Name),
 	})
 }
 
@@ -91,10 +91,9 @@ func (f Facts) addLeftoverGuards(p *Part) {
 			continue
 		}
 		p.add(Finding{
-			Code: "RangesLost", State: Warning,
+			Code:     "RangesLost",
 			Cause:    fmt.Sprintf("Reservation %s is left over from ranges or an address space that no pool has any more, and withholds their IPs.", r.Name),
 			Evidence: []string{"A rollback of the CRDs removes spec.ranges and spec.addressSpace from all pools."},
-			Next:     "Apply the pool with its ranges again; if it had an address space, delete it with kubectl first. Only if pods may get any IP of its CIDR, run:",
 			Command:  advice.Own("delete ipreservation/%s", r.Name),
 		})
 	}

@@ -107,6 +107,8 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 		f.reports = sourceOf(reports.Unpack())
 	}
 	f.readEvidence(ctx, core)
+	f.readDefinitions(ctx, c.Config)
+	f.readStatefulSets(ctx, c.Config)
 	isMigrating := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool { return p.Code == audit.MoveUnderWay })
 	f.isMigrating = sourceOf(isMigrating, f.audit.err)
 }

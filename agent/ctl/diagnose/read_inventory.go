@@ -36,6 +36,7 @@ type inventory struct {
 	enforcerSince      map[string]time.Time
 	pending            map[podName]pendingPod
 	foreign            map[podName]foreignPod
+	running            []runningPod
 	announcers         map[string]bool
 }
 
@@ -82,6 +83,7 @@ func describeNode(whole *corev1.Node) node {
 	}
 	n.isDrained = whole.Spec.Unschedulable || whole.DeletionTimestamp != nil ||
 		slices.ContainsFunc(whole.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(removalTaints, t.Key) })
+	n.isOutOfService = slices.ContainsFunc(whole.Spec.Taints, func(t corev1.Taint) bool { return t.Key == corev1.TaintNodeOutOfService })
 	for _, a := range whole.Status.Addresses {
 		if addr, err := netip.ParseAddr(a.Address); err == nil {
 			n.addrs = append(n.addrs, addr)
@@ -124,13 +126,16 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	case nodepod.OfEnforcer:
 		in.enforcerSince[pod.Spec.NodeName] = pod.CreationTimestamp.Time
 	}
+	if running, matters := describeRunning(pod, in.pools); matters {
+		in.running = append(in.running, running)
+	}
 	switch {
 	case pod.Status.Phase == corev1.PodRunning && hasForeignIP(pod, in.pools):
 		in.foreign[name()] = foreignPod{pod.Namespace, pod.Name, pod.Spec.NodeName, pod.Status.PodIP}
 	case lacksSandbox(pod):
 		in.pending[name()] = pendingPod{
 			namespace: pod.Namespace, name: pod.Name, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod),
-			uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID),
+			uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID), networks: listNetworks(pod),
 		}
 	}
 }
@@ -153,6 +158,7 @@ func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
 	f.agents = sourceOf(agents.Choose(sortedValues(in.agents)))
 	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
 	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
+	f.runningPods = in.running
 	f.cluster = preflight.Facts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
 	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
 }

@@ -77,6 +77,7 @@ func (r *partReader) finish(ctx context.Context) Facts {
 	}
 	r.now = r.cluster.Records.Now()
 	r.readEvidence(ctx, r.core)
+	r.readDefinitions(ctx, r.cluster.Config)
 	return r.Facts
 }
 
@@ -202,8 +203,9 @@ func (r *partReader) dependsOnOthers(name string) bool {
 	isUnprobed := own != nil && len(own.Status.Paths) == 0 && len(r.tunnels.value.Tunnels) > 0 && len(r.tunnels.value.Tunnels[0].Tunnels) > 0 &&
 		slices.Contains(own.Status.Features, v1alpha1.FeatureProbes)
 	// A pod that waits on another node without a pool turns the common warning into a failure.
-	lacksPool := own != nil && slices.ContainsFunc(r.listDemandsOf(r.seen.nodes[name], own, r.snapshot.value.AllPools()), func(d demand) bool {
+	lacksPool := own != nil && slices.ContainsFunc(r.listDemandsOf(r.seen.nodes[name], r.networkOf(own), r.snapshot.value.AllPools()), func(d demand) bool {
 		return len(d.selection.Pools) == 0
 	})
-	return r.seen.nodes[name].isDown || lacksPool || hasRival(r.tunnels.value) || mayLackEnforcer || isUnprobed
+	mayBeUninstalled := own != nil && len(r.seen.agents) == 0
+	return r.seen.nodes[name].isDown || mayBeUninstalled || lacksPool || hasRival(r.tunnels.value) || mayLackEnforcer || isUnprobed
 }

@@ -28,16 +28,14 @@ func judgeRecords(f Facts, earlier causes) Part {
 	}
 	if r.Unknown != "" && !f.isEmbedded {
 		p.add(Finding{
-			Code: "OwnersUnknown", State: Unknown, Evidence: []string{r.Unknown},
+			Code: "OwnersUnknown", Evidence: []string{r.Unknown},
 			Cause: "The records were not compared with the pods and nodes, because this account may not read them.",
-			Next:  "Bind the ClusterRole allod-viewer or allod-operator to it.",
 		})
 	}
 	if r.Unseen != "" {
 		p.add(Finding{
-			Code: "ContainersUnseen", State: Unknown, Evidence: []string{sentence(r.Unseen)},
+			Code: "ContainersUnseen", Evidence: []string{sentence(r.Unseen)},
 			Cause: "The records were not compared with all containers of this host.",
-			Next:  "Run the command as root on the host, after you have solved the other problems.",
 		})
 	}
 	return p
@@ -99,6 +97,8 @@ func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
 func (f Facts) isConsequence(problem view.Problem, earlier causes) bool {
 	return earlier.find(func(c *Finding) bool {
 		switch {
+		case problem.Code == audit.UsedNotAllocated && problem.UsedBy != nil:
+			return c.Code == "PoolSharedWithPlugin" && slices.Contains(c.Pods, problem.UsedBy.Namespace+"/"+problem.UsedBy.Pod)
 		case problem.Code == audit.NodeMissing:
 			return c.Code == collectorDown && slices.Contains(c.Nodes, strings.TrimPrefix(problem.Object, "node "))
 		case problem.Code == audit.OccupiedAddress && (c.Code == nodeRenamed || c.Code == string(tunnel.EndpointRefused)):
@@ -115,7 +115,7 @@ func (f Facts) isConsequence(problem view.Problem, earlier causes) bool {
 func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	first := group[0]
 	found := Finding{
-		Code: string(first.Code), State: Note,
+		Code: string(first.Code), State: Note, isOfAudit: true,
 		Cause: sentence(first.Object + output.InSpace(first.AddressSpace) + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
 	}
 	if first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid {
@@ -147,16 +147,16 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 // judgeUnreachableStore returns the only part of a report whose store has not answered.
 func judgeUnreachableStore(f Facts) Part {
 	found := Finding{
-		Code: "APIServerUnreachable", State: Failed, Cause: sentence(output.OneLine(f.unreachable)),
+		Code: "APIServerUnreachable", Cause: sentence(output.OneLine(f.unreachable)),
 		Evidence: []string{"Running pods keep their IPs. If the nodes cannot reach it either, new pods wait."},
-		Next:     "Check the connection and your credentials:", Command: advice.Kubectl("get --raw /readyz"),
+		Command:  advice.Kubectl("get --raw /readyz"),
 	}
 	p := Part{Name: APIServer, Summary: "unreachable"}
 	if f.isEmbedded {
 		p = Part{Name: Store, Summary: "cannot be read"}
 		found.Code, found.Evidence = "StoreUnreadable", nil
 		// The error of the store has the remedy.
-		found.Next, found.Command = "If you meant a cluster, run:", advice.Own("status --datastore kubernetes")
+		found.Command = advice.Own("status --datastore kubernetes")
 	}
 	p.add(found)
 	return p
@@ -166,8 +166,8 @@ func judgeUnreachableStore(f Facts) Part {
 func judgeMissingInstallation() Part {
 	p := Part{Name: Installation, Summary: "not found"}
 	p.add(Finding{
-		Code: "NotInstalled", State: Failed, Cause: "Allod is not installed: the cluster has neither its CRDs nor its pods.",
-		Next: "Check that this is the right context. Before you install Allod, run:", Command: advice.Own("preflight"),
+		Code: "NotInstalled", Cause: "Allod is not installed: the cluster has neither its CRDs nor its pods.",
+		Command: advice.Own("preflight"),
 	})
 	return p
 }
@@ -193,17 +193,17 @@ func judgeQueue(f Facts) Part {
 	}
 	if q.Dead > 0 {
 		p.add(Finding{
-			Code: "DELsGivenUp", State: Failed,
+			Code:  "DELsGivenUp",
 			Cause: fmt.Sprintf("The store has refused %s for good, so IPs stay allocated.", output.Count(q.Dead, "CNI DEL")),
 			Next:  "Each file in " + q.Dir + "/dead has the error. To release the IPs of stopped containers:", Command: advice.Own("release --stopped"),
 		})
 	}
 	if q.Waiting > 0 {
 		p.add(Finding{
-			Code: "DELsQueued", State: Warning,
+			Code:     "DELsQueued",
 			Cause:    fmt.Sprintf("The store has not accepted %s yet, so IPs stay allocated.", output.Count(q.Waiting, "CNI DEL")),
 			Evidence: []string{fmt.Sprintf("The oldest file in %s has waited for %s.", q.Dir, f.age(f.now.Add(-q.Oldest)))},
-			Next:     "The next container that starts or stops completes them. To release the IPs now:", Command: advice.Own("release --stopped"),
+			Command:  advice.Own("release --stopped"),
 		})
 	}
 	return p

@@ -8,25 +8,21 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
 )
 
 // State is the verdict on a part, or the severity of a finding.
-type State string
+type State = catalog.State
 
-// The states. Scripts may rely on these values.
+// The states.
 const (
-	Unused  State = "unused" // the cluster does not use this part
-	OK      State = "ok"
-	Note    State = "note" // only for findings: worth knowing, and the part stays ok
-	Warning State = "warning"
-	Unknown State = "unknown"
-	Failed  State = "failed"
+	Unused  = catalog.Unused
+	OK      = catalog.OK
+	Note    = catalog.Note
+	Warning = catalog.Warning
+	Unknown = catalog.Unknown
+	Failed  = catalog.Failed
 )
-
-// severity orders the states. A higher number is worse.
-func (s State) severity() int {
-	return slices.Index([]State{Unused, OK, Note, Warning, Unknown, Failed}, s)
-}
 
 // PartName names a part of the report.
 type PartName string
@@ -72,6 +68,11 @@ func (r Report) AboutPool(name string) []Finding {
 	return r.filter(func(f Finding) bool { return slices.Contains(f.Pools, name) })
 }
 
+// AboutPod returns the findings that name a running pod, given as NAMESPACE/NAME.
+func (r Report) AboutPod(name string) []Finding {
+	return r.filter(func(f Finding) bool { return slices.Contains(f.Pods, name) })
+}
+
 // AboutPart returns the findings of a part.
 func (r Report) AboutPart(name PartName) []Finding {
 	return r.filter(func(f Finding) bool { return f.Part == name })
@@ -95,9 +96,11 @@ type Part struct {
 
 // Finding is one cause, with everything that it affects.
 type Finding struct {
-	Code  string // stable, so scripts may rely on it
-	Part  PartName
-	State State
+	Code      string // stable, so scripts may rely on it
+	Reason    string // why pods wait, if that is known; a code too
+	AppliesTo catalog.Scope
+	Part      PartName
+	State     State
 	// Tolerated marks an unknown that a healthy cluster can have forever.
 	Tolerated bool
 	// IsAwaited marks a finding that is no problem, but says that a change is still under way.
@@ -108,15 +111,32 @@ type Finding struct {
 	Command   advice.Command // the command that Next introduces
 	Nodes     []string       // all affected nodes
 	Pools     []string       // all affected pools
+	Pods      []string       // the running pods that it names, as NAMESPACE/NAME
 
 	// effects says what the cause stops on its Nodes, and with NewPods also that its Pools serve no pod. A finding
 	// with the state OK is reported only if a pod waits because of it.
-	effects                   Effect
-	stopped                   map[string]Effect // by node; it also has the effects of consequences
-	affectsAllNodes, isUnread bool
+	effects                              Effect
+	definition                           string            // the network on which the cause fails every ADD
+	stopped                              map[string]Effect // by node; it also has the effects of consequences
+	affectsAllNodes, isUnread, isOfAudit bool
 }
 
+// complete returns f with the table's values for all that its rule has left open.
+func (f Finding) complete() Finding {
+	row := catalog.Find(cmp.Or(f.Reason, f.Code))
+	if f.State != Unknown && f.Reason == "" { // An unproven cause explains nothing, and nor does a waiting pod.
+		f.effects = cmp.Or(f.effects, row.Stops)
+	}
+	f.AppliesTo, f.State, f.Next = cmp.Or(f.AppliesTo, row.AppliesTo), cmp.Or(f.State, row.State), cmp.Or(f.Next, row.Remedy)
+	return f
+}
+
+// scopeOfParts is for the codes of other tables.
+var scopeOfParts = map[PartName]catalog.Scope{Network: catalog.PodNetwork, KubeProxy: catalog.PodNetwork, Policies: catalog.PodNetwork, Services: catalog.Services}
+
 func (p *Part) add(f Finding) *Finding {
+	f = f.complete()
+	f.AppliesTo = cmp.Or(f.AppliesTo, scopeOfParts[p.Name], catalog.All)
 	for _, node := range f.Nodes {
 		f.stop(node, f.effects)
 	}
@@ -126,13 +146,13 @@ func (p *Part) add(f Finding) *Finding {
 
 // worsen sets the state of the part, unless it is worse already.
 func (p *Part) worsen(s State) {
-	if s != Note && s.severity() > p.State.severity() {
+	if s != Note && s.Severity() > p.State.Severity() {
 		p.State = s
 	}
 }
 
 // IsProblem reports whether something has failed, or lacks evidence that a healthy cluster would give.
-func (f Finding) IsProblem() bool { return !f.Tolerated && f.State.severity() >= Unknown.severity() }
+func (f Finding) IsProblem() bool { return !f.Tolerated && f.State.Severity() >= Unknown.Severity() }
 
 // newReport returns the report with these parts and their findings.
 func newReport(store string, at time.Time, parts []Part) Report {
@@ -152,6 +172,6 @@ func newReport(store string, at time.Time, parts []Part) Report {
 		}
 		r.Parts = append(r.Parts, p)
 	}
-	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.State.severity(), a.State.severity()) })
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.State.Severity(), a.State.Severity()) })
 	return r
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/internal/refusal"
 )
 
 // SandboxError is the error in an Event about a pod's sandbox.
@@ -17,6 +19,8 @@ type SandboxError struct {
 	Message string
 	// Network is the network on which Multus has failed, or "". Cause is the error of its plugin, or else Message.
 	Network, Cause string
+	// Refusal is zero unless the error is Allod's, and of a version that names its cause.
+	Refusal refusal.Cause
 }
 
 // runtimePrefix matches what the kubelet, containerd, CRI-O and libcni put before the error of a plugin.
@@ -37,6 +41,7 @@ func ParseSandboxError(message string) SandboxError {
 	if match := multusError.FindStringSubmatch(e.Message); match != nil {
 		e.Network, e.Cause = match[1], runtimePrefix.ReplaceAllString(match[2], "")
 	}
+	e.Refusal, e.Cause = refusal.Cut(e.Cause)
 	return e
 }
 

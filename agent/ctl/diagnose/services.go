@@ -50,9 +50,8 @@ func judgeServices(f Facts, earlier causes) Part {
 	}
 	if assigned > 0 && len(f.announcers) == 0 && f.nodes.err == nil {
 		p.add(Finding{
-			Code: "NoAnnouncer", State: Note,
+			Code:  "NoAnnouncer",
 			Cause: "Allod only assigns the IP of a Service. Something else must announce it, and no announcer that Allod knows is installed.",
-			Next:  "Unless your routers or a static pod bring these IPs to the nodes, install one, such as MetalLB (docs/announcers.md).",
 		})
 	}
 	return p

@@ -91,14 +91,14 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 		"a firewall reload has removed the rules for Services and hostPorts": {
 			change: func(_ *testing.T, f *Facts) {
 				f.proxyPods = map[string]agents.Agent{"n2": {Namespace: "kube-system", Pod: "proxy-n2", Running: true}}
-				f.fail("n2", nodecheck.HostPortsForwarded, "HostPortRulesLost", "Delete shop/web.")
+				f.fail("n2", "HostPortsForwarded", "HostPortRulesLost", "Delete shop/web.")
 				f.fail("n2", nodecheck.ServicesReachable, "ServicesUnreachable", "Services do not work.")
 			},
 			parts: "Pods=failed kube-proxy=failed", findings: "HostPortRulesLost ServicesUnreachable", words: []string{"n2", "shop/web"},
 		},
 		"the connection tracking table is full": {
 			change: func(_ *testing.T, f *Facts) {
-				f.fail("n2", nodecheck.ConntrackHasRoom, "ConntrackFull", "262144 of 262144 entries.")
+				f.fail("n2", "ConntrackHasRoom", "ConntrackFull", "262144 of 262144 entries.")
 				f.fail("n2", nodecheck.ServicesReachable, "ServicesUnreachable", "Services do not work. Restart kube-proxy.")
 				f.makeUnready("n2")
 				f.breakPath("n1", v1alpha1.PathUnknown)
@@ -212,14 +212,14 @@ func TestEvidenceOfTheNodes(t *testing.T) {
 	for name, tt := range map[string]judgement{
 		"pods are cut off": {
 			change: func(_ *testing.T, f *Facts) {
-				f.fail("n3", nodecheck.PodsConnected, "PodRouteLost", "Pods are cut off.")
+				f.fail("n3", "PodsConnected", "PodRouteLost", "Pods are cut off.")
 			},
 			parts: "Network=failed", findings: "PodRouteLost", network: "1 node has a problem",
 		},
 		"a disk is full, and a clock is wrong": {
 			change: func(_ *testing.T, f *Facts) {
-				f.fail("n2", nodecheck.DiskHasRoom, "DiskFull", "The disk of /var/lib/allod is full.")
-				f.fail("n3", nodecheck.ClockInSync, "ClockSkew", "It is ahead.")
+				f.fail("n2", "DiskHasRoom", "DiskFull", "The disk of /var/lib/allod is full.")
+				f.fail("n3", "ClockInSync", "ClockSkew", "It is ahead.")
 			},
 			healthy: true, parts: "Agents=warning", findings: "DiskFull ClockSkew", words: []string{"n2", "/var/lib/allod"},
 		},
@@ -259,7 +259,7 @@ func TestEvidenceOfTheNodes(t *testing.T) {
 			change: func(_ *testing.T, f *Facts) {
 				f.addPod("a", "n1", `[shop/a/u1:lan]: error adding container to network "lan": Link not found`)
 			},
-			parts: "Pods=failed", findings: "PodsWaiting", words: []string{"Network lan fails", "master"},
+			parts: "Pods=failed", findings: "PodsWaiting", words: []string{"n1", "network lan", "master"},
 		},
 		"kube-proxy does not cover the pool of a LAN that is not Manual": {
 			change: func(_ *testing.T, f *Facts) {
@@ -457,7 +457,7 @@ func TestHosts(t *testing.T) {
 		},
 		"Flannel has left its rules": {
 			change: func(_ *testing.T, f *Facts) {
-				f.fail("n2", nodecheck.PodIPsPreserved, "FlannelLeftovers", "Flush the chain.")
+				f.fail("n2", "PodIPsPreserved", "FlannelLeftovers", "Flush the chain.")
 			},
 			parts: "Network=failed", findings: "FlannelLeftovers", words: []string{"n2", "Flush the chain."},
 		},

@@ -67,16 +67,13 @@ func unreadFinding(what string, err error) Finding {
 	case errors.As(err, new(*trust.AmbiguousError)):
 		f.Code, f.Cause = "SeveralInstallations", "Allod seems to be installed more than once."
 		f.Evidence = []string{sentence(output.OneLine(err))}
-		f.Next, f.Command = "To see the pods:", advice.Kubectl("get pods -A -o wide -l "+ofAllod)
+		f.Command = advice.Kubectl("get pods -A -o wide -l " + ofAllod)
 	case apierrors.IsForbidden(err):
 		f.Code, f.Cause = "PermissionMissing", "This account has no permission to read "+what+"."
-		f.Next = "Bind the ClusterRole allod-viewer or allod-operator to it. After an upgrade, apply the new roles."
 	case apierrors.IsNotFound(err):
 		f.Code, f.Cause = "CRDMissing", "The cluster lacks a CRD for "+what+"."
-		f.Next = "Install Allod, or apply the manifests or the chart of this version."
 	default:
 		f.Code, f.Cause = "ReadFailed", "Reading "+what+" failed."
-		f.Next = "Run the command again."
 	}
 	return f
 }

@@ -23,9 +23,10 @@ import (
 type NodeView struct {
 	Name string
 	// State is Ready, NotReady, Gone or Unknown.
-	State  string
-	Labels map[string]string // nil unless the Node was read
-	Agent  agents.Agent      // zero if the node has no agent pod
+	State    string
+	IsBeside bool              // another CNI plugin is its pod network
+	Labels   map[string]string // nil unless the Node was read
+	Agent    agents.Agent      // zero if the node has no agent pod
 	// Report is that of the running agent. If it is nil, WhyNoReport says why.
 	Report      *v1alpha1.NodeReport
 	WhyNoReport string
@@ -38,7 +39,7 @@ type NodeView struct {
 // OfNode returns what is known about a node.
 func (f Facts) OfNode(name string) NodeView {
 	n, exists := f.findNode(name)
-	v := NodeView{Name: name, State: "Ready", Labels: n.labels, Agent: f.agents.value[name], Report: f.currentReport(n), HasNetwork: f.hasNetwork}
+	v := NodeView{Name: name, State: "Ready", Labels: n.labels, Agent: f.agents.value[name], Report: f.currentReport(n), HasNetwork: f.hasNetwork, IsBeside: f.isBeside(name)}
 	switch {
 	case f.nodes.err != nil:
 		v.State = "Unknown"
@@ -97,7 +98,7 @@ type WaitingPod struct {
 // ListWaitingPods returns the pods that the report counts as waiting, the oldest first.
 func (f Facts) ListWaitingPods() (waiting []WaitingPod) {
 	for _, p := range f.listWaitingPods() {
-		waiting = append(waiting, WaitingPod{view.PodRow{Namespace: p.namespace, Pod: p.name, PodUID: p.objectUID, Node: p.node}, p.since, f.firstPoolIn(p.event)})
+		waiting = append(waiting, WaitingPod{view.PodRow{Namespace: p.namespace, Pod: p.name, PodUID: p.objectUID, Node: p.node}, p.since, cmp.Or(f.listAwaitedPools(ParseSandboxError(p.event))...)})
 	}
 	return waiting
 }

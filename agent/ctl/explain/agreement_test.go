@@ -61,13 +61,13 @@ var faults = []struct {
 		failCondition(n, v1alpha1.ConditionSettingsValid, "UnknownSetting", "Unknown.")
 	}},
 	{"conntrack is full", func(_ generatedCluster, n *clustertest.Node) {
-		failCondition(n, nodecheck.ConntrackHasRoom, "ConntrackFull", "Full.")
+		failCondition(n, "ConntrackHasRoom", "ConntrackFull", "Full.")
 	}},
 	{"Services fail", func(_ generatedCluster, n *clustertest.Node) {
 		failCondition(n, nodecheck.ServicesReachable, "ServicesUnreachable", "No.")
 	}},
 	{"the disk is full", func(_ generatedCluster, n *clustertest.Node) {
-		failCondition(n, nodecheck.DiskHasRoom, "DiskFull", "Full.")
+		failCondition(n, "DiskHasRoom", "DiskFull", "Full.")
 	}},
 	{"a key is misspelt", func(_ generatedCluster, n *clustertest.Node) {
 		n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, `"allod"`, `"allod","ipv4Pool":[]`, 1)

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -37,9 +38,10 @@ type NodeExplanation struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 	CNI        *CNIRow            `json:"cni,omitempty"`
 	// Pools say which pools are eligible for a pod without annotations.
-	Pools  []PoolChoice    `json:"pools,omitempty"`
-	Blocks []view.BlockRow `json:"blocks"`
-	Tunnel *tunnels.Row    `json:"tunnel,omitempty"`
+	Pools    []PoolChoice             `json:"pools,omitempty"`
+	Networks []v1alpha1.NetworkReport `json:"networks,omitempty"`
+	Blocks   []view.BlockRow          `json:"blocks"`
+	Tunnel   *tunnels.Row             `json:"tunnel,omitempty"`
 	// Paths are the probes from the node, followed by those towards it.
 	Paths       []tunnels.Path `json:"paths,omitempty"`
 	WaitingPods []WaitingPod   `json:"waitingPods,omitempty"`
@@ -114,6 +116,9 @@ func (k nodeCase) buildExplanation() *NodeExplanation {
 	}
 	n := k.network(k.s)
 	e.Agent, e.Conditions, e.CNI, e.Paths, e.Tunnel, e.Pools = k.agentRow(), k.conditions(), &n.CNIRow, k.Paths, k.Tunnel, k.listPoolChoices(n)
+	if k.Report != nil {
+		e.Networks = k.Report.Status.Networks
+	}
 	others = append(others, k.unknowns()...)
 	if n.Assumed != "" {
 		others = append(others, Finding{What: "the network configuration is unknown: " + n.Assumed})
@@ -213,6 +218,9 @@ func (e *NodeExplanation) writeTo(p page) {
 	}
 	p.writeField("Conditions", conditions...)
 	p.writeField("CNI config", e.CNI.describe()...)
+	for _, n := range e.Networks {
+		p.writeField("Network", diagnose.DescribeLink(n)+output.Prefixed(", plugin ", n.Plugin)+output.Prefixed(", pools ", strings.Join(n.Pools, ", ")))
+	}
 	p.writePoolChoices(e.Pools)
 	p.writeField("Blocks", describeBlocks(e.Blocks)...)
 	if t := e.Tunnel; t != nil {

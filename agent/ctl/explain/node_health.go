@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -20,17 +21,22 @@ type nodeHealth struct {
 	diagnose.NodeView
 	found  []diagnose.Finding
 	unread []diagnose.Finding
+	whole  diagnose.Report
 }
 
 func newNodeHealth(facts diagnose.Facts, name string) nodeHealth {
 	report := diagnose.Judge(facts)
-	return nodeHealth{facts.OfNode(name), report.AboutNode(name), report.Unread()}
+	return nodeHealth{facts.OfNode(name), report.AboutNode(name), report.Unread(), report}
 }
 
 func (h nodeHealth) isMissing() bool { return h.State == "Gone" }
 
 func (h nodeHealth) network(s snapshot.Snapshot) podNetwork {
-	return networkOf(s, h.Name, h.Report, h.WhyNoReport)
+	n := networkOf(s, h.Name, h.Report, h.WhyNoReport)
+	if h.IsBeside && n.Assumed != "" {
+		return podNetwork{CNIRow: CNIRow{Network: "unknown", Plugin: "unknown"}, usesOtherIPAM: true}
+	}
+	return n
 }
 
 // conditions returns the conditions of the current report.
@@ -60,12 +66,15 @@ func (h nodeHealth) startObstacles() []Finding {
 // harmsPod reports whether a problem of the node affects a running pod. The packets of macvlan and similar plugins bypass
 // the node's routes, tunnels and NAT.
 func (h nodeHealth) harmsPod(f diagnose.Finding, pod string, isRoutedByNode bool) bool {
+	if f.AppliesTo == catalog.SecondNetwork { // Such a finding lists its pods.
+		return false
+	}
 	switch f.Code {
 	case "PodRouteLost", "HostPortRulesLost": // They name only the first few pods, and only those of their first node.
 		words := strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(f.Cause + " "))
 		return slices.Contains(words, pod) || slices.Contains(words, "more") || len(f.Nodes) > 1
 	}
-	isOfAgent := f.Part == diagnose.Agents && f.Stops(h.Name, diagnose.Traffic) // Without an agent the node's routes become stale.
+	isOfAgent := !h.IsBeside && f.Part == diagnose.Agents && f.Stops(h.Name, diagnose.Traffic) // Without an agent the node's routes become stale.
 	isOfNetwork := f.Part == diagnose.Network || f.Stops(h.Name, diagnose.ClusterIPs)
 	return f.IsProblem() && (isOfAgent || (isRoutedByNode && isOfNetwork))
 }

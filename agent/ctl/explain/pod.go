@@ -67,6 +67,7 @@ type podCase struct {
 	network   podNetwork
 	add       addResult
 	collector owners.Collector
+	failure   []Finding // the last failed ADD, if its cause is known
 	withheld  []Finding // the withheld addresses that the pod waits for
 	unread    []Finding // what could not be read
 }
@@ -185,6 +186,9 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		return err
 	}
 	k.health, k.collector = newNodeHealth(facts, e.Pod.Node), facts.Collector()
+	if found, isKnown := facts.ExplainWait(e.Pod.Namespace, e.Pod.Pod); isKnown {
+		k.failure = fromDiagnosis([]diagnose.Finding{found}, advice.Command{}, nil)
+	}
 	if k.network, err = readNetwork(ctx, part, k.health); err != nil {
 		return err
 	}

@@ -19,6 +19,8 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -72,7 +74,8 @@ func (k podCase) concludeGone(e *Explanation) {
 func (k podCase) setResult(e *Explanation) {
 	var own []snapshot.Place
 	for i, a := range e.Addresses {
-		if isOfRunningPod(a) {
+		isOfOtherPlugin := k.health.IsBeside && rebuilt.Is(k.places[i].Slot) && a.IfName == vmipam.FirstInterface
+		if isOfRunningPod(a) && !isOfOtherPlugin {
 			own = append(own, k.places[i])
 		}
 	}
@@ -88,7 +91,9 @@ func (k podCase) setResult(e *Explanation) {
 			e.Findings.addFaults([]audit.Finding{f})
 		}
 	}
-	switch {
+	switch named := k.listNaming(e); {
+	case len(named) > 0:
+		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has a problem: ", append(named, problems...))
 	case len(problems) > 0:
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has a problem with ", problems)
 	case len(k.withheld) > 0:
@@ -111,6 +116,17 @@ func (k podCase) setResult(e *Explanation) {
 	e.Findings.addAll(k.unread...)
 }
 
+// listNaming returns the findings of status that name the running pod.
+func (k podCase) listNaming(e *Explanation) []Finding {
+	found := k.health.whole.AboutPod(e.name())
+	for i, f := range found {
+		if f.Command == diagnose.DeletePodCommand(f.Pods[0]) {
+			found[i].Command = diagnose.DeletePodCommand(e.name())
+		}
+	}
+	return fromDiagnosis(found, advice.Own("explain pod %s", e.name()), nil)
+}
+
 // concludeForeign sets the result for a pod whose primary IP is not from Allod.
 func (k podCase) concludeForeign(e *Explanation, predicate string) {
 	causes := k.health.startObstacles()
@@ -119,6 +135,8 @@ func (k podCase) concludeForeign(e *Explanation, predicate string) {
 	const recreate = "delete the pod, and create it again if it has no controller:"
 	action := Finding{Action: "Unless a migration is under way, " + recreate, Command: advice.Kubectl("delete pod -n %s %s", e.Pod.Namespace, e.Pod.Pod)}
 	switch {
+	case k.health.IsBeside:
+		action = Finding{}
 	case k.network.usesOtherIPAM && !isMisconfigured:
 		e.Findings.addAll(k.explainOtherIPAM())
 		action = Finding{Action: "Do nothing if that is intended. Otherwise make Allod the node's pod network, and recreate the pod."}
@@ -171,11 +189,14 @@ func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
 // concludeRunning sets the result for a pod that reports its address, and says what may keep it from reaching
 // others.
 func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
-	isRoutedByNode := k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
+	isRoutedByNode := !k.health.IsBeside && k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
 	var problems []Finding
 	for _, at := range own {
 		if at.Slot.Active.IfName != vmipam.FirstInterface || at.Pool.Name == "" {
-			continue // The configuration of other networks is unknown.
+			e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool {
+				return f.Code == "SecondDefaultRoute" && slices.Contains(f.Pools, at.Pool.Name)
+			})...)
+			continue
 		}
 		problems = append(problems, k.explainBroadcast(at)...)
 		if isRoutedByNode {
@@ -185,7 +206,7 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 	isHarmful := func(f diagnose.Finding) bool { return k.health.harmsPod(f, e.name(), isRoutedByNode) }
 	problems = append(problems, k.health.list(isHarmful)...)
 	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return !isHarmful(f) && f.Part == diagnose.Agents })...)
-	if k.health.Report == nil {
+	if k.health.Report == nil && !k.health.IsBeside {
 		e.Findings.add("whether node "+k.health.Name+" reaches other nodes is unknown: "+k.health.WhyNoReport, "")
 	}
 	has := "has " + describeIPs(own) + output.Prefixed(" from ", describePools(own))
@@ -216,7 +237,11 @@ func (k podCase) explainBroadcast(at snapshot.Place) []Finding {
 // node was examined, has no fault, and the rehearsal with its real configuration has succeeded.
 func (k podCase) concludeWaiting(e *Explanation) {
 	causes := append(k.explainOtherNetwork(e.Event), k.health.startObstacles()...)
-	if k.network.usesOtherIPAM {
+	if k.health.IsBeside && len(causes) == 0 {
+		e.setResult("has no IP address yet, and no error is recorded", Finding{Action: "See what it is waiting for:", Command: describePodCommand(k.pod)})
+		return
+	}
+	if k.network.usesOtherIPAM && !k.health.IsBeside {
 		causes = append(causes, k.explainOtherIPAM())
 	}
 	awaited := k.awaitedPools()
@@ -229,7 +254,7 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	if k.add.err != nil {
 		causes = append(causes, k.explainFailedAdd(e))
 	}
-	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Part == diagnose.Network && f.IsProblem() })...)
+	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Part == diagnose.Network && f.IsProblem() && len(f.Pods) == 0 })...)
 	if len(causes) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has no IP address: ", causes)
 		return
@@ -276,20 +301,21 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	}
 }
 
-// explainOtherNetwork returns the pod's last sandbox failure, if Multus says that it was on another network than that
-// of eth0. Then the pod gets no interface at all.
+// explainOtherNetwork returns the pod's last sandbox failure, unless the rehearsal of eth0 covers it. Then the pod gets no
+// interface at all. Only a known cause brings advice.
 func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
 	if event == nil {
 		return nil
 	}
 	failure := diagnose.ParseSandboxError(event.Message)
-	if failure.Network == "" || failure.Network == k.network.Network {
-		return nil
+	isOfOther := k.health.IsBeside || (failure.Network != "" && failure.Network != k.network.Network)
+	switch {
+	case len(k.failure) > 0 && (isOfOther || failure.Refusal.Code == ""):
+		return k.failure
+	case isOfOther:
+		return []Finding{{What: failure.Summary()}}
 	}
-	return []Finding{{
-		What: failure.Summary(), Action: "Correct what the error names: an annotation, the network or its pool. The kubelet keeps retrying. To see the networks:",
-		Command: advice.Kubectl("get network-attachment-definitions.k8s.cni.cncf.io -A -o yaml"),
-	}}
+	return nil
 }
 
 // multusNetworks is the annotation with which a pod asks Multus for more interfaces.
@@ -297,7 +323,11 @@ const multusNetworks = "k8s.v1.cni.cncf.io/networks"
 
 // explainFailedAdd returns the error of the rehearsal, with a next step.
 func (k podCase) explainFailedAdd(e *Explanation) Finding {
-	f := Finding{What: strings.TrimPrefix(output.OneLine(k.add.err), "pod "+e.name()+": ")}
+	_, text := refusal.Cut(output.OneLine(k.add.err))
+	f := Finding{What: strings.TrimPrefix(text, "pod "+e.name()+": ")}
+	if _, hasAdvice := refusal.Find(k.add.err); hasAdvice {
+		return f
+	}
 	if k.network.Assumed != "" && k.add.requests != nil {
 		f.What = "with the assumed network configuration, " + toClause(f.What)
 	}

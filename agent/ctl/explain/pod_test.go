@@ -15,7 +15,6 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
@@ -125,7 +124,7 @@ func TestResultStartsWithTheNetworkThatFails(t *testing.T) {
 func TestCutOffPodsAreThoseThatTheAgentNames(t *testing.T) {
 	for pods, isCutOff := range map[string]bool{"shop/web-0 (10.64.0.2: its link is gone)": true, "shop/web-01 (10.64.0.3: its link is gone)": false} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
-		failCondition(nodes[0], nodecheck.PodsConnected, "PodRouteLost", "Pods are cut off: "+pods+".")
+		failCondition(nodes[0], "PodsConnected", "PodRouteLost", "Pods are cut off: "+pods+".")
 		s.PutNodes(nodes)
 		if got := explainAsData(t, s, "pod/web-0").Summary; strings.Contains(got, "cut off") != isCutOff {
 			t.Errorf("%s: %s", pods, got)

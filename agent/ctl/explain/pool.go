@@ -36,6 +36,7 @@ type PoolExplanation struct {
 	Settings *PoolSettings `json:"settings,omitempty"`
 	// Nodes is nil on a single host, and if the nodes cannot be listed.
 	Nodes        *NodeCount `json:"nodes,omitempty"`
+	Networks     []string   `json:"networks,omitempty"` // the second networks that use it
 	Reservations []string   `json:"reservations,omitempty"`
 	// Overlaps are the other pools, nodes and Service ranges in the pool's CIDR.
 	Overlaps     []string     `json:"overlaps,omitempty"`
@@ -160,6 +161,12 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 	s := part.Snapshot()
 	for _, w := range waiting {
 		node := k.facts.OfNode(w.Node)
+		if w.pool == k.pool.Name {
+			k.waiting = append(k.waiting, w)
+		}
+		if w.pool == k.pool.Name || node.IsBeside {
+			continue
+		}
 		request := requestOfPod(networkOf(s, w.Node, node.Report, ""), w.PodRow)
 		informed, err := podrequest.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
 		if store.IsForbidden(err) {
@@ -195,7 +202,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 	row := k.findRow()
 	e := &PoolExplanation{
 		Name: p.Name, Pool: &row, Nodes: k.countNodes(), Reservations: k.listReservations(), Overlaps: k.listOverlaps(),
-		LargestUsers: k.listLargestUsers(), WaitingPods: k.waiting,
+		LargestUsers: k.listLargestUsers(), WaitingPods: k.waiting, Networks: k.facts.ListNetworksOfPool(p),
 		Settings: &PoolSettings{
 			AllowedUses: spec.AllowedUses, AssignmentMode: spec.AssignmentMode, Gateway: formatGateway(spec.Gateway),
 			VXLANMode: spec.VXLANMode, IPIPMode: spec.IPIPMode, NATOutgoing: spec.NATOutgoing,
@@ -209,9 +216,9 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 		return slices.ContainsFunc(found, func(f diagnose.Finding) bool { return f.Code == code })
 	}
 	problems := fromDiagnosis(found, own, diagnose.Finding.IsProblem)
-	e.Findings.addAll(fromDiagnosis(found, own, func(f diagnose.Finding) bool { return isNoProblem(f) && f.Part != diagnose.Network })...) // see explainRouting
+	e.Findings.addAll(fromDiagnosis(found, own, func(f diagnose.Finding) bool { return isNoProblem(f) && f.Code != "PoolWithoutNAT" })...) // see explainRouting
 	e.Findings.addAll(explainWaiting(k.waiting)...)
-	if spec.Allows(pool.UseWorkload) {
+	if isForPodNetwork := !k.facts.IsBeside() && (len(e.Networks) == 0 || spec.AssignmentMode != pool.Manual); isForPodNetwork && spec.Allows(pool.UseWorkload) {
 		if !p.HasGateway() && !hasFinding("PoolWithoutGateway") {
 			e.Findings.add("the pool has no gateway, so networks that need one cannot use it, such as the default network with ptp",
 				"Set spec.gateway to an unused IP of the pool.")
@@ -388,6 +395,7 @@ func (e *PoolExplanation) writeTo(p page) {
 	}
 	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", view.JoinUses(spec.AllowedUses, ", "), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
+	p.writeField("Networks", strings.Join(e.Networks, ", "))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
 	if spec.NodeSubnets {
 		p.writeField("Blocks", "one for each node (nodeSubnets)")

@@ -32,11 +32,12 @@ import (
 
 // stickyCase is the input of the findings on sticky addresses.
 type stickyCase struct {
-	s       snapshot.Snapshot
-	owner   block.Owner // of the pod
-	ns, pod kube.Meta
-	network string // of the pod's eth0
-	keepers gc.KeeperFacts
+	s        snapshot.Snapshot
+	owner    block.Owner // of the pod
+	ns, pod  kube.Meta
+	network  string // of the pod's eth0
+	isBeside bool   // that network is another plugin's
+	keepers  gc.KeeperFacts
 	// controller is that of the pod; nil if it has none, or it could not be read.
 	controller *unstructured.Unstructured
 }
@@ -46,7 +47,7 @@ type stickyCase struct {
 func explainSticky(ctx context.Context, c *store.Cluster, p podCase, e *Explanation, ns, pod kube.Meta) error {
 	k := stickyCase{
 		s: p.s, owner: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod, Keeper: pod.Controller},
-		ns: ns, pod: pod, network: p.network.Network, keepers: p.facts,
+		ns: ns, pod: pod, network: p.network.Network, isBeside: p.health.IsBeside, keepers: p.facts,
 	}
 	if err := explainClaims(ctx, c, k, e); err != nil {
 		return err
@@ -145,7 +146,7 @@ func (k stickyCase) explainInterfaces() (all []Finding) {
 // attachmentsOf returns the networks and interfaces of the pod's addresses. For a pod without an address it
 // assumes an eth0 on the network of its node.
 func (k stickyCase) attachmentsOf(own []snapshot.Place) []agentapi.Attachment {
-	if len(own) == 0 {
+	if len(own) == 0 && !k.isBeside {
 		return []agentapi.Attachment{{Network: k.network, IfName: vmipam.FirstInterface}}
 	}
 	var attachments []agentapi.Attachment
@@ -244,7 +245,8 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 	switch {
 	case s.Active.Replaces != "": // the findings below say which addresses these replace
 	case s.Since.Before(k.pod.Created):
-		all = append(all, Finding{What: "a previous pod had " + joinAddresses(here) + " too"})
+		inherited := slices.DeleteFunc(slices.Clone(here), func(at snapshot.Place) bool { return !at.Slot.Since.Before(k.pod.Created) })
+		all = append(all, Finding{What: "a previous pod had " + joinAddresses(inherited) + " too"})
 	default:
 		causes := "they were not sticky, an operator released them, or " + keeper + " was deleted"
 		if s.Active.Retention == block.ReleaseWhenScaled {

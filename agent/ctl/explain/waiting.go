@@ -16,12 +16,13 @@ import (
 type WaitingPod struct {
 	view.PodRow `json:",inline"`
 	Age         string `json:"age"`
+	pool        string // that its error names
 }
 
 // listWaitingPods returns the pods that status counts as waiting, oldest first.
 func listWaitingPods(facts diagnose.Facts, now time.Time) (waiting []WaitingPod) {
 	for _, p := range facts.ListWaitingPods() {
-		waiting = append(waiting, WaitingPod{p.PodRow, formatAge(now, p.Since)})
+		waiting = append(waiting, WaitingPod{p.PodRow, formatAge(now, p.Since), p.Pool})
 	}
 	return waiting
 }

@@ -4,6 +4,7 @@ package installation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -24,16 +25,20 @@ func PreflightCommand() *cobra.Command {
 	var ds config.Datastore
 	var out output.Format
 	var podCIDRs []string
+	var isPodNetwork bool
 	cmd := &cobra.Command{
 		Use:   "preflight",
 		Short: "Check a cluster before the installation, and print the chart values to use",
-		Long: `Check whether Allod can become the pod network of a cluster, and print the chart values to
+		Long: `Check whether Allod can be installed on a cluster, and print the chart values to
 use. preflight needs only a kubeconfig, such as an administrator's. It changes nothing and
 starts no pod, so it cannot see the nodes' kernels, firewalls or files.
 
 It checks the versions of Kubernetes and containerd, the distribution and its CNI
 directories, other CNI plugins, overlaps of the pod CIDR with nodes and Services, and
 whether kube-proxy's clusterCIDR covers the pod CIDR.
+
+If your CNI plugin stays the pod network, add --pod-network=false. That is the default on a
+cluster with another CNI plugin and Multus, unless you give --pod-cidr.
 
 Without --pod-cidr it proposes the cluster's own pod CIDR. If the cluster has IPPools for
 pods already, it checks these.
@@ -49,6 +54,10 @@ More: docs/quick-start.md.`,
 			if err != nil {
 				return config.UsageError{Err: fmt.Errorf("--pod-cidr: %w", err)}
 			}
+			isChosen := cmd.Flags().Changed("pod-network")
+			if isChosen && !isPodNetwork && len(wanted) > 0 {
+				return config.UsageError{Err: errors.New("--pod-cidr and --pod-network=false contradict each other; remove one of them")}
+			}
 			c, err := store.OpenCluster(ds, cmd.ErrOrStderr())
 			if err != nil {
 				return err
@@ -57,7 +66,13 @@ More: docs/quick-start.md.`,
 			if err != nil {
 				return err
 			}
-			r := preflight.Check(facts, wanted)
+			if !isChosen {
+				isPodNetwork = len(wanted) > 0 || !facts.HasSecondNetworks()
+			}
+			r := preflight.CheckBeside(facts)
+			if isPodNetwork {
+				r = preflight.Check(facts, wanted)
+			}
 			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writePreflight(w, c.Name, r) }); err != nil {
 				return err
 			}
@@ -68,6 +83,7 @@ More: docs/quick-start.md.`,
 		},
 	}
 	cmd.Flags().StringSliceVar(&podCIDRs, "pod-cidr", nil, "`CIDRs` for pods to check, one of each family; default: the cluster's own")
+	cmd.Flags().BoolVar(&isPodNetwork, "pod-network", false, "whether Allod is to be the pod network; default: true, unless the cluster has another CNI plugin and Multus")
 	out.AddFlag(cmd)
 	ds.AddClusterFlags(cmd)
 	return cmd
@@ -99,7 +115,7 @@ func writePreflight(w io.Writer, cluster string, r preflight.Report) {
 	case r.PoolsExist:
 		fmt.Fprintln(w, "Allod was installed before: keep the values of that installation.")
 		return
-	case r.Values[preflight.BesideValue] != "":
+	case r.Values[preflight.BesideValue] != "", r.Values[preflight.PodNetworkValue] != "" && problems == 0:
 		fmt.Fprint(w, "These values install Allod beside the other CNI plugin, which stays the pod network:")
 	case problems > 0:
 		fmt.Fprint(w, "Solve the problems before you install with:")

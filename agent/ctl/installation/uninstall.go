@@ -7,23 +7,31 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/teardown"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -108,12 +116,15 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 	if err := checkAllReadable(s); err != nil {
 		return nil, err
 	}
+	reports, _ := agents.Reports(ctx, c) // without them every pod counts
+	isBeside := func(node string) bool { return nodecheck.IsBeside(reports[node]) }
 	var leaked []release.Batch
 	var refused []error
 	for _, space := range s.Spaces() {
 		all := owners.FindAllocations(space, func(l gc.Leak) bool {
 			owner := ipam.RulesOf(l.Slot.Type).Owner
-			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock
+			isOfOtherPlugin := rebuilt.Is(l.Slot) && isBeside(l.Slot.Active.Node) // its pod is looked at below
+			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock && !isOfOtherPlugin
 		})
 		batch, inUse, err := r.SelectLeaked(ctx, space, all)
 		if err != nil {
@@ -122,14 +133,19 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 		leaked, refused = append(leaked, batch), append(refused, inUse...)
 	}
 	if len(refused) == 0 {
-		o, err := owners.ReadAll(ctx, c, s, r.Progress, nil)
+		foreign := map[string][]netip.Addr{} // by NAMESPACE/NAME: the IPs of another plugin's eth0
+		o, err := owners.ReadAll(ctx, c, s, r.Progress, func(o metav1.Object) {
+			if pod, ok := o.(*corev1.Pod); ok && isBeside(pod.Spec.NodeName) && pod.Annotations[multus.DefaultNetworkKey] == "" {
+				foreign[pod.Namespace+"/"+pod.Name] = podstatus.ReadIPs(pod)
+			}
+		})
 		if err != nil {
 			return nil, err
 		}
 		if o.Unknown != "" {
 			return nil, fmt.Errorf("it is unknown whether pods use addresses: %s", o.Unknown)
 		}
-		refused = findUnrecordedUses(s.AllPools(), o)
+		refused = findUnrecordedUses(s.AllPools(), o, foreign)
 	}
 	return leaked, joinInUseErrors(refused)
 }
@@ -162,13 +178,13 @@ func checkAllReadable(s snapshot.Snapshot) error {
 
 // findUnrecordedUses returns an error for each pod that reports an address of a pool. Such an address can lack a
 // record, for example after a backup was restored.
-func findUnrecordedUses(pools []pool.Pool, o owners.Facts) (found []error) {
+func findUnrecordedUses(pools []pool.Pool, o owners.Facts, foreign map[string][]netip.Addr) (found []error) {
 	for pod := range o.Used() {
 		if pod.HostNetwork {
 			continue
 		}
 		for _, addr := range pod.Addrs {
-			if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) }); i >= 0 {
+			if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) }); i >= 0 && !slices.Contains(foreign[pod.Namespace+"/"+pod.Name], addr) {
 				found = append(found, fmt.Errorf("%s of ippool/%s has no record, but pod %s/%s reports it", addr, pools[i].Name, pod.Namespace, pod.Name))
 			}
 		}

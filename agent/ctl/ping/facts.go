@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ import (
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -39,6 +41,10 @@ type End struct {
 	IPs     []netip.Addr `json:"ips,omitempty"`     // of the pod or the Service
 	Service string       `json:"service,omitempty"` // NAMESPACE/NAME
 	Port    uint16       `json:"port,omitempty"`    // of the Service
+	// Network is set if the pod was named by its IP on a second network.
+	Network string `json:"network,omitempty"`
+
+	second []podstatus.Address // the pod's IPs on second networks
 }
 
 // String returns the end for people.
@@ -56,16 +62,17 @@ func (e End) ip(f pool.Family) netip.Addr { return tunnel.PairOf(e.IPs...).Of(f)
 
 // facts are what the API server knows about the two ends. The maps have the names of nodes as keys.
 type facts struct {
-	from, to  End
-	agents    map[string]agents.Agent
-	endpoints map[string]tunnel.Endpoint
-	topology  probe.Topology // with the affinities of the two nodes, and without Self
-	poolCIDRs []netip.Prefix // of all pools, also those that the topology lacks
+	from, to   End
+	agents     map[string]agents.Agent
+	reports    map[string]*v1alpha1.NodeReport
+	endpoints  map[string]tunnel.Endpoint
+	topology   probe.Topology          // with the affinities of the two nodes, and without Self
+	cidrOfPool map[string]netip.Prefix // of all pools, also those that the topology lacks
 }
 
 // isForeign reports whether ip is a pod's IP that no pool contains.
 func (f facts) isForeign(ip netip.Addr) bool {
-	return ip.IsValid() && !slices.ContainsFunc(f.poolCIDRs, func(cidr netip.Prefix) bool { return cidr.Contains(ip) })
+	return ip.IsValid() && !slices.ContainsFunc(slices.Collect(maps.Values(f.cidrOfPool)), func(cidr netip.Prefix) bool { return cidr.Contains(ip) })
 }
 
 // isInRoutedPool reports whether ip is in a pool with a tunnel mode.
@@ -104,10 +111,14 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 	}
 
 	records := c.Records.Store()
+	f.reports, f.cidrOfPool = map[string]*v1alpha1.NodeReport{}, map[string]netip.Prefix{}
 	f.agents, f.endpoints = map[string]agents.Agent{}, map[string]tunnel.Endpoint{}
 	for _, node := range slices.Compact([]string{f.from.Node, f.to.Node}) {
 		if f.agents[node], _, err = agents.OnNode(ctx, c.Config, node); err != nil {
 			return f, err
+		}
+		if report, err := agents.Report(ctx, c.Config, node); err == nil { // without it, no link is judged
+			f.reports[node] = report
 		}
 		affinities, err := records.Affinities.List(ctx, datastore.Query{Owner: block.Host(node)})
 		if err != nil {
@@ -122,7 +133,7 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 	cluster := tunnel.Cluster{Affinities: f.topology.Affinities}
 	for _, p := range pools {
 		cluster.Pools = append(cluster.Pools, p.Value)
-		f.poolCIDRs = append(f.poolCIDRs, p.Value.Spec.CIDR)
+		f.cidrOfPool[p.Key] = p.Value.Spec.CIDR
 	}
 	needs, _ := cluster.Needs(tunnel.Node{})
 	f.topology.Pools = needs.Pools
@@ -234,9 +245,13 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 				end = candidate
 				return errFound
 			}
+			if i := slices.IndexFunc(candidate.second, func(a podstatus.Address) bool { return a.Addr == ip }); i >= 0 {
+				end = candidate // The search goes on, because an annotation can be forged.
+				end.Network, end.IPs, end.second = cmp.Or(candidate.second[i].Network, "unknown"), []netip.Addr{ip}, candidate.second[i:i+1]
+			}
 			return nil
 		})
-		if errors.Is(err, errFound) {
+		if errors.Is(err, errFound) || (err == nil && end.Network != "") {
 			end.IPs = slices.DeleteFunc(end.IPs, func(a netip.Addr) bool { return a != ip })
 			return end, nil
 		}
@@ -244,7 +259,7 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 			return End{}, fmt.Errorf("cannot list the pods: %w", err)
 		}
 	}
-	return End{}, fmt.Errorf("no running pod has the IP %s; see: allod-agent who-has %[1]s", ip)
+	return End{}, fmt.Errorf("no running pod has the IP %s, and ping tests no machine outside the cluster; see: allod-agent who-has %[1]s", ip)
 }
 
 func endOfPod(pod *corev1.Pod) (End, error) {
@@ -257,5 +272,5 @@ func endOfPod(pod *corev1.Pod) (End, error) {
 	case pod.Spec.HostNetwork:
 		return End{Node: pod.Spec.NodeName}, nil
 	}
-	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadIPs(pod)}, nil
+	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadIPs(pod), second: podstatus.Read(pod).Annotated}, nil
 }

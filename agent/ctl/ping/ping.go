@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
@@ -42,6 +43,8 @@ fails, ping says why and what to do.
 
 Name a pod as pod/NAME, NAMESPACE/NAME or by its IP, and a node as node/NAME. A bare name works
 if only a pod or only a node has it.
+
+For an IP on a second network, ping only shows the state of the nodes' links.
 
 TO can also be a Service, as svc/NAME, svc/NAMESPACE/NAME or by its ClusterIP. ping then starts a
 connection to its first TCP port. It does not test a LoadBalancer IP.
@@ -109,6 +112,14 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		report.Paths = f.pingService(ctx, ask)
 		return report, context.Cause(ctx)
 	}
+	if f.from.Network != "" || f.to.Network != "" {
+		report.Paths = []Path{f.judgeSecondNetwork()}
+		return report, nil
+	}
+	judge := judgePath
+	if len(f.endpoints) == 0 && nodecheck.IsBeside(f.reports[f.from.Node]) && nodecheck.IsBeside(f.reports[f.to.Node]) {
+		judge = judgeOtherPlugin
+	}
 	for _, family := range tunnel.Families() {
 		if !f.hasFamily(f.from, family) || !f.hasFamily(f.to, family) {
 			continue
@@ -118,7 +129,9 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		asking.Go(func() { there.ask(ctx, ask) })
 		back.ask(ctx, ask)
 		asking.Wait()
-		report.Paths = append(report.Paths, judgePath(family, there, back))
+		path := judge(family, there, back)
+		f.addLinkSteps(&path, slices.Concat(f.from.second, f.to.second))
+		report.Paths = append(report.Paths, path)
 	}
 	switch {
 	case len(report.Paths) > 0:
@@ -215,6 +228,9 @@ func (r Report) describeSuccess() string {
 	if arePodsOfOneNode(r.From, r.To) {
 		return "Both pods answer their node. Forwarding between them was not tested."
 	}
+	if len(r.From.second)+len(r.To.second) > 0 {
+		return "The path of eth0 works. No packet was sent on a second network."
+	}
 	return "The path works."
 }
 
@@ -246,7 +262,7 @@ func (r Report) writeText(w io.Writer, program advice.Program, width int) {
 			write("Next:    ", p.Remedy)
 		}
 	}
-	if r.From.Pod != "" {
+	if r.From.Pod != "" && r.From.Network+r.To.Network == "" {
 		fmt.Fprintln(w)
 		write("", "The probes start on the nodes, not inside the pod. The pod's own routes and NetworkPolicies were not tested.")
 	}

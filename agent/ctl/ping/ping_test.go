@@ -41,7 +41,7 @@ type world struct {
 func newWorld() *world {
 	w := &world{facts: facts{from: web, to: db, agents: map[string]agents.Agent{}, endpoints: map[string]tunnel.Endpoint{}}}
 	w.topology.Pools = tunnel.Pools{{Name: "pods", Spec: pool.Spec{CIDR: podRange, BlockSize: 24, VXLANMode: pool.Always}}}
-	w.poolCIDRs = []netip.Prefix{podRange}
+	w.cidrOfPool = map[string]netip.Prefix{"p": podRange}
 	for node, cidr := range blocks {
 		w.agents[node] = agents.Agent{Node: node, Namespace: "kube-system", Pod: "agent-" + node, Running: true, Ready: true}
 		e := tunnel.Endpoint{
@@ -143,7 +143,7 @@ func TestPing(t *testing.T) {
 		"pod to node":        {func(w *world) { w.to = End{Node: "b"} }, v1alpha1.PathOK, "", []string{"10.64.1.5 answers"}},
 		"one node":           {func(w *world) { w.to = neighbour }, v1alpha1.PathOK, "", []string{"10.64.1.6 answers", "10.64.1.5 answers", "Forwarding between them was not tested"}},
 		"no tunnel":          {func(w *world) { w.topology.Pools = nil }, v1alpha1.PathOK, "", []string{"10.64.2.5 answers"}},
-		"working foreign IP": {func(w *world) { w.poolCIDRs, w.topology.Pools = nil, nil }, v1alpha1.PathOK, "", []string{"in no pool"}},
+		"working foreign IP": {func(w *world) { w.cidrOfPool, w.topology.Pools = nil, nil }, v1alpha1.PathOK, "", []string{"in no pool"}},
 		"blocked port":       {func(w *world) { w.isBlocked = true }, v1alpha1.PathTunnelBlocked, "tunnel", []string{"UDP port 4789"}},
 		"small MTU":          {func(w *world) { w.largest = 1350 }, v1alpha1.PathMTUTooSmall, "full size", []string{"1350", "ALLOD_MTU=1340"}},
 		"no route there":     {func(w *world) { w.lacksRoute = "a" }, v1alpha1.PathNoRoute, "route there", []string{"Node a", "10.64.2.0/24"}},
@@ -196,7 +196,7 @@ func TestPing(t *testing.T) {
 }
 
 func TestDefaultRouteAndForeignIP(t *testing.T) {
-	foreign := func(w *world) { w.poolCIDRs, w.topology.Pools = []netip.Prefix{blocks["a"]}, nil }
+	foreign := func(w *world) { w.cidrOfPool, w.topology.Pools = map[string]netip.Prefix{"p": blocks["a"]}, nil }
 	unrouted := func(w *world) { w.topology.Pools = nil }
 	for name, tt := range map[string]struct {
 		change      func(*world)

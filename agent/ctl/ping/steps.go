@@ -248,7 +248,7 @@ func (p *Path) addOverruledStep(name string, s *side, route probe.Route) {
 
 // judgeLocalPod adds the step for the route from a node to its own pod.
 func (p *Path) judgeLocalPod(s *side) {
-	if s.Pod == "" || s.reply == nil {
+	if s.Pod == "" || s.reply == nil || s.isForeign { // another plugin may need no such route
 		return
 	}
 	const name = "pod's route"

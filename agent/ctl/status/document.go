@@ -6,6 +6,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
 )
 
 // Report is the document that status writes as JSON or YAML.
@@ -29,6 +30,8 @@ type Part struct {
 // Finding has the fields of a diagnose.Finding.
 type Finding struct {
 	Code      string            `json:"code"`
+	Reason    string            `json:"reason,omitempty"`
+	AppliesTo catalog.Scope     `json:"appliesTo"`
 	Part      diagnose.PartName `json:"part"`
 	State     diagnose.State    `json:"state"`
 	Tolerated bool              `json:"tolerated,omitempty"`
@@ -38,6 +41,7 @@ type Finding struct {
 	Command   string            `json:"command,omitempty"`
 	Nodes     []string          `json:"nodes,omitempty"`
 	Pools     []string          `json:"pools,omitempty"`
+	Pods      []string          `json:"pods,omitempty"`
 
 	isObstacle bool // it keeps the report from being healthy
 }
@@ -50,7 +54,7 @@ func newReport(d diagnose.Report, program advice.Program, awaitsChanges bool) Re
 	}
 	for _, f := range d.Findings {
 		found := Finding{
-			Code: f.Code, Part: f.Part, State: f.State, Tolerated: f.Tolerated, Nodes: f.Nodes, Pools: f.Pools,
+			Code: f.Code, Reason: f.Reason, AppliesTo: f.AppliesTo, Part: f.Part, State: f.State, Tolerated: f.Tolerated, Nodes: f.Nodes, Pools: f.Pools, Pods: f.Pods,
 			Cause: program.Quote(f.Cause), Next: program.Quote(f.Next), Command: f.Command.For(program),
 			isObstacle: f.IsProblem() || (awaitsChanges && f.IsAwaited),
 		}

@@ -4,25 +4,53 @@
 // package v1alpha1.
 package nodecheck
 
-// Feature is in the NodeReport of an agent that judges its network configuration, and has the conditions below.
-const Feature = "NodeChecks"
+import (
+	"k8s.io/apimachinery/pkg/api/meta"
 
-// The conditions about the machine. A NodeReport has one only while it is False, because older commands take any
-// condition that is not True for a problem. ServicesReachable is also there while it is True, as evidence.
-const (
-	PodsConnected      = "PodsConnected"
-	ServicesReachable  = "ServicesReachable"
-	HostPortsForwarded = "HostPortsForwarded"
-	PodIPsPreserved    = "PodIPsPreserved"
-	BridgesFitSubnets  = "BridgesFitSubnets"
-	ConntrackHasRoom   = "ConntrackHasRoom"
-	DiskHasRoom        = "DiskHasRoom"
-	ClockInSync        = "ClockInSync"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-// Conditions returns the conditions about the machine.
-func Conditions() []string {
-	return []string{PodsConnected, ServicesReachable, HostPortsForwarded, PodIPsPreserved, BridgesFitSubnets, ConntrackHasRoom, DiskHasRoom, ClockInSync}
+// Feature is in the NodeReport of an agent that judges its network configuration, and checks its machine.
+const Feature = "NodeChecks"
+
+// ServicesReachable is the only condition about the machine that a NodeReport also has while it is True, as evidence.
+// Package catalog lists them all.
+const ServicesReachable = "ServicesReachable"
+
+// LinkUp is the state of a working link. The other states are codes of package catalog.
+const LinkUp = "LinkUp"
+
+// The values of CNIReport.Multus.
+const (
+	MultusCalled          = "Called"
+	MultusBypassed        = "Bypassed"
+	MultusRenamedByCilium = "RenamedByCilium"
+	MultusAbsent          = "Absent"
+)
+
+// The reasons with which CNIConfigured is True beside another CNI plugin.
+const (
+	OtherPodNetwork   = "OtherPodNetwork"
+	PluginNotSearched = "PluginNotSearched"
+)
+
+// IsBeside reports whether another CNI plugin is the pod network of a node, as its operator intends. report may be nil.
+func IsBeside(report *v1alpha1.NodeReport) bool {
+	if report == nil {
+		return false
+	}
+	c := meta.FindStatusCondition(report.Status.Conditions, v1alpha1.ConditionCNIConfigured)
+	return c != nil && (c.Reason == OtherPodNetwork || c.Reason == PluginNotSearched)
+}
+
+// ListSegmentPools returns the pools from which pods of a node have addresses on a layer-2 segment.
+func ListSegmentPools(report *v1alpha1.NodeReport) (names []string) {
+	for _, n := range report.Status.Networks {
+		if n.Segment {
+			names = append(names, n.Pools...)
+		}
+	}
+	return names
 }
 
 // The starts of the messages that an agent logs when it cannot write its NodeReport. Released agents log them too.

@@ -48,6 +48,8 @@ func (f Facts) detectDistribution() distribution {
 	case f.hasVersionSuffix("+rke2"):
 		d.name, d.disableCNI = "RKE2", `set "cni: none" in /etc/rancher/rke2/config.yaml before the first start`
 		d.readRancherServerFlags(f.findServerCommandLine("rke2"))
+	case f.hasNode(func(n corev1.Node) bool { return n.Labels["node.openshift.io/os_id"] != "" }):
+		d.name, d.binDir, d.confDir = "OpenShift", "/var/lib/cni/bin", "/etc/kubernetes/cni/net.d"
 	case f.hasNode(IsTalos):
 		d.name, d.disableCNI = talos, "delete the document KubeFlannelCNIConfig from the machine configuration, or up to Talos 1.13 set cluster.network.cni.name to none"
 		d.apiServer = "localhost:7445" // KubePrism

@@ -89,6 +89,17 @@ func Read(ctx context.Context, cfg *rest.Config, store datastore.Store) (Facts, 
 	for _, m := range configMaps.Items {
 		f.ConfigMaps[m.Name] = m.Data
 	}
+	for _, set := range f.DaemonSets {
+		if recognizePlugin(set) != "Cilium" || f.ConfigMaps[ciliumConfig] != nil {
+			continue
+		}
+		m, err := core.ConfigMaps(set.Namespace).Get(ctx, ciliumConfig, metav1.GetOptions{}) // Cilium may have its own namespace
+		if err == nil {
+			f.ConfigMaps[ciliumConfig] = m.Data
+		} else if !apierrors.IsNotFound(err) {
+			return Facts{}, kubewatch.Advised(err, "the verb get on configmaps")
+		}
+	}
 	for _, p := range pools {
 		f.Pools = append(f.Pools, p.Value)
 	}

@@ -18,6 +18,8 @@ import (
 
 const flannelName = "Flannel"
 
+const adviseKeeping = "To keep it, and use Allod only for second networks or Services, run preflight with --pod-network=false."
+
 // knownPlugins has the names by which a CNI plugin's DaemonSet, one of its containers or its image is known.
 // The first match counts: Canal contains both Calico and Flannel.
 var knownPlugins = []struct {
@@ -48,7 +50,7 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 		found = append(found, Finding{
 			Code: "OtherCNIPlugin", Severity: Problem,
 			What:   "The Flannel that is built into k3s is on, and pods would keep its network.",
-			Action: fmt.Sprintf("To replace it, %s and run preflight again: k3s then uses other CNI directories.", d.disableCNI),
+			Action: adviseKeeping + fmt.Sprintf(" To replace it, %s and run preflight again: k3s then uses other CNI directories.", d.disableCNI),
 		})
 	}
 	var suspects []string
@@ -79,7 +81,7 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 // that mount the CNI configuration directory.
 func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 	const replace = "add --set agent.settings.ALLOD_REPLACE=true, and restart the pods afterwards. " +
-		"To keep it, and use Allod only for further networks or Services, install with --set " + BesideValue + "=none and without podCIDR."
+		adviseKeeping
 	if len(suspects) > 0 {
 		return []Finding{{
 			Code: "OtherCNIPlugin", Severity: Warning,
@@ -100,7 +102,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 }
 
 func adviseReplacement(plugin string, d distribution) string {
-	advice := "To replace it, remove it and run preflight again."
+	advice := adviseKeeping + " To replace it, remove it and run preflight again."
 	if d.disableCNI != "" {
 		advice += fmt.Sprintf(" To keep %s from installing a CNI plugin, %s.", d.name, d.disableCNI)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package preflight finds obstacles to installing Allod as a cluster's pod network, and proposes chart values
+// Package preflight finds obstacles to installing Allod, and proposes chart values
 // that fit the cluster. Read gathers facts from the API server and writes nothing. Check is a pure function of
 // those facts, so it knows nothing about the nodes beyond their Node objects.
 package preflight
@@ -71,18 +71,8 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 	others := f.checkOtherPlugins(d)
 	isBesideOther := slices.ContainsFunc(others, func(o Finding) bool { return o.Severity == Problem })
 
-	r := Report{
-		Kubernetes: f.Version, Distribution: d.name, CNIBinDir: d.binDir, CNIConfDir: d.confDir,
-		PodCIDRs: pods.cidrs, PodCIDRsFrom: pods.source, PoolsExist: pods.areStored, Values: map[string]string{},
-	}
-	// Findings is never nil, so that JSON shows an empty list.
-	r.Findings = append([]Finding{}, slices.Concat(
-		f.checkKubernetesVersion(), f.checkPodSecurity(), others, f.checkNodes(), f.checkCollectorTaints(),
-		f.checkPodRanges(pods, occupied), proxy.check(pods.cidrs), f.checkTalos(pods, !isBesideOther),
-	)...)
-	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(a.Severity, b.Severity) })
-
-	d.addValues(r.Values)
+	r := newReport(f, d, others, f.checkNodes(), f.checkPodRanges(pods, occupied), proxy.check(pods.cidrs), f.checkTalos(pods, !isBesideOther))
+	r.PodCIDRs, r.PodCIDRsFrom, r.PoolsExist = pods.cidrs, pods.source, pods.areStored
 	if proxy == nil {
 		f.addAPIServerValues(d, r.Values)
 	}
@@ -94,6 +84,16 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 	case !pods.areStored:
 		pods.addValues(r.Values)
 	}
+	return r
+}
+
+// newReport returns a report with the findings and values of every installation, and further findings.
+func newReport(f Facts, d distribution, further ...[]Finding) Report {
+	r := Report{Kubernetes: f.Version, Distribution: d.name, CNIBinDir: d.binDir, CNIConfDir: d.confDir, Values: map[string]string{}}
+	// Findings is never nil, so that JSON shows an empty list.
+	r.Findings = append([]Finding{}, slices.Concat(f.checkKubernetesVersion(), f.checkPodSecurity(), slices.Concat(further...), f.checkCollectorTaints())...)
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(a.Severity, b.Severity) })
+	d.addValues(r.Values)
 	return r
 }
 

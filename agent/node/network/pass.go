@@ -59,6 +59,12 @@ func (n *Network) runPass(ctx context.Context, kind passKind) *report {
 	if err != nil {
 		return n.last.Load().withError(err)
 	}
+	if n.agent.Settings.WithoutPodNetwork {
+		if config.NodeNetwork == datastore.NetworkEnabled {
+			err = errors.New("nodeNetwork is Enabled, but Allod is installed without a pod network; set it to Disabled, or install with podNetwork=true")
+		}
+		return &report{err: errors.Join(err, n.createReadyFile())}
+	}
 	var held []tunnel.Allocation
 	if n.mode != building { // else gatherInput reads them
 		held = n.blocks.replaceAndListHeld(n.agent.Cache.LastSeen(), n.agent.Node)

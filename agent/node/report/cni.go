@@ -16,6 +16,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -43,11 +44,13 @@ type cniFacts struct {
 	host        install.Host
 	isSecondary bool
 	hasPods     bool
+	wasCalled   bool // as in Reporter
 	// runtime is nil if no container runtime has answered yet.
 	runtime *sweep.Network
 
-	conf    install.PodConf // in host.ConfDir
-	confErr error
+	conf        install.PodConf // in host.ConfDir
+	confErr     error
+	multusFiles []string // in host.ConfDir, by their names
 	// hasOwnConf is false if Allod's network configuration is missing, as after an installation beside another plugin.
 	hasOwnConf bool
 	// outdatedMultus is the path of a Multus configuration that has missed a change of Allod's network.
@@ -70,7 +73,9 @@ func (r *Reporter) readCNIFacts(ctx context.Context) cniFacts {
 	if _, f.confErr = os.Stat(c.Host.ConfDir); f.confErr == nil {
 		f.conf, f.confErr = c.Host.ReadPodConf()
 	}
-	f.outdatedMultus, _ = c.Host.OutdatedMultusConf() // ReadPodConf has returned the same error.
+	f.wasCalled = r.wasCalled
+	f.multusFiles, _ = fs.Glob(os.DirFS(c.Host.ConfDir), "*multus*.conf*") // the pattern is valid
+	f.outdatedMultus, _ = c.Host.OutdatedMultusConf()                      // ReadPodConf has returned the same error.
 	_, errOwnConf := os.Stat(filepath.Join(c.Host.ConfDir, install.Conflist))
 	f.hasOwnConf = errOwnConf == nil
 	_, errBinDir := os.Stat(c.Host.BinDir)
@@ -131,7 +136,7 @@ func (f cniFacts) runtimeSearchesOnly(dir string) bool {
 func (f cniFacts) judge() (v1alpha1.CNIReport, metav1.Condition) {
 	const maxPlugins, maxName, maxPath = 16, 128, 1024 // the limits of the CRD
 	network, file := f.findPodNetwork()
-	report := v1alpha1.CNIReport{File: plaintext.Shorten(file, maxPath), Config: network.render()}
+	report := v1alpha1.CNIReport{File: plaintext.Shorten(file, maxPath), Config: network.render(), Multus: f.judgeMultus()}
 	if !network.usesAllod() {
 		return report, f.judgeOtherNetwork(network, file)
 	}
@@ -140,6 +145,42 @@ func (f cniFacts) judge() (v1alpha1.CNIReport, metav1.Condition) {
 		report.MissingPlugins = append(report.MissingPlugins, plaintext.Shorten(name, maxName))
 	}
 	return report, f.judgeAllodNetwork(missing)
+}
+
+// judgeMultus says whether the runtime calls Multus. It returns "" unless it sees the configuration that the runtime uses.
+func (f cniFacts) judgeMultus() string {
+	hasFile := func(suffix string) bool {
+		return slices.ContainsFunc(f.multusFiles, func(name string) bool { return strings.HasSuffix(name, suffix) })
+	}
+	switch {
+	case f.runtimeTellsDirs() && parseConflist(f.runtime.Config).usesMultus():
+		return nodecheck.MultusCalled
+	case f.runtimeReadsOtherDir() || f.conf.Path == "":
+		return ""
+	case f.conf.Multus != "":
+		return nodecheck.MultusCalled
+	case hasFile(".conf") || hasFile(".conflist"):
+		return nodecheck.MultusBypassed
+	case hasFile(".cilium_bak"):
+		return nodecheck.MultusRenamedByCilium
+	}
+	return nodecheck.MultusAbsent
+}
+
+// judgeBeside returns the condition for a node that is meant to have another plugin's pod network. It is True even if the runtime
+// has other directories, because Multus may search Allod's too, and Services need no plugin.
+func (f cniFacts) judgeBeside(hasNetwork bool) metav1.Condition {
+	switch {
+	case f.wasCalled:
+	case f.runtimeTellsDirs() && !f.runtimeSearches(f.host.BinDir):
+		return newCNICondition(metav1.ConditionTrue, nodecheck.PluginNotSearched,
+			"Allod's plugin is in the directory %s, but the container runtime searches %s, and reads its configuration from %s.",
+			f.host.BinDir, strings.Join(f.runtime.BinDirs, ", "), f.runtime.ConfDir)
+	case !hasNetwork:
+		return newCNICondition(metav1.ConditionTrue, nodecheck.PluginNotSearched,
+			"Allod's plugin is in %s, but the container runtime has other CNI directories: its pod network is not in %s.", f.host.BinDir, f.host.ConfDir)
+	}
+	return newCNICondition(metav1.ConditionTrue, nodecheck.OtherPodNetwork, "Another CNI plugin provides the pods' main network, as configured by ALLOD_CONFLIST=none.")
 }
 
 func newCNICondition(status metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
@@ -194,9 +235,8 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 	switch {
 	case f.isSecondary && f.outdatedMultus != "":
 		return f.describeOutdatedMultus()
-	case f.isSecondary && hasNetwork:
-		return newCNICondition(metav1.ConditionTrue, "OtherPodNetwork",
-			"Another CNI plugin provides the pods' main network, as configured by ALLOD_CONFLIST=none.")
+	case f.isSecondary && (hasNetwork || (f.runtime != nil && !f.runtimeTellsDirs() && f.runtime.NotReady == "")):
+		return f.judgeBeside(hasNetwork)
 	case f.runtimeReadsOtherDir() && !f.isSecondary:
 		return newCNICondition(metav1.ConditionFalse, "OtherDirectory",
 			"The container runtime reads its CNI configuration from %s, but Allod is installed in %s. Pods do not use Allod. "+

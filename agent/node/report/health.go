@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -117,7 +118,7 @@ func (h *health) runChecks(ctx context.Context, now time.Time) []metav1.Conditio
 		h.mu.Unlock()
 	}
 	conditions := []metav1.Condition{h.judgeAgent()}
-	for _, name := range nodecheck.Conditions() {
+	for _, name := range catalog.ListConditions() {
 		if c, hasFailed := h.findFailure(name); hasFailed {
 			conditions = append(conditions, c)
 		} else if name == nodecheck.ServicesReachable && h.any(name, func(o outcome) bool { return o.hasPassed }) {

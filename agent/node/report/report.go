@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -44,9 +44,11 @@ type Agent struct {
 	Features              []string
 	// NodeUID returns the UID of the Node, which owns the report.
 	NodeUID func(context.Context) (string, error)
-	// Checks make AgentHealthy, the conditions of package nodecheck, and /readyz.
+	// Checks make AgentHealthy, the conditions of package catalog, and /readyz.
 	Checks []Check
 	CNI    CNI
+	// Networks returns what the checks have found about the second networks. It may be nil.
+	Networks func() []v1alpha1.NetworkReport
 	// IgnoredSettings has one warning for each setting that has no effect.
 	IgnoredSettings []string
 	// Paths returns the latest results of the probes, in a stable order. It must not block. Call
@@ -71,6 +73,7 @@ type Reporter struct {
 	publisher *publisher
 	gauge     *prometheus.GaugeVec
 	runtime   *sweep.Network // the last answer of the container runtime; nil before the first
+	wasCalled bool           // for a second network, which proves that Multus finds the plugin
 	// network is the parsed config of the last report.
 	config  string
 	network podnetwork.Network
@@ -95,7 +98,7 @@ func NewGauge(registry prometheus.Registerer) *prometheus.GaugeVec {
 		Help: "1 if this condition of the node's NodeReport is False, otherwise 0.",
 	}, []string{"condition"})
 	registry.MustRegister(gauge)
-	for _, name := range append(nodecheck.Conditions(),
+	for _, name := range append(catalog.ListConditions(),
 		v1alpha1.ConditionAgentHealthy, v1alpha1.ConditionCNIConfigured, v1alpha1.ConditionSettingsValid, v1alpha1.ConditionPeersReachable,
 	) {
 		gauge.WithLabelValues(name)
@@ -141,6 +144,11 @@ func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition
 		paths = r.agent.Paths()
 		peersReachable = judgePaths(paths)
 	}
+	var networks []v1alpha1.NetworkReport
+	if r.agent.Networks != nil {
+		networks = r.agent.Networks()
+	}
+	r.wasCalled = r.wasCalled || len(networks) > 0
 	cni, cniConfigured := r.readCNIFacts(ctx).judge()
 	if cni.Config != r.config {
 		r.config, r.network = cni.Config, podnetwork.Parse(cni.Config)
@@ -156,7 +164,7 @@ func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition
 	}
 	return v1alpha1.NodeReportStatus{
 		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
-		Conditions: conditions,
+		Networks: networks, Conditions: conditions,
 	}
 }
 
@@ -164,7 +172,7 @@ func (r *Reporter) setGauge(conditions []metav1.Condition) {
 	if meta.FindStatusCondition(conditions, v1alpha1.ConditionNetworkPolicyEnforced) == nil {
 		r.gauge.DeleteLabelValues(v1alpha1.ConditionNetworkPolicyEnforced)
 	}
-	for _, name := range nodecheck.Conditions() {
+	for _, name := range catalog.ListConditions() {
 		if meta.FindStatusCondition(conditions, name) == nil {
 			r.gauge.WithLabelValues(name).Set(0)
 		}

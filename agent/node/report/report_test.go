@@ -119,7 +119,7 @@ func runScene(t *testing.T, test func(*testing.T, *scene)) {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				return s.check()
-			}}, s.newMachineCheck(nodecheck.DiskHasRoom), s.newMachineCheck(nodecheck.ServicesReachable)},
+			}}, s.newMachineCheck("DiskHasRoom"), s.newMachineCheck(nodecheck.ServicesReachable)},
 			Paths: func() []v1alpha1.PathProbe {
 				s.mu.Lock()
 				defer s.mu.Unlock()
@@ -272,31 +272,31 @@ func TestChecksOfTheMachine(t *testing.T) {
 			}
 		}
 		s.pass(time.Hour)
-		expectAbsent(nodecheck.DiskHasRoom)
+		expectAbsent("DiskHasRoom")
 		s.expect(t, nodecheck.ServicesReachable, metav1.ConditionTrue, reasonOK)
 		if s.machineRuns > 2*62 || s.writes != 1 {
 			t.Errorf("%d runs and %d writes in an hour", s.machineRuns, s.writes)
 		}
 
-		s.machine = map[string]error{nodecheck.DiskHasRoom: errors.New("full"), nodecheck.ServicesReachable: ErrNoEvidence}
+		s.machine = map[string]error{"DiskHasRoom": errors.New("full"), nodecheck.ServicesReachable: ErrNoEvidence}
 		s.pass(2 * time.Minute)
 		expectAbsent(nodecheck.ServicesReachable)
-		s.expect(t, nodecheck.DiskHasRoom, metav1.ConditionFalse, "Broken")
+		s.expect(t, "DiskHasRoom", metav1.ConditionFalse, "Broken")
 		s.expect(t, v1alpha1.ConditionAgentHealthy, metav1.ConditionTrue, reasonOK)
 		runs := s.machineRuns
-		if err := s.Checks()[1].Run(t.Context()); err == nil || s.machineRuns != runs || testutil.ToFloat64(s.gauge.WithLabelValues(nodecheck.DiskHasRoom)) != 1 {
+		if err := s.Checks()[1].Run(t.Context()); err == nil || s.machineRuns != runs || testutil.ToFloat64(s.gauge.WithLabelValues("DiskHasRoom")) != 1 {
 			t.Errorf("/readyz gets %v after %d further runs, or the gauge is not set", err, s.machineRuns-runs)
 		}
 
-		s.machine[nodecheck.DiskHasRoom] = errors.New("another")
+		s.machine["DiskHasRoom"] = errors.New("another")
 		s.pass(checkInterval)
-		if c := s.expect(t, nodecheck.DiskHasRoom, metav1.ConditionFalse, "Broken"); c.Message != "Another." {
+		if c := s.expect(t, "DiskHasRoom", metav1.ConditionFalse, "Broken"); c.Message != "Another." {
 			t.Errorf("the message is still %q", c.Message)
 		}
 
 		s.machine = nil
 		s.pass(checkInterval)
-		expectAbsent(nodecheck.DiskHasRoom)
+		expectAbsent("DiskHasRoom")
 	})
 }
 

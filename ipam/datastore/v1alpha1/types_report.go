@@ -61,6 +61,12 @@ type NodeReportStatus struct {
 	//
 	// +optional
 	CNI CNIReport `json:"cni,omitzero"`
+	// Networks are the second networks on which pods of the node have IP addresses from Allod.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	Networks []NetworkReport `json:"networks,omitempty"`
 	// Paths are the results of probing other nodes.
 	//
 	// +optional
@@ -119,6 +125,49 @@ type CNIReport struct {
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=128
 	MissingPlugins []string `json:"missingPlugins,omitempty"`
+	// Multus is Called if the container runtime calls Multus. Otherwise it is Bypassed, RenamedByCilium or Absent, by
+	// what has become of Multus's configuration. It is empty if the agent cannot tell.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	Multus string `json:"multus,omitempty"`
+}
+
+// NetworkReport describes a second network on a node. A network is listed twice if its pods differ in one of these fields.
+type NetworkReport struct {
+	// Name is the name in the network's CNI configuration.
+	Name string `json:"name"`
+	// Plugin is the type of its main plugin.
+	//
+	// +optional
+	Plugin string `json:"plugin,omitempty"`
+	// Link is the link of the node that the configuration names as "master" or "bridge".
+	//
+	// +optional
+	Link string `json:"link,omitempty"`
+	// LinkState is LinkUp, LinkDown, LinkMissing or LinkRecreated. It is empty if the link was not checked.
+	//
+	// +optional
+	LinkState string `json:"linkState,omitempty"`
+	// CutOff are the first pods whose link is not up, as NAMESPACE/NAME.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	CutOff []string `json:"cutOff,omitempty"`
+	// Pools are the pools from which the pods have their IP addresses.
+	//
+	// +optional
+	// +listType=atomic
+	Pools []string `json:"pools,omitempty"`
+	// Segment says that the network is a layer-2 segment, whose pods cannot use the first and the last address of a pool.
+	//
+	// +optional
+	Segment bool `json:"segment,omitempty"`
+	// DefaultRoute says that pods have got a second default route, because the configuration has no ipam.routes.
+	//
+	// +optional
+	DefaultRoute bool `json:"defaultRoute,omitempty"`
 }
 
 // PathResult says whether pod traffic reaches another node, or why not. Later versions may add values.

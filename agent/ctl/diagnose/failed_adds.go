@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"path"
+	"regexp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file finds the cause of a failed ADD: from the tag in Allod's error, or from the known errors of Multus and the main plugins.
+
+var (
+	missingDefinition = regexp.MustCompile(`cannot find a network-attachment-definition \((\S+)\) in namespace \((\S+)\)`)
+	missingPlugin     = regexp.MustCompile(`failed to find plugin \\*"([^"\\]+)\\*" in path \[([^]]*)\]`)
+	missingLink       = regexp.MustCompile(`^(?:failed to lookup master \S+ )?Link not found$`) // macvlan, ipvlan and vlan
+	// poolInOldText is only for the errors of agents that add no tag.
+	poolInOldText = regexp.MustCompile(`(?i)\bpool "?([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?)`)
+)
+
+// findDefinition returns the name of the pod's definition on which Multus has failed, or "".
+func (f Facts) findDefinition(pod pendingPod, e SandboxError) string {
+	for _, n := range pod.networks {
+		if e.Network != "" && f.definitions.value[n.Definition()].Name == e.Network {
+			return n.Definition()
+		}
+	}
+	return ""
+}
+
+// mayWaitForAllod leaves out the pods that only other plugins serve. A missing plugin may be a misspelt "allod".
+func (f Facts) mayWaitForAllod(pod pendingPod) bool {
+	e := ParseSandboxError(pod.event)
+	return f.mayUseAllod(pod.node, pod.networks) || e.Refusal.Code != "" || (f.findDefinition(pod, e) != "" && missingPlugin.MatchString(e.Cause))
+}
+
+// listAwaitedPools returns the existing pools whose state may have failed an ADD.
+func (f Facts) listAwaitedPools(e SandboxError) (names []string) {
+	subjects := e.Refusal.Subjects
+	if e.Refusal.Code == "" {
+		for _, match := range poolInOldText.FindAllStringSubmatch(e.Cause, -1) {
+			if _, exists := f.snapshot.value.OfPool(match[1]).Pool(match[1]); exists {
+				return match[1:] // Later ones were only skipped.
+			}
+		}
+	}
+	if e.Refusal.Code != refusal.PoolFull && e.Refusal.Code != refusal.NoEligiblePool {
+		return nil
+	}
+	for _, p := range f.snapshot.value.AllPools() {
+		contains := func(subject string) bool {
+			addr, _ := netip.ParseAddr(subject) // no pool contains the zero value
+			return p.Spec.CIDR.Contains(addr)
+		}
+		if p.Named(subjects) || slices.ContainsFunc(subjects, contains) || (len(subjects) == 0 && p.Spec.AssignmentMode != pool.Manual) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// findEarlierCause returns the finding that explains why a pod waits, or nil.
+func (f Facts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
+	e := ParseSandboxError(pod.event)
+	for _, name := range f.listAwaitedPools(e) {
+		if cause := earlier.ofPool(name); cause != nil && (e.Refusal.Code != refusal.NoEligiblePool || !cause.isAboutFullness()) {
+			return cause
+		}
+	}
+	definition := f.findDefinition(pod, e)
+	switch refusal.Code(f.explainFailure(pod).Reason) {
+	case refusal.OwnerUnreachable, refusal.OwnerEnding:
+		return earlier.ofNode(cmp.Or(e.Refusal.Subjects...), NewPods)
+	case "", refusal.NoEligiblePool, "NetworkInvalid":
+		return cmp.Or(earlier.find(func(c *Finding) bool { return definition != "" && c.definition == definition }), earlier.ofNode(pod.node, NewPods))
+	}
+	return nil
+}
+
+// ExplainWait returns the finding for the last failed ADD of a waiting pod. ok is false unless its cause is known.
+func (f Facts) ExplainWait(namespace, name string) (_ Finding, ok bool) {
+	for _, pod := range f.listWaitingPods() {
+		if pod.namespace == namespace && pod.name == name {
+			found := f.explainFailure(pod).complete()
+			return found, found.Reason != ""
+		}
+	}
+	return Finding{}, false
+}
+
+// explainFailure returns the original error of a pod. Only for a known cause does it add a reason, which brings the advice.
+func (f Facts) explainFailure(pod pendingPod) Finding {
+	e := ParseSandboxError(pod.event)
+	found := Finding{Code: "PodsWaiting", Cause: sentence(pod.shortEvent())}
+	if e.Refusal.Code != "" {
+		return f.withRefusal(found, pod, e.Refusal)
+	}
+	name := f.findDefinition(pod, e)
+	network := f.definitions.value[name]
+	switch definition, plugin := missingDefinition.FindStringSubmatch(e.Cause), missingPlugin.FindStringSubmatch(e.Cause); {
+	case definition != nil:
+		found.Reason, found.Cause = "NetworkNotFound", fmt.Sprintf("Multus finds no network %s in namespace %s.", definition[1], definition[2])
+		found.Evidence = f.suggestDefinitions(definition[1])
+	case plugin != nil && name != "":
+		found.Reason, found.Cause = "PluginNotFound", fmt.Sprintf("Network %s calls the plugin %q, which node %s does not have in: %s.", name, plugin[1], pod.node, plugin[2])
+		if plugin[1] == install.Plugin {
+			found.Next = "Set the chart value agent.cniBinDir to one of these directories. If it is set, delete the node's agent pod, which installs the plugin again."
+		}
+	case missingLink.MatchString(e.Cause):
+		link := cmp.Or(network.Request.HostLink, `that is named as "master"`)
+		found.Reason, found.Cause = catalog.LinkMissing, fmt.Sprintf("Node %s lacks the link %s%s.", pod.node, link, output.Prefixed(" for network ", cmp.Or(name, e.Network)))
+	case network.Refusal != nil:
+		found.Reason, found.Command = "NetworkInvalid", editDefinitionCommand(name)
+	}
+	return found
+}
+
+// suggestDefinitions names the networks with this name in any namespace, or else all that use Allod.
+func (f Facts) suggestDefinitions(name string) []string {
+	all := f.listOwnDefinitions()
+	if namesakes := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return path.Base(other) != name }); len(namesakes) > 0 {
+		all = namesakes
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return []string{"The cluster has " + nameAll("network", all) + "."}
+}
+
+// subjectForm keeps a forged Event from putting a flag into an advised command.
+var subjectForm = regexp.MustCompile(`^[\w:][\w:./-]*$`)
+
+func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Finding {
+	subject := cmp.Or(why.Subjects...)
+	if subject != "" && !subjectForm.MatchString(subject) {
+		return found
+	}
+	switch why.Code {
+	case refusal.BadAnnotation, refusal.AddressCooling, refusal.ReplicasShareIP:
+	case refusal.PoolFull:
+		found.Command = showAddressesCommand(subject)
+	case refusal.NoEligiblePool, refusal.AddressNotAllowed:
+		found.Command = advice.Own("show pools")
+	case refusal.AddressInUse:
+		found.Command = advice.Own("who-has %s", subject)
+	case refusal.AddressKept:
+		found.Command = advice.Own("release %s", subject)
+	case refusal.RolloutBlocked:
+		found.Command = advice.Kubectl(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
+	case refusal.OwnerUnreachable:
+		found.Command = advice.Kubectl("taint node %s "+corev1.TaintNodeOutOfService+"=nodeshutdown:NoExecute", subject)
+	case refusal.OwnerEnding:
+		if found.IsAwaited = f.isWithin(arrivalPatience, pod.since); !found.IsAwaited {
+			found.State, found.Next, found.Command = Failed, "The previous pod is slow to stop. Look at its node:", explainNodeCommand(subject)
+		}
+	default: // also the codes of later versions
+		return found
+	}
+	found.Reason = string(why.Code)
+	if why.Code == refusal.PoolFull {
+		found.State = Failed
+	}
+	return found
+}

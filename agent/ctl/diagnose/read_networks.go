@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file reads the facts about second networks.
+
+// runningPod has what the rules for second networks need of a pod.
+type runningPod struct {
+	name, uid, node string // name is NAMESPACE/NAME
+	networks        []selection.Network
+	lacking         []selection.Network
+	report          podstatus.Report
+	statefulSet     string   // NAMESPACE/NAME
+	ours, misspelt  []string // the keys of its annotations for Allod
+}
+
+// describeRunning leaves out the ordinary pods of a tunnelled pod network, which are most of a large cluster.
+func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters bool) {
+	if pod.Status.Phase != corev1.PodRunning || pod.Spec.HostNetwork || pod.DeletionTimestamp != nil || podstatus.LacksSandbox(pod) {
+		return p, false
+	}
+	p = runningPod{
+		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
+		networks: listNetworks(pod), lacking: podstatus.ListLacking(pod), report: podstatus.Read(pod),
+		misspelt: slices.DeleteFunc(annotation.NearMisses(pod.Annotations), func(key string) bool { return !annotation.HasMisspeltPrefix(key) }),
+		ours:     listOurKeys(pod.Annotations),
+	}
+	if c := metav1.GetControllerOfNoCopy(pod); c != nil && c.Kind == "StatefulSet" {
+		p.statefulSet = pod.Namespace + "/" + c.Name
+	}
+	mayShare := slices.ContainsFunc(pools, func(of pool.Pool) bool {
+		return !of.Spec.HasTunnel() && slices.ContainsFunc(p.report.IPs, of.Spec.CIDR.Contains)
+	})
+	return p, mayShare || len(p.networks)+len(p.ours)+len(p.misspelt) > 0
+}
+
+func listOurKeys(annotations map[string]string) (keys []string) {
+	for key := range annotations {
+		if annotation.Ours(key) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// listNetworks returns the networks that a pod asks Multus for. Multus looks for that of eth0 in kube-system.
+func listNetworks(pod *corev1.Pod) []selection.Network {
+	first := selection.Parse(pod.Annotations[multus.DefaultNetworkKey], metav1.NamespaceSystem)
+	for i := range first {
+		first[i].Interface = podstatus.FirstInterface
+	}
+	return append(first, selection.Parse(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
+}
+
+var definitionResource = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", Version: "v1", Resource: "network-attachment-definitions"}
+
+func (f Facts) hasSignsOfMultus() bool {
+	for _, report := range f.reports.value {
+		if nodecheck.IsBeside(report) || report.Status.CNI.Multus == nodecheck.MultusCalled {
+			return true
+		}
+	}
+	return slices.ContainsFunc(f.runningPods, func(p runningPod) bool { return len(p.networks) > 0 }) ||
+		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return len(p.networks) > 0 })
+}
+
+// readDefinitions lists the NetworkAttachmentDefinitions. A cluster without their CRD has none.
+func (f *Facts) readDefinitions(ctx context.Context, cfg *rest.Config) {
+	if !f.hasSignsOfMultus() {
+		return
+	}
+	f.definitions.value = map[string]podnetwork.Network{}
+	api, err := apiclient.Dynamic(cfg)
+	if err == nil {
+		err = forEach(ctx, api.Resource(definitionResource).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
+			config, _, _ := unstructured.NestedString(o.Object, "spec", "config")
+			f.definitions.value[o.GetNamespace()+"/"+o.GetName()] = podnetwork.ParseDefinition(config, o.GetName())
+		})
+	}
+	if !apierrors.IsNotFound(err) {
+		f.definitions.err = err
+	}
+}
+
+// readStatefulSets looks for Allod's annotations on the StatefulSets themselves, if one has a pod on a second network.
+func (f *Facts) readStatefulSets(ctx context.Context, cfg *rest.Config) {
+	if !slices.ContainsFunc(f.runningPods, func(p runningPod) bool { return p.statefulSet != "" && len(p.networks) > 0 }) {
+		return
+	}
+	f.misplaced.value = map[string][]string{}
+	api, err := apiclient.Metadata(cfg)
+	if f.misplaced.err = err; err == nil {
+		list := api.Resource(appsv1.SchemeGroupVersion.WithResource("statefulsets")).List
+		f.misplaced.err = forEach(ctx, list, metav1.ListOptions{}, func(o *metav1.PartialObjectMetadata) {
+			f.misplaced.value[o.Namespace+"/"+o.Name] = listOurKeys(o.Annotations)
+		})
+	}
+}

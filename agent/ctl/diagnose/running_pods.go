@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/ipam/multus"
+)
+
+// This file finds the pods that run, but without what they ask for, or with an IP that is not theirs.
+
+// findAddedInterfaces returns, by the UID of each running pod, the interfaces that an ADD has served.
+func (f Facts) findAddedInterfaces() map[string][]string {
+	added := map[string][]string{}
+	if len(f.runningPods) == 0 {
+		return added
+	}
+	for _, p := range f.runningPods {
+		added[p.uid] = nil
+	}
+	for _, b := range f.snapshot.value.AllBlocks() {
+		for _, slot := range b.All() {
+			for _, o := range slot.Sandboxes() {
+				if _, isWanted := added[o.PodUID]; isWanted && !rebuilt.Is(slot) {
+					added[o.PodUID] = append(added[o.PodUID], o.IfName)
+				}
+			}
+		}
+	}
+	return added
+}
+
+// listLacking returns the networks of Allod that a pod asks for and lacks. A network without a definition counts if the pod has an annotation for Allod.
+func (f Facts) listLacking(pod runningPod) (names []string) {
+	for _, n := range pod.lacking {
+		network, exists := f.definitions.value[n.Definition()]
+		if (network.IPAM == podnetwork.Allod || (!exists && len(pod.ours) > 0)) && !slices.Contains(f.added[pod.uid], n.Interface) {
+			names = append(names, n.Definition())
+		}
+	}
+	return names
+}
+
+// addMissingNetworks reports the pods that lack a network, under their cause if the runtime of their node does not call Multus.
+func (f Facts) addMissingNetworks(p *Part) {
+	var byNode groups[string, runningPod]
+	for _, pod := range f.runningPods {
+		if len(f.listLacking(pod)) > 0 {
+			byNode.add(pod.node, pod)
+		}
+	}
+	var byMultus groups[string, string]
+	hasNetworks := len(f.listOwnDefinitions()) > 0
+	for _, n := range f.nodes.value {
+		var state string
+		if report := f.currentReport(n); report != nil {
+			state = report.Status.CNI.Multus
+		}
+		isDisabled := state == nodecheck.MultusBypassed || state == nodecheck.MultusRenamedByCilium
+		if len(byNode.values[n.name]) > 0 || (isDisabled && hasNetworks) {
+			byMultus.add(state, n.name)
+		}
+	}
+	for state, nodes := range byMultus.all {
+		var pods []runningPod
+		for _, name := range nodes {
+			pods = append(pods, byNode.values[name]...)
+		}
+		p.add(f.missingNetworkFinding(state, nodes, pods))
+	}
+}
+
+func (f Facts) missingNetworkFinding(multusState string, nodes []string, pods []runningPod) Finding {
+	found := Finding{Code: "MultusBypassed", Nodes: nodes, Cause: "The container runtime does not call Multus on " + nameAll("node", nodes)}
+	var networks []string
+	for _, pod := range pods {
+		found.Pods, networks = append(found.Pods, pod.name), append(networks, f.listLacking(pod)...)
+	}
+	if len(pods) > 0 {
+		networks = slices.Compact(slices.Sorted(slices.Values(networks)))
+		found.State = Failed
+		found.Evidence = []string{sentence(nameAll("pod", found.Pods) + verbFor(len(pods), " runs", " run") + " without the requested " + nameAll("network", networks))}
+	}
+	switch multusState {
+	case nodecheck.MultusRenamedByCilium:
+		found.Code, found.Cause = "MultusDisabledByCilium", found.Cause+": Cilium has renamed its configuration."
+	case nodecheck.MultusBypassed:
+		found.Cause += ": it prefers another configuration."
+	case nodecheck.MultusAbsent:
+		found.Cause += ": Multus has no configuration there."
+	default:
+		found.Code, found.Cause, found.Evidence, found.Command = "PodLacksNetwork", found.Evidence[0], nil, DeletePodCommand(found.Pods[0])
+	}
+	return found
+}
+
+// listForeignIPs returns the IPs that a pod is known to have from another plugin.
+func (f Facts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
+	namesFirst := len(pod.networks) > 0 && pod.networks[0].Interface == podstatus.FirstInterface
+	if f.isBeside(pod.node) && !namesFirst && !slices.Contains(f.added[pod.uid], podstatus.FirstInterface) {
+		addrs = slices.Clone(pod.report.IPs)
+	}
+	for _, a := range pod.report.Annotated {
+		if f.definitions.value[a.Network].IPAM == podnetwork.Other && !slices.Contains(f.added[pod.uid], a.Interface) {
+			addrs = append(addrs, a.Addr)
+		}
+	}
+	return addrs
+}
+
+// addSharedPools warns of the pools in which another plugin assigns IPs. A migration shares its pools on purpose.
+func (f Facts) addSharedPools(p *Part) {
+	var users groups[string, [2]string] // by pool: the pod and its IP
+	for _, pod := range f.runningPods {
+		for _, addr := range f.listForeignIPs(pod) {
+			for _, shared := range f.snapshot.value.Pools {
+				if shared.Spec.CIDR.Contains(addr) && !shared.Spec.IsOutsideRanges(addr) && !shared.Spec.Disabled && migration.SourceOf(shared) == "" {
+					users.add(shared.Name, [2]string{pod.name, addr.String()})
+				}
+			}
+		}
+	}
+	for name, uses := range users.all {
+		found := Finding{Code: "PoolSharedWithPlugin", Pools: []string{name}}
+		var texts []string
+		for _, use := range uses {
+			found.Pods, texts = append(found.Pods, use[0]), append(texts, use[1]+" to pod "+use[0])
+		}
+		found.Cause = fmt.Sprintf("Another plugin assigns IPs of pool %s, so two pods can get the same IP. It has given %s.", name, listing.FirstFew(texts))
+		p.add(found)
+	}
+}
+
+// addIgnoredAnnotations warns before a pod loses an IP that its author believes to be fixed.
+func (f Facts) addIgnoredAnnotations(p *Part) {
+	var byCause groups[string, string]
+	for _, pod := range f.runningPods {
+		if why := f.describeIgnored(pod); why != "" {
+			byCause.add(why, pod.name)
+		}
+	}
+	for why, pods := range byCause.all {
+		p.add(Finding{
+			Code: "AnnotationIgnored", Pods: pods, Cause: why, Evidence: []string{"That concerns " + nameAll("pod", pods) + "."},
+			Command: advice.Own("explain pod %s", pods[0]),
+		})
+	}
+}
+
+func (f Facts) describeIgnored(pod runningPod) string {
+	const start = "The annotation %s has no effect, because "
+	misplaced := slices.DeleteFunc(slices.Clone(f.misplaced.value[pod.statefulSet]), func(key string) bool { return slices.Contains(pod.ours, key) })
+	switch {
+	case len(pod.misspelt) > 0:
+		return fmt.Sprintf(start+"its prefix is not %s.", pod.misspelt[0], annotation.Prefix)
+	case len(misplaced) > 0:
+		return fmt.Sprintf(start+"it is on the StatefulSet itself, and not in spec.template.metadata.annotations.", misplaced[0])
+	case len(pod.ours) == 0 || len(f.added[pod.uid]) > 0 || f.mayUseAllod(pod.node, pod.networks):
+		return ""
+	case len(pod.networks) == 0:
+		return fmt.Sprintf(start+"the pod asks for no network with %s, and its eth0 is not Allod's.", pod.ours[0], multus.NetworksKey)
+	}
+	return fmt.Sprintf(start+`network %s does not have the ipam type "allod".`, pod.ours[0], pod.networks[0].Definition())
+}
+
+// mayUseAllod is false if other plugins are known to serve all networks of a pod.
+func (f Facts) mayUseAllod(nodeName string, networks []selection.Network) bool {
+	return !f.isBeside(nodeName) || slices.ContainsFunc(networks, func(n selection.Network) bool { return f.definitions.value[n.Definition()].IPAM != podnetwork.Other })
+}

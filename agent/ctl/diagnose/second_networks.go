@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file judges the second networks by their definitions, and by what the nodes report about them.
+
+// addSecondNetworks returns a summary of the links.
+func (f Facts) addSecondNetworks(p *Part, earlier causes) (summary string) {
+	if err := cmp.Or(f.definitions.err, f.misplaced.err); err != nil {
+		unread := unreadFinding("NetworkAttachmentDefinitions or StatefulSets", err)
+		unread.Tolerated = apierrors.IsForbidden(err) // the roles of an older version lack the permission
+		p.add(unread)
+	}
+	summary = f.addLinks(p)
+	names := f.listOwnDefinitions()
+	for _, name := range names {
+		f.addDefinition(p, earlier, name)
+	}
+	if len(names) > 0 {
+		f.addUnsearchedPlugins(p)
+	}
+	f.addMissingNetworks(p)
+	return summary
+}
+
+// listOwnDefinitions returns the names of the definitions that call Allod.
+func (f Facts) listOwnDefinitions() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.definitions.value)), func(name string) bool { return f.definitions.value[name].IPAM != podnetwork.Allod })
+}
+
+// DescribeLink says what has happened to the link of a network.
+func DescribeLink(n v1alpha1.NetworkReport) string {
+	state := map[string]string{
+		nodecheck.LinkUp: "is up", catalog.LinkDown: "is down or has no carrier", catalog.LinkMissing: "is gone", catalog.LinkRecreated: "was deleted and created again",
+	}[n.LinkState]
+	return fmt.Sprintf("the link%s of network %s %s", output.Prefixed(" ", n.Link), n.Name, cmp.Or(state, n.LinkState, "was not checked"))
+}
+
+// servedNetwork is a second network on a node.
+type servedNetwork struct {
+	node string
+	v1alpha1.NetworkReport
+}
+
+func findingOfNetworks(code string, served []servedNetwork) Finding {
+	found := Finding{Code: code}
+	for _, s := range served {
+		found.Nodes, found.Pools, found.Pods = append(found.Nodes, s.node), append(found.Pools, s.Pools...), append(found.Pods, s.CutOff...)
+	}
+	found.Nodes, found.Pools = slices.Compact(found.Nodes), slices.Compact(slices.Sorted(slices.Values(found.Pools)))
+	return found
+}
+
+func (f Facts) addLinks(p *Part) (summary string) {
+	var broken, withDefaultRoute groups[string, servedNetwork]
+	isUp := map[[2]string]bool{}
+	for _, n := range f.nodes.value {
+		report := f.currentReport(n)
+		if report == nil || f.isLeaving(n) {
+			continue
+		}
+		for _, network := range report.Status.Networks {
+			if network.LinkState == nodecheck.LinkUp {
+				isUp[[2]string{n.name, network.Link}] = true
+			} else if len(network.CutOff) > 0 {
+				broken.add(DescribeLink(network), servedNetwork{n.name, network})
+			}
+			if network.DefaultRoute {
+				withDefaultRoute.add(network.Name, servedNetwork{n.name, network})
+			}
+		}
+	}
+	for text, served := range broken.all {
+		found := findingOfNetworks(served[0].LinkState, served)
+		found.State, found.Cause = Failed, sentence(text+" on "+nameAll("node", found.Nodes))
+		found.Evidence = []string{"That cuts off " + nameAll("pod", found.Pods) + "."}
+		if found.Code == catalog.LinkRecreated {
+			found.Command = DeletePodCommand(found.Pods[0])
+		}
+		p.add(found)
+	}
+	for name, served := range withDefaultRoute.all {
+		found := findingOfNetworks("SecondDefaultRoute", served)
+		found.Cause = fmt.Sprintf("Network %s has given its pods a second default route, which can take their packets to Services and the cluster's DNS.", name)
+		p.add(found)
+	}
+	if len(isUp) == 0 {
+		return "no link was checked"
+	}
+	p.worsen(OK)
+	return output.Count(len(isUp), "link") + " up, traffic not tested"
+}
+
+// namespacedCommand returns a command of kubectl for the object NAMESPACE/NAME.
+func namespacedCommand(verb, object string) advice.Command {
+	namespace, name, _ := strings.Cut(object, "/")
+	return advice.Kubectl(verb+" -n %s %s", namespace, name)
+}
+
+// DeletePodCommand returns the command that deletes the pod NAMESPACE/NAME.
+func DeletePodCommand(pod string) advice.Command { return namespacedCommand("delete pod", pod) }
+
+func editDefinitionCommand(name string) advice.Command {
+	return namespacedCommand("edit "+definitionResource.GroupResource().String(), name)
+}
+
+// addDefinition reports what keeps a network from giving the IPs that its author expects.
+func (f Facts) addDefinition(p *Part, earlier causes, name string) {
+	network := f.definitions.value[name]
+	if network.Refusal != nil {
+		p.add(Finding{
+			Code: "NetworkInvalid", definition: name, Command: editDefinitionCommand(name),
+			Cause: fmt.Sprintf("Allod refuses network %s: %s", name, withFullStop(plaintext.Shorten(network.Refusal.Error(), maxEventLength))),
+		})
+		return
+	}
+	r := network.Request
+	ignored, family := r.Pools6, pool.V6
+	if r.Num6 > 0 {
+		ignored, family = r.Pools4, pool.V4
+	}
+	if len(ignored) > 0 && min(r.Num4, r.Num6) == 0 {
+		p.add(Finding{
+			Code: "NetworkIgnoresPools", Pools: ignored, Command: editDefinitionCommand(name),
+			Cause: fmt.Sprintf("Network %s names the %s %s, but asks for no %[2]s address.", name, family, nameAll("pool", ignored)),
+		})
+	}
+	if d, lacksPool := f.findUnserved(network); lacksPool && earlier.ofSkipped(d.selection) == nil {
+		found := Finding{Code: "NoPoolForNetwork", definition: name, Cause: fmt.Sprintf("No %s pool is eligible for network %s.", d.request.Family, name)}
+		for _, s := range d.selection.Skipped[:min(len(d.selection.Skipped), 3)] {
+			found.Pools, found.Evidence = append(found.Pools, s.Pool), append(found.Evidence, fmt.Sprintf("Pool %s: %s", s.Pool, withFullStop(s.Reason)))
+		}
+		p.add(found)
+	}
+}
+
+// findUnserved returns a demand that fails, if the network gets its IPs on no node. It may be meant for only some of them.
+func (f Facts) findUnserved(network podnetwork.Network) (unserved demand, ok bool) {
+	pools := f.listPoolsForAnyOwner()
+	for _, n := range f.nodes.value {
+		demands := f.listDemandsOf(n, network, pools)
+		i := slices.IndexFunc(demands, func(d demand) bool { return len(d.selection.Pools) == 0 && !canServeByName(pools, d.request) })
+		if i < 0 {
+			return demand{}, false
+		}
+		unserved, ok = demands[i], f.scope != oneNode
+	}
+	return unserved, ok
+}
+
+func (f Facts) addUnsearchedPlugins(p *Part) {
+	var messages []nodeMessage
+	for _, n := range f.nodes.value {
+		if c := meta.FindStatusCondition(f.listConditions(n), v1alpha1.ConditionCNIConfigured); c != nil && c.Reason == nodecheck.PluginNotSearched {
+			messages = append(messages, nodeMessage{n.name, c.Message})
+		}
+	}
+	if len(messages) > 0 {
+		found := findingOfMessages(messages)
+		found.Code, found.Command = nodecheck.PluginNotSearched, advice.Own("preflight --pod-network=false")
+		p.add(found)
+	}
+}
+
+// ListNetworksOfPool returns the second networks that name a pool, or have pods with its IPs.
+func (f Facts) ListNetworksOfPool(p pool.Pool) (names []string) {
+	for _, n := range f.definitions.value {
+		if p.Named(slices.Concat(n.Request.Pools4, n.Request.Pools6)) {
+			names = append(names, n.Name)
+		}
+	}
+	for _, report := range f.reports.value {
+		for _, n := range report.Status.Networks {
+			if slices.Contains(n.Pools, p.Name) {
+				names = append(names, n.Name)
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}

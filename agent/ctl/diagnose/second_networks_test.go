@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// installBeside turns a healthy cluster into the README's first installation.
+func (f *Facts) installBeside() {
+	f.snapshot.value.Pools, f.tunnels.value.Tunnels = nil, nil
+	spec := &f.addPool("lan", "192.168.10.0/28").Spec
+	spec.VXLANMode, spec.AssignmentMode = pool.Never, pool.Manual
+	for name := range f.reports.value {
+		r := f.report(name)
+		r.Paths, r.CNI = nil, v1alpha1.CNIReport{Config: `{"name": "cilium", "plugins": [{"type": "cilium-cni"}]}`, Multus: nodecheck.MultusCalled}
+		r.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Status: metav1.ConditionTrue, Reason: nodecheck.OtherPodNetwork}}
+		r.Networks = []v1alpha1.NetworkReport{{Name: "lan", Link: "eth1", LinkState: nodecheck.LinkUp, Pools: []string{"lan"}, Segment: true}}
+	}
+	f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"]`)
+}
+
+func (f *Facts) defineLAN(section string) {
+	config := `{"cniVersion": "1.0.0", "type": "macvlan", "master": "eth1", "ipam": {` + section + `}}`
+	f.definitions.value = map[string]podnetwork.Network{"shop/lan": podnetwork.ParseDefinition(config, "lan")}
+}
+
+func (f *Facts) runPod(ip string, annotations map[string]string) {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIPs: []corev1.PodIP{{IP: ip}}}}
+	pod.Namespace, pod.Name, pod.UID, pod.Annotations = "shop", "web", "u0", annotations
+	pod.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: "web", Controller: new(true)}}
+	if running, matters := describeRunning(pod, f.snapshot.value.Pools); matters {
+		f.runningPods = append(f.runningPods, running)
+	}
+}
+
+func (f *Facts) failOnLAN(text string) *pendingPod {
+	pod := f.addPod("web", "n1", `[shop/web/u0:lan]: error adding container to network "lan": `+text)
+	pod.networks = selection.Parse("lan", "shop")
+	return pod
+}
+
+func TestBesideAnotherPlugin(t *testing.T) {
+	asks := map[string]string{multus.NetworksKey: "lan"}
+	has := map[string]string{multus.NetworksKey: "lan", multus.StatusKey: `[{"name": "shop/lan", "interface": "net1", "ips": ["192.168.10.5"]}]`}
+	const own, other, wrongPool = "10.0.0.1", `"type": "whereabouts"`, `"type": "allod", "ipv4Pools": ["lna"]`
+	for name, tt := range map[string]struct {
+		change func(*Facts)
+		want   string // of each finding: state, reason or code, pods, and the start of its command
+	}{
+		"healthy":     {func(f *Facts) { f.runPod(own, has) }, ""},
+		"no pool yet": {func(f *Facts) { f.snapshot.value.Pools, f.definitions.value = nil, nil }, "note NoPools []"},
+		"what the other plugin owns": {func(f *Facts) {
+			f.report("n1").Conditions = append(f.report("n1").Conditions, metav1.Condition{Type: nodecheck.ServicesReachable, Status: "False", Reason: "ServicesUnreachable"})
+			f.proxyPods = map[string]agents.Agent{"n2": {HasFailed: true}}
+			f.addPod("db", "n1", "unable to connect to Cilium agent")
+			f.defineLAN(other)
+			f.runPod(own, asks)
+			f.failOnLAN("Link not found")
+		}, ""},
+		"a reboot": {func(f *Facts) {
+			f.changeAgent("n1", func(a *agents.Agent) { a.Running, a.HasFailed, a.State = false, true, "Unknown" })
+		}, "note AgentStarting [] status --wait"},
+		"a forgotten taint": {func(f *Facts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
+		"a recreated link": {func(f *Facts) {
+			n := &f.report("n2").Networks[0]
+			n.LinkState, n.CutOff = catalog.LinkRecreated, []string{"shop/db"}
+		}, "failed LinkRecreated [shop/db] delete pod"},
+		"no routes":           {func(f *Facts) { f.report("n1").Networks[0].DefaultRoute = true }, "warning SecondDefaultRoute []"},
+		"before Multus":       {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
+		"without Multus":      {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
+		"cni.exclusive":       {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
+		"other directory":     {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
+		"a misspelt pool":     {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
+		"a pod waits for it":  {func(f *Facts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
+		"a misspelt field":    {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
+		"an unused family":    {func(f *Facts) { f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
+		"Calico's range":      {func(f *Facts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
+		"an eth0 from an ADD": {func(f *Facts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
+		"another IPAM":        {func(f *Facts) { f.runPod(own, has); f.defineLAN(other) }, "warning PoolSharedWithPlugin [shop/web]"},
+		"only the ends are left": {func(f *Facts) {
+			f.defaultPool().Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.10.0"}}}
+			f.defaultPool().Spec = f.defaultPool().Spec.WithDefaults()
+		}, "warning PoolReserved [] show"},
+		"no network":     {func(f *Facts) { f.runPod(own, map[string]string{annotation.StickyKey: "Retain"}) }, "warning AnnotationIgnored [shop/web] explain"},
+		"a wrong prefix": {func(f *Facts) { f.runPod(own, map[string]string{"allod.io/sticky": "Retain"}) }, "warning AnnotationIgnored [shop/web] explain"},
+		"on the StatefulSet": {func(f *Facts) {
+			f.runPod(own, has)
+			f.misplaced.value = map[string][]string{"shop/web": {annotation.StickyKey}}
+		}, "warning AnnotationIgnored [shop/web] explain"},
+		"an unknown error": {func(f *Facts) { f.failOnLAN("pool lan is on fire [allod:Later]") }, "failed PodsWaiting [] explain"},
+		"a forged subject": {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept --force]") }, "failed PodsWaiting [] explain"},
+		"a kept IP":        {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5]") }, "failed AddressKept [] release 192.168.10.5"},
+		"a short wait":     {func(f *Facts) { f.failOnLAN("in use [allod:OwnerEnding n2]") }, "note OwnerEnding []"},
+		"a long wait":      {func(f *Facts) { f.failOnLAN("in use [allod:OwnerEnding n2]").since = now.Add(-time.Hour) }, "failed OwnerEnding [] explain node n2"},
+		"no link":          {func(f *Facts) { f.failOnLAN("Link not found") }, "failed LinkMissing []"},
+		"no plugin":        {func(f *Facts) { f.failOnLAN(`failed to find plugin \"macvlan\" in path [/opt/cni/bin]`) }, "failed PluginNotFound []"},
+		"no definition":    {func(f *Facts) { f.failOnLAN("cannot find a network-attachment-definition (lan) in namespace (lab)") }, "failed NetworkNotFound []"},
+	} {
+		f := healthyFacts(2)
+		f.installBeside()
+		tt.change(&f)
+		var got []string
+		for _, found := range Judge(f).Findings {
+			_, command, _ := strings.Cut(found.Command.String(), " ")
+			got = append(got, fmt.Sprintf("%s %s %v %s", found.State, cmp.Or(found.Reason, found.Code), found.Pods, command))
+		}
+		if len(got) != min(len(tt.want), 1) || !strings.HasPrefix(cmp.Or(got...), tt.want) {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package catalog
+
+import (
+	"github.com/allod/allod/agent/internal/nodecheck"
+)
+
+// machineChecks are the checks of a node's machine. Each fails with its own condition, whose message has the advice.
+var machineChecks = []MachineCheck{
+	{"ConntrackHasRoom", "Network", Cause{"ConntrackFull", PodNetwork, Failed, NewPods | Traffic | ClusterIPs, "The connection tracking table is full.", ""}},
+	{nodecheck.ServicesReachable, "kube-proxy", Cause{"ServicesUnreachable", PodNetwork, Failed, ClusterIPs, "No ClusterIP works on a node.", ""}},
+	{"PodsConnected", "Network", Cause{"PodRouteLost", All, Failed, 0, "The node's side of a pod's veth is damaged.", ""}},
+	{"PodIPsPreserved", "Network", Cause{"FlannelLeftovers", PodNetwork, Failed, 0, "Rules of a removed Flannel hide the IPs of pods.", ""}},
+	{"BridgesFitSubnets", "Network", Cause{"BridgeMismatch", All, Failed, NewPods, "A bridge has the gateway of another subnet.", ""}},
+	{"HostPortsForwarded", "Pods", Cause{"HostPortRulesLost", PodNetwork, Failed, 0, "The rules of hostPorts are gone.", ""}},
+	{"DiskHasRoom", "Agents", Cause{"DiskFull", All, Warning, 0, "A disk to which the agent writes is full.", ""}},
+	{"ClockInSync", "Agents", Cause{"ClockSkew", All, Warning, 0, "A node's clock differs from the API server's.", ""}},
+	{"LinksWork", "", Cause{LinksBroken, SecondNetwork, Failed, 0, "A NodeReport's reason for LinkDown, LinkMissing and LinkRecreated.", ""}},
+}
+
+// causes are the other rows. The codes of "check", of tunnels and of Services have their own tables.
+var causes = []Cause{
+	// The installation
+	{"NotInstalled", All, Failed, 0, "The cluster has neither Allod's CRDs nor its pods.", "Check that this is the right context. Before you install Allod, run:"},
+	{"SeveralInstallations", All, Unknown, 0, "Agents run in several namespaces.", "To see the pods:"},
+	{"APIServerUnreachable", All, Failed, 0, "The command cannot reach the API server.", "Check the connection and your credentials:"},
+	{
+		"PermissionMissing", All, Unknown, 0, "Your account may not read something.",
+		"Bind the ClusterRole allod-viewer or allod-operator to it. After an upgrade, apply the new roles.",
+	},
+	{"OwnersUnknown", All, Unknown, 0, "Your account may not read pods or nodes.", "Bind the ClusterRole allod-viewer or allod-operator to it."},
+	{"CRDMissing", All, Unknown, 0, "A CRD is missing.", "Install Allod, or apply the manifests or the chart of this version."},
+	{"ReadFailed", All, Unknown, 0, "A read has failed.", "Run the command again."},
+	{"CollectorDown", All, Failed, NewPods, "No collector runs.", "Find out why its pods do not run:"},
+	{"NoLeader", All, Note, 0, "The collectors are choosing a leader.", "To wait for it:"},
+	{"RolloutUnfinished", All, Warning, 0, "Only some agents are replaced.", "See whether the rollout goes on:"},
+	{"VersionSkew", All, Warning, 0, "The agents have different versions.", "See whether the rollout goes on:"},
+
+	// Nodes and agents
+	{"NoNodes", All, Unknown, 0, "The cluster has no Linux node.", "Join a node, then look for it:"},
+	{"NodeUnreachable", All, Unknown, NewPods | Traffic, "A kubelet is silent.", "Repair the node. Only if the machine is switched off, release its IPs:"},
+	{"NodeNotReady", All, Warning, NewPods, "A kubelet runs, and is not Ready.", "See its conditions:"},
+	{"NodeLeaving", All, Note, NewPods | Traffic | ClusterIPs, "A drained node is off.", "If the machine does not come back, delete its Node:"},
+	{"NodeRenamed", All, Failed, Traffic, "Two Nodes have one address.", "Delete the stale Node."},
+	{"NodeStillOutOfService", All, Warning, 0, "A Ready node has the out-of-service taint.", "Remove the taint:"},
+	{"AgentStarting", All, Note, NewPods | Traffic, "An agent is starting.", "To wait for it:"},
+	{"AgentMissing", All, Failed, NewPods | Traffic, "A node has no agent pod.", "Check the DaemonSet's node selector, affinity, tolerations and Events:"},
+	{"AgentNotRunning", All, Failed, NewPods | Traffic, "An agent's pod does not run.", "Read the pod's Events or its log."},
+	{"AgentNotReady", All, Failed, NewPods | Traffic, "An agent runs, and is not ready.", "If its log has stopped, delete the pod. Read the log:"},
+	{
+		"ReportMissing", All, Unknown, 0, "An agent has written no NodeReport.",
+		"A deleted report returns within 4 minutes. Otherwise finish the upgrade, or read the agent's log:",
+	},
+	{
+		"CredentialRefused", All, Failed, NewPods | Traffic, "The API server refuses an agent's token.",
+		"Apply the chart or the manifests again, if the ServiceAccounts are gone. Then replace the pods:",
+	},
+	{
+		"PermissionDenied", All, Failed, NewPods | Traffic, "An agent lacks a permission or a CRD.",
+		"Apply the whole chart or install.yaml of the agent's version. A new image alone is not enough.",
+	},
+	{"NotReady", All, Failed, NewPods | Traffic, "An agent cannot read its records.", "Read the agent's log:"},
+	{"NetworkNotReady", All, Failed, NewPods | Traffic, "An agent has not set up its node since the boot.", "Read the agent's log:"},
+	{"NetworkOutdated", All, Failed, Traffic, "An agent cannot update routes and tunnels.", "Read the agent's log:"},
+	{
+		"RuntimeHasNoNetwork", PodNetwork, Failed, NewPods, "The container runtime finds no pod network.",
+		"If the runtime reads other CNI directories, set the chart values agent.cniConfDir and agent.cniBinDir. To find them:",
+	},
+
+	// Pools
+	{"NoPools", All, Failed, NewPods, "No IPPool exists.", "Create a pool."},
+	{"PoolNotActive", All, Failed, NewPods, "The collector has not activated a pool.", "If this lasts, read the collector's log, or activate the pool yourself:"},
+	{"PoolEditPending", All, Warning, 0, "An edit of a pool is not in effect.", "Remove the obstacle, or undo the edit. For the settings in effect:"},
+	{"PoolSelectsNoNode", All, Warning, 0, "A pool's nodeSelector matches no node.", "Correct the selector, or label the nodes:"},
+	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses, or see who uses the pool:"},
+	{"PoolNearlyFull", All, Warning, 0, "A pool is at least 90% full.", "Add a pool, or see who uses it:"},
+	{"PoolReserved", All, Warning, NewPods, "All IPs of a pool are reserved.", "Shrink the reservation, or add a pool:"},
+	{"RangeFull", All, Warning, NewPods, "A range has no free IP.", "Add addresses to the range, or see who uses it:"},
+	{"RangeNearlyFull", All, Warning, 0, "A range is at least 90% full.", "Add addresses to the range, or see who uses it:"},
+	{
+		"RangesLost", All, Warning, 0, "A rollback of the CRDs has removed a pool's ranges.",
+		"Apply the pool with its ranges again; if it had an address space, delete it with kubectl first. Only if pods may get any IP of its CIDR, run:",
+	},
+	{"BroadcastInUse", All, Warning, 0, "A pod has its pool's broadcast address.", "For the remedy:"},
+	{"NoPoolForNode", PodNetwork, Warning, NewPods, "No pool is eligible on a node.", "Change a pool or the node's labels, or add a pool. For details:"},
+	{"NoPoolOfFamily", PodNetwork, Warning, NewPods, "Pods ask for a family that has no pool.", "Create a pool, or remove the family."},
+	{"PoolWithoutGateway", PodNetwork, OK, NewPods, "The main plugin needs a gateway, and the pool has none.", "Set spec.gateway:"},
+	{"PoolWithoutNAT", PodNetwork, Note, 0, "A private pool has no NAT.", "If they need it, set natOutgoing:"},
+	{
+		"AutomaticPoolWithoutTunnel", PodNetwork, Warning, 0, "Ordinary pods can get IPs of a pool without a tunnel.",
+		"If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
+	},
+	{
+		"PoolOverlapsNodes", PodNetwork, Warning, 0, "A pool contains the IP of a node.",
+		"Replace the pool by one with another CIDR, or reserve the machines' IPs with an IPReservation.",
+	},
+
+	// The pod network
+	{
+		"PodsOutsidePools", PodNetwork, Warning, 0, "Pods have the IP of another plugin.",
+		"Delete each pod. A pod without a controller must be created again. For the first:",
+	},
+	{"NotProbedYet", PodNetwork, Note, 0, "The first probes have no result yet.", "To wait for it:"},
+	{"ProbesOff", PodNetwork, Unknown, 0, "The probes are off.", "To switch them on, remove the agents' setting ALLOD_PROBE_INTERVAL."},
+	{"KubeProxyNotRunning", PodNetwork, Failed, ClusterIPs, "kube-proxy does not run on a node.", "Read the pod's Events or its log."},
+	{"KubeProxyMissing", PodNetwork, Warning, 0, "A node has neither kube-proxy nor working Services.", "Check its node selector and tolerations:"},
+	{"KubeProxyOutdated", PodNetwork, Note, 0, "kube-proxy is older than its settings.", "Restart it:"},
+	{
+		"NoAnnouncer", Services, Note, 0, "Nothing is known to announce the IPs of Services.",
+		"Unless your routers or a static pod bring these IPs to the nodes, install one, such as MetalLB (docs/announcers.md).",
+	},
+
+	// Second networks
+	{
+		LinkDown, SecondNetwork, Failed, 0, "The node's link to the network is down, or has no carrier.",
+		"Check the cable and the switch's port, and that the link is set up on the node. The pods need no restart.",
+	},
+	{
+		LinkMissing, SecondNetwork, Failed, 0, "The node lacks the link that the network names.",
+		"Create the link on the node, or correct its name in the network, or keep such pods off the node. Then restart the pods that have lost the network.",
+	},
+	{
+		LinkRecreated, SecondNetwork, Failed, 0, "The link was created again, which has cut off its pods.",
+		"Restart these pods or their VMs. A pod without a controller must be created again:",
+	},
+	{
+		"MultusBypassed", SecondNetwork, Warning, 0, "The container runtime does not call Multus.",
+		"Install Multus, or make its configuration the first in the node's CNI directory. Then restart the pods that lack a network.",
+	},
+	{
+		"MultusDisabledByCilium", SecondNetwork, Warning, 0, "Cilium has renamed the configuration of Multus.",
+		"Set Cilium's Helm value cni.exclusive=false. Then restart the pods of Cilium, those of Multus, and those that lack a network.",
+	},
+	{
+		"PodLacksNetwork", SecondNetwork, Failed, 0, "A pod runs without a network that it asks for.",
+		"Multus adds networks only when a pod starts, so restart the pod. A pod without a controller must be created again:",
+	},
+	{
+		"PluginNotSearched", SecondNetwork, Warning, 0, "Allod's plugin is not in the container runtime's directory.",
+		"Unless Multus searches Allod's directory, set the chart values agent.cniBinDir and agent.cniConfDir. To find them:",
+	},
+	{"NetworkInvalid", SecondNetwork, Warning, 0, "Allod refuses the configuration of a network.", "Correct it:"},
+	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", "Create or change the pool, or correct the pools that the network names."},
+	{
+		"NetworkIgnoresPools", SecondNetwork, Warning, 0, "A network names pools of a family that it does not ask for.",
+		`List each wanted family in "families" of the network's ipam section, and restart its pods:`,
+	},
+	{
+		"SecondDefaultRoute", SecondNetwork, Warning, 0, "A network without routes gives pods a second default route.",
+		`Add "routes": [] to the network's ipam section, or list the routes that you want. Then restart its pods.`,
+	},
+	{
+		"PoolSharedWithPlugin", SecondNetwork, Warning, 0, "Another plugin assigns IPs of a pool.",
+		"Take the pool's addresses out of the other plugin's range. Then restart these pods.",
+	},
+
+	// Pods, and the reasons why they wait
+	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the annotations in the pod's template. For details:"},
+	{"PodsStalled", All, Warning, 0, "Pods have neither a sandbox nor an error.", "Look for a hung CNI plugin."},
+	{"PodsWaiting", All, Failed, 0, "The ADD of some pods fails. The field reason has one of the codes, if the cause is known.", "For details:"},
+	{
+		"BadAnnotation", All, Failed, 0, "An annotation is invalid.",
+		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
+	},
+	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "The error says why each pool was skipped. To list the pools:"},
+	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Choose another IP in the pod's template, and delete the pod. To list the pools:"},
+	{"AddressCooling", All, Warning, 0, "A static IP was just released.", "The pod starts by itself when the cooldown ends, at the time in the error."},
+	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template and delete the pod, or remove the owner. To see it:"},
+	{
+		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
+		"If its owner no longer needs the IP, release it. The command refuses, unless forced, while the owner exists:",
+	},
+	{
+		"ReplicasShareIP", All, Failed, 0, "Several replicas ask for one IP.",
+		"Run one replica, or use a StatefulSet with the annotation ipam.allod.io/replicaIPs. Then delete the waiting pod.",
+	},
+	{"RolloutBlocked", All, Failed, 0, "A rolling update waits for the IP of the old pod.", "Give the Deployment the strategy Recreate, which stops the old pod first:"},
+	{"OwnerEnding", All, Note, 0, "The previous pod with the IP is ending.", "The pod starts by itself when the previous one has stopped."},
+	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the IP is on a silent node.", "Repair that node. Only if the machine is switched off, release its IPs:"},
+	{
+		"NetworkNotFound", SecondNetwork, Failed, 0, "A pod names a network that does not exist.",
+		"Create the network. Or correct its name in the pod's template, as NAMESPACE/NAME if it is in another namespace, and delete the pod.",
+	},
+	{
+		"PluginNotFound", SecondNetwork, Failed, 0, "A plugin of the network is not in the directories that Multus searches.",
+		"Install the plugin on the node, into one of these directories, or correct its name in the network.",
+	},
+
+	// One host without Kubernetes
+	{"StoreUnreadable", All, Failed, 0, "The embedded store cannot be read.", "If you meant a cluster, run:"},
+	{"NoActivePool", All, Failed, 0, "No pool is active.", "See the status of each pool:"},
+	{"RangeNeedsLabels", All, Warning, 0, "A range has selectors, which one host cannot match.", "Remove the selectors from the range:"},
+	{"ContainersUnseen", All, Unknown, 0, "The command cannot see all containers.", "Run the command as root on the host, after you have solved the other problems."},
+	{"ADDsRefused", All, Failed, 0, "The last ADD on a network was refused.", "Remove the cause, then start a container on that network. To list the pools:"},
+	{"DELsQueued", All, Warning, 0, "DELs wait for the store.", "The next container that starts or stops completes them. To release the IPs now:"},
+	{"DELsGivenUp", All, Failed, 0, "The store has refused DELs for good.", "Release the IPs of stopped containers."},
+	{"JournalUnusable", All, Warning, 0, "The journal cannot be read or written.", "Run the command as root. Check that the path is a directory on a writable disk."},
+	{"JournalIncomplete", All, Warning, 0, "The journal has a gap.", "Check that the store's disk is writable and not full. This warning ends a day after the gap."},
+}

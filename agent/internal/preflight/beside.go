@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package preflight
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+)
+
+// This file checks a cluster whose CNI plugin stays the pod network.
+
+// PodNetworkValue is the chart value that is false for such a cluster.
+const PodNetworkValue = "podNetwork"
+
+func (f Facts) hasMultus() bool {
+	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
+}
+
+// HasSecondNetworks reports whether the cluster has both another CNI plugin and Multus.
+func (f Facts) HasSecondNetworks() bool {
+	return f.hasMultus() && slices.ContainsFunc(f.checkOtherPlugins(f.detectDistribution()), func(o Finding) bool { return o.Severity == Problem })
+}
+
+// CheckBeside is Check for an installation that serves only second networks and Services.
+func CheckBeside(f Facts) Report {
+	d := f.detectDistribution()
+	r := newReport(f, d, f.checkMultus(), f.checkCilium(), f.checkNodeVersions())
+	r.PodCIDRs, r.PoolsExist, r.Values[PodNetworkValue] = []netip.Prefix{}, len(f.Pools) > 0, "false"
+	return r
+}
+
+func (f Facts) checkNodeVersions() []Finding {
+	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool { return found.Code != "KubeletTooOld" })
+}
+
+func (f Facts) checkMultus() []Finding {
+	if f.hasMultus() {
+		return nil
+	}
+	return []Finding{{
+		Code: "NoMultus", Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a second network only through it.",
+		Action: "Install Multus, unless Allod is only for LoadBalancer Services or DRANET.",
+	}}
+}
+
+const ciliumConfig = "cilium-config"
+
+func (f Facts) checkCilium() []Finding {
+	if isExclusive, _ := strconv.ParseBool(f.ConfigMaps[ciliumConfig]["cni-exclusive"]); !isExclusive {
+		return nil
+	}
+	found := Finding{
+		Code: "CiliumExclusive", Severity: Warning, What: "Cilium has cni-exclusive: true, so it disables Multus, and pods run without their second networks.",
+		Action: "Set Cilium's Helm value cni.exclusive=false. Then restart the pods of Cilium, and those of Multus.",
+	}
+	if f.hasMultus() {
+		found.Severity = Problem
+	}
+	return []Finding{found}
+}

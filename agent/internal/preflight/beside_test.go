@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package preflight
+
+import (
+	"maps"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestTheOtherPluginStays(t *testing.T) {
+	f := Facts{Nodes: make([]corev1.Node, 1)}
+	expect := func(hasSecondNetworks bool, problems, warnings int) {
+		t.Helper()
+		r := CheckBeside(f)
+		if f.HasSecondNetworks() != hasSecondNetworks || r.Count(Problem) != problems || r.Count(Warning) != warnings || !maps.Equal(r.Values, map[string]string{"podNetwork": "false"}) {
+			t.Errorf("got %+v", r)
+		}
+	}
+	f.addDaemonSet("cilium", "cilium")
+	expect(false, 0, 1)
+	f.addDaemonSet("kube-multus-ds", "multus")
+	expect(true, 0, 0)
+	f.ConfigMaps = map[string]map[string]string{ciliumConfig: {"cni-exclusive": "true"}}
+	expect(true, 1, 0)
+	f.Nodes[0].Labels = map[string]string{"node.openshift.io/os_id": "rhcos"}
+	if got := CheckBeside(f).Values; got["agent.cniBinDir"] != "/var/lib/cni/bin" {
+		t.Errorf("on OpenShift: %v", got)
+	}
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostcheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/internal/hostlink"
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// The limits of a NodeReport.
+const maxNetworks, maxCutOff, maxName = 64, 256, 253
+
+// Networks describes the node's second networks, and checks their links. It is not safe for concurrent use.
+type Networks struct {
+	Entries   func(matches func(ledger.Entry) bool) []ledger.Entry
+	Pods      func() []kube.PodState
+	Pools     func(context.Context) ([]pool.Pool, error) // of all address spaces, from memory
+	FindIndex func(name string) int
+	ReadState func(index int) hostlink.State
+
+	last []v1alpha1.NetworkReport
+}
+
+// List returns the networks as of the last Check, those with a problem first.
+func (c *Networks) List() []v1alpha1.NetworkReport { return c.last }
+
+// isOnSecondNetwork also counts a first interface that is attached to a card of the host.
+func isOnSecondNetwork(e ledger.Entry) bool {
+	return !e.IsGuess && (e.IfName != podstatus.FirstInterface || (e.Wiring.Link != "" && e.Wiring.Plugin != "bridge"))
+}
+
+// Check returns an error if the link of a running pod does not work.
+func (c *Networks) Check(ctx context.Context) error {
+	entries := c.Entries(isOnSecondNetwork)
+	if len(entries) == 0 {
+		c.last = nil
+		return nil
+	}
+	pools, err := c.Pools(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %w", report.ErrNoEvidence, err)
+	}
+	if c.last = c.describe(entries, pools); len(c.last) == 0 || len(c.last[0].CutOff) == 0 {
+		return nil
+	}
+	n := c.last[0]
+	return fmt.Errorf("pods are cut off from network %s by its link %s (%s). %s", n.Name, n.Link, n.LinkState, `"allod-agent status" names them`)
+}
+
+func (c *Networks) describe(entries []ledger.Entry, pools []pool.Pool) (all []v1alpha1.NetworkReport) {
+	type key struct {
+		network string
+		ledger.Wiring
+	}
+	pods, groups := c.Pods(), map[key][]ledger.Entry{}
+	for _, e := range entries {
+		if slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(e.PodUID) && p.IsAlive() }) {
+			k := key{e.Network, e.Wiring}
+			k.ImpliesRoutes = k.ImpliesRoutes && e.VM == "" && e.IfName != podstatus.FirstInterface // a guest may have no other
+			groups[k] = append(groups[k], e)
+		}
+	}
+	for k, group := range groups {
+		n := v1alpha1.NetworkReport{
+			Name: plaintext.Shorten(k.network, maxName), Plugin: plaintext.Shorten(k.Plugin, maxName), Link: plaintext.Shorten(k.Link, maxName),
+			LinkState: c.judgeLink(k.Wiring), Pools: listPools(group, pools), Segment: k.IsSegment, DefaultRoute: k.ImpliesRoutes,
+		}
+		if n.LinkState != "" && n.LinkState != nodecheck.LinkUp {
+			n.CutOff = listPods(group)
+		}
+		all = append(all, n)
+	}
+	slices.SortFunc(all, func(x, y v1alpha1.NetworkReport) int {
+		return cmp.Or(len(y.CutOff)-len(x.CutOff), cmp.Compare(fmt.Sprint(x), fmt.Sprint(y)))
+	})
+	return all[:min(len(all), maxNetworks)]
+}
+
+func (c *Networks) judgeLink(w ledger.Wiring) string {
+	if w.LinkIndex == 0 {
+		return ""
+	}
+	switch state := c.ReadState(w.LinkIndex); {
+	case state == hostlink.Unknown:
+		return ""
+	case state == hostlink.Up:
+		return nodecheck.LinkUp
+	case state == hostlink.Down:
+		return catalog.LinkDown
+	case c.FindIndex(w.Link) == 0:
+		return catalog.LinkMissing
+	}
+	return catalog.LinkRecreated
+}
+
+func listPods(entries []ledger.Entry) (names []string) {
+	for _, e := range entries {
+		names = append(names, e.Namespace+"/"+e.Pod)
+	}
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return names[:min(len(names), maxCutOff)]
+}
+
+func listPools(entries []ledger.Entry, pools []pool.Pool) (names []string) {
+	for _, p := range pools {
+		isInPool := func(a ledger.Address) bool { return p.Spec.CIDR.Contains(a.Addr) }
+		if slices.ContainsFunc(entries, func(e ledger.Entry) bool {
+			return e.Space == p.Spec.AddressSpace && slices.ContainsFunc(e.Addresses, isInPool)
+		}) {
+			names = append(names, p.Name)
+		}
+	}
+	return slices.Sorted(slices.Values(names))
+}

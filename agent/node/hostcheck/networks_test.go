@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package hostcheck
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/allod/allod/agent/internal/hostlink"
+	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+func TestLinksOfSecondNetworks(t *testing.T) {
+	var entries []ledger.Entry
+	for _, o := range []block.Owner{{Pod: "web", IfName: "net1"}, {Pod: "deleted", IfName: "net1"}, {Pod: "web", IfName: "eth0"}} {
+		o.Network, o.Namespace, o.PodUID = "on-"+o.IfName, "shop", o.Pod
+		e := ledger.EntryOf("", o)
+		e.Addresses, e.Wiring = []ledger.Address{{Addr: netip.MustParseAddr("10.0.0.1")}}, ledger.Wiring{Plugin: "bridge", Link: "br0", LinkIndex: 7}
+		entries = append(entries, e)
+	}
+	cidr, web := netip.MustParsePrefix("10.0.0.0/24"), []string{"shop/web"}
+	for want, tt := range map[string]struct {
+		state  hostlink.State
+		index  int
+		cutOff []string
+	}{
+		"": {hostlink.Unknown, 7, nil}, "LinkUp": {hostlink.Up, 7, nil}, "LinkDown": {hostlink.Down, 7, web},
+		"LinkMissing": {hostlink.Gone, 0, web}, "LinkRecreated": {hostlink.Gone, 8, web},
+	} {
+		c := Networks{
+			Entries: func(matches func(ledger.Entry) bool) []ledger.Entry {
+				return slices.DeleteFunc(slices.Clone(entries), func(e ledger.Entry) bool { return !matches(e) })
+			},
+			Pods: func() []kube.PodState { return []kube.PodState{{Meta: kube.Meta{UID: "web"}}} },
+			Pools: func(context.Context) ([]pool.Pool, error) {
+				return []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}}, {Name: "blue", Spec: pool.Spec{CIDR: cidr, AddressSpace: "blue"}}}, nil
+			},
+			FindIndex: func(string) int { return tt.index }, ReadState: func(int) hostlink.State { return tt.state },
+		}
+		err := c.Check(t.Context())
+		report := v1alpha1.NetworkReport{Name: "on-net1", Plugin: "bridge", Link: "br0", LinkState: want, CutOff: tt.cutOff, Pools: []string{"lan"}}
+		if diff := cmp.Diff([]v1alpha1.NetworkReport{report}, c.List()); diff != "" || (err == nil) != (tt.cutOff == nil) {
+			t.Errorf("%q: %v\n%s", want, err, diff)
+		}
+	}
+}
