@@ -197,12 +197,12 @@ test-scenarios: root $(KUBE_TOOLS) kube-proxy ## sticky IPs, Services, lost reco
 	$(need-net)
 	@$(call suite,scenarios)
 
-# This suite has all tests of the package that bench-starts and the four suites with kubelet-specs leave.
+# This suite has all tests of the package that bench-starts and the five suites with kubelet-specs leave.
 .PHONY: test-kubelet
 test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## installations and upgrades on nodes with a real kubelet and containerd, which are killed
 	$(need-net)
 	$(need-containerd)
-	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|The benchmark) '
+	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|Cilium|The benchmark) '
 
 .PHONY: test-kubeadm
 test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus prometheus ## the quick start and the README on clusters of the real kubeadm, with a real Prometheus
@@ -291,6 +291,11 @@ conformance: root release-native cni-plugins etcd kube-apiserver kubectl kubelet
 	@go build -o $(BIN)/conformance/kubernetes ./test/conformance/kubernetes
 	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/conformance/kubernetes -logs $(BIN)/conformance/kubernetes-logs -group $(call quote,$(GROUP)) -run $(call quote,$(value RUN))
 
+.PHONY: test-cilium
+test-cilium: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus cilium ## the README's first installation beside the real Cilium, without kube-proxy (root)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash busybox clang-19 ipset,busybox-static clang-19 ipset)
+	$(call kubelet-specs,cilium,Cilium)
+
 .PHONY: fuzz
 fuzz: ## each fuzz target for FUZZTIME (20s)
 	@targets=$$(go test -list '^Fuzz' ./... | awk '/^Fuzz/ { name[n++] = $$1; next } \
@@ -366,7 +371,7 @@ hammer-dranet: root build cni-plugins etcd kube-apiserver dranet-client ## 10,00
 	@$(OPT_IN_TIER) -name claims ./test/kube/dranet -exhaustive
 
 # Together these take longer than one job of the public workflow may, so each has its own.
-NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation nightly-arm64 hammer-recovery hammer-flannel conformance
+NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation nightly-arm64 test-cilium hammer-recovery hammer-flannel conformance
 
 .PHONY: nightly list-nightly
 nightly: root ## the long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, the hammers, fuzzing, conformance (root)

@@ -53,6 +53,8 @@ KUBEVIRT_MOD := kubevirt.io/kubevirt
 KUBEVIRT_VER := $(call modver,test/tools/kubevirt/go.mod,$(KUBEVIRT_MOD))
 DRANET_MOD := sigs.k8s.io/dranet
 DRANET_VER := $(call modver,test/tools/dranet/go.mod,$(DRANET_MOD))
+CILIUM_MOD := github.com/cilium/cilium
+CILIUM_VER := $(call modver,test/tools/cilium/go.mod,$(CILIUM_MOD))
 HELM_MOD := helm.sh/helm/v4
 HELM_VER := $(call modver,test/tools/helm/go.mod,$(HELM_MOD))
 COREDNS_VER := $(call modver,test/tools/coredns/go.mod,github.com/coredns/coredns)
@@ -65,6 +67,7 @@ CONDA_KUBE     := $(TOOLS)/conda-kubernetes-$(CONDA_KUBE_VER)/bin
 CONDA_HELM     := $(TOOLS)/conda-helm-$(CONDA_HELM_VER)/bin
 CONDA_LINT     := $(TOOLS)/conda-golangci-lint-$(CONDA_LINT_VER)/bin
 CONDA_PROM     := $(TOOLS)/conda-prometheus-$(CONDA_PROM_VER)/bin
+CILIUM_DIR     := $(TOOLS)/cilium-$(CILIUM_VER)/bin
 CNI_DIR        := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 CONTAINERD_DIR := $(TOOLS)/containerd-$(CTRD_VER)/bin
 COREDNS_DIR    := $(TOOLS)/coredns-$(COREDNS_VER)-$(call sum,test/tools/coredns/main.go)/bin
@@ -99,6 +102,7 @@ $(call program,KUBE_E2E,$(KUBE_DIR)/e2e-$(call sum,test/tools/kubernetes/suite/s
 $(call program,HELM,$(call choose,helm,$(CONDA_HELM),$(HELM_DIR))/helm)
 $(call program,GOLANGCI_LINT,$(call choose,golangci-lint,$(CONDA_LINT),$(LINT_DIR))/golangci-lint)
 $(call program,ALLOD_KERNEL,$(KERNEL_DIR))
+$(call program,CILIUM_BIN,$(CILIUM_DIR))
 $(call program,CNI_BIN,$(CNI_DIR))
 $(call program,CONTAINERD_BIN,$(CONTAINERD_DIR))
 $(call program,COREDNS,$(COREDNS_DIR)/coredns)
@@ -229,6 +233,10 @@ flannel: $(addprefix $(FLANNEL_BIN)/,flanneld flannel bridge kube-flannel.yml) #
 multus: $(addprefix $(MULTUS_BIN)/,multus multus-shim multus-daemon thin_entrypoint install_multus passthru-cni multus-daemonset.yml multus-daemonset-thick.yml) ## thin and thick Multus with their manifests, 2 min
 	$(taken)
 
+.PHONY: cilium
+cilium: $(addprefix $(CILIUM_BIN)/,cilium-agent cilium-cni files.tar) ## Cilium's agent and CNI plugin with its chart, CRDs and BPF sources, 9 min
+	$(taken)
+
 .PHONY: kubevirt
 kubevirt: $(VIRT_CONTROLLER) $(VIRT_API) $(VIRT_DHCP) $(VIRT_MANIFESTS) ## KubeVirt's virt-controller, virt-api, DHCP server and manifests, 4 min
 	$(taken)
@@ -335,6 +343,15 @@ $(METALLB_DIR)/metallb-native.yaml:
 
 $(METALLB_DIR)/%:
 	$(call build-once,-C test/tools/metallb,$(METALLB_MOD)/$*)
+
+$(CILIUM_DIR)/files.tar:
+	@dir=$$(cd test/tools/cilium && go mod download $(CILIUM_MOD) && go list -m -f '{{.Dir}}' $(CILIUM_MOD)) && mkdir -p $(@D) && \
+	  tar -C $$dir -cf $@ bpf install/kubernetes/cilium pkg/k8s/apis/cilium.io/client/crds
+
+# Without optimization it compiles in much less time.
+CILIUM_FLAGS := -C test/tools/cilium $(foreach host,k8s.io sigs.k8s.io github.com,-gcflags='$(host)/...=-N -l -dwarf=false')
+$(CILIUM_DIR)/cilium-%:
+	$(call build-once,$(CILIUM_FLAGS),$(CILIUM_MOD)/$(if $(filter agent,$*),daemon,plugins/cilium-cni),-X '$(CILIUM_MOD)/pkg/version.ciliumVersion=$(CILIUM_VER:v%=%) 0 2026-01-01T00:00:00Z')
 
 $(MULTUS_DIR)/%.yml:
 	@dir=$$(cd test/tools/multus && go mod download $(MULTUS_MOD) && go list -m -f '{{.Dir}}' $(MULTUS_MOD)) && \

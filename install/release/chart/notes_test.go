@@ -27,6 +27,7 @@ func TestNotesSuggestAPoolOnlyToANewPodNetwork(t *testing.T) {
 	}{
 		{name: "an installation without a pool", values: "{}", warns: true, hasCommand: true},
 		{name: "an installation with a pool", values: "{podCIDR: 10.64.0.0/16}"},
+		{name: "no pod network", values: "podNetwork: false", warns: true},
 		{name: "beside another CNI plugin", values: "{agent: {settings: {ALLOD_CONFLIST: none}}}", warns: true},
 		{name: "an upgrade", values: "{}", isUpgrade: true},
 	} {

@@ -32,6 +32,7 @@ func TestChartHasTheObjectsOfTheManifests(t *testing.T) {
 			namespace: "ipam", values: "{networkPolicy: {enabled: true}, monitoring: {enabled: true}}",
 			overlay: []string{"resources: [../manifests, ../manifests/network-policy]", "components: [../manifests/monitoring]"},
 		},
+		"no pod network":                    {namespace: "ipam", values: "podNetwork: false", overlay: []string{"components: [../manifests/no-pod-network]"}},
 		"DRANET":                            {namespace: "ipam", values: "agent: {dranet: {enabled: true}}", overlay: []string{"components: [../manifests/dranet]"}},
 		"values of an enforcer that is off": {namespace: "ipam", values: "networkPolicy: {failOpen: false}"},
 	} {

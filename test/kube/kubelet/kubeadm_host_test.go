@@ -147,7 +147,7 @@ func (h kubeadmHost) loadImages(ctx context.Context, isControlPlane bool) {
 }
 
 // initCluster runs kubeadm init with the range that the manual gives it, and lets another host join.
-func (h kubeadmHost) initCluster(ctx context.Context, worker kubeadmHost) {
+func (h kubeadmHost) initCluster(ctx context.Context, worker kubeadmHost, flags ...string) {
 	GinkgoHelper()
 	cidr := regexp.MustCompile(`kubeadm init --pod-network-cidr (\S+)`).FindStringSubmatch(manualSection("distributions.md", "kubeadm"))
 	Expect(cidr).To(HaveLen(2))
@@ -156,7 +156,7 @@ func (h kubeadmHost) initCluster(ctx context.Context, worker kubeadmHost) {
 		h.write("/etc/kubernetes/patches/"+program+"+json.json", withoutProbes)
 	}
 	h.write("/var/lib/Corefile", corefile)
-	h.run(ctx, "kubeadm init --config /etc/kubernetes/kubeadm.yaml",
+	h.run(ctx, "kubeadm init --config /etc/kubernetes/kubeadm.yaml "+strings.Join(flags, " "),
 		"kubectl -n kube-system create configmap coredns --from-file /var/lib/Corefile --dry-run=client -o yaml | kubectl replace -f -")
 	worker.run(ctx, strings.TrimSpace(h.run(ctx, "kubeadm token create --print-join-command 2>/dev/null"))+" --ignore-preflight-errors SystemVerification")
 }

@@ -52,52 +52,64 @@ func resembleSample(page, heading string) types.GomegaMatcher {
 	return WithTransform(normalize, Equal(normalize(sample[1])))
 }
 
-// installOtherNetwork makes ptp with host-local the pod network of a host, and installs the README's macvlan.
-func (h kubeadmHost) installOtherNetwork(ctx SpecContext, number int, peer kubeadmHost) {
+func (h kubeadmHost) installPlugins(names ...string) {
 	GinkgoHelper()
-	for _, plugin := range []string{"ptp", "host-local", "loopback", "macvlan"} {
+	for _, plugin := range names {
 		h.write(filepath.Join(binDir, plugin), string(suite.Must(os.ReadFile(filepath.Join(programs.Plugins, plugin)))))
 	}
+}
+
+// installOtherNetwork makes ptp with host-local the pod network of a host.
+func (h kubeadmHost) installOtherNetwork(ctx SpecContext, number int, peer kubeadmHost) {
+	GinkgoHelper()
+	h.installPlugins("ptp", "host-local")
 	h.write(filepath.Join(confDir, "10-other.conflist"), strings.Replace(otherNetwork, "10.244.0.", fmt.Sprintf("10.244.%d.", number), 1))
 	h.run(ctx, fmt.Sprintf("ip route add 10.244.%d.0/24 via %s", 1-number, peer.net.IPs[0]))
 }
 
+// followReadme gives two hosts a LAN and Multus, and runs the README's first installation. It returns the LAN's router and the pod's IP.
+func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
+	const section = "Fixed IPs beside your CNI plugin"
+	hosts, router := []kubeadmHost{admin, worker}, newNetns(newSpecTB(), "lan")
+	for _, h := range hosts {
+		h.installPlugins("loopback", "macvlan")
+		Expect(fixture.Cable(h.net.Netns, "eth1", router, h.net.Name)).To(Succeed())
+		h.loadMultusImage(ctx)
+	}
+	Expect(router.Run(ctx, wireLAN, admin.net.Name, worker.net.Name)).Error().To(Succeed())
+	admin.run(ctx, "sed 's,image: .*,image: "+multusImage+",' "+multusPath("multus-daemonset.yml")+" | kubectl apply -f -")
+	for _, h := range hosts {
+		h.awaitRuntimeNetwork(ctx, "multus-cni-network")
+	}
+
+	importRelease(ctx, hosts...)
+	build := listCommands(readme, "Build")
+	admin.write("/var/lib/release/lan.yaml", strings.Replace(manualExample(readme, section), "image: nginx", "image: nginx, imagePullPolicy: Never", 1))
+	admin.run(ctx, build[len(build)-1]) // installs the kubectl plugin
+	Expect(admin.run(ctx, "kubectl allod preflight --pod-network=false")).To(ContainSubstring(listCommands(readme, section)[0] + "\n"))
+	shown := admin.run(ctx, listCommands(readme, section)...)
+	Expect(shown).To(resembleSample(readme, section))
+	return router, netip.MustParseAddr(regexp.MustCompile(`192\.168\.10\.1\d\d`).FindString(shown))
+}
+
 // `make test-kubeadm` selects this spec by the first word of its name.
 var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the README's", func() {
-	const section = "Fixed IPs beside your CNI plugin"
-
 	It("pod keeps its IP on a second network, also on another node, and so does each replica", func(ctx SpecContext) {
 		underlay := suite.Must(workspace.NewUnderlay(ctx, "beside"))
 		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
-		hosts, router := []kubeadmHost{admin, worker}, newNetns(newSpecTB(), "lan")
-		for i, h := range hosts {
-			h.installOtherNetwork(ctx, i, hosts[1-i])
-			Expect(fixture.Cable(h.net.Netns, "eth1", router, h.net.Name)).To(Succeed())
-			h.loadMultusImage(ctx)
-		}
-		Expect(router.Run(ctx, wireLAN, admin.net.Name, worker.net.Name)).Error().To(Succeed())
-		admin.run(ctx, "sed 's,image: .*,image: "+multusImage+",' "+multusPath("multus-daemonset.yml")+" | kubectl apply -f -")
-		for _, h := range hosts {
-			h.awaitRuntimeNetwork(ctx, "multus-cni-network")
-		}
-
-		importRelease(ctx, hosts...)
-		build := listCommands(readme, "Build")
-		admin.write("/var/lib/release/lan.yaml", strings.Replace(manualExample(readme, section), "image: nginx", "image: nginx, imagePullPolicy: Never", 1))
-		admin.run(ctx, build[len(build)-1]) // installs the kubectl plugin
-		shown := admin.run(ctx, listCommands(readme, section)...)
-		Expect(shown).To(resembleSample(readme, section))
-		ip := netip.MustParseAddr(regexp.MustCompile(`192\.168\.10\.1\d\d`).FindString(shown))
+		admin.installOtherNetwork(ctx, 0, worker)
+		worker.installOtherNetwork(ctx, 1, admin)
+		router, ip := followReadme(ctx, admin, worker)
 
 		expectServedFrom := func(node string) {
 			GinkgoHelper()
 			admin.await(ctx, "kubectl get pod web-0 -o wide | grep -E ' Running .* 10\\.244\\..* "+node+" '")
 			Eventually(ctx, router.Run, patience).WithArguments("timeout 3 busybox wget -q -O - http://" + ip.String()).Should(ContainSubstring("hello"))
 			admin.run(ctx, "kubectl allod status --wait", "kubectl allod check")
-			for _, h := range hosts { // The other plugin's network still works.
-				admin.run(ctx, "kubectl allod ping node/"+h.net.Name+" web-0")
+			for _, h := range []kubeadmHost{admin, worker} { // The other plugin's network still works.
+				h.run(ctx, "ping -c 1 "+admin.run(ctx, "kubectl get pod web-0 -o jsonpath={.status.podIP}"))
 			}
 		}
 		expectServedFrom(worker.net.Name)

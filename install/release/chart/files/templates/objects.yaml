@@ -1,4 +1,5 @@
 {{- /* All objects of the manifests except the CRDs. Objects without values are printed as they are. */}}
+{{- $lacksPodNetwork := include "allod.lacksPodNetwork" . }}
 {{- range $path, $_ := .Files.Glob (ternary "objects/monitored/*" "objects/plain/*" (not (not .Values.monitoring.enabled))) }}
 {{- $text := include "allod.object" (list $ $path) }}
 {{- if eq (base $path) "daemonset_allod-agent.yaml" }}
@@ -10,6 +11,7 @@
 {{- else if eq (base $path) "prometheusrule_allod.yaml" }}
 {{- $text = include "allod.alerts" (list $ $text) }}
 {{- end }}
+{{- if $lacksPodNetwork }}{{ $text = include "allod.withoutPodNetwork" (list (base $path) $text) }}{{ end }}
 ---
 {{ include "allod.labelled" (list $ $text) }}
 {{- end }}
