@@ -44,7 +44,7 @@ const ciliumValues = "cni.exclusive=false,kubeProxyReplacement=true,hubble.enabl
 
 // installCilium starts an agent on each host, with the settings of Cilium's chart. In place of Cilium's operator, it creates the CRDs
 // and gives each node a range. The first host is the control plane.
-func installCilium(ctx context.Context, hosts ...kubeadmHost) {
+func installCilium(ctx SpecContext, hosts ...kubeadmHost) {
 	GinkgoHelper()
 	bin, admin := os.Getenv("CILIUM_BIN"), hosts[0]
 	Expect(fixture.NeedFiles(bin, "make cilium", "cilium-agent", "cilium-cni", "files.tar")).To(Succeed())
