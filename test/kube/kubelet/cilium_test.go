@@ -56,7 +56,7 @@ func installCilium(ctx SpecContext, hosts ...kubeadmHost) {
 	}
 	var settings map[string]string
 	Expect(json.Unmarshal([]byte(admin.run(ctx,
-		"kubectl create -R -f /var/lib/cilium/pkg", "kubectl wait --for condition=Established crd/ciliumnodes.cilium.io",
+		"kubectl create -R -f /var/lib/cilium/pkg",
 		"helm template cilium /var/lib/cilium/install/kubernetes/cilium -n kube-system -s templates/cilium-configmap.yaml --set "+ciliumValues+" | kubectl apply -f -",
 		"kubectl -n kube-system get configmap cilium-config -o jsonpath={.data}")), &settings)).To(Succeed())
 	for i, h := range hosts {
