@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/bits"
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -63,11 +62,11 @@ func (f LeaseFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (l
 }
 
 // learnLeases repeats the search of each launcher's ADD, at which a record may have been lost. It is called each minute, and
-// counts these calls by entry. Each search is a list, so the pauses double.
+// counts these calls by entry. Each search is a list, so after the second only every fifth call makes one.
 func (s *Space) learnLeases(ctx context.Context, before map[ledger.Key]uint) (minutes map[ledger.Key]uint) {
 	minutes = map[ledger.Key]uint{}
 	for _, e := range s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && e.VM != "" }) {
-		if minutes[e.Key] = before[e.Key] + 1; bits.OnesCount(minutes[e.Key]) > 1 {
+		if minutes[e.Key] = before[e.Key] + 1; minutes[e.Key] > 2 && minutes[e.Key]%5 != 0 {
 			continue
 		}
 		if err := s.adopter.addLeases(ctx, e); err != nil {
