@@ -17,6 +17,9 @@ import (
 // explainAddError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
 // last, because an Event may be cut off, and a container's ID alone has 64 characters.
 func (s *Service) explainAddError(r Informed, err error) error {
+	if ignoresPools := (r.Num4 == 0 && len(r.Pools4) > 0) || (r.Num6 == 0 && len(r.Pools6) > 0); ignoresPools && len(r.Addrs) == 0 && errors.Is(err, ipam.ErrNoPool) {
+		err = fmt.Errorf(`%w; the named pools of the other IP family count only if "families" lists it`, err)
+	}
 	var tag string
 	if s.Cluster != nil {
 		tag, err = findCause(r, err).Tag(), clusterError{err}

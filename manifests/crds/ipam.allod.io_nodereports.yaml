@@ -186,10 +186,6 @@ spec:
                       maxItems: 256
                       type: array
                       x-kubernetes-list-type: atomic
-                    defaultRoute:
-                      description: DefaultRoute says that pods have got a second default
-                        route, because the configuration has no ipam.routes.
-                      type: boolean
                     link:
                       description: Link is the link of the node that the configuration
                         names as "master" or "bridge".

@@ -34,7 +34,6 @@ var intendedAdditions = map[string]string{
 	"ipam/datastore/v1alpha1.NetworkReport.CutOff":       forNodeReports,
 	"ipam/datastore/v1alpha1.NetworkReport.Pools":        forNodeReports,
 	"ipam/datastore/v1alpha1.NetworkReport.Segment":      forNodeReports,
-	"ipam/datastore/v1alpha1.NetworkReport.DefaultRoute": forNodeReports,
 	"ipam/datastore/v1alpha1.NetworkReport.DeepCopy":     forNodeReports,
 	"ipam/datastore/v1alpha1.NetworkReport.DeepCopyInto": forNodeReports,
 }

@@ -10,11 +10,11 @@ import (
 	"regexp"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/pool"
@@ -33,7 +33,8 @@ var (
 // findDefinition returns the name of the pod's definition on which Multus has failed, or "".
 func (f Facts) findDefinition(pod pendingPod, e SandboxError) string {
 	for _, n := range pod.networks {
-		if e.Network != "" && f.definitions.value[n.Definition()].Name == e.Network {
+		// Neither a definition with broken JSON nor its error has a name.
+		if network := f.definitions.value[n.Definition()]; network.IPAM != podnetwork.Unreadable && network.Name == e.Network {
 			return n.Definition()
 		}
 	}
@@ -43,7 +44,9 @@ func (f Facts) findDefinition(pod pendingPod, e SandboxError) string {
 // mayWaitForAllod leaves out the pods that only other plugins serve. A missing plugin may be a misspelt "allod".
 func (f Facts) mayWaitForAllod(pod pendingPod) bool {
 	e := ParseSandboxError(pod.event)
-	return f.mayUseAllod(pod.node, pod.networks) || e.Refusal.Code != "" || (f.findDefinition(pod, e) != "" && missingPlugin.MatchString(e.Cause))
+	isFailing := func(name string) bool { return e.Network != "" && f.definitions.value[name].Name == e.Network } // Multus can add a network unasked
+	return f.mayUseAllod(pod.node, pod.networks) || slices.ContainsFunc(f.listOwnDefinitions(), isFailing) ||
+		e.Refusal.Code != "" || (f.findDefinition(pod, e) != "" && missingPlugin.MatchString(e.Cause))
 }
 
 // listAwaitedPools returns the existing pools whose state may have failed an ADD.
@@ -104,10 +107,13 @@ func (f Facts) ExplainWait(namespace, name string) (_ Finding, ok bool) {
 func (f Facts) explainFailure(pod pendingPod) Finding {
 	e := ParseSandboxError(pod.event)
 	found := Finding{Code: "PodsWaiting", Cause: sentence(pod.shortEvent())}
+	name := f.findDefinition(pod, e)
+	if e.Refusal.Code == refusal.AddressNotAllowed {
+		found.Evidence = f.describePoolsOf(name)
+	}
 	if e.Refusal.Code != "" {
 		return f.withRefusal(found, pod, e.Refusal)
 	}
-	name := f.findDefinition(pod, e)
 	network := f.definitions.value[name]
 	switch definition, plugin := missingDefinition.FindStringSubmatch(e.Cause), missingPlugin.FindStringSubmatch(e.Cause); {
 	case definition != nil:
@@ -122,7 +128,7 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 		link := cmp.Or(network.Request.HostLink, `that is named as "master"`)
 		found.Reason, found.Cause = catalog.LinkMissing, fmt.Sprintf("Node %s lacks the link %s%s.", pod.node, link, output.Prefixed(" for network ", cmp.Or(name, e.Network)))
 	case network.Refusal != nil:
-		found.Reason, found.Command = "NetworkInvalid", editDefinitionCommand(name)
+		found.Reason, found.Cause, found.Command = "NetworkInvalid", f.describeInvalid(name), editDefinitionCommand(name)
 	}
 	return found
 }
@@ -156,11 +162,15 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 	case refusal.AddressInUse:
 		found.Command = advice.Own("who-has %s", subject)
 	case refusal.AddressKept:
+		addr, _ := netip.ParseAddr(subject)
+		if slices.ContainsFunc(f.snapshot.value.Find(addr), func(at snapshot.Place) bool { return len(at.Slot.Sandboxes()) > 0 }) {
+			return found // The Event is old or forged.
+		}
 		found.Command = advice.Own("release %s", subject)
 	case refusal.RolloutBlocked:
 		found.Command = advice.Kubectl(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
 	case refusal.OwnerUnreachable:
-		found.Command = advice.Kubectl("taint node %s "+corev1.TaintNodeOutOfService+"=nodeshutdown:NoExecute", subject)
+		found.Command = explainNodeCommand(subject) // The Event can be old or forged, so it is no reason for a taint.
 	case refusal.OwnerEnding:
 		if found.IsAwaited = f.isWithin(arrivalPatience, pod.since); !found.IsAwaited {
 			found.State, found.Next, found.Command = Failed, "The previous pod is slow to stop. Look at its node:", explainNodeCommand(subject)

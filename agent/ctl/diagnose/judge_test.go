@@ -91,13 +91,18 @@ func (f *Facts) defaultPool() *pool.Pool { return &f.snapshot.value.Pools[0] }
 // fillPool allocates the first IPs of a pool that is one block, an hour ago. The pods have the UIDs u0, u1 and so on.
 func (f *Facts) fillPool(t *testing.T, p *pool.Pool, count int) {
 	t.Helper()
+	f.fillPoolOn(t, "eth0", p, count)
+}
+
+func (f *Facts) fillPoolOn(t *testing.T, ifName string, p *pool.Pool, count int) {
+	t.Helper()
 	size := 1 << (32 - p.Spec.CIDR.Bits())
 	object := v1alpha1.IPAMBlock{}
 	object.Labels = map[string]string{"ipam.allod.io/pool": p.Name}
 	object.Spec.Format, object.Spec.CIDR, object.Spec.Sequence = 1, p.Spec.CIDR.String(), "1000"
 	for ordinal := 0; len(object.Spec.Slots) < count; ordinal++ {
 		if ordinal != 1 { // the gateway
-			object.Spec.Slots = append(object.Spec.Slots, fmt.Sprintf("%d allocated pods.c%[1]d %[1]d type=workload since=2026-12-01T11:00:00Z net=pods pod=shop/p%[1]d uid=u%[1]d cid=c%[1]d if=eth0 node=n1", ordinal))
+			object.Spec.Slots = append(object.Spec.Slots, fmt.Sprintf("%d allocated pods.c%[1]d %[1]d type=workload since=2026-12-01T11:00:00Z net=pods pod=shop/p%[1]d uid=u%[1]d cid=c%[1]d if=%s node=n1", ordinal, ifName))
 		}
 	}
 	object.Spec.Queue = "1"

@@ -116,7 +116,7 @@ func (f Facts) startingAgentFinding(nodes []node) Finding {
 func leavingNodeFinding(names []string) Finding {
 	return Finding{
 		Code: "NodeLeaving", IsAwaited: true, Nodes: names,
-		Cause:   sentence(fmt.Sprintf("%s %s drained, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
+		Cause:   sentence(fmt.Sprintf("%s %s drained or out of service, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
 		Command: advice.Kubectl("delete node %s", names[0]),
 	}
 }

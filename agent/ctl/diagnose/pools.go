@@ -231,18 +231,28 @@ func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	if countUsable(u.Usage).Sign() == 0 {
 		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
 		found.Next, found.Command = "", advice.Own("show reservations")
-		return f.withWithheld(found, u.Name, u.CIDR.Contains)
+		return f.withUnusedIPs(found, u.Name, u.CIDR.Contains)
 	}
 	if u.Cooling.Sign() > 0 {
 		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
 	}
 	found.Evidence = append(found.Evidence, f.describeUse(u.Name, u.CIDR.Contains, u.Cooling.Sign() > 0)...)
-	return f.withWithheld(found, u.Name, u.CIDR.Contains)
+	return f.withUnusedIPs(found, u.Name, u.CIDR.Contains)
 }
 
-// withWithheld replaces the advice about a full pool or range if some of its IPs are withheld. They count as reserved,
-// but the operator must not change that reservation.
-func (f Facts) withWithheld(found Finding, poolName string, isCounted func(netip.Addr) bool) Finding {
+// withUnusedIPs replaces the advice about a full pool or range if some of its IPs are retained or withheld. The latter count as
+// reserved, but the operator must not change that reservation.
+func (f Facts) withUnusedIPs(found Finding, poolName string, isCounted func(netip.Addr) bool) Finding {
+	var retained []string
+	for _, at := range f.snapshot.value.WhereInAllSpaces(func(s block.Slot) bool { return s.Outlives() && len(s.Sandboxes()) == 0 }) {
+		if at.Pool.Name == poolName && isCounted(at.Addr) {
+			retained = append(retained, at.Addr.String()+" for "+at.Slot.Active.Namespace+"/"+cmp.Or(at.Slot.Active.VM, at.Slot.Active.Pod))
+		}
+	}
+	if len(retained) > 0 {
+		found.Evidence = append(found.Evidence, fmt.Sprintf("%d %s retained without a pod: %s.", len(retained), output.IsOrAre(len(retained)), listing.FirstFew(retained)))
+		found.Next = `Add addresses, or free a retained IP that is no longer needed with "allod-agent release IP". To list all:`
+	}
 	addrs := slices.DeleteFunc(withheld.List(f.snapshot.value.OfPool(poolName).Reservations), func(a netip.Addr) bool { return !isCounted(a) })
 	if len(addrs) > 0 {
 		found.Evidence = append(found.Evidence, "Allod withholds "+output.Count(len(addrs), "IP")+" that pods report without a record.")
@@ -280,8 +290,6 @@ func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users 
 				if firstRelease.IsZero() || slot.Released.Before(firstRelease) {
 					firstRelease = slot.Released
 				}
-			case slot.Outlives() && len(slot.Sandboxes()) == 0:
-				counts["absent pods or stopped VMs, for which they are retained"]++
 			case slot.Active.Namespace != "":
 				counts["namespace "+slot.Active.Namespace]++
 			case slot.Active.Network != "":

@@ -50,7 +50,7 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 			found.Cause = fmt.Sprintf("%s is full (%s/%s).", name, r.Allocated, usable)
 		}
 		found.Evidence = f.describeUse(u.Name, r.Range.Contains, r.Available.Sign() == 0 && r.Cooling.Sign() > 0)
-		addFullPart(p, f.withWithheld(found, u.Name, r.Range.Contains), starved[poolPart{u.Name, r.Range.String()}])
+		addFullPart(p, f.withUnusedIPs(found, u.Name, r.Range.Contains), starved[poolPart{u.Name, r.Range.String()}])
 	}
 }
 

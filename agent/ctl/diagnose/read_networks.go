@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -34,6 +35,7 @@ type runningPod struct {
 	networks        []selection.Network
 	lacking         []selection.Network
 	report          podstatus.Report
+	choosesRoute    bool
 	statefulSet     string   // NAMESPACE/NAME
 	ours, misspelt  []string // the keys of its annotations for Allod
 }
@@ -47,7 +49,7 @@ func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters 
 		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
 		networks: listNetworks(pod), lacking: podstatus.ListLacking(pod), report: podstatus.Read(pod),
 		misspelt: slices.DeleteFunc(annotation.NearMisses(pod.Annotations), func(key string) bool { return !annotation.HasMisspeltPrefix(key) }),
-		ours:     listOurKeys(pod.Annotations),
+		ours:     listOurKeys(pod.Annotations), choosesRoute: ChoosesDefaultRoute(pod),
 	}
 	if c := metav1.GetControllerOfNoCopy(pod); c != nil && c.Kind == "StatefulSet" {
 		p.statefulSet = pod.Namespace + "/" + c.Name
@@ -56,6 +58,11 @@ func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters 
 		return !of.Spec.HasTunnel() && slices.ContainsFunc(p.report.IPs, of.Spec.CIDR.Contains)
 	})
 	return p, mayShare || len(p.networks)+len(p.ours)+len(p.misspelt) > 0
+}
+
+// ChoosesDefaultRoute reports whether a pod asks Multus to move its default route.
+func ChoosesDefaultRoute(pod *corev1.Pod) bool {
+	return strings.Contains(pod.Annotations[multus.NetworksKey], `"default-route"`)
 }
 
 func listOurKeys(annotations map[string]string) (keys []string) {

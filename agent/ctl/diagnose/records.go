@@ -125,6 +125,9 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 		found.Next = sentence("do " + first.Action)
 		if first.Code == audit.LeakedAddress {
 			found.Evidence = []string{"The IP becomes free again by itself."}
+			if first.Allocation != nil && first.Allocation.Node == "" && first.AddressSpace == "" { // no sandbox can have it
+				found.Next += ` If you need it sooner, run "allod-agent release ` + first.Allocation.Address + `".`
+			}
 		}
 	}
 	var objects []string

@@ -70,7 +70,11 @@ func (r Report) AboutPool(name string) []Finding {
 
 // AboutPod returns the findings that name a running pod, given as NAMESPACE/NAME.
 func (r Report) AboutPod(name string) []Finding {
-	return r.filter(func(f Finding) bool { return slices.Contains(f.Pods, name) })
+	found := r.filter(func(f Finding) bool { return slices.Contains(f.Pods, name) })
+	for i, f := range found {
+		found[i] = f.forPod(name)
+	}
+	return found
 }
 
 // AboutPart returns the findings of a part.

@@ -6,20 +6,78 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // This file finds the pods that run, but without what they ask for, or with an IP that is not theirs.
+
+const podLacksNetwork = "PodLacksNetwork"
+
+// forPod returns a finding with the remedy for one of its pods, if that is a restart. Deleting a launcher would switch its VM off.
+func (f Finding) forPod(name string) Finding {
+	switch {
+	case f.Code != podLacksNetwork && f.Code != catalog.LinkRecreated:
+	case isLauncher(name):
+		f.Next, f.Command = "Migrate or restart the VM, which gives it a new pod.", advice.Command{}
+	default:
+		f.Next, f.Command = catalog.Find(f.Code).Remedy, namespacedCommand("delete pod", name)
+	}
+	return f
+}
+
+func isLauncher(pod string) bool { return strings.Contains(pod, "/virt-launcher-") }
+
+// addSecondDefaultRoutes leaves out VMs, whose guests may have no other route, and pods that choose their default route.
+func (f Facts) addSecondDefaultRoutes(p *Part) {
+	var pods groups[string, string] // by definition
+	for _, pod := range f.runningPods {
+		for _, n := range pod.networks {
+			hasInterface := n.Interface != podstatus.FirstInterface && slices.Contains(f.added[pod.uid], n.Interface)
+			if hasInterface && f.definitions.value[n.Definition()].Request.ImpliesRoutes && !pod.choosesRoute && !isLauncher(pod.name) {
+				pods.add(n.Definition(), pod.name)
+			}
+		}
+	}
+	for name, pods := range pods.all {
+		p.add(Finding{
+			Code: "SecondDefaultRoute", Pods: pods, Command: editDefinitionCommand(name),
+			Cause: fmt.Sprintf("Network %s gives %s a second default route, which can take the packets to Services and the cluster's DNS.", name, nameAll("pod", pods)),
+		})
+	}
+}
+
+// addMisfittingIPs warns of static IPs outside the pools of their networks, which an ADD accepts.
+func (f Facts) addMisfittingIPs(p *Part) {
+	for _, pod := range f.runningPods {
+		if !slices.Contains(pod.ours, annotation.AddrsKey) && !slices.Contains(pod.ours, annotation.ReplicaIPsKey) {
+			continue
+		}
+		for _, a := range pod.report.Annotated {
+			network := f.definitions.value[a.Network]
+			if network.IsServed() && slices.Contains(f.added[pod.uid], a.Interface) && !podrequest.IsInPoolsOf(network.Request, a.Addr, f.snapshot.value.AllPools()) {
+				p.add(Finding{
+					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: advice.Own("explain pod %s", pod.name),
+					Cause: fmt.Sprintf("Pod %s has %s, which is outside the pools of its network, and so may not work there.", pod.name, a.Addr),
+				})
+			}
+		}
+	}
+}
 
 // findAddedInterfaces returns, by the UID of each running pod, the interfaces that an ADD has served.
 func (f Facts) findAddedInterfaces() map[string][]string {
@@ -46,7 +104,7 @@ func (f Facts) findAddedInterfaces() map[string][]string {
 func (f Facts) listLacking(pod runningPod) (names []string) {
 	for _, n := range pod.lacking {
 		network, exists := f.definitions.value[n.Definition()]
-		if (network.IPAM == podnetwork.Allod || (!exists && len(pod.ours) > 0)) && !slices.Contains(f.added[pod.uid], n.Interface) {
+		if (network.IPAM == podnetwork.Allod || (!exists && f.definitions.err == nil && len(pod.ours) > 0)) && !slices.Contains(f.added[pod.uid], n.Interface) {
 			names = append(names, n.Definition())
 		}
 	}
@@ -101,7 +159,8 @@ func (f Facts) missingNetworkFinding(multusState string, nodes []string, pods []
 	case nodecheck.MultusAbsent:
 		found.Cause += ": Multus has no configuration there."
 	default:
-		found.Code, found.Cause, found.Evidence, found.Command = "PodLacksNetwork", found.Evidence[0], nil, DeletePodCommand(found.Pods[0])
+		found.Code, found.Cause, found.Evidence = podLacksNetwork, found.Evidence[0], nil
+		return found.forPod(found.Pods[0])
 	}
 	return found
 }
@@ -120,13 +179,21 @@ func (f Facts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
 	return addrs
 }
 
+// mayAssign reports whether a pod can get addr from a pool unasked, once no other pod reports it.
+func (f Facts) mayAssign(p pool.Pool, addr netip.Addr) bool {
+	isReserved := func(r pool.Reservation) bool {
+		return r.Name != withheld.ReservationName("") && r.AppliesTo(p) && slices.ContainsFunc(r.CIDRs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
+	}
+	return p.Spec.CIDR.Contains(addr) && !p.Spec.IsOutsideRanges(addr) && !p.Spec.Disabled && !slices.ContainsFunc(f.snapshot.value.Reservations, isReserved)
+}
+
 // addSharedPools warns of the pools in which another plugin assigns IPs. A migration shares its pools on purpose.
 func (f Facts) addSharedPools(p *Part) {
 	var users groups[string, [2]string] // by pool: the pod and its IP
 	for _, pod := range f.runningPods {
 		for _, addr := range f.listForeignIPs(pod) {
 			for _, shared := range f.snapshot.value.Pools {
-				if shared.Spec.CIDR.Contains(addr) && !shared.Spec.IsOutsideRanges(addr) && !shared.Spec.Disabled && migration.SourceOf(shared) == "" {
+				if f.mayAssign(shared, addr) && migration.SourceOf(shared) == "" {
 					users.add(shared.Name, [2]string{pod.name, addr.String()})
 				}
 			}

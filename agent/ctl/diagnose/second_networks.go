@@ -24,6 +24,10 @@ import (
 
 // This file judges the second networks by their definitions, and by what the nodes report about them.
 
+// Unseen names the faults of a second network that no node can report.
+const Unseen = "Allod does not see a second network beyond the node's link: its VLANs, routes and filters for MAC addresses, or a machine that has taken the IP since. " +
+	`docs/troubleshooting.md has these under "My LAN IP does not answer".`
+
 // addSecondNetworks returns a summary of the links.
 func (f Facts) addSecondNetworks(p *Part, earlier causes) (summary string) {
 	if err := cmp.Or(f.definitions.err, f.misplaced.err); err != nil {
@@ -40,6 +44,8 @@ func (f Facts) addSecondNetworks(p *Part, earlier causes) (summary string) {
 		f.addUnsearchedPlugins(p)
 	}
 	f.addMissingNetworks(p)
+	f.addSecondDefaultRoutes(p)
+	f.addMisfittingIPs(p)
 	return summary
 }
 
@@ -72,7 +78,7 @@ func findingOfNetworks(code string, served []servedNetwork) Finding {
 }
 
 func (f Facts) addLinks(p *Part) (summary string) {
-	var broken, withDefaultRoute groups[string, servedNetwork]
+	var broken groups[string, servedNetwork]
 	isUp := map[[2]string]bool{}
 	for _, n := range f.nodes.value {
 		report := f.currentReport(n)
@@ -85,24 +91,13 @@ func (f Facts) addLinks(p *Part) (summary string) {
 			} else if len(network.CutOff) > 0 {
 				broken.add(DescribeLink(network), servedNetwork{n.name, network})
 			}
-			if network.DefaultRoute {
-				withDefaultRoute.add(network.Name, servedNetwork{n.name, network})
-			}
 		}
 	}
 	for text, served := range broken.all {
 		found := findingOfNetworks(served[0].LinkState, served)
 		found.State, found.Cause = Failed, sentence(text+" on "+nameAll("node", found.Nodes))
 		found.Evidence = []string{"That cuts off " + nameAll("pod", found.Pods) + "."}
-		if found.Code == catalog.LinkRecreated {
-			found.Command = DeletePodCommand(found.Pods[0])
-		}
-		p.add(found)
-	}
-	for name, served := range withDefaultRoute.all {
-		found := findingOfNetworks("SecondDefaultRoute", served)
-		found.Cause = fmt.Sprintf("Network %s has given its pods a second default route, which can take their packets to Services and the cluster's DNS.", name)
-		p.add(found)
+		p.add(found.forPod(found.Pods[0]))
 	}
 	if len(isUp) == 0 {
 		return "no link was checked"
@@ -117,21 +112,30 @@ func namespacedCommand(verb, object string) advice.Command {
 	return advice.Kubectl(verb+" -n %s %s", namespace, name)
 }
 
-// DeletePodCommand returns the command that deletes the pod NAMESPACE/NAME.
-func DeletePodCommand(pod string) advice.Command { return namespacedCommand("delete pod", pod) }
-
 func editDefinitionCommand(name string) advice.Command {
 	return namespacedCommand("edit "+definitionResource.GroupResource().String(), name)
+}
+
+func (f Facts) describeInvalid(definition string) string {
+	return fmt.Sprintf("Network %s is invalid: %s", definition, withFullStop(plaintext.Shorten(f.definitions.value[definition].Refusal.Error(), maxEventLength)))
+}
+
+// describePoolsOf returns a sentence for each pool that a definition names.
+func (f Facts) describePoolsOf(definition string) (sentences []string) {
+	r := f.definitions.value[definition].Request
+	for _, p := range f.snapshot.value.AllPools() {
+		if p.Named(slices.Concat(r.Pools4, r.Pools6)) {
+			sentences = append(sentences, fmt.Sprintf("Network %s uses pool %s, which is %s.", definition, p.Name, p.Spec.CIDR))
+		}
+	}
+	return sentences
 }
 
 // addDefinition reports what keeps a network from giving the IPs that its author expects.
 func (f Facts) addDefinition(p *Part, earlier causes, name string) {
 	network := f.definitions.value[name]
 	if network.Refusal != nil {
-		p.add(Finding{
-			Code: "NetworkInvalid", definition: name, Command: editDefinitionCommand(name),
-			Cause: fmt.Sprintf("Allod refuses network %s: %s", name, withFullStop(plaintext.Shorten(network.Refusal.Error(), maxEventLength))),
-		})
+		p.add(Finding{Code: "NetworkInvalid", definition: name, Cause: f.describeInvalid(name), Command: editDefinitionCommand(name)})
 		return
 	}
 	r := network.Request

@@ -5,6 +5,7 @@ package diagnose
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -83,14 +84,37 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			n := &f.report("n2").Networks[0]
 			n.LinkState, n.CutOff = catalog.LinkRecreated, []string{"shop/db"}
 		}, "failed LinkRecreated [shop/db] delete pod"},
-		"no routes":           {func(f *Facts) { f.report("n1").Networks[0].DefaultRoute = true }, "warning SecondDefaultRoute []"},
-		"before Multus":       {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
-		"without Multus":      {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
-		"cni.exclusive":       {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
-		"other directory":     {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
-		"a misspelt pool":     {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
-		"a pod waits for it":  {func(f *Facts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
-		"a misspelt field":    {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
+		"no routes": {func(f *Facts) {
+			f.runPod(own, has)
+			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
+		}, "warning SecondDefaultRoute [shop/web] edit"},
+		"a network that Multus adds": {func(f *Facts) { f.failOnLAN("Link not found").networks = nil }, "failed LinkMissing []"},
+		"a kept IP is in use again": {func(f *Facts) {
+			f.fillPool(t, f.defaultPool(), 1)
+			f.failOnLAN("kept [allod:AddressKept 192.168.10.0]")
+		}, "failed PodsWaiting [] explain"},
+		"a reserved IP": {func(f *Facts) {
+			f.runPod("192.168.10.9", nil)
+			f.snapshot.value.Reservations = []pool.Reservation{{Name: "static", CIDRs: []netip.Prefix{netip.MustParsePrefix("192.168.10.9/32")}}}
+		}, ""},
+		"before Multus":      {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
+		"without Multus":     {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
+		"cni.exclusive":      {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
+		"other directory":    {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
+		"a misspelt pool":    {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
+		"a pod waits for it": {func(f *Facts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
+		"a misspelt field":   {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
+		"a trailing comma": {func(f *Facts) {
+			f.defineLAN(`"type": "allod",`)
+			f.addPod("web", "n1", "invalid character").networks = selection.Parse("lan", "shop")
+		}, "failed NetworkInvalid [] edit"},
+		"a static IP of another pool": {func(f *Facts) {
+			f.runPod(own, has)
+			f.runningPods[0].ours = []string{annotation.AddrsKey}
+			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
+			f.addPool("lna", "10.9.0.0/24")
+			f.defineLAN(wrongPool + `, "routes": []`)
+		}, "warning AddressOutsideNetwork [] explain"},
 		"an unused family":    {func(f *Facts) { f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
 		"Calico's range":      {func(f *Facts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
 		"an eth0 from an ADD": {func(f *Facts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
@@ -124,6 +148,15 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		}
 		if len(got) != min(len(tt.want), 1) || !strings.HasPrefix(cmp.Or(got...), tt.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestNoAdviceDeletesALauncher(t *testing.T) {
+	r := Report{Findings: []Finding{{Code: catalog.LinkRecreated, Pods: []string{"shop/web", "shop/virt-launcher-db-x"}}}}
+	for i, pod := range r.Findings[0].Pods {
+		if got := r.AboutPod(pod)[0].Command.String(); (got == "") != (i == 1) {
+			t.Errorf("%s: %q", pod, got)
 		}
 	}
 }

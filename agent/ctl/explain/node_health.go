@@ -70,6 +70,8 @@ func (h nodeHealth) harmsPod(f diagnose.Finding, pod string, isRoutedByNode bool
 		return false
 	}
 	switch f.Code {
+	case "NodeUnreachable":
+		return true
 	case "PodRouteLost", "HostPortRulesLost": // They name only the first few pods, and only those of their first node.
 		words := strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(f.Cause + " "))
 		return slices.Contains(words, pod) || slices.Contains(words, "more") || len(f.Nodes) > 1

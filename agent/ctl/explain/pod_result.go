@@ -3,6 +3,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -84,14 +85,18 @@ func (k podCase) setResult(e *Explanation) {
 
 	// A fault of an address that this pod uses comes first. Other faults are about earlier pods or sandboxes.
 	var problems []Finding
+	isShared := slices.ContainsFunc(k.health.whole.AboutPod(e.name()), func(f diagnose.Finding) bool { return f.Code == "PoolSharedWithPlugin" })
 	for _, f := range k.faults {
+		if f.Code == audit.UsedNotAllocated && isShared {
+			continue
+		}
 		if f.UsedBy != nil && f.Severity == audit.SeverityProblem {
 			problems = append(problems, Finding{What: f.Object + output.InSpace(f.AddressSpace) + ": " + f.What, Action: f.Action, Code: string(f.Code), State: diagnose.Failed})
 		} else {
 			e.Findings.addFaults([]audit.Finding{f})
 		}
 	}
-	switch named := k.listNaming(e); {
+	switch named := fromDiagnosis(k.health.whole.AboutPod(e.name()), advice.Own("explain pod %s", e.name()), nil); {
 	case len(named) > 0:
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has a problem: ", append(named, problems...))
 	case len(problems) > 0:
@@ -114,17 +119,6 @@ func (k podCase) setResult(e *Explanation) {
 		k.concludeForeign(e, "reports the IP "+reported+" from another CNI plugin, and also has "+describeIPs(own)+" from Allod")
 	}
 	e.Findings.addAll(k.unread...)
-}
-
-// listNaming returns the findings of status that name the running pod.
-func (k podCase) listNaming(e *Explanation) []Finding {
-	found := k.health.whole.AboutPod(e.name())
-	for i, f := range found {
-		if f.Command == diagnose.DeletePodCommand(f.Pods[0]) {
-			found[i].Command = diagnose.DeletePodCommand(e.name())
-		}
-	}
-	return fromDiagnosis(found, advice.Own("explain pod %s", e.name()), nil)
 }
 
 // concludeForeign sets the result for a pod whose primary IP is not from Allod.
@@ -193,9 +187,6 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 	var problems []Finding
 	for _, at := range own {
 		if at.Slot.Active.IfName != vmipam.FirstInterface || at.Pool.Name == "" {
-			e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool {
-				return f.Code == "SecondDefaultRoute" && slices.Contains(f.Pools, at.Pool.Name)
-			})...)
 			continue
 		}
 		problems = append(problems, k.explainBroadcast(at)...)
@@ -209,12 +200,27 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 	if k.health.Report == nil && !k.health.IsBeside {
 		e.Findings.add("whether node "+k.health.Name+" reaches other nodes is unknown: "+k.health.WhyNoReport, "")
 	}
+	e.Findings.addAll(k.explainUnseen(own)...)
 	has := "has " + describeIPs(own) + output.Prefixed(" from ", describePools(own))
 	if len(problems) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" "+has+", but ", problems)
 		return
 	}
 	e.setResult(has, Finding{})
+}
+
+// explainUnseen says what Allod cannot tell about the second networks of a running pod.
+func (k podCase) explainUnseen(own []snapshot.Place) (all findings) {
+	if !slices.ContainsFunc(own, func(at snapshot.Place) bool {
+		return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) != vmipam.FirstInterface
+	}) {
+		return nil
+	}
+	if diagnose.ChoosesDefaultRoute(k.pod) {
+		all.add(`the pod asks Multus for a "default-route", so its packets to Services and the cluster's DNS leave by a second network, unless eth0 has routes for them`, "")
+	}
+	all.add(diagnose.Unseen, "")
+	return all
 }
 
 // explainBroadcast returns a finding if other pods treat the address as the broadcast address of their subnet.

@@ -123,7 +123,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 	for _, space := range s.Spaces() {
 		all := owners.FindAllocations(space, func(l gc.Leak) bool {
 			owner := ipam.RulesOf(l.Slot.Type).Owner
-			isOfOtherPlugin := rebuilt.Is(l.Slot) && isBeside(l.Slot.Active.Node) // its pod is looked at below
+			isOfOtherPlugin := rebuilt.Is(l.Slot) && l.Slot.Active.IfName == podstatus.FirstInterface && isBeside(l.Slot.Active.Node)
 			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock && !isOfOtherPlugin
 		})
 		batch, inUse, err := r.SelectLeaked(ctx, space, all)

@@ -73,7 +73,7 @@ var causes = []Cause{
 	{"PoolNotActive", All, Failed, NewPods, "The collector has not activated a pool.", "If this lasts, read the collector's log, or activate the pool yourself:"},
 	{"PoolEditPending", All, Warning, 0, "An edit of a pool is not in effect.", "Remove the obstacle, or undo the edit. For the settings in effect:"},
 	{"PoolSelectsNoNode", All, Warning, 0, "A pool's nodeSelector matches no node.", "Correct the selector, or label the nodes:"},
-	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses, or see who uses the pool:"},
+	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses to the pool, or release retained IPs that are no longer needed. To see who uses it:"},
 	{"PoolNearlyFull", All, Warning, 0, "A pool is at least 90% full.", "Add a pool, or see who uses it:"},
 	{"PoolReserved", All, Warning, NewPods, "All IPs of a pool are reserved.", "Shrink the reservation, or add a pool:"},
 	{"RangeFull", All, Warning, NewPods, "A range has no free IP.", "Add addresses to the range, or see who uses it:"},
@@ -140,7 +140,7 @@ var causes = []Cause{
 		"PluginNotSearched", SecondNetwork, Warning, 0, "Allod's plugin is not in the container runtime's directory.",
 		"Unless Multus searches Allod's directory, set the chart values agent.cniBinDir and agent.cniConfDir. To find them:",
 	},
-	{"NetworkInvalid", SecondNetwork, Warning, 0, "Allod refuses the configuration of a network.", "Correct it:"},
+	{"NetworkInvalid", SecondNetwork, Warning, 0, "The configuration of a network is invalid.", "Correct it:"},
 	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", "Create or change the pool, or correct the pools that the network names."},
 	{
 		"NetworkIgnoresPools", SecondNetwork, Warning, 0, "A network names pools of a family that it does not ask for.",
@@ -148,7 +148,7 @@ var causes = []Cause{
 	},
 	{
 		"SecondDefaultRoute", SecondNetwork, Warning, 0, "A network without routes gives pods a second default route.",
-		`Add "routes": [] to the network's ipam section, or list the routes that you want. Then restart its pods.`,
+		`Add "routes": [] to the network's ipam section, or list the routes that you want, and restart its pods:`,
 	},
 	{
 		"PoolSharedWithPlugin", SecondNetwork, Warning, 0, "Another plugin assigns IPs of a pool.",
@@ -156,6 +156,7 @@ var causes = []Cause{
 	},
 
 	// Pods, and the reasons why they wait
+	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template. For details:"},
 	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the annotations in the pod's template. For details:"},
 	{"PodsStalled", All, Warning, 0, "Pods have neither a sandbox nor an error.", "Look for a hung CNI plugin."},
 	{"PodsWaiting", All, Failed, 0, "The ADD of some pods fails. The field reason has one of the codes, if the cause is known.", "For details:"},
@@ -177,14 +178,14 @@ var causes = []Cause{
 	},
 	{"RolloutBlocked", All, Failed, 0, "A rolling update waits for the IP of the old pod.", "Give the Deployment the strategy Recreate, which stops the old pod first:"},
 	{"OwnerEnding", All, Note, 0, "The previous pod with the IP is ending.", "The pod starts by itself when the previous one has stopped."},
-	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the IP is on a silent node.", "Repair that node. Only if the machine is switched off, release its IPs:"},
+	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the IP is on a silent node.", "Repair that node, or take it out of service if its machine is off. For its state and the command:"},
 	{
 		"NetworkNotFound", SecondNetwork, Failed, 0, "A pod names a network that does not exist.",
 		"Create the network. Or correct its name in the pod's template, as NAMESPACE/NAME if it is in another namespace, and delete the pod.",
 	},
 	{
 		"PluginNotFound", SecondNetwork, Failed, 0, "A plugin of the network is not in the directories that Multus searches.",
-		"Install the plugin on the node, into one of these directories, or correct its name in the network.",
+		"Install the plugin on the node, into one of these directories, or correct its name in the network. macvlan, ipvlan and bridge come from github.com/containernetworking/plugins.",
 	},
 
 	// One host without Kubernetes

@@ -57,10 +57,9 @@ type Address struct {
 type Wiring struct {
 	Plugin string `json:"plugin,omitempty"`
 	// Link is the link of the host, if the configuration names one. A link that is created again has another index.
-	Link          string `json:"link,omitempty"`
-	LinkIndex     int    `json:"linkIndex,omitempty"`
-	IsSegment     bool   `json:"segment,omitempty"`
-	ImpliesRoutes bool   `json:"impliesRoutes,omitempty"`
+	Link      string `json:"link,omitempty"`
+	LinkIndex int    `json:"linkIndex,omitempty"`
+	IsSegment bool   `json:"segment,omitempty"`
 }
 
 // Lease is an address that an earlier launcher of the same instance has had on the interface. The guest may still use it.

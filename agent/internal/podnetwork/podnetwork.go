@@ -7,6 +7,7 @@ package podnetwork
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,7 +81,12 @@ func Parse(config string) Network {
 func ParseDefinition(config, name string) Network {
 	var list pluginList
 	var single pluginConf
-	if json.Unmarshal([]byte(config), &list) != nil || json.Unmarshal([]byte(config), &single) != nil {
+	err := cmp.Or(json.Unmarshal([]byte(config), &list), json.Unmarshal([]byte(config), &single))
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && strings.Contains(config, `"allod"`) { // Multus refuses it
+		line := 1 + strings.Count(config[:syntax.Offset], "\n")
+		return Network{IPAM: Allod, Refusal: fmt.Errorf("line %d of spec.config is not valid JSON: %w", line, err)}
+	}
+	if err != nil {
 		return Network{}
 	}
 	list.Name = cmp.Or(list.Name, name)

@@ -69,14 +69,13 @@ func (c *Networks) describe(entries []ledger.Entry, pools []pool.Pool) (all []v1
 	for _, e := range entries {
 		if slices.ContainsFunc(pods, func(p kube.PodState) bool { return p.Is(e.PodUID) && p.IsAlive() }) {
 			k := key{e.Network, e.Wiring}
-			k.ImpliesRoutes = k.ImpliesRoutes && e.VM == "" && e.IfName != podstatus.FirstInterface // a guest may have no other
 			groups[k] = append(groups[k], e)
 		}
 	}
 	for k, group := range groups {
 		n := v1alpha1.NetworkReport{
 			Name: plaintext.Shorten(k.network, maxName), Plugin: plaintext.Shorten(k.Plugin, maxName), Link: plaintext.Shorten(k.Link, maxName),
-			LinkState: c.judgeLink(k.Wiring), Pools: listPools(group, pools), Segment: k.IsSegment, DefaultRoute: k.ImpliesRoutes,
+			LinkState: c.judgeLink(k.Wiring), Pools: listPools(group, pools), Segment: k.IsSegment,
 		}
 		if n.LinkState != "" && n.LinkState != nodecheck.LinkUp {
 			n.CutOff = listPods(group)

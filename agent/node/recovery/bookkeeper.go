@@ -81,7 +81,7 @@ func (c Cluster) Inform(ctx context.Context, r agentapi.AddRequest) (direct.Info
 			return direct.Informed{AddRequest: r}, err
 		}
 	}
-	w := ledger.Wiring{Plugin: r.MainPlugin, Link: r.HostLink, IsSegment: r.Segment, ImpliesRoutes: r.ImpliesRoutes}
+	w := ledger.Wiring{Plugin: r.MainPlugin, Link: r.HostLink, IsSegment: r.Segment}
 	if w.Link != "" {
 		w.LinkIndex = hostlink.FindIndex(w.Link)
 	}

@@ -92,7 +92,7 @@ type AddRequest struct {
 	// no AddReply.Probe.
 	Probe *ProbeReport `json:"probe,omitempty"`
 	// MainPlugin is the type of the plugin that calls Allod, and HostLink the link of the host that its configuration names.
-	// ImpliesRoutes says that it has no ipam.routes, and so gives a default route. The three only serve the node's report.
+	// ImpliesRoutes says that it has no ipam.routes, and so gives a default route. The three only serve the diagnosis.
 	MainPlugin    string `json:"mainPlugin,omitempty"`
 	HostLink      string `json:"hostLink,omitempty"`
 	ImpliesRoutes bool   `json:"impliesRoutes,omitempty"`

@@ -164,10 +164,6 @@ type NetworkReport struct {
 	//
 	// +optional
 	Segment bool `json:"segment,omitempty"`
-	// DefaultRoute says that pods have got a second default route, because the configuration has no ipam.routes.
-	//
-	// +optional
-	DefaultRoute bool `json:"defaultRoute,omitempty"`
 }
 
 // PathResult says whether pod traffic reaches another node, or why not. Later versions may add values.

@@ -143,7 +143,7 @@ func (s *Searcher) WantAddr(addr netip.Addr) (Want, error) {
 	case len(w.Pools) > 0:
 		return w, nil
 	case len(asked) == 0:
-		return w, fmt.Errorf("%w: create an IPPool that contains it", failure.ErrNotInPool)
+		return w, fmt.Errorf("%w: correct it, or create an IPPool for its subnet", failure.ErrNotInPool)
 	}
 	var where []string
 	for _, p := range s.home.View.Pools {

@@ -96,8 +96,18 @@ func (h kubeadmHost) awaitFindings(ctx context.Context, codes ...string) {
 	}, patience, 3*time.Second).Should(ConsistOf(codes))
 }
 
+// followAdvice waits for a finding, and runs its command. Then the workload must run, and no finding may be left.
+func (h kubeadmHost) followAdvice(ctx context.Context, code, workload string) {
+	GinkgoHelper()
+	var report struct{ Findings []struct{ Command string } }
+	out := h.await(ctx, "kubectl allod status -o json >status.json 2>/dev/null; grep -q "+code+" status.json && cat status.json")
+	Expect(json.Unmarshal([]byte(out), &report)).To(Succeed())
+	h.run(ctx, report.Findings[0].Command, "kubectl rollout status --timeout 5m "+workload)
+	h.awaitFindings(ctx)
+}
+
 // `make test-cilium` selects these specs by the first word of their name.
-var _ = Describe("Cilium is the pod network, without kube-proxy, and after the README's installation", Ordered, func() {
+var _ = Describe("Cilium is the pod network, without kube-proxy, and after the README's installation", Ordered, ContinueOnFailure, func() {
 	var (
 		admin, worker kubeadmHost
 		router        *fixture.Netns
@@ -122,7 +132,7 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 
 	It("no command warns or advises", func(ctx SpecContext) {
 		for _, command := range []string{
-			"status --wait", "check", "preflight --pod-network=false", "version", "configure", "map", "migrate status",
+			"status --wait", "check", "preflight --pod-network=false", "version", "show --configuration", "map", "migrate status",
 			"show", "show pools", "show blocks", "show addresses", "show reservations", "show tunnels",
 			"explain pod web-0", "explain pod client", "explain pool lan", "explain node node-a", "explain node node-b",
 			"who-has " + ip.String(), "who-has " + ip.String() + " --at " + time.Now().Format(time.RFC3339), "bugreport",
@@ -149,22 +159,26 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 		expectServed(ctx)
 	})
 
+	It("the advised commands bring back a network that a pod has lost, or has never had", func(ctx SpecContext) {
+		worker.run(ctx, "ip link delete eth1")
+		admin.awaitFindings(ctx, "LinkMissing")
+		Expect(fixture.Cable(worker.net.Netns, "eth1", router, "node-b")).To(Succeed())
+		Expect(router.Run(ctx, `ip link set node-b $(ip -o link show node-a | grep -o 'master [^ ]*')`)).Error().To(Succeed())
+		admin.followAdvice(ctx, "LinkRecreated", "statefulset/web")
+		expectServed(ctx)
+		admin.run(ctx, "kubectl annotate pod web-0 --overwrite "+multusNetworks+"=lan,lan")
+		admin.followAdvice(ctx, "PodLacksNetwork", "statefulset/web")
+		expectServed(ctx)
+	})
+
 	It("the advised commands end a blocked rollout, and the wait for a retained IP", func(ctx SpecContext) {
-		followAdvice := func(reason string) {
-			GinkgoHelper()
-			var report struct{ Findings []struct{ Command string } }
-			out := admin.await(ctx, "kubectl allod status -o json >status.json 2>/dev/null; grep -q "+reason+" status.json && cat status.json")
-			Expect(json.Unmarshal([]byte(out), &report)).To(Succeed())
-			admin.run(ctx, report.Findings[0].Command, "kubectl rollout status deployment/dns --timeout 5m")
-			admin.awaitFindings(ctx)
-		}
 		admin.write("/var/lib/release/dns.yaml", strings.NewReplacer("image: nginx", "image: nginx, imagePullPolicy: Never", "type: Recreate", "type: RollingUpdate").
 			Replace(manualExample("other-cni.md", "A Deployment with a fixed IP")))
 		admin.run(ctx, `sed 's/Deployment/StatefulSet/; /strategy/d; s,^\( *\)ipam.allod.io.*,&\n\1ipam.allod.io/sticky: Retain,' dns.yaml | kubectl apply -f -`,
 			"kubectl rollout status statefulset/dns --timeout 5m", "kubectl delete statefulset dns --cascade=foreground", "kubectl apply -f dns.yaml")
-		followAdvice("AddressKept")
+		admin.followAdvice(ctx, "AddressKept", "deployment/dns")
 		admin.run(ctx, "kubectl rollout restart deployment/dns")
-		followAdvice("RolloutBlocked")
+		admin.followAdvice(ctx, "RolloutBlocked", "deployment/dns")
 		admin.run(ctx, "kubectl delete deployment dns --cascade=foreground")
 	})
 

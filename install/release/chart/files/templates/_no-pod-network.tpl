@@ -12,6 +12,13 @@
 {{- fail "Allod connects the nodes of this cluster, and podNetwork=false would end that: first move the pods to another CNI plugin, and set nodeNetwork to Disabled" }}
 {{- end }}
 {{- end }}
+{{- if .Capabilities.APIVersions.Has "ipam.allod.io/v1alpha1/NodeReport" }}
+{{- range (lookup "ipam.allod.io/v1alpha1" "NodeReport" "" "").items }}
+{{- if contains `"type":"allod"` (dig "status" "cni" "config" "" .) }}
+{{- fail (printf "the pod network of node %s uses Allod, so podNetwork must stay true" .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- "true" }}
 {{- end }}
 {{- end }}
