@@ -52,7 +52,7 @@ func findCause(r Informed, err error) refusal.Cause {
 	case errors.Is(err, ipam.ErrNotInPool), errors.Is(err, ipam.ErrReserved):
 		return refusal.Cause{Code: refusal.AddressNotAllowed, Subjects: addrs}
 	}
-	return refusal.Cause{Code: refusal.Other}
+	return refusal.Cause{Code: refusal.Other, Subjects: addrs}
 }
 
 // clusterError words an error of the library for the Event of a pod.

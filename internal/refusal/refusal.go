@@ -14,13 +14,14 @@ type Code string
 
 // The codes, with their subjects.
 const (
-	Other             Code = "Other"
+	Other             Code = "Other" // the static addresses
 	BadAnnotation     Code = "BadAnnotation"
 	PoolFull          Code = "PoolFull"          // the pools
 	NoEligiblePool    Code = "NoEligiblePool"    // the pools or addresses that were asked for
 	AddressNotAllowed Code = "AddressNotAllowed" // the addresses
 	AddressCooling    Code = "AddressCooling"    // the addresses
 	AddressInUse      Code = "AddressInUse"      // the address
+	AddressWithheld   Code = "AddressWithheld"   // the address
 	AddressKept       Code = "AddressKept"       // the address
 	ReplicasShareIP   Code = "ReplicasShareIP"   // the address
 	RolloutBlocked    Code = "RolloutBlocked"    // the Deployment

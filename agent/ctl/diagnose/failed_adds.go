@@ -86,7 +86,7 @@ func (f Facts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
 	switch refusal.Code(f.explainFailure(pod).Reason) {
 	case refusal.OwnerUnreachable, refusal.OwnerEnding:
 		return earlier.ofNode(cmp.Or(e.Refusal.Subjects...), NewPods)
-	case "", refusal.NoEligiblePool, "NetworkInvalid":
+	case "", refusal.NoEligiblePool, "NetworkInvalid", "PluginNotFound":
 		return cmp.Or(earlier.find(func(c *Finding) bool { return definition != "" && c.definition == definition }), earlier.ofNode(pod.node, NewPods))
 	}
 	return nil
@@ -121,7 +121,9 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 		found.Evidence = f.suggestDefinitions(definition[1])
 	case plugin != nil && name != "":
 		found.Reason, found.Cause = "PluginNotFound", fmt.Sprintf("Network %s calls the plugin %q, which node %s does not have in: %s.", name, plugin[1], pod.node, plugin[2])
-		if plugin[1] == install.Plugin {
+		if _, hasAgent := f.agents.value[pod.node]; plugin[1] == install.Plugin && !hasAgent {
+			found.Next, found.Command = "The agent installs it, and this node has none. To see why:", explainNodeCommand(pod.node)
+		} else if plugin[1] == install.Plugin {
 			found.Next = "Set the chart value agent.cniBinDir to one of these directories. If it is set, delete the node's agent pod, which installs the plugin again."
 		}
 	case missingLink.MatchString(e.Cause):
@@ -159,7 +161,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 		found.Command = showAddressesCommand(subject)
 	case refusal.NoEligiblePool, refusal.AddressNotAllowed:
 		found.Command = advice.Own("show pools")
-	case refusal.AddressInUse:
+	case refusal.AddressInUse, refusal.AddressWithheld:
 		found.Command = advice.Own("who-has %s", subject)
 	case refusal.AddressKept:
 		addr, _ := netip.ParseAddr(subject)

@@ -105,7 +105,7 @@ func (f Facts) failingPodFinding(pods []pendingPod) Finding {
 	found := f.explainFailure(first)
 	found.Nodes, found.Evidence = listNodesOf(pods), append(found.Evidence, f.describeWait(pods))
 	if found.Reason == "" {
-		found.Evidence = slices.Insert(found.Evidence, 0, "An Event of the pod says so.")
+		found.Evidence = slices.Insert(found.Evidence, 0, "That is the error in an Event of the pod, on "+nameAll("node", found.Nodes)+".")
 		found.Command = advice.Own("explain pod %s", first.namespace+"/"+first.name)
 	}
 	if found = found.complete(); found.State == Failed && f.isWithin(patience, first.since) {

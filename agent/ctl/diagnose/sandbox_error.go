@@ -5,6 +5,7 @@ package diagnose
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,12 +46,17 @@ func ParseSandboxError(message string) SandboxError {
 	return e
 }
 
+// IsAbout reports whether the error names an address or a pool. That of an older agent has only its words.
+func (e SandboxError) IsAbout(subject string) bool {
+	if e.Refusal.Code != "" {
+		return slices.Contains(e.Refusal.Subjects, subject)
+	}
+	return slices.Contains(strings.Fields(strings.NewReplacer(": ", " ", ", ", " ").Replace(e.Cause)), subject)
+}
+
 // Summary returns the network and the cause, without the details of the request.
 func (e SandboxError) Summary() string {
 	cause := requestSuffix.ReplaceAllString(e.Cause, "")
-	if cause == "Link not found" { // from macvlan, ipvlan, vlan and host-device
-		cause = `the node lacks the link that its configuration names, as "master" for example`
-	}
 	if e.Network == "" {
 		return cause
 	}

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -22,9 +22,9 @@ import (
 // covers only eth0. For other networks the pod's last Event names the address or the pool. A pool can fail for other
 // reasons too, so its addresses are only added to the findings of e.
 func explainWithheld(ctx context.Context, c *store.Cluster, part *store.Part, k podCase, e *Explanation) (causes []Finding, _ error) {
-	var event string
+	var failure diagnose.SandboxError
 	if len(k.explainRecentEvent(e.Event)) > 0 {
-		event = strings.NewReplacer(": ", " ", ", ", " ").Replace(e.Event.Message) + " "
+		failure = diagnose.ParseSandboxError(e.Event.Message)
 	}
 	var awaited, ofPool []snapshot.Place
 	for _, space := range k.s.Spaces() {
@@ -33,9 +33,9 @@ func explainWithheld(ctx context.Context, c *store.Cluster, part *store.Part, k 
 			for _, at := range finder.Find(addr) {
 				switch {
 				case at.Slot.Active.PodUID == e.Pod.PodUID && len(at.Slot.Sandboxes()) > 0, at.Slot.Alternate.PodUID == e.Pod.PodUID:
-				case k.isAwaitedByEth0(at), strings.Contains(event, " "+addr.String()+" "):
+				case k.isAwaitedByEth0(at), failure.IsAbout(addr.String()):
 					awaited = append(awaited, at)
-				case strings.Contains(event, "pool "+at.Pool.Name+" "):
+				case failure.IsAbout(at.Pool.Name):
 					ofPool = append(ofPool, at)
 				}
 			}

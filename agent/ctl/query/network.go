@@ -18,6 +18,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/bugreport"
 	"github.com/allod/allod/tunnel"
 )
@@ -175,6 +176,10 @@ func writeNftables(w io.Writer) error {
 		return err
 	}
 	tables, err := conn.ListTables()
+	if errors.Is(err, unix.EPERM) && config.InstallsNoNetwork() {
+		fmt.Fprintln(w, "not read: without a pod network, the agent lacks NET_ADMIN")
+		return nil
+	}
 	if err != nil {
 		return err
 	}

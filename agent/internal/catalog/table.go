@@ -152,12 +152,13 @@ var causes = []Cause{
 	},
 	{
 		"PoolSharedWithPlugin", SecondNetwork, Warning, 0, "Another plugin assigns IPs of a pool.",
-		"Take the pool's addresses out of the other plugin's range. Then restart these pods.",
+		"If that network is meant to use Allod, set its ipam type to allod. Otherwise take the pool's addresses out of the other plugin's range. Then restart these pods.",
 	},
 
 	// Pods, and the reasons why they wait
+	{"AddressWithheld", All, Failed, 0, "Another pod reports the IP without a record.", "See that pod, and what ends the wait:"},
 	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template. For details:"},
-	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the annotations in the pod's template. For details:"},
+	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the pod's template or its network. For details:"},
 	{"PodsStalled", All, Warning, 0, "Pods have neither a sandbox nor an error.", "Look for a hung CNI plugin."},
 	{"PodsWaiting", All, Failed, 0, "The ADD of some pods fails. The field reason has one of the codes, if the cause is known.", "For details:"},
 	{

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -43,6 +44,10 @@ type Bookkeeper struct {
 
 // errWithheld means that a pod reports an address which is not recorded for it.
 var errWithheld = errors.New("it is withheld, because another pod reports it")
+
+func withheldError(addr netip.Addr) error {
+	return refusal.Wrap(fmt.Errorf("%s: %w", addr, errWithheld), refusal.AddressWithheld, addr.String())
+}
 
 type attachFunc = func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 
@@ -184,7 +189,7 @@ func (b *Bookkeeper) listReportsOfOthers(ctx context.Context, e ledger.Entry, q 
 func (b *Bookkeeper) checkNotReported(ctx context.Context, e ledger.Entry, addr netip.Addr, cidr netip.Prefix, uid string) error {
 	reports, err := b.listReportsOfOthers(ctx, e, blockQuery{cidr: cidr, uid: uid, kept: addr})
 	if i := slices.IndexFunc(reports, func(r withheld.Report) bool { return r.Addr == addr }); i >= 0 {
-		return fmt.Errorf("%s: %w: %s on node %s", addr, errWithheld, reports[i].Pod.PodName(), reports[i].Pod.Node)
+		return fmt.Errorf("%w: %s on node %s", withheldError(addr), reports[i].Pod.PodName(), reports[i].Pod.Node)
 	}
 	return err
 }

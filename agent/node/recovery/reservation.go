@@ -33,7 +33,7 @@ func (b *Bookkeeper) checkNotReserved(ctx context.Context, addrs ...netip.Addr) 
 	who := b.applicantOf(ctx)
 	for _, addr := range addrs {
 		if slices.Contains(who.reserved, addr) && !b.hasAlready(who.entry, addr) && !slices.Contains(b.listWithheldForPod(ctx, who), addr) {
-			return fmt.Errorf(`%s: %w; "kubectl allod who-has %[1]s" names that pod`, addr, errWithheld)
+			return fmt.Errorf(`%w; "kubectl allod who-has %s" names that pod`, withheldError(addr), addr)
 		}
 	}
 	return nil

@@ -250,6 +250,10 @@ func TestBadValuesAreRefused(t *testing.T) {
 
 		"networkPolicy: {enabled: true, allowedSources: {vpn: [10.8.0.1/24]}}": "host bits",
 
+		"{podNetwork: false, podCIDR: 10.64.0.0/16}":                     "podCIDR needs",
+		"{podNetwork: false, networkPolicy: {enabled: true}}":            "networkPolicy.enabled needs",
+		"{podNetwork: false, agent: {settings: {ALLOD_CONFLIST: /own}}}": "ALLOD_CONFLIST needs",
+
 		"networkPolicy: {enable: true}":                           "enable",
 		"networkPolicy: {failOpen: 'false'}":                      "failOpen",
 		"networkPolicy: {nriDir: run/nri}":                        "nriDir",

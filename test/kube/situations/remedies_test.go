@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build integration
+
+package situations
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/allod/allod/test/kube/lab"
+)
+
+// followAdvice waits for a finding, and runs its command in a shell.
+func followAdvice(ctx context.Context, code string, flags ...string) {
+	GinkgoHelper()
+	var found finding
+	Eventually(ctx, status).Should(HaveField("Findings", ContainElement(HaveField("Code", code), &found)))
+	shell := must(cluster.Server.Workstation(GinkgoT().TempDir(), map[string]string{"allod-agent": filepath.Join(cluster.Bin, "allod-agent")}))
+	out, err := shell.Command(ctx, found.Command+" "+strings.Join(flags, " ")).CombinedOutput()
+	Expect(err).NotTo(HaveOccurred(), "%s\n%s", found.Command, out)
+}
+
+// addBareNode adds a Node without a machine.
+func addBareNode(ctx context.Context) {
+	GinkgoHelper()
+	const node = "---\n{apiVersion: v1, kind: Node, metadata: {name: bare}}"
+	Expect(cluster.Server.Apply(ctx, []byte(node))).To(Succeed())
+	DeferCleanup(func(ctx SpecContext) { kubectl(ctx, "delete", "node", "bare", "--ignore-not-found") })
+	const condition = `{"status": {"conditions": [{"type": "Ready", "status": "Unknown", "lastTransitionTime": %q}]}}`
+	kubectl(ctx, "patch", "node", "bare", "--subresource=status", "-p", fmt.Sprintf(condition, time.Now().Format(time.RFC3339)))
+}
+
+var _ = DescribeTable("The command of a finding ends it, and brings no other:", func(ctx SpecContext, code string, cause func(context.Context), flags ...string) {
+	cause(ctx)
+	followAdvice(ctx, code, flags...)
+	awaitHealthy(ctx)
+},
+	func(code string, _ func(context.Context), _ ...string) string { return code },
+	Entry(nil, "PoolWithoutGateway", func(ctx context.Context) {
+		addPool(ctx, "more", "cidr: 10.81.0.0/24, vxlanMode: Always, natOutgoing: true, allowedUses: [Workload]")
+	}),
+	Entry(nil, "AutomaticPoolWithoutTunnel", func(ctx context.Context) {
+		addPool(ctx, "office", "cidr: 10.82.0.0/24, gateway: 10.82.0.1, allowedUses: [Workload]")
+	}),
+	Entry(nil, "PoolWithoutNAT", func(ctx context.Context) {
+		kubectl(ctx, "patch", "ippool/default-v4", "--type=merge", "-p", `{"spec": {"natOutgoing": false}}`)
+	}),
+	Entry(nil, "PodsOutsidePools", func(ctx context.Context) {
+		const pod = "---\n{apiVersion: v1, kind: Pod, metadata: {name: old, namespace: default}, spec: {nodeName: node1, containers: [{name: c, image: x}]}}"
+		Expect(cluster.Server.Apply(ctx, []byte(pod))).To(Succeed())
+		kubectl(ctx, "patch", "pod", "old", "--subresource=status", "-p", `{"status": {"phase": "Running", "podIP": "10.244.0.2"}}`)
+	}, "--force"), // no kubelet confirms its end
+	Entry(nil, "NodeLeaving", func(ctx context.Context) {
+		addBareNode(ctx)
+		followAdvice(ctx, "NodeUnreachable")
+		Eventually(ctx, status).Should(HaveField("Exit", 0))
+	}),
+	Entry(nil, "NodeStillOutOfService", func(ctx context.Context) {
+		kubectl(ctx, "taint", "node", "node3", "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute")
+	}),
+	Entry(nil, "RangesLost", func(ctx context.Context) {
+		Expect(cluster.Server.Apply(ctx, []byte(lab.Manifest("IPReservation", "allod-ranges-default-v4", "reservedCIDRs: [10.64.255.0/24]")))).To(Succeed())
+	}),
+)
