@@ -159,7 +159,9 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 	case refusal.BadAnnotation, refusal.AddressCooling, refusal.ReplicasShareIP:
 	case refusal.PoolFull:
 		found.Command = showAddressesCommand(subject)
-	case refusal.NoEligiblePool, refusal.AddressNotAllowed:
+	case refusal.NoEligiblePool:
+		found.Command = advice.Own("explain pod %s", pod.namespace+"/"+pod.name)
+	case refusal.AddressNotAllowed:
 		found.Command = advice.Own("show pools")
 	case refusal.AddressInUse, refusal.AddressWithheld:
 		found.Command = advice.Own("who-has %s", subject)

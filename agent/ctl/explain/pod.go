@@ -187,7 +187,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	}
 	k.health, k.collector = newNodeHealth(facts, e.Pod.Node), facts.Collector()
 	if found, isKnown := facts.ExplainWait(e.Pod.Namespace, e.Pod.Pod); isKnown {
-		k.failure = fromDiagnosis([]diagnose.Finding{found}, advice.Command{}, nil)
+		k.failure = fromDiagnosis([]diagnose.Finding{found}, advice.Own("explain pod %s", e.name()), nil)
 	}
 	if k.network, err = readNetwork(ctx, part, k.health); err != nil {
 		return err

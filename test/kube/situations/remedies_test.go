@@ -50,7 +50,8 @@ var _ = DescribeTable("The command of a finding ends it, and brings no other:", 
 		addPool(ctx, "office", "cidr: 10.82.0.0/24, gateway: 10.82.0.1, allowedUses: [Workload]")
 	}),
 	Entry(nil, "PoolWithoutNAT", func(ctx context.Context) {
-		kubectl(ctx, "patch", "ippool/default-v4", "--type=merge", "-p", `{"spec": {"natOutgoing": false}}`)
+		addPool(ctx, "inner", "cidr: 10.83.0.0/24, gateway: 10.83.0.1, assignmentMode: Manual, vxlanMode: Always, allowedUses: [Workload]")
+		startPod(ctx, node1, "inner", fromPool("inner"))
 	}),
 	Entry(nil, "PodsOutsidePools", func(ctx context.Context) {
 		const pod = "---\n{apiVersion: v1, kind: Pod, metadata: {name: old, namespace: default}, spec: {nodeName: node1, containers: [{name: c, image: x}]}}"
