@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -32,6 +33,7 @@ func TestDecide(t *testing.T) {
 	wasListed := func(v *evidence) { v.entry.WasListed = true }
 	unlisted := func(v *evidence) { v.sandboxes = ready() }
 	runs := func(v *evidence) { v.sandboxes = ready("u1") }
+	hasStopped := func(v *evidence) { v.sandboxes = map[string]sweep.Sandbox{v.entry.ContainerID: {}} }
 	bothRun := func(v *evidence) { v.sandboxes = ready("u1", "u2") }
 	noPod := func(v *evidence) { v.hasPod = false }
 	noLoss := func(v *evidence) { v.mayBeLost = false }
@@ -63,6 +65,7 @@ func TestDecide(t *testing.T) {
 		{"two pods of this node run", changes{other, older, bothRun}, reportConflict},
 		{"an ordinary pod elsewhere", changes{other, older, elsewhere, runs}, reportConflict},
 		{"an earlier sticky pod elsewhere", changes{other, older, elsewhere, sticky}, replaceRecord},
+		{"a sticky pod elsewhere, and this sandbox has stopped", changes{other, older, elsewhere, sticky, hasStopped}, reportConflict},
 		{"a later sticky pod elsewhere", changes{other, elsewhere, sticky, runs}, reportConflict},
 		{"retained before", changes{other, sticky, retained, older, noPod}, replaceRecord},
 		{"retained since", changes{other, sticky, retained}, replaceRecord},
