@@ -15,7 +15,6 @@ import (
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -121,9 +120,9 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 		found.Evidence = f.suggestDefinitions(definition[1])
 	case plugin != nil && name != "":
 		found.Reason, found.Cause = "PluginNotFound", fmt.Sprintf("Network %s calls the plugin %q, which node %s does not have in: %s.", name, plugin[1], pod.node, plugin[2])
-		if _, hasAgent := f.agents.value[pod.node]; plugin[1] == install.Plugin && !hasAgent {
+		if _, hasAgent := f.agents.value[pod.node]; plugin[1] == podnetwork.OwnType && !hasAgent {
 			found.Next, found.Command = "The agent installs it, and this node has none. To see why:", explainNodeCommand(pod.node)
-		} else if plugin[1] == install.Plugin {
+		} else if plugin[1] == podnetwork.OwnType {
 			found.Next = "Set the chart value agent.cniBinDir to one of these directories. If it is set, delete the node's agent pod, which installs the plugin again."
 		}
 	case missingLink.MatchString(e.Cause):

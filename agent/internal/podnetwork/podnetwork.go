@@ -20,6 +20,9 @@ import (
 	"github.com/allod/allod/ipam/plaintext"
 )
 
+// OwnType is the type of an ipam section that calls Allod.
+const OwnType = "allod"
+
 // IPAM says who gives the pods of a network their addresses.
 type IPAM uint8
 
@@ -58,7 +61,7 @@ func (c pluginConf) readType() (name string) {
 
 func (c pluginConf) callsAllod() bool {
 	var section pluginConf
-	return json.Unmarshal(c["ipam"], &section) == nil && section.readType() == "allod"
+	return json.Unmarshal(c["ipam"], &section) == nil && section.readType() == OwnType
 }
 
 type pluginList struct {
