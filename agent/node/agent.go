@@ -167,7 +167,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
 		return rebuilt.Holds(h.Slot, block.Attachment(key))
 	})
-	entries := ledger.New(o.LockFile, a.machine.bootID, a.log)
+	entries := ledger.New(o.LockFile, o.StateDir, a.machine.bootID, a.log)
 	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
 	a.backend = &backend{
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,

@@ -44,7 +44,7 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
 		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
-	out.ledger = ledger.New(out.lock.Path, "first", log)
+	out.ledger = ledger.New(out.lock.Path, filepath.Dir(out.lock.Path), "first", log)
 	unused := memstore.New(memstore.Options{}).Store() // this recovery never runs
 	out.nodeRecovery = new(lossyNode).newRecovery(out, unused)
 	out.recovery = out.nodeRecovery.OpenSpace(unused, recovery.Options{Log: log})

@@ -110,7 +110,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	if n.space != "" {
 		markSpacesUsed(n.stateDir)
 	}
-	entries := ledger.New(lock.Path, n.machine.bootID, n.log)
+	entries := ledger.New(lock.Path, n.stateDir, n.machine.bootID, n.log)
 	var router *direct.Router
 	open := func(tables datastore.Store) direct.Space {
 		tables = recovery.Supervise(tables)

@@ -121,10 +121,10 @@ func (w *world) hasLease() bool {
 	return w.judge.lease.vmiUID != "" && w.judge.lease.vmiUID == w.objects.vm.instance.UID
 }
 
-// isLeaseRemembered reports whether a node must remember the lease, because its keeper or its holder has run there since its boot.
+// isLeaseRemembered reports whether a node must remember the lease, because its keeper or its holder has run there.
 func (w *world) isLeaseRemembered() bool {
 	l := w.judge.lease
-	remembers := func(u *use) bool { return u != nil && !u.isForfeit && u.sandbox.created.After(u.sandbox.node.bootedAt) }
+	remembers := func(u *use) bool { return u != nil && !u.isForfeit }
 	return w.hasLease() && (remembers(l.holder) || (remembers(l.keeper) && l.keeper.at != l.at))
 }
 

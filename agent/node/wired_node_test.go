@@ -361,7 +361,7 @@ func (n *lossyNode) enter(space, addr string, o block.Owner) {
 	defer release()
 	e := ledger.EntryOf(space, o)
 	e.Addresses = []ledger.Address{{Addr: netip.MustParseAddr(addr), BlockUID: "lost", Seq: uint64(time.Now().Add(time.Second).UnixNano())}}
-	n.must(ledger.New(lock.Path, "first", slog.New(slog.DiscardHandler)).Put(e))
+	n.must(ledger.New(lock.Path, n.dir, "first", slog.New(slog.DiscardHandler)).Put(e))
 }
 
 // record returns the record of an address, on whichever node its owner is.

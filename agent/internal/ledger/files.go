@@ -12,15 +12,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 )
 
 // unfinishedName is the file to which an entry is written before it gets its name.
 const unfinishedName = "unfinished"
-
-// partedSuffix ends the file name of an entry that has ended, and is kept for its leases.
-const partedSuffix = ".parted"
 
 // Dir returns the directory that has the ledgers of all boots.
 func Dir(lockFile string) string { return lockFile + ".ledger" }
@@ -41,45 +37,45 @@ func parseEntry(name string, text []byte) (e Entry, err error) {
 		return Entry{}, fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	lacksAddress := len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, func(a Address) bool { return !a.Addr.IsValid() })
-	if lacksAddress || e.fileName() != strings.TrimSuffix(name, partedSuffix) {
+	if lacksAddress || e.fileName() != name {
 		return Entry{}, errDamaged
 	}
 	return e, nil
 }
 
-func (l *Ledger) readFile(file fs.DirEntry) (Entry, error) {
+func readFile(dir string, file fs.DirEntry) (Entry, error) {
 	if !file.Type().IsRegular() {
 		return Entry{}, errDamaged
 	}
-	text, err := os.ReadFile(filepath.Join(l.dir, file.Name()))
+	text, err := os.ReadFile(filepath.Join(dir, file.Name()))
 	if err != nil {
 		return Entry{}, err
 	}
 	return parseEntry(file.Name(), text)
 }
 
-// readFiles returns the entries of this boot, and removes damaged ones and those of other boots.
-func (l *Ledger) readFiles() (entries []Entry, parted map[Key]Entry, err error) {
-	parted = map[Key]Entry{}
-	boots, _ := os.ReadDir(filepath.Dir(l.dir)) // the next read reports the error
+func (l *Ledger) removeOtherBoots() {
+	boots, _ := os.ReadDir(filepath.Dir(l.dir)) // readFiles reports the error
 	for _, boot := range boots {
 		if dir := l.pathBesideBoots(boot.Name()); boot.IsDir() && dir != l.dir {
 			_ = os.RemoveAll(dir) // it is never read
 		}
 	}
-	files, err := os.ReadDir(l.dir)
+}
+
+// readFiles returns the entries in dir, and removes damaged ones.
+func (l *Ledger) readFiles(dir string) (entries []Entry, _ error) {
+	files, err := os.ReadDir(dir)
 	if err != nil && !isMissing(err) {
-		return nil, nil, err
+		return nil, err
 	}
 	for _, file := range files {
-		path := filepath.Join(l.dir, file.Name())
-		switch e, err := l.readFile(file); {
-		case err == nil && strings.HasSuffix(path, partedSuffix):
-			parted[e.Key] = e.asParted()
+		path := filepath.Join(dir, file.Name())
+		switch e, err := readFile(dir, file); {
 		case err == nil:
 			entries = append(entries, e)
 		case !errors.Is(err, errDamaged):
-			return nil, nil, err
+			return nil, err
 		default:
 			if file.Name() != unfinishedName {
 				l.log.Warn("a damaged entry is removed from this node's ledger; the agent makes it again from the pod's record", "file", path, "err", err)
@@ -87,35 +83,27 @@ func (l *Ledger) readFiles() (entries []Entry, parted map[Key]Entry, err error) 
 			_ = os.RemoveAll(path) // the next read skips it again
 		}
 	}
-	return entries, parted, nil
+	return entries, nil
 }
 
 // writeFile does not sync, because no entry outlasts a power cut. A kill leaves the old entry or the new one.
-func (l *Ledger) writeFile(e Entry) error {
+func writeFile(dir string, e Entry) error {
 	text, err := json.Marshal(e)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(l.dir, 0o700); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	unfinished := filepath.Join(l.dir, unfinishedName)
+	unfinished := filepath.Join(dir, unfinishedName)
 	if err := os.WriteFile(unfinished, append(text, '\n'), 0o600); err != nil {
 		return err
 	}
-	return os.Rename(unfinished, filepath.Join(l.dir, e.fileName()))
+	return os.Rename(unfinished, filepath.Join(dir, e.fileName()))
 }
 
-// keepAsParted only logs a failure, because a full disk must not fail a DEL.
-func (l *Ledger) keepAsParted(k Key) {
-	path := filepath.Join(l.dir, k.fileName())
-	if err := os.Rename(path, path+partedSuffix); err != nil {
-		l.log.Warn("this node's ledger cannot keep the earlier IP addresses of a VM", "err", err)
-	}
-}
-
-func (l *Ledger) removeFile(name string) error {
-	if err := os.Remove(filepath.Join(l.dir, name)); !isMissing(err) {
+func removeFile(dir string, k Key) error {
+	if err := os.Remove(filepath.Join(dir, k.fileName())); !isMissing(err) {
 		return err
 	}
 	return nil

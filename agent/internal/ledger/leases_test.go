@@ -11,7 +11,7 @@ import (
 )
 
 func TestLeaseIsKeptFromAllButItsVM(t *testing.T) {
-	l, old := New(filepath.Join(t.TempDir(), "lock"), "1", slog.New(slog.DiscardHandler)), netip.MustParseAddr("10.1.0.5")
+	l, old := New(filepath.Join(t.TempDir(), "lock"), t.TempDir(), "1", slog.New(slog.DiscardHandler)), netip.MustParseAddr("10.1.0.5")
 	launcher := Entry{Key: Key{ContainerID: "c1"}, Namespace: "shop", VM: "db", Addresses: []Address{{Addr: old.Next()}}, Leases: []Lease{{Addr: old}}}
 	isAny := func(Entry) bool { return true }
 	if err := errors.Join(l.Put(launcher), l.Load()); err != nil || l.HasHolder(old, isAny) {
@@ -25,5 +25,28 @@ func TestLeaseIsKeptFromAllButItsVM(t *testing.T) {
 	}
 	if err := errors.Join(l.End(isAny), l.CheckFree(Entry{}, old)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLeaseOutlastsARebootUntilItEnds(t *testing.T) {
+	state, addr := t.TempDir(), netip.MustParseAddr("10.1.0.5")
+	boot := func() *Ledger {
+		l := New(filepath.Join(t.TempDir(), "lock"), state, "1", slog.New(slog.DiscardHandler))
+		if err := l.Load(); err != nil {
+			t.Fatal(err)
+		}
+		return l
+	}
+	launcher := Entry{Key: Key{ContainerID: "c1", IfName: "pod1"}, VM: "db", Addresses: []Address{{Addr: addr}}}
+	l := boot()
+	if err := errors.Join(l.Put(launcher), l.Load()); err != nil || len(l.ListWithLeases("")) > 0 {
+		t.Fatalf("the address of a running launcher is a lease, or: %v", err)
+	}
+	l = boot()
+	if got := l.ListWithLeases(""); len(got) != 1 || got[0].Leases[0].Addr != addr {
+		t.Fatalf("after a reboot: %+v", got)
+	}
+	if err := l.EndLeases(launcher.Key); err != nil || len(boot().ListWithLeases("")) > 0 {
+		t.Errorf("the lease has come back, or: %v", err)
 	}
 }

@@ -24,8 +24,8 @@ var ErrLate = errors.New("the pod runs in another sandbox, which keeps its addre
 
 // Ledger has the entries of one boot in memory, and writes each change through. Its methods are safe for concurrent use.
 type Ledger struct {
-	dir string
-	log *slog.Logger
+	dir, leaseDir string
+	log           *slog.Logger
 
 	mu      sync.Mutex
 	entries map[Key]*Entry
@@ -35,22 +35,26 @@ type Ledger struct {
 }
 
 // New returns a ledger that is empty until Load.
-func New(lockFile, bootID string, log *slog.Logger) *Ledger {
+func New(lockFile, stateDir, bootID string, log *slog.Logger) *Ledger {
 	dir := filepath.Join(Dir(lockFile), "boot-"+bootID)
-	return &Ledger{dir: dir, log: log, entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}, parted: map[Key]Entry{}}
+	return &Ledger{
+		dir: dir, leaseDir: LeaseDir(stateDir), log: log,
+		entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}, parted: map[Key]Entry{},
+	}
 }
 
 // Load reads the files. It must be called again after another process has held the host lock.
 func (l *Ledger) Load() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	entries, parted, err := l.readFiles()
+	l.removeOtherBoots()
+	entries, err := l.readFiles(l.dir)
 	if err != nil {
 		return fmt.Errorf("this node's ledger cannot be read: %w", err)
 	}
 	clear(l.entries)
 	clear(l.byAddr)
-	l.parted = parted
+	l.loadLeases()
 	for _, e := range entries {
 		l.remember(e)
 	}
@@ -164,61 +168,11 @@ func (l *Ledger) MarkListed(isListed func(containerID string) bool) error {
 			continue
 		}
 		e.WasListed = true // also if the disk is full, because only the next agent needs the file
-		if err := l.writeFile(*e); err != nil {
+		if err := writeFile(l.dir, *e); err != nil {
 			return writeError(err)
 		}
 	}
 	return nil
-}
-
-// ListWithLeases returns the entries with a lease in an address space, also those that have ended. The guest's next
-// launcher learns only of leases that are recorded at its ADD.
-func (l *Ledger) ListWithLeases(space string) []Entry {
-	hasLease := func(e Entry) bool {
-		return slices.ContainsFunc(e.Leases, func(l Lease) bool { return l.Space == space })
-	}
-	found := l.Select(hasLease)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, e := range l.parted {
-		if hasLease(e) {
-			found = append(found, e)
-		}
-	}
-	return found
-}
-
-// AddLeases adds the leases that an entry lacks, if it exists.
-func (l *Ledger) AddLeases(k Key, leases []Lease) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	e := l.entries[k]
-	if e == nil {
-		return nil
-	}
-	added := slices.DeleteFunc(e.WithLeases(leases).Leases, func(lease Lease) bool {
-		return slices.ContainsFunc(e.Leases, func(known Lease) bool { return known.Addr == lease.Addr && known.Space == lease.Space })
-	})
-	if len(added) == 0 {
-		return nil
-	}
-	return l.write(e.WithLeases(slices.Concat(e.Leases, added)))
-}
-
-// EndLeases removes the leases of an entry, also after its end.
-func (l *Ledger) EndLeases(k Key) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if err := l.removeFile(k.fileName() + partedSuffix); err != nil {
-		return writeError(err)
-	}
-	delete(l.parted, k)
-	if l.entries[k] == nil {
-		return nil
-	}
-	e := *l.entries[k]
-	e.Leases = nil
-	return l.write(e)
 }
 
 // End removes the entries that match. It needs no room on the disk. matches must not use l.
@@ -243,9 +197,8 @@ func (l *Ledger) end(matches func(Entry) bool) error {
 		}
 		if parted := e.asParted(); len(parted.Leases) > 0 {
 			l.parted[k] = parted
-			l.keepAsParted(k)
 		}
-		if err := l.removeFile(k.fileName()); err != nil {
+		if err := removeFile(l.dir, k); err != nil {
 			return writeError(err)
 		}
 		l.forget(k)
@@ -254,9 +207,10 @@ func (l *Ledger) end(matches func(Entry) bool) error {
 }
 
 func (l *Ledger) write(e Entry) error {
-	if err := l.writeFile(e); err != nil {
+	if err := writeFile(l.dir, e); err != nil {
 		return writeError(err)
 	}
+	l.copyLeases(e)
 	l.forget(e.Key)
 	l.remember(e)
 	return nil
@@ -272,6 +226,7 @@ func writeError(err error) error {
 
 func (l *Ledger) remember(e Entry) {
 	l.entries[e.Key] = &e
+	delete(l.parted, e.Key)
 	for _, addr := range e.listWithLeases() {
 		l.byAddr[addr] = append(l.byAddr[addr], &e)
 	}

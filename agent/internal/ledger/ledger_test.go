@@ -39,7 +39,7 @@ func must(t rapid.TB, err error) {
 // load returns the ledger as a new process finds it.
 func load(t rapid.TB, dir, boot string) *Ledger {
 	t.Helper()
-	l := New(filepath.Join(dir, "lock"), boot, slog.New(slog.DiscardHandler))
+	l := New(filepath.Join(dir, "lock"), dir, boot, slog.New(slog.DiscardHandler))
 	must(t, l.Load())
 	return l
 }

@@ -113,7 +113,7 @@ func (w *taskRun) endEntries() error {
 	if err != nil {
 		return err
 	}
-	l := ledger.New(w.Lock.Path, bootID, slog.Default())
+	l := ledger.New(w.Lock.Path, plugin.DefaultStateDir, bootID, slog.Default()) // ending an entry writes nothing there
 	if err := l.Load(); err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func TestRollbackEndsTheEntriesOfItsNetwork(t *testing.T) {
 	moved, errMove := m.Run(t.Context(), Task{Action: Move})
 	bootID, err := ledger.ReadBootID(m.Lock.Path)
 	m.must(errors.Join(errMove, err))
-	l := ledger.New(m.Lock.Path, bootID, slog.Default())
+	l := ledger.New(m.Lock.Path, t.TempDir(), bootID, slog.Default())
 	for network, addr := range map[string]string{moved.Network: "10.0.0.2", "lan": "10.1.0.2"} {
 		m.must(l.Put(ledger.Entry{Key: ledger.Key{Network: network}, Addresses: []ledger.Address{{Addr: netip.MustParseAddr(addr)}}}))
 	}

@@ -53,7 +53,7 @@ func TestAddAvoidsAnAddressWithoutARecord(t *testing.T) {
 func TestAddFailsWithoutItsEntry(t *testing.T) {
 	s, lock := newSpace(t), filepath.Join(t.TempDir(), "lock")
 	must(t, os.WriteFile(ledger.Dir(lock), nil, 0o600))
-	s.Books.Ledger = ledger.New(lock, "1", discard)
+	s.Books.Ledger = ledger.New(lock, t.TempDir(), "1", discard)
 	if s.add(sandboxOwner("u1")) == nil {
 		t.Error("the ADD has succeeded")
 	}

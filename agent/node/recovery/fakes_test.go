@@ -211,7 +211,7 @@ func newAgent(t *testing.T) (Agent, *answers) {
 	}}
 	return Agent{
 		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(obs.Adoption) {},
-		Ledger:              ledger.New(filepath.Join(t.TempDir(), "lock"), "1", discard),
+		Ledger:              ledger.New(filepath.Join(t.TempDir(), "lock"), t.TempDir(), "1", discard),
 		ListAddressesBeside: func(netip.Addr) ([]netip.Addr, error) { return f.to.inNamespace, f.to.errs["ListAddressesBeside"] },
 	}, f.to
 }
