@@ -109,12 +109,10 @@ func (v evidence) mayJoin() bool {
 //
 // A record that is older than the entry comes from a backup: its sandbox had ended before the entry's ADD could get the
 // address. But a node may not change the ordinary records of other nodes, so those wait for the sweep there. Across a
-// restore only a clock tells what is older, which is too little to take another node's record for a stopped sandbox.
+// restore only a clock tells what is older, so another node's record is taken only for a sandbox that is known to run.
 func (v evidence) mayDisplace() bool {
 	s := v.record.Slot
 	isOlder := s.Seq <= v.address.Seq
-	sandbox, isListed := v.sandboxes[v.entry.ContainerID]
-	hasStopped := isListed && !sandbox.Ready
 	switch {
 	case s.Type == block.DRA:
 		return isOlder && s.Active.Node == v.node
@@ -127,7 +125,7 @@ func (v evidence) mayDisplace() bool {
 	}
 	return !slices.ContainsFunc(s.Sandboxes(), func(o block.Owner) bool {
 		if o.Node != v.node {
-			return !isOlder || !s.Outlives() || hasStopped
+			return !isOlder || !s.Outlives() || !v.sandboxes[v.entry.ContainerID].Ready
 		}
 		return o.ContainerID != v.entry.ContainerID && v.sandboxes[o.ContainerID].Ready && !rebuilt.Is(s)
 	})

@@ -64,7 +64,9 @@ func TestDecide(t *testing.T) {
 		{"a later report on this node", changes{other, fromReport, bothRun}, replaceRecord},
 		{"two pods of this node run", changes{other, older, bothRun}, reportConflict},
 		{"an ordinary pod elsewhere", changes{other, older, elsewhere, runs}, reportConflict},
-		{"an earlier sticky pod elsewhere", changes{other, older, elsewhere, sticky}, replaceRecord},
+		{"an earlier sticky pod elsewhere", changes{other, older, elsewhere, sticky, runs}, replaceRecord},
+		{"a sticky pod elsewhere, and no runtime can tell", changes{other, older, elsewhere, sticky}, reportConflict},
+		{"a sticky pod elsewhere, and this sandbox was never listed", changes{other, older, elsewhere, sticky, unlisted}, reportConflict},
 		{"a sticky pod elsewhere, and this sandbox has stopped", changes{other, older, elsewhere, sticky, hasStopped}, reportConflict},
 		{"a later sticky pod elsewhere", changes{other, elsewhere, sticky, runs}, reportConflict},
 		{"retained before", changes{other, sticky, retained, older, noPod}, replaceRecord},
@@ -76,7 +78,7 @@ func TestDecide(t *testing.T) {
 		{"a Service's", changes{other, older, typed(block.LoadBalancer)}, reportConflict},
 		{"of an unknown type", changes{other, older, typed("newer")}, reportConflict},
 		{"the other launcher", changes{other, elsewhere, ofInstance("vmi")}, joinVM},
-		{"an earlier instance", changes{other, elsewhere, older, ofInstance("earlier")}, joinVM},
+		{"an earlier instance", changes{other, elsewhere, older, ofInstance("earlier"), runs}, joinVM},
 		{"a later instance", changes{other, elsewhere, ofInstance("later")}, reportConflict},
 	} {
 		e := entryOf("u1", "10.0.0.2")
