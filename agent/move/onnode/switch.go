@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 )
 
