@@ -30,6 +30,8 @@ package install
 import (
 	"path/filepath"
 	"slices"
+
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // The files of an installation: binaries by their name in Host.BinDir, the others by
@@ -58,7 +60,11 @@ const (
 
 // installOrder is the order of installation. A file comes after the files that it needs: the plugin and
 // the unit execute the agent, and the kubeconfig names the token.
-var installOrder = []string{Agent, Plugin, Unit, Token, Kubeconfig, KubeconfigPath, Conflist}
+var installOrder = []string{Agent, hostpaths.File, Plugin, Unit, Token, Kubeconfig, KubeconfigPath, Conflist}
+
+// unrecorded are the files that the stored record never lists, because the released versions refuse a name that they
+// do not know. No other program writes a file of such a name, so it is always Allod's.
+var unrecorded = []string{KubeconfigPath, hostpaths.File}
 
 // editable are the files that people edit.
 var editable = []string{Conflist, Unit}
@@ -74,7 +80,7 @@ type Host struct {
 // Path returns the path of the file called name.
 func (h Host) Path(name string) string {
 	switch {
-	case name == Agent, name == Plugin, name == KubeconfigPath, slices.Contains(ReferencePlugins(), name):
+	case name == Agent, name == Plugin, slices.Contains(unrecorded, name), slices.Contains(ReferencePlugins(), name):
 		return filepath.Join(h.BinDir, name)
 	case name == Unit:
 		return filepath.Join(h.UnitDir, name)

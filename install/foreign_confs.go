@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // foreignConf is a network configuration that Allod did not write.
@@ -74,7 +76,7 @@ func isNetworkFile(name string) bool {
 // runtimes refuse: an unreadable file, a .conflist without a name or plugins, or any other file without
 // a type.
 func readNetwork(path string) network {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadFile(path)
 	n := parseNetwork(text)
 	readable := n.Type != ""
 	if filepath.Ext(path) == ".conflist" {

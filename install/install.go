@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"syscall"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // Options are the options of Install and Uninstall.
@@ -204,7 +206,7 @@ func (o Options) applyStep(ctx context.Context, st step, sources map[string]Sour
 
 // saveEditedCopy copies the file at path to the same name with editedSuffix.
 func saveEditedCopy(ctx context.Context, path string) error {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadFile(path)
 	if err != nil {
 		return err
 	}

@@ -123,7 +123,7 @@ var worlds = map[string]func(h host){
 	},
 	"all names taken": func(h host) {
 		for _, name := range installOrder {
-			if name == KubeconfigPath { // a file of this name always counts as Allod's
+			if slices.Contains(unrecorded, name) { // a file of this name always counts as Allod's
 				continue
 			}
 			rel, _ := filepath.Rel(h.dir, h.o.Path(name))

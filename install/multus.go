@@ -4,11 +4,12 @@ package install
 
 import (
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // generatedByMultus starts the name of the configuration that Multus writes for the runtime.
@@ -80,7 +81,7 @@ func (f multusFile) mainNetwork() jsonObject {
 
 // readJSON decodes a file. As in readNetwork, unreadable or invalid parts stay empty.
 func readJSON[T any](path string) (value T) {
-	text, _ := os.ReadFile(path)
+	text, _ := input.ReadFile(path)
 	_ = json.Unmarshal(text, &value)
 	return value
 }

@@ -4,8 +4,9 @@ package install
 
 import (
 	"encoding/json"
-	"os"
 	"slices"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // PodConf is the configuration that gives pods their first interface.
@@ -38,7 +39,7 @@ func (h Host) ReadPodConf() (PodConf, error) {
 		}
 		conf.Path = h.Path(delegate.file)
 	}
-	conf.Text, err = os.ReadFile(conf.Path)
+	conf.Text, err = input.ReadFile(conf.Path)
 	return conf, err
 }
 

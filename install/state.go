@@ -15,6 +15,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+
+	"github.com/allod/allod/internal/input"
 )
 
 // state is the state of a host. The steps of a run are derived from it.
@@ -69,13 +71,13 @@ func readState(ctx context.Context, h Host, sources map[string]Source) (state, e
 		return s, err
 	}
 	s.record, s.wrote, s.beside = r.Files, r.Wrote, r.Beside
-	// The stored record never lists KubeconfigPath, because the released versions refuse a name that they
-	// do not know. No other program writes a file of that name, so it is always Allod's.
-	switch found, err := exists(h.Path(KubeconfigPath)); {
-	case err != nil:
-		return s, err
-	case found:
-		s.record = append(s.record, KubeconfigPath)
+	for _, name := range unrecorded {
+		switch found, err := exists(h.Path(name)); {
+		case err != nil:
+			return s, err
+		case found:
+			s.record = append(s.record, name)
+		}
 	}
 	for _, name := range installOrder {
 		f, err := readFile(h, name, slices.Contains(s.record, name))
@@ -122,7 +124,7 @@ func readFile(h Host, name string, recorded bool) (file, error) {
 	f.exists = err == nil
 	isRegular := f.exists && info.Mode().IsRegular()
 	if isRegular && slices.Contains(editable, name) {
-		text, err := os.ReadFile(h.Path(name))
+		text, err := input.ReadFile(h.Path(name))
 		if err != nil {
 			return f, err
 		}
@@ -179,7 +181,7 @@ type record struct {
 // readRecord reads the record. If no record exists, the result has no Files.
 func readRecord(h Host) (record, error) {
 	path := h.Path(recordFile)
-	text, err := os.ReadFile(path)
+	text, err := input.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return record{Wrote: map[string][]string{}}, nil
 	}
@@ -203,10 +205,10 @@ func readRecord(h Host) (record, error) {
 	return r, nil
 }
 
-// writeRecord writes r with its Files in installOrder. It leaves out KubeconfigPath; readState says why.
+// writeRecord writes r with its Files in installOrder. It leaves out the unrecorded ones.
 func writeRecord(h Host, r record) error {
 	r.Files = slices.DeleteFunc(slices.Clone(installOrder), func(name string) bool {
-		return name == KubeconfigPath || !slices.Contains(r.Files, name)
+		return slices.Contains(unrecorded, name) || !slices.Contains(r.Files, name)
 	})
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -60,6 +61,9 @@ type Install struct {
 
 	DirectAccount string // see Node.DirectAccount
 
+	// AllowedPaths are for the networks of pods. AgentPaths are those of the node agent's settings.
+	AllowedPaths, AgentPaths []hostpaths.Path
+
 	// For the network between nodes.
 	ReadyFile     string          // see Network.ReadyFile
 	NodeAddresses []netip.Addr    // used if the Node has no addresses or cannot be read
@@ -68,17 +72,18 @@ type Install struct {
 }
 
 const (
-	flagBinDir   = "cni-bin-dir"
-	flagConfDir  = "cni-conf-dir"
-	flagUnitDir  = "systemd-unit-dir"
-	flagStateDir = "state-dir"
-	flagRunDir   = "run-dir"
-	flagConflist = "conflist"
-	flagFamilies = "families"
-	flagReplace  = "replace"
-	flagNode     = "node-name"
-	flagFrom     = "from"
-	flagBootUnit = "boot-unit"
+	flagBinDir       = "cni-bin-dir"
+	flagConfDir      = "cni-conf-dir"
+	flagUnitDir      = "systemd-unit-dir"
+	flagStateDir     = "state-dir"
+	flagRunDir       = "run-dir"
+	flagConflist     = "conflist"
+	flagFamilies     = "families"
+	flagReplace      = "replace"
+	flagNode         = "node-name"
+	flagFrom         = "from"
+	flagBootUnit     = "boot-unit"
+	flagAllowedPaths = "allowed-paths"
 
 	flagReadyFile     = "ready-file"
 	flagNodeAddresses = "node-addresses"
@@ -103,6 +108,7 @@ var installEnv = [][2]string{
 	{flagNodeAddresses, "ALLOD_NODE_ADDRESSES"},
 	{flagUnderlay, "ALLOD_UNDERLAY"},
 	{flagMTU, "ALLOD_MTU"},
+	{flagAllowedPaths, hostpaths.Setting},
 }
 
 // addHostFlags gives cmd the flags for folders of this host, and --dry-run.
@@ -139,8 +145,13 @@ func (s *Install) AddFlags(cmd *cobra.Command) {
 	fs.Func(flagNodeAddresses, "comma-separated InternalIP `addresses` of the node; the default network configuration uses them to detect the pod MTU (env ALLOD_NODE_ADDRESSES)", field[[]netip.Addr]{&s.NodeAddresses, parseNodeAddresses}.Set)
 	fs.Func(flagUnderlay, "comma-separated CIDRs or interface names that select the node's IP address for the tunnel; the same `list` as for the node agent (env ALLOD_UNDERLAY)", field[tunnel.Selector]{&s.Underlay, tunnel.ParseSelector}.Set)
 	fs.Func(flagMTU, "MTU of pods in `bytes`, for the default network configuration; it overrides the MTU detected from --"+flagNodeAddresses+" (env ALLOD_MTU)", field[int]{&s.MTU, MTU}.Set)
+	fs.Func(flagAllowedPaths, "comma-separated `entries` KEY=PATH that the networks of pods may name, such as datastore.path=/srv/ipam.db (env "+hostpaths.Setting+")", func(text string) error {
+		paths, err := hostpaths.ParseSetting(text)
+		s.AllowedPaths = append(s.AllowedPaths, paths...)
+		return err
+	})
 	fs.BoolVar(&s.BootUnit, flagBootUnit, false, "write only the systemd unit that runs \"release --stopped\" at boot (one host, embedded store)")
-	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagUnderlay, flagMTU} {
+	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagUnderlay, flagMTU, flagAllowedPaths} {
 		cmd.MarkFlagsMutuallyExclusive(flagBootUnit, other)
 	}
 }
@@ -177,11 +188,21 @@ func (s *Install) Load(cmd *cobra.Command) error {
 		}
 	}
 	if cmd.Flags().Lookup(flagNode) != nil { // the command is install
+		s.AgentPaths = loadAgentPaths()
 		errs = append(errs, s.detectEnvironment())
 	} else if err := s.findInstallation(cmd); err != nil {
 		errs = append(errs, fmt.Errorf("%w; or set --%s and --%s", err, flagBinDir, flagConfDir))
 	}
 	return errors.Join(append(errs, s.Validate())...)
+}
+
+// loadAgentPaths returns the paths that a node agent with this environment uses.
+func loadAgentPaths() []hostpaths.Path {
+	var n Node
+	agent := &cobra.Command{}
+	n.AddFlags(agent)
+	_ = n.Load(agent) // the agent reports its invalid settings
+	return []hostpaths.Path{{Key: hostpaths.Socket, Value: n.Socket}, {Key: hostpaths.LockFile, Value: n.LockFile}, {Key: hostpaths.StateDir, Value: n.StateDir}}
 }
 
 // detectEnvironment sets Conflist to DefaultNetwork if none was named and that file exists. It also sets

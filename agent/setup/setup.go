@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
 )
@@ -219,5 +220,6 @@ func (r *run) prepareNode(ctx context.Context, sources map[string]install.Source
 	if err := r.readNode(ctx, cfg); err != nil {
 		return err
 	}
+	sources[hostpaths.File] = r.renderHostPaths()
 	return r.addCredential(sources, cfg)
 }

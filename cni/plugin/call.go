@@ -29,6 +29,7 @@ type call struct {
 	args        string // CNI_ARGS
 	pluginPath  string // CNI_PATH
 	stdin       []byte
+	programs    []string // see listPrograms; nil for a preview
 }
 
 // readCall reads the request of this process. It reads stdin only for verbs that come
@@ -50,6 +51,7 @@ func readCall(stdin io.Reader) (call, error) {
 	if err := c.validate(); err != nil {
 		return call{}, err
 	}
+	c.programs = listPrograms(c.pluginPath)
 	var err error
 	if c.stdin, err = input.Read(stdin); err != nil {
 		return call{}, &agentapi.Error{Code: types.ErrIOFailure, Msg: fmt.Sprintf("read the network configuration: %v", err)}

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // Conf is a decoded network configuration, with defaults filled in: the whole ipam
@@ -63,6 +64,9 @@ type Conf struct {
 	storeErr    error // the datastore
 	nodeNameErr error // the node name
 	gcScopeErr  error // the name of the network, or the list of valid attachments
+
+	// forbiddenStoreErr is set if the node does not let pods use the embedded store of the configuration.
+	forbiddenStoreErr error
 }
 
 // Family is an address family by its name in Kubernetes.
@@ -124,11 +128,11 @@ type Datastore struct {
 
 // Default paths.
 const (
-	DefaultSocket        = "/run/allod/agent.sock"
-	DefaultLockFile      = "/run/allod/host.lock"
-	DefaultStateDir      = "/var/lib/allod"
-	DefaultDatastorePath = "/var/lib/allod/ipam.db"
-	DefaultKubeconfig    = "/etc/cni/net.d/allod.d/kubeconfig"
+	DefaultSocket        = hostpaths.DefaultSocket
+	DefaultLockFile      = hostpaths.DefaultLockFile
+	DefaultStateDir      = hostpaths.DefaultStateDir
+	DefaultDatastorePath = hostpaths.DefaultStore
+	DefaultKubeconfig    = hostpaths.DefaultKubeconfig
 )
 
 // BridgeLockSuffix, appended to Conf.LockFile, names the lock that covers changes to the address of a bridge.

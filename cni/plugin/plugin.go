@@ -185,6 +185,10 @@ func (p Plugin) serveDel(ctx context.Context, call call) error {
 	if err != nil {
 		return err
 	}
+	if c.forbiddenStoreErr != nil { // INV-10
+		slog.Warn("DEL succeeds, and releases nothing", "err", plaintext.Message(c.forbiddenStoreErr.Error()))
+		return nil
+	}
 	return p.withBackend(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var errs []error
 		for _, name := range c.names {
@@ -259,6 +263,9 @@ func (c call) readConf(how strictness) (Conf, error) {
 	if err := conf.checkNames(); err != nil {
 		return Conf{}, err
 	}
+	if c.mayBeForPod() {
+		conf.confinePaths(c.programs)
+	}
 	if c.verb != "DEL" {
 		if err := checkVersion(c.verb, conf.CNIVersion); err != nil {
 			return conf, err
@@ -272,6 +279,9 @@ func (c call) readConf(how strictness) (Conf, error) {
 
 // withBackend gets the configuration's backend and calls do with it. The time limit covers both steps.
 func (p Plugin) withBackend(ctx context.Context, c Conf, limit time.Duration, do func(context.Context, agentapi.Backend) error) error {
+	if c.forbiddenStoreErr != nil {
+		return c.forbiddenStoreErr
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	b, err := p.Backend(ctx, c)

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/hostpaths"
+)
+
+// renderHostPaths returns the file from which the plugin learns which paths a pod's network may name.
+func (r *run) renderHostPaths() install.Source {
+	own := append([]hostpaths.Path{
+		{Key: hostpaths.AgentBinary, Value: r.options.Path(install.Agent)},
+		{Key: hostpaths.Kubeconfig, Value: r.options.Path(install.Kubeconfig)},
+		{Key: hostpaths.ReadyFile, Value: r.settings.ReadyFile},
+		{Key: hostpaths.Store, Value: r.settings.Datastore},
+	}, r.settings.AgentPaths...)
+	node := hostpaths.Installation{ConfDir: r.settings.ConfDir, Own: slices.DeleteFunc(own, hostpaths.Path.IsDefault), Allowed: r.settings.AllowedPaths}
+	text, _ := json.MarshalIndent(node, "", "  ") // it has only strings
+	return install.Public(append(text, '\n'))
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plugin
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/ipam/plaintext"
+)
+
+// listPrograms returns where the plugin may be installed. With agentBinary it has replaced itself by a program elsewhere.
+func listPrograms(pluginPath string) []string {
+	self, _ := os.Executable() // it needs /proc
+	programs := []string{self}
+	for _, dir := range filepath.SplitList(pluginPath) {
+		programs = append(programs, filepath.Join(dir, "allod"))
+	}
+	return programs
+}
+
+// mayBeForPod is false for a container of podman or nerdctl. No network's author can change CNI_ARGS.
+func (c call) mayBeForPod() bool {
+	return c.verb == "GC" || c.verb == "STATUS" || c.args == "" || strings.Contains(strings.ToUpper(c.args), "K8S_POD_NAMESPACE")
+}
+
+// pathField is a field of Conf with a path, and its value if the key is absent.
+type pathField struct {
+	key    hostpaths.Key
+	value  *string
+	absent string
+}
+
+func (f pathField) path() hostpaths.Path { return hostpaths.Path{Key: f.key, Value: *f.value} }
+
+func (c *Conf) listPathFields() []pathField {
+	return []pathField{
+		{hostpaths.AgentBinary, &c.AgentBinary, ""},
+		{hostpaths.Socket, &c.Socket, DefaultSocket},
+		{hostpaths.LockFile, &c.LockFile, DefaultLockFile},
+		{hostpaths.StateDir, &c.StateDir, ""},
+		{hostpaths.ReadyFile, &c.ReadyFile, ""},
+		{hostpaths.Kubeconfig, &c.Datastore.Kubeconfig, DefaultKubeconfig},
+		{hostpaths.Store, &c.Datastore.Path, DefaultDatastorePath},
+	}
+}
+
+// confinePaths replaces the paths that root on an installed node has not named. Another kubeconfig is no other store,
+// because it must lead to the API server that has the pod.
+func (c *Conf) confinePaths(programs []string) {
+	node, isInstalled := hostpaths.Find(programs)
+	isAllowed := func(f pathField) bool { return node.Allows(f.path()) }
+	unknown := slices.DeleteFunc(c.listPathFields(), isAllowed)
+	if !isInstalled || len(unknown) == 0 {
+		return
+	}
+	node.ReadConfDir()
+	isEmbedded := c.Datastore.Type == StoreBolt
+	for _, f := range slices.DeleteFunc(unknown, isAllowed) {
+		err := fmt.Errorf("ipam.%s: this node does not allow that path; remove the key, or have an administrator add %s to Allod's setting %s",
+			f.key, plaintext.Argument(f.path().String()), hostpaths.Setting)
+		switch {
+		case isEmbedded && f.key == hostpaths.Store:
+			c.forbiddenStoreErr = badConf(err)
+			continue
+		case isEmbedded:
+			*f.value = f.absent
+		default:
+			*f.value = cmp.Or(node.FindOwn(f.key), f.absent)
+		}
+		slog.Warn("the installation's own path is used", "network", c.Name, "err", plaintext.Message(err.Error()))
+	}
+}
