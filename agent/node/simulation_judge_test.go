@@ -391,7 +391,7 @@ func (w *world) noteLoss() {
 
 func (w *world) findWaitingPod() *violation {
 	for _, p := range w.objects.pods {
-		if !p.hasEnded && !w.isRunning(p) {
+		if !p.hasEnded && !w.isRunning(p) && p.name != intruder {
 			return &violation{waitingPod, p.name, p.name + " has no sandbox"}
 		}
 	}

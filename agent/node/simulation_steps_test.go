@@ -233,6 +233,15 @@ var stepKinds = []stepKind{
 		w.judge.subnets = nil
 		w.editPool("rail", func(s *pool.Spec) { s.NodeSubnets = !s.NodeSubnets })
 	}},
+	{"close-fixed", 1, true, nil, func(w *world, _ []string) { // the running pod must keep 10.2.0.5
+		w.editPool("fixed", func(s *pool.Spec) {
+			s.Ranges, s.RangesOnly = []pool.AddressRange{{Addresses: []pool.Interval{"10.2.0.0/30"}}}, true
+		})
+	}},
+	{"intrude", 1, true, []argument{aNode}, func(w *world, a []string) {
+		w.createPod(intruder, a[0])
+		w.after(20*time.Second, func() { w.editPod(w.objects.pods[intruder], func(p *pod) { p.isDeleting = true }) })
+	}},
 	{"copy", 1, true, []argument{aPod, aPod, aNode}, func(w *world, a []string) { w.createCopy(a[0], w.objects.pods[a[1]], a[2]) }},
 	{"expect-running", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRunning(w.objects.pods[a[0]]) }},
 	{"expect-protected", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectProtected(w.objects.pods[a[0]]) }},
@@ -498,7 +507,7 @@ func (w *world) install() {
 		libraryNode: {CIDR: libraryCIDR, AssignmentMode: pool.Manual},
 		"v6":        {CIDR: podNetwork.cidrs[2]},
 		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
-		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
+		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges, RangesOnly: true},
 		"yard":      {CIDR: yardNetwork.cidrs[0], AssignmentMode: pool.Manual},
 		"rail":      {CIDR: railNetwork.cidrs[0], AssignmentMode: pool.Manual, NodeSubnets: true},
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},

@@ -263,6 +263,9 @@ func (w *world) enablePools() {
 		if e.Value.Spec.Disabled {
 			w.editPool(e.Key, func(s *pool.Spec) { s.Disabled = false })
 		}
+		if e.Key == "fixed" && e.Value.Written().RangesOnly {
+			w.editPool(e.Key, func(s *pool.Spec) { s.RangesOnly = false })
+		}
 	}
 	if len(w.commands) > 0 {
 		w.after(time.Minute, w.enablePools)

@@ -83,10 +83,14 @@ var templates = map[string]template{
 	"claim-0": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"claim-1": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"fixed":   {static: "10.2.0.1,10.2.0.5"},
+	intruder:  {static: "10.1.0.12"},
 }
 
+// intruder asks for an address outside the ranges of the LAN, and must never get it.
+const intruder = "intruder"
+
 var (
-	podNames       = slices.Sorted(maps.Keys(templates))
+	podNames       = slices.DeleteFunc(slices.Sorted(maps.Keys(templates)), func(name string) bool { return name == intruder })
 	nodeNames      = []string{"a", "b", "c"}
 	collectorNames = []string{"gc1", "gc2"}
 )

@@ -73,7 +73,7 @@ const (
 	OfSegment
 	Spare
 	OfNode
-	ServiceOutsideRanges
+	OutsideRanges
 	Reserved
 )
 
@@ -126,10 +126,10 @@ func IsLeftToOthers(p pool.Pool, addr netip.Addr) bool {
 }
 
 // IsAdmitted reports whether the selectors of p and of the range of addr admit the namespace and the owner of r,
-// whatever the state of the pool is.
+// whatever the state of the pool is. With rangesOnly nobody is admitted outside the ranges.
 func (r Request) IsAdmitted(p pool.Pool, addr netip.Addr) bool {
 	open := openPool(p)
 	open.Spec.NamespaceSelector = p.Spec.NamespaceSelector
 	request := pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
-	return len(pool.Select([]pool.Pool{open}, request).Pools) > 0
+	return len(pool.Select([]pool.Pool{open}, request).Pools) > 0 && checkInRanges(r, p, addr) == ""
 }

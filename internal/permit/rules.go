@@ -32,9 +32,9 @@ var rules = []rule{
 	{OfSegment, checkSegment, map[Way]Outcome{Automatic: Another, Static: Refused}, skipSegment},
 	{Spare, checkSpare, map[Way]Outcome{Automatic: Another}, skipSpare},
 	{OfNode, checkNodes, map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Refused, KeptStatic: Refused}, skipHost},
-	// A pod may name such an address, because its author knows the network. The IP of a Service takes over the
-	// traffic of all pods to that address.
-	{ServiceOutsideRanges, checkServiceRange, map[Way]Outcome{Static: Refused}, nil},
+	// Without rangesOnly a pod may name such an address, because its author knows the network. The IP of a Service takes
+	// over the traffic of all pods to that address.
+	{OutsideRanges, checkInRanges, map[Way]Outcome{Static: Refused}, nil},
 	{Reserved, checkReserved, map[Way]Outcome{Automatic: Another}, nil},
 }
 
@@ -165,8 +165,8 @@ func skipHost(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
 	return u.And(pool.Excluded{Addrs: r.HostAddrs})
 }
 
-func checkServiceRange(r Request, p pool.Pool, addr netip.Addr) string {
-	if r.Use == pool.UseLoadBalancer && p.Spec.IsOutsideRanges(addr) {
+func checkInRanges(r Request, p pool.Pool, addr netip.Addr) string {
+	if (p.Spec.RangesOnly || r.Use == pool.UseLoadBalancer) && p.Spec.IsOutsideRanges(addr) {
 		return fmt.Sprintf("it is in none of the ranges of IP pool %s, so another machine may have it", p.Name)
 	}
 	return ""

@@ -12,7 +12,7 @@ import (
 	"go4.org/netipx"
 )
 
-// Edit is a new spec with another CIDR, gateway, ranges or nodeSubnets that admission has not accepted yet. Until it does,
+// Edit is a new spec with another CIDR, gateway, ranges, rangesOnly or nodeSubnets that admission has not accepted yet. Until it does,
 // and for ever if it refuses the edit, the pool serves with its last active spec.
 type Edit struct {
 	Spec       Spec
@@ -43,8 +43,7 @@ func (e Edit) Explain() string {
 	return e.Message
 }
 
-// HasSameAddresses reports whether two specs have the same CIDR and the same ranges. Only a change of one
-// of these, of the gateway or of NodeSubnets, becomes an [Edit].
+// HasSameAddresses reports whether two specs have the same CIDR and the same ranges.
 func (s Spec) HasSameAddresses(other Spec) bool {
 	return s.CIDR == other.CIDR && reflect.DeepEqual(s.Ranges, other.Ranges)
 }

@@ -20,11 +20,12 @@ const (
 	FeatureRanges        Feature = "Ranges"
 	FeatureAddressSpaces Feature = "AddressSpaces"
 	FeatureNodeSubnets   Feature = "NodeSubnets"
+	featureRangesOnly    Feature = "RangesOnly"
 )
 
 // KnownFeatures returns the features that this version supports.
 func KnownFeatures() []Feature {
-	return []Feature{FeatureAddressSpaces, FeatureNodeSubnets, FeatureRanges}
+	return []Feature{FeatureAddressSpaces, FeatureNodeSubnets, FeatureRanges, featureRangesOnly}
 }
 
 // Features returns the features that s uses, sorted.
@@ -38,6 +39,9 @@ func (s Spec) Features() []Feature {
 	}
 	if len(s.Ranges) > 0 {
 		used = append(used, FeatureRanges)
+	}
+	if s.RangesOnly {
+		used = append(used, featureRangesOnly)
 	}
 	return used
 }

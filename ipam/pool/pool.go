@@ -137,6 +137,8 @@ type Spec struct {
 	AddressSpace string
 	// NodeSubnets gives each node one block, which it keeps while the Node exists. No node borrows an address.
 	NodeSubnets bool
+	// RangesOnly refuses a new static address outside Ranges.
+	RangesOnly bool
 }
 
 // Reasons of a status, see [Admit]. Only ReasonOK goes with Allocatable.

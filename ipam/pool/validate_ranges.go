@@ -22,6 +22,9 @@ func (s Spec) validateRanges() []error {
 	if s.Ranges != nil && len(s.Ranges) == 0 {
 		return []error{errors.New("spec.ranges: empty; name at least one range, or leave the field out to use all of spec.cidr")}
 	}
+	if s.RangesOnly && len(s.Ranges) == 0 {
+		return []error{errors.New("spec.rangesOnly: the pool has no ranges; list them in spec.ranges, or remove rangesOnly")}
+	}
 	total := 0
 	for _, r := range s.Ranges {
 		total += max(len(r.Addresses), 1)

@@ -482,6 +482,11 @@ spec:
                     []).all(x, x[0].contains(''/'') ? (entries + []).exists_one(y,
                     cidr(x[0]).containsIP(y[1])) : (entries + []).exists_one(y, x[2]
                     <= y[2] && y[2] <= x[size(x) - 1])))'
+              rangesOnly:
+                description: |-
+                  RangesOnly refuses a new static address outside the ranges, where other machines may have it.
+                  Addresses that are assigned already stay.
+                type: boolean
               vxlanMode:
                 description: VXLANMode is Never, the default, Always or CrossSubnet.
                 maxLength: 64
@@ -624,6 +629,10 @@ spec:
               message: cannot change; create another pool
               rule: '(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace)
                 ? oldSelf.addressSpace : "")'
+            - fieldPath: .rangesOnly
+              message: the pool has no ranges; list them in spec.ranges, or remove
+                rangesOnly
+              rule: '!self.?rangesOnly.orValue(false) || has(self.ranges)'
           status:
             description: |-
               IPPoolStatus has the result of admission and the use of the pool. The numbers are decimal

@@ -186,10 +186,23 @@ spec:
                       maxItems: 256
                       type: array
                       x-kubernetes-list-type: atomic
+                    isolated:
+                      description: Isolated says that the link is a bridge without
+                        an address, whose only ports are this network's pods.
+                      type: boolean
                     link:
                       description: Link is the link of the node that the configuration
                         names as "master" or "bridge".
                       type: string
+                    linkAddresses:
+                      description: LinkAddresses are the node's own addresses on the
+                        link, with their prefix lengths.
+                      items:
+                        maxLength: 49
+                        type: string
+                      maxItems: 8
+                      type: array
+                      x-kubernetes-list-type: atomic
                     linkState:
                       description: LinkState is LinkUp, LinkDown, LinkMissing or LinkRecreated.
                         It is empty if the link was not checked.

@@ -56,6 +56,7 @@ type PoolSettings struct {
 	NodeSelector      string              `json:"nodeSelector,omitempty"`
 	NamespaceSelector string              `json:"namespaceSelector,omitempty"`
 	NodeSubnets       bool                `json:"nodeSubnets,omitempty"`
+	RangesOnly        bool                `json:"rangesOnly,omitempty"`
 }
 
 // NodeCount says how many nodes a pool selects.
@@ -206,7 +207,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 		Settings: &PoolSettings{
 			AllowedUses: spec.AllowedUses, AssignmentMode: spec.AssignmentMode, Gateway: formatGateway(spec.Gateway),
 			VXLANMode: spec.VXLANMode, IPIPMode: spec.IPIPMode, NATOutgoing: spec.NATOutgoing,
-			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets,
+			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets, RangesOnly: spec.RangesOnly,
 		},
 	}
 	isOfOtherObject := func(f audit.Finding) bool { return f.Object != "pool "+p.Name }
@@ -397,6 +398,9 @@ func (e *PoolExplanation) writeTo(p page) {
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
 	p.writeField("Networks", strings.Join(e.Networks, ", "))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
+	if spec.RangesOnly {
+		p.writeField("Static IPs", "only inside the ranges (rangesOnly)")
+	}
 	if spec.NodeSubnets {
 		p.writeField("Blocks", "one for each node (nodeSubnets)")
 	}

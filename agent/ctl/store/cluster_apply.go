@@ -82,6 +82,9 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 			}
 		}
 	}
+	if len(errs) > 0 { // Admission would repeat these errors.
+		return pools, errors.Join(errs...)
+	}
 	pools = predictAdmission(before, pools, lacking)
 	for _, p := range pools {
 		ref := Ref{KindPool, p.Name}
@@ -99,7 +102,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 
 // withNewSpec returns the stored pool as admission finds it after its spec has been replaced.
 func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
-	if !stored.Status.Finalizer || (stored.Spec.HasSameAddresses(spec) && stored.Spec.NodeSubnets == spec.NodeSubnets) {
+	if !stored.Status.Finalizer || !admission.IsEdit(stored.Spec, spec) {
 		return stored.WithSpec(spec)
 	}
 	stored.Edit = &pool.Edit{Spec: spec, Generation: stored.Generation + 1}

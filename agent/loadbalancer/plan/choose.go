@@ -149,7 +149,7 @@ func (d *decision) whyUnavailable(m *member, p pool.Pool, a netip.Addr) Conditio
 		return inUse("the owner of IPAMHandle " + string(d.intendedFor[a]))
 	case verdict.Cause == permit.OfNode:
 		return AddressInUse.because("%s cannot be assigned: %s", a, verdict.Reason)
-	case verdict.Cause == permit.ServiceOutsideRanges:
+	case verdict.Cause == permit.OutsideRanges:
 		return NoPool.because("%s cannot be assigned: %s", a, verdict.Reason)
 	case verdict.Outcome != permit.Granted:
 		return InvalidRequest.because("%s cannot be assigned: %s", a, verdict.Reason)
@@ -193,6 +193,18 @@ func (d *decision) exhaustedCondition(m *member, f pool.Family, full pools, skip
 				tried = append(tried, fmt.Sprintf("block %s counts as full: %v (see kubectl allod check)", b.CIDR, err))
 			}
 		}
+	}
+	var rivals []string
+	for _, s := range d.listOutsiders() {
+		isInTheWay := func(a netip.Addr) bool {
+			return slices.ContainsFunc(full.containing(a), func(p pool.Pool) bool { return !p.Spec.IsOutsideRanges(a) })
+		}
+		if slices.ContainsFunc(d.listUnassigned(s), isInTheWay) {
+			rivals = append(rivals, s.String())
+		}
+	}
+	if slices.Sort(rivals); len(rivals) > 0 {
+		tried = slices.Insert(tried, 0, "some are external IPs of Service "+joinFirst(rivals, ", "))
 	}
 	return PoolExhausted.because("no %s address is free (%s); %s, or %s; the oldest waiting Service gets an address %.0f s after its release",
 		f, joinFirst(append(tried, skipped...), "; "), growth, advice, max(d.Cooldown, block.ServiceCooldown).Seconds())

@@ -69,6 +69,7 @@ type decision struct {
 	intendedFor  map[netip.Addr]block.HandleID
 	isRequested  map[netip.Addr]bool   // a Service asks for the address
 	isExternalIP map[netip.Addr]bool   // a Service has the address in spec.externalIPs
+	outsiders    map[string]*Service   // by UID
 	assignedTo   map[netip.Addr]*owner // the result so far
 	// whole, unless nil, has all records. The State then has only some Services and intents, see Index.Decide.
 	whole *Index
@@ -127,7 +128,7 @@ func (d *decision) decide() (Plan, []outcome) {
 func newDecision(s State, k *inventory) *decision {
 	s.Services = slices.SortedFunc(slices.Values(s.Services), compareByAge)
 	d := &decision{
-		State: s, inventory: k, pools: s.Pools,
+		State: s, inventory: k, pools: s.Pools, outsiders: map[string]*Service{},
 		intents: map[block.HandleID]Intent{}, shownBy: map[netip.Addr][]*Service{}, intendedFor: map[netip.Addr]block.HandleID{},
 		isExternalIP: map[netip.Addr]bool{}, isRequested: map[netip.Addr]bool{}, assignedTo: map[netip.Addr]*owner{}, candidates: map[block.HandleID][]*Service{},
 	}
@@ -137,6 +138,9 @@ func newDecision(s State, k *inventory) *decision {
 		}
 		for _, a := range service.ExternalIPs {
 			d.isExternalIP[a] = true
+		}
+		if s.isOutsider(service) {
+			d.outsiders[service.UID] = service
 		}
 		if s.canAssignTo(service) {
 			handles := []block.HandleID{ipam.ServiceHandle(service.ownerAlone()), ipam.ServiceHandle(d.ownerOf(service))}

@@ -24,10 +24,11 @@ type Index struct {
 	base      State
 	territory Territory
 
-	services map[string]*record // by UID
-	intents  map[block.HandleID]*record
-	slots    map[netip.Addr]*record // the addresses that are allocated to an owner, or remembered for one
-	linked   map[link][]*record
+	services  map[string]*record // by UID
+	intents   map[block.HandleID]*record
+	slots     map[netip.Addr]*record // the addresses that are allocated to an owner, or remembered for one
+	linked    map[link][]*record
+	outsiders map[string]*Service // by UID
 
 	touched map[link]bool // where the next decision begins
 	// awaited has the Services whose next version is yet to be put, each with the start of the wait.
@@ -47,7 +48,7 @@ func NewIndex(s State) (*Index, Plan) {
 	x := &Index{
 		base: s, territory: territoryOf(s), nextChange: p.NextChange,
 		services: map[string]*record{}, intents: map[block.HandleID]*record{}, slots: map[netip.Addr]*record{}, linked: map[link][]*record{},
-		touched: map[link]bool{}, awaited: map[*record]time.Time{},
+		touched: map[link]bool{}, awaited: map[*record]time.Time{}, outsiders: map[string]*Service{},
 		counts: map[Reason]int{}, waiting: map[*record]bool{}, restoring: map[*record]bool{},
 	}
 	x.base.Services, x.base.Intents, x.base.Blocks, x.base.Released = nil, nil, nil, p.Released
@@ -144,6 +145,12 @@ func (x *Index) PutService(uid string, s *Service) (ok bool) {
 	if before != nil {
 		x.forgetOutcome(before)
 		delete(x.awaited, before)
+	}
+	if x.outsiders[uid] != nil || x.base.isOutsider(s) {
+		x.WakeWaiting() // their conditions name outsiders
+	}
+	if delete(x.outsiders, uid); x.base.isOutsider(s) {
+		x.outsiders[uid] = s
 	}
 	replaceRecord(x, x.services, uid, after)
 	return s == nil || !slices.ContainsFunc(slices.Concat(s.Shown, after.requested), x.territory.lacks)

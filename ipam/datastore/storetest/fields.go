@@ -162,6 +162,7 @@ func poolSamples() []pool.Pool {
 	for _, change := range []func(*pool.Spec){
 		func(*pool.Spec) {},
 		func(s *pool.Spec) {
+			s.RangesOnly = true
 			s.Ranges = []pool.AddressRange{{
 				Addresses: []pool.Interval{"10.20.1.0/24"}, ServiceSelector: "tier=edge", AllowedUses: []pool.Use{pool.UseLoadBalancer},
 			}}

@@ -23,7 +23,7 @@ func FromPool(p pool.Pool) *IPPool {
 		NodeSelector: Selector(s.NodeSelector), NamespaceSelector: Selector(s.NamespaceSelector),
 		AllowedUses: convertStrings[Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
-		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
+		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}}
 	for _, r := range s.Ranges {
 		out.Spec.Ranges = append(out.Spec.Ranges, IPRange{
@@ -55,7 +55,7 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 		NodeSelector: string(s.NodeSelector), NamespaceSelector: string(s.NamespaceSelector),
 		AllowedUses: convertStrings[pool.Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
-		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
+		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}}
 	if s.Ranges != nil {
 		r.Spec.Ranges = make([]record.PoolRange, len(s.Ranges))

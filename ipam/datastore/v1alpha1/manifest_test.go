@@ -42,7 +42,7 @@ func TestDecodeManifest(t *testing.T) {
 		p := objects[0].(*IPPool).Spec
 		other := objects[2].(*IPPool).Spec
 		p.NamespaceSelector, p.Ranges, p.AddressSpace = other.NamespaceSelector, other.Ranges, other.AddressSpace
-		p.NodeSubnets = other.NodeSubnets
+		p.NodeSubnets, p.RangesOnly = other.NodeSubnets, other.RangesOnly
 		covered(t, p)
 		covered(t, objects[3].(*IPAMConfiguration).Spec)
 	}

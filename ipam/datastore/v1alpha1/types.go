@@ -82,6 +82,7 @@ type IPPool struct {
 // +kubebuilder:validation:XValidation:rule=`self.?addressSpace.orValue("") == "" || !((self.?ipipMode.orValue("") in ['Always', 'CrossSubnet'] || self.?vxlanMode.orValue("") in ['Always', 'CrossSubnet']) || self.?natOutgoing.orValue(false))`,message=`nodes do not route an address space; remove spec.vxlanMode, spec.ipipMode and spec.natOutgoing`,fieldPath=.addressSpace
 // +kubebuilder:validation:XValidation:rule=`!has(oldSelf.gateway) || !isIP(oldSelf.gateway) || !isCIDR(self.cidr) || !isCIDR(oldSelf.cidr) || cidr(self.cidr) in [cidr(oldSelf.cidr)] || !(cidr(self.cidr).containsIP(cidr(oldSelf.cidr).ip()) || cidr(oldSelf.cidr).containsIP(cidr(self.cidr).ip())) || (has(self.gateway) && isIP(self.gateway) && ip(self.gateway) in [ip(oldSelf.gateway)])`,messageExpression=`'cannot change together with spec.cidr, because running pods keep their gateway; set it to ' + oldSelf.gateway`,fieldPath=.gateway
 // +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another pool`,fieldPath=.addressSpace
+// +kubebuilder:validation:XValidation:rule=`!self.?rangesOnly.orValue(false) || has(self.ranges)`,message=`the pool has no ranges; list them in spec.ranges, or remove rangesOnly`,fieldPath=.rangesOnly
 type IPPoolSpec struct {
 	// CIDR is the subnet of the pool. It can change only to a CIDR that contains it or lies in it.
 	//
@@ -188,6 +189,11 @@ type IPPoolSpec struct {
 	//
 	// +optional
 	NodeSubnets bool `json:"nodeSubnets,omitempty"`
+	// RangesOnly refuses a new static address outside the ranges, where other machines may have it.
+	// Addresses that are assigned already stay.
+	//
+	// +optional
+	RangesOnly bool `json:"rangesOnly,omitempty"`
 }
 
 // Use is one use of the addresses of a pool, see [pool.Use].

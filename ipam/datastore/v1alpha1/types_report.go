@@ -164,6 +164,17 @@ type NetworkReport struct {
 	//
 	// +optional
 	Segment bool `json:"segment,omitempty"`
+	// LinkAddresses are the node's own addresses on the link, with their prefix lengths.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MaxLength=49
+	LinkAddresses []string `json:"linkAddresses,omitempty"`
+	// Isolated says that the link is a bridge without an address, whose only ports are this network's pods.
+	//
+	// +optional
+	Isolated bool `json:"isolated,omitempty"`
 }
 
 // PathResult says whether pod traffic reaches another node, or why not. Later versions may add values.

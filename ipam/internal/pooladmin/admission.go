@@ -162,8 +162,10 @@ func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
 		written := p.Written().CIDR
 		isWidened := written.Bits() < p.Spec.CIDR.Bits() && written.Overlaps(p.Spec.CIDR)
 		mayBecomeActive := !p.Deleting && !p.Spec.Disabled
+		widened := p.Spec
+		widened.CIDR, widened.Ranges = written, p.Written().Ranges
 		switch {
-		case isWidened && p.Status.Allocatable && p.Written().Gateway == p.Spec.Gateway && p.Written().NodeSubnets == p.Spec.NodeSubnets:
+		case isWidened && p.Status.Allocatable && !admission.IsEdit(widened, p.Written()):
 			ranges = append(ranges, subtractPrefix(written, p.Spec.CIDR)...)
 		case mayBecomeActive || p.Edit != nil:
 			ranges = append(ranges, p.Footprint())

@@ -38,6 +38,7 @@ type PoolSpec struct {
 	Ranges            []PoolRange         `json:"ranges,omitempty"`
 	AddressSpace      string              `json:"addressSpace,omitempty"`
 	NodeSubnets       bool                `json:"nodeSubnets,omitempty"`
+	RangesOnly        bool                `json:"rangesOnly,omitempty"`
 }
 
 // PoolRange is described at v1alpha1.IPRange.
@@ -154,7 +155,7 @@ func formatSpec(s pool.Spec) PoolSpec {
 		NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
 		AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode,
-		NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
+		NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}
 	for _, r := range s.Ranges {
 		r.Addresses, r.AllowedUses = slices.Clone(r.Addresses), slices.Clone(r.AllowedUses)
@@ -168,7 +169,7 @@ func (s PoolSpec) parse() (pool.Spec, error) {
 	out := pool.Spec{
 		BlockSize: s.BlockSize, NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
 		AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode, Disabled: s.Disabled,
-		IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets,
+		IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}
 	if s.Ranges != nil { // an empty list is invalid, and must not read as "the whole CIDR"
 		out.Ranges = make([]pool.AddressRange, len(s.Ranges))

@@ -8,10 +8,11 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/allod/allod/internal/admission"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ConditionEditPending is present while admission refuses a change of a pool's CIDR, gateway, ranges or nodeSubnets.
+// ConditionEditPending is present while admission refuses a [pool.Edit].
 const ConditionEditPending = "EditPending"
 
 // formatEdits adds to the status the last active spec of p, and why its edit is not in effect.
@@ -36,7 +37,7 @@ func formatEdits(status *PoolStatus, p pool.Pool) {
 	}
 }
 
-// parseEdits completes p, which has the written spec, from the status. If that spec has other addresses, gateway or nodeSubnets than
+// parseEdits completes p, which has the written spec, from the status. If that spec is an edit of
 // the last active one, it becomes p.Edit, and p is the pool as it was activated.
 func parseEdits(p *pool.Pool, status PoolStatus) {
 	for _, text := range status.FormerCIDRs {
@@ -63,9 +64,11 @@ func parseEdits(p *pool.Pool, status PoolStatus) {
 
 	i := slices.IndexFunc(status.Conditions, func(c Condition) bool { return c.Type == ConditionEditPending })
 	replacesRefusedEdit := i >= 0 && p.Generation != p.Status.ObservedGeneration // so that taking it back stops no ADD
-	// An older collector activates a new gateway without recording it.
-	hasNewGateway := active.Gateway != p.Spec.Gateway && status.ActiveGeneration == p.Status.ObservedGeneration
-	if !active.HasSameAddresses(p.Spec) || hasNewGateway || active.NodeSubnets != p.Spec.NodeSubnets || replacesRefusedEdit {
+	inEffect := active
+	if status.ActiveGeneration != p.Status.ObservedGeneration { // An older collector activates a new gateway without recording it.
+		inEffect.Gateway = p.Spec.Gateway
+	}
+	if admission.IsEdit(inEffect, p.Spec) || replacesRefusedEdit {
 		p.Edit = &pool.Edit{Spec: p.Spec, Generation: p.Generation}
 		if i >= 0 && status.Conditions[i].ObservedGeneration == p.Generation {
 			p.Edit.Reason, p.Edit.Message = status.Conditions[i].Reason, status.Conditions[i].Message

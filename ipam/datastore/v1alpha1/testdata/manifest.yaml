@@ -22,7 +22,7 @@ metadata: {name: routers}
 spec:
   reservedCIDRs: [10.80.0.0/28, "fd00:80::/64"]
 ...
---- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: green-v6}, spec: {cidr: "fd00:80::/64", namespaceSelector: team=green, gateway: "fd00:80::1", ranges: [addresses: ["fd00:80::/112"]], addressSpace: green, assignmentMode: Manual, nodeSubnets: true}}
+--- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: green-v6}, spec: {cidr: "fd00:80::/64", namespaceSelector: team=green, gateway: "fd00:80::1", ranges: [addresses: ["fd00:80::/112"]], addressSpace: green, assignmentMode: Manual, nodeSubnets: true, rangesOnly: true}}
 ---
 # nothing but a comment
 ---

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package admission
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+func TestIsEdit(t *testing.T) {
+	for want, specs := range map[bool][]pool.Spec{
+		true:  {{CIDR: netip.MustParsePrefix("10.0.0.0/8")}, {Ranges: []pool.AddressRange{{}}}, {Gateway: pool.Gateway{First: true}}, {NodeSubnets: true}, {RangesOnly: true}},
+		false: {{Disabled: true}, {NodeSelector: "a"}},
+	} {
+		for _, s := range specs {
+			if IsEdit(pool.Spec{}, s) != want {
+				t.Errorf("%+v: want %t", s, want)
+			}
+		}
+	}
+}
