@@ -49,7 +49,7 @@ func requiredAccess(o config.GC) []kube.Access {
 		optional(schema.GroupVersionResource{Resource: "services"}, "list", "watch"),
 		optional(schema.GroupVersionResource{Resource: "services/status"}, "patch"),
 		optional(schema.GroupVersionResource{Resource: "nodes/status"}, "patch").ForPodNetwork(),
-		optional(schema.GroupVersionResource{Resource: "namespaces"}, "list", "watch"),
+		optional(schema.GroupVersionResource{Resource: "namespaces"}, "get", "list", "watch"),
 		optional(v1alpha1.Resource(v1alpha1.KindReservation), "create", "update", "delete"),
 		optional(v1alpha1.Resource(v1alpha1.KindTunnelEndpoint), "get", "list", "watch", "patch", "delete").ForPodNetwork(),
 		optional(schema.GroupVersionResource{Group: kube.ServicesAccess.Group, Resource: kube.ServicesAccess.Resource}, "list", "watch"),

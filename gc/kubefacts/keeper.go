@@ -33,6 +33,9 @@ type keepers struct {
 	known  wake.Signal // see Facts.KeepersKnown
 	added  wake.Signal // pending after a kind was added
 
+	// goneNamespaces has what ListKeepers has read, because a command may not list the namespaces.
+	goneNamespaces map[string]bool
+
 	mu     sync.Mutex
 	byKind map[string]*keeperCache
 }
@@ -96,12 +99,13 @@ func (k *keepers) run(ctx context.Context) {
 }
 
 // Keeping implements gc.KeeperFacts. The first question about a kind makes Run watch it. While the kind is
-// missing, forbidden or not read yet, no keeper of this kind is gone.
+// missing, forbidden or not read yet, a keeper of this kind is gone only with its namespace.
 func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
 	kind := f.keepers.cacheOf(h.Keeper.Kind())
 	kind.noteQuestion()
 	is := gc.Keeping{Keeper: gc.Absent, Successor: f.successorPresence(h)}
-	k, exists, current := kind.Get(keeperNameOf(h.Owner))
+	k, isInNamespace, current := kind.Get(keeperNameOf(h.Owner))
+	exists := isInNamespace
 	if !exists { // a record does not say whether its keeper is cluster-scoped
 		k, exists, _ = kind.Get(keeperName{name: h.Keeper.Name()})
 	}
@@ -111,8 +115,14 @@ func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
 	if !current && is.Keeper != gc.Present {
 		is.Keeper = gc.Unknown
 	}
+	if is.Keeper != gc.Absent && (!current || !isInNamespace) && isCustom(h.Keeper) && f.isNamespaceGone(h.Namespace) {
+		is.Keeper = gc.Absent
+	}
 	return is
 }
+
+// isCustom reports whether the kind of a keeper can be missing from a cluster.
+func isCustom(k block.Keeper) bool { return k.Kind() != block.StatefulSetKind }
 
 // successorPresence returns gc.Keeping.Successor from the cache: the presence of the pod that has the name of h now.
 func (f *Facts) successorPresence(h gc.Holder) gc.Presence {
@@ -162,15 +172,22 @@ func (l *Live) Keeping(ctx context.Context, h gc.Holder) (gc.Keeping, error) {
 	return is, nil
 }
 
-// ListKeepers adds the keepers that the holders name to the Facts of [List]. If a kind cannot be read, none
-// of its keepers counts as gone.
+// ListKeepers adds the keepers that the holders name to the Facts of [List]. If a kind cannot be read, its keepers
+// count as gone only with their namespaces.
 func (f *Facts) ListKeepers(ctx context.Context, holders []gc.Holder) (err error) {
-	for named := range keepersNamedBy(holders) {
+	all, inDoubt := keepersNamedBy(holders), map[string]bool{}
+	for named := range all {
 		f.keepers.cacheOf(named.Kind()) // creates the cache, which the next loop fills
 	}
 	for _, kind := range f.keepers.allCaches() {
 		err = errors.Join(err, kind.Fill(ctx, func(int) {}))
 	}
+	for named := range all {
+		if _, isInNamespace, _ := f.keepers.cacheOf(named.Kind()).Get(keeperName{named.namespace, named.Name()}); !isInNamespace && isCustom(named.Keeper) {
+			inDoubt[named.namespace] = true
+		}
+	}
+	f.keepers.goneNamespaces, _ = readEach(ctx, inDoubt, func(ctx context.Context, name string) (bool, error) { return f.server.isNamespaceGone(ctx, name), nil })
 	return err
 }
 

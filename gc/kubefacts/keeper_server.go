@@ -75,6 +75,8 @@ func (s *server) resourceOf(ctx context.Context, kind string) (none keeperResour
 	switch kind {
 	case block.StatefulSetKind:
 		return keeperResource{GroupVersionResource: StatefulSetResource}, nil
+	case namespaceKind:
+		return keeperResource{GroupVersionResource: namespaceResource, clusterScoped: true}, nil
 	case block.ClaimKind:
 		return keeperResource{GroupVersionResource: ClaimResource}, nil
 	}
@@ -132,8 +134,17 @@ func (s *server) keeperListWatch(kind string) *cache.ListWatch {
 	}
 }
 
-// readKeeper reads a keeper; nil if there is none. A missing kind is an error (INV-2).
+// readKeeper reads a keeper; nil if there is none, or if the namespace is gone. A missing kind is an error (INV-2).
 func (s *server) readKeeper(ctx context.Context, o keeperRef) (*unstructured.Unstructured, error) {
+	u, err := s.getKeeper(ctx, o)
+	isInDoubt := err != nil || (u != nil && u.GetNamespace() == "")
+	if isInDoubt && isCustom(o.Keeper) && s.isNamespaceGone(ctx, o.namespace) {
+		return nil, nil
+	}
+	return u, err
+}
+
+func (s *server) getKeeper(ctx context.Context, o keeperRef) (*unstructured.Unstructured, error) {
 	r, err := s.resourceOf(ctx, o.Kind())
 	if err != nil {
 		return nil, err

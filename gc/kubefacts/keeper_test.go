@@ -4,6 +4,7 @@ package kubefacts
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"sync/atomic"
 	"testing"
@@ -149,8 +150,37 @@ func TestLiveKeeping(t *testing.T) {
 		"its kind is missing":      {cluster, discovery(namespaced, others...), gc.Keeping{}},
 		"its group is missing":     {cluster, nil, gc.Keeping{}},
 	} {
-		if got, err := served(t, tt.objects).Live().Keeping(t.Context(), keptBy(tt.by)); got != tt.want || (err != nil) != (tt.want == gc.Keeping{}) {
+		objects := map[string]any{namespacePath: shopNamespace}
+		maps.Copy(objects, tt.objects)
+		if got, err := served(t, objects).Live().Keeping(t.Context(), keptBy(tt.by)); got != tt.want || (err != nil) != (tt.want == gc.Keeping{}) {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
+		}
+	}
+}
+
+const namespacePath = "/v1/namespaces/shop"
+
+var shopNamespace = metav1.PartialObjectMetadata{
+	TypeMeta: metav1.TypeMeta{APIVersion: "meta.k8s.io/v1", Kind: "PartialObjectMetadata"}, ObjectMeta: metav1.ObjectMeta{Name: "shop"},
+}
+
+// The cluster lacks the kind of the keeper, so only its namespace can tell (INV-3).
+func TestKeeperIsGoneWithItsNamespace(t *testing.T) {
+	h, shop := keptBy(cluster), object(namespaceKind, "shop", uidA, nil)
+	shop.SetNamespace("")
+	for want, tt := range map[gc.Presence]struct {
+		objects map[string]any
+		listed  []any
+	}{gc.Absent: {}, gc.Unknown: {map[string]any{namespacePath: shopNamespace}, []any{shop}}} {
+		watched, listed := served(t, tt.objects), served(t, tt.objects)
+		if got := watched.Keeping(h).Keeper; got != gc.Unknown {
+			t.Errorf("before the namespaces are listed: %v", got)
+		}
+		fill(t, watched.keepers.cacheOf(namespaceKind), tt.listed...)
+		_ = listed.ListKeepers(t.Context(), []gc.Holder{h}) // the kind is missing
+		live, _ := watched.Live().Keeping(t.Context(), h)
+		if watched.Keeping(h).Keeper != want || listed.Keeping(h).Keeper != want || live.Keeper != want {
+			t.Errorf("watched %v, listed %v, live %v; want %v", watched.Keeping(h), listed.Keeping(h), live, want)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func TestReadVMsAndKeepers(t *testing.T) {
 	}{
 		"they are gone":       {nil, holders, gc.Absent, gc.Absent},
 		"they exist":          {map[string]any{vmPath: object("VirtualMachine", "db", uidA, nil), setPath: statefulSet(0, 1), podPath: typed(web(uidB))}, holders, gc.Present, gc.Present},
-		"they cannot be read": {map[string]any{vmPath: garbage, setPath: garbage}, holders, gc.Unknown, gc.Absent},
+		"they cannot be read": {map[string]any{namespacePath: shopNamespace, vmPath: garbage, setPath: garbage}, holders, gc.Unknown, gc.Absent},
 		"nobody has asked":    {nil, nil, gc.Unknown, gc.Unknown},
 	} {
 		cfg, _ := serving(t, tt.objects)

@@ -64,7 +64,7 @@ func (k *kubeVirt) run(ctx context.Context) {
 }
 
 // VM implements gc.VMFacts. The first question makes Run watch KubeVirt's kinds. While a kind is
-// missing, forbidden or not read yet, no VM is gone and none is running.
+// missing, forbidden or not read yet, a VM is gone only with its namespace, and none is running.
 func (f *Facts) VM(o block.Owner) gc.VM {
 	name := vmNameOf(o)
 	if !name.isValid() {
@@ -79,6 +79,8 @@ func (f *Facts) VM(o block.Owner) gc.VM {
 	switch {
 	case vmsCurrent && vmisCurrent:
 		return vm
+	case f.VMFault() != nil && f.isNamespaceGone(o.Namespace):
+		return instance{}.describeVM(o, "")
 	case vm.Is == gc.Present: // a stale cache may keep an address, but must not say that the guest runs
 		return gc.VM{Is: gc.Present}
 	}

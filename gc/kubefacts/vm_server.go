@@ -111,6 +111,9 @@ func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 	if err == nil {
 		found.vmUID = string(vm.UID)
 	} else if err := ignoreNotFound(err, VMResource.GroupResource(), n.name); err != nil {
+		if s.isNamespaceGone(ctx, n.namespace) {
+			return found, nil
+		}
 		return found, err
 	}
 	vmi, err := s.custom.Resource(VMIResource).Namespace(n.namespace).Get(ctx, n.name, metav1.GetOptions{})

@@ -156,7 +156,7 @@ func TestLiveVM(t *testing.T) {
 		"its launcher has finished":     {map[string]any{launchers: launcher(in(corev1.PodSucceeded))}, exists},
 		"its launcher is being deleted": {map[string]any{launchers: launcher(deleted)}, exists},
 		"its launcher is elsewhere":     {map[string]any{launchers: launcher(func(p *corev1.Pod) { p.Spec.NodeName = "node-2" })}, exists},
-		"the VM cannot be read":         {map[string]any{vmPath: garbage, vmiPath: nil}, gc.VM{}},
+		"the VM cannot be read":         {map[string]any{namespacePath: shopNamespace, vmPath: garbage, vmiPath: nil}, gc.VM{}},
 		"the instance cannot be read":   {map[string]any{vmPath: nil, vmiPath: garbage}, gc.VM{}},
 		"the node cannot be read":       {map[string]any{nodePath: garbage}, gc.VM{}},
 		"the launchers cannot be read":  {map[string]any{launchers: garbage}, gc.VM{}},

@@ -76,6 +76,9 @@ rules:
 - apiGroups: [resource.k8s.io]
   resources: [resourceclaims]
   verbs: [list]                                       # to restore lost records; used only while a pod has a claim
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]                                        # to confirm that the namespace of an unreadable owner is gone
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
