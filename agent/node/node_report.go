@@ -40,6 +40,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 	}
 	networks := &hostcheck.Networks{
 		Entries: a.backend.ledger.Select, Pods: a.facts.Pods, Pools: a.spaces.ListAllPools, FindIndex: hostlink.FindIndex, ReadState: hostlink.ReadState,
+		ListSubnets: hostlink.ListSubnets, CountPorts: hostlink.CountPorts,
 	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,

@@ -10,10 +10,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/annotation"
@@ -84,8 +81,6 @@ func listNetworks(pod *corev1.Pod) []selection.Network {
 	return append(first, selection.Parse(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
 }
 
-var definitionResource = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", Version: "v1", Resource: "network-attachment-definitions"}
-
 func (f Facts) hasSignsOfMultus() bool {
 	for _, report := range f.reports.value {
 		if nodecheck.IsBeside(report) || report.Status.CNI.Multus == nodecheck.MultusCalled {
@@ -96,21 +91,9 @@ func (f Facts) hasSignsOfMultus() bool {
 		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return len(p.networks) > 0 })
 }
 
-// readDefinitions lists the NetworkAttachmentDefinitions. A cluster without their CRD has none.
 func (f *Facts) readDefinitions(ctx context.Context, cfg *rest.Config) {
-	if !f.hasSignsOfMultus() {
-		return
-	}
-	f.definitions.value = map[string]podnetwork.Network{}
-	api, err := apiclient.Dynamic(cfg)
-	if err == nil {
-		err = forEach(ctx, api.Resource(definitionResource).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
-			config, _, _ := unstructured.NestedString(o.Object, "spec", "config")
-			f.definitions.value[o.GetNamespace()+"/"+o.GetName()] = podnetwork.ParseDefinition(config, o.GetName())
-		})
-	}
-	if !apierrors.IsNotFound(err) {
-		f.definitions.err = err
+	if f.hasSignsOfMultus() {
+		f.definitions = sourceOf(podnetwork.ListDefinitions(ctx, cfg))
 	}
 }
 

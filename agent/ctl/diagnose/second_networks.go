@@ -36,6 +36,7 @@ func (f Facts) addSecondNetworks(p *Part, earlier causes) (summary string) {
 		p.add(unread)
 	}
 	summary = f.addLinks(p)
+	f.addLinkMisfits(p)
 	names := f.listOwnDefinitions()
 	for _, name := range names {
 		f.addDefinition(p, earlier, name)
@@ -113,7 +114,7 @@ func namespacedCommand(verb, object string) advice.Command {
 }
 
 func editDefinitionCommand(name string) advice.Command {
-	return namespacedCommand("edit "+definitionResource.GroupResource().String(), name)
+	return namespacedCommand("edit "+podnetwork.DefinitionResource.GroupResource().String(), name)
 }
 
 func (f Facts) describeInvalid(definition string) string {

@@ -19,6 +19,8 @@ var machineChecks = []MachineCheck{
 	{"LinksWork", "", Cause{LinksBroken, SecondNetwork, Failed, 0, "A NodeReport's reason for LinkDown, LinkMissing and LinkRecreated.", ""}},
 }
 
+const exemptAllod = "Exempt Allod's objects, also in the settings from which the webhook is installed (docs/security.md):"
+
 // causes are the other rows. The codes of "check", of tunnels and of Services have their own tables.
 var causes = []Cause{
 	// The installation
@@ -36,6 +38,7 @@ var causes = []Cause{
 	{"NoLeader", All, Note, 0, "The collectors are choosing a leader.", "To wait for it:"},
 	{"RolloutUnfinished", All, Warning, 0, "Only some agents are replaced.", "See whether the rollout goes on:"},
 	{"VersionSkew", All, Warning, 0, "The agents have different versions.", "See whether the rollout goes on:"},
+	{"WebhookCanDeadlock", All, Warning, 0, "An admission webhook needs Allod for its pods, and Allod's writes need the webhook.", exemptAllod},
 
 	// Nodes and agents
 	{"NoNodes", All, Unknown, 0, "The cluster has no Linux node.", "Join a node, then look for it:"},
@@ -140,6 +143,15 @@ var causes = []Cause{
 		"PluginNotSearched", SecondNetwork, Warning, 0, "Allod's plugin is not in the container runtime's directory.",
 		"Unless Multus searches Allod's directory, set the chart values agent.cniBinDir and agent.cniConfDir. To find them:",
 	},
+	{"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port but its pods.", "If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge."},
+	{
+		"PoolHasNodeIP", SecondNetwork, Warning, 0, "A pod can get the IP that a node has on the network.",
+		"List only the free IPs of that network in the pool's ranges, and set rangesOnly.",
+	},
+	{
+		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway is only a part of its link's subnet.",
+		"If they must, widen the pool's cidr to that subnet, list its present addresses in ranges, and restart its pods.",
+	},
 	{"NetworkInvalid", SecondNetwork, Warning, 0, "The configuration of a network is invalid.", "Correct it:"},
 	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", "Create or change the pool, or correct the pools that the network names."},
 	{
@@ -178,6 +190,7 @@ var causes = []Cause{
 		"Run one replica, or use a StatefulSet with the annotation ipam.allod.io/replicaIPs. Then delete the waiting pod.",
 	},
 	{"RolloutBlocked", All, Failed, 0, "A rolling update waits for the IP of the old pod.", "Give the Deployment the strategy Recreate, which stops the old pod first:"},
+	{"WebhookDown", All, Failed, 0, "An admission webhook that intercepts Allod's writes does not answer.", exemptAllod},
 	{"OwnerEnding", All, Note, 0, "The previous pod with the IP is ending.", "The pod starts by itself when the previous one has stopped."},
 	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the IP is on a silent node.", "Repair that node, or take it out of service if its machine is off. For its state and the command:"},
 	{

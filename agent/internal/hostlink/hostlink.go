@@ -6,8 +6,13 @@ package hostlink
 import (
 	"errors"
 	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
 
 	"github.com/vishvananda/netlink"
+	"go4.org/netipx"
+	"golang.org/x/sys/unix"
 )
 
 // State says whether a link carries packets.
@@ -45,4 +50,22 @@ func ReadState(index int) State {
 		return Down
 	}
 	return Up
+}
+
+// ListSubnets returns the host's own addresses on a link, each with the length of its subnet. It leaves out the single
+// addresses that announcers add, and those that come and go.
+func ListSubnets(index int) (subnets []netip.Prefix) {
+	addrs, _ := netlink.AddrList(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: index}}, unix.AF_UNSPEC) // without them nothing is claimed
+	for _, a := range addrs {
+		if p, ok := netipx.FromStdIPNet(a.IPNet); ok && p.Addr().IsGlobalUnicast() && !p.IsSingleIP() && a.Flags&unix.IFA_F_TEMPORARY == 0 {
+			subnets = append(subnets, p)
+		}
+	}
+	return subnets
+}
+
+// CountPorts returns the number of ports of a bridge, or 0 if that is unknown. It reads no list of all links.
+func CountPorts(bridge string) int {
+	ports, _ := os.ReadDir(filepath.Join("/sys/class/net", bridge, "brif"))
+	return len(ports)
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -46,6 +47,8 @@ type Network struct {
 	// the configuration.
 	Request agentapi.AddRequest
 	Refusal error
+	// Paths has the programs, sockets and files that it names.
+	Paths []hostpaths.Section
 }
 
 // IsServed reports whether the pods ask Allod for addresses, with a valid configuration.
@@ -114,7 +117,7 @@ func (list pluginList) describe() Network {
 	conf["name"], _ = json.Marshal(list.Name)
 	conf["cniVersion"], _ = json.Marshal(list.CNIVersion)
 	stdin, _ := json.Marshal(conf)
-	n.IPAM = Allod
+	n.IPAM, n.Paths = Allod, hostpaths.ParseSections(stdin)
 	n.Request, n.Refusal = plugin.PreviewAdd(stdin)
 	return n
 }

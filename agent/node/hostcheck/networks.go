@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/internal/catalog"
@@ -21,15 +22,17 @@ import (
 )
 
 // The limits of a NodeReport.
-const maxNetworks, maxCutOff, maxName = 64, 256, 253
+const maxNetworks, maxCutOff, maxSubnets, maxName = 64, 256, 8, 253
 
 // Networks describes the node's second networks, and checks their links. It is not safe for concurrent use.
 type Networks struct {
-	Entries   func(matches func(ledger.Entry) bool) []ledger.Entry
-	Pods      func() []kube.PodState
-	Pools     func(context.Context) ([]pool.Pool, error) // of all address spaces, from memory
-	FindIndex func(name string) int
-	ReadState func(index int) hostlink.State
+	Entries     func(matches func(ledger.Entry) bool) []ledger.Entry
+	Pods        func() []kube.PodState
+	Pools       func(context.Context) ([]pool.Pool, error) // of all address spaces, from memory
+	FindIndex   func(name string) int
+	ReadState   func(index int) hostlink.State
+	ListSubnets func(index int) []netip.Prefix
+	CountPorts  func(bridge string) int
 
 	last []v1alpha1.NetworkReport
 }
@@ -79,6 +82,13 @@ func (c *Networks) describe(entries []ledger.Entry, pools []pool.Pool) (all []v1
 		}
 		if n.LinkState != "" && n.LinkState != nodecheck.LinkUp {
 			n.CutOff = listPods(group)
+		}
+		if n.LinkState == nodecheck.LinkUp {
+			subnets := c.ListSubnets(k.LinkIndex)
+			for _, subnet := range subnets[:min(len(subnets), maxSubnets)] {
+				n.LinkAddresses = append(n.LinkAddresses, subnet.String())
+			}
+			n.Isolated = len(subnets) == 0 && k.Plugin == "bridge" && c.CountPorts(k.Link) == len(group)
 		}
 		all = append(all, n)
 	}

@@ -44,11 +44,20 @@ func TestLinksOfSecondNetworks(t *testing.T) {
 				return []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}}, {Name: "blue", Spec: pool.Spec{CIDR: cidr, AddressSpace: "blue"}}}, nil
 			},
 			FindIndex: func(string) int { return tt.index }, ReadState: func(int) hostlink.State { return tt.state },
+			ListSubnets: func(int) []netip.Prefix { return nil }, CountPorts: func(string) int { return 2 },
 		}
 		err := c.Check(t.Context())
 		report := v1alpha1.NetworkReport{Name: "on-net1", Plugin: "bridge", Link: "br0", LinkState: want, CutOff: tt.cutOff, Pools: []string{"lan"}}
 		if diff := cmp.Diff([]v1alpha1.NetworkReport{report}, c.List()); diff != "" || (err == nil) != (tt.cutOff == nil) {
 			t.Errorf("%q: %v\n%s", want, err, diff)
+		}
+		c.CountPorts = func(string) int { return 1 }
+		if _ = c.Check(t.Context()); c.List()[0].Isolated != (tt.state == hostlink.Up) {
+			t.Errorf("%q, without an uplink: %+v", want, c.List())
+		}
+		c.ListSubnets = func(int) []netip.Prefix { return []netip.Prefix{cidr} }
+		if _ = c.Check(t.Context()); c.List()[0].Isolated || (len(c.List()[0].LinkAddresses) == 1) != (tt.state == hostlink.Up) {
+			t.Errorf("%q, with an address: %+v", want, c.List())
 		}
 	}
 }
