@@ -9,8 +9,14 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+
+	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/ipam/wake"
 )
 
@@ -24,6 +30,9 @@ const (
 	// afterConflict is the time that requests get after a conflict. The server works, and they only wait for their turn
 	// among other nodes.
 	afterConflict = 8 * time.Second
+	// While a write waits, the server has healthTimeout to say that it is healthy, and that holds for healthLasts.
+	healthTimeout = time.Second
+	healthLasts   = 4 * time.Second
 	// longestRequest limits a request however slow the API server is. The plugin waits for 90 s.
 	longestRequest = 80 * time.Second
 )
@@ -33,8 +42,14 @@ const (
 // A request needs up to twenty calls, one after the other. A fixed time limit is either too short for
 // a server that takes seconds for each call, so that no attempt ever succeeds, or too long for a server
 // that is down. So Pace measures the calls of a process, and extends its time limits while slow answers
-// or conflicts keep coming. The methods are safe for concurrent use.
+// or conflicts keep coming. It also does so while a healthy server keeps a write waiting, as it does for an admission
+// webhook that is down. The methods are safe for concurrent use.
 type Pace struct {
+	// CheckHealth, unless nil, is [CheckHealth]. Set it before the first call.
+	CheckHealth func(context.Context) error
+
+	writes  atomic.Int32 // that wait for their answers
+	checks  singleflight.Group
 	expired wake.Signal // pending after a time limit has expired
 
 	mu       sync.Mutex
@@ -59,6 +74,7 @@ func (p *Pace) WithTimeout(ctx context.Context, limit time.Duration) (context.Co
 			case <-ctx.Done():
 				return
 			}
+			p.extendForWrites(ctx)
 			_, left = p.currentLimits() // a slow answer may have extended the limit meanwhile
 		}
 		expire(context.DeadlineExceeded)
@@ -67,6 +83,32 @@ func (p *Pace) WithTimeout(ctx context.Context, limit time.Duration) (context.Co
 	return expiringContext{ctx}, func() {
 		stop()
 		timing.Wait()
+	}
+}
+
+// extendForWrites extends the limits if they are about to end a write, and the server is healthy.
+func (p *Pace) extendForWrites(ctx context.Context) {
+	if _, left := p.currentLimits(); left > 0 || p.writes.Load() == 0 || p.CheckHealth == nil {
+		return
+	}
+	_, err, _ := p.checks.Do("", func() (any, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healthTimeout)
+		defer cancel()
+		return nil, p.CheckHealth(ctx)
+	})
+	if err == nil {
+		p.extendBy(healthLasts)
+	}
+}
+
+// CheckHealth returns a function that asks the API server whether it and its etcd work. No webhook sees that call.
+func CheckHealth(cfg *rest.Config) func(context.Context) error {
+	return func(ctx context.Context) error {
+		api, err := apiclient.CoreREST(cfg, runtime.ContentTypeJSON)
+		if err != nil {
+			return err
+		}
+		return api.Get().AbsPath("/livez").Do(ctx).Error()
 	}
 }
 
@@ -137,6 +179,10 @@ type pacedCalls struct {
 // RoundTrip implements http.RoundTripper.
 func (t pacedCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 	began := time.Now()
+	if r.Method != http.MethodGet {
+		t.pace.writes.Add(1)
+		defer t.pace.writes.Add(-1)
+	}
 	// The first call of a process waits for two answers: that of the handshake, and its own.
 	ctx := httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 		if err == nil {

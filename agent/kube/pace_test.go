@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptest"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -96,4 +97,31 @@ func TestPaceLearnsFromItsProbe(t *testing.T) {
 			<-time.After(time.Minute)
 		}
 	})
+}
+
+// A dead webhook that fails open delays each write, and no read.
+func TestPaceWaitsForAWriteWhileTheServerIsHealthy(t *testing.T) {
+	for _, tt := range []struct {
+		method     string
+		health     delayed
+		isAnswered bool
+	}{
+		{http.MethodPut, delayed{http.StatusOK, time.Millisecond}, true},
+		{http.MethodPut, delayed{http.StatusOK, time.Hour}, false},
+		{http.MethodGet, delayed{http.StatusOK, time.Millisecond}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := NewPace()
+			p.CheckHealth = func(ctx context.Context) error { return callThrough(ctx, p, tt.health) }
+			ctx, cancel := p.WithTimeout(t.Context(), 6*time.Second)
+			defer cancel()
+			resp, err := p.Watch(delayed{http.StatusOK, 30 * time.Second}).RoundTrip(httptest.NewRequestWithContext(ctx, tt.method, "/", nil))
+			if err == nil {
+				err = resp.Body.Close()
+			}
+			if (err == nil) != tt.isAnswered {
+				t.Errorf("%+v: %v", tt, err)
+			}
+		})
+	}
 }

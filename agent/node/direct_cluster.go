@@ -45,6 +45,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	}
 	pace := kube.NewPace()
 	cfg.Wrap(pace.Watch)
+	pace.CheckHealth = kube.CheckHealth(cfg)
 	if m.CallLog != "" {
 		if err := kube.LogCalls(cfg, m.CallLog); err != nil {
 			log.Warn("calls are not logged", "err", err) // the request is served without the log

@@ -35,6 +35,9 @@ func findCause(r Informed, err error) refusal.Cause {
 	if known, ok := refusal.Find(err); ok {
 		return known
 	}
+	if name := findFailedWebhook(err); name != "" {
+		return refusal.Cause{Code: refusal.WebhookDown, Subjects: []string{name}}
+	}
 	var addrs, pools []string
 	for _, addr := range r.Addrs {
 		addrs = append(addrs, addr.String())
@@ -53,6 +56,13 @@ func findCause(r Informed, err error) refusal.Cause {
 		return refusal.Cause{Code: refusal.AddressNotAllowed, Subjects: addrs}
 	}
 	return refusal.Cause{Code: refusal.Other, Subjects: addrs}
+}
+
+// findFailedWebhook returns the admission webhook that the API server could not call, or "". Only its words say that.
+func findFailedWebhook(err error) string {
+	_, rest, _ := strings.Cut(err.Error(), `failed calling webhook "`)
+	name, _, _ := strings.Cut(rest, `"`)
+	return name
 }
 
 // clusterError words an error of the library for the Event of a pod.
@@ -74,9 +84,12 @@ func (e clusterError) Error() string {
 
 func (e clusterError) Unwrap() error { return e.cause }
 
-// describeOutage returns the beginning of a message if err shows that the API server did not answer, else "".
+// describeOutage returns the beginning of a message if err shows that the API server or a webhook did not answer, else "".
 // The error of an HTTP client has that fact at its very end, behind a long URL.
 func describeOutage(err error) string {
+	if name := findFailedWebhook(err); name != "" {
+		return "the admission webhook " + name + ` is down, and blocks Allod's writes; "kubectl allod status" prints the command that exempts them: `
+	}
 	call, ok := errors.AsType[*url.Error](err)
 	if !ok {
 		return ""

@@ -27,6 +27,7 @@ const (
 	RolloutBlocked    Code = "RolloutBlocked"    // the Deployment
 	OwnerEnding       Code = "OwnerEnding"       // the owner's node
 	OwnerUnreachable  Code = "OwnerUnreachable"  // the owner's node
+	WebhookDown       Code = "WebhookDown"       // the webhook
 )
 
 // Cause is a code with the objects that it is about.

@@ -37,6 +37,9 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]                                       # to find a pool with addresses of Services
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
+  verbs: [list]                                       # status: can one keep pods from their IPs?
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list]                                       # status: does any exist?

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/internal/webhooks"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -79,7 +80,8 @@ type Facts struct {
 	kubeProxy     source[proxySettings]
 	proxyPods     map[string]agents.Agent // by node
 	enforcerSince map[string]time.Time    // when the enforcer's pod of each node was created
-	hasPolicies   source[bool]            // a NetworkPolicy exists
+	webhooks      source[[]webhooks.Webhook]
+	hasPolicies   source[bool] // a NetworkPolicy exists
 
 	// These are read only while something is amiss. They add evidence, and are empty if they cannot be read.
 	agentStops   map[string]time.Time // by the UID of the agent's pod
@@ -169,7 +171,9 @@ func judgeParts(f Facts) []Part {
 	}
 	// The rules run from causes to effects, and each sees the findings of those before it.
 	network, proxy := Part{Name: Network, State: Unused}, Part{Name: KubeProxy, State: Unused}
-	earlier := causes{&network, &proxy}
+	hooks := Part{Name: Webhooks, Summary: "see below"}
+	f.addWebhooks(&hooks)
+	earlier := causes{&hooks, &network, &proxy}
 	f.addMachineChecks(&network, nil)
 	f.addStoppedProxies(&proxy)
 	f.addMachineChecks(&proxy, earlier)
@@ -181,5 +185,9 @@ func judgeParts(f Facts) []Part {
 	podPart := judgePods(f, earlier)
 	f.completeKubeProxy(&proxy)
 	servicePart, recordPart := judgeServices(f, earlier), judgeRecords(f, earlier)
-	return append([]Part{agentPart, collectorPart, poolPart, network, podPart, servicePart, recordPart, proxy}, judgePolicies(f)...)
+	parts := append([]Part{agentPart, collectorPart, poolPart, network, podPart, servicePart, recordPart, proxy}, judgePolicies(f)...)
+	if len(hooks.findings) > 0 {
+		return append(parts, hooks)
+	}
+	return parts
 }

@@ -11,11 +11,15 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -83,6 +87,8 @@ func (f Facts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
 	}
 	definition := f.findDefinition(pod, e)
 	switch refusal.Code(f.explainFailure(pod).Reason) {
+	case refusal.WebhookDown:
+		return earlier.find(func(c *Finding) bool { return e.IsAbout(c.webhook) })
 	case refusal.OwnerUnreachable, refusal.OwnerEnding:
 		return earlier.ofNode(cmp.Or(e.Refusal.Subjects...), NewPods)
 	case "", refusal.NoEligiblePool, "NetworkInvalid", "PluginNotFound":
@@ -170,6 +176,15 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 			return found // The Event is old or forged.
 		}
 		found.Command = advice.Own("release %s", subject)
+		if slices.ContainsFunc(f.snapshot.value.FindInAllSpaces(addr), func(at snapshot.Place) bool { return f.mayBeWantedByOthers(at, pod.namespace) }) {
+			found.Next, found.Command = "Choose another IP, or ask its owner whether it may be released. To see the owner:", advice.Own("who-has %s", subject)
+		}
+	case refusal.WebhookDown:
+		i := slices.IndexFunc(f.webhooks.value, func(w webhooks.Webhook) bool { return w.Name == subject })
+		if i < 0 {
+			return found
+		}
+		found.Command = f.webhooks.value[i].Exempt()
 	case refusal.RolloutBlocked:
 		found.Command = advice.Kubectl(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
 	case refusal.OwnerUnreachable:
@@ -186,4 +201,12 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 		found.State = Failed
 	}
 	return found
+}
+
+// mayBeWantedByOthers keeps a pod's author from having the release of another namespace's address advised, unless it has leaked.
+func (f Facts) mayBeWantedByOthers(at snapshot.Place, namespace string) bool {
+	hasLeaked := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool {
+		return p.Code == audit.LeakedAddress && p.AddressSpace == at.AddressSpace && p.Allocation != nil && p.Allocation.Address == at.Addr.String()
+	})
+	return at.Slot.State == block.Allocated && at.Slot.Active.Namespace != namespace && !hasLeaked
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/internal/webhooks"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -109,6 +110,7 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	f.readEvidence(ctx, core)
 	f.readDefinitions(ctx, c.Config)
 	f.readStatefulSets(ctx, c.Config)
+	f.webhooks = sourceOf(webhooks.List(ctx, core))
 	isMigrating := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool { return p.Code == audit.MoveUnderWay })
 	f.isMigrating = sourceOf(isMigrating, f.audit.err)
 }

@@ -27,7 +27,7 @@ const (
 // PartName names a part of the report.
 type PartName string
 
-// The parts. A cluster has those from Agents to Policies. One host has Pools, Records and those from Store on.
+// The parts. A cluster has those from Agents to Webhooks. One host has Pools, Records and those from Store on.
 const (
 	Agents       PartName = "Agents"
 	Collector    PartName = "Collector"
@@ -38,6 +38,7 @@ const (
 	Records      PartName = "Records"
 	KubeProxy    PartName = "kube-proxy"
 	Policies     PartName = "Policies"     // only if the cluster has NetworkPolicies or Allod's enforcer
+	Webhooks     PartName = "Webhooks"     // only with a finding
 	Installation PartName = "Installation" // the only part if Allod is not installed
 	APIServer    PartName = "API server"   // the only part if the API server is unreachable
 	Store        PartName = "Store"
@@ -121,6 +122,7 @@ type Finding struct {
 	// with the state OK is reported only if a pod waits because of it.
 	effects                              Effect
 	definition                           string            // the network on which the cause fails every ADD
+	webhook                              string            // the admission webhook that is the cause
 	stopped                              map[string]Effect // by node; it also has the effects of consequences
 	affectsAllNodes, isUnread, isOfAudit bool
 }

@@ -28,7 +28,7 @@ func (f Facts) HasSecondNetworks() bool {
 // CheckBeside is Check for an installation that serves only second networks and Services.
 func CheckBeside(f Facts) Report {
 	d := f.detectDistribution()
-	r := newReport(f, d, f.checkMultus(), f.checkCilium(), f.checkNodeVersions())
+	r := newReport(f, d, f.checkMultus(), f.checkCilium(), f.checkNodeVersions(), f.checkWebhooks(false))
 	r.PodCIDRs, r.PoolsExist, r.Values[PodNetworkValue] = []netip.Prefix{}, len(f.Pools) > 0, "false"
 	return r
 }

@@ -18,6 +18,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/webhooks"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -34,6 +36,8 @@ type Facts struct {
 	Pools      []pool.Pool        // of an earlier or a running installation
 	Occupied   []pool.Occupied    // the addresses of nodes and the ServiceCIDRs
 	APIServer  string             // "host:port" of an endpoint of the Service "kubernetes"; "" if it has none
+	Webhooks   []webhooks.Webhook
+	Networks   map[string]podnetwork.Network // the NetworkAttachmentDefinitions, by NAMESPACE/NAME
 
 	// The fields below describe Namespace.
 	NamespaceLabels map[string]string
@@ -85,6 +89,12 @@ func Read(ctx context.Context, cfg *rest.Config, store datastore.Store) (Facts, 
 	f := Facts{
 		Version: server.GitVersion, Nodes: nodes.Items, DaemonSets: daemonSets.Items, APIServer: apiServer,
 		NamespaceLabels: namespace.Labels, Pods: pods.Items, ConfigMaps: map[string]map[string]string{},
+	}
+	if f.Webhooks, err = webhooks.List(ctx, core); err != nil {
+		return Facts{}, kubewatch.Advised(err, "the verb list on webhook configurations, services and pods")
+	}
+	if f.Networks, err = podnetwork.ListDefinitions(ctx, cfg); err != nil {
+		return Facts{}, kubewatch.Advised(err, "the verb list on network-attachment-definitions")
 	}
 	for _, m := range configMaps.Items {
 		f.ConfigMaps[m.Name] = m.Data

@@ -71,7 +71,7 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 	others := f.checkOtherPlugins(d)
 	isBesideOther := slices.ContainsFunc(others, func(o Finding) bool { return o.Severity == Problem })
 
-	r := newReport(f, d, others, f.checkNodes(), f.checkPodRanges(pods, occupied), proxy.check(pods.cidrs), f.checkTalos(pods, !isBesideOther))
+	r := newReport(f, d, others, f.checkNodes(), f.checkPodRanges(pods, occupied), proxy.check(pods.cidrs), f.checkTalos(pods, !isBesideOther), f.checkWebhooks(true))
 	r.PodCIDRs, r.PodCIDRsFrom, r.PoolsExist = pods.cidrs, pods.source, pods.areStored
 	if proxy == nil {
 		f.addAPIServerValues(d, r.Values)
@@ -91,7 +91,7 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 func newReport(f Facts, d distribution, further ...[]Finding) Report {
 	r := Report{Kubernetes: f.Version, Distribution: d.name, CNIBinDir: d.binDir, CNIConfDir: d.confDir, Values: map[string]string{}}
 	// Findings is never nil, so that JSON shows an empty list.
-	r.Findings = append([]Finding{}, slices.Concat(f.checkKubernetesVersion(), f.checkPodSecurity(), slices.Concat(further...), f.checkCollectorTaints())...)
+	r.Findings = append([]Finding{}, slices.Concat(f.checkKubernetesVersion(), f.checkPodSecurity(), slices.Concat(further...), f.checkCollectorTaints(), f.checkNetworkPaths(d))...)
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(a.Severity, b.Severity) })
 	d.addValues(r.Values)
 	return r
