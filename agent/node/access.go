@@ -38,6 +38,8 @@ var agentAccess = []kube.Access{
 	{Group: kubefacts.ClaimResource.Group, Resource: kubefacts.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},
 	// Only the devices of DRANET need the next one.
 	{Group: dra.ClaimResource.Group, Resource: dra.ClaimResource.Resource, Verbs: []string{"get", "list"}, Optional: true},
+	// Only the error about a pool that Services fill needs the next one.
+	{Resource: "services", Verbs: []string{"list"}, Optional: true},
 	// Only "status" and "explain" need the report.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindNodeReport).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only the network between nodes needs the rest.

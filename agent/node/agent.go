@@ -239,6 +239,7 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 	a.cfg.Wrap(a.connections.Watch)
 	a.cfg.Wrap(a.metrics.CountCalls)
 	a.cfg.Wrap(a.pace.Watch)
+	a.pace.CheckHealth = kube.CheckHealth(a.cfg)
 	if callLog != "" {
 		if err := kube.LogCalls(a.cfg, callLog); err != nil {
 			return err
@@ -282,6 +283,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	around := podrequest.Surroundings{
 		Facts: a.cluster, IPAM: s.recovery.IPAM, AllSpaces: a.spaces.router, Pools: store.Spaces.Pools, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
 		Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
+		FindServices: (&kube.ExternalIPs{API: a.cfg}).Find,
 	}
 	s.Service = &direct.Service{
 		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,

@@ -54,6 +54,9 @@ rules:
 - apiGroups: [resource.k8s.io]
   resources: [resourceclaims]
   verbs: [get, list]                                  # used only with dranet-socket, to restore lost records
+- apiGroups: [""]
+  resources: [services]
+  verbs: [list]                                       # to name the Services whose external IPs fill a pool
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -81,6 +82,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 	r := &rehearsal{s: s, client: lib, Cluster: podrequest.Surroundings{
 		Facts: facts, IPAM: lib, Pools: copied.Pools, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
 		Claims: facts.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
+		FindServices: (&kube.ExternalIPs{API: c.Config}).Find,
 	}}
 	agent := direct.Service{IPAM: lib, AddressSpace: n.request.AddressSpace, Node: pool.Node{Name: pod.Node}, Cluster: r}
 	_, err = agent.Add(ctx, requestOfPod(n, pod))

@@ -23,6 +23,9 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/reserve"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
@@ -203,6 +206,16 @@ func addClusterIP(ctx context.Context, c *store.Cluster, row *view.HolderRow, ad
 	return err
 }
 
+// addExternalIP names the Services that keep an address from others without a record.
+func addExternalIP(ctx context.Context, external *kube.ExternalIPs, row *view.HolderRow, addr netip.Addr) {
+	switch names, err := external.Find(ctx, addr); {
+	case err != nil:
+		row.AddReason("It may be an external IP, but the Services cannot be listed: " + output.OneLine(err))
+	case len(names) > 0:
+		row.AddReason("It is an external IP of Service " + listing.FirstFew(names) + ", so Allod does not assign it automatically")
+	}
+}
+
 // keepUsersOfSpace removes the pods that have the address of at from another address space.
 func keepUsersOfSpace(s snapshot.Snapshot, at snapshot.Place, users []kubefacts.Pod) []kubefacts.Pod {
 	finder := snapshot.NewFinder(s.In(at.AddressSpace))
@@ -239,6 +252,10 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 	j := owners.Judge(s, o).WithCollector(ctx, st, places)
 	list := view.HolderList{Unknown: o.Unknown, Collector: j.Collector.Note}
 	c, isCluster := st.Cluster()
+	var external kube.ExternalIPs
+	if isCluster {
+		external.API = c.Config
+	}
 	for _, at := range places {
 		row := view.NewHolderRow(s, at, j)
 		if isWithheld(at) {
@@ -257,6 +274,10 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 				users = slices.DeleteFunc(users, func(p kubefacts.Pod) bool { return audit.MayReport(o, p, at.Slot) })
 			}
 			row.AddUsers(keepUsersOfSpace(s, at, users))
+		}
+		isKeptFromPods := slices.Contains(reserve.OfServices(s.Reservations), at.Addr)
+		if isCluster && at.AddressSpace == "" && (isKeptFromPods || (isForServices(at) && at.Slot.State != block.Allocated && len(row.ShownBy) == 0)) {
+			addExternalIP(ctx, &external, &row, at.Addr)
 		}
 		mayBeClusterIP := row.State == snapshot.StateUnmanaged || row.State == snapshot.StateReserved
 		if isCluster && mayBeClusterIP && at.AddressSpace == "" {

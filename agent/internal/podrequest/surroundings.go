@@ -64,6 +64,8 @@ type Surroundings struct {
 	AllSpaces *direct.Router
 	// Pools has those of all address spaces. Only a pod with several networks needs it.
 	Pools datastore.Table[string, pool.Pool]
+	// FindServices, unless nil, is kube.ExternalIPs.Find.
+	FindServices func(context.Context, netip.Addr) ([]string, error)
 	// VMs serves the pods of VMs, and reads KubeVirt's objects from Live. If VMs is nil, they are
 	// ordinary pods.
 	VMs  *vmipam.Client
@@ -142,6 +144,9 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 	}
 	if s.Supervise != nil {
 		informed.Attach = s.Supervise(pod, keeping.Keeper, informed.Attach)
+	}
+	if s.FindServices != nil {
+		informed.Attach = s.explainReserved(informed.Attach)
 	}
 	if len(request.Addrs) > 0 {
 		informed.Attach = s.explainInUse(pod, informed.Attach)

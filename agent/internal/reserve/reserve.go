@@ -29,9 +29,14 @@ const (
 // maxCIDRs is the limit of the CRD.
 const maxCIDRs = 4096
 
+// OfServices returns the addresses that are reserved for single Services.
+func OfServices(stored []pool.Reservation) []netip.Addr { return listAddrs(servicesName, stored) }
+
 // Underlays returns the addresses for [tunnel.Cluster.Underlays].
-func Underlays(stored []pool.Reservation) (addrs []netip.Addr) {
-	for _, r := range partsOf(underlayName, stored) {
+func Underlays(stored []pool.Reservation) []netip.Addr { return listAddrs(underlayName, stored) }
+
+func listAddrs(name string, stored []pool.Reservation) (addrs []netip.Addr) {
+	for _, r := range partsOf(name, stored) {
 		for _, cidr := range r.CIDRs {
 			addrs = append(addrs, cidr.Addr())
 		}

@@ -4,6 +4,7 @@ package search
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math/big"
 	"net/netip"
@@ -99,6 +100,9 @@ func (e *ExhaustedError) Error() string {
 	parts = append(parts, fmt.Sprintf("%v for %s", failure.ErrExhausted, e.describeHome()))
 	if !e.NextFree.IsZero() {
 		parts = append(parts, fmt.Sprintf("the first cooling address is free at %s (ipCooldownSeconds)", e.NextFree.UTC().Format(time.RFC3339)))
+	}
+	if reserved, ok := errors.AsType[*fullness.ReservedError](e); ok {
+		parts = append(parts, reserved.Error())
 	}
 	parts = append(parts, failure.DescribeSkipped(e.Skipped)...)
 	return strings.Join(append(parts, e.hint()), "; ")
@@ -229,6 +233,9 @@ func (s *survey) exhaustedError() *ExhaustedError {
 		Skipped: s.sel.Skipped, Limit: s.reachedLimit, Strict: s.home.View.Config.StrictAffinity,
 		NoClaims: !s.home.View.Config.AutoAllocateBlocks, causes: []error{failure.ErrExhausted}, soleHost: s.home.Store.IsSoleHost,
 		usable: map[string]*big.Int{}, hasUnusable: s.lostBlock != "", lostBlock: s.lostBlock,
+	}
+	if reserved := fullness.FindReserved(s.sel.Pools, s.home.View.Reservations); reserved != nil {
+		e.causes = append(e.causes, reserved)
 	}
 	e.Used = s.home.CountBlocks(s.sel.Pools, netip.Prefix{})
 	for _, p := range s.sel.Pools {

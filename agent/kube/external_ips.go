@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kube
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/pager"
+
+	"github.com/allod/allod/agent/internal/apiclient"
+)
+
+// ExternalIPs finds the Services that have an address in spec.externalIPs or from a load balancer. No selector finds them,
+// so it lists all Services, at most once a minute. It is safe for concurrent use.
+type ExternalIPs struct {
+	API *rest.Config
+
+	mu     sync.Mutex
+	readAt time.Time
+	users  map[netip.Addr][]string
+	err    error
+}
+
+// Find returns the Services with addr, as NAMESPACE/NAME.
+func (e *ExternalIPs) Find(ctx context.Context, addr netip.Addr) ([]string, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if time.Since(e.readAt) > time.Minute {
+		e.users, e.err = listExternalIPs(ctx, e.API)
+		e.readAt = time.Now()
+	}
+	return e.users[addr], e.err
+}
+
+func listExternalIPs(ctx context.Context, cfg *rest.Config) (map[netip.Addr][]string, error) {
+	core, err := apiclient.Core(cfg)
+	if err != nil {
+		return nil, err
+	}
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+		return core.Services("").List(ctx, o)
+	})
+	pages.PageBufferSize = 0
+	users := map[netip.Addr][]string{}
+	return users, pages.EachListItem(ctx, metav1.ListOptions{}, func(o runtime.Object) error {
+		s := o.(*corev1.Service)
+		texts := s.Spec.ExternalIPs
+		for _, ingress := range s.Status.LoadBalancer.Ingress {
+			texts = append(texts, ingress.IP)
+		}
+		for _, text := range texts {
+			if addr, err := netip.ParseAddr(text); err == nil {
+				users[addr.Unmap()] = append(users[addr.Unmap()], s.Namespace+"/"+s.Name)
+			}
+		}
+		return nil
+	})
+}
