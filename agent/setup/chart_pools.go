@@ -79,6 +79,9 @@ func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Se
 		if exists {
 			old = rangeOf(&stored.Items[i])
 		}
+		if exists && isPodPool(o.Unstructured) && !p.cidr.Overlaps(old.cidr) {
+			return fmt.Errorf("pool %s cannot move from %s to %s, so set podPool or podPoolv6 to a new name too (docs/pools.md); %w", p.name, old.cidr, p.cidr, errUnusablePool)
+		}
 		if err := checkGatewayStays(old, p); err != nil {
 			return err
 		}

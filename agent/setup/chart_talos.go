@@ -34,8 +34,8 @@ func checkPodSubnets(ctx context.Context, client dynamic.Interface, stored []uns
 			after[o.GetName()] = o.Unstructured
 		}
 	}
-	isPodNetwork := after["default-v4"] != nil || after["default-v6"] != nil // the pools of podCIDR and podCIDRv6
-	wanted := listRangesOnNodes(slices.Collect(maps.Values(after)), isPodNetwork)
+	pools := slices.Collect(maps.Values(after))
+	wanted := listRangesOnNodes(pools, slices.ContainsFunc(pools, isPodPool))
 	if len(wanted) == 0 {
 		return nil
 	}
@@ -53,6 +53,11 @@ func checkPodSubnets(ctx context.Context, client dynamic.Interface, stored []uns
 		}
 	}
 	return nil
+}
+
+// isPodPool reports whether the chart has made a pool from podCIDR or podCIDRv6. It marks one with another name than the default.
+func isPodPool(p *unstructured.Unstructured) bool {
+	return p.GetName() == "default-v4" || p.GetName() == "default-v6" || p.GetAnnotations()["ipam.allod.io/pod-pool"] != ""
 }
 
 // listRangesOnNodes leaves out an invalid pool, which the API server refuses with a better message.

@@ -41,6 +41,11 @@ values.yaml IPAMConfiguration/default: {}
 values.yaml IPPool/default-v4: {cidr: 10.244.0.0/16, gateway: 10.244.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
 
+		{values: "{podCIDR: 172.28.0.0/16, podPool: new, pools: {default-v4: null, new: {cidr: 172.28.0.0/16}}}", want: `
+values.yaml IPAMConfiguration/default: {}
+values.yaml IPPool/new: {cidr: 172.28.0.0/16, gateway: 172.28.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true}
+network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
+
 		{values: "{podCIDR: 10.1.2.128/25, podCIDRv6: 'fd00::100/120', tunnelMode: IPIPCrossSubnet, encryption: Required, natExcept: [10.9.0.0/16]}", families: "IPv4,IPv6", want: `
 values.yaml IPAMConfiguration/default: {wireguard: Required, natExcept: [10.9.0.0/16]}
 values.yaml IPPool/default-v4: {cidr: 10.1.2.128/25, gateway: 10.1.2.129, vxlanMode: Never, ipipMode: CrossSubnet, natOutgoing: true}

@@ -263,6 +263,8 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"networkPolicy: {allowedSources: {'a=b': [10.8.0.0/24]}}": "a=b",
 
 		"pools: {default-v4: {cidr: 10.64.0.0/16}}":      "set podCIDR",
+		"podPool: default-v6":                            "the same pool",
+		"agent: {settings: {ALLOD_CRI_SOCKET: off}}":     "in quotes",
 		"podCIDR: 10.64.1.0/16":                          "host bits",
 		"podCIDR: 10.300.0.0/16":                         "above 255",
 		"podCIDR: 'fd00::/64'":                           "podCIDR",

@@ -70,8 +70,8 @@ must accept that.
 {{- with .Values.underlay }}{{ $data = merge $data (dict "ALLOD_UNDERLAY" (join "," .)) }}{{ end }}
 {{- if and .Values.podCIDRv6 (not (hasKey $data "ALLOD_FAMILIES")) }}
 {{- if and (not .Values.podCIDR) (.Capabilities.APIVersions.Has "ipam.allod.io/v1alpha1/IPPool") }}
-{{- if lookup "ipam.allod.io/v1alpha1" "IPPool" "" "default-v4" }}
-{{- fail "podCIDRv6 alone would give new pods no IPv4 address, but the cluster has the pool default-v4: set podCIDR too, or set agent.settings.ALLOD_FAMILIES" }}
+{{- if lookup "ipam.allod.io/v1alpha1" "IPPool" "" (.Values.podPool | default "default-v4") }}
+{{- fail "podCIDRv6 alone would give new pods no IPv4 address, but the cluster has an IPv4 pool for pods: set podCIDR too, or set agent.settings.ALLOD_FAMILIES" }}
 {{- end }}
 {{- end }}
 {{- $_ := set $data "ALLOD_FAMILIES" (empty .Values.podCIDR | ternary "IPv6" "IPv4,IPv6") }}

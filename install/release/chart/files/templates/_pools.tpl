@@ -23,14 +23,16 @@ gateway, the tunnel and NAT, unless its own values set these fields. A pool with
 */}}
 {{- define "allod.pools" }}
 {{- $values := .Values }}{{ $pools := deepCopy ($values.pools | default dict) }}{{ $tunnel := $values.tunnelMode | default "VXLAN" }}
-{{- $defaults := dict "default-v4" $values.podCIDR "default-v6" $values.podCIDRv6 }}
+{{- $defaults := dict ($values.podPool | default "default-v4") $values.podCIDR ($values.podPoolv6 | default "default-v6") $values.podCIDRv6 }}
+{{- if lt (len $defaults) 2 }}{{ fail "podPool and podPoolv6 name the same pool: give each family its own" }}{{ end }}
+{{- range $name, $spec := $pools }}{{ if kindIs "invalid" $spec }}{{ $_ := unset $pools $name }}{{ end }}{{ end }}
 {{- range $name, $cidr := $defaults }}
 {{- $own := get $pools $name | default dict }}
-{{- if $own.cidr }}{{ fail (printf "pools.%s.cidr would make a pool without the pod network: set podCIDR or podCIDRv6 instead" $name) }}{{ end }}
+{{- if and $own.cidr (ne $own.cidr $cidr) }}{{ fail (printf "pools.%s.cidr would make a pool without the pod network: set podCIDR or podCIDRv6 instead" $name) }}{{ end }}
 {{- if $cidr }}{{ $_ := set $pools $name (merge $own (dict "cidr" $cidr)) }}{{ end }}
 {{- end }}
 {{- range $name, $spec := $pools }}
-{{- if not ($spec | default dict).cidr }}{{ fail (printf "pools.%s has no cidr: set it" $name) }}{{ end }}
+{{- if not ($spec | default dict).cidr }}{{ fail (printf "pools.%s has no cidr: set it, or remove the pool from the values with --set pools.%[1]s=null" $name) }}{{ end }}
 {{- $hasAutomaticRange := false }}
 {{- range $spec.ranges | default (list dict) }}
 {{- $mode := .assignmentMode | default (empty .name | ternary "Automatic" "Manual") }}
@@ -88,7 +90,11 @@ nodeNetwork has a file of its own, because pools stay when they leave the values
 {{- $objects = append $objects (include "allod.resource" (list "IPReservation" $name $spec) | fromJson) }}
 {{- end }}
 {{- range $name, $spec := $pools }}
-{{- $objects = append $objects (include "allod.resource" (list "IPPool" $name $spec) | fromJson) }}
+{{- $pool := include "allod.resource" (list "IPPool" $name $spec) | fromJson }}
+{{- if has $name (without (list $values.podPool $values.podPoolv6) "default-v4" "default-v6") }}
+{{- $_ := set $pool.metadata "annotations" (dict "ipam.allod.io/pod-pool" "true") }}
+{{- end }}
+{{- $objects = append $objects $pool }}
 {{- $hasTunnel := without (list $spec.vxlanMode $spec.ipipMode | compact) "Never" }}
 {{- if or $hasTunnel $spec.natOutgoing }}{{ $nodeNetwork = $nodeNetwork | default "Enabled" }}{{ end }}
 {{- end }}

@@ -6,6 +6,12 @@
 {{- $object := $text | replace "<bin>" $values.cniBinDir | replace "<conf>" $values.cniConfDir | fromYaml }}
 {{- $spec := $object.spec.template.spec }}
 {{- $container := first $spec.containers }}
+{{- if eq (toString ($values.settings).ALLOD_CRI_SOCKET) "false" }}{{ fail `agent.settings.ALLOD_CRI_SOCKET is a boolean, as YAML reads a bare off: write "off" in quotes` }}{{ end }}
+{{- if eq (toString ($values.settings).ALLOD_CRI_SOCKET) "off" }}
+{{- $runtimes := list "containerd" "crio" "k3s" }}
+{{- include "allod.drop" (list $container "volumeMounts" "name" $runtimes) }}
+{{- include "allod.drop" (list $spec "volumes" "name" $runtimes) }}
+{{- end }}
 {{- if dig "dranet" "enabled" false $values }}
 {{- $dir := "/var/run/dranet" }}
 {{- $_ := set $container "env" (append $container.env (dict "name" "ALLOD_DRANET_SOCKET" "value" (print $dir "/webhook.sock"))) }}
