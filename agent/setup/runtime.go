@@ -5,7 +5,6 @@ package setup
 import (
 	"context"
 	"encoding/json"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/input"
 )
 
 // runtimeTimeout is short, because the agent starts only after the installation.
@@ -50,7 +50,7 @@ func (r *run) readNode(ctx context.Context, cfg *rest.Config) error {
 	defer cancel()
 	node, err := reader.WholeNode(ctx, r.settings.Node)
 	if err != nil {
-		installed, _ := os.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
+		installed, _ := input.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
 		r.hasOldRuntime, r.hasCRIO = !offersCNI11(installed), disablesCheck(installed)
 		r.mtuFacts.isIncomplete = true
 		return nil

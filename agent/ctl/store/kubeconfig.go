@@ -18,6 +18,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/internal/input"
 )
 
 // loadRESTConfig finds the API server as kubectl does. It takes the first of these: the kubeconfig of
@@ -31,7 +32,7 @@ func loadRESTConfig(ds config.Datastore) (cfg *rest.Config, context string, err 
 		where = "kubeconfig " + ds.Kubeconfig
 		rules.ExplicitPath = ds.Kubeconfig
 	}
-	files, err := rules.Load() // paths in a file are relative to it
+	files, err := loadKubeconfigs(rules)
 	if err != nil {
 		return nil, "", fmt.Errorf("%s cannot be read: %w", where, err)
 	}
@@ -53,6 +54,26 @@ func loadRESTConfig(ds config.Datastore) (cfg *rest.Config, context string, err 
 		return nil, "", fmt.Errorf("%s: context %s: %s", where, context, apiclient.Redact(err.Error()))
 	}
 	return cfg, context, nil
+}
+
+// loadKubeconfigs is rules.Load within the limit of an input.
+func loadKubeconfigs(rules *clientcmd.ClientConfigLoadingRules) (*api.Config, error) {
+	paths := rules.GetLoadingPrecedence()
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		isPipe := err == nil && info.Mode()&fs.ModeNamedPipe != 0
+		if err != nil || (isPipe && len(paths) > 1) { // Load reports the former, and must be the only reader of the latter
+			continue
+		}
+		text, err := input.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		if isPipe {
+			return clientcmd.Load(text)
+		}
+	}
+	return rules.Load() // paths in a file are relative to it
 }
 
 // contextNamespace returns the namespace that kubectl would use: that of the context, else that of the pod

@@ -8,7 +8,6 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/input"
 )
 
 // findNeighbours sets w.otherNetworks and w.neighbours. A cluster's node has none, because its runtime uses only one
@@ -63,9 +63,9 @@ func readOriginalConf(path string) ([]byte, error) {
 	if stem, isMoved := strings.CutSuffix(path, install.MovedSuffix); isMoved && oldFileOf(stem) != "" {
 		path = oldFileOf(stem)
 	}
-	text, err := os.ReadFile(path)
+	text, err := input.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return os.ReadFile(path + copySuffix)
+		return input.ReadFile(path + copySuffix)
 	}
 	return text, err
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/input"
 	"github.com/allod/allod/tunnel/kernel"
 )
 
@@ -46,7 +47,7 @@ func (w *taskRun) readState() (move.State, error) {
 }
 
 func (w *taskRun) readMovedConf() (conflist.List, error) {
-	text, err := os.ReadFile(w.movedPath)
+	text, err := input.ReadFile(w.movedPath)
 	if err != nil {
 		return conflist.List{}, err
 	}
@@ -101,7 +102,7 @@ func readLeases(n hostlocal.Network) (leases []hostlocal.Lease, err error) {
 			if _, isLease := hostlocal.ParseLease(e.Name(), nil); !isLease || !e.Type().IsRegular() {
 				continue
 			}
-			text, errText := os.ReadFile(filepath.Join(n.DataDir, folder.Name(), e.Name()))
+			text, errText := input.ReadFile(filepath.Join(n.DataDir, folder.Name(), e.Name()))
 			info, errInfo := e.Info()
 			if errText == nil && errInfo == nil {
 				l, _ := hostlocal.ParseLease(e.Name(), text)
