@@ -61,8 +61,7 @@ type Install struct {
 
 	DirectAccount string // see Node.DirectAccount
 
-	// AllowedPaths are for the networks of pods. AgentPaths are those of the node agent's settings.
-	AllowedPaths, AgentPaths []hostpaths.Path
+	AllowedPaths []hostpaths.Path // for the networks of pods
 
 	// For the network between nodes.
 	ReadyFile     string          // see Network.ReadyFile
@@ -188,7 +187,6 @@ func (s *Install) Load(cmd *cobra.Command) error {
 		}
 	}
 	if cmd.Flags().Lookup(flagNode) != nil { // the command is install
-		s.AgentPaths = loadAgentPaths()
 		errs = append(errs, s.detectEnvironment())
 	} else if err := s.findInstallation(cmd); err != nil {
 		errs = append(errs, fmt.Errorf("%w; or set --%s and --%s", err, flagBinDir, flagConfDir))
@@ -196,8 +194,8 @@ func (s *Install) Load(cmd *cobra.Command) error {
 	return errors.Join(append(errs, s.Validate())...)
 }
 
-// loadAgentPaths returns the paths that a node agent with this environment uses.
-func loadAgentPaths() []hostpaths.Path {
+// LoadAgentPaths returns the paths that a node agent with this environment uses.
+func LoadAgentPaths() []hostpaths.Path {
 	var n Node
 	agent := &cobra.Command{}
 	n.AddFlags(agent)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/hostpaths"
 )
@@ -17,7 +18,7 @@ func (r *run) renderHostPaths() install.Source {
 		{Key: hostpaths.Kubeconfig, Value: r.options.Path(install.Kubeconfig)},
 		{Key: hostpaths.ReadyFile, Value: r.settings.ReadyFile},
 		{Key: hostpaths.Store, Value: r.settings.Datastore},
-	}, r.settings.AgentPaths...)
+	}, config.LoadAgentPaths()...)
 	node := hostpaths.Installation{ConfDir: r.settings.ConfDir, Own: slices.DeleteFunc(own, hostpaths.Path.IsDefault), Allowed: r.settings.AllowedPaths}
 	text, _ := json.MarshalIndent(node, "", "  ") // it has only strings
 	return install.Public(append(text, '\n'))

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/internal/withheld"
@@ -252,6 +253,11 @@ func (f Facts) withUnusedIPs(found Finding, poolName string, isCounted func(neti
 	if len(retained) > 0 {
 		found.Evidence = append(found.Evidence, fmt.Sprintf("%d %s retained without a pod: %s.", len(retained), output.IsOrAre(len(retained)), listing.FirstFew(retained)))
 		found.Next = `Add addresses, or free a retained IP that is no longer needed with "allod-agent release IP". To list all:`
+	}
+	external := reserve.OfServices(f.snapshot.value.OfPool(poolName).Reservations)
+	if i := slices.IndexFunc(external, isCounted); i >= 0 {
+		found.Evidence = append(found.Evidence, "Some are external IPs of Services.")
+		found.Next, found.Command = "Add addresses, or take them out of those Services. To see the first:", advice.Own("who-has %s", external[i].String())
 	}
 	addrs := slices.DeleteFunc(withheld.List(f.snapshot.value.OfPool(poolName).Reservations), func(a netip.Addr) bool { return !isCounted(a) })
 	if len(addrs) > 0 {

@@ -198,7 +198,7 @@ func judgeQueue(f Facts) Part {
 		p.add(Finding{
 			Code:  "DELsGivenUp",
 			Cause: fmt.Sprintf("The store has refused %s for good, so IPs stay allocated.", output.Count(q.Dead, "CNI DEL")),
-			Next:  "Each file in " + q.Dir + "/dead has the error. To release the IPs of stopped containers:", Command: advice.Own("release --stopped"),
+			Next:  "Each file in " + q.Dir + `/dead has the error. Run "allod-agent release --stopped", and then delete these files.`,
 		})
 	}
 	if q.Waiting > 0 {
@@ -206,7 +206,6 @@ func judgeQueue(f Facts) Part {
 			Code:     "DELsQueued",
 			Cause:    fmt.Sprintf("The store has not accepted %s yet, so IPs stay allocated.", output.Count(q.Waiting, "CNI DEL")),
 			Evidence: []string{fmt.Sprintf("The oldest file in %s has waited for %s.", q.Dir, f.age(f.now.Add(-q.Oldest)))},
-			Command:  advice.Own("release --stopped"),
 		})
 	}
 	return p

@@ -10,15 +10,21 @@ import (
 	"testing"
 	"time"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
@@ -56,6 +62,24 @@ func (f *Facts) failOnLAN(text string) *pendingPod {
 	pod := f.addPod("web", "n1", `[shop/web/u0:lan]: error adding container to network "lan": `+text)
 	pod.networks = selection.Parse("lan", "shop")
 	return pod
+}
+
+func (f *Facts) addWebhook(annotations map[string]string) {
+	w := webhooks.Webhook{Pods: []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Annotations: annotations}}}}
+	w.Name, w.ClientConfig.Service = "hook", &admissionv1.ServiceReference{}
+	f.webhooks.value = append(f.webhooks.value, w)
+}
+
+func TestReleaseOfAnotherNamespaceIsAdvisedOnlyForALeak(t *testing.T) {
+	var f Facts
+	at := snapshot.Place{Addr: netip.MustParseAddr("10.0.0.1"), Slot: block.Slot{State: block.Allocated, Active: block.Owner{Namespace: "shop"}}}
+	if f.mayBeWantedByOthers(at, "shop") || !f.mayBeWantedByOthers(at, "lab") {
+		t.Error("the namespace does not decide")
+	}
+	f.audit.value.Problems = []view.Problem{{Code: audit.LeakedAddress, Allocation: &view.AddressRow{Address: "10.0.0.1"}}}
+	if f.mayBeWantedByOthers(at, "lab") {
+		t.Error("a leaked address is wanted")
+	}
 }
 
 func TestBesideAnotherPlugin(t *testing.T) {
@@ -97,13 +121,22 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.runPod("192.168.10.9", nil)
 			f.snapshot.value.Reservations = []pool.Reservation{{Name: "static", CIDRs: []netip.Prefix{netip.MustParsePrefix("192.168.10.9/32")}}}
 		}, ""},
-		"before Multus":      {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
-		"without Multus":     {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
-		"cni.exclusive":      {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
-		"other directory":    {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
-		"a misspelt pool":    {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
-		"a pod waits for it": {func(f *Facts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
-		"a misspelt field":   {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
+		"a node's IP": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.5/28"} }, "warning PoolHasNodeIP"},
+		"its gateway": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.1/28", "10.9.0.1/8"} }, ""},
+		"a wider LAN": {func(f *Facts) {
+			f.defaultPool().Spec.Gateway, f.report("n1").Networks[0].LinkAddresses = pool.Gateway{}, []string{"192.168.10.200/24"}
+		}, "note PoolNarrowerThanLink"},
+		"no uplink": {func(f *Facts) { f.report("n1").Networks[0].Isolated = true }, "note BridgeIsolated"},
+		"a webhook on the other plugin's network": {func(f *Facts) { f.addWebhook(nil) }, ""},
+		"a pod waits for that webhook":            {func(f *Facts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookDown [] patch"},
+		"a dead webhook on the LAN":               {func(f *Facts) { f.addWebhook(asks); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookCanDeadlock [] patch"},
+		"before Multus":                           {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
+		"without Multus":                          {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
+		"cni.exclusive":                           {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
+		"other directory":                         {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
+		"a misspelt pool":                         {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
+		"a pod waits for it":                      {func(f *Facts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
+		"a misspelt field":                        {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
 		"a trailing comma": {func(f *Facts) {
 			f.defineLAN(`"type": "allod",`)
 			f.addPod("web", "n1", "invalid character").networks = selection.Parse("lan", "shop")

@@ -18,7 +18,6 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,6 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
@@ -212,7 +212,7 @@ func addExternalIP(ctx context.Context, external *kube.ExternalIPs, row *view.Ho
 	case err != nil:
 		row.AddReason("It may be an external IP, but the Services cannot be listed: " + output.OneLine(err))
 	case len(names) > 0:
-		row.AddReason("It is an external IP of Service " + listing.FirstFew(names) + ", so Allod does not assign it automatically")
+		row.AddReason("It is an external IP of Service " + strings.Join(slices.Compact(names), ", ") + ", so Allod does not assign it automatically")
 	}
 }
 

@@ -208,7 +208,7 @@ var causes = []Cause{
 	{"RangeNeedsLabels", All, Warning, 0, "A range has selectors, which one host cannot match.", "Remove the selectors from the range:"},
 	{"ContainersUnseen", All, Unknown, 0, "The command cannot see all containers.", "Run the command as root on the host, after you have solved the other problems."},
 	{"ADDsRefused", All, Failed, 0, "The last ADD on a network was refused.", "Remove the cause, then start a container on that network. To list the pools:"},
-	{"DELsQueued", All, Warning, 0, "DELs wait for the store.", "The next container that starts or stops completes them. To release the IPs now:"},
+	{"DELsQueued", All, Warning, 0, "DELs wait for the store.", "The next container that starts or stops completes them."},
 	{"DELsGivenUp", All, Failed, 0, "The store has refused DELs for good.", "Release the IPs of stopped containers."},
 	{"JournalUnusable", All, Warning, 0, "The journal cannot be read or written.", "Run the command as root. Check that the path is a directory on a writable disk."},
 	{"JournalIncomplete", All, Warning, 0, "The journal has a gap.", "Check that the store's disk is writable and not full. This warning ends a day after the gap."},
