@@ -125,6 +125,26 @@ var _ = Describe("One Helm command on a new cloud cluster", Ordered, func() {
 	})
 })
 
+var _ = It("The manual's change of the pod range drops default-v4 for good", func(ctx SpecContext) {
+	c := newControlPlane(newSpecTB())
+	admin, underlay := c.workstation(), suite.Must(workspace.NewUnderlay(ctx, "range"))
+	c.startRealControllers(admin)
+	a := newMember(c, underlay, nodeName)
+	admin.run(ctx, "helm install allod "+release.chart+" -n kube-system --wait --set podCIDR=10.64.0.0/16,pools.default-v4.blockSize=24")
+	a.scheduleWeb(ctx)
+	refusal, _ := admin.try(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set podCIDR=10.72.0.0/16")
+	Expect(refusal).To(ContainSubstring("podPool"))
+	admin.run(ctx, listCommands("pools.md", "Change the pod range")...)
+	admin.run(ctx, "kubectl delete pod "+a.web.Name)
+	Eventually(ctx, admin.try, patience, time.Second).WithArguments("kubectl allod delete ippool/default-v4").Should(ContainSubstring("default-v4"))
+	admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --wait --reset-then-reuse-values")
+	Expect(c.kubectl("get", "ippools", "-o", "jsonpath={..metadata.name}")).To(Equal("pods"))
+	a.scheduleWeb(ctx)
+	Expect(a.web.IPs[0].String()).To(HavePrefix("10.72."))
+	echo(underlay.Outside)
+	expectPath(ctx, a.web, underlay.Outside, a.net)
+})
+
 var _ = It("On Talos the chart refuses a range outside podSubnets before it installs anything", func(ctx SpecContext) {
 	c := newControlPlane(newSpecTB())
 	admin := c.workstation()

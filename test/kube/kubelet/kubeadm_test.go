@@ -134,9 +134,39 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		admin.run(ctx, "kubectl delete -f /var/lib/pool.yaml")
 	})
 
+	It("is mended by the commands that status prints", func(ctx SpecContext) {
+		followAdvice := func(words string) {
+			GinkgoHelper()
+			admin.run(ctx, admin.await(ctx, "kubectl allod status | grep -o -m 1 'kubectl .*"+words+".*'"))
+			admin.await(ctx, `kubectl allod status -o json | grep -F '"findings": []'`)
+		}
+		worker.run(ctx, "rm "+binDir+"/portmap")
+		followAdvice("delete pod allod-agent")
+
+		admin.run(ctx, "kubectl -n kube-system annotate configmap kube-proxy edited=yes", dropProxyRules)
+		worker.run(ctx, dropProxyRules)
+		followAdvice("rollout restart")
+
+		admin.run(ctx, "kubectl -n kube-system get serviceaccount allod-agent -o yaml | kubectl replace --force -f -", "kubectl delete nodereports.ipam.allod.io --all")
+		admin.run(ctx, "kubectl delete pod web", listQuickStart(twoPods)[0]) // so that an agent makes a call
+		followAdvice("delete pod -l")
+		expectServed(ctx)
+	})
+
 	It("survives a power cut of the control plane", func(ctx SpecContext) {
 		admin.reboot(ctx)
 		expectServed(ctx)
+	})
+
+	It("comes back from a power cut of all nodes with a policy engine, after the change that status prints", func(ctx SpecContext) {
+		startPolicyEngine(ctx, admin, worker)
+		Expect(admin.await(ctx, "kubectl allod preflight")).To(ContainSubstring("policy-engine"))
+		admin.run(ctx, admin.await(ctx, "kubectl allod status | grep -o 'kubectl patch validatingwebhook.*'"))
+		Expect(admin.await(ctx, "kubectl allod status")).NotTo(ContainSubstring("policy-engine"))
+		worker.reboot(ctx)
+		admin.reboot(ctx)
+		expectServed(ctx)
+		admin.run(ctx, "kubectl create configmap checked-by-the-engine", "kubectl delete -f /var/lib/webhook.yaml -f /var/lib/engine.yaml")
 	})
 
 	It("follows a node to a new IP", func(ctx SpecContext) {

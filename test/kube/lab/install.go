@@ -15,7 +15,7 @@ import (
 )
 
 // Install runs "allod-agent install" of the programs in bin on the node, with the agent's account.
-// env is the whole environment. From then on the node's runtime calls the installed plugin, and new
+// env adds to the node's paths. From then on the node's runtime calls the installed plugin, and new
 // sandboxes get the installed network configuration.
 //
 // The first Install must end before the node's first pod starts. Later ones may run at any time.
@@ -31,7 +31,10 @@ func (n *Node) Install(ctx context.Context, bin string, env ...string) error {
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, "allod-agent"), "install",
 		"--node-name", n.Name, "--kubeconfig", n.path(agentAccount), "--cni-bin-dir", n.binDir, "--cni-conf-dir", n.Dir())
-	cmd.Env = append([]string{}, env...)
+	cmd.Env = append([]string{
+		"ALLOD_SOCKET=" + n.path(socketFile), "ALLOD_LOCK_FILE=" + n.path(lockFile), "ALLOD_STATE_DIR=" + n.path(stateDir),
+		"ALLOD_ALLOWED_PATHS=datastore.kubeconfig=" + n.path(directAccount),
+	}, env...)
 	return n.Do(func() error {
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("install from %s on %s: %w: %s", bin, n.Name, err, out)

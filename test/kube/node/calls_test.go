@@ -38,6 +38,9 @@ var review = right{"authorization.k8s.io", "selfsubjectrulesreviews", "create"}
 
 // right returns the permission that the call needs.
 func (c call) right() right {
+	if c.path == "/livez" { // open to every account too (system:public-info-viewer)
+		return review
+	}
 	parts := strings.Split(strings.Trim(c.path, "/"), "/")
 	var r right
 	if parts[0] == "apis" {

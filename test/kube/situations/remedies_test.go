@@ -8,22 +8,28 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
+
+func administratorShell() apiserver.Workstation {
+	GinkgoHelper()
+	return must(cluster.Server.Workstation(GinkgoT().TempDir(), map[string]string{"allod-agent": filepath.Join(cluster.Bin, "allod-agent")}))
+}
 
 // followAdvice waits for a finding, and runs its command in a shell.
 func followAdvice(ctx context.Context, code string, flags ...string) {
 	GinkgoHelper()
 	var found finding
 	Eventually(ctx, status).Should(HaveField("Findings", ContainElement(HaveField("Code", code), &found)))
-	shell := must(cluster.Server.Workstation(GinkgoT().TempDir(), map[string]string{"allod-agent": filepath.Join(cluster.Bin, "allod-agent")}))
-	out, err := shell.Command(ctx, found.Command+" "+strings.Join(flags, " ")).CombinedOutput()
+	out, err := administratorShell().Command(ctx, found.Command+" "+strings.Join(flags, " ")).CombinedOutput()
 	Expect(err).NotTo(HaveOccurred(), "%s\n%s", found.Command, out)
 }
 
@@ -70,3 +76,28 @@ var _ = DescribeTable("The command of a finding ends it, and brings no other:", 
 		Expect(cluster.Server.Apply(ctx, []byte(lab.Manifest("IPReservation", "allod-ranges-default-v4", "reservedCIDRs: [10.64.255.0/24]")))).To(Succeed())
 	}),
 )
+
+var _ = It("The commands of explain pool end its findings about tunnel and NAT", func(ctx SpecContext) {
+	addPool(ctx, "bare", "cidr: 10.84.0.0/24, gateway: 10.84.0.1, allowedUses: [Workload]")
+	advised := regexp.MustCompile(`kubectl patch .*(natOutgoing|vxlanMode).*`)
+	commands := advised.FindAllString(run(ctx, "explain", "pool", "bare").Stdout, -1)
+	Expect(commands).To(HaveLen(2))
+	Expect(administratorShell().Command(ctx, strings.Join(commands, "\n")).Run()).To(Succeed())
+	Expect(advised.FindString(run(ctx, "explain", "pool", "bare").Stdout)).To(BeEmpty())
+	awaitHealthy(ctx)
+})
+
+var _ = It("The advice for a renamed node ends its finding", func(ctx SpecContext) {
+	addBareNode(ctx)
+	created := kubectl(ctx, "get", "node", "bare", "-o", "jsonpath={.metadata.creationTimestamp}")
+	Eventually(ctx, func() string { return time.Now().UTC().Format(time.RFC3339) }).ShouldNot(Equal(created)) // the new name must be younger
+	Expect(node3.DeleteAgentPod(ctx)).To(Succeed())
+	Expect(node3.Unregister(ctx)).To(Succeed())
+	Expect(node3.Register(ctx)).To(Succeed())
+	install(ctx, node3)
+	startAgent(ctx, node3)
+	kubectl(ctx, "patch", "node", "bare", "--subresource=status", "-p", fmt.Sprintf(`{"status": {"addresses": [{"type": "InternalIP", "address": "%s"}]}}`, node3.IPs[0]))
+	followAdvice(ctx, "NodeRenamed")
+	kubectl(ctx, "delete", "node", "bare")
+	awaitHealthy(ctx)
+})
