@@ -37,6 +37,8 @@ type evidence struct {
 	sandboxes     map[string]sweep.Sandbox
 	hasPod        bool // the pod exists, and has not ended
 	reportsOthers bool // the pod reports only other addresses for the interface
+	// hasRival says that a pod which the record names on another node may still exist.
+	hasRival bool
 	// isOfWhereabouts says that whereabouts serves the pool again, or still. Only the migration records its addresses.
 	isOfWhereabouts bool
 	// mayBeLost says that there was a sign of a loss since the address was last known to be recorded.
@@ -109,10 +111,12 @@ func (v evidence) mayJoin() bool {
 //
 // A record that is older than the entry comes from a backup: its sandbox had ended before the entry's ADD could get the
 // address. But a node may not change the ordinary records of other nodes, so those wait for the sweep there. Across a
-// restore only a clock tells what is older, so another node's record is taken only for a sandbox that is known to run.
+// restore only a clock tells what is older, so taking another node's record needs more: the entry's sandbox runs, or it
+// seems to and the other pod is gone.
 func (v evidence) mayDisplace() bool {
 	s := v.record.Slot
 	isOlder := s.Seq <= v.address.Seq
+	hasEvidence := v.sandboxes[v.entry.ContainerID].Ready || (v.seemsToRun() && !v.hasRival)
 	switch {
 	case s.Type == block.DRA:
 		return isOlder && s.Active.Node == v.node
@@ -125,7 +129,7 @@ func (v evidence) mayDisplace() bool {
 	}
 	return !slices.ContainsFunc(s.Sandboxes(), func(o block.Owner) bool {
 		if o.Node != v.node {
-			return !isOlder || !s.Outlives() || !v.sandboxes[v.entry.ContainerID].Ready
+			return !isOlder || !s.Outlives() || !hasEvidence
 		}
 		return o.ContainerID != v.entry.ContainerID && v.sandboxes[o.ContainerID].Ready && !rebuilt.Is(s)
 	})

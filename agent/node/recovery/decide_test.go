@@ -35,6 +35,7 @@ func TestDecide(t *testing.T) {
 	runs := func(v *evidence) { v.sandboxes = ready("u1") }
 	hasStopped := func(v *evidence) { v.sandboxes = map[string]sweep.Sandbox{v.entry.ContainerID: {}} }
 	bothRun := func(v *evidence) { v.sandboxes = ready("u1", "u2") }
+	rival := func(v *evidence) { v.hasRival = true }
 	noPod := func(v *evidence) { v.hasPod = false }
 	noLoss := func(v *evidence) { v.mayBeLost = false }
 	for _, tt := range []struct {
@@ -64,9 +65,11 @@ func TestDecide(t *testing.T) {
 		{"a later report on this node", changes{other, fromReport, bothRun}, replaceRecord},
 		{"two pods of this node run", changes{other, older, bothRun}, reportConflict},
 		{"an ordinary pod elsewhere", changes{other, older, elsewhere, runs}, reportConflict},
-		{"an earlier sticky pod elsewhere", changes{other, older, elsewhere, sticky, runs}, replaceRecord},
-		{"a sticky pod elsewhere, and no runtime can tell", changes{other, older, elsewhere, sticky}, reportConflict},
-		{"a sticky pod elsewhere, and this sandbox was never listed", changes{other, older, elsewhere, sticky, unlisted}, reportConflict},
+		{"an earlier sticky pod elsewhere", changes{other, older, elsewhere, sticky, rival, runs}, replaceRecord},
+		{"a sticky pod elsewhere, and no runtime can tell", changes{other, older, elsewhere, sticky, rival}, reportConflict},
+		{"a deleted sticky pod elsewhere, and no runtime can tell", changes{other, older, elsewhere, sticky}, replaceRecord},
+		{"both pods are deleted, and no runtime can tell", changes{other, older, elsewhere, sticky, noPod}, reportConflict},
+		{"a sticky pod elsewhere, and this sandbox was never listed", changes{other, older, elsewhere, sticky, unlisted, rival}, reportConflict},
 		{"a sticky pod elsewhere, and this sandbox has stopped", changes{other, older, elsewhere, sticky, hasStopped}, reportConflict},
 		{"a later sticky pod elsewhere", changes{other, elsewhere, sticky, runs}, reportConflict},
 		{"retained before", changes{other, sticky, retained, older, noPod}, replaceRecord},

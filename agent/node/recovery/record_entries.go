@@ -85,7 +85,7 @@ func (a *adopter) recordEntry(ctx context.Context, f finding, s survey) (isWritt
 	p, _ := inuse.FindPool(s.pools, f.Addr)
 	v := evidence{
 		node: a.Node, entry: e, address: f.address, record: record, sandboxes: s.sandboxes,
-		hasPod: len(pods) > 0, reportsOthers: len(pods) > 0 && reportsOthers(pods[0], e),
+		hasPod: len(pods) > 0, reportsOthers: len(pods) > 0 && reportsOthers(pods[0], e), hasRival: a.hasRival(ctx, record.Slot),
 		isOfWhereabouts: p.Spec.Disabled && migration.SourceOf(p) == migration.Whereabouts,
 		mayBeLost:       s.mayBeLost[f] || a.signs.Load() != s.signs,
 	}
@@ -106,6 +106,17 @@ func (a *adopter) recordEntry(ctx context.Context, f finding, s survey) (isWritt
 		return false, a.explainConflict(ctx, e, record.Slot)
 	}
 	return false, nil
+}
+
+// hasRival returns evidence.hasRival. It makes no call for an ordinary record, which no other node may take.
+func (a *adopter) hasRival(ctx context.Context, s block.Slot) bool {
+	return !s.Outlives() || slices.ContainsFunc(s.Sandboxes(), func(o block.Owner) bool {
+		if o.Node == a.Node {
+			return false
+		}
+		pod, err := a.Cluster.ReadPod(ctx, o.Namespace, o.Pod)
+		return err != nil || (pod.Is(o.PodUID) && !pod.Terminal)
+	})
 }
 
 // reportsOthers reports whether the pod shows addresses for the interface of e, and none of those of e.
