@@ -23,3 +23,13 @@ func (r *run) renderHostPaths() install.Source {
 	text, _ := json.MarshalIndent(node, "", "  ") // it has only strings
 	return install.Public(append(text, '\n'))
 }
+
+// warnOfDroppedPaths names the paths that the last installation has allowed, and this one does not.
+func (r *run) warnOfDroppedPaths() {
+	before, _ := hostpaths.Find([]string{r.options.Path(install.Plugin)})
+	for _, p := range before.Allowed {
+		if !slices.ContainsFunc(r.settings.AllowedPaths, p.Is) {
+			r.options.Warn("the networks of pods may no longer name %s; to keep it, set --allowed-paths or %s each time", p, hostpaths.Setting)
+		}
+	}
+}

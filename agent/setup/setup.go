@@ -220,6 +220,7 @@ func (r *run) prepareNode(ctx context.Context, sources map[string]install.Source
 	if err := r.readNode(ctx, cfg); err != nil {
 		return err
 	}
+	r.warnOfDroppedPaths()
 	sources[hostpaths.File] = r.renderHostPaths()
 	return r.addCredential(sources, cfg)
 }

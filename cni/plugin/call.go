@@ -15,6 +15,7 @@ import (
 	"github.com/containernetworking/cni/pkg/version"
 
 	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/internal/input"
 )
 
@@ -29,7 +30,7 @@ type call struct {
 	args        string // CNI_ARGS
 	pluginPath  string // CNI_PATH
 	stdin       []byte
-	programs    []string // see listPrograms; nil for a preview
+	node        *hostpaths.Installation // nil on a host without one, and for a preview
 }
 
 // readCall reads the request of this process. It reads stdin only for verbs that come
@@ -51,7 +52,7 @@ func readCall(stdin io.Reader) (call, error) {
 	if err := c.validate(); err != nil {
 		return call{}, err
 	}
-	c.programs = listPrograms(c.pluginPath)
+	c.node = findInstallation(c.pluginPath)
 	var err error
 	if c.stdin, err = input.Read(stdin); err != nil {
 		return call{}, &agentapi.Error{Code: types.ErrIOFailure, Msg: fmt.Sprintf("read the network configuration: %v", err)}

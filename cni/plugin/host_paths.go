@@ -15,19 +15,23 @@ import (
 	"github.com/allod/allod/ipam/plaintext"
 )
 
-// listPrograms returns where the plugin may be installed. With agentBinary it has replaced itself by a program elsewhere.
-func listPrograms(pluginPath string) []string {
+// findInstallation looks beside the plugin, and may return nil. With agentBinary the plugin has replaced itself by a program elsewhere.
+func findInstallation(pluginPath string) *hostpaths.Installation {
 	self, _ := os.Executable() // it needs /proc
 	programs := []string{self}
 	for _, dir := range filepath.SplitList(pluginPath) {
 		programs = append(programs, filepath.Join(dir, "allod"))
 	}
-	return programs
+	if node, ok := hostpaths.Find(programs); ok {
+		return &node
+	}
+	return nil
 }
 
-// mayBeForPod is false for a container of podman or nerdctl. No network's author can change CNI_ARGS.
-func (c call) mayBeForPod() bool {
-	return c.verb == "GC" || c.verb == "STATUS" || c.args == "" || strings.Contains(strings.ToUpper(c.args), "K8S_POD_NAMESPACE")
+// isConfined is false for a container of podman or nerdctl. No network's author can change CNI_ARGS.
+func (c call) isConfined() bool {
+	mayBeForPod := c.verb == "GC" || c.verb == "STATUS" || c.args == "" || strings.Contains(strings.ToUpper(c.args), "K8S_POD_NAMESPACE")
+	return c.node != nil && mayBeForPod
 }
 
 // pathField is a field of Conf with a path, and its value if the key is absent.
@@ -53,11 +57,10 @@ func (c *Conf) listPathFields() []pathField {
 
 // confinePaths replaces the paths that root on an installed node has not named. Another kubeconfig is no other store,
 // because it must lead to the API server that has the pod.
-func (c *Conf) confinePaths(programs []string) {
-	node, isInstalled := hostpaths.Find(programs)
+func (c *Conf) confinePaths(node hostpaths.Installation) {
 	isAllowed := func(f pathField) bool { return node.Allows(f.path()) }
 	unknown := slices.DeleteFunc(c.listPathFields(), isAllowed)
-	if !isInstalled || len(unknown) == 0 {
+	if len(unknown) == 0 {
 		return
 	}
 	node.ReadConfDir()

@@ -15,21 +15,21 @@ import (
 	"github.com/allod/allod/internal/hostpaths"
 )
 
-// installedAt returns the plugin of a node whose pod network names its own socket.
-func installedAt(t *testing.T) []string {
+// installedAt returns a node whose pod network names its own socket.
+func installedAt(t *testing.T) *hostpaths.Installation {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"allod":            "",
 		hostpaths.File:     fmt.Sprintf(`{"cniConfDir": %q, "own": [{"key": "datastore.kubeconfig", "path": "/own/kubeconfig"}]}`, dir),
 		"05-host.conf":     `{"ipam": {"type": "allod", "socket": "/unused", "datastore": {"path": "/own/ipam.db"}}}`,
-		"10-pods.conflist": `{"plugins": [{"ipam": {"type": "allod", "socket": "/own/socket"}}]}`,
+		"10-pods.conflist": `{"plugins": [{"ipam": {"type": "allod", "socket": "/own/socket", "readyFile": "/only-its-own"}}]}`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return listPrograms(dir)
+	return findInstallation(dir)
 }
 
 // serveWithPaths returns the configuration that has reached a backend, or nil.
@@ -48,7 +48,7 @@ func TestPodNetworkNamesOnlyPathsOfItsNode(t *testing.T) {
 	const all = `"agentBinary": "/other", "socket": "/other", "lockFile": "/other", "stateDir": "/other", "readyFile": "/other", "datastore": {"path": "/other", "kubeconfig": "/other"}`
 	for _, verb := range []string{"ADD", "CHECK", "DEL", "GC", "STATUS"} {
 		for _, args := range []string{"", "K8S_POD_NAMESPACE=shop"} {
-			c := call{verb: verb, args: args, programs: installedAt(t)}
+			c := call{verb: verb, args: args, node: installedAt(t)}
 			got, err := serveWithPaths(t, c, all)
 			if got == nil || strings.Contains(fmt.Sprint(*got), "/other") || got.Socket != "/own/socket" || got.Datastore.Kubeconfig != "/own/kubeconfig" {
 				t.Errorf("%s: %+v, %v", verb, got, err)
@@ -61,9 +61,12 @@ func TestPodNetworkNamesOnlyPathsOfItsNode(t *testing.T) {
 			}
 		}
 	}
+	if _, err := serveWithPaths(t, call{verb: "DEL", node: installedAt(t)}, `"datastore": {"path": "relative"}`); err != nil {
+		t.Errorf("DEL with an invalid path: %v", err)
+	}
 	for name, c := range map[string]call{
-		"podman":          {verb: "DEL", args: "K8S_POD_NAME=web", programs: installedAt(t)},
-		"no installation": {verb: "DEL", args: "K8S_POD_NAMESPACE=shop", programs: listPrograms(t.TempDir())},
+		"podman":          {verb: "DEL", args: "K8S_POD_NAME=web", node: installedAt(t)},
+		"no installation": {verb: "DEL", args: "K8S_POD_NAMESPACE=shop", node: findInstallation(t.TempDir())},
 	} {
 		if got, err := serveWithPaths(t, c, all); got == nil || got.AgentBinary != "/other" {
 			t.Errorf("%s: %+v, %v", name, got, err)

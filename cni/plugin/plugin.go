@@ -182,12 +182,12 @@ func (p Plugin) serveCheck(ctx context.Context, call call) error {
 // ADD may have used any of them, so serveDel releases under each.
 func (p Plugin) serveDel(ctx context.Context, call call) error {
 	c, a, err := parseCall(call, lenient)
+	if err = cmp.Or(err, c.forbiddenStoreErr); err != nil && call.isConfined() { // INV-10; the sweep releases what the cluster has
+		slog.Warn("DEL succeeds, and releases nothing", "err", plaintext.Message(err.Error()))
+		return nil
+	}
 	if err != nil {
 		return err
-	}
-	if c.forbiddenStoreErr != nil { // INV-10
-		slog.Warn("DEL succeeds, and releases nothing", "err", plaintext.Message(c.forbiddenStoreErr.Error()))
-		return nil
 	}
 	return p.withBackend(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var errs []error
@@ -263,8 +263,8 @@ func (c call) readConf(how strictness) (Conf, error) {
 	if err := conf.checkNames(); err != nil {
 		return Conf{}, err
 	}
-	if c.mayBeForPod() {
-		conf.confinePaths(c.programs)
+	if c.isConfined() {
+		conf.confinePaths(*c.node)
 	}
 	if c.verb != "DEL" {
 		if err := checkVersion(c.verb, conf.CNIVersion); err != nil {

@@ -65,7 +65,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 		if round == maxProbeRounds {
 			return reply, tryAgainError(
 				fmt.Sprintf("%d IP addresses in a row are in use by other machines on the network; %s", maxProbeRounds, r.Probe.Found[0]),
-				`the next attempt tries other addresses; "allod-agent check" prints an IPReservation for those that were found`)
+				`the next attempt tries other addresses; "`+c.nameOperatorProgram(r.Pod)+` check" prints an IPReservation for those that were found`)
 		}
 		if err := marker.write(unfinishedProbe{ContainerID: r.ContainerID, New: order.New}); err != nil {
 			return reply, err
@@ -89,7 +89,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			case isInUse && !isNew:
 				return reply, tryAgainError(stranger.String(),
 					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
-						`that machine, or give the address up with "allod-agent release --force `+addr.String()+`"`)
+						`that machine, or give the address up with "`+c.nameOperatorProgram(r.Pod)+` release --force `+addr.String()+`"`)
 			case isInUse:
 				next.Found = append(next.Found, stranger)
 			case isNew:
@@ -122,6 +122,14 @@ func checkStrangersAreGone(reported []agentapi.Stranger, reply agentapi.AddReply
 		}
 	}
 	return nil
+}
+
+// nameOperatorProgram returns the program with which the reader of an error runs Allod's commands.
+func (c Conf) nameOperatorProgram(p agentapi.Pod) string {
+	if p.Namespace == "" || c.Datastore.Type == StoreBolt {
+		return "allod-agent"
+	}
+	return "kubectl allod"
 }
 
 func oldAgentError(s agentapi.Stranger) error {

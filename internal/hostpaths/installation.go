@@ -59,10 +59,14 @@ func (in *Installation) Allows(p Path) bool {
 	return p.IsDefault() || isOwnFile || isInFile || slices.ContainsFunc(slices.Concat(in.Own, in.Allowed), p.Is)
 }
 
-// FindOwn returns the path with which the node's cluster networks work, or "". A file comes before a setting, because the
-// agent's container may have the path elsewhere.
+// FindOwn returns the installation's path for a key, or "". If the settings have none, a network in the CNI directory may
+// know where the agent's container has its files on the host.
 func (in *Installation) FindOwn(k Key) string {
-	for _, s := range append(slices.Clone(in.ofFiles), Section{Paths: in.Own}) {
+	sections := []Section{{Paths: in.Own}}
+	if k == Socket || k == LockFile || k == StateDir {
+		sections = append(sections, in.ofFiles...)
+	}
+	for _, s := range sections {
 		if i := slices.IndexFunc(s.Paths, func(p Path) bool { return p.Key == k }); i >= 0 && !s.IsEmbedded {
 			return s.Paths[i].Value
 		}
