@@ -18,7 +18,7 @@ import (
 )
 
 // ExternalIPs finds the Services that have an address in spec.externalIPs or from a load balancer. No selector finds them,
-// so it lists all Services, at most once a minute. It is safe for concurrent use.
+// so it lists all Services, at most every 15 seconds. It is safe for concurrent use.
 type ExternalIPs struct {
 	API *rest.Config
 
@@ -32,7 +32,7 @@ type ExternalIPs struct {
 func (e *ExternalIPs) Find(ctx context.Context, addr netip.Addr) ([]string, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if time.Since(e.readAt) > time.Minute {
+	if time.Since(e.readAt) > 15*time.Second {
 		e.users, e.err = listExternalIPs(ctx, e.API)
 		e.readAt = time.Now()
 	}

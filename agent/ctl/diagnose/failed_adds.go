@@ -184,7 +184,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 		if i < 0 {
 			return found
 		}
-		found.Command = f.webhooks.value[i].Exempt()
+		found.Cause, found.Command = "The admission webhook "+subject+" is down, and blocks Allod's writes.", f.webhooks.value[i].Exempt()
 	case refusal.RolloutBlocked:
 		found.Command = advice.Kubectl(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
 	case refusal.OwnerUnreachable:

@@ -7,11 +7,17 @@ package diagnose
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-type linkMisfit struct{ code, cause string }
+type linkMisfit struct {
+	code, cause string
+	state       State // "" for that of the table
+}
 
 func (f Facts) addLinkMisfits(p *Part) {
 	var misfits groups[linkMisfit, servedNetwork]
@@ -28,25 +34,30 @@ func (f Facts) addLinkMisfits(p *Part) {
 	}
 	for m, served := range misfits.all {
 		found := findingOfNetworks(m.code, served)
-		found.Cause, found.Evidence = m.cause, []string{"That is so on " + nameAll("node", found.Nodes) + "."}
+		found.State, found.Cause, found.Evidence = m.state, m.cause, []string{"That is so on " + nameAll("node", found.Nodes) + "."}
 		p.add(found)
 	}
 }
 
 func (f Facts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
 	if n.Isolated {
-		found = append(found, linkMisfit{"BridgeIsolated", fmt.Sprintf("The bridge %s of network %s has no uplink, so its pods reach only each other.", n.Link, n.Name)})
+		found = append(found, linkMisfit{code: "BridgeIsolated", cause: fmt.Sprintf("The bridge %s of network %s has no uplink, so its pods reach only each other.", n.Link, n.Name)})
 	}
 	for _, name := range n.Pools {
 		of, _ := f.snapshot.value.OfPool(name).Pool(name)
 		for _, text := range n.LinkAddresses {
 			own, _ := netip.ParsePrefix(text) // an invalid one overlaps nothing
 			cidr, _ := of.BlockOf(own.Addr())
-			switch {
+			places := f.snapshot.value.OfPool(name).Find(own.Addr())
+			switch i := slices.IndexFunc(places, func(at snapshot.Place) bool {
+				return at.Pool.Name == name && at.Slot.State == block.Allocated && at.Slot.Active.HasPod()
+			}); {
+			case i >= 0:
+				found = append(found, linkMisfit{"PoolHasNodeIP", fmt.Sprintf("Pod %s has %s, which a node has too on its link %s.", places[i].Slot.Active.PodName(), own.Addr(), n.Link), Failed})
 			case f.mayAssign(of, own.Addr()) && of.GatewayOf(cidr) != own.Addr():
-				found = append(found, linkMisfit{"PoolHasNodeIP", fmt.Sprintf("Pool %s can give a pod the IP that a node has on its link %s.", name, n.Link)})
+				found = append(found, linkMisfit{code: "PoolHasNodeIP", cause: fmt.Sprintf("Pool %s can give a pod the IP that a node has on its link %s.", name, n.Link)})
 			case n.Segment && !of.HasGateway() && own.Overlaps(of.Spec.CIDR) && own.Bits() < of.Spec.CIDR.Bits():
-				found = append(found, linkMisfit{"PoolNarrowerThanLink", fmt.Sprintf("Pool %s is %s, so without a route its pods do not reach the rest of %s on link %s.", name, of.Spec.CIDR, own.Masked(), n.Link)})
+				found = append(found, linkMisfit{code: "PoolNarrowerThanLink", cause: fmt.Sprintf("Pool %s is %s, so without a route its pods do not reach the rest of %s on link %s.", name, of.Spec.CIDR, own.Masked(), n.Link)})
 			}
 		}
 	}

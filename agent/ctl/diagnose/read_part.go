@@ -25,10 +25,12 @@ import (
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/internal/webhooks"
 	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -78,6 +80,9 @@ func (r *partReader) finish(ctx context.Context) Facts {
 	r.now = r.cluster.Records.Now()
 	r.readEvidence(ctx, r.core)
 	r.readDefinitions(ctx, r.cluster.Config)
+	if slices.ContainsFunc(r.pods.value, func(p pendingPod) bool { return ParseSandboxError(p.event).Refusal.Code == refusal.WebhookDown }) {
+		r.webhooks = sourceOf(webhooks.List(ctx, r.core))
+	}
 	return r.Facts
 }
 

@@ -122,6 +122,10 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.snapshot.value.Reservations = []pool.Reservation{{Name: "static", CIDRs: []netip.Prefix{netip.MustParsePrefix("192.168.10.9/32")}}}
 		}, ""},
 		"a node's IP": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.5/28"} }, "warning PoolHasNodeIP"},
+		"a pod has it": {func(f *Facts) {
+			f.fillPool(t, f.defaultPool(), 2)
+			f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.2/28"}
+		}, "failed PoolHasNodeIP"},
 		"its gateway": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.1/28", "10.9.0.1/8"} }, ""},
 		"a wider LAN": {func(f *Facts) {
 			f.defaultPool().Spec.Gateway, f.report("n1").Networks[0].LinkAddresses = pool.Gateway{}, []string{"192.168.10.200/24"}

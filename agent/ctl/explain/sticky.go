@@ -206,7 +206,9 @@ func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping podrequest.Kee
 		action = "Move it to spec.template.metadata.annotations."
 	case len(earlier) > 0, k.controller != nil:
 		what += ": neither the pod nor its namespace has the annotation " + annotation.StickyKey
-		action = "To keep them, also after a scale-down, annotate this pod and then the pod template with " + annotation.StickyKey + ": Retain"
+		if len(earlier) > 0 { // otherwise no IP is known to have changed
+			action = "To keep them, also after a scale-down, annotate this pod and then the pod template with " + annotation.StickyKey + ": Retain"
+		}
 	default:
 		return nil
 	}

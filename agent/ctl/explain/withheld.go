@@ -100,6 +100,7 @@ func explainExternalIPs(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 		}
 	}
 	if len(names) > 0 {
-		e.Findings.add("addresses of the full pool are external IPs of Service "+listing.FirstFew(slices.Compact(slices.Sorted(slices.Values(names)))), "")
+		e.Findings.add("addresses of the full pool are external IPs of Service "+listing.FirstFew(slices.Compact(slices.Sorted(slices.Values(names)))),
+			"To free them, remove them from spec.externalIPs there.")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
@@ -122,6 +123,10 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		if isOfWithheld && o.format.isForPeople() {
 			name += " (Allod's own)"
 			notes = append(notes, "note: the collector maintains "+r.Name+", with the IPs that pods report without a record. Do not change it.")
+		}
+		if (pool.Reservation{Name: r.Name}).IsPartOf(reserve.ServicesName) && o.format.isForPeople() {
+			name += " (Allod's own)"
+			notes = append(notes, "note: the collector maintains "+r.Name+`, with the external IPs of Services. "allod-agent who-has IP" names the Service.`)
 		}
 		for _, cidr := range exported {
 			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})

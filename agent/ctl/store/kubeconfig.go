@@ -56,20 +56,23 @@ func loadRESTConfig(ds config.Datastore) (cfg *rest.Config, context string, err 
 	return cfg, context, nil
 }
 
+func isPipe(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode()&fs.ModeNamedPipe != 0
+}
+
 // loadKubeconfigs is rules.Load within the limit of an input.
 func loadKubeconfigs(rules *clientcmd.ClientConfigLoadingRules) (*api.Config, error) {
 	paths := rules.GetLoadingPrecedence()
 	for _, path := range paths {
-		info, err := os.Stat(path)
-		isPipe := err == nil && info.Mode()&fs.ModeNamedPipe != 0
-		if err != nil || (isPipe && len(paths) > 1) { // Load reports the former, and must be the only reader of the latter
+		if _, err := os.Stat(path); err != nil || (isPipe(path) && len(paths) > 1) { // Load reports the former, and must be the only reader of the latter
 			continue
 		}
 		text, err := input.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
-		if isPipe {
+		if isPipe(path) {
 			return clientcmd.Load(text)
 		}
 	}
@@ -82,6 +85,9 @@ func contextNamespace(ds config.Datastore) string {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.WarnIfAllMissing = false
 	rules.ExplicitPath = ds.Kubeconfig
+	if slices.ContainsFunc(rules.GetLoadingPrecedence(), isPipe) { // it has been read
+		return "default"
+	}
 	overrides := &clientcmd.ConfigOverrides{CurrentContext: ds.Context}
 	namespace, _, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, overrides).Namespace()
 	if err != nil { // loadRESTConfig reports a faulty kubeconfig.

@@ -46,8 +46,12 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 				outside += len(b.OutsideRanges(p))
 			}
 		}
+		var until string
+		if p.Spec.RangesOnly {
+			until = ", but a pod that is not sticky only until it restarts"
+		}
 		if outside > 0 {
-			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs; "allod-agent check" lists them`, output.Count(outside, "IP")))
+			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs%s; "allod-agent check" lists them`, output.Count(outside, "IP"), until))
 		}
 	}
 }

@@ -19,7 +19,7 @@ var machineChecks = []MachineCheck{
 	{"LinksWork", "", Cause{LinksBroken, SecondNetwork, Failed, 0, "A NodeReport's reason for LinkDown, LinkMissing and LinkRecreated.", ""}},
 }
 
-const exemptAllod = "Exempt Allod's objects, also in the settings from which the webhook is installed (docs/security.md):"
+const exemptAllod = "Exempt Allod's namespace and objects in the settings from which the webhook is installed (docs/security.md). For the objects, run now:"
 
 // causes are the other rows. The codes of "check", of tunnels and of Services have their own tables.
 var causes = []Cause{
@@ -125,7 +125,7 @@ var causes = []Cause{
 	},
 	{
 		LinkRecreated, SecondNetwork, Failed, 0, "The link was created again, which has cut off its pods.",
-		"Restart these pods or their VMs. A pod without a controller must be created again:",
+		"Restart these pods or their VMs, one by one. A pod without a controller must be created again. For the first:",
 	},
 	{
 		"MultusBypassed", SecondNetwork, Warning, 0, "The container runtime does not call Multus.",
@@ -146,7 +146,7 @@ var causes = []Cause{
 	{"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port but its pods.", "If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge."},
 	{
 		"PoolHasNodeIP", SecondNetwork, Warning, 0, "A pod can get the IP that a node has on the network.",
-		"List only the free IPs of that network in the pool's ranges, and set rangesOnly.",
+		"List only the free IPs of that network in the pool's ranges, and set rangesOnly. Then give each pod that has a node's IP another one.",
 	},
 	{
 		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway is only a part of its link's subnet.",
@@ -183,7 +183,7 @@ var causes = []Cause{
 	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template and delete the pod, or remove the owner. To see it:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
-		"If its owner no longer needs the IP, release it. The command refuses, unless forced, while the owner exists:",
+		"If its owner no longer needs the IP, release it. The command refuses, unless forced, while that pod or VM exists:",
 	},
 	{
 		"ReplicasShareIP", All, Failed, 0, "Several replicas ask for one IP.",

@@ -46,12 +46,12 @@ func (f Facts) checkNetworkPaths(d distribution) (found []Finding) {
 	for _, name := range slices.Sorted(maps.Keys(f.Networks)) {
 		for _, s := range f.Networks[name].Paths {
 			for _, p := range slices.DeleteFunc(slices.Clone(s.Paths), node.Allows) {
-				code, severity, effect := "NetworkPathReplaced", Warning, "Allod uses its own path instead"
+				code, effect := "NetworkPathReplaced", "Allod uses its own path instead"
 				if s.IsEmbedded && p.Key == hostpaths.Store {
-					code, severity, effect = "NetworkStoreRefused", Problem, "its pods get no IP"
+					code, effect = "NetworkStoreRefused", "its pods get no IP"
 				}
 				found = append(found, Finding{
-					Code: code, Severity: severity,
+					Code: code, Severity: Warning,
 					What:   fmt.Sprintf("Network %s sets ipam.%s. Unless a node's CNI directory or settings name that path, %s.", name, p.Key, effect),
 					Action: fmt.Sprintf("Remove the key. Only if every network may use the path as root, add %s to the agents' setting %s.", plaintext.Argument(p.String()), hostpaths.Setting),
 				})

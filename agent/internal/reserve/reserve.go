@@ -21,16 +21,16 @@ const (
 	// underlayName repeats those addresses of machines that the routes of the tunnel must leave out. It lacks
 	// the secondary addresses of nodes, because some clouds report every address of a host, the tunnel's too.
 	underlayName = "allod-underlay-addresses"
-	// servicesName has the external IPs and load balancer addresses that lie in pools for pods. Whoever may
+	// ServicesName has the external IPs and load balancer addresses that lie in pools for pods. Whoever may
 	// create a Service can choose such an address, so a pod that asks for it still gets it.
-	servicesName = "allod-service-addresses"
+	ServicesName = "allod-service-addresses"
 )
 
 // maxCIDRs is the limit of the CRD.
 const maxCIDRs = 4096
 
 // OfServices returns the addresses that are reserved for single Services.
-func OfServices(stored []pool.Reservation) []netip.Addr { return listAddrs(servicesName, stored) }
+func OfServices(stored []pool.Reservation) []netip.Addr { return listAddrs(ServicesName, stored) }
 
 // Underlays returns the addresses for [tunnel.Cluster.Underlays].
 func Underlays(stored []pool.Reservation) []netip.Addr { return listAddrs(underlayName, stored) }
@@ -75,7 +75,7 @@ func ServiceChanges(stored []pool.Reservation, pools []pool.Pool, addrs []netip.
 			cidrs = append(cidrs, netip.PrefixFrom(a, a.BitLen()))
 		}
 	}
-	return fillParts(servicesName, cidrs, partsOf(servicesName, stored))
+	return fillParts(ServicesName, cidrs, partsOf(ServicesName, stored))
 }
 
 // withEdits returns the pools that share their addresses with nodes and Services, which are those of the default

@@ -32,8 +32,8 @@ const (
 	attemptInterval = 30 * time.Second
 	// An unchanged report is read again after one to two rereadIntervals, in case somebody has deleted it.
 	rereadInterval = 2 * time.Minute
-	// attemptTimeout limits one read and one write.
-	attemptTimeout = 10 * time.Second
+	// attemptTimeout limits one read and one write, which may have to wait for two dead admission webhooks.
+	attemptTimeout = 30 * time.Second
 )
 
 // publisher writes the NodeReport of one node.

@@ -97,6 +97,9 @@ var _ = It("The advice for a renamed node ends its finding", func(ctx SpecContex
 	install(ctx, node3)
 	startAgent(ctx, node3)
 	kubectl(ctx, "patch", "node", "bare", "--subresource=status", "-p", fmt.Sprintf(`{"status": {"addresses": [{"type": "InternalIP", "address": "%s"}]}}`, node3.IPs[0]))
+	for _, name := range []string{"bare", node3.Name} {
+		kubectl(ctx, "patch", "node", name, "--subresource=status", "-p", `{"status": {"nodeInfo": {"systemUUID": "3", "machineID": "3", "bootID": "3"}}}`)
+	}
 	followAdvice(ctx, "NodeRenamed")
 	kubectl(ctx, "delete", "node", "bare")
 	awaitHealthy(ctx)
