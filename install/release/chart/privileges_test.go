@@ -53,6 +53,49 @@ func listPrivileges(all objects) (lines []string) {
 
 // docs/security.md gives the reason for each line.
 const privilegesWithoutPodNetwork = `
+ClusterRole/allod-agent [ipamclaims network-attachment-definitions] [] [get]
+ClusterRole/allod-agent [ipamclaims/status] [] [update]
+ClusterRole/allod-agent [kubevirts] [] [list]
+ClusterRole/allod-agent [pods namespaces nodes] [] [get list watch]
+ClusterRole/allod-agent [resourceclaims] [] [get list]
+ClusterRole/allod-agent [services] [] [list]
+ClusterRole/allod-agent [virtualmachineinstances] [] [get list watch]
+ClusterRole/allod-gc [events] [] [create patch]
+ClusterRole/allod-gc [ipamclaims/status] [] [update]
+ClusterRole/allod-gc [ipamclaims] [] [get list watch]
+ClusterRole/allod-gc [namespaces] [] [get]
+ClusterRole/allod-gc [pods nodes] [] [get list watch]
+ClusterRole/allod-gc [resourceclaims] [] [list]
+ClusterRole/allod-gc [servicecidrs] [] [list watch]
+ClusterRole/allod-gc [services namespaces] [] [list watch]
+ClusterRole/allod-gc [services/status] [] [patch]
+ClusterRole/allod-gc [statefulsets] [] [get list watch]
+ClusterRole/allod-gc [virtualmachines virtualmachineinstances] [] [get list watch]
+ClusterRole/allod-gc-lease [leases] [] [create]
+ClusterRole/allod-gc-lease [leases] [allod-gc] [get update]
+ClusterRole/allod-node [ipamclaims network-attachment-definitions] [] [get]
+ClusterRole/allod-node [ipamclaims/status] [] [update]
+ClusterRole/allod-node [kubevirts] [] [list]
+ClusterRole/allod-node [pods namespaces nodes] [] [get]
+ClusterRole/allod-node [virtualmachineinstances] [] [get]
+DaemonSet/allod-agent hostNetwork true
+DaemonSet/allod-agent securityContext map[runAsUser:0 seLinuxOptions:map[type:spc_t] seccompProfile:map[type:RuntimeDefault]]
+Deployment/allod-gc hostNetwork true
+Deployment/allod-gc securityContext map[runAsGroup:65532 runAsNonRoot:true runAsUser:65532 seccompProfile:map[type:RuntimeDefault]]
+Role/allod-node-token [serviceaccounts/token] [allod-node] [create]
+agent map[allowPrivilegeEscalation:false capabilities:map[drop:[ALL]] readOnlyRootFilesystem:true]
+agent mounts /etc/cni/net.d writable=false
+agent mounts /etc/cni/net.d/allod.d writable=true
+agent mounts /opt/cni/bin writable=false
+agent mounts /run/allod writable=true
+agent mounts /run/containerd writable=false
+agent mounts /run/crio writable=false
+agent mounts /run/k3s/containerd writable=false
+agent mounts /var/lib/allod writable=true
+gc map[allowPrivilegeEscalation:false capabilities:map[drop:[ALL]] readOnlyRootFilesystem:true]
+install map[allowPrivilegeEscalation:false capabilities:map[add:[DAC_OVERRIDE] drop:[ALL]] readOnlyRootFilesystem:true]
+install mounts /etc/cni/net.d writable=true
+install mounts /opt/cni/bin writable=true
 `
 
 func TestPrivilegesWithoutPodNetwork(t *testing.T) {
