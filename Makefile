@@ -20,7 +20,9 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 # the linter get the same flags, because Go compiles all dependencies again for each other set.
 export GOFLAGS := $(filter-out -buildvcs% -trimpath,$(GOFLAGS)) -buildvcs=false -trimpath
 export CGO_ENABLED := 0
-LDFLAGS := -s -w -X main.version=$(VERSION)
+# REPOSITORY is OWNER/NAME on GitHub, or its URL. Without it, nothing that is built has a link to the project.
+HOMEPAGE := $(addprefix https://github.com/,$(patsubst %.git,%,$(patsubst %/,%,$(REPOSITORY:https://github.com/%=%))))
+LDFLAGS  := -s -w -X main.version=$(VERSION)$(HOMEPAGE:%= -X github.com/allod/allod/agent/ctl/bugreport.homepage=%)
 
 include test/tools/tools.mk
 
@@ -80,8 +82,8 @@ kubectl-allod: ## bin/kubectl-allod, the plugin for kubectl; GOOS and GOARCH sel
 # The binaries stay beside the release, so that Go need not link unchanged ones again. After a failure
 # they go: Go takes a binary that a killed run has cut short for up to date.
 .PHONY: release
-release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registry.example.com/allod] (docs/design/release.md)
-	@$(call release-run,./check) $(call quote,$(VERSION)) $(call quote,$(IMAGE))
+release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registry.example.com/allod] [REPOSITORY=OWNER/NAME] (docs/design/release.md)
+	@$(call release-run,./check) $(call quote,$(VERSION)) $(call quote,$(IMAGE)) $(call quote,$(HOMEPAGE))
 	@[[ $(call quote,$(SOURCE_DATE_EPOCH)) =~ ^[1-9][0-9]{0,9}$$ ]] && [ $(call quote,$(SOURCE_DATE_EPOCH)) -lt 4294967296 ] || \
 	  { echo "release: the time of the files is unknown or after 2106: build in a git clone, or set SOURCE_DATE_EPOCH to seconds since 1970" >&2; exit 1; }
 	@for arch in $(ARCHES); do \
@@ -92,7 +94,7 @@ release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registr
 	done
 	@rm -rf $(RELEASE_OUT)
 	@$(call release-run,.) -version $(VERSION) -image $(call quote,$(IMAGE)) -time $(SOURCE_DATE_EPOCH) -arch '$(ARCHES)' \
-	  -plugin-systems '$(PLUGIN_SYSTEMS)' -download-url $(call quote,$(DOWNLOAD_URL)) \
+	  -plugin-systems '$(PLUGIN_SYSTEMS)' -homepage '$(HOMEPAGE)' -download-url $(call quote,$(DOWNLOAD_URL)) \
 	  -root $(ROOT) -binaries $(abspath $(RELEASE_OUT))-binaries -out $(abspath $(RELEASE_OUT)) || \
 	  { rm -rf $(RELEASE_OUT)-binaries; exit 1; }
 
@@ -102,7 +104,7 @@ publish: ## push the image and the chart of bin/release, and attach its files to
 
 .PHONY: release-native
 release-native: ## a release for this machine's architecture in bin/release-native, for the tests
-	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) ARCHES=$$(go env GOHOSTARCH) \
+	@$(MAKE) --no-print-directory release VERSION=$(NATIVE_VERSION) IMAGE=$(ALLOD_RELEASE_IMAGE) REPOSITORY=example/allod ARCHES=$$(go env GOHOSTARCH) \
 	  PLUGIN_SYSTEMS=linux/$$(go env GOHOSTARCH) RELEASE_OUT=$(ALLOD_RELEASE) SOURCE_DATE_EPOCH=$(or $(SOURCE_DATE_EPOCH),1)
 
 .PHONY: demo

@@ -88,7 +88,7 @@ jobs:
     timeout-minutes: 45
     strategy:
       matrix:
-        runner: [ubuntu-22.04, ubuntu-24.04]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
     steps:
     - uses: actions/checkout@v5
       with:
@@ -100,8 +100,7 @@ jobs:
     - env:
         VERSION: ${{ github.ref_type == 'tag' && github.ref_name || format('v0.0.0-g{0}', github.sha) }}
       run: |
-        make release VERSION="$VERSION" IMAGE="ghcr.io/${GITHUB_REPOSITORY,,}" \
-          DOWNLOAD_URL="https://github.com/$GITHUB_REPOSITORY/releases/download/$VERSION"
+        make release VERSION="$VERSION" IMAGE="ghcr.io/${GITHUB_REPOSITORY,,}" REPOSITORY="$GITHUB_REPOSITORY"
     - uses: actions/upload-artifact@v4
       with:
         name: release-${{ matrix.runner }}
@@ -118,7 +117,7 @@ jobs:
       with:
         pattern: release-*
     - run: |
-        diff release-ubuntu-22.04/SHA256SUMS release-ubuntu-24.04/SHA256SUMS
+        diff release-ubuntu-24.04-arm/SHA256SUMS release-ubuntu-24.04/SHA256SUMS
         for dir in release-*; do (cd "$dir" && sha256sum --check --strict SHA256SUMS); done
 
   vulncheck:

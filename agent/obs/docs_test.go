@@ -166,7 +166,7 @@ func TestMonitoring(t *testing.T) {
 			if alerts[r.Alert] || r.Expr == "" || r.Labels["severity"] == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
 				t.Errorf("alert %+v", r)
 			}
-			if link := r.Annotations["runbook_url"]; !strings.HasSuffix(link, "/docs/runbooks.md#"+strings.ToLower(r.Alert)) {
+			if link := r.Annotations["runbook_url"]; link != "docs/runbooks.md#"+strings.ToLower(r.Alert) {
 				t.Errorf("%s links to %q", r.Alert, link)
 			}
 			checkJobFilter(t, r.Alert, r.Expr)

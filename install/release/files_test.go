@@ -25,7 +25,10 @@ import (
 
 // These tests read the files of `make release-native` with the programs of a user.
 
-const root = "../.."
+const (
+	root     = "../.."
+	homepage = "https://github.com/example/allod"
+)
 
 func must[T any](t *testing.T) func(T, error) T {
 	return func(v T, err error) T {
@@ -109,6 +112,21 @@ func TestImageIsThatOfTheDockerfile(t *testing.T) {
 	got := fmt.Sprintf("FROM scratch\nCOPY %s /\nENTRYPOINT %s\n", strings.TrimSpace(programs), must[[]byte](t)(json.Marshal(config.Config.Entrypoint)))
 	if diff := cmp.Diff(sh(t, root, "grep -v '^#' Dockerfile"), got); diff != "" {
 		t.Errorf("-Dockerfile +image:\n%s", diff)
+	}
+}
+
+func TestLinksFollowTheRepository(t *testing.T) {
+	out := sh(t, t.TempDir(), `"$1" configure --datastore bolt --datastore-path "$PWD/ipam.db" --strict-affinity
+		"$1" bugreport --datastore bolt --datastore-path "$PWD/ipam.db"
+		cat "$2"; HOME=$PWD "$HELM" template allod "$3" --set monitoring.enabled=true --api-versions monitoring.coreos.com/v1`,
+		binary(t, "allod-agent"), released(t, "allod.yaml"), released(t, "allod-*.tgz"))
+	for _, path := range []string{"/issues/new", "/security/advisories", "/releases/download/v0.0.0-test/", "/blob/v0.0.0-test/docs/runbooks.md#"} {
+		if !strings.Contains(out, homepage+path) {
+			t.Errorf("nothing links to %s", homepage+path)
+		}
+	}
+	if strings.Contains(out, "https://github.com/allod") {
+		t.Error("a link follows the module's path")
 	}
 }
 

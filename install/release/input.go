@@ -30,7 +30,8 @@ type request struct {
 	root, binaries string
 	arches         []string
 	pluginSystems  []string // OS/ARCH
-	downloadURL    string   // "": the release on GitHub
+	homepage       string   // "": none
+	downloadURL    string   // "": the release at the homepage
 }
 
 // input has everything that a release is made of.
@@ -42,6 +43,7 @@ type input struct {
 	agentTexts
 
 	kubectlPlugins []kubectlPlugin
+	homepage       string
 	downloadURL    string
 }
 
@@ -59,16 +61,19 @@ type platform struct {
 var rpmArch = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}
 
 func readInput(ctx context.Context, r request) (input, error) {
-	in := input{edition: r.edition, created: r.created}
+	in := input{edition: r.edition, created: r.created, homepage: r.homepage}
 	if !slices.Contains(r.arches, runtime.GOARCH) {
 		return in, fmt.Errorf("the architectures %q lack this machine's: add %s, because allod-agent must run to print its completion scripts", r.arches, runtime.GOARCH)
 	}
 	var err error
-	if in.downloadURL, err = chooseDownloadURL(r.downloadURL, r.edition.Version); err != nil {
+	if in.downloadURL, err = chooseDownloadURL(r.downloadURL, r.homepage, r.edition.Version); err != nil {
 		return in, err
 	}
 	if in.manifests, err = archive.Read(os.DirFS(filepath.Join(r.root, "manifests"))); err != nil {
 		return in, fmt.Errorf("read the manifests in %s: %w", r.root, err)
+	}
+	if r.homepage != "" {
+		in.manifests = in.manifests.LinkRunbooks(r.homepage + "/blob/" + r.edition.Version)
 	}
 	for _, arch := range slices.Compact(slices.Sorted(slices.Values(r.arches))) {
 		p, err := readPlatform(ctx, r, arch)

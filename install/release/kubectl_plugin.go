@@ -19,8 +19,6 @@ import (
 	"github.com/allod/allod/install/release/sbom"
 )
 
-const homepage = "https://github.com/allod/allod"
-
 // kubectlPlugin has the parts of kubectl-allod for one system.
 type kubectlPlugin struct {
 	goos, arch string
@@ -78,7 +76,10 @@ func (in input) kubectlPluginRecipes(p kubectlPlugin) []recipe {
 }
 
 // chooseDownloadURL returns the URL from which krew downloads the archives, without a final slash.
-func chooseDownloadURL(given, version string) (string, error) {
+func chooseDownloadURL(given, homepage, version string) (string, error) {
+	if given == "" && homepage == "" {
+		return ".", nil // krew needs its flag --archive
+	}
 	chosen := cmp.Or(given, homepage+"/releases/download/"+version)
 	u, err := url.Parse(chosen)
 	if err != nil || u.Host == "" || !slices.Contains([]string{"http", "https"}, u.Scheme) {
@@ -108,7 +109,7 @@ func (in input) buildKrewManifest(made []archive.File) (archive.File, error) {
 		"metadata":   object{"name": "allod"},
 		"spec": object{
 			"version":          in.edition.Version,
-			"homepage":         homepage,
+			"homepage":         in.homepage,
 			"shortDescription": "Inspect and troubleshoot Allod IPAM",
 			"description":      "Shows the health, IP pools and IP addresses of a cluster that uses Allod for\nIP address management, and explains why a pod or Service has no IP address.\n",
 			"platforms":        platforms,

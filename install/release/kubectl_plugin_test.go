@@ -72,12 +72,15 @@ func TestWindowsGetsAZipArchive(t *testing.T) {
 }
 
 func TestDownloadURL(t *testing.T) {
+	if got, err := chooseDownloadURL("", "", "v1.2.3"); got != "." || err != nil {
+		t.Errorf("without a repository: %q, %v", got, err)
+	}
 	for given, want := range map[string]string{
 		"":                       homepage + "/releases/download/v1.2.3",
 		"https://example.com/a/": "https://example.com/a",
 		"example.com/a":          "",
 	} {
-		if got, err := chooseDownloadURL(given, "v1.2.3"); got != want || (err != nil) != (want == "") {
+		if got, err := chooseDownloadURL(given, homepage, "v1.2.3"); got != want || (err != nil) != (want == "") {
 			t.Errorf("%q gives %q, %v; want %q", given, got, err, want)
 		}
 	}

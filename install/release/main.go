@@ -43,7 +43,8 @@ func run(ctx context.Context, args []string) error {
 	binaries := flags.String("binaries", "", "folder with the output of `make build` in ARCH")
 	arches := flags.String("arch", "amd64 arm64", "architectures, with blanks between them; this machine's must be among them")
 	systems := flags.String("plugin-systems", "", "systems of kubectl-allod as OS/ARCH, with blanks between them; its binaries are in OS/ARCH")
-	downloadURL := flags.String("download-url", "", "URL of the directory with the published files, for krew; default: the release at "+homepage)
+	homepage := flags.String("homepage", "", "URL of the repository on GitHub, for links; default: no links")
+	downloadURL := flags.String("download-url", "", "URL of the directory with the published files, for krew; default: the release at the homepage")
 	out := flags.String("out", "", "folder to create for the release")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -59,7 +60,7 @@ func run(ctx context.Context, args []string) error {
 	}
 	in, err := readInput(ctx, request{
 		edition: e, created: time.Unix(*epoch, 0).UTC(), root: *root, binaries: *binaries,
-		arches: strings.Fields(*arches), pluginSystems: strings.Fields(*systems), downloadURL: *downloadURL,
+		arches: strings.Fields(*arches), pluginSystems: strings.Fields(*systems), homepage: *homepage, downloadURL: *downloadURL,
 	})
 	if err != nil {
 		return err

@@ -31,7 +31,7 @@ charts=oci://${charts#oci://}
 
 downloads=$(sed -n '/^ *uri: /{ s/^ *uri: \(.*\)\/.*/\1/p; q }' allod.yaml)
 [[ $downloads =~ ^https://github\.com/([^/]+/[^/]+)/releases/download/"$version"$ ]] ||
-  fail "$downloads is no GitHub release of $version: run 'make release' again with DOWNLOAD_URL=https://github.com/OWNER/REPOSITORY/releases/download/$version"
+  fail "$downloads is no GitHub release of $version: run 'make release' again with REPOSITORY=OWNER/NAME, and without DOWNLOAD_URL"
 repository=${BASH_REMATCH[1]}
 
 export GH_HOST=github.com

@@ -1,4 +1,5 @@
 # Without the Prometheus operator, use the spec as a rule file. docs/runbooks.md explains each alert.
+# The chart of a release that names its repository has the runbooks as full URLs.
 #
 # Calico exports metrics with the same names, so each rule selects the jobs whose name contains "allod".
 #
@@ -22,7 +23,7 @@ spec:
       annotations:
         summary: 'IP pool {{ $labels.ippool }} is full'
         description: 'Pods and Services get IP addresses from other eligible pools, if there are any. Add a pool, or see who uses this one: kubectl allod show addresses --pool {{ $labels.ippool }}'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolexhausted
+        runbook_url: docs/runbooks.md#allodpoolexhausted
     - alert: AllodPoolAlmostExhausted
       expr: |
         0 < max by (ippool) (
@@ -35,7 +36,7 @@ spec:
       annotations:
         summary: 'Only {{ $value | humanizePercentage }} of IP pool {{ $labels.ippool }} is free'
         description: 'Add a pool before this one is full. To see who uses it: kubectl allod show addresses --pool {{ $labels.ippool }}'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolalmostexhausted
+        runbook_url: docs/runbooks.md#allodpoolalmostexhausted
     # The forecast needs five hours of history, because a new pool always fills quickly at first.
     - alert: AllodPoolFillingUp
       expr: |
@@ -51,7 +52,7 @@ spec:
       annotations:
         summary: 'IP pool {{ $labels.ippool }} will be full within a day'
         description: '{{ $value | humanizePercentage }} of the pool is free, and at the rate of the last six hours that lasts less than 24 hours. Add a pool, or see who uses it: kubectl allod show addresses --pool {{ $labels.ippool }}'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpoolfillingup
+        runbook_url: docs/runbooks.md#allodpoolfillingup
     # A range of a single address is meant to be full.
     - alert: AllodRangeAlmostExhausted
       expr: |
@@ -65,7 +66,7 @@ spec:
       annotations:
         summary: 'Only {{ $value | humanizePercentage }} of range {{ $labels.range }} in IP pool {{ $labels.ippool }} is free'
         description: 'Add addresses to the range. To see who uses the pool: kubectl allod show addresses --pool {{ $labels.ippool }}'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodrangealmostexhausted
+        runbook_url: docs/runbooks.md#allodrangealmostexhausted
     - alert: AllodPoolEditPending
       expr: max by (ippool) (max_over_time(ipam_ippool_edit_pending{job=~".*allod.*"}[5m])) == 1
       for: 30m
@@ -73,7 +74,7 @@ spec:
       annotations:
         summary: 'The spec of IP pool {{ $labels.ippool }} has not taken effect'
         description: 'The pool keeps its last active spec, if it has one. Its conditions name the cause: kubectl describe ippools.ipam.allod.io {{ $labels.ippool }}'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpooleditpending
+        runbook_url: docs/runbooks.md#allodpooleditpending
     # A full pool or a wrong setting affects many nodes, so only the result "unavailable" has a node.
     - alert: AllodPodsWaitForAddresses
       expr: |
@@ -87,7 +88,7 @@ spec:
       annotations:
         summary: 'Pods{{ with index $labels "node" }} on node {{ . }}{{ end }} cannot get an IP address ({{ $labels.result }})'
         description: '{{ if eq $labels.result "exhausted" }}No eligible pool has a free IP address.{{ else if eq $labels.result "config" }}A pool, an annotation or the CNI configuration is wrong.{{ else }}The agent cannot reach the API server, or lacks a permission.{{ end }} To see the waiting pods and the cause: kubectl allod status'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpodswaitforaddresses
+        runbook_url: docs/runbooks.md#allodpodswaitforaddresses
     - alert: AllodServicesWaitForAddresses
       expr: max by (result) (max_over_time(ipam_services{job=~".*allod.*", result!~"Assigned|Terminating"}[5m])) > 0
       for: 15m
@@ -95,7 +96,7 @@ spec:
       annotations:
         summary: '{{ $value }} LoadBalancer Services are waiting for an IP address ({{ $labels.result }})'
         description: 'If no pool has allowedUses [LoadBalancer], add one. To see the Services and the cause: kubectl allod status'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodserviceswaitforaddresses
+        runbook_url: docs/runbooks.md#allodserviceswaitforaddresses
     - alert: AllodPodsStartSlowly
       expr: histogram_quantile(0.99, sum by (le) (rate(ipam_assign_duration_seconds_bucket{job=~".*allod.*"}[10m]))) > 5
       for: 15m
@@ -103,7 +104,7 @@ spec:
       annotations:
         summary: 'IP allocation is slow: the 99th percentile is {{ $value | humanizeDuration }}'
         description: 'Check the latency of the API server. If ipam_cas_retries_total is rising, many nodes share the same blocks and need a larger pool.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpodsstartslowly
+        runbook_url: docs/runbooks.md#allodpodsstartslowly
   - name: allod-collector
     rules:
     - alert: AllodNobodyCollects
@@ -113,7 +114,7 @@ spec:
       annotations:
         summary: 'No Allod collector is running, or Prometheus does not scrape it'
         description: 'New pools do not become active, and leaked IP addresses are not released. Check the pods: kubectl get pods -A -l app.kubernetes.io/component=gc. If they are running, check that the name of their Prometheus job contains "allod".'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnobodycollects
+        runbook_url: docs/runbooks.md#allodnobodycollects
     - alert: AllodCollectorStuck
       expr: |
         sum(increase(ipam_gc_pass_duration_seconds_count{job=~".*allod.*"}[15m])) == 0
@@ -123,7 +124,7 @@ spec:
       annotations:
         summary: 'The Allod collector has stopped checking for leaked IP addresses'
         description: 'The collector cannot read the cluster, or keeps restarting. Read the logs of its pods: kubectl get pods -A -l app.kubernetes.io/component=gc'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodcollectorstuck
+        runbook_url: docs/runbooks.md#allodcollectorstuck
     - alert: AllodCollectorFails
       expr: sum by (op) (increase(ipam_gc_failures_total{job=~".*allod.*"}[30m])) > 5
       for: 15m
@@ -131,14 +132,14 @@ spec:
       annotations:
         summary: 'An operation of the Allod collector keeps failing: {{ $labels.op }}'
         description: 'The usual cause is a missing permission or an invalid object. Read the logs of its pods: kubectl get pods -A -l app.kubernetes.io/component=gc'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodcollectorfails
+        runbook_url: docs/runbooks.md#allodcollectorfails
     - alert: AllodLeaksStay
       expr: max(ipam_gc_oldest_leak_seconds{job=~".*allod.*"}) > 1800
       labels: { severity: warning }
       annotations:
         summary: 'A leaked IP address should have been released {{ $value | humanizeDuration }} ago'
         description: 'List the leaked addresses with "kubectl allod check". To see why one is kept: kubectl allod who-has ADDRESS'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodleaksstay
+        runbook_url: docs/runbooks.md#allodleaksstay
     # The delay is for a deleted node, which keeps its blocks for another minute.
     - alert: AllodNodeLeaks
       expr: |
@@ -149,7 +150,7 @@ spec:
       annotations:
         summary: 'Pods on node {{ $labels.node }} leak their IP addresses'
         description: 'The container runtime did not release these addresses, so the collector did. That is normal after the node was down. Otherwise read the logs of its container runtime and its agent.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodeleaks
+        runbook_url: docs/runbooks.md#allodnodeleaks
   - name: allod-nodes
     rules:
     # AllodPeerPathBroken covers the condition PeersReachable. A wrong clock harms no pod.
@@ -163,7 +164,7 @@ spec:
       annotations:
         summary: 'The Allod agent on node {{ or $labels.node $labels.instance }} reports a problem: {{ $labels.condition }} is False'
         description: 'To see the cause and what to do: kubectl allod status'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodeconditionfailed
+        runbook_url: docs/runbooks.md#allodnodeconditionfailed
     - alert: AllodReleasesGivenUp
       expr: max by (namespace, instance, node) (max_over_time(ipam_del_queue_dead_letters{job=~".*allod.*"}[5m])) > 0
       for: 10m
@@ -171,7 +172,7 @@ spec:
       annotations:
         summary: 'The agent on node {{ or $labels.node $labels.instance }} has failed to release the IP addresses of {{ $value }} pods'
         description: 'The API server refused these releases, and the agent''s log says why. Fix the cause, then restart the agent to retry them.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodreleasesgivenup
+        runbook_url: docs/runbooks.md#allodreleasesgivenup
     - alert: AllodReleasesWait
       expr: max by (namespace, instance, node) (max_over_time(ipam_del_queue_oldest_seconds{job=~".*allod.*"}[5m])) > 600
       for: 5m
@@ -179,14 +180,14 @@ spec:
       annotations:
         summary: 'Node {{ or $labels.node $labels.instance }} cannot release the IP addresses of deleted pods'
         description: 'Check that the node can reach the API server, and that its agent has its permissions. The agent keeps retrying.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodreleaseswait
+        runbook_url: docs/runbooks.md#allodreleaseswait
     - alert: AllodAddressConflict
       expr: max by (namespace, instance, node) (max_over_time(ipam_address_conflicts{job=~".*allod.*"}[5m])) > 0
       labels: { severity: critical }
       annotations:
         summary: 'A pod on node {{ or $labels.node $labels.instance }} uses an IP address that is allocated to another owner'
         description: 'This can happen after an old backup was restored. Delete the pod that the agent''s log names. Its replacement gets a new IP address.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodaddressconflict
+        runbook_url: docs/runbooks.md#allodaddressconflict
     # The timestamp is 0 if there is no token.
     - alert: AllodDirectModeCredential
       expr: |
@@ -198,7 +199,7 @@ spec:
       annotations:
         summary: 'The CNI plugin''s token on node {{ or $labels.node $labels.instance }} is missing or about to expire'
         description: 'The agent cannot renew the token, and its log says why. Without it, no pod starts on this node while the agent is down or being updated.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#alloddirectmodecredential
+        runbook_url: docs/runbooks.md#alloddirectmodecredential
   - name: allod-network
     rules:
     # A node that is down has the result Unreachable. Kubernetes' own alerts cover that.
@@ -212,7 +213,7 @@ spec:
       annotations:
         summary: 'Pod traffic from node {{ or $labels.node $labels.instance }} to other nodes is lost ({{ $labels.result }})'
         description: '{{ if eq $labels.result "TunnelBlocked" }}The other node answers, but not through the tunnel. A firewall probably blocks it.{{ else if eq $labels.result "MTUTooSmall" }}Small packets arrive, but full-size packets do not.{{ else }}The node has no route to the pods of the other node.{{ end }} To see the nodes and what to do: kubectl allod status'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodpeerpathbroken
+        runbook_url: docs/runbooks.md#allodpeerpathbroken
     # All other nodes see this fault, so it is one alert without a node.
     - alert: AllodNodesUnreachable
       expr: max(max_over_time(ipam_tunnel_peers{job=~".*allod.*", result="unreachable"}[5m])) > 0
@@ -221,7 +222,7 @@ spec:
       annotations:
         summary: '{{ $value }} nodes with pods are unreachable, because there is no tunnel to them'
         description: 'Their pods cannot talk to the pods of other nodes. To see the nodes and the cause: kubectl allod show tunnels'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodesunreachable
+        runbook_url: docs/runbooks.md#allodnodesunreachable
     # One node without WireGuard affects all others, so it is one alert without a node.
     - alert: AllodTrafficNotEncrypted
       expr: count(max by (namespace, instance) (max_over_time(ipam_tunnel_not_encrypted{job=~".*allod.*"}[5m])) > 0)
@@ -230,7 +231,7 @@ spec:
       annotations:
         summary: '{{ $value }} nodes send unencrypted pod traffic, although WireGuard is preferred'
         description: 'A node lacks WireGuard, or a firewall blocks its UDP port. To see the node and the cause: kubectl allod show tunnels'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodtrafficnotencrypted
+        runbook_url: docs/runbooks.md#allodtrafficnotencrypted
     # The collector leaves out enforcers that are restarting. The range bridges a change of its leader.
     - alert: AllodNetworkPoliciesNotEnforced
       expr: max(max_over_time(ipam_network_policy_unenforced_nodes{job=~".*allod.*"}[3m])) > 0
@@ -239,7 +240,7 @@ spec:
       annotations:
         summary: 'NetworkPolicies are not enforced on {{ $value }} nodes'
         description: 'Allod''s policy enforcer is not installed or does not work there. To see the nodes and what to do: kubectl allod status'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnetworkpoliciesnotenforced
+        runbook_url: docs/runbooks.md#allodnetworkpoliciesnotenforced
     - alert: AllodKernelFeatureMissing
       expr: max by (namespace, instance, node) (max_over_time(ipam_tunnel_kernel_feature_missing{job=~".*allod.*"}[5m])) > 0
       for: 10m
@@ -247,7 +248,7 @@ spec:
       annotations:
         summary: 'The kernel of node {{ or $labels.node $labels.instance }} lacks a feature that tunnels or NAT need'
         description: '"kubectl allod show tunnels" names the feature. Load its module, or install a kernel that has it. The agent needs no restart.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodkernelfeaturemissing
+        runbook_url: docs/runbooks.md#allodkernelfeaturemissing
     - alert: AllodNodeNetworkProblem
       expr: |
         max by (namespace, instance, node) (
@@ -258,7 +259,7 @@ spec:
       annotations:
         summary: 'The pod network of node {{ or $labels.node $labels.instance }} is incomplete'
         description: 'The agent cannot set up a tunnel, a route or NAT. To see the cause and what to do: kubectl allod status'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodenetworkproblem
+        runbook_url: docs/runbooks.md#allodnodenetworkproblem
     # The delay ignores one or two repairs, however many objects they restored.
     - alert: AllodNodeNetworkDrifts
       expr: sum by (namespace, instance, node, op) (increase(ipam_tunnel_drift_repaired_total{job=~".*allod.*"}[15m])) > 0
@@ -267,4 +268,4 @@ spec:
       annotations:
         summary: 'Another program on node {{ or $labels.node $labels.instance }} keeps changing Allod''s network setup ({{ $labels.op }})'
         description: 'Packets may be lost until the agent repairs each change. Its log names the objects. Configure NetworkManager, systemd-networkd or the firewall to ignore them.'
-        runbook_url: https://github.com/allod/allod/blob/main/docs/runbooks.md#allodnodenetworkdrifts
+        runbook_url: docs/runbooks.md#allodnodenetworkdrifts

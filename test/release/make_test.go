@@ -62,7 +62,7 @@ func checkOut(ctx context.Context, setup string) string {
 func release(ctx context.Context, setup string) string {
 	GinkgoHelper()
 	dir := checkOut(ctx, setup)
-	sh(ctx, dir, setup+`; make release VERSION="$1" IMAGE="$2"`, version, image)
+	sh(ctx, dir, setup+`; make release VERSION="$1" IMAGE="$2" REPOSITORY="$3"`, version, image, repository)
 	return filepath.Join(dir, "bin", "release")
 }
 

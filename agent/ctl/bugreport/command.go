@@ -56,10 +56,8 @@ type Host interface {
 	DescribeHost(ctx context.Context, path string) []Part
 }
 
-const (
-	issuesURL   = "https://github.com/allod/allod/issues/new/choose"
-	securityURL = "https://github.com/allod/allod/security/advisories/new"
-)
+// homepage is the URL of the repository on GitHub. The linker sets it, if the build names a repository.
+var homepage string
 
 type options struct {
 	ds        store.Opener
@@ -188,14 +186,20 @@ func (o *options) runCommands(ctx context.Context, a *archive) []status.Finding 
 	return report.Findings
 }
 
+func describeRecipients(homepage string) string {
+	if homepage == "" {
+		return "Send it to the maintainers from whom you have Allod. Report a vulnerability only in private.\n"
+	}
+	return "Attach it to an issue:             " + homepage + "/issues/new/choose\n" +
+		"Report a vulnerability in private: " + homepage + "/security/advisories/new\n"
+}
+
 func writeSummary(w io.Writer, a *archive) error {
 	text := fmt.Sprintf("Wrote %s with %d files.\n", plaintext.Line(a.file.Name()), a.files)
 	if len(a.missing) > 0 {
 		text += "Some things could not be collected. missing.txt in the archive lists them.\n"
 	}
-	text += "It has the names and IP addresses of your nodes and pods, so look through it before you share it.\n" +
-		"Attach it to an issue:             " + issuesURL + "\n" +
-		"Report a vulnerability in private: " + securityURL + "\n"
+	text += "It has the names and IP addresses of your nodes and pods, so look through it before you share it.\n" + describeRecipients(homepage)
 	if _, err := io.WriteString(w, text); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command check refuses an invalid version or image name. It compiles in a second, so `make
+// Command check refuses an invalid version, image name or homepage. It compiles in a second, so `make
 // release` runs it before it builds anything.
 //
-//	check VERSION IMAGE
+//	check VERSION IMAGE HOMEPAGE
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 
@@ -14,11 +15,12 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: check VERSION IMAGE")
+	if len(os.Args) != 4 {
+		fmt.Fprintln(os.Stderr, "usage: check VERSION IMAGE HOMEPAGE")
 		os.Exit(2)
 	}
-	if _, err := edition.Parse(os.Args[1], os.Args[2]); err != nil {
+	_, err := edition.Parse(os.Args[1], os.Args[2])
+	if err = errors.Join(err, edition.CheckHomepage(os.Args[3])); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}

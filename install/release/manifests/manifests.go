@@ -5,8 +5,10 @@
 package manifests
 
 import (
+	"bytes"
 	"fmt"
 	"path"
+	"slices"
 
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/api/resmap"
@@ -36,6 +38,16 @@ func (f Folder) File(name string) (archive.File, error) {
 		}
 	}
 	return archive.File{}, fmt.Errorf("manifests/%s does not exist, but a release needs it", name)
+}
+
+// LinkRunbooks returns the folder with the alerts' runbooks, which are paths in the repository, as URLs below base.
+func (f Folder) LinkRunbooks(base string) Folder {
+	const key = "runbook_url: "
+	linked := slices.Clone(f)
+	for i, file := range f {
+		linked[i].Data = bytes.ReplaceAll(file.Data, []byte(key), []byte(key+base+"/"))
+	}
+	return linked
 }
 
 // Render returns the objects, in the order of kubectl.
