@@ -1,4 +1,13 @@
-# The static binaries that `make build` made; they need nothing else.
+# The same files as in the image of `make release`. Go cross-compiles, so another architecture needs no emulator:
+#   docker buildx build --platform linux/amd64,linux/arm64 --build-arg VERSION=v0.1.0 .
+FROM --platform=$BUILDPLATFORM golang:1.26.8 AS build
+ARG TARGETARCH
+ARG VERSION=devel
+ARG REPOSITORY
+WORKDIR /src
+COPY . .
+RUN make image-files ARCH="$TARGETARCH" VERSION="$VERSION" REPOSITORY="$REPOSITORY"
+
 FROM scratch
-COPY bin/allod bin/allod-agent bin/kube-network-policies bin/loopback bin/portmap bin/ptp /
+COPY --from=build /src/bin/image /
 ENTRYPOINT ["/allod-agent"]

@@ -57,6 +57,8 @@ crdgen = $(CRDGEN) object:headerFile=<(echo "// SPDX-License-Identifier: Apache-
 
 # $(call release-run,package): runs a program of the release's module.
 release-run = go run -C $(RELEASE_DIR) $(1)
+# $(call cross-make,system,architecture): make, for every processor of that architecture.
+cross-make = GOOS=$(1) GOARCH=$(2) GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory
 
 ##@ Build
 
@@ -87,16 +89,23 @@ release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registr
 	@[[ $(call quote,$(SOURCE_DATE_EPOCH)) =~ ^[1-9][0-9]{0,9}$$ ]] && [ $(call quote,$(SOURCE_DATE_EPOCH)) -lt 4294967296 ] || \
 	  { echo "release: the time of the files is unknown or after 2106: build in a git clone, or set SOURCE_DATE_EPOCH to seconds since 1970" >&2; exit 1; }
 	@for arch in $(ARCHES); do \
-	  GOOS=linux GOARCH=$$arch GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory build BIN=$(RELEASE_OUT)-binaries/$$arch; \
+	  $(call cross-make,linux,$$arch) build BIN=$(RELEASE_OUT)-binaries/$$arch; \
 	done
 	@for system in $(PLUGIN_SYSTEMS); do \
-	  GOOS=$${system%/*} GOARCH=$${system#*/} GOAMD64=v1 GOARM64=v8.0 $(MAKE) --no-print-directory kubectl-allod BIN=$(RELEASE_OUT)-binaries/$$system; \
+	  $(call cross-make,$${system%/*},$${system#*/}) kubectl-allod BIN=$(RELEASE_OUT)-binaries/$$system; \
 	done
 	@rm -rf $(RELEASE_OUT)
 	@$(call release-run,.) -version $(VERSION) -image $(call quote,$(IMAGE)) -time $(SOURCE_DATE_EPOCH) -arch '$(ARCHES)' \
 	  -plugin-systems '$(PLUGIN_SYSTEMS)' -homepage '$(HOMEPAGE)' -download-url $(call quote,$(DOWNLOAD_URL)) \
 	  -root $(ROOT) -binaries $(abspath $(RELEASE_OUT))-binaries -out $(abspath $(RELEASE_OUT)) || \
 	  { rm -rf $(RELEASE_OUT)-binaries; exit 1; }
+
+.PHONY: image-files
+image-files: ARCH = $(shell go env GOHOSTARCH)
+image-files: ## the files of the image in bin/image, for the Dockerfile; ARCH=arm64 selects the architecture
+	@rm -rf $(BIN)/image
+	@$(call cross-make,linux,$(ARCH)) build BIN=$(BIN)/image
+	@$(call release-run,.) -only-licences -arch '$(ARCH)' -root $(ROOT) -out $(abspath $(BIN))/image/licenses
 
 .PHONY: publish
 publish: ## push the image and the chart of bin/release, and attach its files to a GitHub release; needs skopeo, helm and gh

@@ -7,7 +7,6 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -106,13 +105,46 @@ func TestImageIsThatOfTheDockerfile(t *testing.T) {
 	}
 
 	layer := must[*v1.Manifest](t)(image.Manifest()).Layers[0].Digest.Hex
-	programs := sh(t, dir, `mkdir root; tar -xzf blobs/sha256/$1 -C root; cd root
+	built, entrypoint := followDockerfile(t, map[string]string{"TARGETARCH": runtime.GOARCH, "VERSION": "v0.0.0-test", "REPOSITORY": homepage + ".git"})
+	sh(t, dir, `mkdir root; tar -xzf blobs/sha256/$1 -C root; cd root
 		cmp allod "$2"; cmp allod-agent "$3"; test -s licenses/LICENSE; test -s licenses/THIRD-PARTY-NOTICES
-		echo $(find . -type f -perm 755 -printf 'bin/%P\n' | sort)`, layer, binary(t, "allod"), binary(t, "allod-agent"))
-	got := fmt.Sprintf("FROM scratch\nCOPY %s /\nENTRYPOINT %s\n", strings.TrimSpace(programs), must[[]byte](t)(json.Marshal(config.Config.Entrypoint)))
-	if diff := cmp.Diff(sh(t, root, "grep -v '^#' Dockerfile"), got); diff != "" {
-		t.Errorf("-Dockerfile +image:\n%s", diff)
+		diff -r . "$4"; diff <(find . -type f -perm 755 | sort) <(cd "$4"; find . -type f -executable | sort)`,
+		layer, binary(t, "allod"), binary(t, "allod-agent"), built)
+	if want := string(must[[]byte](t)(json.Marshal(config.Config.Entrypoint))); entrypoint != want {
+		t.Errorf("the Dockerfile has the entrypoint %s, and the image %s", entrypoint, want)
 	}
+}
+
+// followDockerfile runs the Dockerfile's steps without an engine, with this machine's Go. It returns the folder with the
+// files of the last stage.
+func followDockerfile(t *testing.T, args map[string]string) (stage, entrypoint string) {
+	t.Helper()
+	builder := "--platform=$BUILDPLATFORM golang:" + strings.TrimSpace(sh(t, root, "sed -n 's/^go //p' go.mod")) + " AS build"
+	var previous, workdir string
+	var env []string
+	for line := range strings.Lines(sh(t, root, "grep '^[^#]' Dockerfile")) {
+		switch word, rest, _ := strings.Cut(strings.TrimSpace(line), " "); {
+		case word == "FROM" && (rest == builder || rest == "scratch"):
+			previous, stage = stage, t.TempDir()
+		case word == "ARG":
+			name, _, _ := strings.Cut(rest, "=")
+			env = append(env, name+"="+args[name])
+		case word == "WORKDIR":
+			workdir = filepath.Join(stage, rest)
+		case word == "COPY" && rest == ". .":
+			sh(t, root, `mkdir -p "$1"; tar -c --anchored --exclude-from <(sed 's,^,./,' .dockerignore) . | tar -x -C "$1"`, workdir)
+		case word == "RUN":
+			sh(t, workdir, `env -u MAKEFLAGS "$@"`, slices.Concat(env, []string{"sh", "-c", rest})...)
+		case word == "COPY" && strings.HasPrefix(rest, "--from=build "):
+			paths := strings.Fields(rest)
+			sh(t, root, `cp -aT "$1" "$2"`, previous+paths[1], stage+paths[2])
+		case word == "ENTRYPOINT":
+			entrypoint = rest
+		default:
+			t.Fatalf("Dockerfile: unknown step, or a Go other than that of go.mod: %s", line)
+		}
+	}
+	return stage, entrypoint
 }
 
 func TestLinksFollowTheRepository(t *testing.T) {

@@ -46,8 +46,12 @@ func run(ctx context.Context, args []string) error {
 	homepage := flags.String("homepage", "", "URL of the repository on GitHub, for links; default: no links")
 	downloadURL := flags.String("download-url", "", "URL of the directory with the published files, for krew; default: the release at the homepage")
 	out := flags.String("out", "", "folder to create for the release")
+	onlyLicences := flags.Bool("only-licences", false, "write only the image's licences, for one architecture")
 	if err := flags.Parse(args); err != nil {
 		return err
+	}
+	if *onlyLicences {
+		return writeLicences(ctx, *root, *arches, *out)
 	}
 	lacksPath := slices.Contains([]string{*root, *binaries, *out, *systems}, "")
 	lacksFlag := lacksPath || *epoch <= 0
@@ -74,6 +78,18 @@ func run(ctx context.Context, args []string) error {
 	}
 	fmt.Printf("Allod %s with the image %s: %d files in %s\n", e.Version, e.Image(), len(files), *out)
 	return nil
+}
+
+func writeLicences(ctx context.Context, root, arch, out string) error {
+	modules, err := listShippedModules(ctx, root, arch)
+	if err != nil {
+		return err
+	}
+	files, err := readLicences(root, modules)
+	if err != nil {
+		return err
+	}
+	return writeRelease(out, files)
 }
 
 // writeRelease creates the folder out. The last file has the checksums, so an interrupted run leaves none.

@@ -5,7 +5,6 @@
 package install
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
@@ -75,51 +74,6 @@ func TestKustomizationIsComplete(t *testing.T) {
 	got := slices.Sorted(slices.Values(append(k.Resources, k.Configurations...)))
 	if diff := cmp.Diff(want, got); diff != "" || len(got) < 5 {
 		t.Errorf("(-files +resources):\n%s", diff)
-	}
-}
-
-// image has the instructions of the Dockerfile.
-type image struct {
-	copies     []string // relative to the repository
-	to         string
-	entrypoint []string
-}
-
-func dockerfile(t *testing.T) image {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(moduleRoot, "Dockerfile"))
-	must(t, err)
-	var out image
-	for _, line := range lines(string(text)) {
-		word, rest, _ := strings.Cut(line, " ")
-		switch word {
-		case "#", "FROM":
-		case "COPY":
-			paths := strings.Fields(rest)
-			out.copies, out.to = paths[:len(paths)-1], paths[len(paths)-1]
-		case "ENTRYPOINT":
-			must(t, json.Unmarshal([]byte(rest), &out.entrypoint))
-		default:
-			t.Fatalf("Dockerfile: the tests do not know %q", line)
-		}
-	}
-	return out
-}
-
-// The Dockerfile copies files that `make build` makes and .dockerignore does not exclude.
-func TestImage(t *testing.T) {
-	image := dockerfile(t)
-	ignore, err := os.ReadFile(filepath.Join(moduleRoot, ".dockerignore"))
-	must(t, err)
-	want := []string{"*"}
-	for _, path := range image.copies {
-		if info, err := os.Stat(filepath.Join(binDir, filepath.Base(path))); err != nil || filepath.Dir(path) != "bin" || info.Mode()&0o111 == 0 {
-			t.Errorf("COPY %s: %v", path, err)
-		}
-		want = append(want, "!"+path)
-	}
-	if diff := cmp.Diff(want, lines(string(ignore))); diff != "" {
-		t.Errorf(".dockerignore (-want +got):\n%s", diff)
 	}
 }
 

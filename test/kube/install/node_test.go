@@ -188,14 +188,13 @@ func (n *node) mustInstall(env ...string) string {
 	return stdout
 }
 
-// entrypoint copies the files of the Dockerfile to root, and returns the program of the image.
+// entrypoint copies the programs of the image to root, and returns the one that it starts.
 func entrypoint(t *testing.T, root string) []string {
 	t.Helper()
-	image := dockerfile(t)
-	for _, file := range image.copies {
-		must(t, os.Link(filepath.Join(binDir, filepath.Base(file)), filepath.Join(root, image.to, filepath.Base(file))))
+	for _, name := range []string{"allod", "allod-agent", "kube-network-policies", "loopback", "portmap", "ptp"} {
+		must(t, os.Link(filepath.Join(binDir, name), filepath.Join(root, name)))
 	}
-	return slices.Clone(image.entrypoint)
+	return []string{"/allod-agent"}
 }
 
 func lines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
