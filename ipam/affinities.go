@@ -156,9 +156,9 @@ func (c *Client) ReleasePoolAffinities(ctx context.Context, name string) error {
 
 // The request and the result of RenameNode.
 type (
-	// RenameNodeRequest asks for all records of a node to get a new node name.
+	// RenameNodeRequest asks for all records of a node to get a new node name. [home.RenameNodeRequest] has the fields.
 	RenameNodeRequest = home.RenameNodeRequest
-	// RenamedNode has the numbers of objects that RenameNode has changed, or would change.
+	// RenamedNode has the numbers of objects that RenameNode has changed, or would change. [home.RenamedNode] has the fields.
 	RenamedNode = home.RenamedNode
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Booking is an address that its owner uses already, for example because another product gave it out.
+// Booking is an address that its owner uses already, for example because another product gave it out. [booking.Booking] has the fields.
 type Booking = booking.Booking
 
 // InUseFunc returns the addresses of the pools that are in use, as their users report them. The

@@ -104,7 +104,7 @@ func New(s datastore.Store, o Options) *Client {
 	}
 }
 
-// Change is a stored change of one address: an allocation, a release, or a new owner. See [Options.Changed].
+// Change is a stored change of one address: an allocation, a release, or a new owner. See [Options.Changed]. [commit.Change] has the fields.
 type Change = commit.Change
 
 // Assignment is one address together with where it is from. Callers that route

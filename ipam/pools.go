@@ -12,11 +12,11 @@ import (
 
 // The requests and results of SplitPool.
 type (
-	// SplitRequest asks for a pool to be replaced by smaller ones that together have its range.
+	// SplitRequest asks for a pool to be replaced by smaller ones that together have its range. [pooladmin.SplitRequest] has the fields.
 	SplitRequest = pooladmin.SplitRequest
-	// Split is a pool that is split, or would be.
+	// Split is a pool that is split, or would be. [pooladmin.Split] has the fields.
 	Split = pooladmin.Split
-	// GatewayInUse is the error for an allocated address that is to become the gateway of a part.
+	// GatewayInUse is the error for an allocated address that is to become the gateway of a part. [pooladmin.GatewayInUse] has the fields.
 	GatewayInUse = pooladmin.GatewayInUse
 )
 
