@@ -137,7 +137,7 @@ func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmH
 	}
 	h.write("/var/lib/release/replicas.yaml", manualExample("sticky.md", "Choose the IP of each replica"))
 	h.write("/var/lib/release/more.yaml", moreNetworks)
-	h.run(ctx, "kubectl apply -f more.yaml", "kubectl patch statefulset web --patch-file replicas.yaml")
+	h.run(ctx, "kubectl apply --server-side -f more.yaml", "kubectl patch statefulset web --patch-file replicas.yaml")
 	expectListedIPsOn("net1")
 
 	By("draining a node")
