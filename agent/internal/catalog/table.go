@@ -125,7 +125,7 @@ var causes = []Cause{
 	},
 	{
 		LinkRecreated, SecondNetwork, Failed, 0, "The link was created again, which has cut off its pods.",
-		"Restart these pods or their VMs, one by one. A pod without a controller must be created again. For the first:",
+		"A pod without a controller must be created again. Restart the pods that are cut off, or their VMs, one by one:",
 	},
 	{
 		"MultusBypassed", SecondNetwork, Warning, 0, "The container runtime does not call Multus.",
