@@ -95,6 +95,10 @@ linters:
       - path: ^tunnel/kernel/(dump|socket)\.go$
         linters: [forbidigo]
         text: netlinksafe
+      # This one drops a part of a dump. netlinksafe would add two modules to the agent.
+      - path: ^agent/internal/hostlink/hostlink\.go$
+        linters: [forbidigo]
+        text: netlinksafe
       # A bug report keeps a part of a dump, and says that it is one.
       - path: ^agent/ctl/query/network\.go$
         linters: [forbidigo]

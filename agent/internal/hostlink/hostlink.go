@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/containernetworking/plugins/pkg/netlinksafe"
 	"github.com/vishvananda/netlink"
 	"go4.org/netipx"
 	"golang.org/x/sys/unix"
@@ -56,7 +55,10 @@ func ReadState(index int) State {
 // ListSubnets returns the host's own addresses on a link, each with the length of its subnet. It leaves out the single
 // addresses that announcers add, and those that come and go.
 func ListSubnets(index int) (subnets []netip.Prefix) {
-	addrs, _ := netlinksafe.AddrList(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: index}}, unix.AF_UNSPEC) // without them nothing is claimed
+	addrs, err := netlink.AddrList(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: index}}, unix.AF_UNSPEC)
+	if err != nil { // also for a part of the list; the next check asks again
+		return nil
+	}
 	for _, a := range addrs {
 		if p, ok := netipx.FromStdIPNet(a.IPNet); ok && p.Addr().IsGlobalUnicast() && !p.IsSingleIP() && a.Flags&unix.IFA_F_TEMPORARY == 0 {
 			subnets = append(subnets, p)
