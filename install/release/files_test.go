@@ -148,10 +148,10 @@ func followDockerfile(t *testing.T, args map[string]string) (stage, entrypoint s
 }
 
 func TestLinksFollowTheRepository(t *testing.T) {
-	out := sh(t, t.TempDir(), `"$1" configure --datastore bolt --datastore-path "$PWD/ipam.db" --strict-affinity
+	out := sh(t, t.TempDir(), `"$1" apply --datastore bolt --datastore-path "$PWD/ipam.db" -f "$4"
 		"$1" bugreport --datastore bolt --datastore-path "$PWD/ipam.db"
 		cat "$2"; HOME=$PWD "$HELM" template allod "$3" --set monitoring.enabled=true --api-versions monitoring.coreos.com/v1`,
-		binary(t, "allod-agent"), released(t, "allod.yaml"), released(t, "allod-*.tgz"))
+		binary(t, "allod-agent"), released(t, "allod.yaml"), released(t, "allod-*.tgz"), must[string](t)(filepath.Abs(root+"/manifests/samples/podman/pools.yaml")))
 	for _, path := range []string{"/issues/new", "/security/advisories", "/releases/download/v0.0.0-test/", "/blob/v0.0.0-test/docs/runbooks.md#"} {
 		if !strings.Contains(out, homepage+path) {
 			t.Errorf("nothing links to %s", homepage+path)
