@@ -168,7 +168,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 
 // onlyForKeepers reports whether a permission is unused without sticky addresses. test/kube/sticky and situations use these.
 func onlyForKeepers(right string) bool {
-	return strings.Contains(right, " statefulsets") || strings.Contains(right, " ipamclaims") || right == "get namespaces"
+	return strings.Contains(right, " statefulsets") || strings.Contains(right, " ipamclaims") || right == "get namespaces."
 }
 
 // lan has a pool in the network of the nodes and a pool in a range of Services. The reservation follows
