@@ -86,7 +86,7 @@ func TestFromNodeToPod(t *testing.T) {
 	n.folder("/etc/cni/net.d")
 	before := n.files("/opt", "/etc")
 	n.folder("/etc/cni/net.d/allod.d") // with the mode that a kubelet gives it
-	want := []string{"wrote " + agent, "wrote " + plugin, "wrote " + token, "wrote " + kubeconfig, "wrote " + conflist}
+	want := []string{"wrote " + agent, "wrote " + plugin + ".paths", "wrote " + plugin, "wrote " + token, "wrote " + kubeconfig, "wrote " + conflist}
 	stdout, stderr, err := n.install()
 	if diff := cmp.Diff(want, lines(stdout)); diff != "" || err != nil || stderr != "" {
 		t.Fatalf("install: %v (-want +got):\n%s%s", err, diff, stderr)
