@@ -134,7 +134,7 @@ func followDockerfile(t *testing.T, args map[string]string) (stage, entrypoint s
 		case word == "COPY" && rest == ". .":
 			sh(t, root, `mkdir -p "$1"; tar -c --anchored --exclude-from <(sed 's,^,./,' .dockerignore) . | tar -x -C "$1"`, workdir)
 		case word == "RUN":
-			sh(t, workdir, `env -u MAKEFLAGS "$@"`, slices.Concat(env, []string{"sh", "-c", rest})...)
+			sh(t, workdir, `env -u MAKEFLAGS -u GOFLAGS "$@"`, slices.Concat(env, []string{"sh", "-c", rest})...)
 		case word == "COPY" && strings.HasPrefix(rest, "--from=build "):
 			paths := strings.Fields(rest)
 			sh(t, root, `cp -aT "$1" "$2"`, previous+paths[1], stage+paths[2])
