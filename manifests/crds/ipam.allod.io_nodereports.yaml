@@ -67,6 +67,15 @@ spec:
             description: NodeReportStatus is the content of a NodeReport. It is not
               a subresource, because only the agent writes the object.
             properties:
+              affectedPods:
+                additionalProperties:
+                  items:
+                    type: string
+                  type: array
+                description: AffectedPods has the first pods that a failed check has
+                  found, as NAMESPACE/NAME. The key is the reason of its condition.
+                maxProperties: 16
+                type: object
               cni:
                 description: CNI is the network configuration that the container runtime
                   uses for pods.
@@ -250,6 +259,10 @@ spec:
                       description: Peer is the name of the other node.
                       maxLength: 253
                       type: string
+                    pending:
+                      description: Pending says that the result is Unknown only because
+                        the path is new.
+                      type: boolean
                     remedy:
                       description: Remedy says what to do. It does not name the two
                         nodes, so paths with one cause have the same remedy.

@@ -21,7 +21,6 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc"
@@ -434,7 +433,7 @@ func TestJudge(t *testing.T) {
 		},
 		"a new path has no result yet": {
 			change: func(_ *testing.T, f *Facts) {
-				f.report("n1").Paths[0] = v1alpha1.PathProbe{Peer: "n2", Result: v1alpha1.PathUnknown, Cause: probe.NewPathCause}
+				f.report("n1").Paths[0] = v1alpha1.PathProbe{Peer: "n2", Result: v1alpha1.PathUnknown, Pending: true}
 			},
 			healthy: true, findings: "PathUnknown",
 		},

@@ -160,7 +160,7 @@ func pathFinding(paths []tunnels.Path) Finding {
 	}
 	found.Cause = fmt.Sprintf("%s on %s %s.", cause, output.Count(len(paths), "path"), where)
 	switch {
-	case strings.HasPrefix(first.Cause, probe.NewPathCause): // It gets its result within a minute, and may be broken.
+	case first.Pending: // It gets its result within a minute, and may be broken.
 		found.State, found.IsAwaited = Note, true
 	case first.Result == v1alpha1.PathUnknown:
 		found.State, found.Tolerated = Unknown, true

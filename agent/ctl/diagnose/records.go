@@ -123,11 +123,11 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	}
 	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
 		found.Next = sentence("do " + first.Action)
-		if first.Code == audit.LeakedAddress {
-			found.Evidence = []string{"The IP becomes free again by itself."}
-			if first.Allocation != nil && first.Allocation.Node == "" && first.AddressSpace == "" { // no sandbox can have it
-				found.Next += ` If you need it sooner, run "allod-agent release ` + first.Allocation.Address + `".`
-			}
+	}
+	if first.Code == audit.LeakedAddress && first.Severity == audit.SeverityNotice {
+		found.Evidence = []string{"The IP becomes free again by itself."}
+		if first.Allocation != nil && first.Allocation.Node == "" && first.AddressSpace == "" { // no sandbox can have it
+			found.Next += ` If you need it sooner, run "allod-agent release ` + first.Allocation.Address + `".`
 		}
 	}
 	var objects []string

@@ -3,15 +3,13 @@
 package explain
 
 import (
-	"slices"
-	"strings"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -72,9 +70,8 @@ func (h nodeHealth) harmsPod(f diagnose.Finding, pod string, isRoutedByNode bool
 	switch f.Code {
 	case "NodeUnreachable":
 		return true
-	case "PodRouteLost", "HostPortRulesLost": // They name only the first few pods, and only those of their first node.
-		words := strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(f.Cause + " "))
-		return slices.Contains(words, pod) || slices.Contains(words, "more") || len(f.Nodes) > 1
+	case "PodRouteLost", "HostPortRulesLost":
+		return h.Report != nil && nodecheck.AffectsPod(h.Report.Status, f.Code, pod)
 	}
 	isOfAgent := !h.IsBeside && f.Part == diagnose.Agents && f.Stops(h.Name, diagnose.Traffic) // Without an agent the node's routes become stale.
 	isOfNetwork := f.Part == diagnose.Network || f.Stops(h.Name, diagnose.ClusterIPs)

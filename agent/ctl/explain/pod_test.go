@@ -122,12 +122,22 @@ func TestResultStartsWithTheNetworkThatFails(t *testing.T) {
 }
 
 func TestCutOffPodsAreThoseThatTheAgentNames(t *testing.T) {
-	for pods, isCutOff := range map[string]bool{"shop/web-0 (10.64.0.2: its link is gone)": true, "shop/web-01 (10.64.0.3: its link is gone)": false} {
+	for _, tc := range []struct {
+		inMessage string
+		listed    map[string][]string // nil for an older agent
+		isCutOff  bool
+	}{
+		{"shop/web-0 (10.64.0.2: its link is gone)", nil, true},
+		{"shop/web-01 (10.64.0.3: its link is gone)", nil, false},
+		{"shop/a and 1 more", map[string][]string{"PodRouteLost": {"shop/a", "shop/web-0"}}, true},
+		{"shop/a and 1 more", map[string][]string{"PodRouteLost": {"shop/a", "shop/b"}}, false},
+	} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
-		failCondition(nodes[0], "PodsConnected", "PodRouteLost", "Pods are cut off: "+pods+".")
+		failCondition(nodes[0], "PodsConnected", "PodRouteLost", "Pods are cut off: "+tc.inMessage+".")
+		nodes[0].Report.Status.AffectedPods = tc.listed
 		s.PutNodes(nodes)
-		if got := explainAsData(t, s, "pod/web-0").Summary; strings.Contains(got, "cut off") != isCutOff {
-			t.Errorf("%s: %s", pods, got)
+		if got := explainAsData(t, s, "pod/web-0").Summary; strings.Contains(got, "cut off") != tc.isCutOff {
+			t.Errorf("%+v: %s", tc, got)
 		}
 	}
 }

@@ -5,7 +5,11 @@
 package nodecheck
 
 import (
+	"slices"
+	"strings"
+
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -16,6 +20,9 @@ const Feature = "NodeChecks"
 // ServicesReachable is the only condition about the machine that a NodeReport also has while it is True, as evidence.
 // Package catalog lists them all.
 const ServicesReachable = "ServicesReachable"
+
+// MaxPods limits each list of pods in a NodeReport.
+const MaxPods = 256
 
 // LinkUp is the state of a working link. The other states are codes of package catalog.
 const LinkUp = "LinkUp"
@@ -41,6 +48,16 @@ func IsBeside(report *v1alpha1.NodeReport) bool {
 	}
 	c := meta.FindStatusCondition(report.Status.Conditions, v1alpha1.ConditionCNIConfigured)
 	return c != nil && (c.Reason == OtherPodNetwork || c.Reason == PluginNotSearched)
+}
+
+// AffectsPod reports whether a node names a pod, given as NAMESPACE/NAME, for the failed check with this reason.
+func AffectsPod(status v1alpha1.NodeReportStatus, reason, pod string) bool {
+	if pods, isListed := status.AffectedPods[reason]; isListed {
+		return slices.Contains(pods, pod)
+	}
+	return slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool { // An older agent has only its message.
+		return c.Reason == reason && slices.Contains(strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(c.Message+" ")), pod)
+	})
 }
 
 // ListSegmentPools returns the pools from which pods of a node have addresses on a layer-2 segment.

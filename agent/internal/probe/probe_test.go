@@ -234,8 +234,9 @@ func TestHysteresis(t *testing.T) {
 		var p path
 		for i, observed := range tt.observed {
 			p.record(v1alpha1.PathProbe{Result: results[observed]})
-			if want := results[rune(tt.published[i])]; p.result.Result != want {
-				t.Errorf("%s, round %d: got %s, want %s", tt.name, i, p.result.Result, want)
+			isNew := strings.Trim(tt.published[:i+1], "?") == ""
+			if want := results[rune(tt.published[i])]; p.result.Result != want || p.result.Pending != isNew {
+				t.Errorf("%s, round %d: got %+v, want %s", tt.name, i, p.result, want)
 			}
 		}
 	}

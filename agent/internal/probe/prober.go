@@ -28,9 +28,6 @@ const (
 	newPathPeriod = 5 * time.Second
 )
 
-// NewPathCause starts the cause of a path until its first probes agree.
-const NewPathCause = "The path is new"
-
 // Prober probes the peers of a node in rounds. Set all exported fields, and call Run.
 type Prober struct {
 	Interval time.Duration // between two rounds; 0 turns the probes off
@@ -233,8 +230,9 @@ func (p *path) record(latest v1alpha1.PathProbe) (isNews bool) {
 	}
 	if !p.isConfirmed {
 		p.result = v1alpha1.PathProbe{
-			Peer: latest.Peer, Via: latest.Via, Result: v1alpha1.PathUnknown,
-			Cause: NewPathCause + ", and its first probes have not succeeded yet.", Remedy: "Wait a minute for the result.",
+			Peer: latest.Peer, Via: latest.Via, Result: v1alpha1.PathUnknown, Pending: true,
+			// Released commands know such a path by the first four words.
+			Cause: "The path is new, and its first probes have not succeeded yet.", Remedy: "Wait a minute for the result.",
 		}
 	}
 	return false

@@ -56,6 +56,9 @@ func (h HostPorts) Check(ctx context.Context) error {
 		return nil
 	}
 	slices.Sort(lacking)
-	return fmt.Errorf("hostPorts do not work, because their rules are gone, as after the reload of a firewall. "+
-		"Only a new pod gets new rules, so delete these pods: %s", listing.FirstFew(lacking))
+	return &report.PodsError{
+		Text: "hostPorts do not work, because their rules are gone, as after the reload of a firewall. " +
+			"Only a new pod gets new rules, so delete these pods: " + listing.FirstFew(lacking),
+		Pods: lacking,
+	}
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // The limits of a NodeReport.
-const maxNetworks, maxCutOff, maxSubnets, maxName = 64, 256, 8, 253
+const maxNetworks, maxSubnets, maxName = 64, 8, 253
 
 // Networks describes the node's second networks, and checks their links. It is not safe for concurrent use.
 type Networks struct {
@@ -120,7 +120,7 @@ func listPods(entries []ledger.Entry) (names []string) {
 		names = append(names, e.Namespace+"/"+e.Pod)
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	return names[:min(len(names), maxCutOff)]
+	return names[:min(len(names), nodecheck.MaxPods)]
 }
 
 func listPools(entries []ledger.Entry, pools []pool.Pool) (names []string) {

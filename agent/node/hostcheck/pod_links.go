@@ -109,17 +109,22 @@ func (c *PodLinks) Check(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", report.ErrNoEvidence, err)
 	}
-	var cutOff []string
+	var cutOff, pods []string
 	for _, b := range broken {
 		if err := c.repair(ctx, b, c.chooseVeth(b, veths[b.addr])); err != nil {
 			cutOff = append(cutOff, fmt.Sprintf("%s (%s: %v)", nameOf(b.pod), b.addr, err))
+			pods = append(pods, nameOf(b.pod))
 		}
 	}
 	if len(cutOff) == 0 {
 		return nil
 	}
 	slices.Sort(cutOff)
-	return fmt.Errorf("pods are cut off: %s. Delete them, and keep NetworkManager and systemd-networkd from managing the veth links", listing.FirstFew(cutOff))
+	slices.Sort(pods)
+	return &report.PodsError{
+		Text: "pods are cut off: " + listing.FirstFew(cutOff) + ". Delete them, and keep NetworkManager and systemd-networkd from managing the veth links",
+		Pods: slices.Compact(pods),
+	}
 }
 
 // findBroken compares the kernel with the addresses of the running pods, and updates the history. Only ptp is known to

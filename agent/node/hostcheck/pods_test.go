@@ -82,6 +82,14 @@ func expectError(t *testing.T, err error, words string) {
 	}
 }
 
+func expectPodsError(t *testing.T, err error, words string) {
+	t.Helper()
+	expectError(t, err, words)
+	if e, ok := errors.AsType[*report.PodsError](err); words != "" && (!ok || len(e.Pods) != 1 || !strings.Contains(e.Text, e.Pods[0])) {
+		t.Errorf("%#v does not list its pod", err)
+	}
+}
+
 func TestPodLinks(t *testing.T) {
 	for name, tt := range map[string]struct {
 		isAgentNew bool // it has never seen the link complete
@@ -131,7 +139,7 @@ func TestPodLinks(t *testing.T) {
 					}
 					<-time.After(settleTime / 2)
 				}
-				expectError(t, links.Check(t.Context()), tt.err)
+				expectPodsError(t, links.Check(t.Context()), tt.err)
 				if s.repair.Gateway != tt.repairedTo || (tt.repairedTo.IsValid() && s.repair.Link != veth) {
 					t.Errorf("the repair is %+v, want the gateway %s", s.repair, tt.repairedTo)
 				}
@@ -162,7 +170,7 @@ func TestHostPorts(t *testing.T) {
 			read := func(f pool.Family) (HostPortRules, error) {
 				return func(id string) bool { return id == "mapped" && f == pool.V4 }, nil
 			}
-			expectError(t, HostPorts{s.node(), read}.Check(t.Context()), tt.err)
+			expectPodsError(t, HostPorts{s.node(), read}.Check(t.Context()), tt.err)
 		})
 	}
 	unreadable := func(pool.Family) (HostPortRules, error) { return nil, os.ErrPermission }

@@ -35,6 +35,14 @@ const (
 // ErrNoEvidence is the result of a check that neither passes nor fails.
 var ErrNoEvidence = errors.New("the check proves nothing")
 
+// PodsError is the result of a check that fails for some pods only. Its text has room for few of them.
+type PodsError struct {
+	Text string
+	Pods []string // sorted, as NAMESPACE/NAME
+}
+
+func (e *PodsError) Error() string { return e.Text }
+
 // Check is one row of the agent's table of checks, from which both /readyz and the NodeReport come.
 type Check struct {
 	// Name is that of its line in /readyz.
@@ -64,6 +72,7 @@ type outcome struct {
 	failingSince time.Time
 	text         string
 	textAt       time.Time
+	pods         []string // of a PodsError
 }
 
 // health derives conditions from the results of checks over time.
@@ -142,9 +151,23 @@ func (o outcome) after(check Check, err error, now time.Time) outcome {
 	}
 	isInGrace := check.FailsBriefly && now.Sub(o.failingSince) < grace
 	if !isInGrace && (check.HasStableText || now.Sub(o.textAt) >= textLifetime) {
-		o.text, o.textAt = err.Error(), now
+		o.text, o.textAt, o.pods = err.Error(), now, nil
+		if e, ok := errors.AsType[*PodsError](err); ok {
+			o.pods = e.Pods[:min(len(e.Pods), nodecheck.MaxPods)]
+		}
 	}
 	return o
+}
+
+// listAffectedPods returns the pods of each failed check by its reason.
+func (h *health) listAffectedPods() map[string][]string {
+	pods := map[string][]string{}
+	for i, o := range h.outcomes {
+		if len(o.pods) > 0 {
+			pods[h.checks[i].Reason] = o.pods
+		}
+	}
+	return pods
 }
 
 // any reports whether the outcome of one of the checks of a condition matches.

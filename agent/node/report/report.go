@@ -164,7 +164,7 @@ func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition
 	}
 	return v1alpha1.NodeReportStatus{
 		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
-		Networks: networks, Conditions: conditions,
+		Networks: networks, AffectedPods: r.health.listAffectedPods(), Conditions: conditions,
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -314,4 +315,19 @@ func TestMisspeltConfiguration(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestReportListsThePodsOfAFailedCheck(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		for _, count := range []int{2, nodecheck.MaxPods + 1, 0} {
+			clear(s.machine)
+			if count > 0 {
+				s.machine["DiskHasRoom"] = &PodsError{Text: "some pods", Pods: slices.Repeat([]string{"shop/web"}, count)}
+			}
+			s.pass(2 * time.Minute)
+			if got := len(s.stored.Status.AffectedPods["Broken"]); got != min(count, nodecheck.MaxPods) {
+				t.Errorf("the report lists %d of %d pods", got, count)
+			}
+		}
+	})
 }

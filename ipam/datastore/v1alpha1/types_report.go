@@ -67,6 +67,12 @@ type NodeReportStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	Networks []NetworkReport `json:"networks,omitempty"`
+	// AffectedPods has the first pods that a failed check has found, as NAMESPACE/NAME. The key is the reason of its condition.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	AffectedPods map[string][]string `json:"affectedPods,omitempty"`
+
 	// Paths are the results of probing other nodes.
 	//
 	// +optional
@@ -209,6 +215,11 @@ type PathProbe struct {
 	//
 	// +kubebuilder:validation:MaxLength=32
 	Result PathResult `json:"result"`
+	// Pending says that the result is Unknown only because the path is new.
+	//
+	// +optional
+	Pending bool `json:"pending,omitempty"`
+
 	// Cause says what the probe has observed, unless the result is OK.
 	//
 	// +optional
