@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/pager"
+	netutils "k8s.io/utils/net"
 
 	"github.com/allod/allod/agent/internal/apiclient"
 )
@@ -55,11 +56,20 @@ func listExternalIPs(ctx context.Context, cfg *rest.Config) (map[netip.Addr][]st
 		for _, ingress := range s.Status.LoadBalancer.Ingress {
 			texts = append(texts, ingress.IP)
 		}
-		for _, text := range texts {
-			if addr, err := netip.ParseAddr(text); err == nil {
-				users[addr.Unmap()] = append(users[addr.Unmap()], s.Namespace+"/"+s.Name)
-			}
+		for _, addr := range ParseServiceIPs(texts...) {
+			users[addr] = append(users[addr], s.Namespace+"/"+s.Name)
 		}
 		return nil
 	})
+}
+
+// ParseServiceIPs reads the IPs of a Service as kube-proxy does, which accepts leading zeros. It skips other texts, such as
+// the empty IP of an ingress with a host name.
+func ParseServiceIPs(texts ...string) (addrs []netip.Addr) {
+	for _, text := range texts {
+		if addr, ok := netip.AddrFromSlice(netutils.ParseIPSloppy(text)); ok {
+			addrs = append(addrs, addr.Unmap())
+		}
+	}
+	return addrs
 }

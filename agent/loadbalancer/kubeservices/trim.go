@@ -5,13 +5,13 @@ package kubeservices
 import (
 	"encoding/json"
 	"fmt"
-	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -48,16 +48,10 @@ func Trim(o *corev1.Service) plan.Service {
 		s.Ports = append(s.Ports, fmt.Sprintf("%s/%d", p.Protocol, p.Port))
 	}
 	slices.Sort(s.Ports)
-	for _, ip := range o.Spec.ExternalIPs {
-		if a, err := netip.ParseAddr(ip); err == nil { // the API server has checked them
-			s.ExternalIPs = append(s.ExternalIPs, a.Unmap())
-		}
-	}
+	s.ExternalIPs = kube.ParseServiceIPs(o.Spec.ExternalIPs...)
 	for _, in := range o.Status.LoadBalancer.Ingress {
 		s.OtherWriter = by.otherIngressManager
-		if a, err := netip.ParseAddr(in.IP); err == nil { // an entry may have only a host name
-			s.Shown = append(s.Shown, a.Unmap())
-		}
+		s.Shown = append(s.Shown, kube.ParseServiceIPs(in.IP)...)
 	}
 	if c := meta.FindStatusCondition(o.Status.Conditions, plan.ConditionType); c != nil {
 		s.Condition = plan.Condition{Reason: plan.Reason(c.Reason), Message: c.Message}
