@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
@@ -32,6 +35,7 @@ import (
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -212,7 +216,26 @@ func addExternalIP(ctx context.Context, external *kube.ExternalIPs, row *view.Ho
 	case err != nil:
 		row.AddReason("It may be an external IP, but the Services cannot be listed: " + output.OneLine(err))
 	case len(names) > 0:
-		row.AddReason("It is an external IP of Service " + strings.Join(slices.Compact(names), ", ") + ", so Allod does not assign it automatically")
+		row.ExternalIPOf = slices.Compact(slices.Clone(names))
+		row.AddReason("It is an external IP of Service " + strings.Join(row.ExternalIPOf, ", ") + ", so Allod does not assign it automatically")
+	}
+}
+
+// addNodeOnLink names the node that has an address on the link of one of its pool's networks.
+func addNodeOnLink(readReports func() (map[string]*v1alpha1.NodeReport, error), row *view.HolderRow, at snapshot.Place) {
+	reports, err := readReports()
+	if err != nil {
+		row.AddReason("A node may have it, but the NodeReports cannot be listed: " + output.OneLine(err))
+	}
+	isAddr := func(cidr string) bool { return strings.HasPrefix(cidr, at.Addr.String()+"/") }
+	hasAddr := func(n v1alpha1.NetworkReport) bool {
+		return slices.Contains(n.Pools, at.Pool.Name) && slices.ContainsFunc(n.LinkAddresses, isAddr)
+	}
+	for _, name := range slices.Sorted(maps.Keys(reports)) {
+		if slices.ContainsFunc(reports[name].Status.Networks, hasAddr) {
+			row.SetNode(name)
+			return
+		}
 	}
 }
 
@@ -256,6 +279,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 	if isCluster {
 		external.API = c.Config
 	}
+	readReports := sync.OnceValues(func() (map[string]*v1alpha1.NodeReport, error) { return agents.Reports(ctx, c) })
 	for _, at := range places {
 		row := view.NewHolderRow(s, at, j)
 		if isWithheld(at) {
@@ -278,6 +302,10 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 		isKeptFromPods := slices.Contains(reserve.OfServices(s.Reservations), at.Addr)
 		if isCluster && at.AddressSpace == "" && (isKeptFromPods || (isForServices(at) && at.Slot.State != block.Allocated && len(row.ShownBy) == 0)) {
 			addExternalIP(ctx, &external, &row, at.Addr)
+		}
+		mayBeOnLAN := at.Pool.Name != "" && !at.Pool.Spec.HasTunnel() && at.Pool.Spec.Allows(pool.UseWorkload)
+		if isCluster && list.Unknown == "" && mayBeOnLAN && row.State != snapshot.StateAllocated && row.NodeIPOf == "" {
+			addNodeOnLink(readReports, &row, at)
 		}
 		mayBeClusterIP := row.State == snapshot.StateUnmanaged || row.State == snapshot.StateReserved
 		if isCluster && mayBeClusterIP && at.AddressSpace == "" {

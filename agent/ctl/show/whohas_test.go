@@ -9,10 +9,14 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // who-has gives the same answer as from the whole store. Unless the case is odd, it reads as many objects in a large
@@ -76,5 +80,31 @@ func TestWhoHasReadsOnlyWhatItNeeds(t *testing.T) {
 				t.Errorf("it reads %d objects of the small cluster, and %d of the large one", few, many)
 			}
 		})
+	}
+}
+
+func TestWhoHasNamesNodesAndServicesInItsFirstLine(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	nodes[1].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"v4"}, LinkAddresses: []string{"10.64.9.25/16"}}}
+	s.PutNodes(nodes)
+	s.PutPool("v4", func(spec *pool.Spec) {
+		spec.VXLANMode, spec.AllowedUses = pool.Never, []pool.Use{pool.UseWorkload, pool.UseLoadBalancer}
+	})
+	s.Put(&corev1.Service{
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Service"}, ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "front"},
+		Spec: corev1.ServiceSpec{ExternalIPs: []string{"10.64.9.030"}},
+	})
+	for address, want := range map[string]string{"10.64.9.25": "node n1", "10.64.9.2": "is free", "10.64.9.30": "shop/front"} {
+		addrs := []netip.Addr{netip.MustParseAddr(address)}
+		part, err := readAddresses(t.Context(), s.Cluster, addrs, output.NewProgress(io.Discard))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+		var text strings.Builder
+		list.WriteTable(&text)
+		if first, _, _ := strings.Cut(text.String(), "\n"); !strings.Contains(first, want) {
+			t.Errorf("want %q first, got %s(%v)", want, &text, err)
+		}
 	}
 }

@@ -37,6 +37,10 @@ type HolderRow struct {
 	Warning string `json:"warning,omitempty"`
 	// ClusterIPOf is the Service that has the address as its ClusterIP, as NAMESPACE/NAME.
 	ClusterIPOf string `json:"clusterIPOf,omitempty"`
+	// ExternalIPOf are the Services that have the address in spec.externalIPs or from another load balancer.
+	ExternalIPOf []string `json:"externalIPOf,omitempty"`
+	// NodeIPOf is the node that has the address on one of its own links.
+	NodeIPOf string `json:"nodeIPOf,omitempty"`
 	// History has the last owner of a free or cooling address, or the answer for the time of --at.
 	History *history.Answer `json:"history,omitempty"`
 }
@@ -126,12 +130,18 @@ func (r *HolderRow) AddReason(sentence string) {
 	r.Why = strings.TrimSuffix(r.Why, ".") + ". " + sentence
 }
 
+// SetNode says that a node has the address.
+func (r *HolderRow) SetNode(name string) {
+	r.NodeIPOf = name
+	r.AddReason("It is the address of node " + name)
+}
+
 // AddUsers adds the pods that use the address without owning it. If one of users has hostNetwork, the address is
 // that of its node, and AddUsers says only that.
 func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
 	for _, u := range users {
 		if u.HostNetwork {
-			r.AddReason("It is the address of node " + u.Node)
+			r.SetNode(u.Node)
 			return
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -131,6 +132,10 @@ func (r HolderRow) describeState() string {
 		return "cooling down after its release"
 	case r.State == snapshot.StateUnmanaged:
 		return "not managed by Allod"
+	case r.NodeIPOf != "":
+		return "recorded as " + r.State + ", but node " + r.NodeIPOf + " uses it"
+	case len(r.ExternalIPOf) > 0:
+		return "an external IP of Service " + listing.FirstFew(r.ExternalIPOf)
 	case len(r.UsedBy) > 0:
 		return "recorded as " + r.State + ", but a pod uses it"
 	}
