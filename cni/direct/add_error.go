@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -58,11 +59,16 @@ func findCause(r Informed, err error) refusal.Cause {
 	return refusal.Cause{Code: refusal.Other, Subjects: addrs}
 }
 
-// findFailedWebhook returns the admission webhook that the API server could not call, or "". Only its words say that.
+// failedWebhook matches the API server's words, which alone have this cause. They contain bare quotes, so a user's text
+// that an error quotes cannot match.
+var failedWebhook = regexp.MustCompile(`failed calling webhook "([a-z0-9.-]+)": `)
+
+// findFailedWebhook returns the admission webhook that the API server could not call, or "".
 func findFailedWebhook(err error) string {
-	_, rest, _ := strings.Cut(err.Error(), `failed calling webhook "`)
-	name, _, _ := strings.Cut(rest, `"`)
-	return name
+	if match := failedWebhook.FindStringSubmatch(err.Error()); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // clusterError words an error of the library for the Event of a pod.

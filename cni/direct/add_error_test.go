@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam"
 )
 
@@ -58,6 +59,22 @@ func TestAddErrorNamesAnAPIServerThatIsDown(t *testing.T) {
 		want := "the API server " + server.Listener.Addr().String() + " " + says
 		if !errors.Is(err, cause) || !strings.HasPrefix(err.Error(), want) || agentapi.AsError(err).Code != agentapi.CodeTryAgain {
 			t.Errorf("got %v; want %q", err, want)
+		}
+	}
+}
+
+func TestAddErrorBlamesAWebhookOnlyInTheServersWords(t *testing.T) {
+	const words = `Internal error occurred: failed calling webhook "policy.example.com": connection refused`
+	for cause, isBlamed := range map[error]bool{
+		errors.New(words): true,
+		fmt.Errorf("annotation: %q is no pool", words):                              false,
+		fmt.Errorf("annotation: %q is not %q", "failed calling webhook ", "Retain"): false,
+	} {
+		s, _, _ := service(t)
+		s.Cluster = plainCluster{cause}
+		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1})
+		if got, _ := refusal.Cut(err.Error()); (got.Code == refusal.WebhookDown) != isBlamed {
+			t.Errorf("%v has the cause %+v", cause, got)
 		}
 	}
 }
