@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -148,6 +149,15 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		calls, _ := p.take()
 		Expect(calls).NotTo(ContainElement("get virtualmachines"))
 	})
+
+	DescribeTable("end a finding with the command that they print, and bring no other", func(setting string) {
+		newGuest(t, k, "new")
+		before := o.explain("vm shop/new").ends(0).out
+		run("configure %s", setting).ends(0)
+		advised := regexp.MustCompile(`configure --.*`).FindString(run("explain vm shop/new").ends(0).out)
+		run("%s", advised).ends(0, "configured")
+		Expect(o.explain("vm shop/new").out).To(Equal(before))
+	}, Entry(nil, "--strict-affinity"), Entry(nil, "--kubevirt-vm-address-persistence Disabled"))
 
 	It("say why a migration is refused", func(ctx SpecContext) {
 		run("configure --strict-affinity").ends(0)

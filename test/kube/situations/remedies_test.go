@@ -104,3 +104,13 @@ var _ = It("The advice for a renamed node ends its finding", func(ctx SpecContex
 	kubectl(ctx, "delete", "node", "bare")
 	awaitHealthy(ctx)
 })
+
+var _ = It("The command of explain pool connects the nodes again", func(ctx SpecContext) {
+	Expect(run(ctx, "configure", "--node-network", "Disabled").Exit).To(BeZero())
+	advised := regexp.MustCompile(`allod-agent configure --node-network \w+`)
+	command := advised.FindString(run(ctx, "explain", "pool", "default-v4").Stdout)
+	Expect(command).NotTo(BeEmpty())
+	Expect(administratorShell().Command(ctx, command).Run()).To(Succeed())
+	awaitHealthy(ctx)
+	Expect(advised.FindString(run(ctx, "explain", "pool", "default-v4").Stdout)).To(BeEmpty())
+})
