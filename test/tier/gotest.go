@@ -30,10 +30,7 @@ type selection struct {
 // args returns the arguments of go test.
 func (s selection) args() []string {
 	// The linter runs the checks of go vet.
-	args := []string{"test", "-json", "-vet=off", "-timeout=" + s.timeout.String()}
-	if s.race {
-		args = append(args, "-race")
-	}
+	args := []string{"-json", "-vet=off", "-timeout=" + s.timeout.String()}
 	if s.exec != "" {
 		args = append(args, "-exec="+s.exec)
 	}
@@ -60,17 +57,25 @@ func (s selection) only(pkg, test string) selection {
 	return s
 }
 
-// goTest runs go test and reports its events to out at once. The tally is complete even if err,
-// the error of go test, is not nil.
-func goTest(ctx context.Context, s selection, out io.Writer) (Tally, error) {
-	cmd := exec.CommandContext(ctx, "go", s.args()...)
+// goCommand returns a command of go that builds as the selection says.
+func (s selection) goCommand(ctx context.Context, verb string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "go", verb)
 	if s.race {
+		cmd.Args = append(cmd.Args, "-race")
 		// The race detector needs cgo. By default each process with it sleeps for a second before it exits.
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
 	}
-	cmd.Stderr = os.Stderr
+	cmd.Args = append(cmd.Args, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
+	return cmd
+}
+
+// goTest runs go test and reports its events to out at once. The tally is complete even if err,
+// the error of go test, is not nil.
+func goTest(ctx context.Context, s selection, out io.Writer) (Tally, error) {
+	cmd := s.goCommand(ctx, "test", s.args()...)
+	cmd.Stderr = os.Stderr
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return Tally{}, err

@@ -68,6 +68,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	}
 
 	start := time.Now()
+	compile(ctx, s, out, 10*time.Second)
 	runs, err := plan(ctx, s)
 	if err != nil {
 		return err

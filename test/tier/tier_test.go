@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
@@ -196,5 +197,21 @@ func TestReadShowsFigures(t *testing.T) {
 	}
 	if !strings.Contains(out.String(), "TestX: 3 of 4\n") || strings.Contains(out.String(), "hidden") {
 		t.Errorf("printed:\n%s", out.String())
+	}
+}
+
+func TestCompileCountsOnlyWhatTheCacheLacks(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{"go.mod": "module example.org/fresh", "fresh.go": "package fresh // " + rand.Text()} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, isCached := range []bool{false, true} {
+		var out strings.Builder
+		compile(t.Context(), selection{packages: []string{"."}}, &out, 0)
+		if strings.Contains(out.String(), "1 of 1") == isCached {
+			t.Errorf("cached: %v, printed %q", isCached, &out)
+		}
 	}
 }
