@@ -18,7 +18,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 # fails where the tree belongs to another user.
 # Programs are static, and have no paths of the build machine or debug tables. Tests, tools and
 # the linter get the same flags, because Go compiles all dependencies again for each other set.
-export GOFLAGS := $(filter-out -buildvcs% -trimpath,$(GOFLAGS)) -buildvcs=false -trimpath
+export GOFLAGS := $(filter-out -buildvcs% -trimpath %-dwarf=false,$(GOFLAGS)) -buildvcs=false -trimpath -gcflags=all=-dwarf=false
 export CGO_ENABLED := 0
 # REPOSITORY is OWNER/NAME on GitHub, or its URL. Without it, nothing that is built has a link to the project.
 HOMEPAGE := $(addprefix https://github.com/,$(patsubst %.git,%,$(patsubst %/,%,$(REPOSITORY:https://github.com/%=%))))

@@ -185,8 +185,16 @@ func TestCrashAfterAnyStep(t *testing.T) {
 			for first := 1; first <= steps; first++ {
 				h := fresh()
 				wantCrash(t, Install(ctx, h.crashing(first), release("v1")))
+				must(t, Uninstall(ctx, h.o))
+				isTree(t, "uninstalled after half an installation", before, h.tree())
+
+				h = fresh()
+				wantCrash(t, Install(ctx, h.crashing(first), release("v1")))
 				must(t, Install(ctx, h.o, release("v1")))
 				isTree(t, "installed after a crash", installed, h.tree())
+				if testing.Short() && first < steps { // The second crashes follow only one of the first.
+					continue
+				}
 
 				for second := 1; ; second++ {
 					err := Install(ctx, h.crashing(second), release("v2"))
@@ -213,11 +221,6 @@ func TestCrashAfterAnyStep(t *testing.T) {
 					must(t, Install(ctx, h.o, release("v1")))
 				}
 				isTree(t, "uninstalled", before, h.tree())
-
-				h = fresh()
-				wantCrash(t, Install(ctx, h.crashing(first), release("v1")))
-				must(t, Uninstall(ctx, h.o))
-				isTree(t, "uninstalled after half an installation", before, h.tree())
 			}
 		})
 	}

@@ -149,7 +149,9 @@ func eachCached(t *testing.T, do func(t *testing.T, strict bool, o cachedOwner, 
 	for _, o := range cachedOwners() {
 		for name, release := range waysToRelease {
 			for _, strict := range []bool{false, true} {
-				t.Run(fmt.Sprintf("owner %s, release %s, strict %v", o.name, name, strict), func(t *testing.T) { do(t, strict, o, release) })
+				if title := fmt.Sprintf("owner %s, release %s, strict %v", o.name, name, strict); !testing.Short() || isInShortForm(title) {
+					t.Run(title, func(t *testing.T) { do(t, strict, o, release) })
+				}
 			}
 		}
 	}

@@ -391,6 +391,9 @@ func TestFaultAtEveryWrite(t *testing.T) {
 			points := 0
 			for k := 1; k <= writes; k++ {
 				for _, fault := range memstore.WriteFaults() {
+					if testing.Short() && points > 0 && !isInShortForm(fmt.Sprint(s.name, k, fault)) {
+						continue
+					}
 					points++
 					t.Run(fmt.Sprintf("%s at write %d", fault, k), func(t *testing.T) { s.disturbed(t, k, fault, true) })
 					if fault == memstore.LateRequest {
@@ -442,7 +445,7 @@ func (f *faultTally) report(t *testing.T) {
 	}
 	row("all", total)
 	_ = w.Flush() // to a Builder
-	t.Attr("figures", fmt.Sprintf("%d operations, %d scenarios, %d writes, %d fault points, all tried",
+	t.Attr("figures", fmt.Sprintf("%d operations, %d scenarios, %d writes, %d fault points tried",
 		len(f.rows), total.scenarios, total.writes, total.points))
 	t.Logf("conflict, crash before and after, lost reply, lost and late request at every write:\n%s", sb.String())
 	for name, c := range f.rows {

@@ -23,7 +23,8 @@ func TestFaultInterleavingsOldAgent(t *testing.T) {
 		t.Run(st.name, func(t *testing.T) {
 			t.Parallel()
 			for i, second := range append([]string{"attach a", "attach b", "given a", "assign b", "ensure a", "claim b"}, removing...) {
-				if (i+s)%every() != 0 && second != "replace pool" {
+				always := second == "replace pool" && (s == 0 || !testing.Short())
+				if !always && (i+s)%every() != 0 {
 					continue
 				}
 				st.explore(t, second, func(x *explorer) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"math/rand/v2"
 	"net/netip"
@@ -29,10 +30,18 @@ import (
 //	situation   stages, in interleave_stages_test.go
 //	rule        play.faults, in interleave_judge_test.go
 
-// The default is the short form for `make test`. `make test-fault` passes 4, and `make nightly` passes 1.
+// `make test-fault` passes 4, and `make nightly` passes 1.
 var interleaveEvery = flag.Int("interleave.every", 17, "explore every n-th pair of operations")
 
-func every() int { return *interleaveEvery }
+func every() int {
+	if testing.Short() {
+		return 4 * *interleaveEvery
+	}
+	return *interleaveEvery
+}
+
+// isInShortForm picks a sixth of the cases, always the same ones.
+func isInShortForm(name string) bool { return crc32.ChecksumIEEE([]byte(name))%6 == 0 }
 
 // A stage is a situation in which operations meet. Every run begins from it.
 type stage struct {

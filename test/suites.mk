@@ -4,7 +4,7 @@
 # of the lists below. `make verify` checks that.
 
 # What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
-CI_SUITES    := verify lint licences test-race test-fault test-enforcer ci-tools test-programs test-netns test-kube test-chart test-smoke
+CI_SUITES    := verify lint licences test-long test-race test-fault test-enforcer ci-tools test-programs test-netns test-kube test-chart test-smoke
 HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus test-kernel test-migrations test-announcers \
   test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
@@ -28,13 +28,16 @@ other.packages         := ./$(RELEASE_DIR)/... ./$(ENFORCER_DIR) ./test/arm64 ./
 # A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
 RACE_PKGS = $$(grep -rlE --include='*.go' --exclude='*_test.go' '^\s*go [a-z]|"sync(/atomic)?"$$|/errgroup"$$' . | \
   grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/|/testdata/' | xargs dirname | sort -u)
+# The packages whose tests do less with -test.short, and those that `make test` leaves out.
+LONG_PKGS = $$(grep -rlE --include='*_test.go' 'testing\.Short\(\)|pgregory.net/rapid' . | \
+  grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/' | xargs dirname | sort -u) ./test/...
 # $(call using-rapid,packages): those whose tests draw random cases.
 using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $(1) | awk '/pgregory.net\/rapid/ { print $$1 }')
 
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
 SELECT   := $(if $(value RUN),-list -run $(call quote,$(value RUN)))
-PKG      := ./...
+PKG      := $$(go list -find ./... | grep -v /allod/test/)
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
@@ -74,11 +77,14 @@ endef
 root:
 	@[ "$$(id -u)" = 0 ] || { echo "'make $(MAKECMDGOALS)' makes namespaces, which needs root: run it as root, or run 'make test'" >&2; exit 1; }
 
+# Compiler and tests spend less time on garbage. Suites that start Allod's daemons keep Go's default, as a cluster does.
+test test-long test-race test-fault: export GOGC ?= 400
+
 ##@ Test
 
 .PHONY: test
-test: ## the unit tests, with short forms of the fault tests; needs only Go; RUN=regexp and PKG=./gc select
-	@$(TIER) -name unit $(SELECT) $(PKG)
+test: ## the product's unit tests, with short forms of the random ones; needs only Go; RUN=regexp and PKG=./gc select
+	@$(TIER) -name unit $(SELECT) $(PKG) -test.short
 
 .PHONY: ci
 ci: root ## what .ci/run runs after `make test`: the static checks, and the suites up to test-smoke (root)
@@ -140,6 +146,10 @@ KUBELET_TOOLS := $(KUBE_TOOLS) release-native helm kubelet containerd
 .PHONY: ci-tools
 ci-tools: $(KUBELET_TOOLS) kube-proxy promrules
 
+.PHONY: test-long
+test-long: ## the full forms of the random unit tests, the promises to released versions, and the rules for the source; needs only Go
+	@$(TIER) -name long $(SELECT) $(LONG_PKGS)
+
 # The fault tests choose the order of all store calls themselves, so the race detector has little to find
 # and makes them many times slower. The same goes for the seeds of the simulation. With -test.short, each of its scripts
 # runs once, and rapid draws fewer and shorter cases. `make nightly` runs all of them in full with the detector.
@@ -149,7 +159,7 @@ test-race: ## the unit tests of the concurrent packages, with the race detector
 	@$(TIER) -name race -race -skip '^Test(Fault|Simulation$$)' $(SELECT) $(RACE_PKGS) -test.short
 
 .PHONY: test-fault
-test-fault: ## the library against every fault at every write, with more interleavings than in `make test`
+test-fault: ## the library against every fault at every write, with more interleavings than in `make test-long`
 	@$(TIER) -name fault $(or $(SELECT),-run '^TestFault') ./ipam -interleave.every=4
 
 .PHONY: test-enforcer

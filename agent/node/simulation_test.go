@@ -55,6 +55,9 @@ func chooseSeeds(t *testing.T) iter.Seq[uint64] {
 		}
 		return slices.Values(slices.Repeat([]uint64{seed}, replays))
 	}
+	if *durationFlag == "" && testing.Short() {
+		return slices.Values([]uint64{1})
+	}
 	if *durationFlag == "" {
 		return func(yield func(uint64) bool) {
 			for seed := uint64(1); seed <= fixedSeeds && yield(seed); seed++ {
