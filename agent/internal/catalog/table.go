@@ -89,7 +89,7 @@ var causes = []Cause{
 	{"NoPoolForNode", PodNetwork, Warning, NewPods, "No pool is eligible on a node.", "Change a pool or the node's labels, or add a pool. For details:"},
 	{"NoPoolOfFamily", PodNetwork, Warning, NewPods, "Pods ask for a family that has no pool.", "Create a pool, or remove the family."},
 	{"PoolWithoutGateway", PodNetwork, OK, NewPods, "The main plugin needs a gateway, and the pool has none.", "Set spec.gateway:"},
-	{"PoolWithoutNAT", PodNetwork, Note, 0, "A private pool has no NAT.", "If they need it, set natOutgoing:"},
+	{"PoolWithoutNAT", PodNetwork, Note, 0, "A private pool has no NAT.", "If its pods must reach other networks, set natOutgoing:"},
 	{
 		"AutomaticPoolWithoutTunnel", PodNetwork, Warning, 0, "Ordinary pods can get IPs of a pool without a tunnel.",
 		"If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
@@ -150,7 +150,7 @@ var causes = []Cause{
 	},
 	{
 		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway is only a part of its link's subnet.",
-		"If they must, widen the pool's cidr to that subnet, list its present addresses in ranges, and restart its pods.",
+		"If its pods must reach the whole subnet, widen the pool's cidr, list its present addresses in ranges, and restart its pods.",
 	},
 	{"NetworkInvalid", SecondNetwork, Warning, 0, "The configuration of a network is invalid.", "Correct it:"},
 	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", "Create or change the pool, or correct the pools that the network names."},
@@ -183,7 +183,7 @@ var causes = []Cause{
 	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template and delete the pod, or remove the owner. To see it:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
-		"If its owner no longer needs the IP, release it. The command refuses, unless forced, while that pod or VM exists:",
+		"If its owner no longer needs the IP, release it. That needs --force while the pod or VM exists:",
 	},
 	{
 		"ReplicasShareIP", All, Failed, 0, "Several replicas ask for one IP.",

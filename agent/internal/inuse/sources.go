@@ -27,7 +27,7 @@ type source struct {
 }
 
 // sources is the one list of them. A new row reaches the node agents, the collector and "allod-agent apply". For all
-// of them, kubefacts.NetworkStatus reads the addresses in a pod's own annotations.
+// of them, podstatus.Read reads the addresses in a pod's own annotations.
 var sources = []source{
 	{listOnNode: listDevicesOnNode, listInCluster: listDevices},
 	{listOnNode: listLinkAddresses, listInCluster: listEndpointAddresses, isWatchedByAgents: true},
