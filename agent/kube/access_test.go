@@ -183,3 +183,10 @@ func TestMissingCannotBeAsked(t *testing.T) {
 		t.Errorf("%d questions, %d at once; want %d, at most %d", len(a.asked), a.atOnce, len(need), maxParallelReviews)
 	}
 }
+
+func TestSelectAccess(t *testing.T) {
+	all := []Access{Access{}.ForPodNetwork(), {}}
+	if with, without := SelectAccess(all, false), SelectAccess(all, true); len(with) != 2 || len(without) != 1 || without[0].IsForPodNetwork {
+		t.Errorf("with a pod network: %#v; without: %#v", with, without)
+	}
+}

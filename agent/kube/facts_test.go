@@ -48,3 +48,15 @@ func TestPodsShareTheReadOfANamespaceWhileItsWatchIsLate(t *testing.T) {
 		}
 	})
 }
+
+// A namespace without its labels and annotations would get addresses of other pools.
+func TestUnreadableNamespaceIsNotEmpty(t *testing.T) {
+	f, err := NewFacts(readerOf(t, http.StatusForbidden, "").cfg, "node-a", slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.askedOnce.Do(func() {}) // Only the first call waits for the watch.
+	if m, err := f.Namespace(t.Context(), "shop"); err == nil {
+		t.Errorf("got %+v", m)
+	}
+}

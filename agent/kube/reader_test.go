@@ -6,15 +6,18 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/internal/selection"
 )
 
 // api is an API server that answers every call with answer.
@@ -180,6 +183,32 @@ func TestOnlyAReadyNodeProvesThatAPodLacksItsSandbox(t *testing.T) {
 		all, _, err := r.PodsOfSmallCluster(t.Context(), 1)
 		if err != nil || all[0].LacksSandbox != want {
 			t.Errorf("Ready is %q: got %+v, %v", ready, all, err)
+		}
+	}
+}
+
+func TestNetworkConfig(t *testing.T) {
+	for code, want := range map[int]string{http.StatusOK: "{}", http.StatusNotFound: ""} {
+		got, err := readerOf(t, code, `{"spec":{"config":"{}"}}`).NetworkConfig(t.Context(), selection.Network{Namespace: "shop", Name: "lan"})
+		if err != nil || got != want {
+			t.Errorf("status %d: got %q, %v", code, got, err)
+		}
+	}
+}
+
+func TestRefusedReadIsNoEmptyAnswer(t *testing.T) {
+	r, errs := readerOf(t, http.StatusForbidden, status(http.StatusForbidden, metav1.StatusReasonForbidden)), map[string]error{}
+	_, errs["NetworkConfig"] = r.NetworkConfig(t.Context(), selection.Network{Namespace: "shop", Name: "lan"})
+	_, _, errs["PodsOfSmallCluster"] = r.PodsOfSmallCluster(t.Context(), 1)
+	_, errs["IsAgentReady"] = r.IsAgentReady(t.Context(), "a")
+	_, errs["Instance"] = r.Instance(t.Context(), "shop", "db")
+	_, errs["InstanceWithTaps"] = r.InstanceWithTaps(t.Context(), "shop", "db")
+	_, _, errs["ReadGuest"] = r.ReadGuest(t.Context(), "shop", "db")
+	_, errs["ExternalIPs"] = (&ExternalIPs{API: r.cfg}).Find(t.Context(), netip.Addr{})
+	errs["CheckHealth"] = CheckHealth(r.cfg)(t.Context())
+	for name, err := range errs {
+		if !apierrors.IsForbidden(err) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -27,3 +27,23 @@ func TestOnlyAManagedTapJoinsTheBridgedLinks(t *testing.T) {
 		}
 	}
 }
+
+// The target of a migration must be silenced on its bridged link, whatever is known about its other links.
+func TestBridgedLinkSurvivesUnknownBindingPlugins(t *testing.T) {
+	const vmi = `{"spec": {"networks": [{"name": "a"}, {"name": "b", "multus": {}}],
+		"domain": {"devices": {"interfaces": [{"name": "a", "bridge": {}}, {"name": "b", "binding": {"name": "x"}}]}}}}`
+	for _, code := range []int{http.StatusOK, http.StatusForbidden} {
+		r, err := NewReader(api(t, func(path string) (int, string) {
+			if path == "/apis/kubevirt.io/v1/kubevirts" {
+				return code, "{}"
+			}
+			return http.StatusOK, vmi
+		}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := r.InstanceWithTaps(t.Context(), "shop", "db"); (err == nil) != (code == http.StatusOK) || len(got.BridgedLinks) != 1 {
+			t.Errorf("status %d: %v, %v", code, got.BridgedLinks, err)
+		}
+	}
+}

@@ -3,8 +3,13 @@
 package podnetwork
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/install"
 )
@@ -39,6 +44,39 @@ func TestParse(t *testing.T) {
 		isRefusalRight := (n.Refusal == nil) == (want.refusal == "") && (n.Refusal == nil || strings.Contains(n.Refusal.Error(), want.refusal))
 		if n.IPAM != want.ipam || n.Plugin != want.plugin || !isRefusalRight || n.HasPortmap {
 			t.Errorf("%s: %+v", plugins, n)
+		}
+	}
+}
+
+func TestParseDefinition(t *testing.T) {
+	const single = `{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "allod"}}`
+	for config, want := range map[string]struct {
+		ipam    IPAM
+		network string // "" unless it is served
+	}{
+		single: {Allod, "lan"},
+		`{"cniVersion": "1.0.0", "name": "own", "plugins": [` + single + `]}`: {Allod, "own"},
+		`{"ipam": {"type": "allod",}}`:                                        {ipam: Allod},
+		`{"ipam": {"type": "dhcp",}}`:                                         {},
+		``:                                                                    {},
+	} {
+		if n := ParseDefinition(config, "lan"); n.IPAM != want.ipam || n.Request.Network != want.network || n.IsServed() != (want.network != "") {
+			t.Errorf("%s: %+v", config, n)
+		}
+	}
+}
+
+func TestListDefinitionsReadsAllPagesOrFails(t *testing.T) {
+	for code, want := range map[int]int{http.StatusOK: 2, http.StatusNotFound: 0, http.StatusForbidden: 0} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(code)
+			next := map[string]string{"": "2"}[r.FormValue("continue")]
+			fmt.Fprintf(w, `{"apiVersion": "v1", "kind": "AnyList", "metadata": {"continue": %q}, "items": [{"metadata": {"name": "lan%[1]s"}}]}`, next)
+		}))
+		t.Cleanup(server.Close)
+		if got, err := ListDefinitions(t.Context(), &rest.Config{Host: server.URL}); len(got) != want || (err != nil) != (code == http.StatusForbidden) {
+			t.Errorf("status %d: %v, %v", code, got, err)
 		}
 	}
 }

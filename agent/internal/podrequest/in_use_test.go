@@ -3,6 +3,7 @@
 package podrequest
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"testing"
@@ -31,6 +32,11 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		{func(c *contest) { c.holder.Namespace = "other" }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder = podOf("ntp", "old") }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder.Controller, c.pod.Controller = "", "" }, refusal.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Namespace, c.holder.Meta = "other", c.pod.Meta }, refusal.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Controller = "ReplicaSet.apps/dns" }, refusal.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Controller = "Job.batch/dns-old" }, refusal.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.record.Type, c.record.Active.Keeper = block.Sticky, c.holder.Controller }, refusal.RolloutBlocked, "dns"},
+		{func(c *contest) { c.fate = vmipam.Ended }, refusal.OwnerEnding, "n1"},
 		{func(c *contest) { c.fate = vmipam.Silent }, refusal.OwnerUnreachable, "n1"},
 		{func(c *contest) { c.fate = vmipam.Ending }, refusal.OwnerEnding, "n1"},
 		{func(c *contest) { c.record.Type, c.record.Active = block.Sticky, block.Owner{Keeper: c.pod.Controller} }, refusal.AddressKept, "10.0.0.1"},
@@ -41,6 +47,62 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		err := c.explain(ipam.ErrAddressInUse)
 		if got, _ := refusal.Find(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("got %v for %v, want %s %s", got, err, tt.code, tt.subject)
+		}
+	}
+}
+
+// takenAddress is the record of every address, and its pod on a silent node.
+type takenAddress struct {
+	sandboxIPAM
+	LiveReader
+	block.Slot
+	holder          kube.PodState
+	errPod, errFate error
+}
+
+func (a takenAddress) AssignmentAttributes(context.Context, netip.Addr) (ipam.Attributes, error) {
+	return ipam.Attributes{Slot: a.Slot}, nil
+}
+
+func (a takenAddress) ReadPod(context.Context, string, string) (kube.PodState, error) {
+	return a.holder, a.errPod
+}
+
+func (a takenAddress) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+	return vmipam.Silent, a.errFate
+}
+
+// Nobody is told to release the pod's own address, or to remove an owner that is unknown.
+func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
+	retain := func(a *takenAddress) {
+		a.Type, a.Active.Keeper, a.Active.Node = block.Sticky, block.StatefulSetKind+"/db", ""
+	}
+	for name, tt := range map[string]struct {
+		change func(*takenAddress)
+		want   refusal.Code
+	}{
+		"a running pod":    {func(*takenAddress) {}, refusal.AddressInUse},
+		"a finished pod":   {func(a *takenAddress) { a.holder.Terminal = true }, refusal.OwnerUnreachable},
+		"its predecessor":  {func(a *takenAddress) { a.Active.Pod, a.holder.UID = "db-0", "new" }, refusal.OwnerUnreachable},
+		"no pod":           {func(a *takenAddress) { a.Active = block.Owner{Node: "n1"} }, refusal.AddressInUse},
+		"kept for another": {retain, refusal.AddressKept},
+		"kept for itself":  {func(a *takenAddress) { retain(a); a.Active.Pod = "db-0" }, ""},
+		"its own":          {func(a *takenAddress) { a.Active.PodUID = "new" }, ""},
+		"free":             {func(a *takenAddress) { a.Slot = block.Slot{} }, ""},
+		"another machine":  {func(a *takenAddress) { a.Type = block.Foreign }, ""},
+		"an unread pod":    {func(a *takenAddress) { a.errPod = context.Canceled }, ""},
+		"an unread node":   {func(a *takenAddress) { a.holder.Terminal, a.errFate = true, context.Canceled }, ""},
+	} {
+		a := takenAddress{holder: kube.PodState{Meta: kube.Meta{UID: "old"}}}
+		a.Slot = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "db-1", PodUID: "old", Node: "n1"}}
+		tt.change(&a)
+		r := ipam.AttachRequest{Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
+		r.Owner = block.Owner{Namespace: "shop", Pod: "db-0"}
+		_, err := Surroundings{IPAM: a, Live: a}.explainInUse(kube.Meta{UID: "new"}, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
+			return ipam.Assigned{}, ipam.ErrAddressInUse
+		})(t.Context(), r)
+		if got, _ := refusal.Find(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
+			t.Errorf("%s: got %v for %v", name, got, err)
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -109,6 +110,8 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{"a" + strings.Repeat(",sriov", selection.MaxNetworks), "10.1.0.5", "refused"},
 		{"a,flaky", "10.2.0.5", "refused"},
 		{"a,b", "10.3.0.5", "refused"},
+		{"a,blue", "10.2.0.5", "refused"},
+		{"b,six,blue", "10.1.0.5", "[][][10.1.0.5]"},
 		{"a,six", "10.2.0.5", "refused"},
 		{`[{"name": "a", "ips": ["10.1.0.9/24"]}, {"name": "a"}]`, "10.1.0.5", "[10.1.0.9][10.1.0.5]"},
 		{`[{"name": "a", "ips": ["10.1.0.9"]}, {"name": "b"}]`, "10.1.0.9", "[10.1.0.9][]"},
@@ -134,6 +137,7 @@ func TestEachReplicaAsksForItsOwnAddresses(t *testing.T) {
 		{"db-0", set, notes{annotation.ReplicaIPsKey: list}, "[][10.2.0.9]"},
 		{"db-2", set, notes{annotation.ReplicaIPsKey: list}, "[][10.2.0.2]"},
 		{"db-1", set, notes{annotation.NetworksKey: `{"a": {"replicaIPs": ["10.1.0.1-10.1.0.3"]}, "b": {"replicaIPs": "` + list + `"}}`}, "[10.1.0.2][10.2.0.1]"},
+		{"db-x", set, notes{annotation.ReplicaIPsKey: list}, "refused"},
 		{"db-3", set, notes{annotation.ReplicaIPsKey: list}, "refused"},
 		{"db-0", "ReplicaSet.apps/db", notes{annotation.ReplicaIPsKey: list}, "refused"},
 		{"db-0", set, notes{annotation.ReplicaIPsKey: list, annotation.AddrsKey: "10.2.0.9"}, "refused"},
@@ -166,7 +170,7 @@ func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
 }
 
 func TestSiblingsHaveTheNetworksNameAndCouldGetTheAddress(t *testing.T) {
-	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "secret,secret": "[net2]"} {
+	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "a,sriov": "[]", "secret,secret": "[net2]"} {
 		i := podInterface{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}
 		i.Network, i.IfName, i.Pools4 = "a", "net1", []string{"a"}
 		if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err != nil || fmt.Sprint(got) != want {
@@ -199,6 +203,42 @@ func TestNetworkWithoutPoolsOfAFamilyTakesAny(t *testing.T) {
 		r := agentapi.AddRequest{Num4: 1, Pools4: []string{"a"}, Pools6: named}
 		if got := IsInPoolsOf(r, netip.MustParseAddr("fd00::5"), six); got != (named == nil) {
 			t.Errorf("with %v: %t", named, got)
+		}
+	}
+}
+
+func TestSiblingsOfOtherInterfaces(t *testing.T) {
+	for _, tt := range []struct{ networks, network, ifName, space, want string }{
+		{"low", "low", "eth0", "", "[net1]"},
+		{"high", "high", "eth0", "", "[]"},
+		{"low", "low", "eth0", "blue", "[]"},
+		{"low,a", "low", "net2", "", "[]"}, // Multus has put a network of its own first.
+	} {
+		i := podInterface{pod: kube.Meta{Networks: selection.Parse(tt.networks, "shop")}}
+		i.Network, i.IfName, i.AddressSpace = tt.network, tt.ifName, tt.space
+		if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.2.0.5")); err != nil || fmt.Sprint(got) != tt.want {
+			t.Errorf("%+v: %v, %v", tt, got, err)
+		}
+	}
+}
+
+type unreadablePools struct {
+	datastore.Table[string, pool.Pool]
+}
+
+func (unreadablePools) List(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+	return nil, errors.New("timeout")
+}
+
+// A retained address is released if no sibling could get it, so a failed read must not look like that.
+func TestSiblingsAreUnknownAfterAFailedRead(t *testing.T) {
+	for _, networks := range []string{"a,flaky", "a,a"} {
+		i := podInterface{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}
+		i.Network, i.IfName = "a", "net1"
+		s := newSurroundings(t, i.pod)
+		s.Pools = unreadablePools{}
+		if got, err := s.siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err == nil {
+			t.Errorf("%s: got %v", networks, got)
 		}
 	}
 }
