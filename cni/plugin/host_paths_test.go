@@ -73,3 +73,22 @@ func TestPodNetworkNamesOnlyPathsOfItsNode(t *testing.T) {
 		}
 	}
 }
+
+// GC and STATUS are about no container, so their arguments do not prove that podman calls.
+func TestCallsWithoutAContainerAreAlwaysConfined(t *testing.T) {
+	for _, verb := range []string{"GC", "STATUS"} {
+		got, err := serveWithPaths(t, call{verb: verb, args: "IgnoreUnknown=1", node: installedAt(t)}, `"agentBinary": "/other"`)
+		if got == nil || got.AgentBinary != "" {
+			t.Errorf("%s: %+v, %v", verb, got, err)
+		}
+	}
+}
+
+func TestEmbeddedStoreGetsNoPathOfTheCluster(t *testing.T) {
+	node := installedAt(t)
+	node.Own = append(node.Own, hostpaths.Path{Key: hostpaths.StateDir, Value: "/own/state"})
+	got, err := serveWithPaths(t, call{verb: "ADD", node: node}, `"stateDir": "/other", "datastore": {"path": "/own/ipam.db"}`)
+	if got == nil || got.StateDir != "" {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -22,6 +22,8 @@ func TestRequestNamesItsWiring(t *testing.T) {
 		{"ipvlan", `"master": "eth1", "ipam": {`, "eth1", true},
 		{"macvlan", `"master": "net1", "linkInContainer": true, "ipam": {`, "", true},
 		{"bridge", `"bridge": "br1", "isDefaultGateway": true, "ipam": {`, "br1", false},
+		{"vlan", `"master": "eth1", "ipam": {`, "eth1", true},
+		{"host-device", `"useInterfaceNetwork": true, "ipam": {`, "", false},
 		{"other", `"master": "eth1", "ipam": {`, "", true},
 	} {
 		r, err := PreviewAdd([]byte(`{"cniVersion": "1.0.0", "name": "lan", "type": "` + tt.plugin + `", ` + tt.fields + `"type": "allod"}}`))

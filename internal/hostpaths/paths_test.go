@@ -27,7 +27,7 @@ func TestAllows(t *testing.T) {
 	for p, want := range map[Path]bool{
 		{Kubeconfig, "/cni/k"}: true, {StateDir, "//state/"}: true, {Socket, "/s"}: true, {Socket, DefaultSocket}: true, {ReadyFile, "/cni/gone.conflist"}: true,
 		{LockFile, "/cni/k"}: false, {StateDir, "/state/below"}: false, {StateDir, "/link/../state"}: false, {Socket, "/dhcp"}: false,
-		{LockFile, DefaultStore}: false, {ReadyFile, "/cni/../secret"}: false,
+		{LockFile, DefaultStore}: false, {ReadyFile, "/cni/../secret"}: false, {LockFile, "/cni/gone.conflist"}: false, {StateDir, ""}: true,
 	} {
 		if in.Allows(p) != want {
 			t.Errorf("%s: want %t", p, want)
@@ -47,4 +47,23 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestSectionHasEveryKey(t *testing.T) {
+	got := ParseSections([]byte(`{"delegate": {"ipam": {"type": "allod", "agentBinary": "/a", "socket": "/b", "lockFile": "/c", "stateDir": "/d",
+		"readyFile": "/e", "datastore": {"kubeconfig": "/f", "path": "/g"}}}}`))
+	want := []Path{{AgentBinary, "/a"}, {Socket, "/b"}, {LockFile, "/c"}, {StateDir, "/d"}, {ReadyFile, "/e"}, {Kubeconfig, "/f"}, {Store, "/g"}}
+	if len(got) != 1 || !slices.Equal(got[0].Paths, want) {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestSectionKnowsItsStore(t *testing.T) {
+	for store, want := range map[string]bool{
+		`"type": "bolt"`: true, `"path": "/a"`: true, ``: false, `"path": "/a", "kubeconfig": "/b"`: false, `"type": "kubernetes", "path": "/a"`: false,
+	} {
+		if got := ParseSections([]byte(`{"ipam": {"type": "allod", "datastore": {` + store + `}}}`)); got[0].IsEmbedded != want {
+			t.Errorf("%s: want %t", store, want)
+		}
+	}
 }
