@@ -9,11 +9,14 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -214,5 +217,72 @@ func TestNodeWithoutReadyCondition(t *testing.T) {
 		if obstacles := s.plan(migration.Forward).Obstacles; len(obstacles) > 0 {
 			t.Errorf("%s: %+v", taint, obstacles)
 		}
+	}
+}
+
+// INV-1: a record of Allod speaks only for its own pod.
+func TestRecordHidesNoOtherUser(t *testing.T) {
+	const ip = "10.1.0.2"
+	for name, tt := range map[string]struct {
+		change              func(*scene)
+		obstacles, bookings int
+	}{
+		"a rival before it":             {func(s *scene) { s.pod("a", ip); s.pod("m", ip) }, 1, 0},
+		"a rival after it":              {func(s *scene) { s.pod("z", ip); s.pod("m", ip) }, 1, 0},
+		"a new pod of its name":         {func(s *scene) { s.pod("m", ip).uid = "new" }, 0, 1},
+		"its pod has moved on":          {func(s *scene) { s.pod("a", ip); s.pod("m", "10.1.0.3") }, 0, 2},
+		"its pod reports another range": {func(s *scene) { s.pod("a", ip); s.pod("m", "fd00::2") }, 1, 0},
+	} {
+		s := newScene(t)
+		s.lan()
+		s.moved()
+		s.allocate(ip, owner("m"))
+		tt.change(s)
+		if c := s.compare(); len(c.obstacles) != tt.obstacles || len(c.book) != tt.bookings {
+			t.Errorf("%s: obstacles %v, bookings %v", name, c.obstacles, c.bookings())
+		}
+	}
+}
+
+func TestSecondAddressOfAPodHidesNoConflict(t *testing.T) {
+	s := newScene(t)
+	s.lan("2=a", "3=a")
+	s.pod("a", "10.1.0.2", "10.1.0.3")
+	s.pod("b", "10.1.0.2")
+	if got := s.compare().obstacles; len(got) != 1 {
+		t.Errorf("obstacles: %v", got)
+	}
+}
+
+// The DEL of another interface would release an address that is in use.
+func TestAddressIsBookedForItsOwnInterface(t *testing.T) {
+	s := newScene(t)
+	s.lan()
+	p := s.pod("a", "10.1.0.2", "10.1.0.3", "10.1.0.4")
+	p.reports[1].Interface = "net2"
+	p.reports[2] = podstatus.Address{Addr: addr("10.1.0.2"), Interface: "net3", Network: "shop/static"}
+	equal(t, "interfaces", texts(s.compare().book, func(b ipam.Booking) string { return b.Owner.IfName }), "net1", "net2")
+}
+
+func TestOnlyALostRaceRepeatsAStep(t *testing.T) {
+	var r schema.GroupResource
+	for err, want := range map[error]bool{
+		apierrors.NewConflict(r, "a", nil): true, apierrors.NewAlreadyExists(r, "a"): true, ipam.ErrAddressInUse: true, apierrors.NewForbidden(r, "a", nil): false,
+	} {
+		if isLostRace(err) != want {
+			t.Errorf("%v: want %t", err, want)
+		}
+	}
+}
+
+func TestRivalDoesNotReplaceTheBookingOfARunningPod(t *testing.T) {
+	s := newScene(t)
+	s.lan("2=a")
+	s.pod("a", "10.1.0.2")
+	s.pod("b", "10.1.0.2")
+	s.pools(true)
+	s.allocate("10.1.0.2", owner("b"))
+	if c := s.compare(); len(c.obstacles) != 1 || len(c.book) > 0 {
+		t.Errorf("obstacles %v, bookings %v", c.obstacles, c.bookings())
 	}
 }

@@ -66,16 +66,25 @@ func TestMigratingVMIsNoConflictAndDelaysARollback(t *testing.T) {
 	if got := s.plan(migration.Rollback).Obstacles; len(got) != 1 {
 		t.Errorf("obstacles to a rollback: %v", got)
 	}
+	delete(s.pods, "shop/a-target")
+	equal(t, "obstacles without the target", s.plan(migration.Rollback).Obstacles)
+	delete(s.pods, "shop/source")
+	s.pod("a-target", "10.1.0.2")
+	s.later, s.allod.Blocks = s.allod, nil
+	equal(t, "bookings if only the later read has the target", s.compare().bookings())
 }
 
 func TestPlanNamesTheOwnerOfANetwork(t *testing.T) {
 	for _, meta := range []metav1.ObjectMeta{
 		{OwnerReferences: []metav1.OwnerReference{{Kind: "SriovNetwork", Name: "quick"}}},
 		{Annotations: map[string]string{"sriovnetwork.openshift.io/owner-ref": "SriovNetwork.sriovnetwork.openshift.io/infra/quick"}},
+		{Annotations: map[string]string{"argocd.argoproj.io/tracking-id": "quick:group/Kind:shop/lan"}},
+		{Labels: map[string]string{"kustomize.toolkit.fluxcd.io/name": "quick"}},
 		{Annotations: map[string]string{"meta.helm.sh/release-name": "quick"}},
 	} {
 		s := newScene(t)
 		s.definitions[0].SetOwnerReferences(meta.OwnerReferences)
+		s.definitions[0].SetLabels(meta.Labels)
 		s.definitions[0].SetAnnotations(meta.Annotations)
 		if notes := fmt.Sprint(s.plan(migration.Forward).Notes); !strings.Contains(notes, "quick") || !strings.Contains(notes, `"type":"allod"`) {
 			t.Errorf("the notes lack the owner or the new configuration: %s", notes)
@@ -100,6 +109,13 @@ func TestRollbackNamesANetworkThatItCannotRestore(t *testing.T) {
 	s := newScene(t)
 	s.moved()
 	equal(t, "with its saved configuration", s.plan(migration.Rollback).Notes)
+	s.defineText("own", `{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "allod", "ipv4Pools": ["other"]}}`)
+	equal(t, "with a network of another pool", s.plan(migration.Rollback).Notes)
+	s.definitions[0].SetOwnerReferences([]metav1.OwnerReference{{Kind: "SriovNetwork"}})
+	if notes := s.plan(migration.Rollback).Notes; len(notes) != 1 {
+		t.Errorf("notes with an owner: %s", notes)
+	}
+	s.definitions[0].SetOwnerReferences(nil)
 	s.definitions[0].SetAnnotations(nil)
 	if notes := fmt.Sprint(s.plan(migration.Rollback).Notes); !strings.Contains(notes, "shop/lan") {
 		t.Errorf("notes: %s", notes)
