@@ -21,3 +21,10 @@ func FuzzTagSurvivesAnyTextBeforeIt(f *testing.F) {
 		}
 	})
 }
+
+// An Event can end in the middle of a tag, whose subject would then be another address.
+func TestTruncatedTagIsNoCause(t *testing.T) {
+	if got, _ := Cut("10.0.0.12 is kept [allod:AddressKept 10.0.0.1"); got.Code != "" {
+		t.Errorf("got %v", got)
+	}
+}

@@ -4,6 +4,7 @@ package diagnose
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -80,6 +81,16 @@ func TestReleaseOfAnotherNamespaceIsAdvisedOnlyForALeak(t *testing.T) {
 	if f.mayBeWantedByOthers(at, "lab") {
 		t.Error("a leaked address is wanted")
 	}
+	row := f.audit.value.Problems[0].Allocation
+	f.audit.value.Problems = []view.Problem{
+		{Code: audit.UsedNotAllocated, Allocation: row},
+		{Code: audit.LeakedAddress, Allocation: row, AddressSpace: "blue"},
+		{Code: audit.LeakedAddress, Allocation: &view.AddressRow{Address: "10.0.0.2"}},
+		{Code: audit.LeakedAddress},
+	}
+	if !f.mayBeWantedByOthers(at, "lab") {
+		t.Error("another problem counts as its leak")
+	}
 }
 
 func TestBesideAnotherPlugin(t *testing.T) {
@@ -117,6 +128,31 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.fillPool(t, f.defaultPool(), 1)
 			f.failOnLAN("kept [allod:AddressKept 192.168.10.0]")
 		}, "failed PodsWaiting [] explain"},
+		"a kept IP of another namespace": {func(f *Facts) {
+			f.addSticky(t, block.Owner{Namespace: "lab"})
+			f.failOnLAN("kept [allod:AddressKept 192.168.10.5]")
+		}, "failed AddressKept [] who-has"},
+		"a VM needs its default route": {func(f *Facts) {
+			f.runPod(own, has)
+			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
+			f.runningPods[0].name = "shop/virt-launcher-db-x"
+		}, ""},
+		"a chosen default route": {func(f *Facts) {
+			f.runPod(own, has)
+			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
+			f.runningPods[0].choosesRoute = true
+		}, ""},
+		"the default route of eth0": {func(f *Facts) {
+			f.runPod(own, map[string]string{multus.NetworksKey: "lan@eth0"})
+			f.fillPool(t, f.defaultPool(), 1)
+		}, ""},
+		"a served network that Multus has not reported": {func(f *Facts) {
+			f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"], "routes": []`)
+			f.runPod(own, asks)
+			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
+		}, ""},
+		"an unknown network": {func(f *Facts) { f.runPod(own, map[string]string{multus.NetworksKey: "other"}) }, ""},
+		"an unknown webhook": {func(f *Facts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown other]") }, "failed PodsWaiting [] explain"},
 		"a reserved IP": {func(f *Facts) {
 			f.runPod("192.168.10.9", nil)
 			f.snapshot.value.Reservations = []pool.Reservation{{Name: "static", CIDRs: []netip.Prefix{netip.MustParsePrefix("192.168.10.9/32")}}}
@@ -194,6 +230,66 @@ func TestNoAdviceDeletesALauncher(t *testing.T) {
 	for i, pod := range r.Findings[0].Pods {
 		if got := r.AboutPod(pod)[0].Command.String(); (got == "") != (i == 1) {
 			t.Errorf("%s: %q", pod, got)
+		}
+	}
+}
+
+// addSticky gives 192.168.10.5 to a replica, which runs if o has a node.
+func (f *Facts) addSticky(t *testing.T, o block.Owner) {
+	t.Helper()
+	f.fillPool(t, f.defaultPool(), 1)
+	o.Pod, o.Keeper, o.Network, o.IfName = "db-0", block.StatefulSetKind+"/db", "lan", "net1"
+	b, _, err := f.snapshot.value.Blocks[0].Assign(netip.MustParseAddr("192.168.10.5"), block.Request{Handle: o.StickyHandle(), Type: block.Sticky, Owner: o, Now: now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.snapshot.value.Blocks[0].Block = b
+}
+
+func TestFullPoolOffersOnlyItsOwnRetainedIPsForRelease(t *testing.T) {
+	for _, tt := range []struct {
+		node, pool      string
+		isInRange, want bool
+	}{{"", "lan", true, true}, {"n1", "lan", true, false}, {"", "other", true, false}, {"", "lan", false, false}} {
+		f := healthyFacts(2)
+		f.installBeside()
+		f.addSticky(t, block.Owner{Namespace: "shop", Node: tt.node})
+		if got := f.withUnusedIPs(Finding{}, tt.pool, func(netip.Addr) bool { return tt.isInRange }); (got.Next != "") != tt.want {
+			t.Errorf("%+v: %+v", tt, got)
+		}
+	}
+}
+
+func TestNoAdviceUntaintsANodeThatIsOff(t *testing.T) {
+	f, p := healthyFacts(1), Part{}
+	f.nodes.value[0].isReady, f.nodes.value[0].isOutOfService = false, true
+	if f.addNodesStillOutOfService(&p); len(p.findings) > 0 {
+		t.Errorf("got %+v", p.findings)
+	}
+}
+
+func TestNoAdviceDeletesAPodForANetworkThatMayNotBeAllods(t *testing.T) {
+	var f Facts
+	pod := runningPod{lacking: selection.Parse("lan", "shop"), ours: []string{annotation.StickyKey}}
+	unread, other := f, f
+	unread.definitions.err = errors.New("timeout")
+	other.defineLAN(`"type": "dhcp"`)
+	if a, b, c := f.listLacking(pod), unread.listLacking(pod), other.listLacking(pod); len(a) != 1 || len(b)+len(c) > 0 {
+		t.Errorf("a missing definition: %v; an unread one: %v; that of another plugin: %v", a, b, c)
+	}
+}
+
+func TestEarlyReleaseIsAdvisedOnlyForALeakWithoutASandbox(t *testing.T) {
+	for i, change := range []func(*view.Problem){
+		func(*view.Problem) {},
+		func(p *view.Problem) { p.Allocation.Node = "n1" },
+		func(p *view.Problem) { p.AddressSpace = "blue" },
+		func(p *view.Problem) { p.Code = audit.UsedNotAllocated },
+	} {
+		p := view.Problem{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: "wait", Allocation: &view.AddressRow{Address: "10.0.0.1"}}
+		change(&p)
+		if got := healthyFacts(1).findingOfProblems([]view.Problem{p}); strings.Contains(got.Next, "release 10.0.0.1") != (i == 0) {
+			t.Errorf("%+v: %s", p, got.Next)
 		}
 	}
 }

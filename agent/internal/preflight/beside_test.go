@@ -29,3 +29,10 @@ func TestTheOtherPluginStays(t *testing.T) {
 		t.Errorf("on OpenShift: %v", got)
 	}
 }
+
+func TestMultusAloneIsNoPodNetwork(t *testing.T) {
+	f := Facts{Nodes: make([]corev1.Node, 1)}
+	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasSecondNetworks() {
+		t.Error("the cluster would stay without a pod network")
+	}
+}

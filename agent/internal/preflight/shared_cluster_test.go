@@ -6,18 +6,23 @@ import (
 	"testing"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/webhooks"
 	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/ipam/multus"
 )
 
 func TestPathsOfNetworks(t *testing.T) {
 	for fields, want := range map[string]string{
-		`"socket": "/run/allod/agent.sock"`: "",
-		`"socket": "/other"`:                "NetworkPathReplaced",
-		`"datastore": {"path": "/other"}`:   "NetworkStoreRefused",
-		`"datastore": {"path": "/allowed"}`: "",
+		`"socket": "/run/allod/agent.sock"`:                   "",
+		`"socket": "/other"`:                                  "NetworkPathReplaced",
+		`"datastore": {"path": "/other"}`:                     "NetworkStoreRefused",
+		`"datastore": {"type": "bolt"}, "lockFile": "/other"`: "NetworkPathReplaced",
+		`"agentBinary": "/opt/cni/bin/allod-agent"`:           "",
+		`"readyFile": "/run/allod/network-ready"`:             "",
+		`"datastore": {"path": "/allowed"}`:                   "",
 	} {
 		f := newCluster()
 		f.ConfigMaps["allod"] = map[string]string{hostpaths.Setting: "datastore.path=/allowed"}
@@ -39,5 +44,16 @@ func TestWebhookCountsOnlyOnAllodsPodNetwork(t *testing.T) {
 	f.Webhooks[0].ClientConfig.Service = &admissionv1.ServiceReference{}
 	if own, beside := Check(f, nil).Findings, CheckBeside(f).Findings; len(own) != 1 || own[0].Code != webhooks.Code || len(beside) != before {
 		t.Errorf("as the pod network: %+v; beside it: %+v", own, beside)
+	}
+}
+
+func TestWebhookCountsOnASecondNetworkOfAllod(t *testing.T) {
+	w := webhooks.Webhook{Pods: make([]corev1.Pod, 1)}
+	w.ClientConfig.Service, w.Pods[0].Annotations = &admissionv1.ServiceReference{}, map[string]string{multus.NetworksKey: "shop/lan"}
+	for ipam, want := range map[podnetwork.IPAM]int{podnetwork.Allod: 1, podnetwork.Other: 0} {
+		f := Facts{Webhooks: []webhooks.Webhook{w}, Networks: map[string]podnetwork.Network{"shop/lan": {IPAM: ipam}}}
+		if got := f.checkWebhooks(false); len(got) != want {
+			t.Errorf("IPAM %d: %+v", ipam, got)
+		}
 	}
 }

@@ -17,6 +17,19 @@ func TestBlocksAddresses(t *testing.T) {
 	for change, want := range map[string]bool{
 		`namespaceSelector: {matchLabels: {a: b}}`:                                   true,
 		`rules: [{resources: ["*/*"]}]`:                                              true, // Kyverno with a policy for every kind
+		`failurePolicy: Fail`:                                                        true,
+		`objectSelector: {matchLabels: {ipam.allod.io/pool: lan}}`:                   true,
+		`objectSelector: {matchExpressions: [{key: a, operator: Later}]}`:            true,
+		`rules: [{operations: [CREATE]}]`:                                            true,
+		`rules: [{operations: [UPDATE]}]`:                                            true,
+		`rules: [{scope: Cluster}]`:                                                  true,
+		`rules: [{scope: "*"}]`:                                                      true,
+		`rules: [{apiVersions: [v1alpha1]}]`:                                         true,
+		`rules: [{resources: ["ipamblocks/*"]}]`:                                     true,
+		`rules: [{resources: [blockaffinities]}]`:                                    true,
+		`rules: [{resources: [addressspaceblocks]}]`:                                 true,
+		`rules: [{resources: [addressspaceaffinities]}]`:                             true,
+		`rules: [{resources: [tunnelendpoints]}]`:                                    true,
 		`rules: [{apiGroups: [ipam.allod.io], resources: [ipamblocks]}]`:             true,
 		`objectSelector: {matchExpressions: [{key: skip, operator: DoesNotExist}]}`:  true,
 		`matchConditions: [expression: "request.resource.group == 'ipam.allod.io'"]`: true,
@@ -48,5 +61,15 @@ func TestOnlyPodsThatNeedAllodCanDeadlock(t *testing.T) {
 	}
 	if w.Pods = []corev1.Pod{{}, {Spec: corev1.PodSpec{HostNetwork: true}}}; w.CanDeadlock(always) || !w.IsDown() {
 		t.Error("a webhook with an unready pod on the host's network")
+	}
+}
+
+func TestOneReadyPodKeepsAWebhookUp(t *testing.T) {
+	for ready, want := range map[corev1.ConditionStatus]bool{corev1.ConditionTrue: false, corev1.ConditionFalse: true} {
+		w := Webhook{Pods: make([]corev1.Pod, 2)}
+		w.Pods[1].Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}, {Type: corev1.PodReady, Status: ready}}
+		if w.IsDown() != want {
+			t.Errorf("Ready is %s: want %t", ready, want)
+		}
 	}
 }

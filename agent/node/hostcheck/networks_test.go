@@ -4,6 +4,7 @@ package hostcheck
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/internal/hostlink"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -58,6 +60,43 @@ func TestLinksOfSecondNetworks(t *testing.T) {
 		c.ListSubnets = func(int) []netip.Prefix { return []netip.Prefix{cidr} }
 		if _ = c.Check(t.Context()); c.List()[0].Isolated || (len(c.List()[0].LinkAddresses) == 1) != (tt.state == hostlink.Up) {
 			t.Errorf("%q, with an address: %+v", want, c.List())
+		}
+	}
+}
+
+// The remedy for a recreated link deletes the pods, so only those that are known to be on it are named.
+func TestWhichPodsARecreatedLinkCutsOff(t *testing.T) {
+	var (
+		e        ledger.Entry
+		pod      kube.PodState
+		errPools error
+	)
+	c := Networks{
+		Entries: func(matches func(ledger.Entry) bool) []ledger.Entry {
+			return slices.DeleteFunc([]ledger.Entry{e}, func(e ledger.Entry) bool { return !matches(e) })
+		},
+		Pods:      func() []kube.PodState { return []kube.PodState{pod} },
+		Pools:     func(context.Context) ([]pool.Pool, error) { return nil, errPools },
+		FindIndex: func(string) int { return 8 }, ReadState: func(int) hostlink.State { return hostlink.Gone },
+	}
+	for _, tt := range []struct {
+		name     string
+		change   func()
+		networks int
+		fails    bool
+	}{
+		{"eth0 on a card", func() {}, 1, true},
+		{"unread pools keep the last result", func() { errPools = context.Canceled }, 1, true},
+		{"a guess", func() { e.IsGuess = true }, 0, false},
+		{"the pod network", func() { e.Wiring = ledger.Wiring{Plugin: "ptp"} }, 0, false},
+		{"an unknown link", func() { e.Wiring.LinkIndex = 0 }, 1, false},
+		{"a finished pod", func() { pod.Terminal = true }, 0, false},
+	} {
+		e, pod, errPools = ledger.EntryOf("", block.Owner{PodUID: "web", IfName: "eth0"}), kube.PodState{Meta: kube.Meta{UID: "web"}}, nil
+		e.Wiring = ledger.Wiring{Plugin: "macvlan", Link: "eth1", LinkIndex: 7}
+		tt.change()
+		if err := c.Check(t.Context()); (err != nil) != tt.fails || len(c.List()) != tt.networks || errors.Is(err, report.ErrNoEvidence) != (errPools != nil) {
+			t.Errorf("%s: %+v, %v", tt.name, c.List(), err)
 		}
 	}
 }

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package fullness
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// An operator may delete the reservation that the error names, so it must be in the way.
+func TestFindReserved(t *testing.T) {
+	ranges := []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.8/29"}}}
+	for _, tt := range []struct {
+		ranges      []pool.AddressRange
+		cidr, space string
+		want        bool
+	}{
+		{nil, "10.0.0.1/32", "", true},
+		{nil, "10.0.0.1/32", "blue", false},
+		{ranges, "10.0.0.1/32", "", false},
+		{ranges, "10.0.0.0/28", "", true},
+	} {
+		p := pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Ranges: tt.ranges}}
+		r := pool.Reservation{CIDRs: []netip.Prefix{netip.MustParsePrefix(tt.cidr)}, AddressSpace: tt.space}
+		if got := FindReserved([]pool.Pool{p}, []pool.Reservation{r}); (got != nil) != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}
