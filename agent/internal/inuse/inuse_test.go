@@ -10,11 +10,15 @@ import (
 	"slices"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -24,6 +28,7 @@ type onePod struct {
 	Facts
 	pod          kubefacts.Pod
 	lacksSandbox bool
+	isStale      bool
 	node, owner  gc.Presence
 }
 
@@ -32,13 +37,14 @@ func (f onePod) Owners(...gc.Holder) []gc.Presence      { return []gc.Presence{f
 func (onePod) NodesOfPodsWithClaims() map[string]string { return nil }
 func (f onePod) MayLackSandbox(_, _ string) bool        { return f.lacksSandbox }
 func (onePod) NodeUID(string) string                    { return "" }
+func (onePod) Fault() error                             { return nil }
 
 func (f onePod) Reported(func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
 	var holders []gc.Holder
 	for _, addr := range f.pod.Addrs {
 		holders = append(holders, gc.Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{PodUID: f.pod.UID}})
 	}
-	return slices.Values(holders), true
+	return slices.Values(holders), !f.isStale
 }
 
 func clusterOf(facts *onePod) Cluster {
@@ -125,5 +131,56 @@ func TestPoolForServicesLeavesTheRestToOthers(t *testing.T) {
 	spec.Ranges[0].AllowedUses = []pool.Use{pool.UseWorkload}
 	if !MayBeRecorded(outside, pool.Pool{Spec: spec}) {
 		t.Error("a pool with pods must record all its addresses")
+	}
+}
+
+func TestActivationNeedsAllCurrentReports(t *testing.T) {
+	facts := &onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{reported.Addr, reported.Addr.Next()}}}
+	c := clusterOf(facts)
+	if got := find(t, c.Find, lan().Spec); !slices.Equal(got, facts.pod.Addrs) {
+		t.Errorf("got %v", got)
+	}
+	facts.isStale = true
+	if _, err := c.Find(t.Context(), []pool.Pool{lan()}); err == nil {
+		t.Error("an interrupted watch was enough")
+	}
+}
+
+// An outage must neither activate a pool nor end a reservation (INV-14). A space that serves no ADD stops nothing.
+func TestUnreadableOtherSpace(t *testing.T) {
+	for fault, want := range map[error]error{
+		memstore.ErrUnreachable:                                 memstore.ErrUnreachable,
+		apierrors.NewForbidden(schema.GroupResource{}, "", nil): nil,
+		apierrors.NewNotFound(schema.GroupResource{}, ""):       nil,
+	} {
+		c, blue := clusterOf(&onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{reported.Addr}}, node: gc.Present}), lan()
+		blue.Spec = pool.Spec{CIDR: blue.Spec.CIDR, AddressSpace: "blue", AssignmentMode: pool.Manual}.WithDefaults()
+		if _, err := c.Spaces.Open("blue").Pools.Create(t.Context(), blue.Name, blue); err != nil {
+			t.Fatal(err)
+		}
+		broken, faults := memstore.New(memstore.Options{}).Client("blue")
+		faults.Hook(func(context.Context, memstore.Op) error { return fault })
+		stores := map[string]datastore.Store{"": c.Spaces.Open(""), "blue": broken}
+		c.Spaces.Open = func(name string) datastore.Store { return stores[name] }
+		if _, err := c.Find(t.Context(), []pool.Pool{lan()}); !errors.Is(err, want) {
+			t.Errorf("the activation after %v: %v", fault, err)
+		}
+		r := Reserver{Cluster: c}
+		if err := r.Reserve(t.Context(), withheld.Findings{Reports: []withheld.Report{reported}}); !errors.Is(err, want) {
+			t.Errorf("the reservation after %v: %v", fault, err)
+		}
+	}
+}
+
+func TestSingleSpaceLeavesReportsUnchanged(t *testing.T) {
+	reports := []withheld.Report{{Addr: reported.Addr, HasOtherAddress: true}}
+	if got, err := CompareElsewhere(t.Context(), nil, ListOtherSpaces([]pool.Pool{lan()}, ""), reports); err != nil || !slices.Equal(got, reports) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+func TestOtherSpacesHaveNoTunnelUses(t *testing.T) {
+	if got, err := (Node{}).ListOwn(t.Context(), "blue", nil); err != nil || len(got) > 0 {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -103,6 +103,8 @@ func TestWhichReportsCount(t *testing.T) {
 		"the same, without an agent":    {[]edit{hasOther, down}, true},
 		"the same, after a restart":     {[]edit{hasOther, after(withheld.SuspectedLoss)}, true},
 		"the network is not requested":  {[]edit{unasked}, false},
+		"unrequested, without an agent": {[]edit{unasked, down, namespaces("team=a")}, true},
+		"on another interface":          {[]edit{func(s *scene) { s.pod.Secondary[0].Interface = "net2" }}, false},
 		"it is in the status":           {[]edit{unasked, func(s *scene) { s.pod.IPs = []netip.Addr{reported.Addr} }}, true},
 		"the pod cannot be read":        {[]edit{unasked, func(s *scene) { s.errOfPod = memstore.ErrUnreachable }}, true},
 		"the pod was replaced":          {[]edit{func(s *scene) { s.pod.UID = "u2" }}, false},

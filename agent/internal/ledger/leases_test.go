@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -48,5 +49,33 @@ func TestLeaseOutlastsARebootUntilItEnds(t *testing.T) {
 	}
 	if err := l.EndLeases(launcher.Key); err != nil || len(boot().ListWithLeases("")) > 0 {
 		t.Errorf("the lease has come back, or: %v", err)
+	}
+}
+
+func TestLeaseCountsOnlyInItsSpace(t *testing.T) {
+	l, e := load(t, t.TempDir(), "1"), entry("a", "a1", 1)
+	e.VM, e.Leases = "db", []Lease{{Addr: ip(2), Space: "blue"}}
+	leases := []Lease{{Addr: ip(1), Space: "blue"}, {Addr: ip(2), Space: "red"}, {Addr: ip(3)}}
+	must(t, errors.Join(l.Put(e), l.AddLeases(e.Key, leases), l.AddLeases(Key{ContainerID: "ended"}, leases)))
+	for space, want := range map[string][]netip.Addr{"": {ip(1), ip(3)}, "blue": {ip(1), ip(2)}, "red": {ip(2)}} {
+		got := l.ListTaken(Entry{Key: Key{Space: space}}, netip.PrefixFrom(ip(0), 24))
+		if slices.SortFunc(got, netip.Addr.Compare); !slices.Equal(got, want) {
+			t.Errorf("in the space %q: got %v, want %v", space, got, want)
+		}
+	}
+}
+
+func TestWhichEndedEntriesLeaveALease(t *testing.T) {
+	for _, tt := range []struct {
+		vm, ifName, link string
+		isGuess          bool
+		want             int
+	}{{"db", "pod1", "", false, 1}, {"db", "eth0", "br0", false, 1}, {"db", "eth0", "", false, 0}, {"db", "pod1", "", true, 0}, {"", "net1", "", false, 0}} {
+		l, e := load(t, t.TempDir(), "1"), entry("a", "a1", 1)
+		e.VM, e.IfName, e.Wiring.Link, e.IsGuess = tt.vm, tt.ifName, tt.link, tt.isGuess
+		must(t, errors.Join(l.Put(e), l.End(isAny)))
+		if got := l.ListWithLeases(""); len(got) != tt.want {
+			t.Errorf("%+v: got %+v", tt, got)
+		}
 	}
 }

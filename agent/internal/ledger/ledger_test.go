@@ -190,3 +190,37 @@ func TestLedgerAgreesWithAMap(t *testing.T) {
 		})
 	})
 }
+
+func TestSecondFamilyJoinsUnlessItIsLessCertain(t *testing.T) {
+	for _, tt := range []struct{ wasGuess, isGuess, joins bool }{{false, false, true}, {true, true, true}, {false, true, false}} {
+		l, v4, v6 := load(t, t.TempDir(), "1"), entry("a", "a1", 1), entry("a", "a1", 1)
+		v4.IsGuess, v6.IsGuess, v6.Addresses[0].Addr = tt.wasGuess, tt.isGuess, netip.MustParseAddr("fd00::1")
+		must(t, errors.Join(l.Put(v4), l.PutMissing(v6)))
+		if got := l.HasHolder(v6.Addresses[0].Addr, isAny); got != tt.joins {
+			t.Errorf("%+v: got %t", tt, got)
+		}
+	}
+}
+
+func TestAddThatReplacesItsGuessHasNotEnded(t *testing.T) {
+	l, guess, added := load(t, t.TempDir(), "1"), entry("a", "a1", 1), entry("a", "a1", 1)
+	guess.Network, guess.IsGuess = "guessed", true
+	must(t, errors.Join(l.Put(guess), l.Put(added)))
+	if l.HasEnded(added.Attachment()) || l.HasHolder(ip(1), func(e Entry) bool { return e.IsGuess }) {
+		t.Error("the sandbox counts as ended, or the guess remains")
+	}
+}
+
+func TestAddIsNotLateIfBothSandboxesHaveEnded(t *testing.T) {
+	l, first, second := load(t, t.TempDir(), "1"), entry("a", "a1", 1), entry("a", "a2", 1)
+	l.NoteEnded(first.Attachment())
+	l.NoteEnded(second.Attachment())
+	must(t, errors.Join(l.Put(first), l.Put(second)))
+}
+
+func TestEntryKnowsItsClaim(t *testing.T) {
+	claim := block.NewKeeper(block.ClaimKind, "db")
+	if got := EntryOf("", block.Owner{Keeper: claim}); got.Claim != claim {
+		t.Errorf("got %+v", got)
+	}
+}

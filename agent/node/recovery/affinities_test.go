@@ -3,11 +3,15 @@
 package recovery
 
 import (
+	"context"
+	"net/netip"
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -28,6 +32,48 @@ func TestAffinityStaysUnlessItsBlockIsLostAndUnused(t *testing.T) {
 	must(t, err, store.Blocks.Delete(t.Context(), e), s.Cache.Reread(t.Context()))
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 	expect("a pod without an entry runs", true)
+	s.faults.Hook(func(_ context.Context, op memstore.Op) error {
+		if op.Table == kv.Pools {
+			return memstore.ErrUnreachable
+		}
+		return nil
+	})
+	if s.repairAffinities(t.Context()) == nil {
+		t.Error("the report was judged without the pools")
+	}
+	s.faults.Hook(nil)
 	s.pods = nil
+	if s.Review(t.Context()); !s.Compared.IsShut() {
+		t.Error("no comparison is due")
+	}
+	must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+	expect("an entry is not recorded yet", true)
+	must(t, s.Books.Ledger.End(isAny))
 	expect("no pod runs", false)
+}
+
+func TestLostAffinityIsWrittenAgain(t *testing.T) {
+	s := newSpace(t)
+	must(t, s.add(sandboxOwner("u1"), addr2))
+	affinities := s.mem.Store().Affinities
+	e, err := affinities.Get(t.Context(), datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: testBlock})
+	must(t, err, affinities.Delete(t.Context(), e), s.Reread(t.Context()))
+	if !s.Compared.IsShut() {
+		t.Error("no comparison is due")
+	}
+	must(t, s.compare())
+	_, err = affinities.Get(t.Context(), e.Key)
+	must(t, err)
+}
+
+// An ADD is about to create the block of a pending affinity.
+func TestOnlyAConfirmedAffinityLosesItsBlock(t *testing.T) {
+	for a, want := range map[datastore.Affinity]int{{State: datastore.Confirmed}: 1, {State: datastore.Pending}: 0} {
+		s := newSpace(t)
+		must(t, s.add(sandboxOwner("u1"), addr2))
+		_, err := s.mem.Store().Affinities.Create(t.Context(), datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.MustParsePrefix("10.0.0.8/29")}, a)
+		if got := s.listLostBlocks(t.Context()); err != nil || len(got) != want {
+			t.Errorf("%v: got %v, %v", a.State, got, err)
+		}
+	}
 }

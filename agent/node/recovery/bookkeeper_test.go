@@ -143,6 +143,9 @@ func TestCollectorWithholdsAStaticAddressOnlyFromOthers(t *testing.T) {
 // The store keeps an address for pod u1 or its VM, but the record may come from a backup (INV-1).
 func TestKeptAddressThatAnotherPodHas(t *testing.T) {
 	report := func(s testSpace) { s.pods = []kube.PodState{adoptPod("u2", "10.0.0.2", nil)} }
+	against := func(change func(*ledger.Entry)) func(testSpace) {
+		return func(s testSpace) { report(s); must(t, s.Books.Ledger.Put(with(launcherEntry(), change))) }
+	}
 	for _, tt := range []struct {
 		name               string
 		use                func(testSpace)
@@ -152,6 +155,10 @@ func TestKeptAddressThatAnotherPodHas(t *testing.T) {
 		{"a report", report, errWithheld, nil},
 		{"a reservation", reserve, errWithheld, nil},
 		{"a report against its entry", func(s testSpace) { report(s); must(t, s.Books.Ledger.Put(launcherEntry())) }, nil, nil},
+		{"a report against a repeated ADD", against(func(e *ledger.Entry) { e.ContainerID = "next" }), nil, nil},
+		{"a report against a guess", against(asGuess), errWithheld, nil},
+		{"a report against its entry in another space", against(inBlue), errWithheld, nil},
+		{"direct mode sees no report", func(s testSpace) { report(s); s.Books.ListReports = nil }, nil, nil},
 	} {
 		s := newSpace(t)
 		tt.use(s)
@@ -224,4 +231,22 @@ func TestAnsweredProbeEndsTheEntry(t *testing.T) {
 		_, _ = Cluster{Bookkeeper: s.Books}.Inform(t.Context(), r) // the request names no pod, so it goes no further
 		s.wantHolders(addr2, "u1", want)
 	}
+}
+
+func TestUnrelatedEntriesKeepNoRecord(t *testing.T) {
+	s := newSpace(t)
+	l := s.Books.Ledger
+	must(t, l.Put(entryOf("u1", "10.0.0.2")), l.Put(entryOf("u2", "10.0.0.3")), l.Put(with(entryOf("u3", "10.0.0.2"), inBlue)))
+	if s.Books.IsStillUsed(t.Context(), delOf("partner"), heldBy("u1", "10.0.0.2")) {
+		t.Error("the DEL would leave the record")
+	}
+}
+
+func TestOnlyAnotherSandboxOfThePodMakesAnAddLate(t *testing.T) {
+	b := newSpace(t).Books
+	b.IsCurrent = func(context.Context, ledger.Entry) bool { return true }
+	e := entryOf("u1", "10.0.0.2")
+	guess := with(e, func(e *ledger.Entry) { e.Network, e.IsGuess = "guessed", true })
+	unnamed := with(e, func(e *ledger.Entry) { e.ContainerID = "" })
+	must(t, b.checkNotLate(t.Context(), e, guess, unnamed, entryOf("u2", "10.0.0.2")))
 }

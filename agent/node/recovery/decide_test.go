@@ -38,6 +38,8 @@ func TestDecide(t *testing.T) {
 	rival := func(v *evidence) { v.hasRival = true }
 	noPod := func(v *evidence) { v.hasPod = false }
 	noLoss := func(v *evidence) { v.mayBeLost = false }
+	alternate := func(uid string) func(*evidence) { return func(v *evidence) { v.record.Alternate = sandboxOwner(uid) } }
+	whereabouts := func(v *evidence) { v.isOfWhereabouts = true }
 	for _, tt := range []struct {
 		name    string
 		changes changes
@@ -83,6 +85,19 @@ func TestDecide(t *testing.T) {
 		{"the other launcher", changes{other, elsewhere, ofInstance("vmi")}, joinVM},
 		{"an earlier instance", changes{other, elsewhere, older, ofInstance("earlier"), runs}, joinVM},
 		{"a later instance", changes{other, elsewhere, ofInstance("later")}, reportConflict},
+		{"recorded as the second launcher", changes{other, ofInstance("vmi"), alternate("u1")}, leaveAlone},
+		{"two later launchers", changes{other, elsewhere, ofInstance("vmi"), alternate("u3")}, reportConflict},
+		{"two earlier launchers", changes{other, elsewhere, older, rival, ofInstance("vmi"), alternate("u3")}, joinVM},
+		{"another VM", changes{other, older, ofInstance("x"), func(v *evidence) { v.entry.VM = "db" }}, replaceRecord},
+		{"another pod's, with the same sequence", changes{other, elsewhere, func(v *evidence) { v.record.Seq = v.address.Seq }}, reportConflict},
+		{"a VM in another namespace", changes{other, older, ofInstance("x"), func(v *evidence) { v.entry.Namespace = "lab" }}, replaceRecord},
+		{"stopped, and still listed", changes{hasStopped, wasListed}, writeRecord},
+		{"a later report, and the pod is gone", changes{other, fromReport, noPod}, replaceRecord},
+		{"another interface of its sandbox", changes{own, runs, func(v *evidence) { v.entry.IfName = "net1" }}, replaceRecord},
+		{"a record that names no pod", changes{other, older, func(v *evidence) { v.record.Active = block.Owner{} }}, reportConflict},
+		{"whereabouts serves, and only the sandbox is left", changes{whereabouts, noPod, runs}, leaveAlone},
+		{"a guess, recorded without a sandbox", changes{guess, noLoss, noPod, func(v *evidence) { v.record.Slot = reportedSlot() }}, leaveAlone},
+		{"a guess, retained after its pod", changes{guess, own, sticky, retained, noLoss, noPod}, endEntry},
 	} {
 		e := entryOf("u1", "10.0.0.2")
 		v := evidence{node: "node-a", entry: e, address: e.Addresses[0], record: ipam.Attributes{BlockUID: "b1"}, hasPod: true, mayBeLost: true}
@@ -124,6 +139,7 @@ func TestReplacedRecordStaysStickyOnlyForItsKeeper(t *testing.T) {
 		"another network": {with(onNodeB("u1"), func(o *block.Owner) { o.Network = "lan" }), statefulSet, "", false},
 		"its claim":       {onNodeB("u2"), claim, claim, true},
 		"another's claim": {onNodeB("u1"), claim, "", false},
+		"a new claim":     {onNodeB("u1"), statefulSet, claim, false},
 	} {
 		e, want := entryOf("u1", "10.0.0.2"), sandboxOwner("u1")
 		if e.Claim = tt.claim; tt.staysSticky {
@@ -141,18 +157,32 @@ func TestInstanceDecidesWhichLauncherIsActive(t *testing.T) {
 		migration      vmipam.Migration
 		want           string
 	}{
-		"the source":                {"vmi", "node-a", vmipam.Migration{TargetNode: "node-b"}, "u1,u2"},
-		"the guest has left":        {"vmi", "node-a", vmipam.Migration{TargetNode: "node-b", Ready: true}, "u2,u1"},
-		"the migration has failed":  {"vmi", "node-a", vmipam.Migration{TargetNode: "node-b", Ready: true, Failed: true}, "u1,u2"},
-		"the target":                {"vmi", "node-b", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u1"}, "u2,u1"},
-		"the guest has arrived":     {"vmi", "node-b", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u1", Ready: true}, "u1,u2"},
-		"it is in another pod here": {"vmi", "node-a", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u2", Ready: true}, "u2,u1"},
-		"an earlier instance":       {"earlier", "node-b", vmipam.Migration{}, "u1,"},
+		"the source":                  {"vmi", "node-a", vmipam.Migration{TargetNode: "node-b"}, "u1,u2"},
+		"the guest has left":          {"vmi", "node-a", vmipam.Migration{TargetNode: "node-b", Ready: true}, "u2,u1"},
+		"the migration has failed":    {"vmi", "node-a", vmipam.Migration{TargetNode: "node-b", Ready: true, Failed: true}, "u1,u2"},
+		"the target":                  {"vmi", "node-b", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u1"}, "u2,u1"},
+		"the guest has arrived":       {"vmi", "node-b", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u1", Ready: true}, "u1,u2"},
+		"it is in another pod here":   {"vmi", "node-a", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u2", Ready: true}, "u2,u1"},
+		"another pod here has failed": {"vmi", "node-a", vmipam.Migration{TargetNode: "node-a", TargetPod: "pod-u2", Failed: true}, "u1,u2"},
+		"an earlier instance":         {"earlier", "node-b", vmipam.Migration{}, "u1,"},
 	} {
 		vmi := vmipam.Instance{UID: "vmi", Node: tt.node, Migration: tt.migration}
 		active, alternate := placeLauncher(launcherEntry(), vmSlot(slotOf(onNodeB("u2")), tt.recorded), "node-a", vmi)
 		if got := active.PodUID + "," + alternate.PodUID; got != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)
 		}
+	}
+}
+
+func TestLauncherIsNotItsOwnPartner(t *testing.T) {
+	active, alternate := placeLauncher(launcherEntry(), vmSlot(slotOf(nextSandbox()), "vmi"), "node-a", vmipam.Instance{})
+	if active.ContainerID != "u1" || alternate.HasPod() {
+		t.Errorf("got %+v and %+v", active, alternate)
+	}
+}
+
+func TestRecordOfAGuessRemainsAGuess(t *testing.T) {
+	if b := bookingOf(with(entryOf("u1", "10.0.0.2"), asGuess), addr2, "node-a"); b.Handle != reportedSlot().Handle {
+		t.Errorf("got %+v", b)
 	}
 }

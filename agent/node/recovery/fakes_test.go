@@ -63,6 +63,9 @@ func entryOf(uid, addr string) ledger.Entry {
 	return e
 }
 
+func inBlue(e *ledger.Entry)  { e.Space = "blue" }
+func asGuess(e *ledger.Entry) { e.IsGuess = true }
+
 // ready returns a READY sandbox for each pod. Its ID is the pod's UID.
 func ready(uids ...string) map[string]sweep.Sandbox {
 	sandboxes := map[string]sweep.Sandbox{}
@@ -97,6 +100,8 @@ type answers struct {
 	vmi             vmipam.Instance
 	inFlight        string // a container ID
 	devices         []usage.Use
+	otherDevices    []usage.Use
+	config          datastore.Config
 	allPools        []pool.Pool
 	inNamespace     []netip.Addr // of any pod
 	cachedBlocks    []netip.Addr
@@ -135,8 +140,11 @@ func (fake) HurrySweep()                                {}
 func (fake) DoubtDels()                                 {}
 func (f fake) OpenUsed(context.Context) error           { return f.to.errs["OpenUsed"] }
 
-func (f fake) IsAgentReady(context.Context, string) (bool, error)     { return !f.to.isAgentDown, nil }
-func (f fake) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return f.to.fate, nil }
+func (f fake) IsAgentReady(context.Context, string) (bool, error) { return !f.to.isAgentDown, nil }
+
+func (f fake) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+	return f.to.fate, f.to.errs["Fate"]
+}
 
 func (f fake) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool {
 	return f.to.hasOtherSandbox
@@ -163,7 +171,7 @@ func (f fake) ListOwn(context.Context, string, []kube.PodState) ([]usage.Use, er
 }
 
 func (f fake) ListOthers(context.Context, string, []kube.PodState) ([]usage.Use, error) {
-	return nil, f.to.errs["ListOthers"]
+	return f.to.otherDevices, f.to.errs["ListOthers"]
 }
 
 func (f fake) PodsOfSmallCluster(context.Context, int) ([]kube.PodState, bool, error) {
@@ -171,7 +179,7 @@ func (f fake) PodsOfSmallCluster(context.Context, int) ([]kube.PodState, bool, e
 }
 
 func (f fake) ReadPod(_ context.Context, _, name string) (kube.PodState, error) {
-	return findPod(slices.Concat(f.to.livePods, f.to.pods), func(p kube.PodState) bool { return p.Name == name }), nil
+	return findPod(slices.Concat(f.to.livePods, f.to.pods), func(p kube.PodState) bool { return p.Name == name }), f.to.errs["ReadPod"]
 }
 
 func (f fake) Instance(context.Context, string, string) (vmipam.Instance, error) {
@@ -197,8 +205,8 @@ func (f fake) listCachedBlocks(cidr netip.Prefix) []netip.Addr {
 func (f fake) waitSynced(context.Context) error     { return f.to.errs["waitSynced"] }
 func (fake) ListCached() []ipam.Holding             { return nil }
 func (fake) repairAffinities(context.Context) error { return nil }
-func (fake) readConfig(context.Context) (datastore.Config, error) {
-	return datastore.Config{LeakGracePeriod: time.Hour}, nil
+func (f fake) readConfig(context.Context) (datastore.Config, error) {
+	return f.to.config, f.to.errs["readConfig"]
 }
 
 var discard = slog.New(slog.DiscardHandler)
@@ -207,7 +215,7 @@ var discard = slog.New(slog.DiscardHandler)
 func newAgent(t *testing.T) (Agent, *answers) {
 	f := fake{to: &answers{
 		fate: vmipam.Alive, inFlight: "none", lockHost: func() error { return nil }, errs: map[string]error{},
-		allPools: []pool.Pool{activePool("a", "10.0.0.0/8")},
+		allPools: []pool.Pool{activePool("a", "10.0.0.0/8")}, config: datastore.Config{LeakGracePeriod: time.Hour},
 	}}
 	return Agent{
 		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(obs.Adoption) {},

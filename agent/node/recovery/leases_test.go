@@ -3,14 +3,24 @@
 package recovery
 
 import (
+	"context"
+	"errors"
 	"math"
+	"net/netip"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -21,6 +31,12 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 	keepFor := func(s testSpace, o block.Owner) {
 		b := ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(o)[0], Owner: o}
 		must(s.t, s.operator.Book(s.t.Context(), pool.Node{Name: "node-a"}, []ipam.Booking{b})...)
+	}
+	inBackup := func(slot block.Slot) func(testSpace) {
+		return func(s testSpace) {
+			e := s.Books.Ledger.ListWithLeases("")[0]
+			must(s.t, s.book(addr2, slot), s.Books.Ledger.Put(e.WithLeases([]ledger.Lease{{Addr: addr2, Network: "old", Seq: math.MaxUint64}})))
+		}
 	}
 	for _, tt := range []struct {
 		name             string
@@ -49,6 +65,19 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
 		{"the guest has stopped", func(s testSpace) { s.vmi.Finished = true }, false, false},
 		{"the VM has restarted", func(s testSpace) { s.vmi.UID = "later" }, false, false},
+		{"the instance is deleted", func(s testSpace) { s.vmi, s.errs["Instance"] = vmipam.Instance{}, kube.ErrNoInstance }, false, false},
+		{"the instance cannot be read at first", func(s testSpace) {
+			vmi := s.vmi
+			s.vmi, s.errs["Instance"] = vmipam.Instance{}, memstore.ErrUnreachable
+			if s.compare() == nil {
+				s.t.Error("the comparison would not be repeated")
+			}
+			s.vmi, s.errs["Instance"] = vmi, nil
+		}, true, true},
+		{"it was released by force", func(s testSpace) { keepFor(s, vm); must(s.t, s.release(addr2)) }, true, true},
+		{"a probe has found the guest", inBackup(block.Slot{Type: block.Foreign, Handle: "h", Active: block.Owner{Node: "node-a"}}), true, true},
+		{"a backup has it for a running VM", inBackup(vmSlot(slotOf(sandboxOwner("u2")), "other")), false, true},
+		{"a backup has it for a library's caller", inBackup(block.Slot{Type: block.Workload, Handle: "h", Active: block.Owner{Node: "node-a"}}), false, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSpace(t)
@@ -119,4 +148,72 @@ func TestEndedLauncherKeepsItsAddressUntilTheNextHasIt(t *testing.T) {
 			t.Errorf("next launcher %t: the record is %+v, and the ledger keeps %v", hasNext, got, kept)
 		}
 	}
+}
+
+// Each case changes this one: the launcher u2 has a later record of the address of the ended launcher u1.
+func TestWhenALeaseIsNotHandedOver(t *testing.T) {
+	for name, change := range map[string]func(*ledger.Entry){
+		"nothing":            func(*ledger.Entry) {},
+		"another instance":   func(e *ledger.Entry) { e.VMIUID = "other" },
+		"the same launcher":  func(e *ledger.Entry) { e.PodUID = "u2" },
+		"an earlier record":  func(e *ledger.Entry) { e.Leases[0].Seq = math.MaxUint64 },
+		"another space":      func(e *ledger.Entry) { e.Space, e.Leases[0].Space = "blue", "blue" },
+		"an earlier network": func(e *ledger.Entry) { e.Addresses[0].Addr = addr3 },
+	} {
+		s, e := newSpace(t), launcherEntry()
+		e.Leases = []ledger.Lease{{Addr: addr2}}
+		must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")))
+		if got := s.adopter.isHandedOver(t.Context(), with(e, change)); got != (name == "nothing") {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestWithoutPersistenceOnlyAClaimKeepsALease(t *testing.T) {
+	for _, tt := range []struct {
+		claim block.Keeper
+		err   error
+		ends  bool
+	}{{"", nil, true}, {"claim", nil, false}, {"", memstore.ErrUnreachable, false}} {
+		a, e := adopterOn(t, &adoptLibrary{}), launcherEntry()
+		e.Leases, e.Claim, a.errs["readConfig"] = []ledger.Lease{{Addr: addr2}}, tt.claim, tt.err
+		if got := a.isHandedOver(t.Context(), e); got != tt.ends {
+			t.Errorf("%+v: got %t", tt, got)
+		}
+	}
+}
+
+func TestTargetFailsWithoutItsLeasesUnlessTheirSpaceServesNoAdd(t *testing.T) {
+	for fault, want := range map[error]error{
+		memstore.ErrUnreachable:                                 memstore.ErrUnreachable,
+		apierrors.NewForbidden(schema.GroupResource{}, "", nil): nil,
+		apierrors.NewNotFound(schema.GroupResource{}, ""):       nil,
+	} {
+		s := newSpace(t)
+		store, faults := s.mem.Client("blue")
+		faults.Hook(func(context.Context, memstore.Op) error { return fault })
+		s.Books.Leases.Store = &datastore.Spaces{Open: func(string) datastore.Store { return store }}
+		target := kube.Meta{NamesFirstNetwork: true, Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
+		r := ipam.AttachRequest{Accept: func(ipam.Assigned) error { return nil }}
+		r.Host.Name, r.Use, r.Num4, r.Owner = "node-a", pool.UseWorkload, 1, sandboxOwner("u1")
+		if _, err := s.Books.supervise(target, "", ledger.Wiring{}, s.IPAM.Attach)(t.Context(), r); !errors.Is(err, want) {
+			t.Errorf("after %v: got %v", fault, err)
+		}
+	}
+}
+
+func TestLeasesOfTheSpaceAreComparedEachMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, e, inOtherSpace := newSpace(t), launcherEntry(), addr3.Next()
+		s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"eth0"}}
+		e.Leases = []ledger.Lease{{Addr: addr3, Network: "old"}, {Addr: inOtherSpace, Network: "old", Space: "blue"}, {Addr: netip.MustParseAddr("192.0.2.1"), Network: "deleted"}}
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		defer cancel()
+		if must(t, s.Books.Ledger.Put(e), s.compareEachMinute(ctx)); !s.Compared.IsShut() {
+			t.Error("no comparison is due")
+		}
+		if must(t, s.compare()); !s.readRecord(addr3).OfVM() || s.readRecord(inOtherSpace).OfVM() {
+			t.Errorf("the records are %+v and %+v", s.readRecord(addr3), s.readRecord(inOtherSpace))
+		}
+	})
 }

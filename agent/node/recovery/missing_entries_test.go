@@ -3,11 +3,13 @@
 package recovery
 
 import (
+	"net/netip"
 	"testing"
 
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -37,6 +39,12 @@ func TestMissingEntries(t *testing.T) {
 		}
 	}
 	const earlier, later = 1, 1 << 63
+	annotated := func(on string, addr netip.Addr) func(testSpace) {
+		return func(s testSpace) {
+			hasOther(func(*ledger.Entry) {})(s)
+			s.pods[0].IPs[0], s.pods[0].Secondary = addr3, []kubefacts.ReportedAddress{{Addr: addr, Interface: on}}
+		}
+	}
 	for _, tt := range []struct {
 		name          string
 		slot          block.Slot
@@ -63,6 +71,22 @@ func TestMissingEntries(t *testing.T) {
 			s.pods[0].IPs[0], s.pods[0].LacksNetwork = addr3, true
 		}, "unnamed", ""},
 		{"from a report for another interface", reportedSlot(), hasOther(func(e *ledger.Entry) { e.IfName = "net1" }), "u1", "u1?"},
+		{"from a report against a guess", reportedSlot(), hasOther(asGuess), "u1", ""},
+		{"from a report beside another pod", reportedSlot(), func(s testSpace) { must(s.t, s.add(sandboxOwner("u2"), addr3)) }, "u1", "u1?"},
+		{"from a report against an entry, without a runtime", reportedSlot(), func(s testSpace) { hasOther(func(*ledger.Entry) {})(s); s.sandboxes = nil }, "", ""},
+		{"from the report of an earlier pod", reportedSlot(), func(s testSpace) { s.pods[0].UID, s.sandboxes = "u2", ready("u2") }, "unnamed", ""},
+		{"from an annotation for any interface", reportedSlot(), annotated("", addr2), "unnamed", ""},
+		{"from an annotation for the entry's interface", reportedSlot(), annotated("eth0", addr2), "", ""},
+		{"from an annotation that has changed", reportedSlot(), annotated("", addr3.Next()), "", ""},
+		{"its own entry lacks the address", added, func(s testSpace) { stopped(s); hasOther(func(e *ledger.Entry) { e.Addresses[0].Seq = later })(s) }, "u1", ""},
+		{"it looks later, but has ended", added, func(s testSpace) { replacedAt(earlier)(s); s.Books.FinishDel(delOf("u1")) }, "", ""},
+		{"replaced, but another pod has the address", added, func(s testSpace) {
+			replacedAt(later, "u2")(s)
+			must(s.t, s.Books.Ledger.Put(with(entryOf("u2", "10.0.0.2"), asGuess)))
+		}, "u1", "u2?"},
+		{"its entry is in another space", added, hasOther(func(e *ledger.Entry) { e.Space, e.Addresses[0].Addr = "blue", addr2 }), "u1", "u1u1"},
+		{"a device's", deviceOf("u1", "10.0.0.2").Slot, func(testSpace) {}, "unnamed", ""},
+		{"it names no sandbox, and is from no report", with(added, func(s *block.Slot) { s.Active.ContainerID = "" }), replacedAt(later), "unnamed", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSpace(t)
@@ -70,7 +94,7 @@ func TestMissingEntries(t *testing.T) {
 			tt.change(s)
 			must(t, s.book(addr2, tt.slot), s.compare(), s.compare())
 			s.wantHolders(addr2, tt.record, tt.entry)
-			if h := s.readRecord(addr2); h.IsSticky() != tt.slot.IsSticky() {
+			if h := s.readRecord(addr2); h.IsSticky() != tt.slot.IsSticky() || (h.State == block.Allocated) != (tt.record != "" || h.IsSticky()) {
 				t.Errorf("the record is %+v", h)
 			}
 		})
@@ -96,4 +120,21 @@ func TestMissingEntryOfASandboxThatIsGoneWritesNothing(t *testing.T) {
 	s.sandboxes = ready()
 	must(t, s.compare())
 	s.wantHolders(addr2, "", "u1")
+}
+
+// With a sandbox, the record would hide the report from the address space that really has the address (INV-1).
+func TestGuessThatMayOutliveItsPodNamesNoSandbox(t *testing.T) {
+	for _, change := range []func(*kube.PodState){
+		func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{} },
+		func(p *kube.PodState) { p.Annotations = map[string]string{"k8s.v1.cni.cncf.io/networks": claimOnNet1} },
+	} {
+		s := newSpace(t)
+		s.pods, s.sandboxes = []kube.PodState{adoptPod("u1", "192.0.2.1", change)}, ready("u1")
+		s.pods[0].Secondary = []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net2", Definition: "lab"}, {Addr: addr2, Interface: "net1", Definition: "lan"}}
+		must(t, s.book(addr2, with(reportedSlot(), func(s *block.Slot) { s.Active.IfName = "net1" })), s.compare())
+		s.wantHolders(addr2, "unnamed", "u1?")
+		if got := s.readRecord(addr2).Active.Network; got != "lan" {
+			t.Errorf("the network is %q", got)
+		}
+	}
 }

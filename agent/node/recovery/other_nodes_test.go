@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -192,4 +193,24 @@ func TestPredecessorThatIsGoneWithholdsNoKeptAddress(t *testing.T) {
 			t.Errorf("withheld: %v, %v", got, err)
 		}
 	})
+}
+
+func TestUnrecordedDeviceOfAnotherNodeIsWithheld(t *testing.T) {
+	c := newNeighbours(t)
+	c.startPod()
+	c.isAgentDown, c.otherDevices = true, []usage.Use{{Addr: addr3, Owner: onNodeB("u2")}}
+	must(t, c.book(addr2, slotOf(onNodeB("u1"))))
+	if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock}); err != nil || len(got) != 1 || got[0].Addr != addr3 {
+		t.Errorf("withheld: %v, %v", got, err)
+	}
+}
+
+func TestKeptAddressInAReplacedBlockIsComparedAgain(t *testing.T) {
+	c := newNeighbours(t)
+	must(t, c.book(addr3, slotOf(onNodeB("u2"))))
+	c.compareFirst()
+	c.startPod()
+	if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: "restored", kept: addr2}); err != nil || len(got) != 1 {
+		t.Errorf("withheld: %v, %v", got, err)
+	}
 }

@@ -26,13 +26,16 @@ func TestWhichEntriesAreOutdated(t *testing.T) {
 		"its next sandbox":         {func(*ipam.Holding, *ledger.Ledger) {}, true},
 		"a sandbox that has ended": {func(h *ipam.Holding, l *ledger.Ledger) { l.NoteEnded(h.Active.Attachment()) }, false},
 		"another interface":        {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active.IfName = "net1" }, false},
-		"another pod":              {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active = sandboxOwner("u2") }, false},
-		"a pod with its address":   {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active, h.Addr = sandboxOwner("u2"), addr2 }, true},
-		"such a pod elsewhere":     {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active, h.Addr = onNodeB("u2"), addr2 }, false},
-		"the other launcher":       {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active.PodUID, h.Active.VMIUID, h.Addr = "u2", "vmi", addr2 }, false},
-		"from a report":            {func(h *ipam.Holding, _ *ledger.Ledger) { h.Handle = rebuilt.Handle("shop", h.Active.Pod) }, false},
-		"older":                    {func(h *ipam.Holding, _ *ledger.Ledger) { h.Seq -= 2 }, false},
-		"older, in another block":  {func(h *ipam.Holding, _ *ledger.Ledger) { h.Block, h.Seq = otherBlock, h.Seq-2 }, false},
+		"its own sandbox": {func(h *ipam.Holding, _ *ledger.Ledger) {
+			h.Active.ContainerID, h.Active.IfName, h.Addr = "u1", "net1", addr2
+		}, false},
+		"another pod":             {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active = sandboxOwner("u2") }, false},
+		"a pod with its address":  {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active, h.Addr = sandboxOwner("u2"), addr2 }, true},
+		"such a pod elsewhere":    {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active, h.Addr = onNodeB("u2"), addr2 }, false},
+		"the other launcher":      {func(h *ipam.Holding, _ *ledger.Ledger) { h.Active.PodUID, h.Active.VMIUID, h.Addr = "u2", "vmi", addr2 }, false},
+		"from a report":           {func(h *ipam.Holding, _ *ledger.Ledger) { h.Handle = rebuilt.Handle("shop", h.Active.Pod) }, false},
+		"older":                   {func(h *ipam.Holding, _ *ledger.Ledger) { h.Seq -= 2 }, false},
+		"older, in another block": {func(h *ipam.Holding, _ *ledger.Ledger) { h.Block, h.Seq = otherBlock, h.Seq-2 }, false},
 	} {
 		agent, _ := newAgent(t)
 		e, h := launcherEntry(), ipam.Holding{Addr: addr3}
@@ -95,4 +98,12 @@ func TestReportedRecordStaysUnlessItsSandboxHasEnded(t *testing.T) {
 	s.Books.FinishDel(delOf("next"))
 	must(t, s.compare())
 	s.wantHolders(addr3, "", "")
+}
+
+func TestEntryWithItsRecordIsNotOutdated(t *testing.T) {
+	s := newSpace(t)
+	must(t, s.add(sandboxOwner("u1"), addr2), s.book(addr3, slotOf(nextSandbox())))
+	s.NoteOtherWriter()
+	must(t, s.compare())
+	s.wantHolders(addr2, "u1", "u1")
 }

@@ -4,14 +4,17 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"testing"
 	"testing/synctest"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
 func TestAgentFollowsTheReleaseOfAnOrphan(t *testing.T) {
@@ -35,15 +38,18 @@ func TestDirectModeEndsAReleasedEntry(t *testing.T) {
 		pods                  []kube.PodState
 		onInterfaces          []netip.Addr
 		ends                  bool
+		errOfPod              error
 	}{
 		"nothing is left":            {ends: true},
 		"it has its record":          {isRecorded: true},
 		"its pod exists":             {pods: []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}},
 		"an interface has its IP":    {onInterfaces: []netip.Addr{addr2}},
 		"a namespace cannot be read": {isInDoubt: true},
+		"its pod cannot be read":     {errOfPod: memstore.ErrUnreachable},
+		"its pod has ended":          {pods: []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Terminal = true })}, ends: true},
 	} {
 		s := newSpace(t)
-		s.pods = tt.pods
+		s.pods, s.errs["ReadPod"] = tt.pods, tt.errOfPod
 		if must(t, s.add(sandboxOwner("u1"), addr2)); !tt.isRecorded {
 			must(t, s.release(addr2))
 		}
@@ -84,6 +90,23 @@ func TestEntryWritesNothingWhileWhereaboutsServes(t *testing.T) {
 		v := evidence{node: "node-a", entry: entryOf("u1", "10.0.0.2"), hasPod: hasPod, mayBeLost: true, isOfWhereabouts: true}
 		if got := v.decide(); got != want {
 			t.Errorf("with a pod %t: got %d, want %d", hasPod, got, want)
+		}
+	}
+}
+
+func TestDirectModeEndsNoEntryOnAListThatCannotHaveItsRecord(t *testing.T) {
+	for _, tt := range []struct {
+		node, space string
+		err         error
+	}{{"node-b", "", nil}, {"node-a", "blue", nil}, {"node-a", "", memstore.ErrUnreachable}} {
+		s := newSpace(t)
+		must(t, s.Books.Ledger.Put(with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.Space = tt.space })))
+		store, faults := s.mem.Client("direct")
+		faults.Hook(func(context.Context, memstore.Op) error { return tt.err })
+		blocks := s.Books.EndReleasedEntries(store.Blocks, func(context.Context) ([]netip.Addr, bool) { return nil, true })
+		_, err := blocks.List(context.WithValue(t.Context(), applicantKey{}, &applicant{}), datastore.Query{Node: tt.node})
+		if left := s.Books.Ledger.Select(isAny); !errors.Is(err, tt.err) || len(left) != 1 {
+			t.Errorf("%+v: %v, and the entries %v", tt, err, left)
 		}
 	}
 }

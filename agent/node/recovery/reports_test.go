@@ -5,11 +5,13 @@ package recovery
 import (
 	"testing"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 func onlyForTeam(s *pool.Spec) { s.NamespaceSelector = "team=x" }
@@ -35,6 +37,10 @@ func TestReportOfThisNodeOnlyWithholds(t *testing.T) {
 		{"its entry has another address", func(s testSpace) { must(s.t, s.add(sandboxOwner("u1"), addr3)) }, "", 0},
 		{"a network that it asks for", annotate("lan"), "", 1},
 		{"a forged network", annotate(""), "", 0},
+		{"only its other interface has an entry", func(s testSpace) { annotate("lan")(s); must(s.t, s.add(sandboxOwner("u1"), addr3)) }, "", 1},
+		{"beside other pods", func(s testSpace) {
+			s.pods = append(s.pods, adoptPod("u2", "10.0.0.3", nil), adoptPod("u3", "10.0.0.4", func(p *kube.PodState) { p.Namespace, p.Name = "lab", "pod-u1" }))
+		}, "", 3},
 		{"another team's pool", annotate("lan"), "team=x", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -63,6 +69,8 @@ func TestEntryOfAStaticPod(t *testing.T) {
 func TestMayOutlive(t *testing.T) {
 	open, closed, taken := newSpace(t), newSpace(t, onlyForTeam), newSpace(t)
 	must(t, taken.Books.Ledger.Put(entryOf("u2", "10.0.0.2")))
+	own := newSpace(t)
+	must(t, own.Books.Ledger.Put(entryOf("u1", "10.0.0.2")), own.Books.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)))
 	added := heldBy("u1", "10.0.0.2")
 	reported := with(added, func(h *ipam.Holding) { h.Slot = reportedSlot() })
 	for _, tt := range []struct {
@@ -75,9 +83,28 @@ func TestMayOutlive(t *testing.T) {
 		{"from a report", open, reported, true},
 		{"from a report, in another team's pool", closed, reported, false},
 		{"another sandbox has it", taken, added, false},
+		{"its own entry, and one in another space", own, added, true},
 	} {
 		if got := tt.s.MayOutlive(t.Context(), adoptPod("u1", "10.0.0.2", nil), tt.h); got != tt.want {
 			t.Errorf("%s: got %t", tt.name, got)
 		}
+	}
+}
+
+func TestEntryOfTheOtherLauncherLetsARecordOutlive(t *testing.T) {
+	s := newSpace(t)
+	must(t, s.Books.Ledger.Put(launcherEntry()))
+	for instance, want := range map[string]bool{"vmi": true, "other": false} {
+		pod := adoptPod("u2", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{VMIUID: instance} })
+		if got := s.MayOutlive(t.Context(), pod, heldBy("u2", "10.0.0.2")); got != want {
+			t.Errorf("%s: got %t", instance, got)
+		}
+	}
+}
+
+func TestEntryWithoutAUIDGoesByTheName(t *testing.T) {
+	e := with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.PodUID = "" })
+	if !isPodOf(e, adoptPod("u1", "10.0.0.2", nil)) || isPodOf(e, adoptPod("u2", "10.0.0.2", nil)) {
+		t.Error("the entry must belong to pod-u1 alone")
 	}
 }

@@ -3,14 +3,18 @@
 package recovery
 
 import (
+	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -70,5 +74,40 @@ func TestRecordOfAnotherPodIsNotThatOfAnEntry(t *testing.T) {
 	o.PodUID = "u2"
 	if isRecorded(entryOf("u1", "10.0.0.2"), slotOf(o)) {
 		t.Error("the ID of the sandbox was enough")
+	}
+}
+
+func TestWhenAPodIsExemptFromTheReservation(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change func(testSpace)
+		want   error
+	}{
+		"only its entry has the address": {func(s testSpace) { s.pods = nil; must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2"))) }, nil},
+		"this ADD has the record":        {func(s testSpace) { must(t, s.book(addr2, slotOf(sandboxOwner("u1")))) }, nil},
+		"another pod has the record":     {func(s testSpace) { must(t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, nil},
+		"the pod cannot be read":         {func(s testSpace) { s.errs["ReadPod"] = memstore.ErrUnreachable }, errWithheld},
+		"the record cannot be read":      {func(s testSpace) { s.faults.DeadFrom(1) }, errWithheld},
+	} {
+		s := newSpace(t)
+		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
+		tt.change(s)
+		ctx := context.WithValue(t.Context(), applicantKey{}, &applicant{entry: entryOf("u1", "10.0.0.2"), reserved: []netip.Addr{addr2}})
+		if err := s.Books.checkNotReserved(ctx, addr2); !errors.Is(err, tt.want) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestExemptionHidesNoOtherAddressAndNoFailure(t *testing.T) {
+	s := newSpace(t)
+	s.reserve(withheld.ReservationName(""), addr2, addr3)
+	store, faults := s.mem.Client("direct")
+	ctx := context.WithValue(t.Context(), applicantKey{}, &applicant{exempt: []netip.Addr{addr2}})
+	if got, err := Supervise(store).Reservations.List(ctx, datastore.Query{}); err != nil || !slices.Equal(listReserved(got), []netip.Addr{addr3}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+	faults.DeadFrom(1)
+	if got, err := Supervise(store).Reservations.List(ctx, datastore.Query{}); err == nil {
+		t.Errorf("without the store: got %v", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/selection"
@@ -34,6 +35,18 @@ func TestRecordOfAnUnaskedInterfaceEndsWithItsReport(t *testing.T) {
 		{"the pod asks for the interface", "other", false, withdraw, "unnamed", ""},
 		{"the pod asks for the network", "lan@data", false, withdraw, "unnamed", ""},
 		{"the pod had asked", "lan", true, func(s testSpace) { withdraw(s); s.pods[0].Networks = nil }, "u1", "u1?"},
+		{"another interface has it", "", true, func(s testSpace) { s.pods[0].Secondary[0].Interface = "net2" }, "u1", "u1?"},
+		{"an interface has no name", "", true, func(s testSpace) { s.pods[0].Secondary[0] = kubefacts.ReportedAddress{Addr: addr3} }, "u1", "u1?"},
+		{"only another pod lacks it", "", true, func(s testSpace) { withdraw(s); s.pods[0].UID = "u2" }, "u1", "u1?"},
+		{"an entry confirms it", "", false, func(s testSpace) {
+			withdraw(s)
+			must(s.t, s.Books.Ledger.Put(with(entryOf("u1", "10.0.0.2"), asGuess)))
+		}, "unnamed", "u1?"},
+		{"withdrawn beside other spaces", "", true, func(s testSpace) {
+			withdraw(s)
+			e := with(entryOf("u2", "10.0.0.2"), inBlue)
+			must(s.t, s.Books.Ledger.Put(e), s.Books.Ledger.Put(with(e, func(e *ledger.Entry) { e.Space, e.IsUnasked = "red", true })))
+		}, "", "u2u2"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSpace(t)
@@ -49,5 +62,19 @@ func TestRecordOfAnUnaskedInterfaceEndsWithItsReport(t *testing.T) {
 			must(t, s.compare(), s.compare())
 			s.wantHolders(addr2, tt.record, tt.entry)
 		})
+	}
+}
+
+func TestWithdrawalEndsNothingElse(t *testing.T) {
+	onNet1 := func(s *block.Slot) { s.Active.IfName = "net1" }
+	for name, slot := range map[string]block.Slot{"withdrawn": with(reportedSlot(), onNet1), "eth0": reportedSlot(), "a device": with(deviceOf("u1", "10.0.0.2").Slot, onNet1)} {
+		s := newSpace(t)
+		s.pods = []kube.PodState{adoptPod("u1", "192.0.2.1", func(p *kube.PodState) { p.HasNetworkStatus, s.inNamespace = true, p.IPs })}
+		must(t, s.Books.Ledger.Put(with(entryOf("u2", "10.0.0.3"), func(e *ledger.Entry) { e.IsUnasked = true })))
+		must(t, s.book(addr2, slot), s.Cache.Reread(t.Context()), s.adopter.endWithdrawn(t.Context()))
+		if h := s.readRecord(addr2); (h.State == block.Allocated) == (name == "withdrawn") {
+			t.Errorf("%s: the record is %+v", name, h)
+		}
+		s.wantHolders(addr3, "", "u2")
 	}
 }

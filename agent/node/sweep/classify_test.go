@@ -56,6 +56,14 @@ func TestJudge(t *testing.T) {
 		{name: "not four minutes", holdings: []Holding{held(nil)}, ages: []time.Duration{startTimeout - 1}, want: []Result{Young}},
 		{name: "its pod still waits for it", holdings: one(func(h *Holding) { h.HasEntry = true }), isAlive: true, want: []Result{Young}},
 		{name: "its pod runs in another one", holdings: one(func(h *Holding) { h.HasEntry = true }), isAlive: true, sandboxes: []Sandbox{own, next}, want: []Result{missing}},
+		{name: "its pod waits after a stopped one", holdings: one(func(h *Holding) { h.HasEntry = true }), isAlive: true, sandboxes: []Sandbox{own, {ID: "c0", PodUID: "u1"}}, want: []Result{Young}},
+		{name: "its pod waits, but it has no entry", holdings: one(nil), isAlive: true, want: []Result{missing}},
+		{name: "a young entry with an old record", holdings: one(func(h *Holding) { h.Age, h.HasEntry = time.Hour, true }), ages: []time.Duration{time.Minute}, want: []Result{Young}},
+		{name: "without an interface", holdings: one(func(h *Holding) { h.Owner.IfName = "" }), want: []Result{Other}},
+		{
+			name: "listed, in flight, and with a young interface", holdings: []Holding{held(func(h *Holding) { h.WasListed = true }), held(net1)},
+			ages: justSeen, inFlight: "eth0", want: []Result{InFlight, InFlight},
+		},
 		{name: "in flight", holdings: []Holding{held(nil)}, inFlight: "eth0", want: []Result{InFlight}},
 		{
 			name: "its other interface is young (INV-9)", holdings: []Holding{held(nil), held(net1)},

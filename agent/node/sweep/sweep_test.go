@@ -638,3 +638,9 @@ func TestLostDelIsServedPromptly(t *testing.T) {
 		}
 	})
 }
+
+func TestNetworkNeedsAProvenRuntime(t *testing.T) {
+	if _, err := new(Sweeper).Network(t.Context()); !errors.Is(err, ErrUnproven) {
+		t.Errorf("got %v", err)
+	}
+}
