@@ -60,6 +60,7 @@ func BenchmarkUnrecordedReports(b *testing.B) {
 	}
 	rand.New(rand.NewPCG(1, 2)).Shuffle(len(facts.holders), reflect.Swapper(facts.holders)) // Pods are cached in no order.
 	pools := []pool.Pool{s.pools.items["default-v4"]}
+	pools[0].Status.Finalizer = true
 	b.ReportAllocs()
 	for b.Loop() {
 		if reports, _ := s.listUnrecordedReports(facts, pools); len(reports) != n/1000 {

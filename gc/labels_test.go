@@ -139,3 +139,19 @@ func TestComputeSpaceAgreesWithRelabel(t *testing.T) {
 		}
 	})
 }
+
+func TestCoolingLabelOfABlockWithRoomIsCorrected(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/24", 30)
+	c.run("node-a", "web")
+	c.collect()
+	r := c.state.blocks.items[c.blocks()[0].CIDR]
+	r.space = block.SpaceCooling
+	if plan, _ := c.pass(c.mem.Store()); !slices.Contains(plan.Relabel, r.cidr) {
+		t.Errorf("the plan labels %v", plan.Relabel)
+	}
+	clear(c.state.pools.items)
+	if plan, _ := c.pass(c.mem.Store()); len(plan.Relabel) > 0 {
+		t.Errorf("without a pool the plan labels %v", plan.Relabel)
+	}
+}

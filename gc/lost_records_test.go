@@ -162,8 +162,14 @@ type reporting struct {
 	current bool
 }
 
-func (r reporting) Reported(func(netip.Addr) bool) (iter.Seq[Holder], bool) {
-	return slices.Values(r.holders), r.current
+func (r reporting) Reported(wanted func(netip.Addr) bool) (iter.Seq[Holder], bool) {
+	return func(yield func(Holder) bool) {
+		for _, h := range r.holders {
+			if wanted(h.Addr) && !yield(h) {
+				return
+			}
+		}
+	}, r.current
 }
 
 // The affinity of a lost block keeps other nodes out of its range while its node may run pods in it (INV-1).

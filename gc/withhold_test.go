@@ -124,7 +124,7 @@ func TestSearchForReports(t *testing.T) {
 }
 
 func TestWhichReportsAreUnrecorded(t *testing.T) {
-	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
+	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}, Status: pool.Status{Finalizer: true}}}
 	for name, tt := range map[string]struct {
 		slot                   block.Slot
 		edit                   func(*Holder)
@@ -239,4 +239,84 @@ func TestNewCollectorKeepsTheReservationUntilItHasCompared(t *testing.T) {
 		after(time.Minute)
 		c.wantWithheld()
 	})
+}
+
+// A disabled pool still gives its retained addresses to new pods (INV-1).
+func TestReportsCountInEveryPoolThatWasActivated(t *testing.T) {
+	for _, tt := range []struct{ wasActivated, isDisabled bool }{{true, false}, {true, true}, {false, false}} {
+		p := pool.Pool{Spec: pool.Spec{CIDR: netip.PrefixFrom(addrAt(0), 24), BlockSize: 24, Disabled: tt.isDisabled}, Status: pool.Status{Finalizer: tt.wasActivated}}
+		got, _ := NewState().listUnrecordedReports(reporting{holders: []Holder{{Addr: addrAt(1)}}, current: true}, []pool.Pool{p})
+		if (len(got) > 0) != tt.wasActivated {
+			t.Errorf("%+v: got %+v", tt, got)
+		}
+	}
+}
+
+// The empty result of a search that does not count would end the reservation (INV-14).
+func TestReservationIsNotWrittenWhileThePodsAreUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		c.stop()
+		c.found = withheld.Findings{Certain: []netip.Addr{addrAt(1)}}
+		facts := struct {
+			reporting
+			withheld.Reserver
+		}{Reserver: c}
+		r := NewRunner(Options{Store: c.store, Client: ipam.New(c.store, ipam.Options{}), Facts: facts, Live: noLivePods{}})
+		go func() { _ = r.Run(t.Context()) }()
+		after(calmInterval)
+		c.wantWithheld(addrAt(1))
+	})
+}
+
+func TestAddressWaitsUntilItsPoolIsKnownToBeDeleted(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/28", 28)
+	c.pool("other", "10.1.0.0/28", 28)
+	c.hear()
+	expect := func(when string, s *State, want int) {
+		s.losses.waiting = []netip.Addr{addrAt(1)}
+		if s.noteWaiting(); len(s.losses.waiting) != want {
+			t.Errorf("%s: %v wait", when, s.losses.waiting)
+		}
+	}
+	expect("the pools are not listed yet", NewState(), 1)
+	expect("the pool exists", c.state, 1)
+	p := c.state.pools.items["v4"]
+	p.Deleting = true
+	c.state.pools.items["v4"] = p
+	expect("the pool is being deleted", c.state, 0)
+}
+
+func TestTakingNoLossesIsNoComparison(t *testing.T) {
+	c := newCluster(t)
+	c.hear()
+	for _, want := range []bool{false, true} {
+		c.state.losses = losses{wasCompared: want}
+		if c.state.takeLosses(); c.state.losses.wasCompared != want {
+			t.Errorf("compared: %t, want %t", !want, want)
+		}
+	}
+}
+
+func TestOnlyAConfirmedAffinityOfANodeClosesItsBlock(t *testing.T) {
+	cidr, node := netip.PrefixFrom(addrAt(0), 24), block.Host("node-a")
+	confirmed := datastore.Affinity{State: datastore.Confirmed}
+	for name, tt := range map[string]struct {
+		key      datastore.AffinityKey
+		affinity datastore.Affinity
+		isClosed bool
+	}{
+		"confirmed":        {datastore.AffinityKey{Owner: node, CIDR: cidr}, confirmed, true},
+		"pending":          {datastore.AffinityKey{Owner: node, CIDR: cidr}, datastore.Affinity{State: datastore.Pending}, false},
+		"of no node":       {datastore.AffinityKey{Owner: block.Affinity{Type: "virtual", Name: "lb"}, CIDR: cidr}, confirmed, false},
+		"of another block": {datastore.AffinityKey{Owner: node, CIDR: netip.PrefixFrom(addrAt(256), 24)}, confirmed, false},
+	} {
+		s, device := NewState(), ipam.Booking{Addr: addrAt(1), Type: block.DRA, Handle: "dra.nic"}
+		s.blocks.items[cidr] = &blockRecord{cidr: cidr} // A borrower has written it, without a home.
+		s.affinities.items[tt.key] = tt.affinity
+		if got := s.findUnrecorded(slices.Values([]ipam.Booking{device}), cidr.Contains, nil, reporting{same: same{node: Present}}); (len(got) == 0) != tt.isClosed {
+			t.Errorf("%s: %v are recorded", name, got)
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -331,6 +332,31 @@ func TestMayLackSandbox(t *testing.T) {
 		p := web(uidA, reports("10.0.0.5"), tt.change)
 		if got := still(t, []*corev1.Pod{p}).MayLackSandbox(p.Namespace, p.Name); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestAnnotationIsInUseWhileThePodMayHaveASandbox(t *testing.T) {
+	for _, tt := range []struct {
+		node           string
+		ready, sandbox corev1.ConditionStatus
+		isDeleted      bool
+		want           int
+	}{
+		{"node-1", corev1.ConditionTrue, corev1.ConditionFalse, false, 1},
+		{"node-1", corev1.ConditionTrue, corev1.ConditionFalse, true, 2},
+		{"node-1", corev1.ConditionUnknown, corev1.ConditionFalse, false, 2},
+		{"", corev1.ConditionTrue, corev1.ConditionUnknown, false, 1},
+	} {
+		p := web(uidA, reports("10.0.0.5"), annotated(multus.StatusKey, `[{"interface":"net1","ips":["10.1.0.1"]}]`))
+		p.Spec.NodeName, p.Status.Conditions = tt.node, []corev1.PodCondition{{Type: corev1.PodReadyToStartContainers, Status: tt.sandbox}}
+		if tt.isDeleted {
+			deleted(p)
+		}
+		f := still(t, []*corev1.Pod{p})
+		fill(t, f.nodes, node("node-1", tt.ready))
+		if got := slices.Collect(f.Used()); len(got) != 1 || len(got[0].Addrs) != tt.want {
+			t.Errorf("%+v: got %+v", tt, got)
 		}
 	}
 }

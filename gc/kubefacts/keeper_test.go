@@ -184,3 +184,24 @@ func TestKeeperIsGoneWithItsNamespace(t *testing.T) {
 		}
 	}
 }
+
+// The watch of namespaces may lag behind that of the keepers, so it decides only where the keeper cannot (INV-2, INV-3).
+func TestWhenAMissingNamespaceOverrulesTheKeeper(t *testing.T) {
+	for _, tt := range []struct {
+		ofKeeper, ofRecord string
+		isBroken           bool
+		want               gc.Presence
+	}{{"shop", "shop", false, gc.Present}, {"shop", "shop", true, gc.Absent}, {"", "shop", false, gc.Absent}, {"", "", true, gc.Present}} {
+		f, h, keeper := served(t, nil), keptBy(cluster), object("Cluster", "web", uidA, nil)
+		keeper.SetNamespace(tt.ofKeeper)
+		h.Namespace = tt.ofRecord
+		fill(t, f.keepers.cacheOf(namespaceKind))
+		keepers := f.keepers.cacheOf(cluster.Kind())
+		if fill(t, keepers, keeper); tt.isBroken {
+			keepers.Run(ended(t))
+		}
+		if got := f.Keeping(h).Keeper; got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}
