@@ -426,3 +426,28 @@ func TestActivationOpensNoLostBlockForAReport(t *testing.T) {
 		w.mustAttach(pod("node-a", "u2", "c2"), 1, 0)
 	}
 }
+
+func TestRetainedAddressIsNotResumedIfTheGuardFails(t *testing.T) {
+	w := stickyWorld(t)
+	had := w.left(inSet("node-a", 1))
+	c, _ := w.guarded(Guard{IsDisputed: func(context.Context, Holding, bool) (bool, error) { return false, memstore.ErrUnreachable }})
+	if got, err := w.attach(c, inSet("node-a", 2)); !errors.Is(err, memstore.ErrUnreachable) {
+		t.Errorf("got %v, %v", got, err)
+	}
+	w.onlySticky("", had...)
+}
+
+func TestOnlyAVMWithoutAPodIsRecordedOnNoNode(t *testing.T) {
+	for _, tt := range []struct {
+		kind      block.Type
+		pod, node string
+	}{{block.VM, "", ""}, {block.VM, "launcher", "node-a"}, {block.Workload, "", "node-a"}} {
+		w, r := stickyWorld(t), AssignIPRequest{Addr: netip.MustParseAddr("10.0.0.5"), InUse: true}
+		r.Host.Name, r.Type, r.Handle = "node-a", tt.kind, "h"
+		r.Owner = block.Owner{Network: "net", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", Pod: tt.pod, PodUID: tt.pod}
+		_, err := w.c.AssignIP(t.Context(), r)
+		if got, _ := w.c.AssignmentAttributes(t.Context(), r.Addr); err != nil || got.Active.Node != tt.node {
+			t.Errorf("%+v: got %+v, %v", tt, got, err)
+		}
+	}
+}

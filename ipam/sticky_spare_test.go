@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
 func withSiblings(t *testing.T, names ...string) context.Context {
@@ -50,4 +52,48 @@ func TestRenamedInterfaceWaitsForThePreviousPod(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	w.onlySticky("c1", had...)
+}
+
+// The pod asks for another pool now. Its old address stays only if another interface may want it (INV-2, INV-3).
+func TestUnusedStickyAddressWaitsForASibling(t *testing.T) {
+	for name, tt := range map[string]struct {
+		first, next AttachRequest
+		ctx         context.Context
+		stays       bool
+	}{
+		"the siblings are unknown": {inSet("node-a", 1), inSet("node-b", 2), withUnknownSiblings(t), true},
+		"there is no sibling":      {inSet("node-a", 1), inSet("node-b", 2), withSiblings(t), false},
+		"it is a claim's":          {claimant("node-a", 1), claimant("node-b", 2), withSiblings(t, "net2"), false},
+		"the pod itself has it":    {inSet("node-a", 1), inSet("node-a", 1), withSiblings(t, "net2"), false},
+	} {
+		w := stickyWorld(t)
+		had := w.mustGet(w.c, tt.first)[0]
+		if tt.first.Owner != tt.next.Owner {
+			w.mustDetach(tt.first.Owner)
+		}
+		tt.next.Pools4, tt.next.Owner.ContainerID = []string{"blue"}, "next"
+		_, err := w.c.Attach(tt.ctx, tt.next)
+		if now, _ := w.c.AssignmentAttributes(t.Context(), had); err != nil || (now.State == block.Allocated) != tt.stays {
+			t.Errorf("%s: %s is %+v, %v", name, had, now, err)
+		}
+	}
+}
+
+func withUnknownSiblings(t *testing.T) context.Context {
+	return kept.WithSiblings(t.Context(), func(context.Context, netip.Addr) ([]string, error) { return nil, memstore.ErrUnreachable })
+}
+
+func TestInterfaceTakesOnlyTheSpareAddressesThatItLacks(t *testing.T) {
+	w, own, gone, next := stickyWorld(t), inSet("node-a", 1), inSet("node-a", 1), inSet("node-b", 2)
+	own.Num6, gone.Owner.IfName = 0, "net1"
+	had, spare := w.left(own), w.left(gone)
+	if _, err := w.c.Attach(withUnknownSiblings(t), next); !errors.Is(err, memstore.ErrUnreachable) {
+		t.Fatalf("while the siblings are unknown: %v", err)
+	}
+	if got, err := w.c.Attach(withSiblings(t), next); err != nil || got.V4[0].Addr != had[0] || got.V6[0].Addr != spare[1] {
+		t.Errorf("got %v, %v", got, err)
+	}
+	if now, err := w.c.AssignmentAttributes(t.Context(), spare[0]); err != nil || !now.Retained() {
+		t.Errorf("%s is %+v, %v", spare[0], now, err)
+	}
 }

@@ -90,6 +90,7 @@ func TestOwnersAfterAnADD(t *testing.T) {
 	other, earlier := launcherOn("node-c", "other", "vmi"), launcherOn("node-c", "earlier", "earlier")
 	waiting := changed(me, func(o *block.Owner) { o.MigrationUID = "m" })
 	oldSandbox := func(o *block.Owner) { o.ContainerID = "old" }
+	reported := changed(source, func(o *block.Owner) { o.ContainerID = "" })
 	for name, tt := range map[string]struct {
 		migration     string
 		before, after owners
@@ -99,6 +100,7 @@ func TestOwnersAfterAnADD(t *testing.T) {
 		"a target without its source":     {"m", owners{earlier, other}, owners{active: me}},
 		"a promoted target":               {"m", owners{changed(me, oldSandbox), source}, owners{me, source}},
 		"a former source":                 {"", owners{other, changed(me, oldSandbox)}, owners{other, me}},
+		"a source from a report":          {"m", owners{active: changed(reported, func(o *block.Owner) { o.Network = "guessed" })}, owners{reported, waiting}},
 		"a target's new sandbox":          {"m", owners{source, changed(waiting, oldSandbox)}, owners{source, waiting}},
 		"a source after its DEL":          {"", owners{me.WithoutPod(), other}, owners{me, other}},
 		"a start after an earlier target": {"", owners{earlier.WithoutPod(), earlier}, owners{active: me}},
@@ -121,6 +123,8 @@ func TestWhatAnInterfaceKeepsAndReleases(t *testing.T) {
 	restarted := changed(me, func(o *block.Owner) { o.ContainerID = "old" })
 	claimed := changed(stopped, func(o *block.Owner) { o.Keeper = camera })
 	onBlue := changed(stopped, func(o *block.Owner) { o.Network = "blue" })
+	other := launcherOn("node-c", "other", "vmi")
+	guessed := changed(me, func(o *block.Owner) { o.Network, o.ContainerID = "guessed", "" })
 	for name, tt := range map[string]struct {
 		migration    string
 		isRequested  bool   // the request names the first address
@@ -140,6 +144,10 @@ func TestWhatAnInterfaceKeepsAndReleases(t *testing.T) {
 		"the pod's other interface":      {"m", false, owners{source, named(me, "net1")}, owners{stopped, named(source, "net1")}, [2]string{leaves, leaves}},
 		"requested and unused":           {"", true, owners{active: named(stopped, "net1")}, owners{active: stopped}, [2]string{keeps, releases}},
 		"requested and in use":           {"", true, owners{active: named(me, "net1")}, owners{active: named(stopped, "net1")}, [2]string{leaves, leaves}},
+		"a target has the surplus":       {"", false, owners{active: me}, owners{active: other}, [2]string{keeps, leaves}},
+		"the source is the alternate":    {"m", false, owners{named(other, "net1"), source}, owners{active: named(stopped, "net1")}, [2]string{keeps, leaves}},
+		"active on another interface":    {"", false, owners{named(source, "net1"), other}, owners{active: named(stopped, "net1")}, [2]string{leaves, leaves}},
+		"its pod has reported one":       {"", false, owners{active: guessed}, owners{active: stopped}, [2]string{keeps, releases}},
 	} {
 		var slots []ipam.Located
 		for i, o := range []owners{tt.older, tt.newer} {

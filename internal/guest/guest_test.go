@@ -19,3 +19,14 @@ func TestLinksWhoseAddressTheGuestMayHave(t *testing.T) {
 		t.Errorf("an unplugged interface has the links %v", got)
 	}
 }
+
+func TestOnlyNATOnThePodNetworkHidesThePodIP(t *testing.T) {
+	for network, want := range map[string]bool{"nat": true, "lan": false} {
+		var s Spec
+		err := json.Unmarshal([]byte(`{"networks": [{"name": "`+network+`", "pod": {}}], "domain": {"devices": {
+			"interfaces": [{"name": "nat", "masquerade": {}}, {"name": "lan", "bridge": {}}]}}}`), &s)
+		if got := s.LacksPodIP(); err != nil || got != want {
+			t.Errorf("%s: got %t, %v", network, got, err)
+		}
+	}
+}

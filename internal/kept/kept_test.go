@@ -17,6 +17,8 @@ func TestTies(t *testing.T) {
 	oldVM.VM, oldVM.VMIUID = "db", "i2"
 	vm := oldVM
 	vm.IfName = "pod1"
+	claimVM := claim
+	claimVM.VM = "db"
 	for name, tt := range map[string]struct {
 		of   Interface
 		last block.Owner
@@ -30,6 +32,9 @@ func TestTies(t *testing.T) {
 		"named, from another network":        {naming, block.Owner{Network: "lab", IfName: "net2"}, Spare},
 		"named, and in use there":            {naming, block.Owner{Network: "lab", IfName: "net2", Node: "a"}, None},
 		"a claim on another interface":       {claim, block.Owner{Network: "lan", IfName: "net3"}, Own},
+		"a VM's claim on another interface":  {claimVM, block.Owner{VM: "db", Network: "lan", IfName: "net3"}, None},
+		"the pod had it on another link":     {pod, block.Owner{Network: "lan", IfName: "net1", PodUID: "u2"}, Spare},
+		"the previous pod still has it":      {pod, block.Owner{Network: "lan", IfName: "net1", PodUID: "u1", Node: "a"}, Spare},
 		"a VM's interface has moved":         {vm, block.Owner{VM: "db", Network: "lab", IfName: "pod1"}, Moved},
 		"another VM with the same claim":     {vm, block.Owner{VM: "web", Network: "lab", IfName: "pod1"}, None},
 		"another interface of the VM":        {vm, block.Owner{VM: "db", Network: "lab", IfName: "pod2"}, None},

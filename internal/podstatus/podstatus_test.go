@@ -109,6 +109,8 @@ func TestLacksNetwork(t *testing.T) {
 		{multus.NetworksKey, "lan", "", true},
 		{multus.NetworksKey, "lan,lan", lan, true},
 		{multus.NetworksKey, "other/lan", lan, true},
+		{multus.NetworksKey, "lan", `[{"name": "shop/lan", "interface": "eth0"}]`, true},
+		{multus.NetworksKey, "lan", `[{"name": "from-an-old-multus", "interface": "net2"}]`, true},
 		{multus.DefaultNetworkKey, "lan", "", true},
 	} {
 		p := &corev1.Pod{}

@@ -25,7 +25,7 @@ func TestIsListedIn(t *testing.T) {
 		{"printer", "", false},
 	} {
 		r := pool.Reservation{Name: tt.name, AddressSpace: tt.space, CIDRs: []netip.Prefix{cidr}}
-		if IsListedIn(r, cidr.Addr()) != tt.want || IsListedIn(r, cidr.Addr().Next()) {
+		if IsListedIn(r, cidr.Addr()) != tt.want || IsListedIn(r, cidr.Addr().Next()) || (len(List([]pool.Reservation{r})) == 1) != tt.want {
 			t.Errorf("%+v: wrong answer", tt)
 		}
 	}
