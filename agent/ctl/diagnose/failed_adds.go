@@ -171,8 +171,8 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 	case refusal.AddressInUse, refusal.AddressWithheld:
 		found.Command = advice.Own("who-has %s", subject)
 	case refusal.AddressKept:
-		addr, _ := netip.ParseAddr(subject)
-		if slices.ContainsFunc(f.snapshot.value.Find(addr), func(at snapshot.Place) bool { return len(at.Slot.Sandboxes()) > 0 }) {
+		addr, err := netip.ParseAddr(subject)
+		if err != nil || addr.Is4In6() || slices.ContainsFunc(f.snapshot.value.Find(addr), func(at snapshot.Place) bool { return len(at.Slot.Sandboxes()) > 0 }) {
 			return found // The Event is old or forged.
 		}
 		found.Command = advice.Own("release %s", subject)

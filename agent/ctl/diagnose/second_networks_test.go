@@ -132,6 +132,11 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.addSticky(t, block.Owner{Namespace: "lab"})
 			f.failOnLAN("kept [allod:AddressKept 192.168.10.5]")
 		}, "failed AddressKept [] who-has"},
+		"the same IP in a form that no agent writes": {func(f *Facts) {
+			f.addSticky(t, block.Owner{Namespace: "lab"})
+			f.failOnLAN("kept [allod:AddressKept ::ffff:192.168.10.5]")
+		}, "failed PodsWaiting [] explain"},
+		"a kept IP that is no IP": {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5/32]") }, "failed PodsWaiting [] explain"},
 		"a VM needs its default route": {func(f *Facts) {
 			f.runPod(own, has)
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
