@@ -22,7 +22,7 @@ import (
 // This file finds out what ends the wait of a pod whose address has another owner.
 
 // explainInUse wraps the ADD of a pod with static addresses. If a read fails, the error stays without advice.
-func (s Surroundings) explainInUse(pod kube.Meta, serve attach) attach {
+func (s Surroundings) explainInUse(pod kube.Meta, hasReplicaIPs bool, serve attach) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		got, err := serve(ctx, r)
 		if !errors.Is(err, ipam.ErrAddressInUse) {
@@ -35,7 +35,7 @@ func (s Surroundings) explainInUse(pod kube.Meta, serve attach) attach {
 			if record.State != block.Allocated || record.IsForeign() || isOwn {
 				continue
 			}
-			c := contest{addr: addr, record: record.Slot, pod: kube.PodState{Namespace: r.Owner.Namespace, Name: r.Owner.Pod, Meta: pod}}
+			c := contest{addr: addr, record: record.Slot, hasReplicaIPs: hasReplicaIPs, pod: kube.PodState{Namespace: r.Owner.Namespace, Name: r.Owner.Pod, Meta: pod}}
 			if s.readHolder(ctx, &c) == nil {
 				return got, c.explain(err)
 			}
@@ -46,10 +46,11 @@ func (s Surroundings) explainInUse(pod kube.Meta, serve attach) attach {
 
 // contest is a request for an address that is allocated.
 type contest struct {
-	addr        netip.Addr
-	record      block.Slot
-	pod, holder kube.PodState // holder is zero unless a pod has the address, and exists
-	fate        vmipam.Fate   // of the holder
+	addr          netip.Addr
+	record        block.Slot
+	pod, holder   kube.PodState // holder is zero unless a pod has the address, and exists
+	fate          vmipam.Fate   // of the holder
+	hasReplicaIPs bool          // for this network
 }
 
 func (s Surroundings) readHolder(ctx context.Context, c *contest) error {
@@ -86,7 +87,7 @@ func (c contest) explain(err error) error {
 		return withFate(err, c.fate, o)
 	case c.holder.Deleting:
 		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
-	case isReplica && c.pod.Annotations[annotation.ReplicaIPsKey] == "":
+	case isReplica && !c.hasReplicaIPs:
 		return advise(refusal.ReplicasShareIP, addr, "that is another replica; only a StatefulSet with "+annotation.ReplicaIPsKey+" gives each its own IP")
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:
 		return advise(refusal.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")

@@ -28,6 +28,9 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 	}{
 		{func(*contest) {}, refusal.RolloutBlocked, "dns"},
 		{func(c *contest) { c.holder = c.pod }, refusal.ReplicasShareIP, "10.0.0.1"},
+		{func(c *contest) {
+			c.hasReplicaIPs, c.pod.Controller, c.holder.Controller = true, "StatefulSet.apps/dns", "StatefulSet.apps/dns"
+		}, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder.Deleting = true }, refusal.OwnerEnding, "n1"},
 		{func(c *contest) { c.holder.Namespace = "other" }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder = podOf("ntp", "old") }, refusal.AddressInUse, "10.0.0.1"},
@@ -98,7 +101,7 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		tt.change(&a)
 		r := ipam.AttachRequest{Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
 		r.Owner = block.Owner{Namespace: "shop", Pod: "db-0"}
-		_, err := Surroundings{IPAM: a, Live: a}.explainInUse(kube.Meta{UID: "new"}, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
+		_, err := Surroundings{IPAM: a, Live: a}.explainInUse(kube.Meta{UID: "new"}, false, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
 			return ipam.Assigned{}, ipam.ErrAddressInUse
 		})(t.Context(), r)
 		if got, _ := refusal.Find(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {

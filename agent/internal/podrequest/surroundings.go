@@ -149,7 +149,7 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		informed.Attach = s.explainReserved(informed.Attach)
 	}
 	if len(request.Addrs) > 0 {
-		informed.Attach = s.explainInUse(pod, informed.Attach)
+		informed.Attach = s.explainInUse(pod, values.replicaIPs.list != nil, informed.Attach)
 	}
 	return informed, nil
 }
