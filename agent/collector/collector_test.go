@@ -10,8 +10,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
+
+	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -57,6 +62,29 @@ func TestPodsThatCannotBeWatched(t *testing.T) {
 	}
 	cancel()
 	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+}
+
+// Without a pod network nothing lists the endpoints, so no pool would ever become active.
+func TestCollectorWithoutAPodNetworkAwaitsNoEndpoints(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		kind := map[string]string{"/api/v1/nodes": "NodeList", "/api/v1/pods": "PodList"}[r.URL.Path]
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = w.Write([]byte(`{"apiVersion": "v1", "kind": "` + kind + `"}`))
+	}))
+	defer api.Close()
+	cfg := &rest.Config{Host: api.URL}
+	facts, errOfFacts := kubefacts.List(t.Context(), cfg, func(int) {})
+	endpoints, err := kube.NewEndpoints(cfg, func(string) {}, slog.New(slog.DiscardHandler))
+	if errOfFacts != nil || err != nil {
+		t.Fatal(errOfFacts, err)
+	}
+	c := &Collector{facts: facts, endpoints: endpoints}
+	c.o.WithoutPodNetwork = true
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	if err := c.awaitMachines(ctx); err != nil {
 		t.Error(err)
 	}
 }

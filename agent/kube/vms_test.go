@@ -8,7 +8,8 @@ import (
 )
 
 func TestOnlyAManagedTapJoinsTheBridgedLinks(t *testing.T) {
-	const vmi = `{"spec": {"networks": [{"name": "default", "pod": {}}], "domain": {"devices": {"interfaces": [{"name": "default", "binding": {"name": "x"}}]}}}}`
+	const vmi = `{"spec": {"networks": [{"name": "default", "pod": {}}, {"name": "unplugged", "multus": {}}], "domain": {"devices": {"interfaces": [
+		{"name": "default", "binding": {"name": "x"}}, {"name": "unplugged", "state": "absent", "binding": {"name": "x"}}]}}}}`
 	for attachment, want := range map[string]int{"managedTap": 1, "": 0} {
 		r, err := NewReader(api(t, func(path string) (int, string) {
 			if path == "/apis/kubevirt.io/v1/kubevirts" {

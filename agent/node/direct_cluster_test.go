@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
@@ -191,6 +192,18 @@ func TestListUnrecorded(t *testing.T) {
 		got := listUnrecorded([]containers.Interface{tt.on}, []ipam.Holding{record})
 		if slices.Contains(got, tt.on.Addr) != tt.isWithheld {
 			t.Errorf("%s: withholds %v", name, got)
+		}
+	}
+}
+
+// The namespace of a pod's old sandbox can linger. That must not block the new one.
+func TestAddWithANetworkNamespaceIsNotLate(t *testing.T) {
+	addr := netip.MustParseAddr("10.0.0.3")
+	n := &wiredNode{lossyNode: &lossyNode{}, interfaces: []containers.Interface{{Addr: addr, Namespace: 1}}}
+	for netns, isLate := range map[string]bool{"2": false, "gone": true} {
+		node := directNode{netns: netns, machine: n.describeMachine()}
+		if got := node.isCurrent(t.Context(), ledger.Entry{Addresses: []ledger.Address{{Addr: addr}}}); got != isLate {
+			t.Errorf("namespace %s: late %t", netns, got)
 		}
 	}
 }

@@ -5,8 +5,10 @@
 package node
 
 import (
+	"context"
 	"net/http"
 	"net/netip"
+	"os"
 	"testing"
 
 	"github.com/allod/allod/agent/node/sweep"
@@ -152,4 +154,19 @@ func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 		settle()
 		n.wantNeverAssigned(addr.String())
 	})
+}
+
+// A namespace that was not read may have the address (INV-2). An unreadable process hides none (INV-3).
+func TestAddressCountsAsUsedUnlessAllNamespacesAreRead(t *testing.T) {
+	seen := map[netip.Addr]string{netip.IPv6Loopback(): "host"}
+	for name, tt := range map[string]struct {
+		signs  containers.Signs
+		isUsed bool
+	}{"everything": {containers.Signs{}, true}, "a namespace": {containers.Signs{Addresses: seen, Unread: os.ErrPermission}, true}, "a process": {containers.Signs{Addresses: seen}, false}} {
+		m := new(wiredNode).describeMachine()
+		m.look = func(context.Context, []string) (containers.Signs, error) { return tt.signs, os.ErrPermission }
+		if got := m.isUsedOutside(t.Context(), del("c1"), heldBy("u1", "c1", "10.0.0.3")); got != tt.isUsed {
+			t.Errorf("%s is unreadable: used %t", name, got)
+		}
+	}
 }

@@ -3,16 +3,23 @@
 package node
 
 import (
+	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"testing"
 	"testing/synctest"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -149,4 +156,30 @@ func TestRestartedAgentOpensTheSpacesOfItsEntries(t *testing.T) {
 		n.del("u1", secondInterface("blue", "u1"))
 		n.wantOwners("after the DEL", "u3", "", "u2")
 	})
+}
+
+// A lost block stays closed until its node opens the space. Missing CRDs or permissions must not stop the other spaces.
+func TestAgentOpensTheSpacesOfItsAffinities(t *testing.T) {
+	var kind schema.GroupResource
+	for errOfRed, want := range map[error]error{
+		nil: nil, apierrors.NewNotFound(kind, ""): nil, apierrors.NewForbidden(kind, "", nil): nil, memstore.ErrUnreachable: memstore.ErrUnreachable,
+	} {
+		inTwins(t, func(n *lossyNode) {
+			n.stop()
+			all, open := n.agent.spaces, n.store.Spaces.Open
+			key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(twinAddress, 32)}
+			_, err := open("blue").Affinities.Create(n.t.Context(), key, datastore.Affinity{State: datastore.Confirmed, Pool: "lanblue"})
+			n.must(err)
+			red, faults := n.mem.Client("red")
+			faults.Hook(func(context.Context, memstore.Op) error { return errOfRed })
+			all.store.Spaces.Open = func(name string) datastore.Store {
+				return map[string]datastore.Store{"blue": open("blue"), "red": red}[name]
+			}
+			markSpacesUsed(n.dir)
+			all.requestSearch()
+			if err := all.OpenUsed(n.t.Context()); !errors.Is(err, want) || (err == nil && all.find("blue") == nil) {
+				t.Errorf("%v: got %v, and %d spaces are open", errOfRed, err, len(all.list()))
+			}
+		})
+	}
 }

@@ -91,3 +91,15 @@ func TestSweepOfRecordsWithoutASandbox(t *testing.T) {
 		}
 	})
 }
+
+// Without its entry, the record of a slow sandbox would be released for its age (INV-2).
+func TestSweepSeesEachSandboxOfTheNodeOnce(t *testing.T) {
+	onWiredNode(t, func(n *wiredNode) {
+		n.book("10.0.0.4", block.Workload, "own", with(sandboxOwner("u4"), func(o *block.Owner) { o.ContainerID = "" }))
+		n.start()
+		addr := n.runPod(newPod("u1"))
+		if got, err := n.listHoldings(n.t.Context()); len(got) != 1 || got[0].Addr != addr || !got[0].HasEntry {
+			t.Errorf("got %+v, %v", got, err)
+		}
+	})
+}

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -185,5 +186,18 @@ func TestLedgerInMemoryNeedsNoBootID(t *testing.T) {
 		if id, err := ReadBootID(lockFile); err != nil || (id != bootInMemory) != wantsKernels {
 			t.Errorf("%s: %q, %v", lockFile, id, err)
 		}
+	}
+}
+
+// An entry that is taken for damaged no longer protects its IP (INV-1). Not even root can open a path that is too long.
+func TestUnreadableEntryIsNotDamaged(t *testing.T) {
+	l, deep := load(t, t.TempDir(), "1"), t.TempDir()
+	for len(deep) < syscall.PathMax-1 {
+		deep = filepath.Join(deep, strings.Repeat("d", 200))
+	}
+	deep = filepath.Clean(deep[:syscall.PathMax-1])
+	must(t, errors.Join(l.Put(entry("a", "a1", 1)), os.MkdirAll(filepath.Dir(deep), 0o700), os.Rename(l.dir, deep)))
+	if _, err := l.readFiles(deep); !errors.Is(err, syscall.ENAMETOOLONG) {
+		t.Errorf("got %v", err)
 	}
 }

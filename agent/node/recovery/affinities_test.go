@@ -32,8 +32,10 @@ func TestAffinityStaysUnlessItsBlockIsLostAndUnused(t *testing.T) {
 	must(t, err, store.Blocks.Delete(t.Context(), e), s.Cache.Reread(t.Context()))
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 	expect("a pod without an entry runs", true)
+	hasFailed := false
 	s.faults.Hook(func(_ context.Context, op memstore.Op) error {
-		if op.Table == kv.Pools {
+		if op.Table == kv.Pools && !hasFailed {
+			hasFailed = true // only once, so that a release would succeed
 			return memstore.ErrUnreachable
 		}
 		return nil
@@ -75,5 +77,19 @@ func TestOnlyAConfirmedAffinityLosesItsBlock(t *testing.T) {
 		if got := s.listLostBlocks(t.Context()); err != nil || len(got) != want {
 			t.Errorf("%v: got %v, %v", a.State, got, err)
 		}
+	}
+}
+
+// The node also sees a block without a home if it has a record there. The block stays closed until the node acts.
+func TestBlockWithoutAHomeIsLost(t *testing.T) {
+	s := newSpace(t)
+	must(t, s.add(sandboxOwner("u1"), addr2))
+	const mustBeEmpty = false
+	key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: testBlock}
+	must(t, s.operator.ReleaseAffinity(t.Context(), key, mustBeEmpty))
+	_, err := s.mem.Store().Affinities.Create(t.Context(), key, datastore.Affinity{State: datastore.Confirmed})
+	must(t, err, s.Cache.Reread(t.Context()))
+	if got := s.listLostBlocks(t.Context()); len(got) != 1 {
+		t.Errorf("got %v", got)
 	}
 }

@@ -138,3 +138,14 @@ func TestGuessThatMayOutliveItsPodNamesNoSandbox(t *testing.T) {
 		}
 	}
 }
+
+// A report tells no address space. So only in the default one is the record of a launcher's eth0 no guess.
+func TestRecordOfThePodNetworkNamesItsSandboxOnlyInTheDefaultSpace(t *testing.T) {
+	for space, want := range map[string]string{"": "u1", "blue": "unnamed"} {
+		s := newSpace(t)
+		s.adopter.name, s.sandboxes = space, ready("u1")
+		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{} })}
+		must(t, s.book(addr2, reportedSlot()), s.compare())
+		s.wantHolders(addr2, want, "u1?")
+	}
+}

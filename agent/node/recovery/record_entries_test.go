@@ -3,7 +3,9 @@
 package recovery
 
 import (
+	"context"
 	"errors"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -234,4 +236,55 @@ func TestLauncherJoinsBesideADeletedPartner(t *testing.T) {
 	s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", Node: "node-a"}
 	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Books.Ledger.Put(launcherEntry()), s.compare())
 	s.wantHolders(addr2, "u1u2", "u1")
+}
+
+func TestRepairedLossUndoesNoLaterRelease(t *testing.T) {
+	s := newSpace(t)
+	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
+	s.adopter.suspectLoss()
+	must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")), s.compare())
+	s.wantHolders(addr2, "u1", "u1")
+	must(t, s.release(addr2), s.compare())
+	s.wantHolders(addr2, "", "u1")
+}
+
+// A source keeps the label of the migration that has brought its guest. With that in the record, it would take the IP back.
+func TestSourceDoesNotWaitForItsOldMigration(t *testing.T) {
+	s := newSpace(t)
+	s.sandboxes = ready("u1")
+	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{MigrationUID: "old", Arrived: true} })}
+	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Books.Ledger.Put(launcherEntry()), s.compare())
+	if o := s.readRecord(addr2).Alternate; o.PodUID != "u1" || o.MigrationUID != "" {
+		t.Errorf("the alternate owner is %+v", o)
+	}
+}
+
+// The collector may record a device first. A conflict would tell the operator to delete a sound pod.
+func TestDeviceIsInNoConflictWithItsOwnOrAnUnreadRecord(t *testing.T) {
+	s, h := newSpace(t), deviceOf("u1", "10.0.0.2")
+	u := usage.OfBooking(ipam.Booking{Addr: addr2, Type: h.Type, Handle: h.Handle, Owner: h.Active})
+	must(t, s.book(addr2, h.Slot))
+	for _, want := range []error{nil, memstore.ErrUnreachable} {
+		s.adopter.ipam = takenAddress{s.IPAM, want}
+		if err := s.adopter.recordUse(t.Context(), u); !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+}
+
+// takenAddress refuses each address. Reads of a record fail with errOfRead, unless that is nil.
+type takenAddress struct {
+	*ipam.Client
+	errOfRead error
+}
+
+func (takenAddress) AssignIP(context.Context, ipam.AssignIPRequest) (ipam.Assignment, error) {
+	return ipam.Assignment{}, ipam.ErrAddressInUse
+}
+
+func (l takenAddress) AssignmentAttributes(ctx context.Context, addr netip.Addr) (ipam.Attributes, error) {
+	if l.errOfRead != nil {
+		return ipam.Attributes{}, l.errOfRead
+	}
+	return l.Client.AssignmentAttributes(ctx, addr)
 }

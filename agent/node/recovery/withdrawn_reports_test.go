@@ -3,8 +3,11 @@
 package recovery
 
 import (
+	"context"
 	"os"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
@@ -77,4 +80,18 @@ func TestWithdrawalEndsNothingElse(t *testing.T) {
 		}
 		s.wantHolders(addr3, "", "u2")
 	}
+}
+
+// A corrected annotation changes no block, so nothing else would start the comparison.
+func TestWithdrawalIsNoticedEachMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSpace(t)
+		must(t, s.book(addr2, with(reportedSlot(), func(s *block.Slot) { s.Active.IfName = "net1" })), s.compare())
+		s.pods = []kube.PodState{adoptPod("u1", "192.0.2.1", func(p *kube.PodState) { p.HasNetworkStatus, s.inNamespace = true, p.IPs })}
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		defer cancel()
+		if must(t, s.compareEachMinute(ctx)); !s.Compared.IsShut() {
+			t.Error("no comparison is due")
+		}
+	})
 }

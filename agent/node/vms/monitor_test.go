@@ -213,3 +213,23 @@ func TestWhenTheAddressReturnsToTheSource(t *testing.T) {
 		})
 	}
 }
+
+// A VM keeps its address when it stops (INV-2), but must not keep one that its launcher has only reported.
+func TestVMAdoptsOnlyWhatItMay(t *testing.T) {
+	for _, may := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newScene(t, "b")
+			l, o := launcher{PodState: s.pods()[0], space: s.agent.Spaces()[0]}, block.Owner{Network: "lan", Namespace: "shop", Pod: "b", PodUID: "b", ContainerID: "b", IfName: "net1"}
+			got, err := l.space.IPAM.Attach(t.Context(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "b"}, Owner: o}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.addr = got.V4[0].Addr
+			l.held = []ipam.Holding{{Addr: s.addr, Attributes: s.readOwners(t)}}
+			l.space.MayAdopt = func(context.Context, kube.PodState, ipam.Holding) bool { return may }
+			if err := s.adoptAddresses(t.Context(), l); err != nil || s.readOwners(t).OfVM() != may {
+				t.Errorf("may adopt: %t; got %+v, %v", may, s.readOwners(t), err)
+			}
+		})
+	}
+}
