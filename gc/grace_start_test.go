@@ -65,3 +65,13 @@ func TestGracePeriodStartsAfterTheDeletion(t *testing.T) {
 		}
 	}
 }
+
+// A read that fails does not confirm that the owner is gone (INV-2).
+func TestFailedReadStartsNoGracePeriod(t *testing.T) {
+	s, l := NewState(), Leak{}
+	l.Addr, l.Block = addrAt(1), netip.PrefixFrom(addrAt(0), 24)
+	s.hasRunner, s.gone = true, map[allocationID]absence{l.identity(): {awaitsRead: true}}
+	if s.Released(l, errNoAnswer); !s.gone[l.identity()].awaitsRead {
+		t.Error("the grace period runs")
+	}
+}

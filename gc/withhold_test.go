@@ -4,6 +4,7 @@ package gc
 
 import (
 	"context"
+	"iter"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -318,5 +319,42 @@ func TestOnlyAConfirmedAffinityOfANodeClosesItsBlock(t *testing.T) {
 		if got := s.findUnrecorded(slices.Values([]ipam.Booking{device}), cidr.Contains, nil, reporting{same: same{node: Present}}); (len(got) == 0) != tt.isClosed {
 			t.Errorf("%s: %v are recorded", name, got)
 		}
+	}
+}
+
+// Only the reservation protects a waiting address (INV-1).
+func TestNewlyWaitingAddressIsWithheldAtOnce(t *testing.T) {
+	s := NewState()
+	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
+	r := NewRunner(Options{Client: newCluster(t).client(), Facts: same{node: Absent}, InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
+		return slices.Values([]ipam.Booking{heirOf(addrAt(0), block.DRA)}), nil
+	}})
+	go func() { (<-r.visits)(s) }()
+	spec := pool.Spec{CIDR: netip.PrefixFrom(addrAt(0), 24), BlockSize: 24}
+	if err := r.compareLosses(t.Context(), losses{ranges: []netip.Prefix{spec.CIDR}}, []pool.Pool{{Spec: spec}}); err != nil || len(r.reportsDue) == 0 {
+		t.Errorf("%v wait, and %d searches are due: %v", s.losses.waiting, len(r.reportsDue), err)
+	}
+}
+
+// Without InUse no comparison would ever end the reservation.
+func TestCollectorThatNeverComparesKeepsNoOldReservation(t *testing.T) {
+	c := newCluster(t)
+	c.hear()
+	r := pool.Reservation{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.PrefixFrom(addrAt(1), 32)}}
+	c.state.reservations.items[r.Name] = r
+	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client()}), facts: &reportingCluster{}}
+	if found, _, isCurrent := w.search(c.state); !isCurrent || len(found.Certain) > 0 {
+		t.Errorf("%v are withheld, current: %t", found.Certain, isCurrent)
+	}
+}
+
+func TestClosedBlockOfASilentNodeDoesNotKeepADeletedPool(t *testing.T) {
+	s, facts := NewState(), reporting{same{node: Silent}, nil, true}
+	key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(addrAt(0), 24)}
+	s.pools.items["v4"] = pool.Pool{Name: "v4", Deleting: true, Spec: pool.Spec{CIDR: key.CIDR, BlockSize: 24}}
+	s.ApplyAffinity(put(key, "a1", datastore.Affinity{State: datastore.Confirmed, Pool: "v4"}))
+	s.Scan(facts, epoch)
+	if plan, _ := s.Scan(facts, epoch.Add(time.Hour)); len(plan.Claims) != 1 {
+		t.Errorf("releases %v", plan.Claims)
 	}
 }

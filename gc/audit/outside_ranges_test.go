@@ -30,6 +30,11 @@ func TestAdviceOutsideRangesFitsTheOwner(t *testing.T) {
 			if name != "pod" && strings.Contains(found[0].Action, "delete the pod") {
 				t.Errorf("deleting a pod does not move this owner: %s", found[0].Action)
 			}
+			s.Pools[0].Spec.RangesOnly = true // It may refuse the IP to a recreated pod.
+			strict := slices.DeleteFunc(Objects(s, nil), func(f Finding) bool { return f.Code != OutsideRanges })
+			if len(strict) != 1 || (strict[0].Action != found[0].Action) != (name == "pod") {
+				t.Errorf("with rangesOnly: %+v", strict)
+			}
 		})
 	}
 }

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -25,6 +27,7 @@ func TestWithheldAddress(t *testing.T) {
 		{"free", "10.64.0.66", gc.Present, UsedNotAllocated, SeverityProblem, "make sure"},
 		{"of a pod that is being deleted", "10.64.0.66", gc.Terminating, UsedNotAllocated, SeverityNotice, "make sure"},
 		{"of another running pod", "10.64.0.65", gc.Present, UsedByAnother, SeverityProblem, "delete the pod"},
+		{"of another, while its user is being deleted", "10.64.0.65", gc.Terminating, UsedByAnother, SeverityNotice, "make sure"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := snapshottest.Sound(t)
@@ -56,3 +59,34 @@ func TestServiceShowsWithheldAddress(t *testing.T) {
 type oneService Service
 
 func (s oneService) Services() ([]Service, error) { return []Service{Service(s)}, nil }
+
+// The affinity of a closed block keeps other nodes from IPs that are in use, so it must not be called stale (INV-1).
+func TestOnlyAConfirmedAffinityInAClusterClosesABlockWithoutAHome(t *testing.T) {
+	for name, tt := range map[string]struct {
+		affinity   snapshot.Affinity
+		isEmbedded bool
+		want       Code
+	}{
+		"confirmed":     {snapshottest.Claim("node-b", "10.64.0.64/29", datastore.Confirmed, 5), false, BlockMissing},
+		"half released": {snapshottest.Claim("node-b", "10.64.0.64/29", datastore.PendingDeletion, 5), false, AffinityStale},
+		"no cluster":    {snapshottest.Claim("node-b", "10.64.0.64/29", datastore.Confirmed, 5), true, AffinityStale},
+	} {
+		a := newAudit(snapshottest.Sound(t))
+		a.Embedded = tt.isEmbedded
+		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, "affinity")
+		if len(a.findings) != 1 || a.findings[0].Code != tt.want {
+			t.Errorf("%s: found %+v", name, a.findings)
+		}
+	}
+}
+
+func TestWithheldStickyAddressIsADuplicateOnlyWhileItsPodRuns(t *testing.T) {
+	for sandbox, isDuplicate := range map[string]bool{"": false, " uid=u1 cid=c1 node=node-a": true} {
+		s, cast := snapshottest.WithVM(t, "1 allocated handle 5 type=sticky net=net pod=shop/web-0"+sandbox+" if=eth0 keeper=StatefulSet.apps/web", "other")
+		s.Reservations = []pool.Reservation{{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.0.65/32")}}}
+		a := newAudit(s)
+		if a.checkUsedAddresses(cast); len(a.findings) != 1 || strings.HasPrefix(a.findings[0].Action, "delete the pod") != isDuplicate {
+			t.Errorf("%q: found %+v", sandbox, a.findings)
+		}
+	}
+}

@@ -117,6 +117,7 @@ func TestCachedVM(t *testing.T) {
 		"a replica set controls it":   {none, []any{runningInstance("VirtualMachineInstanceReplicaSet")}, db, gc.VM{Is: gc.Present}},
 	} {
 		f := served(t, nil)
+		fill(t, f.keepers.cacheOf(namespaceKind)) // A missing namespace counts only once a watch has failed.
 		if tt.vms != nil {
 			fill(t, f.virt.vms, tt.vms...)
 		}
