@@ -377,3 +377,35 @@ func TestBorrowerLeavesABlockOnWhichItLosesEveryRace(t *testing.T) {
 		b.runPods(2, 3, 0, addOnLAN)
 	})
 }
+
+// Lost races do not make a range full.
+func TestBorrowerReturnsToItsOnlyLender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBorrowers(t, 2, "10.0.0.1-10.0.0.63")
+		b.runPods(0, 1, 0, addOnLAN)
+		b.agents[1].faults.Hook(func(_ context.Context, op memstore.Op) error {
+			if op.Verb == memstore.Update && op.Write < 200 {
+				return datastore.ErrConflict
+			}
+			return nil
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		b.create(addOnLAN(ctx, b.agents[1].Client, pod("n1", "u1", "c1")))
+	})
+}
+
+func TestEmptyBlockOnALANIsTakenOverIfBorrowingWouldNotDo(t *testing.T) {
+	for _, isStrict := range []bool{true, false} {
+		w, former := smallWorld(t), pod("node-b", "u0", "c0")
+		w.create(w.mem.Store().Config.Create(t.Context(), datastore.DefaultConfig, datastore.Config{AutoAllocateBlocks: true, StrictAffinity: isStrict}))
+		w.mustAttach(former, 1, 0)
+		w.create(nil, w.detach(w.c, former))
+		w.clock.SetTime(w.clock.Now().Add(time.Hour))
+		r := request(pod("node-a", "u1", "c1"), 1, 0)
+		r.Segment, r.BlockMask = true, !isStrict
+		if _, err := w.attach(w.c, r); err != nil || w.blocks()[0].Value.Affinity != block.Host("node-a") {
+			t.Errorf("strict affinity %t: the home is %s, %v", isStrict, w.blocks()[0].Value.Affinity, err)
+		}
+	}
+}

@@ -451,3 +451,31 @@ func TestOnlyAVMWithoutAPodIsRecordedOnNoNode(t *testing.T) {
 		}
 	}
 }
+
+// Neither a sign of use nor the affinity of its present home closes a block that exists.
+func TestExistingBlockIsNotLost(t *testing.T) {
+	for _, hasHome := range []bool{true, false} {
+		w, former := smallWorld(t), pod("node-b", "u0", "c0")
+		if w.mustAttach(former, 1, 0); hasHome {
+			w.create(nil, w.detach(w.c, former))
+		} else {
+			w.create(nil, w.c.ReleaseHostAffinities(t.Context(), "node-b", false))
+		}
+		w.clock.SetTime(w.clock.Now().Add(time.Hour))
+		c, _ := w.guarded(Guard{WasUsed: func(netip.Prefix) bool { return true }})
+		if _, err := w.attach(c, newAddressRequests()["automatic"]); err != nil || w.blocks()[0].Value.Affinity != block.Host("node-a") {
+			t.Errorf("with a home %t: the home is now %s, %v", hasHome, w.blocks()[0].Value.Affinity, err)
+		}
+	}
+}
+
+func TestReleaseLeavesTheAffinitiesOfTheNextHomeAndOfOtherBlocks(t *testing.T) {
+	w := smallWorld(t)
+	w.mustAttach(pod("node-b", "u0", "c0"), 1, 0)
+	w.putAffinity("node-c", "10.0.0.0/30", datastore.Affinity{State: datastore.Pending, Pool: "v4"})
+	w.putAffinity("node-c", "10.9.0.0/30", datastore.Affinity{State: datastore.Confirmed, Pool: "other"})
+	w.create(nil, w.c.ReleaseHostAffinities(t.Context(), "node-b", false))
+	if left, err := w.mem.Store().Affinities.List(t.Context(), datastore.Query{}); len(left) != 2 {
+		t.Errorf("left: %+v, %v", left, err)
+	}
+}

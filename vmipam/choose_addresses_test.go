@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -204,6 +205,28 @@ func TestWhichPodIsARival(t *testing.T) {
 		h.Active = o
 		if _, got := arrivalOnNodeB("").findRival([]ipam.Holding{h}, []block.Owner{ended}); got != want {
 			t.Errorf("pod %s of the run %q is a rival: %t", o.Pod, o.VMIUID, got)
+		}
+	}
+}
+
+// A pod that names its address keeps it in any pool. Only the pod that has it already may share it with a node (INV-1).
+func TestWhichRulesApplyToAKeptAddress(t *testing.T) {
+	for _, tt := range []struct {
+		pod                string
+		isStatic, isOfNode bool
+		want               permit.Outcome
+	}{{"new", true, true, permit.Granted}, {"new", false, false, permit.Another}, {"old", true, false, permit.Granted}, {"old", true, true, permit.Refused}} {
+		a, s := arrivalOnNodeB(""), ipam.Located{Pool: pool.Pool{Name: "v4"}}
+		a.Pools4, s.Addr = []string{"other"}, netip.MustParseAddr("10.0.0.2")
+		s.Slot = block.Slot{State: block.Allocated, Type: block.VM, Active: launcherOn("node-b", tt.pod, "vmi")}
+		if tt.isStatic {
+			a.Addrs = []netip.Addr{s.Addr}
+		}
+		if tt.isOfNode {
+			a.HostAddrs = a.Addrs
+		}
+		if got := a.judge(s); got.Outcome != tt.want {
+			t.Errorf("%+v: got %+v", tt, got)
 		}
 	}
 }
