@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/client-go/util/flowcontrol"
@@ -199,7 +200,11 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		c.janitor.wake()
 		c.spaces.noteAgents()
 	}
-	// The controller that assigns addresses to Services, and the runners that release leaks.
+	return c.buildAllocators(cfg, store, client, occupied)
+}
+
+// buildAllocators creates the controller that assigns addresses to Services, and the runners that release leaks.
+func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, client coreclient.EventsGetter, occupied *occupants) error {
 	storeForServices := store.Store()
 	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.listCIDRs}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEventWriter(client).writeForPool
