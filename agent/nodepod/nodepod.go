@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -158,4 +159,11 @@ func Await(ctx context.Context, missing func() (string, error)) error {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// IsWithoutPodNetwork reports whether an agent's pod is of an installation with podNetwork: false.
+func IsWithoutPodNetwork(agent corev1.PodSpec) bool {
+	return slices.ContainsFunc(agent.Containers, func(c corev1.Container) bool {
+		return slices.Contains(c.Env, corev1.EnvVar{Name: "ALLOD_WITHOUT_POD_NETWORK", Value: "true"})
+	})
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/allod/allod/agent/nodepod"
 )
 
 // This file checks a cluster whose CNI plugin stays the pod network.
@@ -20,9 +22,13 @@ func (f Facts) hasMultus() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
 }
 
-// HasSecondNetworks reports whether the cluster has both another CNI plugin and Multus.
+// HasSecondNetworks reports whether the cluster has both another CNI plugin and Multus, or Allod is installed for that.
 func (f Facts) HasSecondNetworks() bool {
-	return f.hasMultus() && slices.ContainsFunc(f.checkOtherPlugins(f.detectDistribution()), func(o Finding) bool { return o.Severity == Problem })
+	isInstalledBeside := slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
+		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
+	})
+	hasOtherPlugin := slices.ContainsFunc(f.checkOtherPlugins(f.detectDistribution()), func(o Finding) bool { return o.Severity == Problem })
+	return isInstalledBeside || (hasOtherPlugin && f.hasMultus())
 }
 
 // CheckBeside is Check for an installation that serves only second networks and Services.

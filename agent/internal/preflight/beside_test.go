@@ -6,7 +6,10 @@ import (
 	"maps"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/allod/allod/agent/nodepod"
 )
 
 func TestTheOtherPluginStays(t *testing.T) {
@@ -34,5 +37,16 @@ func TestMultusAloneIsNoPodNetwork(t *testing.T) {
 	f := Facts{Nodes: make([]corev1.Node, 1)}
 	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasSecondNetworks() {
 		t.Error("the cluster would stay without a pod network")
+	}
+}
+
+func TestAnInstallationWithoutPodNetworkIsCheckedAsOne(t *testing.T) {
+	for namespace, want := range map[string]bool{Namespace: true, "shop": false} {
+		var set appsv1.DaemonSet
+		set.Namespace, set.Labels = namespace, map[string]string{nodepod.NameLabel: "allod"}
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Env: []corev1.EnvVar{{Name: "ALLOD_WITHOUT_POD_NETWORK", Value: "true"}}}}
+		if got := (Facts{DaemonSets: []appsv1.DaemonSet{set}}).HasSecondNetworks(); got != want {
+			t.Errorf("in %s: got %v", namespace, got)
+		}
 	}
 }

@@ -156,7 +156,7 @@ func (s *survey) checkNodeObject(n *node) {
 			"pod %s has the labels of the node agent, but belongs to no DaemonSet of Allod whose service account may %s", n.lookalike, trust.WriteBlocks)
 	case n.agent == nil:
 		n.addObstacle("install Allod (docs/other-cni.md), and wait until its pods run", "no pod of the node agent runs on it")
-	case isWithoutPodNetwork(n.agent):
+	case nodepod.IsWithoutPodNetwork(n.agent.Spec):
 		n.addObstacle("install Allod with agent.settings.ALLOD_CONFLIST=none in place of podNetwork=false", "its agent is installed only for second networks")
 	case !n.ready:
 		n.addObstacle("bring the node back, or delete its Node if the machine is gone for good; --node serves the other nodes", "it is not Ready")
@@ -176,12 +176,6 @@ func (s *survey) checkNodeObject(n *node) {
 	case n.Flannel.Backend != s.flannel.Backend:
 		n.addObstacle("look at Flannel's pod on the node, or restart it", "its annotations name the backend %q, and Flannel's configuration has %q", n.Flannel.Backend, s.flannel.Backend)
 	}
-}
-
-func isWithoutPodNetwork(agent *corev1.Pod) bool {
-	return slices.ContainsFunc(agent.Spec.Containers, func(c corev1.Container) bool {
-		return slices.Contains(c.Env, corev1.EnvVar{Name: "ALLOD_WITHOUT_POD_NETWORK", Value: "true"})
-	})
 }
 
 // nodesToInspect returns the nodes that the command works on: the chosen ones, or all for the finish of a move
