@@ -128,7 +128,7 @@ func applyChartObjects(ctx context.Context, client dynamic.Interface, objects []
 
 // isInvalidValue reports whether the error comes from an invalid chart value, so that a retry cannot help.
 func isInvalidValue(err error) bool {
-	return apierrors.IsInvalid(err) || errors.Is(err, errUnusablePool)
+	return apierrors.IsInvalid(err) || errors.Is(err, errPoolRefused)
 }
 
 // retryUnlessInvalid calls try every second until it succeeds, reports an invalid value, or objectsTimeout

@@ -21,7 +21,10 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-var errUnusablePool = errors.New("no pool was created or changed: choose another range")
+var (
+	errPoolRefused  = errors.New("no pool was created or changed")
+	errUnusablePool = fmt.Errorf("%w: choose another range", errPoolRefused)
+)
 
 // poolRange has the fields of an IPPool that say where its addresses are.
 type poolRange struct {
@@ -80,7 +83,7 @@ func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Se
 			old = rangeOf(&stored.Items[i])
 		}
 		if exists && isPodPool(o.Unstructured) && !p.cidr.Overlaps(old.cidr) {
-			return fmt.Errorf("pool %s cannot move from %s to %s, so set podPool or podPoolv6 to a new name too (docs/pools.md); %w", p.name, old.cidr, p.cidr, errUnusablePool)
+			return fmt.Errorf("pool %s cannot move from %s to %s, so set podPool or podPoolv6 to a new name too (docs/pools.md); %w", p.name, old.cidr, p.cidr, errPoolRefused)
 		}
 		if err := checkGatewayStays(old, p); err != nil {
 			return err
