@@ -19,7 +19,7 @@ func Advised(err error, right string) error {
 	case apierrors.IsForbidden(err):
 		return fmt.Errorf("%w; the ClusterRole of this account needs %s", err, right)
 	case apierrors.IsUnauthorized(err):
-		return fmt.Errorf("%w; the token of this account is unknown or has expired: renew it", err)
+		return fmt.Errorf("%w; the token of this account is unknown or has expired: renew it, or install Allod again if it was uninstalled", err)
 	}
 	return err
 }

@@ -194,7 +194,7 @@ func adviseStoppedPod(pod agents.Agent) (next string, command advice.Command) {
 const adviseInstallation = "Allod has no pod at all. If it was uninstalled, install it again: its pools and IPs are still there. To see what is left:"
 
 func (f Facts) isUninstalled() bool {
-	return f.scope != oneNode && f.agents.err == nil && len(f.agents.value)+len(f.collectorPods.value) == 0 && len(f.reports.value) > 0 && f.isCollectorDown()
+	return f.scope != oneNode && f.agents.err == nil && len(f.agents.value)+len(f.collectorPods.value) == 0 && len(f.reports.value) > 0 && f.collector.Leader == ""
 }
 
 func (f Facts) missingAgentFinding(nodes []node) Finding {

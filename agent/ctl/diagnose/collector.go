@@ -59,8 +59,8 @@ func (f Facts) findLeaderPod() *agents.Agent {
 // isCollectorDown reports whether no collector runs. The Lease looks valid for a while after the last collector has
 // ended, so the pods count too. A leader that is none of the pods may run outside the cluster.
 func (f Facts) isCollectorDown() bool {
-	if f.collector.Presence != gc.Present {
-		return f.collector.Presence == gc.Absent
+	if f.collector.Presence != gc.Present { // A new collector waits out the Lease of an earlier one, however old it is.
+		return f.collector.Presence == gc.Absent && !slices.ContainsFunc(f.collectorPods.value, f.hasPodJustStarted)
 	}
 	mayRunElsewhere := f.collector.Leader != "" && f.findLeaderPod() == nil
 	if f.collectorPods.err != nil || mayRunElsewhere {

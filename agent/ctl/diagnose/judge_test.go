@@ -321,6 +321,19 @@ func TestJudge(t *testing.T) {
 			},
 			parts: "Collector=failed", findings: "CollectorDown", words: []string{"gc-1: CrashLoopBackOff"},
 		},
+		"a new collector waits out an old Lease": {
+			change: func(_ *testing.T, f *Facts) {
+				f.collector, f.collectorPods.value[0].Started = owners.Collector{Presence: gc.Absent}, f.now
+			},
+			healthy: true, findings: "NoLeader",
+		},
+		"the Node of a running machine was deleted, and is back": {
+			change: func(_ *testing.T, f *Facts) {
+				f.nodes.value[0].created = f.now
+				delete(f.reports.value, "n1")
+			},
+			healthy: true, findings: "AgentStarting",
+		},
 		"the leader changes": {
 			change:  func(_ *testing.T, f *Facts) { f.collector.Leader = "" },
 			healthy: true, findings: "NoLeader",

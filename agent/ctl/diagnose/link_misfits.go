@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -35,6 +36,9 @@ func (f Facts) addLinkMisfits(p *Part) {
 	for m, served := range misfits.all {
 		found := findingOfNetworks(m.code, served)
 		found.State, found.Cause, found.Evidence = m.state, m.cause, []string{"That is so on " + nameAll("node", found.Nodes) + "."}
+		if first := served[0]; len(first.LinkAddresses) > 0 {
+			found.Evidence = append(found.Evidence, fmt.Sprintf("Node %s has %s there.", first.node, strings.Join(first.LinkAddresses, ", ")))
+		}
 		p.add(found)
 	}
 }

@@ -55,9 +55,10 @@ func isAfterBoot(pod agents.Agent) bool {
 }
 
 // hasJustStarted reports whether the agent of a node may still be making its first steps.
-func (f Facts) hasJustStarted(name string) bool {
-	agent := f.agents.value[name]
-	return agent.Running && !agent.HasFailed && f.isWithin(startPatience, agent.Started)
+func (f Facts) hasJustStarted(name string) bool { return f.hasPodJustStarted(f.agents.value[name]) }
+
+func (f Facts) hasPodJustStarted(pod agents.Agent) bool {
+	return pod.Running && !pod.HasFailed && f.isWithin(startPatience, pod.Started)
 }
 
 // isStarting reports whether the agent of a node is in the middle of a normal start or restart.
@@ -75,6 +76,8 @@ func (f Facts) isStarting(n node) bool {
 	case f.isPodChanging(agent):
 		return true
 	case isFirst && !agent.Ready && f.isWithin(arrivalPatience, n.created): // it may be waiting for kube-proxy
+		return true
+	case last == nil && agent.Started.Before(n.created) && f.isWithin(arrivalPatience, n.created): // its report went with an earlier Node
 		return true
 	}
 	report := f.currentReport(n)

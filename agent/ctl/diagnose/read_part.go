@@ -66,6 +66,9 @@ func (r *partReader) readAllNodes(ctx context.Context) {
 	r.scope = allNodes
 	r.errNodes = kubewatch.Advised(forEach(ctx, r.core.Nodes().List, metav1.ListOptions{}, r.seen.addNode), "the verb list on nodes")
 	r.readPods(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent)})
+	if len(r.seen.agents) == 0 { // for isUninstalled
+		r.readPods(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfCollector)})
+	}
 	r.reports = sourceOf(agents.Reports(ctx, r.cluster))
 }
 

@@ -190,7 +190,7 @@ func (f Facts) addUnsearchedPlugins(p *Part) {
 // ListNetworksOfPool returns the second networks that name a pool, or have pods with its IPs.
 func (f Facts) ListNetworksOfPool(p pool.Pool) (names []string) {
 	for _, n := range f.definitions.value {
-		if p.Named(slices.Concat(n.Request.Pools4, n.Request.Pools6)) {
+		if named := slices.Concat(n.Request.Pools4, n.Request.Pools6); len(named) > 0 && p.Named(named) {
 			names = append(names, n.Name)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
@@ -296,5 +297,25 @@ func TestEarlyReleaseIsAdvisedOnlyForALeakWithoutASandbox(t *testing.T) {
 		if got := healthyFacts(1).findingOfProblems([]view.Problem{p}); strings.Contains(got.Next, "release 10.0.0.1") != (i == 0) {
 			t.Errorf("%+v: %s", p, got.Next)
 		}
+	}
+}
+
+func TestNetworkWithoutPoolsNamesNone(t *testing.T) {
+	var f Facts
+	for section, want := range map[string]int{`"type": "allod", "addressSpace": "blue"`: 0, `"type": "allod", "ipv4Pools": ["office"]`: 1} {
+		f.defineLAN(section)
+		if got := f.ListNetworksOfPool(pool.Pool{Name: "office"}); len(got) != want {
+			t.Errorf("%s: the pool has the networks %v", section, got)
+		}
+	}
+}
+
+func TestTunnelsAreNotAdvisedBesideAnotherPlugin(t *testing.T) {
+	f := healthyFacts(2)
+	f.installBeside()
+	const advised = "configure --node-network Enabled"
+	f.tunnels.value.Problems = []tunnels.Problem{{Code: tunnels.NetworkOff, Severity: audit.SeverityNotice, Message: advised}}
+	if l, _ := f.ListTunnels(); l.Problems[0].Message == advised {
+		t.Errorf("got %+v", l.Problems)
 	}
 }

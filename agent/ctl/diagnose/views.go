@@ -131,6 +131,9 @@ func (f Facts) ListTunnels() (l tunnels.List, more []Finding) {
 		}
 	}
 	for i, p := range l.Problems {
+		if p.Code == tunnels.NetworkOff && p.Severity == audit.SeverityNotice && f.IsBeside() {
+			l.Problems[i].Message = "another CNI plugin is the pod network, so Allod sets up no tunnel and no NAT"
+		}
 		if len(p.Nodes) > 0 && !slices.ContainsFunc(p.Nodes, func(name string) bool { return !isOrdinary[name] }) {
 			l.Problems[i].Severity = audit.SeverityNotice
 		}

@@ -221,7 +221,7 @@ func (e *NodeExplanation) writeTo(p page) {
 	for _, n := range e.Networks {
 		p.writeField("Network", diagnose.DescribeLink(n)+output.Prefixed(", plugin ", n.Plugin)+output.Prefixed(", pools ", strings.Join(n.Pools, ", ")))
 	}
-	p.writePoolChoices(e.Pools)
+	p.writePoolChoices("Pools", e.Pools)
 	p.writeField("Blocks", describeBlocks(e.Blocks)...)
 	if t := e.Tunnel; t != nil {
 		p.writeField("Tunnel", describeTunnel(*t))

@@ -9,10 +9,12 @@ import (
 	"testing"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
@@ -107,5 +109,19 @@ func TestForeignIPHasANextStep(t *testing.T) {
 func TestUsesAreWords(t *testing.T) {
 	if got := view.JoinUses([]pool.Use{pool.UseWorkload, pool.UseTunnel}, ", "); got != "Workload, Tunnel" {
 		t.Error(got)
+	}
+}
+
+func TestExplainKnowsOfAnUninstallBeforeTheLeaseIsOld(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 1)
+	nodes[0].Agent = nil
+	s.PutNodes(nodes)
+	s.Put(&coordinationv1.Lease{
+		TypeMeta:   metav1.TypeMeta{APIVersion: "coordination.k8s.io/v1", Kind: "Lease"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: config.DefaultLeaseNamespace, Name: config.DefaultLeaseName},
+		Spec:       coordinationv1.LeaseSpec{RenewTime: new(metav1.NowMicro())},
+	})
+	if e := explainAsData(t, s, "node/n0"); !strings.Contains(e.Findings[0].Action, "get daemonsets,deployments") {
+		t.Errorf("got %+v", e.Findings)
 	}
 }

@@ -115,7 +115,7 @@ func (p page) writeAllocations(label string, rows []view.HolderRow) {
 	}
 }
 
-func (p page) writePoolChoices(choices []PoolChoice) {
+func (p page) writePoolChoices(label string, choices []PoolChoice) {
 	var eligible, others []string
 	for _, c := range choices {
 		if c.Serves {
@@ -124,5 +124,5 @@ func (p page) writePoolChoices(choices []PoolChoice) {
 			others = append(others, c.Name+" is not eligible: "+c.Why)
 		}
 	}
-	p.writeField("Pools", append(eligible, others...)...)
+	p.writeField(label, append(eligible, others...)...)
 }

@@ -290,7 +290,7 @@ func (e *Explanation) writeTo(p page) {
 	}
 	p.writeField("Interfaces", interfaces...)
 	p.writeAllocations("Allocation", e.Addresses)
-	p.writePoolChoices(e.Pools)
+	p.writePoolChoices("Pools of eth0", e.Pools)
 	if len(e.Pools) > 0 && slices.ContainsFunc(e.Addresses, func(a view.HolderRow) bool { return a.ResourceClaim != "" }) {
 		p.writeField("Note", "these pools are for eth0; the profile of a device names its own pools")
 	}

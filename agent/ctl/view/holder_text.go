@@ -132,6 +132,8 @@ func (r HolderRow) describeState() string {
 		return "cooling down after its release"
 	case r.State == snapshot.StateUnmanaged:
 		return "not managed by Allod"
+	case r.NodeIPOf != "" && r.State == snapshot.StateReserved:
+		return "reserved, and node " + r.NodeIPOf + " has it"
 	case r.NodeIPOf != "":
 		return "recorded as " + r.State + ", but node " + r.NodeIPOf + " uses it"
 	case len(r.ExternalIPOf) > 0:

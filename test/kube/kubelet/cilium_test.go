@@ -137,7 +137,7 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 			"explain pod web-0", "explain pod client", "explain pool lan", "explain node node-a", "explain node node-b",
 			"who-has " + ip.String(), "who-has " + ip.String() + " --at " + time.Now().Format(time.RFC3339), "bugreport",
 		} {
-			Expect(admin.run(ctx, "kubectl allod "+command)).NotTo(MatchRegexp(`(?m)WARN|FAIL|Next:|^warning|^ +do  `), command)
+			Expect(admin.run(ctx, "kubectl allod "+command)).NotTo(MatchRegexp(`(?m)WARN|FAIL|Next:|allod configure --node-network|^warning|^ +do  `), command)
 		}
 		Expect(admin.run(ctx, "kubectl -n kube-system logs -l app.kubernetes.io/name=allod --tail=-1")).NotTo(MatchRegexp(`level=ERROR|forbidden|not permitted`))
 		admin.run(ctx, "helm test allod -n kube-system")
