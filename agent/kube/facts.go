@@ -210,3 +210,9 @@ func (f *Facts) Node(ctx context.Context, name string) (Meta, error) {
 	}
 	return f.live.Node(ctx, name)
 }
+
+// SeenNodeUID returns the UID of a Node as the watch of these Facts has last seen it, or "". It makes no call.
+func (f *Facts) SeenNodeUID(name string) string {
+	m, _, _ := f.self.Get(name)
+	return m.UID
+}

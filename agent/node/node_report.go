@@ -50,6 +50,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
 		},
 		NodeUID:         a.readNodeUID,
+		SeenNodeUID:     func() string { return a.facts.SeenNodeUID(a.settings.Name) },
 		Checks:          a.listChecks(networks),
 		Networks:        networks.List,
 		CNI:             a.describeCNISources(),

@@ -45,6 +45,7 @@ type publisher struct {
 	log     *slog.Logger
 
 	published v1alpha1.NodeReportStatus // without the times of its conditions
+	owner     string                    // the UID of the Node at the last attempt
 	rereadAt  time.Time                 // zero until a report is stored, and after an error
 	warnedAt  time.Time                 // zero after a success
 }
@@ -69,7 +70,10 @@ func newPublisher(a Agent) (*publisher, error) {
 
 // publish stores status, unless it is stored already or the rate limit is reached. The caller repeats the call
 // at intervals, so a change that is skipped or fails is stored later.
-func (p *publisher) publish(ctx context.Context, status v1alpha1.NodeReportStatus, now time.Time) {
+func (p *publisher) publish(ctx context.Context, status v1alpha1.NodeReportStatus, seenNodeUID string, now time.Time) {
+	if seenNodeUID != "" && seenNodeUID != p.owner { // Kubernetes deletes the report of an earlier Node.
+		p.rereadAt = time.Time{}
+	}
 	isCurrent := now.Before(p.rereadAt) && equality.Semantic.DeepEqual(status, p.published)
 	if isCurrent || !p.limiter.AllowN(now, 1) {
 		return
@@ -103,6 +107,7 @@ func (p *publisher) write(ctx context.Context, status v1alpha1.NodeReportStatus,
 	if err != nil {
 		return fmt.Errorf("read the Node: %v", err) //nolint:errorlint // a missing Node must not look like a missing CRD
 	}
+	p.owner = uid
 	var options metav1.GetOptions
 	if equality.Semantic.DeepEqual(status, p.published) && !p.rereadAt.IsZero() {
 		options.ResourceVersion = "0" // The API server answers the periodic read from its cache.

@@ -44,6 +44,8 @@ type Agent struct {
 	Features              []string
 	// NodeUID returns the UID of the Node, which owns the report.
 	NodeUID func(context.Context) (string, error)
+	// SeenNodeUID returns that UID without a call, or "".
+	SeenNodeUID func() string
 	// Checks make AgentHealthy, the conditions of package catalog, and /readyz.
 	Checks []Check
 	CNI    CNI
@@ -120,7 +122,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 		} else {
 			status := r.collectStatus(ctx, checked)
 			r.setGauge(status.Conditions)
-			r.publisher.publish(ctx, status, time.Now())
+			r.publisher.publish(ctx, status, r.agent.SeenNodeUID(), time.Now())
 		}
 		select {
 		case <-time.After(beat.UntilNext(pause)):

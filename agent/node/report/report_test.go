@@ -43,6 +43,7 @@ type scene struct {
 	machine       map[string]error // the results of the checks of the machine, by condition
 	machineRuns   int
 	confDir       string
+	nodeUID       string
 	paths         []v1alpha1.PathProbe
 	areProbesDue  bool
 	log           bytes.Buffer
@@ -112,10 +113,15 @@ func runScene(t *testing.T, test func(*testing.T, *scene)) {
 	t.Helper()
 	confDir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{check: func() error { return nil }, machine: map[string]error{}, confDir: confDir}
+		s := &scene{check: func() error { return nil }, machine: map[string]error{}, confDir: confDir, nodeUID: "uid"}
+		seenUID := func() string {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			return s.nodeUID
+		}
 		var err error
 		s.Reporter, err = New(Agent{
-			Node: "a", NodeUID: func(context.Context) (string, error) { return "uid", nil },
+			Node: "a", NodeUID: func(context.Context) (string, error) { return seenUID(), nil }, SeenNodeUID: seenUID,
 			Checks: []Check{{Condition: v1alpha1.ConditionAgentHealthy, Reason: "NotReady", FailsBriefly: true, Run: func(context.Context) error {
 				s.mu.Lock()
 				defer s.mu.Unlock()
@@ -328,6 +334,17 @@ func TestReportListsThePodsOfAFailedCheck(t *testing.T) {
 			if got := len(s.stored.Status.AffectedPods["Broken"]); got != min(count, nodecheck.MaxPods) {
 				t.Errorf("the report lists %d of %d pods", got, count)
 			}
+		}
+	})
+}
+
+func TestReportReturnsWithItsNode(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		s.pass(startWait)
+		s.stored, s.nodeUID = nil, "new"
+		s.pass(2 * checkInterval)
+		if s.stored == nil || s.stored.OwnerReferences[0].UID != "new" || s.reads > 1 {
+			t.Errorf("after %d reads the report is %+v", s.reads, s.stored)
 		}
 	})
 }
