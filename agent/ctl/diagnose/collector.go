@@ -89,6 +89,7 @@ func (f Facts) collectorDownFinding() Finding {
 			state = "not scheduled"
 		} else if pod.Running {
 			state = "running, but does not renew the Lease"
+			found.Next, found.Command = "Read its log:", podCommand("logs", pod)
 		}
 		found.Evidence = append(found.Evidence, fmt.Sprintf("Pod %s/%s: %s.", pod.Namespace, pod.Pod, state))
 	}

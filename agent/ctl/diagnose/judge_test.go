@@ -321,6 +321,10 @@ func TestJudge(t *testing.T) {
 			},
 			parts: "Collector=failed", findings: "CollectorDown", words: []string{"gc-1: CrashLoopBackOff"},
 		},
+		"a collector runs, and does not renew its Lease": {
+			change: func(_ *testing.T, f *Facts) { f.collector = owners.Collector{Presence: gc.Absent} },
+			parts:  "Collector=failed", findings: "CollectorDown", words: []string{"logs gc-1"},
+		},
 		"a new collector waits out an old Lease": {
 			change: func(_ *testing.T, f *Facts) {
 				f.collector, f.collectorPods.value[0].Started = owners.Collector{Presence: gc.Absent}, f.now

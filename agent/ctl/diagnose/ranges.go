@@ -73,8 +73,12 @@ func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
 	if edited.Edit == nil || edited.Deleting {
 		return
 	}
+	var next string
+	if edited.Edit.Reason == "" { // No collector has looked at it, so no obstacle is known.
+		next = "For the settings in effect:"
+	}
 	p.add(Finding{
-		Code: "PoolEditPending", Pools: []string{edited.Name},
+		Code: "PoolEditPending", Next: next, Pools: []string{edited.Name},
 		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
 		Evidence: []string{sentence(store.DescribeEdit(*edited.Edit))},
 		Command:  advice.Own("explain pool %s", edited.Name),

@@ -126,7 +126,8 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	}
 	if first.Code == audit.LeakedAddress && first.Severity == audit.SeverityNotice {
 		found.Evidence = []string{"The IP becomes free again by itself."}
-		if first.Allocation != nil && first.Allocation.Node == "" && first.AddressSpace == "" { // no sandbox can have it
+		// No sandbox can have an IP without a node. That of a Service has no grace period to shorten.
+		if a := first.Allocation; a != nil && a.Node == "" && a.Service+a.SharingKey == "" && first.AddressSpace == "" {
 			found.Next += ` If you need it sooner, run "allod-agent release ` + first.Allocation.Address + `".`
 		}
 	}
