@@ -82,7 +82,7 @@ var _ = Describe("Services, installation and support:", func() {
 		Expect(cluster.Server.Apply(ctx, []byte(roleWithoutPermissions))).To(Succeed())
 		r := statusAs(ctx, must(cluster.OperatorWith(ctx, "nothing")))
 		Expect(r.Exit).To(Equal(3))
-		Expect(r.Parts).To(And(HaveLen(8), HaveEach(HaveField("State", "unknown"))))
+		Expect(r.Parts).To(And(HaveLen(9), HaveEach(HaveField("State", "unknown"))))
 		answer{
 			code: "PermissionMissing", state: "unknown",
 			cause: []string{"permission", "nodes"}, evidence: []string{"forbidden"}, next: []string{"allod-viewer"},
