@@ -183,7 +183,7 @@ var causes = []Cause{
 	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template and delete the pod, or remove the owner. To see it:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
-		"If its owner no longer needs the IP, release it. That needs --force while the pod or VM exists:",
+		"If its owner no longer needs the IP, release it. Unless forced, a release is refused while that pod or VM exists:",
 	},
 	{
 		"ReplicasShareIP", All, Failed, 0, "Several replicas ask for one IP.",
