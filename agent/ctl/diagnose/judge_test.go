@@ -616,3 +616,11 @@ func TestHasForeignIP(t *testing.T) {
 		}
 	}
 }
+
+func TestNewPathOfAnOlderAgentIsAwaited(t *testing.T) {
+	var path tunnels.Path
+	path.Result, path.Cause = v1alpha1.PathUnknown, "The path is new, and its first probes have not succeeded yet."
+	if got := pathFinding([]tunnels.Path{path}); !got.IsAwaited {
+		t.Errorf("got %+v", got)
+	}
+}

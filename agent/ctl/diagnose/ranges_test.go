@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -39,6 +40,16 @@ func TestFullRangeSaysWhenItsCooldownEnds(t *testing.T) {
 		Facts{}.addFullRanges(&p, ipam.PoolUtilization{Name: "lan", Ranges: []ipam.RangeUtilization{r}}, nil)
 		if len(p.findings) != 1 || len(p.findings[0].Evidence) != wantEvidence {
 			t.Errorf("%s cooling: got %+v", u.Cooling, p.findings)
+		}
+	}
+}
+
+func TestOnlyARefusedEditGetsTheRemedyForAnObstacle(t *testing.T) {
+	for reason, want := range map[string]bool{"": false, "CIDROverlap": true} {
+		var p Part
+		Facts{}.addPendingEdit(&p, pool.Pool{Name: "lan", Edit: &pool.Edit{Reason: reason}})
+		if got := p.findings[0]; (got.Next == catalog.Find(got.Code).Remedy) != want {
+			t.Errorf("reason %q: %s", reason, got.Next)
 		}
 	}
 }

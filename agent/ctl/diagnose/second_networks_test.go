@@ -290,6 +290,8 @@ func TestEarlyReleaseIsAdvisedOnlyForALeakWithoutASandbox(t *testing.T) {
 		func(*view.Problem) {},
 		func(p *view.Problem) { p.Allocation.Node = "n1" },
 		func(p *view.Problem) { p.AddressSpace = "blue" },
+		func(p *view.Problem) { p.Allocation.Service = "web" },
+		func(p *view.Problem) { p.Allocation.SharingKey = "dns" },
 		func(p *view.Problem) { p.Code = audit.UsedNotAllocated },
 	} {
 		p := view.Problem{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: "wait", Allocation: &view.AddressRow{Address: "10.0.0.1"}}

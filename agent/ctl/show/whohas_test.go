@@ -85,6 +85,7 @@ func TestWhoHasReadsOnlyWhatItNeeds(t *testing.T) {
 
 func TestWhoHasNamesNodesAndServicesInItsFirstLine(t *testing.T) {
 	s, nodes := clustertest.NewHealthyCluster(t, 2)
+	nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "vlan", Pools: []string{"of-another-space"}, LinkAddresses: []string{"10.64.9.2/16"}}}
 	nodes[1].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"v4"}, LinkAddresses: []string{"10.64.9.25/16"}}}
 	s.PutNodes(nodes)
 	s.PutPool("v4", func(spec *pool.Spec) {

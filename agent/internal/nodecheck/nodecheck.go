@@ -55,8 +55,10 @@ func AffectsPod(status v1alpha1.NodeReportStatus, reason, pod string) bool {
 	if pods, isListed := status.AffectedPods[reason]; isListed {
 		return slices.Contains(pods, pod)
 	}
-	return slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool { // An older agent has only its message.
-		return c.Reason == reason && slices.Contains(strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(c.Message+" ")), pod)
+	// An older agent has only its message. If that counts "more" pods than it names, each pod may be among them.
+	return slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool {
+		words := strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(c.Message + " "))
+		return c.Reason == reason && (slices.Contains(words, pod) || slices.Contains(words, "more"))
 	})
 }
 

@@ -28,9 +28,9 @@ func TestIsBeside(t *testing.T) {
 func TestAffectsPod(t *testing.T) {
 	status := v1alpha1.NodeReportStatus{
 		AffectedPods: map[string][]string{"Listed": {"shop/web"}},
-		Conditions:   []metav1.Condition{{Reason: "Old", Message: "Delete shop/db, shop/web-1, shop/dns."}},
+		Conditions:   []metav1.Condition{{Reason: "Old", Message: "Delete shop/db, shop/web-1, shop/dns."}, {Reason: "Many", Message: "Delete shop/db and 4 more."}},
 	}
-	for reason, want := range map[string][]string{"Listed": {"shop/web"}, "Old": {"shop/db", "shop/dns"}, "Other": nil} {
+	for reason, want := range map[string][]string{"Listed": {"shop/web"}, "Old": {"shop/db", "shop/dns"}, "Many": {"shop/web", "shop/db", "shop/dns"}, "Other": nil} {
 		for _, pod := range []string{"shop/web", "shop/db", "shop/dns"} {
 			if got := AffectsPod(status, reason, pod); got != slices.Contains(want, pod) {
 				t.Errorf("%s, %s: got %t", reason, pod, got)
