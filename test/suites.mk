@@ -37,7 +37,7 @@ using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} 
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
 SELECT   := $(if $(value RUN),-list -run $(call quote,$(value RUN)))
-PKG      := $$(go list -find ./... | grep -v /allod/test/)
+PKG      := $$(go list -e -find ./... | grep -v /allod/test/)
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
