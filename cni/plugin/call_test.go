@@ -54,7 +54,7 @@ func TestHostsOwnNamespace(t *testing.T) {
 	for _, path := range []string{"/proc/self/ns/net", "/proc/thread-self/ns/net", link} {
 		r := &recorder{reply: agentapi.AddReply{Addresses: []agentapi.Address{given(t, "v4")}}}
 		c := cmdArgs(conf(""), "")
-		c.netns = path
+		c.netns, c.ifName = path, "absent0" // with eth0, a faulty plugin could cut this machine off
 		_, err := over(r).serveAdd(t.Context(), c)
 		if e, ok := errors.AsType[*agentapi.Error](err); !ok || e.Code != types.ErrInvalidNetNS || r.got != nil {
 			t.Errorf("%s: %v, and the backend got %v", path, err, r.got)
@@ -167,5 +167,14 @@ func TestDelUnderEachName(t *testing.T) {
 	other.Network = "other"
 	if diff := cmp.Diff([]any{agentapi.DelRequest{Attachment: eth0, Netns: "/n"}, agentapi.DelRequest{Attachment: other, Netns: "/n"}}, r.got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestNetnsOverrideIsRead(t *testing.T) {
+	for value, want := range map[string]bool{"1": true, "True": true, "0": false, "": false} {
+		t.Setenv("CNI_NETNS_OVERRIDE", value)
+		if c, err := readCall(nil); err != nil || c.anyNetns != want {
+			t.Errorf("%q: %v, %v", value, c.anyNetns, err)
+		}
 	}
 }

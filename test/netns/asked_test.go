@@ -95,7 +95,7 @@ var _ = Describe("a pod", func() {
 	It("gets no address in the host's own network namespace", func() {
 		r := newRig(gatewayPool)
 		s := pod("web-0")
-		s.Netns = "/proc/self/ns/net"
+		s.Netns, s.IfName = "/proc/self/ns/net", "absent0" // with eth0, a faulty plugin could cut this machine off
 		r.refused("ADD", r.conf(nil, nil), s, types.ErrInvalidNetNS, "CNI_NETNS", "host's own")
 		r.counts(0, 0)
 		r.ok("DEL", r.conf(nil, nil), s)

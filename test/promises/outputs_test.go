@@ -142,7 +142,7 @@ func outputs(t *testing.T, v version) []string {
 		cmd := exec.CommandContext(t.Context(), v.bin+"/allod")
 		cmd.Env = []string{
 			"CNI_COMMAND=" + p.verb, "CNI_CONTAINERID=" + cmp.Or(p.container, "new1"), "CNI_IFNAME=eth0", "CNI_PATH=" + dir, "CNI_ARGS=" + p.args,
-			"CNI_NETNS=/proc/self/ns/net", "CNI_NETNS_OVERRIDE=1", // an IPAM plugin does not enter the namespace
+			"CNI_NETNS=" + os.DevNull, // no namespace, so that a faulty plugin cannot change the eth0 of this machine
 		}
 		cmd.Stdin = strings.NewReader(fmt.Sprintf(`{"cniVersion": "1.1.0", "name": "pods", "type": %q, %s "ipam": {%s "type": "allod", "nodeName": "node-a",
 			"datastore": {"type": "bolt", "path": %q}, "lockFile": "%s/lock", "stateDir": %q, "socket": "%s/sock"}}`,
