@@ -37,8 +37,9 @@ It checks the versions of Kubernetes and containerd, the distribution and its CN
 directories, other CNI plugins, overlaps of the pod CIDR with nodes and Services, and
 whether kube-proxy's clusterCIDR covers the pod CIDR.
 
-If your CNI plugin stays the pod network, add --pod-network=false. That is the default on a
-cluster with another CNI plugin and Multus, unless you give --pod-cidr.
+If your CNI plugin stays the pod network, add --pod-network=false. Without --pod-cidr, that
+is the default on a cluster with another CNI plugin and Multus, and if Allod is installed in
+kube-system with podNetwork=false.
 
 Without --pod-cidr it proposes the cluster's own pod CIDR. If the cluster has IPPools for
 pods already, it checks these.
@@ -83,7 +84,7 @@ More: docs/quick-start.md.`,
 		},
 	}
 	cmd.Flags().StringSliceVar(&podCIDRs, "pod-cidr", nil, "`CIDRs` for pods to check, one of each family; default: the cluster's own")
-	cmd.Flags().BoolVar(&isPodNetwork, "pod-network", false, "whether Allod is to be the pod network; default: true, unless the cluster has another CNI plugin and Multus")
+	cmd.Flags().BoolVar(&isPodNetwork, "pod-network", false, "whether Allod is to be the pod network; the default depends on the cluster")
 	out.AddFlag(cmd)
 	ds.AddClusterFlags(cmd)
 	return cmd
