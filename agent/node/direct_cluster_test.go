@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -82,6 +83,22 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	if d.Permits == nil || d.Cluster.(recovery.Cluster).PodLink == nil {
 		t.Error("the pod CIDRs of a migration, or the routes to earlier sandboxes, are not checked")
 	}
+}
+
+// A restored record may keep an address that another pod has by now (INV-1).
+func TestDirectModeDisputesWhatItsBookkeeperWithholds(t *testing.T) {
+	b, _ := directModeOn(t, "node-a")
+	d := b.(*direct.Locked)
+	books, kept := d.Cluster.(recovery.Cluster).Bookkeeper, heldBy("u1", "c1", "192.0.2.7")
+	answerWith(&books.ListReports, withheld.Report{Addr: kept.Addr, Pod: sandboxOwner("u2")})
+	if got, err := (directNode{name: "node-a"}).newGuard(d.Router, books).IsDisputed(t.Context(), kept, false); !got || err != nil {
+		t.Errorf("it is disputed: %t, %v", got, err)
+	}
+}
+
+// answerWith makes list return these reports for every query.
+func answerWith[Query any](list *func(context.Context, Query) ([]withheld.Report, error), reports ...withheld.Report) {
+	*list = func(context.Context, Query) ([]withheld.Report, error) { return reports, nil }
 }
 
 // A DEL need not name its address space (INV-10). Once the node has used another space, every request must ask the
