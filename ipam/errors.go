@@ -44,7 +44,7 @@ var (
 	ErrUnknownOutcome = failure.ErrUnknownOutcome
 )
 
-// The details of ErrExhausted.
+// The details of ErrExhausted. [search.ExhaustedError] and [search.PoolReport] have the fields.
 type (
 	// ExhaustedError explains why a search found too few addresses: each pool with the reason, and the setting
 	// to change. It is ErrExhausted, and also ErrBlockLimit or ErrStrictAffinity if one of these stopped the search.

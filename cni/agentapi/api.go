@@ -4,7 +4,8 @@
 // request and one reply per CNI verb, as Go values (Backend) and as HTTP/JSON over a
 // unix socket (Client, Handler). The package does not know network configurations,
 // masks or stores, and knows pools only by name. It depends on the standard library
-// only.
+// only. Its types are aliases: for the fields and methods of one, run for example
+// "go doc cni/internal/agentapi.AddRequest".
 //
 // Version skew: plugin and agent are replaced one after the other, so either may
 // be one minor version older. Both sides ignore unknown JSON fields. The zero value
@@ -16,8 +17,7 @@ package agentapi
 
 import protocol "github.com/allod/allod/cni/internal/agentapi"
 
-// The types are declared in an internal package, so that the plugin can use them without linking the
-// server. Their fields and methods are documented there.
+// The types are declared in an internal package, so that the plugin can use them without linking the server.
 type (
 	// Backend serves the CNI verbs. Client, the node agent's service and direct mode implement it.
 	Backend = protocol.Backend
