@@ -18,11 +18,14 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 # fails where the tree belongs to another user.
 # Programs are static, and have no paths of the build machine or debug tables. Tests, tools and
 # the linter get the same flags, because Go compiles all dependencies again for each other set.
-export GOFLAGS := $(filter-out -buildvcs% -trimpath %-dwarf=false,$(GOFLAGS)) -buildvcs=false -trimpath -gcflags=all=-dwarf=false
-export CGO_ENABLED := 0
+USER_GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS 2>/dev/null))
+override export GOFLAGS := $(filter-out -buildvcs% -trimpath %-dwarf=false,$(USER_GOFLAGS)) -buildvcs=false -trimpath -gcflags=all=-dwarf=false
+export CGO_ENABLED := $(if $(filter -race,$(GOFLAGS)),1,0)
+
 # REPOSITORY is OWNER/NAME on GitHub, or its URL. Without it, nothing that is built has a link to the project.
-HOMEPAGE := $(addprefix https://github.com/,$(patsubst %.git,%,$(patsubst %/,%,$(REPOSITORY:https://github.com/%=%))))
-LDFLAGS  := -s -w -X main.version=$(VERSION)$(HOMEPAGE:%= -X github.com/allod/allod/agent/ctl/bugreport.homepage=%)
+OWNER_AND_NAME = $(shell sed -nE 's,^(https?://|ssh://)?(git@|www\.)?github\.com[:/],,I; s,(\.git)?/?\s*$$,,; \,^[[:alnum:]_-]+/[[:alnum:]_.-]+$$,p' <<< $(call quote,$(REPOSITORY)))
+HOMEPAGE = $(if $(REPOSITORY),https://github.com/$(or $(OWNER_AND_NAME),$(error REPOSITORY=$(REPOSITORY) is no repository on GitHub: write it like REPOSITORY=OWNER/NAME)))
+LDFLAGS  = -s -w -X main.version=$(VERSION)$(HOMEPAGE:%= -X github.com/allod/allod/agent/ctl/bugreport.homepage=%)
 
 include test/tools/tools.mk
 
@@ -85,7 +88,7 @@ kubectl-allod: ## bin/kubectl-allod, the plugin for kubectl; GOOS and GOARCH sel
 # they go: Go takes a binary that a killed run has cut short for up to date.
 .PHONY: release
 release: ## all files of a release in bin/release: VERSION=v0.1.0 [IMAGE=registry.example.com/allod] [REPOSITORY=OWNER/NAME] (docs/design/release.md)
-	@$(call release-run,./check) $(call quote,$(VERSION)) $(call quote,$(IMAGE)) $(call quote,$(HOMEPAGE))
+	@$(call release-run,./check) $(call quote,$(VERSION)) $(call quote,$(IMAGE))
 	@[[ $(call quote,$(SOURCE_DATE_EPOCH)) =~ ^[1-9][0-9]{0,9}$$ ]] && [ $(call quote,$(SOURCE_DATE_EPOCH)) -lt 4294967296 ] || \
 	  { echo "release: the time of the files is unknown or after 2106: build in a git clone, or set SOURCE_DATE_EPOCH to seconds since 1970" >&2; exit 1; }
 	@for arch in $(ARCHES); do \

@@ -25,6 +25,7 @@ release.packages       := ./test/release
 # test-chart, test-enforcer, nightly-arm64, bench-scale, bench-fleet and conformance name these themselves.
 other.packages         := ./$(RELEASE_DIR)/... ./$(ENFORCER_DIR) ./test/arm64 ./test/bench/scale ./test/bench/fleet ./test/tools/kubernetes/suite
 
+UNIT_PKGS = $$(go list -e -find ./... | grep -v /allod/test/)
 # A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
 RACE_PKGS = $$(grep -rlE --include='*.go' --exclude='*_test.go' '^\s*go [a-z]|"sync(/atomic)?"$$|/errgroup"$$' . | \
   grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/|/testdata/' | xargs dirname | sort -u)
@@ -37,7 +38,7 @@ using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} 
 # RUN=regexp selects tests and specs by name. Neither make nor the shell may expand the pattern.
 unexport RUN
 SELECT   := $(if $(value RUN),-list -run $(call quote,$(value RUN)))
-PKG      := $$(go list -e -find ./... | grep -v /allod/test/)
+PKG      :=
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
@@ -84,7 +85,7 @@ test test-long test-race test-fault: export GOGC ?= 400
 
 .PHONY: test
 test: ## the product's unit tests, with short forms of the random ones; needs only Go; RUN=regexp and PKG=./gc select
-	@$(TIER) -name unit $(SELECT) $(PKG) -test.short
+	@$(TIER) -name unit $(SELECT) $(or $(PKG),$(UNIT_PKGS)) -test.short
 
 .PHONY: ci
 ci: root ## what .ci/run runs after `make test`: the static checks, and the suites up to test-smoke (root)

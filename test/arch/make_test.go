@@ -78,3 +78,35 @@ func cwd(t *testing.T) string {
 	}
 	return dir
 }
+
+func TestRepositoryInEachBuild(t *testing.T) {
+	for given, isValid := range map[string]bool{
+		"Acme/ip.am": true, "Acme/ip.am ": true, "GitHub.com/Acme/ip.am": true, "https://github.com/Acme/ip.am/": true, "git@github.com:Acme/ip.am.git": true,
+		"allod": false, "github.com/allod": false, "https://gitlab.com/a/b": false, "a/b/c": false, "a/b c": false, "a/b'; true": false,
+	} {
+		for _, target := range []string{"build", "kubectl-allod"} {
+			out, err := tryMake(t, nil, "--dry-run", target, "REPOSITORY="+given)
+			if (err == nil) != isValid || strings.Contains(out, `homepage=https://github.com/Acme/ip.am"`) != isValid {
+				t.Errorf("make %s with %q: %v\n%s", target, given, err, out)
+			}
+		}
+	}
+	if out := runMake(t, "--dry-run", "build"); strings.Contains(out, "homepage") {
+		t.Errorf("a build without a repository has a link:\n%s", out)
+	}
+}
+
+func TestUsersGoFlagsAreAdded(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "env")
+	if err := os.WriteFile(file, []byte("GOFLAGS=-race\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, given := range []struct{ env, args []string }{
+		{env: []string{"GOFLAGS=-race"}}, {args: []string{"GOFLAGS=-race"}}, {env: []string{"GOFLAGS=", "GOENV=" + file}},
+	} {
+		out, err := tryMake(t, given.env, append(given.args, "--eval=flags:; @go env CGO_ENABLED GOFLAGS", "flags")...)
+		if err != nil || !strings.HasPrefix(out, "1\n-race ") || !strings.Contains(out, "-trimpath") {
+			t.Errorf("%+v: %v\n%s", given, err, out)
+		}
+	}
+}

@@ -93,13 +93,3 @@ func (e Edition) Image() string { return e.Repository + ":" + e.Tag }
 
 // Number returns the version without its v, as charts, packages and file names have it.
 func (e Edition) Number() string { return strings.TrimPrefix(e.Version, "v") }
-
-var homepagePattern = regexp.MustCompile(`^https://github\.com/[\w-]+/[\w.-]+$`)
-
-// CheckHomepage accepts the URL of a repository on GitHub, or none.
-func CheckHomepage(url string) error {
-	if url != "" && !homepagePattern.MatchString(url) {
-		return fmt.Errorf("REPOSITORY leads to %q, which is no repository on GitHub; write it like REPOSITORY=OWNER/NAME", url)
-	}
-	return nil
-}

@@ -49,14 +49,3 @@ func TestRefusals(t *testing.T) {
 		}
 	}
 }
-
-func TestHomepage(t *testing.T) {
-	for url, isValid := range map[string]bool{
-		"": true, "https://github.com/Example/allod.io": true,
-		"https://github.com/allod": false, "https://github.com/https://example.com/a/b": false, "https://github.com/a/b'c": false,
-	} {
-		if err := CheckHomepage(url); (err == nil) != isValid {
-			t.Errorf("%q: %v", url, err)
-		}
-	}
-}
