@@ -19,11 +19,11 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 # Programs are static, and have no paths of the build machine or debug tables. Tests, tools and
 # the linter get the same flags, because Go compiles all dependencies again for each other set.
 USER_GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS 2>/dev/null))
-override export GOFLAGS := $(filter-out -buildvcs% -trimpath %-dwarf=false,$(USER_GOFLAGS)) -buildvcs=false -trimpath -gcflags=all=-dwarf=false
+override export GOFLAGS := -buildvcs=false -trimpath -gcflags=all=-dwarf=false $(filter-out -buildvcs% -trimpath% %-dwarf=false,$(USER_GOFLAGS))
 export CGO_ENABLED := $(if $(filter -race,$(GOFLAGS)),1,0)
 
 # REPOSITORY is OWNER/NAME on GitHub, or its URL. Without it, nothing that is built has a link to the project.
-OWNER_AND_NAME = $(shell sed -nE 's,^(https?://|ssh://)?(git@|www\.)?github\.com[:/],,I; s,(\.git)?/?\s*$$,,; \,^[[:alnum:]_-]+/[[:alnum:]_.-]+$$,p' <<< $(call quote,$(REPOSITORY)))
+OWNER_AND_NAME = $(shell LC_ALL=C sed -nE 's,^(\w+://)?(\w+@|www\.)?github\.com[:/],,I; s,(\.git)?/?\s*$$,,; \,^[[:alnum:]_-]+/\w[[:alnum:]_.-]*$$,p' <<< $(call quote,$(REPOSITORY)))
 HOMEPAGE = $(if $(REPOSITORY),https://github.com/$(or $(OWNER_AND_NAME),$(error REPOSITORY=$(REPOSITORY) is no repository on GitHub: write it like REPOSITORY=OWNER/NAME)))
 LDFLAGS  = -s -w -X main.version=$(VERSION)$(HOMEPAGE:%= -X github.com/allod/allod/agent/ctl/bugreport.homepage=%)
 

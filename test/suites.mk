@@ -395,12 +395,12 @@ nightly-repeat:
 	$(need-cc)
 	@for dir in test/tools/*/; do (cd $$dir && go mod tidy -diff); done
 	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(TIER) -name repeat -race -count=$(COUNT) -timeout 120m ./...
-	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(MAKE) --no-print-directory test-programs test-netns test-kube TIER_FLAGS='-race -count=$(COUNT)'
+	@$(MAKE) GOFLAGS="$(GOFLAGS) -shuffle=on" --no-print-directory test-programs test-netns test-kube TIER_FLAGS='-race -count=$(COUNT)'
 
 .PHONY: nightly-race
 nightly-race:
 	$(need-cc)
-	@GOFLAGS="$(GOFLAGS) -shuffle=on" $(MAKE) --no-print-directory --keep-going test-chart $(filter-out test-kernel,$(HEAVY_SUITES)) TIER_FLAGS=-race
+	@$(MAKE) GOFLAGS="$(GOFLAGS) -shuffle=on" --no-print-directory --keep-going test-chart $(filter-out test-kernel,$(HEAVY_SUITES)) TIER_FLAGS=-race
 
 .PHONY: nightly-random
 nightly-random: $(KUBE_TOOLS)

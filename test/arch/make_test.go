@@ -82,7 +82,7 @@ func cwd(t *testing.T) string {
 func TestRepositoryInEachBuild(t *testing.T) {
 	for given, isValid := range map[string]bool{
 		"Acme/ip.am": true, "Acme/ip.am ": true, "GitHub.com/Acme/ip.am": true, "https://github.com/Acme/ip.am/": true, "git@github.com:Acme/ip.am.git": true,
-		"allod": false, "github.com/allod": false, "https://gitlab.com/a/b": false, "a/b/c": false, "a/b c": false, "a/b'; true": false,
+		"allod": false, "github.com/allod": false, "https://gitlab.com/a/b": false, "a/b/c": false, "a/..": false, "a/b c": false, "a/b'; true": false,
 	} {
 		for _, target := range []string{"build", "kubectl-allod"} {
 			out, err := tryMake(t, nil, "--dry-run", target, "REPOSITORY="+given)
@@ -105,7 +105,7 @@ func TestUsersGoFlagsAreAdded(t *testing.T) {
 		{env: []string{"GOFLAGS=-race"}}, {args: []string{"GOFLAGS=-race"}}, {env: []string{"GOFLAGS=", "GOENV=" + file}},
 	} {
 		out, err := tryMake(t, given.env, append(given.args, "--eval=flags:; @go env CGO_ENABLED GOFLAGS", "flags")...)
-		if err != nil || !strings.HasPrefix(out, "1\n-race ") || !strings.Contains(out, "-trimpath") {
+		if err != nil || !strings.HasPrefix(out, "1\n") || !strings.HasSuffix(out, " -race\n") || !strings.Contains(out, "-trimpath") {
 			t.Errorf("%+v: %v\n%s", given, err, out)
 		}
 	}
