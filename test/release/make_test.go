@@ -86,6 +86,14 @@ var _ = Describe("make release", func() {
 		Expect(strings.Fields(sh(ctx, first, "ls"))).To(ConsistOf(slices.Compact(listed)))
 	})
 
+	// make test-chart follows the whole Dockerfile, but only for this machine's architecture.
+	It("has the files for arm64 that the Dockerfile's build step makes", func(ctx context.Context) {
+		sh(ctx, checkOut(ctx, ""), `rm .git; TARGETARCH=arm64 VERSION="$1" REPOSITORY="$2" sh -c "$(sed -n 's/^RUN //p' Dockerfile)"
+			skopeo --override-arch arm64 copy oci-archive:"$3/allod_${1#v}_image.tar" dir:blobs
+			layer=$(skopeo inspect --format '{{index .Layers 0}}' dir:blobs)
+			mkdir released; tar -xzf "blobs/${layer#sha256:}" -C released; diff -r released bin/image`, version, repository, first)
+	})
+
 	DescribeTable("refuses before it builds", func(ctx context.Context, argument, cause string) {
 		dir := checkOut(ctx, "")
 		out, err := try(ctx, dir, `make release VERSION=v0.1.0 "$1"`, argument)
@@ -96,6 +104,7 @@ var _ = Describe("make release", func() {
 		Entry("a version without v", "VERSION=0.1.0", `VERSION "0.1.0": it is not a semantic version`),
 		Entry("a version with a quote and a blank", "VERSION=v0.1.0 it's", `VERSION "v0.1.0 it's"`),
 		Entry("an image without a registry", "IMAGE=allod", "it names no registry"),
+		Entry("a repository without an owner", "REPOSITORY=allod", "REPOSITORY=allod is no repository"),
 		Entry("a date in place of seconds", "SOURCE_DATE_EPOCH=2026-01-01", "seconds since 1970"),
 	)
 })
