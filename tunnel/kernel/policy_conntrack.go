@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 // connection tracking has room for labels only if a rule used labels when it was made. So each entry is replaced
 // by a copy, and such a rule must be in the kernel already.
 //
-// The first error ends the work, so a kernel that refuses the copies loses only one entry.
+// If the kernel refuses a copy, the work ends, so that only one entry is lost.
 func LabelOpenConnections(pods []netip.Addr) (count int, err error) {
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, nil)
 	if err != nil {
@@ -28,7 +29,7 @@ func LabelOpenConnections(pods []netip.Addr) (count int, err error) {
 	defer conn.Close()
 
 	// The entries are judged one by one, because a whole table can need more memory than the agent has.
-	var errReplace error
+	var errReplace, errBusy error
 	dump := nl.NewNetlinkRequest(unix.NFNL_SUBSYS_CTNETLINK<<8|nl.IPCTNL_MSG_CT_GET, unix.NLM_F_DUMP)
 	dump.AddData(&nl.Nfgenmsg{NfgenFamily: unix.AF_UNSPEC})
 	err = dump.ExecuteIter(unix.NETLINK_NETFILTER, 0, func(message []byte) bool {
@@ -40,9 +41,12 @@ func LabelOpenConnections(pods []netip.Addr) (count int, err error) {
 		if isReplaced, errReplace = replaceEntry(conn, message, c); isReplaced {
 			count++
 		}
+		if errors.Is(errReplace, unix.EEXIST) {
+			errBusy, errReplace = fmt.Errorf("the connection from %s to %s is too busy to be copied", c.original.source, c.reply.source), nil
+		}
 		return errReplace == nil
 	})
-	if err := errors.Join(err, errReplace); err != nil {
+	if err := errors.Join(err, errReplace, errBusy); err != nil {
 		return count, fmt.Errorf("connection tracking: %w", err)
 	}
 	return count, nil
@@ -114,35 +118,64 @@ func (c connection) needsLabels() bool {
 	return c.tcpState == tcpConntrackEstablished || (c.original.protocol == unix.IPPROTO_UDP && c.status&ipsSeenReply != 0)
 }
 
-// replaceEntry deletes the entry that was read as message, and creates c. One send carries both requests, so that
-// the connection lacks an entry only for microseconds.
+// maxSwaps limits the attempts to replace the entry of one connection.
+const maxSwaps = 1000
+
+// replaceEntry deletes the entry that was read as message, and creates c. A packet that arrives in between makes an entry of
+// its own, in which its sender is the client. Policies would judge that as the reverse connection, so it is replaced too.
+// If packets win every time, the error is EEXIST.
 func replaceEntry(conn *netlink.Conn, message []byte, c connection) (isReplaced bool, err error) {
-	attrs := netlink.NewAttributeEncoder()
-	attrs.ByteOrder = binary.BigEndian
-	c.encodeWithLabels(attrs)
-	entry, err := attrs.Encode()
+	encode := func(fill func(*netlink.AttributeEncoder)) []byte {
+		attrs := netlink.NewAttributeEncoder()
+		attrs.ByteOrder = binary.BigEndian
+		fill(attrs)
+		if c.zone != 0 { // a kernel without zones refuses the attribute
+			attrs.Uint16(nl.CTA_ZONE, c.zone)
+		}
+		data, errEncode := attrs.Encode()
+		err = errors.Join(err, errEncode)
+		return slices.Concat(message[:nl.SizeofNfgenmsg], data)
+	}
+	entry := encode(c.encodeWithLabels)
+	ofClient := encode(func(attrs *netlink.AttributeEncoder) { attrs.Nested(nl.CTA_TUPLE_ORIG, c.original.encode) })
+	ofServer := encode(func(attrs *netlink.AttributeEncoder) { attrs.Nested(nl.CTA_TUPLE_REPLY, c.reply.encode) })
 	if err != nil {
 		return false, err
 	}
-	request := func(operation netlink.HeaderType, flags netlink.HeaderFlags, data []byte) netlink.Message {
-		header := netlink.Header{Type: unix.NFNL_SUBSYS_CTNETLINK<<8 | operation, Flags: netlink.Request | netlink.Acknowledge | flags}
-		return netlink.Message{Header: header, Data: data}
+	wasDeleted, err := swapEntry(conn, entry, message) // with the entry's ID, see deleteFlow
+	if !wasDeleted && errors.Is(err, unix.EEXIST) {
+		return false, nil // the connection has ended, and a new one has its addresses
 	}
+	for swaps := 1; swaps < maxSwaps && errors.Is(err, unix.EEXIST); swaps++ {
+		_, err = swapEntry(conn, entry, ofClient, ofServer)
+	}
+	return err == nil, err
+}
+
+// swapEntry deletes those of the old entries that exist, and creates entry. One send carries all requests, so that
+// the connection lacks an entry only for microseconds.
+func swapEntry(conn *netlink.Conn, entry []byte, old ...[]byte) (wasDeleted bool, err error) {
+	var requests []netlink.Message
+	add := func(operation netlink.HeaderType, flags netlink.HeaderFlags, data []byte) {
+		header := netlink.Header{Type: unix.NFNL_SUBSYS_CTNETLINK<<8 | operation, Flags: netlink.Request | netlink.Acknowledge | flags}
+		requests = append(requests, netlink.Message{Header: header, Data: data})
+	}
+	for _, o := range old {
+		add(nl.IPCTNL_MSG_CT_DELETE, 0, o)
+	}
+	add(nl.IPCTNL_MSG_CT_NEW, netlink.Create|netlink.Excl, entry)
 	if err := conn.SetDeadline(time.Now().Add(socketTimeout)); err != nil {
 		return false, err
 	}
-	if _, err := conn.SendMessages([]netlink.Message{
-		request(nl.IPCTNL_MSG_CT_DELETE, 0, message), // with the entry's ID, see deleteFlow
-		request(nl.IPCTNL_MSG_CT_NEW, netlink.Create|netlink.Excl, slices.Concat(message[:nl.SizeofNfgenmsg], entry)),
-	}); err != nil {
+	if _, err := conn.SendMessages(requests); err != nil {
 		return false, err
 	}
-	_, errDelete := conn.Receive()
-	_, errCreate := conn.Receive()
-	if errors.Is(errCreate, unix.EEXIST) { // a packet has made a new entry
-		return false, ignoreMissing(errDelete)
+	for range old {
+		_, errDelete := conn.Receive()
+		wasDeleted, err = wasDeleted || errDelete == nil, cmp.Or(err, ignoreMissing(errDelete))
 	}
-	return errCreate == nil, errors.Join(ignoreMissing(errDelete), errCreate)
+	_, errCreate := conn.Receive()
+	return wasDeleted, cmp.Or(err, errCreate)
 }
 
 func (c connection) encodeWithLabels(attrs *netlink.AttributeEncoder) {
@@ -164,9 +197,6 @@ func (c connection) encodeWithLabels(attrs *netlink.AttributeEncoder) {
 	attrs.Uint32(nl.CTA_TIMEOUT, c.timeout)
 	attrs.Uint32(nl.CTA_MARK, c.mark)
 	attrs.Bytes(nl.CTA_LABELS, acceptedLabels())
-	if c.zone != 0 { // a kernel without zones refuses the attribute
-		attrs.Uint16(nl.CTA_ZONE, c.zone)
-	}
 	if c.original.protocol == unix.IPPROTO_TCP {
 		attrs.Nested(nl.CTA_PROTOINFO, func(info *netlink.AttributeEncoder) error {
 			info.Nested(nl.CTA_PROTOINFO_TCP, encodeEstablishedTCP)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -134,6 +135,26 @@ var _ = DescribeTableSubtree("LabelOpenConnections", func(network, clientIP, ser
 		Entry("with a zone for one direction", clientIP, serviceIP, 84, 80),
 		Entry("in a zone", serverIP, serverIP, 85, 85),
 	)
+
+	// A packet of the server that finds no entry makes one in which the server is the client.
+	It("keeps the direction of connections on which the server sends meanwhile", func() {
+		node.Sh(`nft 'table inet enforcer { chain after { type filter hook postrouting priority 95; ct label 28 accept; }; }'`)
+		for port := 1000; port < 1030; port++ {
+			e := open(serverIP, port, port)
+			var running sync.WaitGroup
+			running.Go(func() {
+				for err := error(nil); err == nil; {
+					_, err = e.server.Write([]byte{0})
+				}
+			})
+			suite.Must(e.client.Read(make([]byte, 1)))
+			count := label(serverIP)
+			Expect(e.server.SetWriteDeadline(time.Now())).To(Succeed())
+			running.Wait()
+			Expect(count).To(Equal(1))
+		}
+		Expect(node.Sh(`conntrack -L -p "$1" --orig-src "$2" 2>/dev/null`, network, serverIP)).To(BeEmpty())
+	})
 
 	It("leaves the connections of other addresses, which then freeze", func(ctx SpecContext) {
 		e := open(serviceIP, 81, 80)
