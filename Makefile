@@ -20,7 +20,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 # the linter get the same flags, because Go compiles all dependencies again for each other set.
 USER_GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS 2>/dev/null))
 override export GOFLAGS := -buildvcs=false -trimpath -gcflags=all=-dwarf=false $(filter-out -buildvcs% -trimpath% %-dwarf=false,$(USER_GOFLAGS))
-export CGO_ENABLED := $(if $(filter -race,$(GOFLAGS)),1,0)
+export CGO_ENABLED := 0
 
 # REPOSITORY is OWNER/NAME on GitHub, or its URL. Without it, nothing that is built has a link to the project.
 OWNER_AND_NAME = $(shell LC_ALL=C sed -nE 's,^(\w+://)?(\w+@|www\.)?github\.com[:/],,I; s,(\.git)?/?\s*$$,,; \,^[[:alnum:]_-]+/\w[[:alnum:]_.-]*$$,p' <<< $(call quote,$(REPOSITORY)))

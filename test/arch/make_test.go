@@ -104,9 +104,16 @@ func TestUsersGoFlagsAreAdded(t *testing.T) {
 	for _, given := range []struct{ env, args []string }{
 		{env: []string{"GOFLAGS=-race"}}, {args: []string{"GOFLAGS=-race"}}, {env: []string{"GOFLAGS=", "GOENV=" + file}},
 	} {
-		out, err := tryMake(t, given.env, append(given.args, "--eval=flags:; @go env CGO_ENABLED GOFLAGS", "flags")...)
+		out, err := tryMake(t, given.env, append(given.args, "test", "TIER=go env CGO_ENABLED GOFLAGS; :", "PKG=.")...)
 		if err != nil || !strings.HasPrefix(out, "1\n") || !strings.HasSuffix(out, " -race\n") || !strings.Contains(out, "-trimpath") {
 			t.Errorf("%+v: %v\n%s", given, err, out)
 		}
+	}
+}
+
+// The image has no C library, so a program with the race detector would not start there.
+func TestBuildRefusesTheRaceDetector(t *testing.T) {
+	if out, err := tryMake(t, nil, "plugin", "GOFLAGS=-race -n", "BIN="+t.TempDir()); err == nil || !strings.Contains(out, "requires cgo") {
+		t.Errorf("%v\n%.500s", err, out)
 	}
 }
