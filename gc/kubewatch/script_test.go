@@ -34,13 +34,14 @@ type script struct {
 	streams  bool
 	short    bool                    // each WATCH ends after an event
 	cut      bool                    // each stream ends within the list
+	lateBy   time.Duration           // each WATCH ends this long after its time-out
 	silent   chan struct{}           // if set, a WATCH is answered after the channel is closed
 	refuses  func(verb string) error // nil: nothing is refused
 	things   map[string]*object      // by name
 	revision int
 	history  []apiwatch.Event      // since revision 100
 	watcher  *apiwatch.FakeWatcher // of the last WATCH; nil once it has ended
-	calls    map[string]int        // by verb; "revision" counts LISTs of one object, "read" the answered LISTs of all objects
+	calls    map[string]int        // by verb; "revision" counts LISTs of one object, "read" the lists of all objects that were sent
 	asked    []metav1.ListOptions  // of the LISTs of all objects
 }
 
@@ -124,6 +125,19 @@ func (s *script) end(err *apierrors.StatusError) {
 	s.watcher = nil
 }
 
+// endAfter ends the last WATCH after d. The caller holds s.mu.
+func (s *script) endAfter(d time.Duration) {
+	watcher := s.watcher
+	time.AfterFunc(d, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.watcher == watcher {
+			s.watcher.Stop()
+			s.watcher = nil
+		}
+	})
+}
+
 func (s *script) server() *cache.ListWatch {
 	return &cache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}
 }
@@ -180,11 +194,13 @@ func (s *script) watch(ctx context.Context, o metav1.ListOptions) (apiwatch.Inte
 		return nil, apierrors.NewInvalid(schema.GroupKind{Kind: "ListOptions"}, "", nil)
 	}
 	s.watcher = apiwatch.NewFakeWithChanSize(len(s.things)+len(s.history)+100, false)
+	s.endAfter(timeoutOf(o) + s.lateBy)
 	if from, _ := strconv.Atoi(o.ResourceVersion); !listing {
 		for _, e := range s.history[min(len(s.history), max(0, from-100)):] {
 			s.watcher.Action(e.Type, e.Object)
 		}
 	} else {
+		s.calls["read"]++
 		for _, p := range s.things {
 			s.watcher.Add(p)
 		}

@@ -17,6 +17,8 @@ import (
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/clock"
+
+	"github.com/allod/allod/internal/relist"
 )
 
 // retry is the delay before the next call after a fault. It is long because 5,000 nodes can have
@@ -38,29 +40,44 @@ func (w *Objects[K, V]) Run(ctx context.Context) {
 	// Not r.RunWithContext, which logs the same fault at every try.
 	const immediate, sliding = true, true // the first try starts at once, and a delay starts when a try has ended
 	_ = retry.DelayWithReset(clock.RealClock{}, retryReset).Until(ctx, immediate, sliding, func(ctx context.Context) (bool, error) {
-		err := r.ListAndWatchWithContext(ctx)
-		if w.source.Latest || errors.Is(err, errBehind) {
-			r = calls.newReflector() // a new reflector does not ask for the last revision
+		for {
+			err := r.ListAndWatchWithContext(ctx)
+			if w.source.Latest || errors.Is(err, errBehind) {
+				r = calls.newReflector() // a new reflector does not ask for the last revision
+			}
+			w.markStale()
+			calls.sinceList = sinceList{}
+			if errors.Is(err, errListDue) {
+				continue
+			}
+			if err != nil {
+				w.recordFault(ctx, err)
+			}
+			return false, nil
 		}
-		w.markStale()
-		if err != nil {
-			w.recordFault(ctx, err)
-		}
-		return false, nil
 	})
 }
 
 // calls makes the LIST and WATCH calls of one reflector, in the goroutine of that reflector.
 type calls[K comparable, V any] struct {
 	*Objects[K, V]
+	sinceList
 	streamErr error     // the fault of the last streamed list
 	opened    time.Time // start of the last WATCH
-	due       time.Time // planned end of the last WATCH
-	broken    bool      // the last WATCH ended early, and no other has been opened since
 }
 
+// sinceList is the state of the WATCHes that follow one list.
+type sinceList struct {
+	due      time.Time // planned end of the last WATCH; zero before the first
+	broken   bool      // the last WATCH failed or did not end as planned, and no other has been opened since
+	nextList relist.Deadline
+}
+
+// errListDue ends the reflector's watch, so that it lists again. It is no fault.
+var errListDue = errors.New("the watch was interrupted earlier, so all objects are listed again")
+
 func (c *calls[K, V]) newReflector() *cache.Reflector {
-	server := &cache.ListWatch{ListWithContextFunc: c.relist, WatchFuncWithContext: c.openWatch}
+	server := &cache.ListWatch{ListWithContextFunc: c.listAll, WatchFuncWithContext: c.openWatch}
 	o := cache.ReflectorOptions{Name: c.source.Resource, TypeDescription: c.source.Resource, Backoff: &retry}
 	return cache.NewReflectorWithOptions(server, nil, store[K, V]{c.Objects}, o)
 }
@@ -77,7 +94,7 @@ func (c *calls[K, V]) openWatch(ctx context.Context, o metav1.ListOptions) (apiw
 		stream, err := c.source.Server.WatchWithContext(ctx, o)
 		c.streamErr = err
 		if err != nil {
-			// The reflector calls relist next, which returns this error. Here the reflector must not
+			// The reflector calls listAll next, which returns this error. Here the reflector must not
 			// recognize that the server is down: it would wait without a look at ctx.
 			return nil, errors.New(err.Error())
 		}
@@ -85,16 +102,20 @@ func (c *calls[K, V]) openWatch(ctx context.Context, o metav1.ListOptions) (apiw
 		return stream, nil
 	}
 	c.markStale() // a server may take its time to answer
-	if endedEarly := time.Now().Before(c.due.Add(-time.Second)); endedEarly {
+	if c.nextList.HasPassed(time.Now()) {
+		c.opened = time.Now() // the list may need two WATCHes
+		return nil, errListDue
+	}
+	// A late end counts too: the process was paused, and cannot tell when the WATCH ended.
+	if !c.due.IsZero() && time.Since(c.due).Abs() > time.Second {
 		c.broken = true
 	}
 	stream, err := c.resumeWatch(ctx, o)
 	if err != nil {
+		c.broken = true
 		c.recordFault(ctx, err) // the reflector may try again without returning the error
-		return nil, err
 	}
-	c.recordWatchStart(o)
-	return stream, nil
+	return stream, err
 }
 
 // resumeWatch continues after the last WATCH. If that one broke, the server may have been restored meanwhile.
@@ -103,17 +124,26 @@ func (c *calls[K, V]) resumeWatch(ctx context.Context, o metav1.ListOptions) (ap
 		if err := c.checkNotRestored(ctx, o.ResourceVersion); err != nil {
 			return nil, err
 		}
+		c.nextList = c.nextList.AfterInterruption(len(c.items), time.Now())
 	}
-	return c.source.Server.WatchWithContext(ctx, o)
+	o.TimeoutSeconds = new(int64(c.nextList.Shorten(timeoutOf(o), time.Now()).Seconds()))
+	stream, err := c.source.Server.WatchWithContext(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	c.recordWatchStart(o)
+	return stream, nil
+}
+
+// timeoutOf returns the time-out that the reflector gives each WATCH.
+func timeoutOf(o metav1.ListOptions) time.Duration {
+	return time.Duration(*o.TimeoutSeconds) * time.Second
 }
 
 func (c *calls[K, V]) recordWatchStart(o metav1.ListOptions) {
 	c.broken = false
 	c.opened = time.Now()
-	c.due = c.opened
-	if o.TimeoutSeconds != nil {
-		c.due = c.opened.Add(time.Duration(*o.TimeoutSeconds) * time.Second)
-	}
+	c.due = c.opened.Add(timeoutOf(o))
 	c.markWatching(o.SendInitialEvents != nil)
 }
 
@@ -137,11 +167,11 @@ func (c *calls[K, V]) checkNotRestored(ctx context.Context, seen string) error {
 	return nil
 }
 
-// relist makes the LIST calls of the reflector. They are for servers that cannot stream a list.
-// After any other fault of the stream, relist returns that fault without a call: an account that
+// listAll makes the LIST calls of the reflector. They are for servers that cannot stream a list.
+// After any other fault of the stream, listAll returns that fault without a call: an account that
 // may list and not watch would read all objects again and again (case C6). Such an account gets
 // one list, unless Latest is set.
-func (c *calls[K, V]) relist(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+func (c *calls[K, V]) listAll(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 	mayListOnce := c.items == nil && !c.source.Latest && apierrors.IsForbidden(c.streamErr)
 	cannotStream := apierrors.IsInvalid(c.streamErr) // the server refuses the options of a streamed list
 	mayList := c.streamErr == nil || mayListOnce || cannotStream

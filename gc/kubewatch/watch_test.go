@@ -180,7 +180,7 @@ func TestSilentServer(t *testing.T) {
 	})
 }
 
-// A broken watch continues where it stopped. While the server is away the objects are not current.
+// A broken watch continues where it stopped, and costs one list. While the server is away the objects are not current.
 func TestWatchBreaks(t *testing.T) {
 	each(t, func(t *testing.T, streams, latest bool) {
 		s := newScript(thing("a", "1"), thing("b", "1"))
@@ -204,7 +204,7 @@ func TestWatchBreaks(t *testing.T) {
 		if _, is, current := w.Get("b"); is || !current || len(w.All()) != 1 {
 			t.Errorf("after its deletion: %t, current: %t, all: %q", is, current, w.All())
 		}
-		if n := s.took()["list"]; n > 0 {
+		if n := s.took()["read"]; n != 1 {
 			t.Errorf("all things were read %d times", n)
 		}
 		select {
@@ -243,6 +243,35 @@ func TestListsAnew(t *testing.T) {
 				}
 				if lines := log.Take(); restored != (len(lines) > 0 && strings.Contains(lines[0], "restored from a backup")) {
 					t.Errorf("logged %q", lines)
+				}
+			})
+		})
+	}
+}
+
+// Case D11: a restored server may have passed the revision of the watch, and then resumes it without an error.
+func TestRestoredServerHasPassedTheRevision(t *testing.T) {
+	for name, tt := range map[string]struct{ lateBy, noticedWithin time.Duration }{
+		"the WATCH ends early":   {noticedWithin: 10 * time.Second},
+		"the process was paused": {lateBy: time.Minute, noticedWithin: 11 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			each(t, func(t *testing.T, streams, latest bool) {
+				s := newScript(thing("a", "1"), thing("b", "1"))
+				s.streams, s.lateBy = streams, tt.lateBy
+				w, log, stop := watching(t, s, latest)
+				defer stop()
+				<-time.After(time.Minute)
+				s.mu.Lock()
+				s.lateBy = 0
+				s.mu.Unlock()
+				s.unseen(110, thing("b", "2"))
+				if tt.lateBy == 0 {
+					s.end(nil)
+				}
+				<-time.After(tt.noticedWithin)
+				if all, lines := w.All(), log.Take(); !slices.Equal(all, []string{"b 2"}) || len(lines) > 0 {
+					t.Errorf("it has %q, and logged %q", all, lines)
 				}
 			})
 		})

@@ -39,7 +39,7 @@ type Options struct {
 	Log *slog.Logger
 	// ClaimsGoOn makes the watch of affinities resume after an interruption. It has nothing to do
 	// with IPAMClaims. The watch then continues at the same revision, and starts again with a LIST
-	// only when a WATCH ends at least half an hour later. Node agents set it, because otherwise
+	// after a random delay that grows with their number. Node agents set it, because otherwise
 	// thousands of them would list thousands of affinities at once. Every other watch starts again
 	// at once.
 	ClaimsGoOn bool

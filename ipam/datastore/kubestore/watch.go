@@ -19,6 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 
+	"github.com/allod/allod/internal/relist"
 	"github.com/allod/allod/ipam/datastore"
 )
 
@@ -36,10 +37,10 @@ var errStopped = errors.New("the consumer stopped")
 // watch is one run of Watch.
 type watch[K comparable, V any] struct {
 	*table[K, V]
-	yield     func(datastore.Change[K, V], error) bool
-	seen      map[string]datastore.Entry[K, V] // by name, without values
-	rev       string                           // the revision of the last change that was yielded
-	restartAt time.Time                        // when a watch that has resumed must start again; zero if it was never interrupted
+	yield    func(datastore.Change[K, V], error) bool
+	seen     map[string]datastore.Entry[K, V] // by name, without values
+	rev      string                           // the revision of the last change that was yielded
+	nextList relist.Deadline                  // of a watch that has resumed after an interruption
 }
 
 // Watch implements datastore.Table. After the time-out of a WATCH it opens another one at the
@@ -132,7 +133,8 @@ type event struct {
 func (w *watch[K, V]) streamChanges(ctx context.Context) error {
 	reopen := time.NewTimer(reopenEvery)
 	defer reopen.Stop()
-	began, timeout := time.Now(), (w.watchFor + rand.N(w.watchFor)).Truncate(time.Second)
+	began := time.Now()
+	timeout := w.nextList.Shorten(w.watchFor+rand.N(w.watchFor), began).Truncate(time.Second)
 	request := w.api.Get().Resource(w.resource)
 	if w.spaceSelector != "" {
 		request = request.Param("labelSelector", w.spaceSelector)
@@ -181,18 +183,15 @@ func isInterrupted(end error, lasted, limit time.Duration) bool {
 // same revision, and ErrInterrupted if the consumer must start again with a LIST.
 //
 // After an interruption the next API server may have a restored backup, so normally the consumer starts
-// again. A table with resumesWatch continues instead, until a WATCH ends after restartAt.
+// again. A table with resumesWatch continues instead, until nextList.
 func (w *watch[K, V]) checkCanResume(interrupted bool, now time.Time) error {
-	switch {
-	case w.restartAt.IsZero() && !interrupted:
-		return nil
-	case w.restartAt.IsZero() && w.resumesWatch:
-		w.restartAt = now.Add(w.watchFor)
-		return nil
-	case w.resumesWatch && now.Before(w.restartAt):
-		return nil
+	if interrupted && !w.resumesWatch || w.nextList.HasPassed(now) {
+		return w.translateError(verbWatch, "", datastore.ErrInterrupted)
 	}
-	return w.translateError(verbWatch, "", datastore.ErrInterrupted)
+	if interrupted {
+		w.nextList = w.nextList.AfterInterruption(len(w.seen), now)
+	}
+	return nil
 }
 
 // handleEvent yields the change of one event, if it has one, and moves w.rev to the event's revision.

@@ -118,41 +118,52 @@ func TestWatchOfARestoredStore(t *testing.T) {
 
 // Case D11: after an interruption the next server may have another store, in which the revision
 // has no meaning. So the watch ends, also if the stream ended without an error or amid an
-// event. Only the agents' watch of affinities goes on for a while.
+// event.
 func TestWatchInterrupted(t *testing.T) {
-	for name, tt := range map[string]struct {
-		sent          string
-		short, goesOn bool
-		wantCalls     int
-	}{
-		"the server was told to stop":                  {wantCalls: 2},
-		"amid an event":                                {sent: `{"type":"ADDED","obj`, short: true, wantCalls: 2},
-		"claims go on, and begin anew when it is time": {sent: `{"type":"ADDED","obj`, short: true, goesOn: true, wantCalls: 4},
-	} {
+	for name, sent := range map[string]string{"the server was told to stop": "", "amid an event": `{"type":"ADDED","obj`} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s, f := serve(t, func(n int, w http.ResponseWriter, r *http.Request) {
-				switch {
-				case n == 0:
+			s, f := serve(t, func(n int, w http.ResponseWriter, _ *http.Request) {
+				if n == 0 {
 					fmt.Fprint(w, list("10", "", handle("a", "5")))
-				case r.URL.Query().Has("watch"):
-					fmt.Fprint(w, tt.sent)
-				default:
-					fmt.Fprint(w, list("20", ""))
+				} else {
+					fmt.Fprint(w, sent)
 				}
 			})
-			if tt.short {
-				short(t, s).resumesWatch = tt.goesOn
+			if sent != "" {
+				short(t, s)
 			}
-			if _, err := seen(t, s); !errors.Is(err, datastore.ErrInterrupted) {
-				t.Errorf("ended with %v", err)
-			}
-			// If the watch goes on, the first check can be too early. Then two more calls
-			// follow.
-			if n := len(f.made()); n != tt.wantCalls && (!tt.goesOn || n != tt.wantCalls+2) {
-				t.Errorf("%d calls, want %d: %v", n, tt.wantCalls, f.made())
+			if _, err := seen(t, s); !errors.Is(err, datastore.ErrInterrupted) || len(f.made()) != 2 {
+				t.Errorf("ended with %v, after the calls %v", err, f.made())
 			}
 		})
+	}
+}
+
+// Case D11: the agents' watch of affinities resumes after an interruption. In a small cluster it starts again a few
+// seconds later, because a restored server may have passed its revision.
+func TestResumedWatchEndsSoon(t *testing.T) {
+	t.Parallel()
+	s, _ := serve(t, func(n int, w http.ResponseWriter, r *http.Request) {
+		switch n {
+		case 0, 2:
+			fmt.Fprint(w, list("10", "", handle("a", "5")))
+		case 1: // the interruption
+		case 3:
+			timeout, err := time.ParseDuration(r.URL.Query().Get("timeoutSeconds") + "s")
+			if err != nil || timeout > 6*time.Second {
+				t.Errorf("the WATCH lasts %v: %v", timeout, err)
+				return
+			}
+			fmt.Fprint(w, line("MODIFIED", handle("a", "11")))
+			<-time.After(timeout)
+		default:
+			failure(w, http.StatusGone, "Expired")
+		}
+	})
+	handles := short(t, s)
+	handles.watchFor, handles.resumesWatch = watchFor, true
+	if changes, err := seen(t, s); !errors.Is(err, datastore.ErrInterrupted) || len(changes) != 3 {
+		t.Errorf("ended with %v, after the changes %q", err, changes)
 	}
 }
 

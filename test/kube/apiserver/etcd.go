@@ -46,6 +46,21 @@ func (s *Server) readEtcd(ctx context.Context) (map[string][]byte, error) {
 	return objects, nil
 }
 
+// raiseRevision writes a key that the API server does not use, and returns the new revision of etcd.
+func (s *Server) raiseRevision(ctx context.Context) (int64, error) {
+	answer, err := s.callEtcd(ctx, "put", etcdEntry{Key: []byte("/filler")})
+	if err != nil {
+		return 0, err
+	}
+	var written struct {
+		Header struct {
+			Revision int64 `json:",string"`
+		}
+	}
+	err = json.Unmarshal(answer, &written)
+	return written.Header.Revision, err
+}
+
 // commit sends one transaction to etcd.
 func (s *Server) commit(ctx context.Context, operations []etcdOperation) error {
 	_, err := s.callEtcd(ctx, "txn", map[string][]etcdOperation{"success": operations})

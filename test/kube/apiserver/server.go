@@ -170,6 +170,19 @@ func (s *Server) Restore(ctx context.Context) error {
 	})
 }
 
+// RestoreAndCatchUp is Restore, followed by writes until etcd has its old revision again. Then no revision shows the restore.
+func (s *Server) RestoreAndCatchUp(ctx context.Context) error {
+	old, err := s.raiseRevision(ctx)
+	if err != nil {
+		return err
+	}
+	err = s.Restore(ctx)
+	for revision := int64(0); err == nil && revision < old; {
+		revision, err = s.raiseRevision(ctx)
+	}
+	return err
+}
+
 // SyncWrites makes etcd wait until each write is on the disk, as it does in a real cluster. It restarts both programs.
 func (s *Server) SyncWrites(ctx context.Context) error {
 	return s.offline(ctx, func() error {

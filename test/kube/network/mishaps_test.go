@@ -276,18 +276,27 @@ var _ = Describe("after a mishap", Ordered, func() {
 		t.LostNothing(ctx)
 	})
 
-	It("a node is reached again after a restored backup has lost its block and its endpoint", func(ctx SpecContext) {
-		young := must(p.AddNode(ctx, "node-e"))
+	DescribeTable("a node is reached again after a restored backup has lost its block and its endpoint", func(ctx SpecContext, name string, isLate bool) {
+		young := must(p.AddNode(ctx, name))
 		Expect(p.Server.Backup(ctx)).To(Succeed())
 		Expect(young.StartAgent(ctx)).To(Succeed())
-		pod := must(young.AddPod(ctx, "young"))
+		pod := must(young.AddPod(ctx, "on-"+name))
 		traffic.Between(p.podA.Netns, pod.IPs).Works(ctx)
-		Expect(p.Server.Restore(ctx)).To(Succeed())
+		if isLate {
+			young.Agent.Signal(syscall.SIGSTOP)
+			Expect(p.Server.RestoreAndCatchUp(ctx)).To(Succeed())
+			young.Agent.Signal(syscall.SIGCONT)
+		} else {
+			Expect(p.Server.Restore(ctx)).To(Succeed())
+		}
 		Eventually(ctx, func(g Gomega) {
 			g.Expect(p.recordedTunnelIPs(young)(ctx)).To(And(HaveLen(1), Equal(must(young.TunnelIPs()))))
 		}).Should(Succeed())
 		awaitCondition(ctx, young, "Ready")
 		traffic.Between(p.podA.Netns, pod.IPs).Works(ctx)
 		traffic.Between(young.Netns, p.podA.IPs).Works(ctx)
-	})
+	},
+		Entry("at once", "node-e", false),
+		Entry("if its agent returns only after etcd has passed the old revision (case D11)", "node-g", true),
+	)
 })

@@ -141,14 +141,10 @@ func TestStoreRestoredAndWrittenUnderIdleNodes(t *testing.T) {
 			add(a, fmt.Sprint("-after-", i))
 		}
 	}
-	seen := c.revision()
 	for _, a := range agents {
 		must(t, syscall.Kill(a.process().PID(), syscall.SIGSTOP))
 	}
-	must(t, s.Restore(t.Context()))
-	for i := 0; c.revision() <= seen; i++ {
-		c.namespace(fmt.Sprint("later-", i), nil, nil)
-	}
+	must(t, s.RestoreAndCatchUp(t.Context()))
 	var free netip.Addr // in a block of node-a
 	for _, e := range c.blocks() {
 		if e.Value.Affinity == block.Host("node-a") {
@@ -186,14 +182,4 @@ func (a *agent) compared() time.Time {
 	seconds, err := strconv.ParseFloat(value[1], 64)
 	must(a.t, err)
 	return time.Unix(int64(seconds), 0)
-}
-
-// revision returns the present revision of the store.
-func (c *cluster) revision() uint64 {
-	c.t.Helper()
-	list, err := c.core.CoreV1().Nodes().List(c.t.Context(), metav1.ListOptions{Limit: 1})
-	must(c.t, err)
-	n, err := strconv.ParseUint(list.ResourceVersion, 10, 64)
-	must(c.t, err)
-	return n
 }

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package relist
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+var start = time.Unix(1e9, 0)
+
+func TestNoListWithoutInterruption(t *testing.T) {
+	var d Deadline
+	if got := d.Shorten(time.Hour, start); got != time.Hour || d.HasPassed(start) {
+		t.Errorf("time-out %v, passed: %t", got, d.HasPassed(start))
+	}
+}
+
+// The lists of many nodes are spread over a time that grows with the number of objects.
+func TestListsAreSpread(t *testing.T) {
+	for objects, latest := range map[int]time.Duration{0: 6 * time.Second, 100: 26 * time.Second, 5000: 17 * time.Minute, 1e6: 31 * time.Minute} {
+		var timeouts []time.Duration
+		for range 1000 {
+			d := Deadline{}.AfterInterruption(objects, start)
+			timeout := d.Shorten(time.Hour, start)
+			if d.HasPassed(start.Add(timeout-2*time.Second)) || !d.HasPassed(start.Add(timeout)) {
+				t.Fatalf("%d objects: a WATCH of %v does not end at the deadline, after %v", objects, timeout, d.at.Sub(start))
+			}
+			timeouts = append(timeouts, timeout)
+		}
+		first, last := slices.Min(timeouts), slices.Max(timeouts)
+		if first < 5*time.Second || first > 6*time.Second+latest/4 || last < latest*3/4 || last > latest {
+			t.Errorf("%d objects: lists from %v to %v; want them from 5s to %v", objects, first, last, latest)
+		}
+	}
+}
+
+func TestFurtherInterruptionsDoNotPostponeTheList(t *testing.T) {
+	later := start.Add(time.Minute)
+	d := Deadline{}.AfterInterruption(1, start).AfterInterruption(1, later)
+	if got := d.Shorten(time.Hour, later); got != time.Second || !d.HasPassed(later) {
+		t.Errorf("time-out %v, passed: %t", got, d.HasPassed(later))
+	}
+}
