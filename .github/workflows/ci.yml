@@ -71,15 +71,17 @@ jobs:
         sudo sysctl -w net.ipv{4,6}.neigh.default.gc_thresh{2,3}=65536 fs.inotify.max_user_instances=8192
     # The tests need Debian and root. /tmp is a volume, because they put overlays there.
     # The image has no micromamba, so these jobs build the pinned Kubernetes, and keep it in the cache.
+    # Prometheus, a static program, comes from its own image.
     - name: Run in Debian
       env:
         COMMAND: ${{ matrix.command }}
       run: |
         mkdir -p ~/tools
+        [ -e ~/tools/prometheus ] || docker cp "$(docker create prom/prometheus:v2.34.0):/bin/prometheus" ~/tools/prometheus
         trap 'sudo chown -R "$(id -u)" . ~/tools' EXIT
         sudo chown -R root . ~/tools
         docker run --rm --init --privileged --cgroupns host --volume /tmp --volume "$PWD:/src" --workdir /src \
-          --volume ~/tools:/root/.cache/allod \
+          --volume ~/tools:/root/.cache/allod --env PROMETHEUS=/root/.cache/allod/prometheus \
           "golang:$(sed -n 's/^go //p' go.mod)-bookworm" bash -c "$COMMAND"
 
   release:
