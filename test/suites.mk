@@ -80,7 +80,7 @@ root:
 
 # Compiler and tests spend less time on garbage. Suites that start Allod's daemons keep Go's default, as a cluster does.
 test test-long test-race test-fault: export GOGC ?= 400
-test: export CGO_ENABLED := $(if $(filter -race,$(GOFLAGS)),1,0)
+test: export CGO_ENABLED := $(if $(filter -race -race=true,$(GOFLAGS)),1,0)
 
 ##@ Test
 
