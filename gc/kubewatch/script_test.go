@@ -203,10 +203,10 @@ func (s *script) watch(ctx context.Context, o metav1.ListOptions) (apiwatch.Inte
 		s.calls["read"]++
 		for _, p := range s.things {
 			s.watcher.Add(p)
-		}
-		if s.cut {
-			s.watcher.Stop()
-			return s.watcher, nil
+			if s.cut {
+				s.watcher.Stop()
+				return s.watcher, nil
+			}
 		}
 		s.watcher.Action(apiwatch.Bookmark, &object{ObjectMeta: metav1.ObjectMeta{
 			ResourceVersion: strconv.Itoa(s.revision), Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"},

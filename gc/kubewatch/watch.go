@@ -46,7 +46,7 @@ func (w *Objects[K, V]) Run(ctx context.Context) {
 				r = calls.newReflector() // a new reflector does not ask for the last revision
 			}
 			w.markStale()
-			calls.sinceList = sinceList{}
+			calls.hasStreamed, calls.nextList = false, calls.nextList.AfterList(time.Now())
 			if errors.Is(err, errListDue) {
 				continue
 			}
@@ -61,16 +61,12 @@ func (w *Objects[K, V]) Run(ctx context.Context) {
 // calls makes the LIST and WATCH calls of one reflector, in the goroutine of that reflector.
 type calls[K comparable, V any] struct {
 	*Objects[K, V]
-	sinceList
-	streamErr error     // the fault of the last streamed list
-	opened    time.Time // start of the last WATCH
-}
-
-// sinceList is the state of the WATCHes that follow one list.
-type sinceList struct {
-	due      time.Time // planned end of the last WATCH; zero before the first
-	broken   bool      // the last WATCH failed or did not end as planned, and no other has been opened since
-	nextList relist.Deadline
+	hasStreamed bool      // this try has opened a streamed list
+	streamErr   error     // the fault of the last streamed list
+	opened      time.Time // start of the last WATCH
+	due         time.Time // planned end of the last WATCH, or the end of the last LIST
+	broken      bool      // the last WATCH failed or was interrupted, and no other has been opened since
+	nextList    relist.Deadline
 }
 
 // errListDue ends the reflector's watch, so that it lists again. It is no fault.
@@ -91,31 +87,35 @@ func (c *calls[K, V]) openWatch(ctx context.Context, o metav1.ListOptions) (apiw
 		return nil, context.Cause(ctx)
 	}
 	if beginsWithList := o.SendInitialEvents != nil; beginsWithList {
-		stream, err := c.source.Server.WatchWithContext(ctx, o)
-		c.streamErr = err
-		if err != nil {
-			// The reflector calls listAll next, which returns this error. Here the reflector must not
-			// recognize that the server is down: it would wait without a look at ctx.
-			return nil, errors.New(err.Error())
-		}
-		c.recordWatchStart(o)
-		return stream, nil
+		return c.streamList(ctx, o)
 	}
 	c.markStale() // a server may take its time to answer
 	if c.nextList.HasPassed(time.Now()) {
-		c.opened = time.Now() // the list may need two WATCHes
+		if c.streamErr != nil {
+			c.opened = time.Now() // the server will refuse the stream again, which counts as a WATCH
+		}
 		return nil, errListDue
 	}
-	// A late end counts too: the process was paused, and cannot tell when the WATCH ended.
-	if !c.due.IsZero() && time.Since(c.due).Abs() > time.Second {
-		c.broken = true
-	}
+	c.broken = c.broken || relist.WasInterrupted(c.due, time.Now())
 	stream, err := c.resumeWatch(ctx, o)
 	if err != nil {
 		c.broken = true
 		c.recordFault(ctx, err) // the reflector may try again without returning the error
 	}
 	return stream, err
+}
+
+// streamList opens a WATCH that begins with a list. After an error the reflector calls listAll.
+func (c *calls[K, V]) streamList(ctx context.Context, o metav1.ListOptions) (stream apiwatch.Interface, err error) {
+	if c.hasStreamed { // a proxy may cut each stream before a long list is complete
+		return nil, errors.New("the streamed list was cut")
+	}
+	c.hasStreamed = true
+	if stream, c.streamErr = c.callWatch(ctx, o); c.streamErr != nil {
+		// The reflector must not recognize that the server is down: it would wait without a look at ctx.
+		return nil, errors.New(c.streamErr.Error())
+	}
+	return stream, nil
 }
 
 // resumeWatch continues after the last WATCH. If that one broke, the server may have been restored meanwhile.
@@ -127,24 +127,24 @@ func (c *calls[K, V]) resumeWatch(ctx context.Context, o metav1.ListOptions) (ap
 		c.nextList = c.nextList.AfterInterruption(len(c.items), time.Now())
 	}
 	o.TimeoutSeconds = new(int64(c.nextList.Shorten(timeoutOf(o), time.Now()).Seconds()))
+	return c.callWatch(ctx, o)
+}
+
+// callWatch makes one WATCH call, and records its start.
+func (c *calls[K, V]) callWatch(ctx context.Context, o metav1.ListOptions) (apiwatch.Interface, error) {
+	due := time.Now().Add(timeoutOf(o)) // so a call that was held up for long ends late
 	stream, err := c.source.Server.WatchWithContext(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	c.recordWatchStart(o)
+	c.opened, c.due, c.broken = time.Now(), due, false
+	c.markWatching(o.SendInitialEvents != nil)
 	return stream, nil
 }
 
 // timeoutOf returns the time-out that the reflector gives each WATCH.
 func timeoutOf(o metav1.ListOptions) time.Duration {
 	return time.Duration(*o.TimeoutSeconds) * time.Second
-}
-
-func (c *calls[K, V]) recordWatchStart(o metav1.ListOptions) {
-	c.broken = false
-	c.opened = time.Now()
-	c.due = c.opened.Add(timeoutOf(o))
-	c.markWatching(o.SendInitialEvents != nil)
 }
 
 // errBehind is returned by checkNotRestored.
@@ -167,7 +167,7 @@ func (c *calls[K, V]) checkNotRestored(ctx context.Context, seen string) error {
 	return nil
 }
 
-// listAll makes the LIST calls of the reflector. They are for servers that cannot stream a list.
+// listAll makes the LIST calls of the reflector. They are for servers that cannot stream a list, or have cut it.
 // After any other fault of the stream, listAll returns that fault without a call: an account that
 // may list and not watch would read all objects again and again (case C6). Such an account gets
 // one list, unless Latest is set.
@@ -181,5 +181,7 @@ func (c *calls[K, V]) listAll(ctx context.Context, o metav1.ListOptions) (runtim
 	if c.source.Latest {
 		o = metav1.ListOptions{Limit: pageSize}
 	}
-	return c.list(ctx, o, func(int) {})
+	all, err := c.list(ctx, o, func(int) {})
+	c.due, c.broken = time.Now(), false
+	return all, err
 }

@@ -133,17 +133,17 @@ func TestShortWatches(t *testing.T) {
 		_, _, stop := watching(t, s, true)
 		defer stop()
 		later()
-		if n := s.took()["watch"]; n > 602 || n < 300 {
-			t.Errorf("%d in ten minutes", n)
+		if took := s.took(); took["watch"] > 602 || took["watch"] < 300 || took["read"] > 8 {
+			t.Errorf("%v in ten minutes", took)
 		}
 	})
 }
 
 // If a server or a proxy ends each stream before its list is complete, the next stream does not
-// follow at once: 5,000 nodes would flood the server.
+// follow at once: 5,000 nodes would flood the server. The objects come from a LIST instead.
 func TestCutLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newScript(thing("a", "1"))
+		s := newScript(thing("a", "1"), thing("b", "1"))
 		s.streams, s.cut = true, true
 		w, _, stop := watching(t, s, false)
 		defer stop()
@@ -151,8 +151,8 @@ func TestCutLists(t *testing.T) {
 		if n := s.took()["watch"]; n > 602 {
 			t.Errorf("%d in ten minutes", n)
 		}
-		if _, _, current := w.Get("a"); current {
-			t.Error("half a list counts as current")
+		if _, _, current := w.Get("a"); !current || len(w.All()) != 2 {
+			t.Errorf("it has %q, current: %t", w.All(), current)
 		}
 	})
 }
@@ -276,6 +276,25 @@ func TestRestoredServerHasPassedTheRevision(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Case D11: a WATCH ends as planned, and the next call is held up until a restored server answers it.
+func TestRestoreWhileAWatchIsOpened(t *testing.T) {
+	each(t, func(t *testing.T, streams, latest bool) {
+		s := newScript(thing("a", "1"))
+		s.streams = streams
+		w, _, stop := watching(t, s, latest)
+		defer stop()
+		<-time.After(time.Minute)
+		s.silence(true)
+		later()
+		s.unseen(110)
+		s.silence(false)
+		<-time.After(11 * time.Minute)
+		if all := w.All(); len(all) > 0 {
+			t.Errorf("it has %q", all)
+		}
+	})
 }
 
 // Run returns at once also while the API server is down, and the error of Wait says why the first

@@ -12,15 +12,30 @@ import (
 )
 
 const (
-	// minDelay limits the lists if a server or a proxy ends every WATCH at once.
 	minDelay = 5 * time.Second
 	// Thousands of nodes lose an API server at the same moment. The longer their lists are, the more they are spread out.
 	spreadPerObject = 200 * time.Millisecond
-	maxSpread       = 30 * time.Minute
+	// maxDelay limits both the fixed and the random part of a delay.
+	maxDelay = 30 * time.Minute
+	// calmTime is the time after a list within which the next interruption doubles the delay. Some proxies cut every WATCH.
+	calmTime = 10 * time.Minute
 )
 
+// WasInterrupted reports whether a WATCH that has just ended has missed its planned end. A server that shuts down ends
+// the stream without an error, so only the time tells. A late end counts too, because a paused process cannot know when
+// the stream ended.
+func WasInterrupted(plannedEnd, now time.Time) bool {
+	late := now.Sub(plannedEnd)
+	return late < -time.Second || late > 10*time.Second
+}
+
 // Deadline is the time of the next list. The zero value means that no list is needed.
-type Deadline struct{ at time.Time }
+type Deadline struct {
+	at time.Time
+	// The fixed and the random part of the last delay, and the time of the list that ended it.
+	delay, spread time.Duration
+	listed        time.Time
+}
 
 // AfterInterruption returns the deadline of an interrupted watch with this many objects. A further interruption does
 // not move it.
@@ -28,8 +43,20 @@ func (d Deadline) AfterInterruption(objects int, now time.Time) Deadline {
 	if !d.at.IsZero() {
 		return d
 	}
-	spread := min(spreadPerObject*time.Duration(1+objects), maxSpread)
-	return Deadline{now.Add(minDelay + rand.N(spread))}
+	delay, spread := minDelay, spreadPerObject*time.Duration(1+objects)
+	if now.Before(d.listed.Add(calmTime)) {
+		delay, spread = 2*d.delay, 2*d.spread
+	}
+	delay, spread = min(delay, maxDelay), min(spread, maxDelay)
+	return Deadline{at: now.Add(delay + rand.N(spread)), delay: delay, spread: spread}
+}
+
+// AfterList returns the deadline of a watch that starts again with a list, for any reason.
+func (d Deadline) AfterList(now time.Time) Deadline {
+	if !d.HasPassed(now) {
+		return Deadline{}
+	}
+	return Deadline{delay: d.delay, spread: d.spread, listed: now}
 }
 
 // HasPassed reports whether the watch must list now.

@@ -43,3 +43,28 @@ func TestFurtherInterruptionsDoNotPostponeTheList(t *testing.T) {
 		t.Errorf("time-out %v, passed: %t", got, d.HasPassed(later))
 	}
 }
+
+func TestListsBecomeRareWhileEveryWatchIsCut(t *testing.T) {
+	var d Deadline
+	now, lists := start, 0
+	for ; now.Before(start.Add(24 * time.Hour)); lists++ {
+		d = d.AfterInterruption(1, now.Add(time.Minute))
+		now = d.at
+		d = d.AfterList(now)
+	}
+	if lists < 24 || lists > 60 {
+		t.Errorf("%d lists in a day", lists)
+	}
+	now = now.Add(calmTime)
+	if !d.AfterInterruption(1, now).HasPassed(now.Add(6 * time.Second)) {
+		t.Error("the delay stays long after the cuts have ended")
+	}
+}
+
+func TestWasInterrupted(t *testing.T) {
+	for late, want := range map[time.Duration]bool{-2 * time.Second: true, -time.Millisecond: false, 5 * time.Second: false, time.Minute: true} {
+		if got := WasInterrupted(start, start.Add(late)); got != want {
+			t.Errorf("%v late: %t", late, got)
+		}
+	}
+}

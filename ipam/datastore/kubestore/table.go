@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/internal/relist"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -36,13 +38,15 @@ type base struct {
 
 type table[K comparable, V any] struct {
 	base
-	codec         codec.Codec[K, V]
-	resource      string
-	known         map[string]bool // fields of the spec that the value contains; nil: all
-	lenient       bool            // lists leave unreadable objects out, see the package comment
-	resumesWatch  bool            // see Options.ClaimsGoOn
-	queryKind     string          // the kind whose labels the objects have
-	spaceSelector string          // selects the objects of the table's address space; "" selects all
+	codec        codec.Codec[K, V]
+	resource     string
+	known        map[string]bool // fields of the spec that the value contains; nil: all
+	lenient      bool            // lists leave unreadable objects out, see the package comment
+	resumesWatch bool            // see Options.ClaimsGoOn
+	// lastDeadline passes from a watch that has resumed to the next one, so that their delays can grow.
+	lastDeadline  atomic.Pointer[relist.Deadline]
+	queryKind     string // the kind whose labels the objects have
+	spaceSelector string // selects the objects of the table's address space; "" selects all
 	// refusesUnknownFields makes a write fail if the CRD is older than a field, instead of dropping the field.
 	refusesUnknownFields bool
 	// clearsManagedFields makes an update remove metadata.managedFields, see the package comment.

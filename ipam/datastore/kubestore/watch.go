@@ -49,6 +49,9 @@ type watch[K comparable, V any] struct {
 func (t *table[K, V]) Watch(ctx context.Context) iter.Seq2[datastore.Change[K, V], error] {
 	return func(yield func(datastore.Change[K, V], error) bool) {
 		w := &watch[K, V]{table: t, yield: yield, seen: map[string]datastore.Entry[K, V]{}}
+		if last := t.lastDeadline.Swap(nil); last != nil {
+			w.nextList = last.AfterList(time.Now())
+		}
 		err := w.yieldExisting(ctx)
 		for err == nil {
 			if err = w.streamChanges(ctx); err == nil {
@@ -160,7 +163,7 @@ func (w *watch[K, V]) streamChanges(ctx context.Context) error {
 		return w.translateError(verbWatch, "", fmt.Errorf("answer: %w", syntax))
 	}
 	if ctx.Err() == nil {
-		interrupted := isInterrupted(streamErr, time.Since(began), timeout)
+		interrupted := !errors.Is(streamErr, io.EOF) || relist.WasInterrupted(began.Add(timeout), time.Now())
 		if err := w.checkCanResume(interrupted, time.Now()); err != nil {
 			return err
 		}
@@ -171,12 +174,6 @@ func (w *watch[K, V]) streamChanges(ctx context.Context) error {
 	case <-reopen.C:
 		return nil
 	}
-}
-
-// isInterrupted reports whether a WATCH ended before its time-out. A server that shuts down ends
-// the stream without an error, so only the time tells.
-func isInterrupted(end error, lasted, limit time.Duration) bool {
-	return !errors.Is(end, io.EOF) || lasted < limit-time.Second
 }
 
 // checkCanResume is called after a WATCH has ended. It returns nil if the next WATCH may continue at the
@@ -190,6 +187,7 @@ func (w *watch[K, V]) checkCanResume(interrupted bool, now time.Time) error {
 	}
 	if interrupted {
 		w.nextList = w.nextList.AfterInterruption(len(w.seen), now)
+		w.lastDeadline.Store(new(w.nextList))
 	}
 	return nil
 }

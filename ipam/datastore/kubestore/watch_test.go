@@ -145,9 +145,9 @@ func TestResumedWatchEndsSoon(t *testing.T) {
 	t.Parallel()
 	s, _ := serve(t, func(n int, w http.ResponseWriter, r *http.Request) {
 		switch n {
-		case 0, 2:
+		case 0, 2, 4, 6:
 			fmt.Fprint(w, list("10", "", handle("a", "5")))
-		case 1: // the interruption
+		case 1, 5: // the interruptions
 		case 3:
 			timeout, err := time.ParseDuration(r.URL.Query().Get("timeoutSeconds") + "s")
 			if err != nil || timeout > 6*time.Second {
@@ -164,6 +164,10 @@ func TestResumedWatchEndsSoon(t *testing.T) {
 	handles.watchFor, handles.resumesWatch = watchFor, true
 	if changes, err := seen(t, s); !errors.Is(err, datastore.ErrInterrupted) || len(changes) != 3 {
 		t.Errorf("ended with %v, after the changes %q", err, changes)
+	}
+	began := time.Now()
+	if _, err := seen(t, s); handles.lastDeadline.Load().HasPassed(began.Add(9 * time.Second)) {
+		t.Errorf("the next interruption has not doubled the delay; ended with %v", err)
 	}
 }
 
