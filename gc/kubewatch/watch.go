@@ -58,7 +58,7 @@ func (w *Objects[K, V]) Run(ctx context.Context) {
 	})
 }
 
-// calls makes the LIST and WATCH calls of one reflector, in the goroutine of that reflector.
+// calls makes the LIST and WATCH calls of one reflector, one at a time.
 type calls[K comparable, V any] struct {
 	*Objects[K, V]
 	hasStreamed bool      // this try has opened a streamed list
@@ -98,11 +98,14 @@ func (c *calls[K, V]) openWatch(ctx context.Context, o metav1.ListOptions) (apiw
 	}
 	c.broken = c.broken || relist.WasInterrupted(c.due, time.Now())
 	stream, err := c.resumeWatch(ctx, o)
-	if err != nil {
-		c.broken = true
-		c.recordFault(ctx, err) // the reflector may try again without returning the error
+	if err == nil {
+		return stream, nil
 	}
-	return stream, err
+	if isDown := !apierrors.IsTooManyRequests(err); isDown { // as in a restore, so the next list gets the shortest delay
+		c.broken, c.nextList = true, relist.Deadline{}
+	}
+	c.recordFault(ctx, err) // the reflector may try again without returning the error
+	return nil, err
 }
 
 // streamList opens a WATCH that begins with a list. After an error the reflector calls listAll.

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 	"pgregory.net/rapid"
@@ -293,6 +294,49 @@ func TestRestoreWhileAWatchIsOpened(t *testing.T) {
 		<-time.After(11 * time.Minute)
 		if all := w.All(); len(all) > 0 {
 			t.Errorf("it has %q", all)
+		}
+	})
+}
+
+// After an outage the list comes soon, even if earlier cuts have made lists rare.
+func TestOutageAfterManyCuts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScript(thing("a", "1"))
+		w, _, stop := watching(t, s, true)
+		defer stop()
+		for range 60 {
+			<-time.After(time.Minute)
+			s.end(nil)
+		}
+		<-time.After(time.Minute)
+		s.refuse(refused)
+		s.end(nil)
+		<-time.After(time.Minute)
+		s.unseen(110)
+		s.refuse(nil)
+		<-time.After(2 * time.Minute)
+		if all := w.All(); len(all) > 0 {
+			t.Errorf("it has %q", all)
+		}
+	})
+}
+
+// An overloaded server that refuses one WATCH gets no list for it.
+func TestBusyServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScript(thing("a", "1"))
+		_, _, stop := watching(t, s, true)
+		defer stop()
+		<-time.After(time.Minute)
+		s.took()
+		s.refuse(func(string) error {
+			s.refuses = nil
+			return apierrors.NewTooManyRequests("busy", 1)
+		})
+		later()
+		later()
+		if took := s.took(); took["read"] > 0 || took["watch"] < 2 {
+			t.Errorf("calls: %v", took)
 		}
 	})
 }

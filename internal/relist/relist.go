@@ -18,7 +18,7 @@ const (
 	// maxDelay limits both the fixed and the random part of a delay.
 	maxDelay = 30 * time.Minute
 	// calmTime is the time after a list within which the next interruption doubles the delay. Some proxies cut every WATCH.
-	calmTime = 10 * time.Minute
+	calmTime = 30 * time.Minute
 )
 
 // WasInterrupted reports whether a WATCH that has just ended has missed its planned end. A server that shuts down ends

@@ -24,7 +24,7 @@ import (
 )
 
 // watchFor is the shortest time-out of a WATCH. The time-out is random, up to twice watchFor,
-// as the API server's own default is. A WATCH that ends before its time-out was interrupted.
+// as the API server's own default is.
 const watchFor = 30 * time.Minute
 
 // reopenEvery is the shortest time between two WATCH calls of one watch, so that a server that
@@ -45,7 +45,7 @@ type watch[K comparable, V any] struct {
 
 // Watch implements datastore.Table. After the time-out of a WATCH it opens another one at the
 // same revision. If that call fails, or the revision was compacted, the sequence ends with the
-// error. If a WATCH ends before its time-out, the sequence ends with datastore.ErrInterrupted.
+// error. If a WATCH does not end at its time-out, the sequence ends with datastore.ErrInterrupted.
 func (t *table[K, V]) Watch(ctx context.Context) iter.Seq2[datastore.Change[K, V], error] {
 	return func(yield func(datastore.Change[K, V], error) bool) {
 		w := &watch[K, V]{table: t, yield: yield, seen: map[string]datastore.Entry[K, V]{}}

@@ -163,8 +163,8 @@ func TestClockOfTheServer(t *testing.T) {
 	}
 }
 
-// If the connection of an agent's watch of affinities breaks, no change is lost, and no list is
-// needed.
+// If the connection of an agent's watch of affinities breaks, no change is lost, and it resumes
+// without a list.
 func TestWatchSurvivesABrokenConnection(t *testing.T) {
 	writer, _ := open(t)
 	cfg, cut := cuttable(server.Config())
