@@ -146,12 +146,18 @@ func TestCutLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScript(thing("a", "1"), thing("b", "1"))
 		s.streams, s.cut = true, true
+		s.refuse(forbidden("list"))
 		w, _, stop := watching(t, s, false)
 		defer stop()
 		later()
 		if n := s.took()["watch"]; n > 602 {
 			t.Errorf("%d in ten minutes", n)
 		}
+		if _, _, current := w.Get("a"); current {
+			t.Error("half a list counts as current")
+		}
+		s.refuse(nil)
+		later()
 		if _, _, current := w.Get("a"); !current || len(w.All()) != 2 {
 			t.Errorf("it has %q, current: %t", w.All(), current)
 		}
