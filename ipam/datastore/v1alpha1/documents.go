@@ -146,7 +146,8 @@ func (d *document) jsonValues() ([]*document, error) {
 			return values, nil
 		}
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-			if bytes.HasPrefix(d.text[max(0, syntax.Offset-1):], []byte(byteOrderMark)) {
+			// The offset is that of the first or the last byte of the wrong character, depending on the version of Go.
+			if d.characterAt(int(syntax.Offset)) == byteOrderMark {
 				return values, fmt.Errorf("line %d: not JSON: %s", d.lineAt(int(syntax.Offset)), joinedFilesMessage)
 			}
 			return values, fmt.Errorf("line %d: not JSON: %w", d.lineAt(int(syntax.Offset)), err)
@@ -166,6 +167,16 @@ func (d *document) jsonValues() ([]*document, error) {
 func (d *document) lineAt(n int) int {
 	n = max(0, min(n-1, len(d.text)))
 	return d.line + bytes.Count(d.text[:n], []byte("\n"))
+}
+
+// characterAt returns the character that has the n-th byte of the text, from 1.
+func (d *document) characterAt(n int) string {
+	start := max(0, min(n, len(d.text))-1)
+	for start > 0 && !utf8.RuneStart(d.text[start]) {
+		start--
+	}
+	character, _ := utf8.DecodeRune(d.text[start:])
+	return string(character)
 }
 
 // yamlValue converts the text from YAML. It returns d with its JSON, or nothing if the value is null.
