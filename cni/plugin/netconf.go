@@ -370,9 +370,11 @@ func describeJSONError(err error) string {
 	if !ok {
 		return strings.TrimPrefix(err.Error(), "json: ")
 	}
-	where := ""
-	if t.Field != "" {
-		where = t.Field + ": "
+	// Go 1.27 also puts the positions in lists into the path, where they look like names of fields.
+	isPosition := func(step string) bool { return strings.Trim(step, "0123456789") == "" }
+	where := strings.Join(slices.DeleteFunc(strings.Split(t.Field, "."), isPosition), ".")
+	if where != "" {
+		where += ": "
 	}
 	return fmt.Sprintf("%sis a JSON %s, want %s", where, t.Value, kindName(t.Type.Kind()))
 }
