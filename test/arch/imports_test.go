@@ -173,7 +173,7 @@ type listed struct {
 func goList(t *testing.T, args ...string) []listed {
 	t.Helper()
 	sources(t) // Go repeats a cached result unless a file has changed that the test itself has opened.
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-tags=integration", "-json=ImportPath,Standard,Imports,TestImports,XTestImports,Module"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-race=false", "-tags=integration", "-json=ImportPath,Standard,Imports,TestImports,XTestImports,Module"}, args...)...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
 	var stderr bytes.Buffer
