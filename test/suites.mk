@@ -80,13 +80,14 @@ root:
 
 # Compiler and tests spend less time on garbage. Suites that start Allod's daemons keep Go's default, as a cluster does.
 test test-long test-race test-fault: export GOGC ?= 400
-test: export CGO_ENABLED := $(if $(filter -race -race=true,$(GOFLAGS)),1,0)
+RACE_FLAG := $(filter -race -race=true,$(GOFLAGS))
+test: export CGO_ENABLED := $(if $(RACE_FLAG),1,0)
 
 ##@ Test
 
 .PHONY: test
 test: ## the product's unit tests, with short forms of the random ones; needs only Go; RUN=regexp and PKG=./gc select
-	@$(TIER) -name unit $(SELECT) $(or $(PKG),$(UNIT_PKGS)) -test.short
+	@$(TIER) -name unit $(RACE_FLAG) $(SELECT) $(or $(PKG),$(UNIT_PKGS)) -test.short
 
 .PHONY: ci
 ci: root ## what .ci/run runs after `make test`: the static checks, and the suites up to test-smoke (root)

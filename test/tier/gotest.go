@@ -5,10 +5,12 @@ package main
 import (
 	"context"
 	"fmt"
+	"go/version"
 	"io"
 	"os"
 	"os/exec"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"time"
@@ -57,6 +59,10 @@ func (s selection) only(pkg, test string) selection {
 	return s
 }
 
+// raceToolchain builds the tests with the race detector, unless the installed Go is newer. In Go 1.26 all timers of a
+// synctest bubble share one context of the detector, which can crash when two of them run at once.
+const raceToolchain = "go1.27.5"
+
 // goCommand returns a command of go that builds as the selection says.
 func (s selection) goCommand(ctx context.Context, verb string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "go", verb)
@@ -64,6 +70,9 @@ func (s selection) goCommand(ctx context.Context, verb string, args ...string) *
 		cmd.Args = append(cmd.Args, "-race")
 		// The race detector needs cgo. By default each process with it sleeps for a second before it exits.
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=0 "+os.Getenv("GORACE"))
+		if version.Compare(runtime.Version(), raceToolchain) < 0 {
+			cmd.Env = append(cmd.Env, "GOTOOLCHAIN="+raceToolchain)
+		}
 	}
 	cmd.Args = append(cmd.Args, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
