@@ -348,6 +348,17 @@ var _ = Describe("ipam.probe", func() {
 			Expect(ofPod()).To(BeEmpty())
 		})
 
+		DescribeTable("finds the source of an imported VM, which has the interface's own MAC address:", func(addr netip.Addr) {
+			source := l.addMachine(20, addr)
+			connect()
+			l.sh(own, "ip link set eth0 address "+lanMAC(20))
+			s.IP = addr.String()
+			Expect(addOnNode(conf(nil), s).Err()).To(MatchError(ContainSubstring(lanMAC(20))))
+
+			l.sh(source, "ip link set eth0 down")
+			Expect(suite.Must(addOnNode(conf(nil), s).Result()).Addrs()).To(ConsistOf(addr))
+		}, Entry("IPv4", lanAddrs(20)[0]), Entry("IPv6", lanAddrs(20)[1]))
+
 		It("waits until the bridge port forwards", func() {
 			l.addMachine(10, lanAddrs(10)[0])
 			l.sh(l.node.net, "ip link set br0 type bridge forward_delay 200 stp_state 1")

@@ -101,7 +101,7 @@ func (l *Link) makeReady(ctx context.Context) error {
 		if parent, err := host.readLink(link.lower); err != nil || parent.mac != link.mac {
 			return errors.New("its parent is not in the network namespace of the host")
 		}
-		return errors.Join(awaitLink(ctx, host, link.lower), l.openSocket(link.lower, link.mac))
+		return errors.Join(awaitLink(ctx, host, link.lower), l.openSocket(link.lower, link))
 	case link.kind == "ipvlan":
 		index = link.lower
 	case link.flags&unix.IFF_UP == 0:
@@ -124,17 +124,17 @@ func (l *Link) makeReady(ctx context.Context) error {
 			}
 		}
 	}
-	return l.runInPod(func() error { return l.openSocket(index, link.mac) })
+	return l.runInPod(func() error { return l.openSocket(index, link) })
 }
 
-// openSocket opens l.socket, on a link in the namespace of the calling thread.
-func (l *Link) openSocket(index int, own MAC) error {
+// openSocket opens l.socket for the pod's link, on that link or its parent in the namespace of the calling thread.
+func (l *Link) openSocket(index int, link linkState) error {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return fmt.Errorf("open a packet socket, which needs CAP_NET_RAW: %w", err)
 	}
 	l.closeLater(fd)
-	l.socket = &packetSocket{fd: fd, index: index, own: own}
+	l.socket = &packetSocket{fd: fd, index: index, own: link.mac, getsAllFrames: link.kind == "veth"}
 	return l.socket.startReceiving()
 }
 

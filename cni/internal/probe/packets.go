@@ -17,6 +17,9 @@ type MAC [6]byte
 
 func (m MAC) String() string { return net.HardwareAddr(m[:]).String() }
 
+// unknownMAC is the source of no frame, so a switch sends a frame for it to all ports.
+var unknownMAC = MAC{0x02, 'a', 'l', 'l', 'o', 'd'}
+
 const (
 	ethernetHeader = 14
 	typeARP        = 0x0806
@@ -46,13 +49,14 @@ func multicastMAC(group netip.Addr) MAC {
 	return MAC{0x33, 0x33, g[12], g[13], g[14], g[15]}
 }
 
-// encodeProbe returns the Ethernet frame with which own asks for target.
-func encodeProbe(own MAC, target netip.Addr) []byte {
+// encodeProbe returns the Ethernet frame with which own asks for target. An ARP reply goes to replyTo, and
+// an answer for IPv6 to all machines.
+func encodeProbe(own, replyTo MAC, target netip.Addr) []byte {
 	be16 := func(v uint16) []byte { return binary.BigEndian.AppendUint16(nil, v) }
 	if target.Is4() {
 		broadcast := []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 		senderIPAndTargetMAC := make([]byte, 4+6)
-		return slices.Concat(broadcast, own[:], be16(typeARP), []byte(arpPrefix), be16(arpRequest), own[:], senderIPAndTargetMAC, target.AsSlice())
+		return slices.Concat(broadcast, own[:], be16(typeARP), []byte(arpPrefix), be16(arpRequest), replyTo[:], senderIPAndTargetMAC, target.AsSlice())
 	}
 	group := solicitedNode(target)
 	to := multicastMAC(group)
@@ -75,43 +79,49 @@ func computeChecksum(data []byte) uint16 {
 }
 
 // decodeClaim returns the address that the sender of a frame has, or is probing for. ok is false for any other
-// frame, and for a frame of own, which a switch may have sent back.
+// frame, and for a probe of own, which a switch may have sent back. Any other frame of own comes from a second machine
+// with that MAC address, such as the source of an imported VM.
 func decodeClaim(own MAC, frame []byte) (addr netip.Addr, by MAC, ok bool) {
 	if len(frame) < ethernetHeader {
 		return netip.Addr{}, MAC{}, false
 	}
+	var isProbe bool
+	by = MAC(frame[6:12])
 	switch payload := frame[ethernetHeader:]; binary.BigEndian.Uint16(frame[12:]) {
 	case typeARP:
-		addr, by = decodeARP(payload)
+		if addr, isProbe = decodeARP(payload); addr.IsValid() && !isProbe {
+			by = MAC(payload[8:14]) // the address that neighbours would use
+		}
 	case typeIPv6:
-		addr, by = decodeNDP(payload), MAC(frame[6:12])
+		addr, isProbe = decodeNDP(payload)
 	}
-	return addr, by, addr.IsValid() && by != own
+	isEcho := isProbe && by == own
+	return addr, by, addr.IsValid() && !isEcho
 }
 
-func decodeARP(packet []byte) (netip.Addr, MAC) {
+func decodeARP(packet []byte) (claimed netip.Addr, isProbe bool) {
 	if len(packet) < arpLength || string(packet[:len(arpPrefix)]) != arpPrefix {
-		return netip.Addr{}, MAC{}
+		return netip.Addr{}, false
 	}
-	by, sender, target := MAC(packet[8:14]), netip.AddrFrom4([4]byte(packet[14:18])), netip.AddrFrom4([4]byte(packet[24:28]))
+	sender, target := netip.AddrFrom4([4]byte(packet[14:18])), netip.AddrFrom4([4]byte(packet[24:28]))
 	switch {
 	case !sender.IsUnspecified():
-		return sender, by
+		return sender, false
 	case binary.BigEndian.Uint16(packet[6:]) == arpRequest:
-		return target, by
+		return target, true
 	}
-	return netip.Addr{}, MAC{}
+	return netip.Addr{}, false
 }
 
 // decodeNDP does not verify the checksum, because on a virtual link the sender may have left it to the hardware.
-func decodeNDP(packet []byte) netip.Addr {
+func decodeNDP(packet []byte) (claimed netip.Addr, isProbe bool) {
 	if len(packet) < ipv6Header+ndpLength || packet[6] != protocolICMPv6 || packet[7] != ndpHopLimit {
-		return netip.Addr{}
+		return netip.Addr{}, false
 	}
 	source, message := netip.AddrFrom16([16]byte(packet[8:24])), packet[ipv6Header:]
-	isProbe := message[0] == ndpSolicitation && source.IsUnspecified()
+	isProbe = message[0] == ndpSolicitation && source.IsUnspecified()
 	if !isProbe && message[0] != ndpAdvertisement {
-		return netip.Addr{}
+		return netip.Addr{}, false
 	}
-	return netip.AddrFrom16([16]byte(message[8:24]))
+	return netip.AddrFrom16([16]byte(message[8:24])), isProbe
 }

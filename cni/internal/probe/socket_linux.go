@@ -27,6 +27,8 @@ const (
 type packetSocket struct {
 	fd, index int
 	own       MAC
+	// getsAllFrames says that the link also receives frames for other MAC addresses than its own.
+	getsAllFrames bool
 }
 
 // startReceiving binds the socket. The filter keeps the other traffic of a busy link from filling the socket's buffer.
@@ -87,12 +89,12 @@ func (s *packetSocket) findOwners(ctx context.Context, addrs []netip.Addr) (map[
 		}
 	}
 	found := map[netip.Addr]MAC{}
-	for range probeCount {
+	for round := range probeCount {
 		for _, addr := range addrs {
 			if _, isInUse := found[addr]; isInUse {
 				continue
 			}
-			if _, err := unix.Write(s.fd, encodeProbe(s.own, addr)); err != nil {
+			if _, err := unix.Write(s.fd, encodeProbe(s.own, s.chooseReplyTo(round), addr)); err != nil {
 				return nil, fmt.Errorf("send a probe for %s: %w", addr, err)
 			}
 		}
@@ -104,6 +106,16 @@ func (s *packetSocket) findOwners(ctx context.Context, addrs []netip.Addr) (map[
 		}
 	}
 	return found, nil
+}
+
+// chooseReplyTo returns the destination for the ARP replies of a round. If the machine that replies has the link's own MAC
+// address, no switch forwards its reply to that address. So one round asks for a reply to all ports. The others do
+// not, because some switches drop such a probe or its reply.
+func (s *packetSocket) chooseReplyTo(round int) MAC {
+	if s.getsAllFrames && round == 1 {
+		return unknownMAC
+	}
+	return s.own
 }
 
 // collectAnswers adds to found for probeInterval. On a busy host this process may not run during that time, so it
