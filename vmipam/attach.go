@@ -25,7 +25,7 @@ const cleanupTimeout = 2 * time.Second
 // when the VM starts, and stops a migration.
 //
 // If r.Owner names an IPAMClaim as its Keeper, the VM also gets the addresses that an earlier VM had with
-// this claim. Without a claim the launcher is an ordinary pod while persistence is disabled.
+// this claim. Without a claim or a host the launcher is an ordinary pod while persistence is disabled.
 //
 // Attach returns ErrOwnerRuns, ErrCannotMigrate, or an error of package ipam.
 func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {
@@ -39,7 +39,7 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 	}
 	r.Owner.Node = r.Host.Name
 	held = filter(held, func(h ipam.Holding) bool { return ownersOf(h.Slot).has(r.Owner.SamePod) })
-	if !config.KubeVirtVMAddressPersistence && !needsPersistence(r.Owner, held) {
+	if !config.KubeVirtVMAddressPersistence && !r.AddrsOfHost && !needsPersistence(r.Owner, held) {
 		// The launcher is an ordinary pod. But a requested address that is in use may be the VM's own.
 		got, err = c.ipam.Attach(ctx, r)
 		if !errors.Is(err, ipam.ErrAddressInUse) {

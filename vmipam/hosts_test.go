@@ -34,6 +34,22 @@ func TestHostTakesEffectAtTheNextStart(t *testing.T) {
 	})
 }
 
+func TestChangedHostDoesNotRenumberAMigrationWithoutPersistence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.togglePersistence()
+		v := w.create("a", "b-c")
+		source := w.start(v, nodeA)
+		before, err := w.attach(w.plain, source, podNet, withHost(netip.MustParseAddr("10.0.0.13")))
+		w.must(err)
+		v.boot()
+		got, err := w.attach(w.plain, w.migrate(v, nodeB), podNet, withHost(netip.MustParseAddr("10.0.0.14")))
+		if err != nil || !slices.Equal(got, before) {
+			t.Errorf("the target has got %v, %v; its guest has %v", got, err, before)
+		}
+	})
+}
+
 func TestInterfaceThatAMigrationPlugsInGetsTheIPOfItsHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, fixed := newWorld(t), netip.MustParseAddr("10.0.0.13")
