@@ -2,11 +2,11 @@
 
 package audit
 
-import "github.com/allod/allod/internal/hosts"
+import "github.com/allod/allod/internal/permit"
 
 // checkHosts reports the hosts of reservations whose interfaces will not get their IPs.
 func (a *audit) checkHosts() {
-	for _, f := range hosts.FindFaults(a.Reservations, a.Pools) {
+	for _, f := range permit.FindHostFaults(a.Reservations, a.Pools) {
 		if f.IsConflict {
 			a.add(HostConflict, "reservation "+f.Reservation, "%s", f.What)
 		} else {

@@ -5,7 +5,6 @@
 package hosts
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -66,7 +65,7 @@ func selectEntries(reservations []pool.Reservation, matches func(*pool.Host, net
 func Choose(reservations []pool.Reservation, candidates []Entry) (chosen []Entry, _ error) {
 	for _, e := range candidates {
 		for _, other := range slices.Concat(chosen, WithAddr(reservations, e.Addr)) {
-			if err := checkNoConflict(e, other); err != nil {
+			if err := CheckNoConflict(e, other); err != nil {
 				return nil, err
 			}
 		}
@@ -77,8 +76,8 @@ func Choose(reservations []pool.Reservation, candidates []Entry) (chosen []Entry
 	return chosen, nil
 }
 
-// checkNoConflict compares two entries of one network. An entry that is merely repeated is no conflict.
-func checkNoConflict(e, other Entry) error {
+// CheckNoConflict compares two entries of one network. An entry that is merely repeated is no conflict.
+func CheckNoConflict(e, other Entry) error {
 	switch {
 	case e.Addr == other.Addr && e.MAC != other.MAC:
 		return fmt.Errorf("%s has two MAC addresses: it is listed for %s and for %s; remove one of them", e.Addr, other, e)
@@ -87,43 +86,6 @@ func checkNoConflict(e, other Entry) error {
 			e.MAC, pool.FamilyOf(e.Addr), other.Addr, other, e.Addr, e)
 	}
 	return nil
-}
-
-// Fault says that interfaces will not get the IPs of their hosts.
-type Fault struct {
-	Reservation, What string
-	// IsConflict says that their ADDs fail. Otherwise the IPs are in no pool, and the interfaces get others.
-	IsConflict bool
-}
-
-// FindFaults returns the faults that show without a look at the networks: each conflict, and one for each reservation
-// with IPs outside the pools.
-func FindFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []Fault) {
-	type macInPool struct{ mac, pool string }
-	firstOfAddr, firstOfMAC := map[netip.Addr]Entry{}, map[macInPool]Entry{}
-	for _, r := range reservations {
-		var outside []Entry
-		for _, e := range ListAll(r) {
-			i := slices.IndexFunc(pools, func(p pool.Pool) bool { return r.AppliesTo(p) && p.Spec.CIDR.Contains(e.Addr) })
-			if i < 0 {
-				outside = append(outside, e)
-				continue
-			}
-			key := macInPool{e.MAC, pools[i].Name}
-			firstOfAddr[e.Addr], firstOfMAC[key] = cmp.Or(firstOfAddr[e.Addr], e), cmp.Or(firstOfMAC[key], e)
-			if err := cmp.Or(checkNoConflict(e, firstOfAddr[e.Addr]), checkNoConflict(e, firstOfMAC[key])); err != nil {
-				faults = append(faults, Fault{Reservation: r.Name, What: err.Error(), IsConflict: true})
-			}
-		}
-		if len(outside) > 0 {
-			what := fmt.Sprintf("%s, the IP of %s, is in no pool", outside[0].Addr, outside[0])
-			if len(outside) > 1 {
-				what += fmt.Sprintf(", like %d more", len(outside)-1)
-			}
-			faults = append(faults, Fault{Reservation: r.Name, What: what})
-		}
-	}
-	return faults
 }
 
 // IsStatic reports whether the addresses that a request names decide about this family. Those of a host leave the other

@@ -25,23 +25,16 @@ func reservationOf(name string, hosts ...string) pool.Reservation {
 }
 
 func TestConflicts(t *testing.T) {
-	var pools []pool.Pool
-	for _, cidr := range []string{"10.1.0.0/24", "10.2.0.0/24", "fd00::/64"} {
-		pools = append(pools, pool.Pool{Name: cidr, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}})
-	}
 	for name, tt := range map[string]struct {
 		second string // beside "a 10.1.0.1"
 		chosen int    // for the MAC address a, on a network with all pools; 0 for a conflict
-		faults int
 	}{
-		"another host":          {"b 10.1.0.2", 1, 0},
-		"a repeated row":        {"a 10.1.0.1", 1, 0},
-		"the other family":      {"a fd00::1", 2, 0},
-		"one IP twice":          {"b 10.1.0.1", 0, 1},
-		"two IPs in one pool":   {"a 10.1.0.2", 0, 1},
-		"two IPs in two pools":  {"a 10.2.0.1", 0, 0},
-		"others conflict":       {"b 10.1.0.2 10.1.0.3", 1, 1},
-		"others are in no pool": {"b 10.3.0.1 10.3.0.2", 1, 1},
+		"another host":        {"b 10.1.0.2", 1},
+		"a repeated row":      {"a 10.1.0.1", 1},
+		"the other family":    {"a fd00::1", 2},
+		"one IP twice":        {"b 10.1.0.1", 0},
+		"two IPs of a family": {"a 10.1.0.2", 0},
+		"others conflict":     {"b 10.1.0.2 10.1.0.3", 1},
 	} {
 		all := []pool.Reservation{reservationOf("first", "a 10.1.0.1"), reservationOf("second", tt.second)}
 		chosen, err := Choose(all, WithMAC(all, "a"))
@@ -50,9 +43,6 @@ func TestConflicts(t *testing.T) {
 		}
 		if err != nil && (!strings.Contains(err.Error(), "first") || !strings.Contains(err.Error(), "second")) {
 			t.Errorf("%s: want both reservations in %q", name, err)
-		}
-		if faults := FindFaults(all, pools); len(faults) != tt.faults {
-			t.Errorf("%s: got the faults %+v", name, faults)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -95,7 +96,7 @@ func warnOfHosts(done []Applied, pools []pool.Pool, reservations []pool.Reservat
 		// A conflict counts for the later reservation, so the applied one goes last.
 		r := reservations[own]
 		others := slices.DeleteFunc(slices.Clone(reservations), func(o pool.Reservation) bool { return o.Name == r.Name || o.AddressSpace != r.AddressSpace })
-		for _, f := range hosts.FindFaults(append(others, r), pools) {
+		for _, f := range permit.FindHostFaults(append(others, r), pools) {
 			if f.Reservation == r.Name {
 				a.Risks = append(a.Risks, "has a host that will not get its IP: "+f.What)
 			}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package permit
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// HostFault says that interfaces will not get the IPs of their hosts.
+type HostFault struct {
+	Reservation, What string
+	// IsConflict says that their ADDs fail. Otherwise the IPs are in no pool, and the interfaces get others.
+	IsConflict bool
+}
+
+// FindHostFaults returns the faults that show without a look at the networks: each conflict, each IP that no
+// machine on a LAN may have, and one for each reservation with IPs outside the pools.
+func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []HostFault) {
+	type macInPool struct{ mac, pool string }
+	firstOfAddr, firstOfMAC := map[netip.Addr]hosts.Entry{}, map[macInPool]hosts.Entry{}
+	for _, r := range reservations {
+		var outside []hosts.Entry
+		for _, e := range hosts.ListAll(r) {
+			i := slices.IndexFunc(pools, func(p pool.Pool) bool { return r.AppliesTo(p) && p.Spec.CIDR.Contains(e.Addr) })
+			if i < 0 {
+				outside = append(outside, e)
+				continue
+			}
+			key := macInPool{e.MAC, pools[i].Name}
+			firstOfAddr[e.Addr], firstOfMAC[key] = cmp.Or(firstOfAddr[e.Addr], e), cmp.Or(firstOfMAC[key], e)
+			conflict := cmp.Or(hosts.CheckNoConflict(e, firstOfAddr[e.Addr]), hosts.CheckNoConflict(e, firstOfMAC[key]))
+			if err := cmp.Or(conflict, checkFitsLAN(e, pools[i], reservations)); err != nil {
+				faults = append(faults, HostFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
+			}
+		}
+		if len(outside) > 0 {
+			what := fmt.Sprintf("%s, the IP of %s, is in no pool", outside[0].Addr, outside[0])
+			if len(outside) > 1 {
+				what += fmt.Sprintf(", like %d more", len(outside)-1)
+			}
+			faults = append(faults, HostFault{Reservation: r.Name, What: what})
+		}
+	}
+	return faults
+}
+
+// checkFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.
+func checkFitsLAN(e hosts.Entry, p pool.Pool, reservations []pool.Reservation) error {
+	r := Request{Segment: true, Reservations: reservations}
+	if why := cmp.Or(checkGateway(r, p, e.Addr), checkSegment(r, p, e.Addr), checkNodes(r, p, e.Addr)); why != "" {
+		return fmt.Errorf("%s cannot be the IP of %s, because %s", e.Addr, e, why)
+	}
+	return nil
+}
