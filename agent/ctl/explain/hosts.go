@@ -10,32 +10,48 @@ import (
 
 	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
-// explainHosts returns a finding for each interface that has another address than its host. vmi is zero unless the pod is
-// a launcher. The row of an address names its host in any case.
-func (k requestCase) explainHosts(vmi vmipam.Instance) (all findings) {
+// explainHosts returns a finding for each interface that has another address than its host, or whose host is in conflict.
+// vmi is zero unless the pod is a launcher. The row of an address names its host in any case.
+func (k requestCase) explainHosts(vmi vmipam.Instance) (all findings, afterRestart survival) {
+	afterRestart = survives
 	for _, at := range k.listPlaces() {
-		ifName := k.ownerAt(at).IfName
-		entries := hosts.WithMAC(k.s.In(at.AddressSpace).Reservations, podrequest.FindMAC(ifName, k.pod, vmi))
+		ifName, reservations := k.ownerAt(at).IfName, k.s.In(at.AddressSpace).Reservations
+		entries := hosts.WithMAC(reservations, podrequest.FindMAC(ifName, k.pod, vmi))
 		entries = slices.DeleteFunc(entries, func(e hosts.Entry) bool { return e.Addr.Is4() != at.Addr.Is4() })
+		inPool := slices.DeleteFunc(slices.Clone(entries), func(e hosts.Entry) bool { return !at.Pool.Spec.CIDR.Contains(e.Addr) })
+		by := k.findRequestFor(at.Addr)
+		if _, conflict := hosts.Choose(reservations, inPool); conflict != nil && by == "" {
+			all.add("the next start will fail, because "+conflict.Error(), "")
+			afterRestart = survivesNot
+			continue
+		}
 		if len(entries) == 0 || slices.ContainsFunc(entries, func(e hosts.Entry) bool { return e.Addr == at.Addr }) {
 			continue
 		}
-		host := entries[max(0, slices.IndexFunc(entries, func(e hosts.Entry) bool { return at.Pool.Spec.CIDR.Contains(e.Addr) }))]
-		what := fmt.Sprintf("%s has %s, and not %s, the IP of its %s", ifName, at.Addr, host.Addr, host)
-		switch by := k.findRequestFor(at.Addr); {
+		host := slices.Concat(inPool, entries)[0]
+		what := fmt.Sprintf("interface %s has %s, and not %s, the IP of its %s", ifName, at.Addr, host.Addr, host)
+		holders := k.s.In(at.AddressSpace).Find(host.Addr)
+		switch {
 		case by != "":
 			all.add(what+", because "+by+" names the IP, and that wins", "To use the host's IP, remove that request, and restart the pod or the VM.")
-		case at.Pool.Spec.CIDR.Contains(host.Addr):
+		case len(inPool) > 0 && len(holders) > 0 && holders[0].Slot.State == block.Allocated && !holders[0].Slot.IsForeign():
+			all.add(what+", which "+snapshot.OwnerOf(holders[0].Slot)+" has", "Do not restart before that owner has given the IP up, or the start will wait for it (docs/pools.md).")
+			afterRestart = survivesNot
+		case len(inPool) > 0:
 			all.add(what, "A new or changed host takes effect at the next start of the pod or the VM.")
+			afterRestart = survivesNot
 		default:
-			all.add(what, "A host's IP counts at the next start, and only if it lies in a pool of the interface's network, such as "+at.Pool.Name+".")
+			all.add(what, "A host's IP counts only if it lies in a pool that the interface may use, such as "+at.Pool.Name+
+				". That pool must belong to the network, be enabled, and select the namespace and the node.")
 		}
 	}
-	return all
+	return all, afterRestart
 }
 
 // findRequestFor names the annotation by which the pod asks for addr, or returns "".

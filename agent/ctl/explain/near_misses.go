@@ -77,7 +77,8 @@ func (a author) adviseInstead(meant string, namesIPs bool) string {
 	const ifSeveral = " If Allod serves several of its networks, see " + annotation.NetworksKey + " in docs/kubernetes.md."
 	switch {
 	case a.isVM && (namesIPs || meant == annotation.AddrsKey):
-		return "make sure that spec.hosts of an IPReservation lists the IP with the interface's macAddress. The VM gets it at its next start."
+		return "make sure that spec.hosts of an IPReservation lists the IP with the interface's macAddress. The VM gets it at its next start. " +
+			"But if the VM is a clone, the IP is its original's, so only remove the annotation."
 	case a.isVM:
 		return "put " + meant + " on the VM's template. It counts from the VM's next start." + ifSeveral
 	case namesIPs && meant == annotation.IPv4PoolsKey:
@@ -86,8 +87,9 @@ func (a author) adviseInstead(meant string, namesIPs bool) string {
 	return "give the pod " + meant + ", and create it again." + ifSeveral
 }
 
-// explainVMRequests returns a finding for each request of a VM that has no effect.
-func explainVMRequests(ctx context.Context, c *store.Cluster, r *kube.Reader, v vmCase) (all findings) {
+// explainVMRequests adds a finding for each request of a VM that has no effect.
+func explainVMRequests(ctx context.Context, c *store.Cluster, r *kube.Reader, v vmCase, e *VMExplanation) {
+	all := &e.Findings
 	own, template, macs, err := readVMSpec(ctx, c, v)
 	if err != nil {
 		all.add("the annotations of the VM were not checked: "+output.OneLine(err), "")
@@ -100,7 +102,9 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, r *kube.Reader, v 
 		launcher := kube.PodStateOf(v.launcher)
 		requests := requestCase{s: v.s, name: launcher.Name, pod: launcher.Meta}
 		all.addAll(requests.explainIneffective(ctx, r)...)
-		all.addAll(requests.explainHosts(v.vmi)...)
+		ofHosts, afterRestart := requests.explainHosts(v.vmi)
+		all.addAll(ofHosts...)
+		e.SurvivesRestart.lowerTo(afterRestart)
 		maps.Copy(a.annotations, v.launcher.Annotations)
 		a.settled = launcher.ListReported()
 	}
@@ -114,7 +118,7 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, r *kube.Reader, v 
 		}
 	}
 	all.addAll(explainMisplaced("the VirtualMachine", own, a.annotations)...)
-	return append(all, a.explainNearMisses(annotation.NearMisses(a.annotations))...)
+	all.addAll(a.explainNearMisses(annotation.NearMisses(a.annotations))...)
 }
 
 // readVMSpec returns the annotations of a VirtualMachine, and the annotations and MAC addresses of its template. An

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
@@ -69,6 +70,8 @@ type vmCase struct {
 	faults   []audit.Finding // of check, about the VM's addresses
 	nodes    []pool.Node
 	network  tunnels.Facts
+
+	ofLauncher Finding // the result of "explain pod" for a launcher without addresses, or zero
 }
 
 // explainVM explains the addresses of a VM.
@@ -86,12 +89,43 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 	if err != nil {
 		return nil, err
 	}
+	if v.unknown == "" && v.vmi.UID != "" && v.launcher == nil {
+		if v.ofLauncher, err = explainNewestLauncher(ctx, st, part, v.vmi); err != nil {
+			return nil, err
+		}
+	}
 	e := v.buildExplanation()
 	if v.unknown == "" {
-		e.Findings.addAll(explainVMRequests(ctx, c, r, v)...)
+		explainVMRequests(ctx, c, r, v, e)
 	}
 	return e, nil
 }
+
+// explainNewestLauncher returns the result of "explain pod" for the newest launcher of an instance, or zero if it has none.
+func explainNewestLauncher(ctx context.Context, st store.Store, part *store.Part, vmi vmipam.Instance) (Finding, error) {
+	c, _ := st.Cluster()
+	client, err := apiclient.Metadata(c.Config)
+	if err != nil {
+		return Finding{}, err
+	}
+	pods, err := client.Resource(kinds[kindPod].resource).Namespace(vmi.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selectLaunchers(vmi)})
+	if store.IsForbidden(err) {
+		return cannotTell("why the VM's launcher pod has no IP address", err), nil
+	}
+	if err != nil || len(pods.Items) == 0 {
+		return Finding{}, c.Diagnose(err)
+	}
+	newest := slices.MaxFunc(pods.Items, func(p, q metav1.PartialObjectMetadata) int {
+		return p.CreationTimestamp.Compare(q.CreationTimestamp.Time)
+	})
+	e, err := explainPod(ctx, st, part, vmi.Namespace, newest.Name)
+	if err != nil {
+		return Finding{}, err
+	}
+	return e.Findings[0], nil
+}
+
+func selectLaunchers(vmi vmipam.Instance) string { return "kubevirt.io/created-by=" + vmi.UID }
 
 // findAddresses returns the addresses under the VM's name, and the addresses that its launchers have as
 // ordinary pods, by network and interface.

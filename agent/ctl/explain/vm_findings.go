@@ -65,10 +65,10 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 	}
 	switch {
 	case v.vmi.UID != "" && !hasLauncher:
-		e.Findings.addAll(Finding{
+		e.Findings.addAll(cmp.Or(v.ofLauncher, Finding{
 			What:   "the VM's launcher pod has no IP address from Allod",
-			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.Kubectl("get pods -n %s -l kubevirt.io/created-by=%s", v.Namespace, v.vmi.UID),
-		})
+			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.Kubectl("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
+		}))
 	case len(own) == 0:
 		e.Findings.add("the VM has no IP address yet, and gets one when it starts", "")
 	}

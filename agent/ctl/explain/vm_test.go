@@ -96,6 +96,9 @@ func TestExplainVM(t *testing.T) {
 		{"stopped (case K43)", stopped, "", nil, "stopped/yes/yes", ""},
 		{"migrating", snapshottest.LineMigrating, "src dst", nil, "migrating/yes/yes", ""},
 		{"starting", stopped, "", func(v *vmStage) { v.VMI.UID = "i2" }, "starting/yes/yes", "kubevirt.io/created-by=i2"},
+		{"its launcher waits", stopped, "", func(v *vmStage) {
+			v.VMI.UID, v.ofLauncher = "i2", Finding{What: "pod shop/next has no IP address"}
+		}, "starting/yes/yes", "shop/next has no IP"},
 		{"never started", snapshottest.LineWeb0, "", nil, "stopped/yes/yes", "gets one when it starts"},
 		{"no such VM", snapshottest.LineWeb0, "", func(v *vmStage) { v.VMUID = "" }, "absent//", "does not exist"},
 		{"deleted", stopped, "", func(v *vmStage) { v.VMUID = "" }, "deleted//", "that VM is deleted"},

@@ -83,6 +83,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		must(t, err)
 		startReportingAgent(t, "node-b").useNetwork(t, "macvlan", `"type": "allod"`) // the pool has no gateway
 		o.explain("pod shop/%s", next.Name).ends(0, "launcher of VM shop/db", "could get one now ("+addr.String()+",")
+		o.explain("vm shop/db").ends(0, "shop/"+next.Name, "could get one now")
 		o.explain("vm shop/other").ends(0, "does not exist")
 		_, writes := calls.take()
 		Expect(writes).To(BeEmpty())
