@@ -144,6 +144,7 @@ func TestImportReadsWhatSpreadsheetsSave(t *testing.T) {
 		{"tabs, and other spellings", "db\t0050.56aa.bb01\t192.168.10.31/24\n\n\t\t\n\t005056AABB02\t192.168.10.32\n", both("db", "")},
 		{"quotes, spaces and empty columns", `"db"; "` + db + `"; " 192.168.10.31 ";;` + "\nweb, a, b ; " + web + " ; 192.168.10.32;;\n", both("db", "web, a, b")},
 		{"names that look like YAML", "007," + db + ",192.168.10.31\n\"" + strings.ReplaceAll(yamlName, `"`, `""`) + `",` + web + ",192.168.10.32\n", both("007", yamlName)},
+		{"other titles", "Nom;Adresse MAC;IP-Adr.\ndb;" + db + ";192.168.10.31\nweb;" + web + ";192.168.10.32\n", both("db", "web")},
 		{"several IPs", "name,mac,ipv4,ipv6\ndb," + db + `,"192.168.10.31, 192.168.11.31",FD00::31`, []importedHost{{"db", db, []string{"192.168.10.31", "192.168.11.31", "fd00::31"}}}},
 	} {
 		i.deleteReservation()
@@ -161,6 +162,7 @@ func TestImportRefusesABadRow(t *testing.T) {
 	for _, tt := range []struct{ name, file, says string }{
 		{"a short MAC address in the first row", "web,00:50:56:aa:bb,192.168.10.32\n" + good, "line 1:"},
 		{"a MAC address that has become a number", good + "web,5.056E+09,192.168.10.32\n", "line 2:"},
+		{"a remark in place of a MAC address in the first row", "web,MAC unknown,192.168.10.32\n" + good, "line 1:"},
 		{"only a name", good + "\nweb\n", "line 3:"},
 		{"no IP", good + "web,00:50:56:aa:bb:02,\n", "line 2:"},
 		{"a wrong IP", good + "web,00:50:56:aa:bb:02,192.168.10.320\n", "192.168.10.320"},

@@ -178,9 +178,9 @@ var causes = []Cause{
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
 	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "The error says why each pool was skipped. For details:"},
-	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Choose another IP in the pod's template, and delete the pod. To list the pools:"},
+	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Choose another IP in the pod's template or the IPReservation's host, and delete the pod. To list the pools:"},
 	{"AddressCooling", All, Warning, 0, "A static IP was just released.", "The pod starts by itself when the cooldown ends, at the time in the error."},
-	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template and delete the pod, or remove the owner. To see it:"},
+	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template or the IPReservation's host and delete the pod, or remove the owner. To see it:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
 		"If its owner no longer needs the IP, release it. Unless forced, a release is refused while that pod or VM exists:",
