@@ -35,7 +35,7 @@ func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults 
 			key := macInPool{e.MAC, pools[i].Name}
 			firstOfAddr[e.Addr], firstOfMAC[key] = cmp.Or(firstOfAddr[e.Addr], e), cmp.Or(firstOfMAC[key], e)
 			conflict := cmp.Or(hosts.CheckNoConflict(e, firstOfAddr[e.Addr]), hosts.CheckNoConflict(e, firstOfMAC[key]))
-			if err := cmp.Or(conflict, checkFitsLAN(e, pools[i], reservations)); err != nil {
+			if err := cmp.Or(conflict, CheckFitsLAN(e, pools[i], reservations)); err != nil {
 				faults = append(faults, HostFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
 			}
 		}
@@ -50,8 +50,8 @@ func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults 
 	return faults
 }
 
-// checkFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.
-func checkFitsLAN(e hosts.Entry, p pool.Pool, reservations []pool.Reservation) error {
+// CheckFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.
+func CheckFitsLAN(e hosts.Entry, p pool.Pool, reservations []pool.Reservation) error {
 	r := Request{Segment: true, Reservations: reservations}
 	if why := cmp.Or(checkGateway(r, p, e.Addr), checkSegment(r, p, e.Addr), checkNodes(r, p, e.Addr)); why != "" {
 		return fmt.Errorf("%s cannot be the IP of %s, because %s", e.Addr, e, why)

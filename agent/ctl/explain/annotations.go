@@ -42,7 +42,8 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 	maps.Copy(e.Annotations, ns.Annotations)
 	maps.Copy(e.Annotations, p.Annotations)
 	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
-	ofHosts, _ := requests.explainHosts(vmipam.Instance{}) // KubeVirt copies the MAC addresses of second networks to a launcher
+	// KubeVirt copies the MAC addresses of second networks to a launcher.
+	ofHosts, _ := requests.explainHosts(requests.listPlaces(), vmipam.Instance{})
 	e.Findings.addAll(ofHosts...)
 	if len(e.Annotations) > 0 {
 		e.Networks = requests.listRows()

@@ -12,22 +12,39 @@ import (
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/internal/macaddr"
+	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
-// explainHosts returns a finding for each interface that has another address than its host, or whose host is in conflict.
-// vmi is zero unless the pod is a launcher. The row of an address names its host in any case.
-func (k requestCase) explainHosts(vmi vmipam.Instance) (all findings, afterRestart survival) {
+// listHostAddrs returns the addresses that hosts have for the MAC addresses of a VM's interfaces.
+func listHostAddrs(s snapshot.Snapshot, macs map[string]string) (addrs []netip.Addr) {
+	for _, text := range macs {
+		mac, _ := macaddr.Parse(text) // KubeVirt refuses a malformed one
+		for _, e := range hosts.WithMAC(s.AllReservations(), mac) {
+			addrs = append(addrs, e.Addr)
+		}
+	}
+	return addrs
+}
+
+// explainHosts returns a finding for each of the places whose interface has a host with another address, or one that is
+// in conflict. vmi is zero unless they are a VM's. The row of an address names its host in any case.
+func (k requestCase) explainHosts(places []snapshot.Place, vmi vmipam.Instance) (all findings, afterRestart survival) {
 	afterRestart = survives
-	for _, at := range k.listPlaces() {
+	for _, at := range places {
 		ifName, reservations := k.ownerAt(at).IfName, k.s.In(at.AddressSpace).Reservations
 		entries := hosts.WithMAC(reservations, podrequest.FindMAC(ifName, k.pod, vmi))
 		entries = slices.DeleteFunc(entries, func(e hosts.Entry) bool { return e.Addr.Is4() != at.Addr.Is4() })
 		inPool := slices.DeleteFunc(slices.Clone(entries), func(e hosts.Entry) bool { return !at.Pool.Spec.CIDR.Contains(e.Addr) })
 		by := k.findRequestFor(at.Addr)
-		if _, conflict := hosts.Choose(reservations, inPool); conflict != nil && by == "" {
-			all.add("the next start will fail, because "+conflict.Error(), "")
+		chosen, obstacle := hosts.Choose(reservations, inPool)
+		if len(chosen) > 0 && chosen[0].Addr != at.Addr {
+			obstacle = permit.CheckFitsLAN(chosen[0], at.Pool, reservations)
+		}
+		if obstacle != nil && by == "" {
+			all.add("the next start will fail: "+obstacle.Error(), "")
 			afterRestart = survivesNot
 			continue
 		}

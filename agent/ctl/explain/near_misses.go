@@ -3,26 +3,16 @@
 package explain
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/hosts"
-	"github.com/allod/allod/internal/macaddr"
 )
 
 // author is an object whose annotations may ask for IPs.
@@ -85,72 +75,6 @@ func (a author) adviseInstead(meant string, namesIPs bool) string {
 		meant += " with a range, or in a StatefulSet " + annotation.ReplicaIPsKey
 	}
 	return "give the pod " + meant + ", and create it again." + ifSeveral
-}
-
-// explainVMRequests adds a finding for each request of a VM that has no effect.
-func explainVMRequests(ctx context.Context, c *store.Cluster, r *kube.Reader, v vmCase, e *VMExplanation) {
-	all := &e.Findings
-	own, template, macs, err := readVMSpec(ctx, c, v)
-	if err != nil {
-		all.add("the annotations of the VM were not checked: "+output.OneLine(err), "")
-	}
-	// Some products read the VirtualMachine itself. The launcher has the template as it was at the start, and what plugins have added.
-	a := author{name: "the VM", isVM: true, annotations: map[string]string{}}
-	maps.Copy(a.annotations, own)
-	maps.DeleteFunc(a.annotations, func(key, _ string) bool { return annotation.Ours(key) })
-	if v.launcher != nil {
-		launcher := kube.PodStateOf(v.launcher)
-		requests := requestCase{s: v.s, name: launcher.Name, pod: launcher.Meta}
-		all.addAll(requests.explainIneffective(ctx, r)...)
-		ofHosts, afterRestart := requests.explainHosts(v.vmi)
-		all.addAll(ofHosts...)
-		e.SurvivesRestart.lowerTo(afterRestart)
-		maps.Copy(a.annotations, v.launcher.Annotations)
-		a.settled = launcher.ListReported()
-	}
-	maps.Copy(a.annotations, template)
-	for _, at := range v.findAddresses() {
-		a.settled = append(a.settled, at.Addr)
-	}
-	for _, host := range hosts.ListAll(v.s.AllReservations()...) {
-		if slices.Contains(macs, host.MAC) { // the VM gets it at its next start
-			a.settled = append(a.settled, host.Addr)
-		}
-	}
-	all.addAll(explainMisplaced("the VirtualMachine", own, a.annotations)...)
-	all.addAll(a.explainNearMisses(annotation.NearMisses(a.annotations))...)
-}
-
-// readVMSpec returns the annotations of a VirtualMachine, and the annotations and MAC addresses of its template. An
-// instance alone has none of them.
-func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own, template map[string]string, macs []string, err error) {
-	if v.vmUID == "" {
-		return nil, nil, nil, nil
-	}
-	api, err := apiclient.Dynamic(c.Config)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	object, err := api.Resource(kubefacts.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	var vm struct {
-		Spec struct {
-			Template struct {
-				Metadata metav1.ObjectMeta
-				Spec     guest.Spec
-			}
-		}
-	}
-	text, _ := object.MarshalJSON() // it has just been decoded
-	err = json.Unmarshal(text, &vm)
-	for _, i := range vm.Spec.Template.Spec.Domain.Devices.Interfaces {
-		if mac, err := macaddr.Parse(i.MACAddress); err == nil {
-			macs = append(macs, mac)
-		}
-	}
-	return object.GetAnnotations(), vm.Spec.Template.Metadata.Annotations, macs, err
 }
 
 // explainMisplaced reports the requests that stand on a controller instead of its template. explainNotKept does so for sticky.

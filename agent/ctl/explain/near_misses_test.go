@@ -50,7 +50,7 @@ func TestRequestsForOtherProducts(t *testing.T) {
 			vm := func(name string) string {
 				return "apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: " + name + ", uid: " + name +
 					", annotations: {" + tt.onVM + "}}, spec: {template: {metadata: {annotations: {" + tt.onTemplate + "}}, " +
-					"spec: {domain: {devices: {interfaces: [{macAddress: 02-00-00-00-00-0A}]}}}}}"
+					"spec: {networks: [{name: lan, multus: {}}], domain: {devices: {interfaces: [{name: lan, macAddress: 02-00-00-00-00-0A}]}}}}}"
 			}
 			s := clustertest.NewCluster(t, 16) // node-12 has an agent
 			for _, fields := range []string{

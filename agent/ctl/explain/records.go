@@ -16,16 +16,13 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/ipamclaim"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/fullness"
-	"github.com/allod/allod/internal/hosts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -307,11 +304,6 @@ func readVMRecords(ctx context.Context, c *store.Cluster, part *store.Part, v *v
 	var cidrs []string
 	for _, at := range places {
 		addrs, cidrs = append(addrs, at.Addr), append(cidrs, at.Block.CIDR.String())
-	}
-	for ifName := range v.vmi.MACs {
-		for _, host := range hosts.WithMAC(v.s.AllReservations(), podrequest.FindMAC(ifName, kube.Meta{}, v.vmi)) {
-			addrs = append(addrs, host.Addr) // another owner may have it
-		}
 	}
 	if err := part.AddAddresses(ctx, addrs...); err != nil { // other blocks may have them too
 		return err

@@ -85,20 +85,17 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 	if err := readVMCase(ctx, c, part, &v); err != nil {
 		return nil, err
 	}
-	r, err := kube.NewReader(c.Config)
-	if err != nil {
-		return nil, err
+	if v.unknown != "" {
+		return v.buildExplanation(), nil
 	}
-	if v.unknown == "" && v.vmi.UID != "" && v.launcher == nil {
+	if v.vmi.UID != "" && v.launcher == nil {
+		var err error
 		if v.ofLauncher, err = explainNewestLauncher(ctx, st, part, v.vmi); err != nil {
 			return nil, err
 		}
 	}
 	e := v.buildExplanation()
-	if v.unknown == "" {
-		explainVMRequests(ctx, c, r, v, e)
-	}
-	return e, nil
+	return e, explainVMRequests(ctx, c, part, v, e)
 }
 
 // explainNewestLauncher returns the result of "explain pod" for the newest launcher of an instance, or zero if it has none.

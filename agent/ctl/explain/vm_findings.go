@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/hosts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -96,7 +97,11 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	config := v.s.Settings()
 	// An IPAMClaim keeps an address whatever the setting is, and also without a VirtualMachine.
 	allHaveClaims := v.explainIPAMClaims(e, own)
-	if !config.KubeVirtVMAddressPersistence && !allHaveClaims {
+	lacksHost := func(at snapshot.Place) bool {
+		return len(hosts.WithAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
+	}
+	allHaveHosts := len(own) > 0 && !slices.ContainsFunc(own, lacksHost)
+	if !config.KubeVirtVMAddressPersistence && !allHaveClaims && !allHaveHosts {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
 		e.Findings.addAll(Finding{
 			What:    "the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",

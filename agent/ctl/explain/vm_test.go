@@ -5,6 +5,7 @@ package explain
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -105,6 +106,10 @@ func TestExplainVM(t *testing.T) {
 		{"re-created", stopped, "", func(v *vmStage) { v.VMUID = "v2" }, "stopped/yes/yes", ""},
 		{"bare", running, "src", func(v *vmStage) { v.VMUID = "" }, "running/no/yes", "has no VirtualMachine"},
 		{"disabled", running, "src", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "running/no/no", "persistence Enabled"},
+		{"a host, disabled", running, "src", func(v *vmStage) {
+			v.config.KubeVirtVMAddressPersistence = false
+			v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
+		}, "running/yes/yes", ""},
 		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = gc.Present }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = gc.Present, "" }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, disabled", running + ofClaim, "src", func(v *vmStage) {
