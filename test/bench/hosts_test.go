@@ -16,11 +16,10 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
 
-// The two address spaces differ only in their reservations, so one agent can serve them in turn.
+// The two address spaces differ only in their subnets and reservations, so one agent can serve them in turn.
 const hostPools = `
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
@@ -30,14 +29,15 @@ spec: {cidr: 10.132.0.0/16, blockSize: 24, assignmentMode: Manual, allowedUses: 
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata: {name: without-hosts}
-spec: {cidr: 10.132.0.0/16, blockSize: 24, assignmentMode: Manual, allowedUses: [Workload], addressSpace: without-hosts}
+spec: {cidr: 10.133.0.0/16, blockSize: 24, assignmentMode: Manual, allowedUses: [Workload], addressSpace: without-hosts}
 `
 
 var hostCount = flag.Int("hosts", 2000, "hosts in TestHosts")
 
 // hostAt returns the MAC address and the IP of a host. No two IPs are neighbours, because those would merge into one range.
 func hostAt(i int) (string, netip.Addr) {
-	return fmt.Sprintf("02:00:00:00:%02x:%02x", i>>8, i&0xff), block.AddrAt(netip.MustParsePrefix("10.132.0.0/16"), 2*i+2)
+	n := 2*i + 2
+	return fmt.Sprintf("02:00:00:00:%02x:%02x", i>>8, i&0xff), netip.AddrFrom4([4]byte{10, 132, byte(n >> 8), byte(n)})
 }
 
 // formatHosts returns reservations with all hosts, in a random order.
@@ -83,6 +83,7 @@ func TestHosts(t *testing.T) {
 				case kind != "a host's IP":
 					notes[multus.NetworksKey], addr = `[{"name": "lan", "mac": "02:ff:00:00:00:00"}]`, netip.Addr{}
 				case space == "without-hosts":
+					addr = netip.AddrFrom4([4]byte{10, 133, addr.As4()[2], addr.As4()[3]})
 					notes["ipam.allod.io/networks"] = fmt.Sprintf(`{%q: {"ipAddrs": [%q]}}`, "k8s-pod-network", addr)
 				}
 				pod := member{node: &n.contender, sandbox: c.pod(n.node, metav1.ObjectMeta{GenerateName: "hosts-", Annotations: notes})}
