@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-func TestFindHostFaults(t *testing.T) {
+func TestWhichHostsCannotGetTheirIPs(t *testing.T) {
 	var pools []pool.Pool
 	for _, cidr := range []string{"10.1.0.0/24", "10.2.0.0/24", "fd00::/64"} {
 		pools = append(pools, pool.Pool{Name: cidr, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}.WithDefaults()})
