@@ -31,7 +31,8 @@ func Trim(o *corev1.Service) plan.Service {
 		Restored: o.Labels[plan.RestoredLabel] != "", Annotations: map[string]string{}, Labels: o.Labels,
 		LoadBalancer: o.Spec.Type == corev1.ServiceTypeLoadBalancer, LoadBalancerIP: o.Spec.LoadBalancerIP,
 		Local: o.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal, Selector: labels.Set(o.Spec.Selector).String(),
-		Origin: origin{o.Status, by},
+		PrefersBoth: o.Spec.IPFamilyPolicy != nil && *o.Spec.IPFamilyPolicy == corev1.IPFamilyPolicyPreferDualStack,
+		Origin:      origin{o.Status, by},
 	}
 	if class := o.Spec.LoadBalancerClass; class != nil {
 		s.Class = *class

@@ -17,3 +17,11 @@ func TestIPsWithLeadingZerosCount(t *testing.T) {
 		t.Errorf("got %v and %v", s.ExternalIPs, s.Shown)
 	}
 }
+
+func TestOnlyPreferDualStackIsAPreference(t *testing.T) {
+	for policy, want := range map[corev1.IPFamilyPolicy]bool{corev1.IPFamilyPolicyPreferDualStack: true, corev1.IPFamilyPolicyRequireDualStack: false} {
+		if s := Trim(&corev1.Service{Spec: corev1.ServiceSpec{IPFamilyPolicy: &policy}}); s.PrefersBoth != want {
+			t.Errorf("%s: got %t", policy, s.PrefersBoth)
+		}
+	}
+}

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// assignAddresses chooses an address of each family of m for its owner. If one family fails, it sets
+// assignAddresses chooses an address of each needed family of m for its owner. If one family fails, it sets
 // m.problem and assigns no new address at all (INV-11).
 func (d *decision) assignAddresses(m *member) {
 	m.problem = cmp.Or(m.problem, d.waitForRestore(m))
@@ -22,13 +22,14 @@ func (d *decision) assignAddresses(m *member) {
 		return
 	}
 	var addrs []netip.Addr
-	for _, f := range m.Families {
+	needed := d.listNeededFamilies(m)
+	for _, f := range needed {
 		a, problem := d.chooseAddress(m, f)
 		if a.IsValid() && !d.pools.satisfies(m.wishes[f], a) {
 			problem = groupMismatchCondition(m.wishes[f], a)
 		}
-		if problem.Reason == NoPool && f != m.Families[0] {
-			problem.Message += fmt.Sprintf("; with spec.ipFamilyPolicy SingleStack the Service needs no %s address", f)
+		if problem.Reason == NoPool && f != needed[0] && !m.PrefersBoth {
+			problem.Message += fmt.Sprintf("; with spec.ipFamilyPolicy PreferDualStack the Service needs no %s address", f)
 		}
 		m.problem = problem
 		if problem.Waits() {
@@ -36,11 +37,30 @@ func (d *decision) assignAddresses(m *member) {
 		}
 		addrs = append(addrs, a)
 	}
+	m.given = needed
 	for _, a := range addrs {
 		m.owner.chosen[pool.FamilyOf(a)] = a
 		d.assignedTo[a] = m.owner
 		d.noteIfOutsideRanges(m, a)
 	}
+}
+
+// listNeededFamilies returns the families without which m gets no address. A Service that only prefers both does without
+// a family that no pool serves, unless its owner has or asks for an address of that family.
+func (d *decision) listNeededFamilies(m *member) []pool.Family {
+	if !m.PrefersBoth {
+		return m.Families
+	}
+	needed := slices.DeleteFunc(slices.Clone(m.Families), func(f pool.Family) bool {
+		isOfFamily := func(a netip.Addr) bool { return a.IsValid() && pool.FamilyOf(a) == f }
+		has := slices.Concat(m.Shown, d.byHandle[m.owner.handle], []netip.Addr{m.owner.chosen[f], m.owner.current[f]})
+		eligible, _ := d.eligiblePools(m, f)
+		return len(eligible) == 0 && m.owner.wishes[f].isZero() && !slices.ContainsFunc(has, isOfFamily)
+	})
+	if len(needed) == 0 {
+		return m.Families
+	}
+	return needed
 }
 
 // chooseAddress returns the address of one family for the owner of m, or why there is none. It prefers an address

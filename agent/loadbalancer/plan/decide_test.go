@@ -43,6 +43,19 @@ func TestChoiceOfAFreeAddress(t *testing.T) {
 	}.run(t)
 }
 
+// Only IPv4 has a pool.
+func TestPreferDualStack(t *testing.T) {
+	both, reversed := ofFamilies(pool.V4, pool.V6), ofFamilies(pool.V6, pool.V4)
+	namesPool := func(s *Service) { s.Annotations[annotation.IPv6PoolsKey] = "missing" }
+	cases{
+		"it gets the family that has a pool": {[]given{service("a", both, prefersBoth)}, aGets0},
+		"also if that is its second":         {[]given{service("a", reversed, prefersBoth)}, aGets0},
+		"it names a pool of the other":       {[]given{service("a", both, prefersBoth, namesPool)}, "a: a[]NoPool"},
+		"no family has a pool":               {[]given{service("a", ofFamilies(pool.V6), prefersBoth)}, "a: a[]NoPool"},
+		"the pool is full":                   {[]given{service("a", both, prefersBoth), pod(0), pod(1), pod(2), pod(3)}, "a: a[]PoolExhausted"},
+	}.run(t)
+}
+
 // The condition tells reserved IPs from used ones, because the remedies differ.
 func TestFullPoolCountsItsReservedAddresses(t *testing.T) {
 	s := stateOf(service("a"), reserved("r", 0), pod(1), pod(2), pod(3))

@@ -17,7 +17,8 @@ type member struct {
 	*Service
 	request
 	owner   *owner
-	problem Condition // why the Service gets no new address; zero if nothing is wrong
+	given   []pool.Family // those in which it has got an address
+	problem Condition     // why the Service gets no new address; zero if nothing is wrong
 }
 
 // owner is a Service alone, or a sharing group.

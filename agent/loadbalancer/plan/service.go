@@ -27,6 +27,7 @@ type Service struct {
 	LoadBalancer   bool   // spec.type is LoadBalancer
 	Class          string // "": none
 	Families       []pool.Family
+	PrefersBoth    bool // spec.ipFamilyPolicy is PreferDualStack
 	LoadBalancerIP string
 	ExternalIPs    []netip.Addr
 	Ports          []string // "TCP/80", sorted

@@ -89,6 +89,8 @@ func ofOtherClass(s *Service)           { s.Class = "other" }
 func deleting(s *Service)               { s.Deleting = true }
 func onPort80(s *Service)               { s.Ports = []string{"TCP/80"} }
 
+func prefersBoth(s *Service) { s.PrefersBoth = true }
+
 func ofFamilies(families ...pool.Family) func(*Service) {
 	return func(s *Service) { s.Families = families }
 }

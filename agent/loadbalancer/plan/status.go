@@ -50,7 +50,7 @@ func (d *decision) statusOf(m *member) Status {
 			s.Condition.Message += "; meanwhile the Service keeps " + joinFirst(s.Addrs, " and ")
 		}
 	} else {
-		for _, f := range m.Families {
+		for _, f := range m.given {
 			s.Addrs = append(s.Addrs, m.owner.chosen[f])
 		}
 		s.Condition = Assigned.because("the Service has %s", joinFirst(s.Addrs, " and "))
