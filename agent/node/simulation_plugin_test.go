@@ -32,7 +32,7 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 		w.locked(func() { i.addrs = []netip.Addr{s.pod.wiring.foreignAddr} })
 		return true
 	}
-	r := agentapi.AddRequest{Num4: 1, Pools4: i.network.pools, AddressSpace: i.network.space, HostMask: true}
+	r := agentapi.AddRequest{Num4: 1, Pools4: i.network.pools, AddressSpace: i.network.space, HostMask: true, Routers: i.network.routers}
 	if i.network == podNetwork && w.options.has("dual-stack") {
 		r.Num6 = 1
 	}

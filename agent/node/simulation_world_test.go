@@ -40,6 +40,7 @@ type network struct {
 	definition  string // the name under which Multus reports it
 	pools       []string
 	cidrs       []netip.Prefix // all that its pools can give
+	routers     []netip.Addr   // the gateways of its routes
 }
 
 // The pools are small, so that an address is soon used again. The blue network has the addresses of the pod network.
@@ -47,14 +48,15 @@ var (
 	podNetwork    = &network{name: ipam.DefaultNetwork, cidrs: prefixes("10.0.0.0/26", "10.2.0.0/29", "fd00::/123")}
 	lanNetwork    = &network{name: "lan", definition: "office", pools: []string{"lan"}, cidrs: prefixes("10.1.0.0/29", "10.1.0.8/31")}
 	newLANNetwork = &network{name: "new-lan", definition: "new-lan", pools: lanNetwork.pools, cidrs: lanNetwork.cidrs}
-	yardNetwork   = &network{name: "yard", definition: "yard", pools: []string{"yard"}, cidrs: prefixes("10.6.0.0/29")}
+	yardNetwork   = &network{name: "yard", definition: "yard", pools: []string{"yard"}, cidrs: prefixes("10.6.0.0/29"), routers: []netip.Addr{netip.MustParseAddr("10.6.0.1")}}
 	railNetwork   = &network{name: "rail", definition: "rail", pools: []string{"rail"}, cidrs: prefixes("10.5.0.0/27")} // with nodeSubnets
 	blueNetwork   = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
 )
 
 // canGive reports whether an interface on the network may get addr.
 func (n *network) canGive(addr netip.Addr) bool {
-	return addr != reservedAddr && slices.ContainsFunc(n.cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
+	isOfOthers := addr == reservedAddr || slices.Contains(n.routers, addr)
+	return !isOfOthers && slices.ContainsFunc(n.cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
 }
 
 func prefixes(texts ...string) (list []netip.Prefix) {

@@ -161,7 +161,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 			Namespace: informed.Namespace, OwnerLabels: informed.PodLabels, Use: pool.UseWorkload,
 			Pools4: r.Pools4, Pools6: r.Pools6, MAC: informed.MAC, AddrsOfHost: informed.AddrsOfHost,
 			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask,
-			Segment: r.Segment, HostAddrs: hostAddrs,
+			Segment: r.Segment, HostAddrs: hostAddrs, Routers: r.Routers,
 			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
 		},
 		Addrs: r.Addrs, Abandoned: abandoned,

@@ -39,10 +39,20 @@ func buildAddRequest(call call, c Conf, args cniArgs) (agentapi.AddRequest, erro
 		Attachment: attachmentOf(call, c), Pod: args.pod, Addrs: static,
 		Num4: want.Num4, Num6: want.Num6, Pools4: want.Pools4, Pools6: want.Pools6,
 		NeedGateway: want.NeedGateway, BlockMask: want.BlockMask, HostMask: c.Mask == MaskHost, Segment: want.Segment,
-		Gateways: asked.gateways, AddressSpace: c.AddressSpace,
+		Gateways: asked.gateways, Routers: c.listRouters(), AddressSpace: c.AddressSpace,
 		MainPlugin: c.Type, HostLink: c.hostLink, UsesDefaultLink: c.usesDefaultLink,
 		ImpliesRoutes: c.Routes == nil && !c.copiesDeviceRoutes && !c.addsDefaultRoute,
 	}, nil
+}
+
+// listRouters returns the gateways that ipam.routes names, once each.
+func (c Conf) listRouters() (routers []netip.Addr) {
+	for _, r := range c.Routes {
+		if r.Gateway.IsValid() && !slices.Contains(routers, r.Gateway) {
+			routers = append(routers, r.Gateway)
+		}
+	}
+	return routers
 }
 
 // checkCount returns an error if a result of the configuration's version has no room for

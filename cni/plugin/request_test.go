@@ -64,6 +64,10 @@ func TestAddRequest(t *testing.T) {
 			strings.Replace(conf(`"mask":"block"`), "macvlan", "ptp", 1), "",
 			agentapi.AddRequest{Attachment: eth0, Num4: 1, NeedGateway: true, BlockMask: true},
 		},
+		"routes with gateways": {
+			conf(`"routes":[{"dst":"10.0.0.0/8","gw":"192.0.2.1"},{"dst":"0.0.0.0/0"},{"dst":"172.16.0.0/12","gw":"192.0.2.1"}]`), "",
+			agentapi.AddRequest{Attachment: eth0, Segment: true, Num4: 1, Routers: addrs("192.0.2.1")},
+		},
 		"host under another plugin": {conf(`"mask":"host"`), "", agentapi.AddRequest{Attachment: eth0, Num4: 1, HostMask: true}},
 	} {
 		t.Run(name, func(t *testing.T) {

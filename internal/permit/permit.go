@@ -30,6 +30,7 @@ type Request struct {
 
 	Host         string
 	HostAddrs    []netip.Addr
+	Routers      []netip.Addr // the gateways of the interface's routes
 	Reservations []pool.Reservation
 }
 

@@ -35,7 +35,7 @@ func lan() pool.Pool {
 func ofPod() Request {
 	return Request{
 		Use: pool.UseWorkload, Namespace: pool.Namespace{Name: "shop", Labels: map[string]string{}},
-		Host: "a", HostAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.3")},
+		Host: "a", HostAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.3")}, Routers: []netip.Addr{netip.MustParseAddr("10.0.0.6")},
 		Reservations: []pool.Reservation{reservation(pool.ClusterReservation, "10.0.0.4/32"), reservation("printer", "10.0.0.5/32")},
 	}
 }
@@ -64,6 +64,7 @@ func TestJudge(t *testing.T) {
 		"in another tenant's range":     {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
 		"in a range for Services":       {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
 		"the gateway":                   {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
+		"the gateway of a route":        {"10.0.0.6", nil, [6]Outcome{a, g, g, g, g, g}},
 		"this node's":                   {"10.0.0.3", nil, [6]Outcome{a, r, r, r, g, g}},
 		"another node's":                {"10.0.0.4", nil, [6]Outcome{a, r, r, r, g, g}},
 		"a node's, in an unnamed pool":  {"10.0.0.4", names("wan"), [6]Outcome{a, r, a, r, a, g}},

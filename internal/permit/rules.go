@@ -30,6 +30,7 @@ var rules = []rule{
 	{UnfitRange, checkRangeServes, map[Way]Outcome{Automatic: Another}, skipOtherRanges},
 	{Gateway, checkGateway, map[Way]Outcome{Automatic: Another, Static: Refused, InUse: Refused}, nil},
 	{Gateway, checkNextGateway, map[Way]Outcome{Automatic: Another, Static: Refused}, nil},
+	{Gateway, checkRouters, map[Way]Outcome{Automatic: Another}, skipRouters}, // the router itself may be a pod with a static address
 	{OfSegment, checkSegment, map[Way]Outcome{Automatic: Another, Static: Refused}, skipSegment},
 	{Spare, checkSpare, map[Way]Outcome{Automatic: Another}, skipSpare},
 	{OfNode, checkNodes, map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Refused, KeptStatic: Refused}, skipHost},
@@ -103,6 +104,20 @@ func checkNextGateway(r Request, p pool.Pool, addr netip.Addr) string {
 		return "an edit is about to make it the gateway of IP pool " + p.Name
 	}
 	return ""
+}
+
+func checkRouters(r Request, _ pool.Pool, addr netip.Addr) string {
+	if slices.Contains(r.Routers, addr) {
+		return "it is the gateway of a route of the network"
+	}
+	return ""
+}
+
+func skipRouters(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
+	if len(r.Routers) == 0 {
+		return u
+	}
+	return u.And(pool.Excluded{Addrs: r.Routers})
 }
 
 // subnetOf returns the prefix that the interface gets with addr.

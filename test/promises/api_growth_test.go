@@ -57,6 +57,12 @@ var intendedAdditions = map[string]string{
 	"cni/direct.Informed.AddrsOfHost":                 forHosts,
 	"cni/direct.Informed.MAC":                         forHosts,
 	"cni/direct.Informed.UsesDefaultLink":             forDefaultLinks,
+	"cni/agentapi.AddRequest.Routers":                 forRouters,
+	"cni/direct.Informed.Routers":                     forRouters,
+	"ipam.AssignIPRequest.Routers":                    forRouters,
+	"ipam.AssignRequest.Routers":                      forRouters,
+	"ipam.AttachRequest.Routers":                      forRouters,
+	"ipam.AutoAssignRequest.Routers":                  forRouters,
 	"gc/audit.HostConflict":                           forHosts,
 	"gc/audit.HostOutsidePools":                       forHosts,
 	"ipam.AssignIPRequest.AddrsOfHost":                forHosts,
@@ -86,6 +92,7 @@ var intendedAdditions = map[string]string{
 const forRenamedNetworks = "the runtime sends a DEL with the present name of the network"
 
 const (
+	forRouters      = "no interface gets the gateway of one of its routes by chance"
 	forHosts        = "a reservation gives an IP to the interface with a MAC address"
 	forDefaultLinks = "the agent watches the link of a macvlan or ipvlan network without a master"
 	forDelChecks    = "the checks of DEL and GC are a field, so that no wrapper of the Cluster can turn them off"

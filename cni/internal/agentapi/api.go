@@ -85,6 +85,9 @@ type AddRequest struct {
 	// Gateways are the required gateways of the addresses. An older agent ignores this field,
 	// so the plugin calls CheckGateways on the reply.
 	Gateways []netip.Addr `json:"gateways,omitempty"`
+	// Routers are the gateways of the network's routes, which the attachment gets only as static addresses. An older
+	// agent ignores this field.
+	Routers []netip.Addr `json:"routers,omitempty"`
 	// AddressSpace is the address space of the network, "" for the default space. An older agent
 	// ignores this field, so the plugin requires the same name in the reply.
 	AddressSpace string `json:"addressSpace,omitempty"`
