@@ -55,6 +55,7 @@ func (p *pass) planAdmission() {
 	}
 	p.plan.Admit, p.plan.hints = p.state.Unadmitted(), hints.count
 	for _, q := range p.pools {
+		hints.isUrgent = hints.isUrgent || q.Deleting // Its last owner may go at any time, and its blocks then need several passes.
 		hints.hasNewFeatures = hints.hasNewFeatures || len(q.NewFeatures()) > 0
 		if q.Edit != nil && q.Edit.Reason == pool.ReasonAddressesInUse {
 			hints.narrowing = append(hints.narrowing, q.Spec.CIDR)

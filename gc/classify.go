@@ -63,6 +63,7 @@ func (v Verdict) String() string {
 //	a static pod, not shown kept               kept          kept               at once
 //	a VM that is gone       after the grace    kept          after the grace    after the grace
 //	a keeper that is gone   after the grace    kept          after the grace    after the grace
+//	that, and its pool too  at once after the DEL of its pod, wherever that ran
 //	a newer one is in use   after the grace    the same      the same           the same
 //	a tunnel of the node    kept               kept          kept               after the pods'
 //

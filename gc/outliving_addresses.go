@@ -61,6 +61,10 @@ func (p *pass) judgeOutliving(h slotInBlock, holder *Holder, kind *owner.Kind) {
 		key.part = seen.Run // each run of a VM has its own grace period
 		absent = p.trackAbsence(key, seen.Node, seen.Owner)
 	}
+	if seen.Owner == Absent && s.Retained() && p.isPoolDeleting(h.in) {
+		// The grace period lets a keeper come back. With its pool deleted too, it would only hold the deletion up.
+		absent.since = p.now.Add(-p.policy.GraceOf(s.Type))
+	}
 	verdict, reason := Classify(s.Type, seen.Node, seen.Owner, p.policy, p.now.Sub(absent.since))
 	if verdict == Kept {
 		p.judgeSandboxes(h, holder.Addr)

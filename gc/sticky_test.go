@@ -110,6 +110,38 @@ func TestStickyAddresses(t *testing.T) {
 	}
 }
 
+func TestStickyAddressOfADeletedPool(t *testing.T) {
+	for name, tt := range map[string]struct {
+		hadDEL  bool
+		keeping Keeping
+		want    string
+	}{
+		"its set is deleted too": {true, Keeping{Keeper: Absent, Successor: Absent}, "released"},
+		"its set exists":         {true, Keeping{Keeper: Present, Successor: Absent}, "retained"},
+		"a successor waits":      {true, Keeping{Keeper: Absent, Successor: Present}, "retained"},
+		"its pod has had no DEL": {false, Keeping{Keeper: Absent, Successor: Absent}, "used"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMember(t, time.Hour, web)
+			if tt.hadDEL {
+				m.del(m.pod)
+			}
+			m.vanish(m.pod)
+			m.keeping = tt.keeping
+			pools := m.mem.Store().Pools
+			e, err := pools.Get(t.Context(), "v4")
+			m.must(err)
+			m.must(pools.Delete(t.Context(), e))
+			if m.passes(time.Second); m.state() != tt.want {
+				t.Errorf("it is %s, want %s", m.state(), tt.want)
+			}
+			if tt.want != "released" && !m.cluster.state.hints.isUrgent {
+				t.Error("the next pass is not due soon, although a pool waits for its deletion")
+			}
+		})
+	}
+}
+
 func TestSetIsCreatedAgain(t *testing.T) {
 	m := newMember(t, time.Hour, web)
 	m.del(m.pod)

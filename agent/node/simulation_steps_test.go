@@ -264,6 +264,7 @@ var stepKinds = []stepKind{
 	{"forge", 1, true, []argument{aPod, aPod}, func(w *world, a []string) { w.forge(w.objects.pods[a[0]], w.objects.pods[a[1]]) }},
 	{"expect-sticky", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectSticky(w.objects.pods[a[0]]) }},
 	{"expect-recorded", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRecorded(w.objects.pods[a[0]]) }},
+	{"delete-pool", 0, false, []argument{{"blue"}}, func(w *world, a []string) { w.deletePool(a[0]) }},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
 }
 
@@ -552,6 +553,20 @@ func (w *world) install() {
 }
 
 // editPool changes a pool, unless it is gone or the store refuses the change.
+// deletePool deletes a pool, which must be gone after a minute, and then creates it again.
+func (w *world) deletePool(name string) {
+	pools := w.mem.Store().Spaces.Pools
+	e, err := pools.Get(w.ctx, name)
+	w.must(err)
+	w.must(pools.Delete(w.ctx, e))
+	w.after(time.Minute, func() {
+		w.judge.mayActivate = true
+		if _, err := pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: e.Value.Spec}); err != nil {
+			w.fail(leak, name, "pool %s cannot be created again a minute after its deletion: %v", name, err)
+		}
+	})
+}
+
 func (w *world) editPool(name string, edit func(*pool.Spec)) {
 	w.judge.mayActivate = true
 	pools := w.mem.Store().Spaces.Pools
