@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -34,6 +35,12 @@ const (
 	delTimeout     = 3 * time.Second
 	ledgerTimeout  = 100 * time.Millisecond // a DEL waits so long for the host lock to look up its network
 	turnTimeout    = 20 * time.Second       // a DEL waits so long for another request of its attachment
+)
+
+// An ADD tries again while its pool is about to become active. The pause doubles, so it waits for less than four seconds in all.
+const (
+	firstPoolPause = 250 * time.Millisecond
+	lastPoolPause  = 2 * time.Second
 )
 
 // backend answers the requests on the agent's socket. It has a Service on a cache for each address space, and
@@ -122,7 +129,16 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	}
 	reply, err = s.addOnce(ctx, space, r)
 	if err != nil && ctx.Err() == nil && !kube.IsOutage(err) && space.recovery.SettleEntries(ctx) {
-		return s.addOnce(ctx, space, r)
+		reply, err = s.addOnce(ctx, space, r)
+	}
+	// A pool and its first pods often come in one file. After a failed ADD the kubelet would warn, and wait for ten seconds.
+	for pause := firstPoolPause; pause <= lastPoolPause && errors.Is(err, refusal.ErrPoolIsNew); pause *= 2 {
+		select {
+		case <-ctx.Done():
+			return reply, err
+		case <-time.After(pause):
+			reply, err = s.addOnce(ctx, space, r)
+		}
 	}
 	return reply, err
 }

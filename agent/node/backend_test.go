@@ -215,6 +215,28 @@ func TestAddWaitsForTheFirstComparison(t *testing.T) {
 	})
 }
 
+func TestAddWaitsForItsPoolToBecomeActive(t *testing.T) {
+	for activeAfter, succeeds := range map[time.Duration]bool{3 * time.Second: true, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			store := memstore.New(memstore.Options{AdmitLater: true}).Store()
+			spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()
+			if _, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec}); err != nil {
+				t.Fatal(err)
+			}
+			collector := time.AfterFunc(activeAfter, func() {
+				if _, err := ipam.New(store, ipam.Options{}).ReconcilePools(t.Context()); err != nil {
+					t.Error(err)
+				}
+			})
+			defer collector.Stop()
+			b := newBackend(&direct.Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, t.TempDir(), func() {})
+			if _, err := b.Add(t.Context(), addOf("c1", "u1")); (err == nil) != succeeds {
+				t.Errorf("the pool is active after %v, and the ADD has ended with %v", activeAfter, err)
+			}
+		})
+	}
+}
+
 // counting counts the DELs that reach the library.
 type counting struct {
 	direct.Library

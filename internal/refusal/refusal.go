@@ -58,6 +58,19 @@ func Cut(text string) (_ Cause, rest string) {
 	return Cause{Code(words[0]), words[1:]}, text[:i] + after
 }
 
+// ErrPoolIsNew marks the refusal of an ADD for which a pool may soon be active.
+var ErrPoolIsNew = errors.New("an IP pool is about to become active")
+
+type markedError struct {
+	error
+	mark error
+}
+
+func (e markedError) Unwrap() []error { return []error{e.error, e.mark} }
+
+// MarkPoolIsNew returns err with the same text. It matches [ErrPoolIsNew].
+func MarkPoolIsNew(err error) error { return markedError{err, ErrPoolIsNew} }
+
 type causedError struct {
 	error
 	cause Cause

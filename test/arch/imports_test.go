@@ -70,7 +70,7 @@ var layers = []layer{
 	{pkg: "ipam/internal/records", own: slices.Concat(core[:2], domain), libs: []string{"k8s.io/utils/clock"}},
 	{pkg: "ipam/internal/home", own: slices.Concat(core[:3], domain, []string{"internal/subnets"})},
 	{pkg: "ipam/internal/take", own: slices.Concat(core[:4], domain)},
-	{pkg: "ipam/internal/search", own: slices.Concat(core[:5], domain, []string{"internal/fullness", "internal/permit", "internal/subnets", "ipam/plaintext"})},
+	{pkg: "ipam/internal/search", own: slices.Concat(core[:5], domain, []string{"internal/fullness", "internal/permit", "internal/refusal", "internal/subnets", "ipam/plaintext"})},
 	{pkg: "ipam/internal/booking", own: slices.Concat(core[:5], domain)},
 	{pkg: "ipam/internal/pooladmin", own: slices.Concat(core[:4], domain, []string{"internal/admission", "ipam/internal/booking"}), libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam", own: slices.Concat(core, domain, []string{"internal/hosts", "internal/kept", "internal/permit", "internal/rebuilt"}), libs: []string{"golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/internal/subnets"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"
@@ -127,5 +128,13 @@ func (s *Searcher) noPoolError(w Want, sel pool.Selection) error {
 	if s.Namespace.Name != "" {
 		namespace = ", namespace " + s.Namespace.Name
 	}
-	return fmt.Errorf("%w: %s (%s for %s%s)", failure.ErrNoPool, why, w.Family, s.home, namespace)
+	err := fmt.Errorf("%w: %s (%s for %s%s)", failure.ErrNoPool, why, w.Family, s.home, namespace)
+	awaitsCollector := func(p pool.Pool) bool {
+		isSkipped := slices.ContainsFunc(sel.Skipped, func(skipped pool.Skipped) bool { return skipped.Pool == p.Name })
+		return isSkipped && !p.Deleting && !p.Spec.Disabled && p.Status.ObservedGeneration != p.Generation
+	}
+	if slices.ContainsFunc(s.home.View.Pools, awaitsCollector) {
+		return refusal.MarkPoolIsNew(err)
+	}
+	return err
 }
