@@ -382,7 +382,7 @@ func TestRequests(t *testing.T) {
 		"both families or neither (INV-11)": func(w *world) {
 			w.pool("v6", b0+"/126", disabled)
 			w.serve("web", dualStack)
-			w.expect("web", "", plan.NoPool, "IPv6", "SingleStack")
+			w.expect("web", "", plan.NoPool, "IPv6", "PreferDualStack")
 		},
 		"a Service that a finalizer holds keeps its address, and gets no new one": func(w *world) {
 			w.serve("web")
