@@ -261,7 +261,7 @@ func (s *search) equivalenceKey() string {
 		pools = append(pools, fmt.Sprint(p.Name, p.Generation, p.Spec.Ranges, s.excludedIn(p)))
 	}
 	return fmt.Sprint(s.want.Family, s.need, pools, s.sel.Skipped, s.home.BlockLimit(), s.home.ReservedOf(s.want.Family), s.goal.needsOwnBlock(), s.home.View.Config,
-		s.Segment, s.SpareFirst, s.SpareLast, s.BlockMask, s.HostAddrs)
+		s.Segment, s.SpareFirst, s.SpareLast, s.BlockMask, s.HostAddrs, s.Routers)
 }
 
 // takeFromBlock visits a block that exists. It is no error if the block is gone, was replaced, or cannot serve.
