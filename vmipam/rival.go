@@ -29,7 +29,7 @@ func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Locat
 	if !found {
 		return nil
 	}
-	err = fmt.Errorf("%w: pod %s has %s too; delete that pod, or name another claim; the runtime tries again",
+	err = fmt.Errorf("%w: pod %s has %s too; give each pod a claim of its own; the runtime tries again",
 		ErrOwnerRuns, rival.PodName(), a.Owner.KeeperName())
 	return errors.Join(err, c.undoOwnerChanges(ctx, a, slots))
 }

@@ -200,5 +200,5 @@ func missingError(missing []Access) error {
 	for _, a := range missing {
 		what = append(what, a.String())
 	}
-	return fmt.Errorf("permissions are missing: this account lacks %w: apply the manifests again, with the kustomization that installed them", errors.New(strings.Join(what, "; ")))
+	return fmt.Errorf("permissions are missing: this account lacks %w: apply the whole chart or all manifests of this version, as you installed them", errors.New(strings.Join(what, "; ")))
 }

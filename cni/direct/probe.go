@@ -107,7 +107,7 @@ func (s *Service) recordStrangers(ctx context.Context, lib probeLibrary, r agent
 	}
 	for _, stranger := range r.Probe.Found {
 		if slices.Contains(r.Addrs, stranger.Addr) {
-			return fmt.Errorf("%s; shut that machine down, remove the address from it, or request another address", stranger)
+			return fmt.Errorf("%s; request another address, or switch that machine off if this VM or pod replaces it", stranger)
 		}
 	}
 	return nil

@@ -108,7 +108,8 @@ const NewServiceAddress = owner.NewServiceAddress
 // A damaged embedded store is restored from a backup. On a cluster that would mean restoring all of etcd.
 const (
 	restore      = "copy the datastore, then restore it from a backup and check again"
-	reportObject = `do not delete the object; undo any manual edit of it, or report a bug with the output of "allod-agent bugreport"`
+	reportBug    = `report a bug with the output of "allod-agent bugreport"`
+	reportObject = "do not delete the object; undo any manual edit of it, or " + reportBug
 	relabel      = "the next allocation or release in the block corrects the labels; if the problem remains, "
 )
 
@@ -177,13 +178,12 @@ var kinds = map[Code]advice{
 	AffinityMissing: {
 		severity: SeverityProblem,
 		why:      "the block is not recorded as its node's, so it has no route and another node may claim it",
-		action:   "the node repairs this when it next claims a block; if the problem remains, restart the pods that have IPs of the block",
-		restarts: true,
+		action:   "the node repairs this when it next claims a block; if the problem remains, " + reportBug,
 	},
 	AffinityReleasing: {
 		severity: SeverityProblem,
 		why:      "the block still names the node, but an affinity that is being deleted gives the node neither the block nor a route",
-		action:   `the node repairs this when it next claims a block; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
+		action:   "the node repairs this when it next claims a block; if the problem remains, " + reportBug,
 	},
 	AffinityAhead: {
 		severity: SeverityProblem,
@@ -193,13 +193,12 @@ var kinds = map[Code]advice{
 	AffinityAmbiguous: {
 		severity: SeverityProblem,
 		why:      "traffic for the block is routed to a node that does not own it",
-		action:   `restart the pods that have IPs of the block on the node that does not own it; if the problem remains, report a bug with the output of "allod-agent bugreport"`,
-		restarts: true,
+		action:   reportBug,
 	},
 	AffinityPool: {
 		severity: SeverityProblem,
 		why:      "the block is counted for a pool that it does not belong to",
-		action:   `report a bug with the output of "allod-agent bugreport"; the pool that the block names is the right one`,
+		action:   reportBug + "; the pool that the block names is the right one",
 	},
 	BlockMissing: {
 		severity: SeverityProblem,
@@ -226,7 +225,7 @@ var kinds = map[Code]advice{
 	OutsideRanges: {
 		severity: SeverityNotice,
 		why:      "the IP is static, or older than the ranges; whoever manages the rest of the subnet may use it too",
-		action:   "nothing, if nobody else uses the IP: its owner keeps it", // reportOutsideRanges adds how the owner moves
+		action:   "nothing: its owner may keep the IP, if nobody else uses it", // reportOutsideRanges adds how the owner moves
 		lasting:  true,
 	},
 	HostAddressInPool: {
@@ -250,7 +249,7 @@ var kinds = map[Code]advice{
 	PoolNotAllocatable: {
 		severity: SeverityProblem,
 		why:      "no IP addresses are allocated from the pool",
-		action:   "change or delete what the pool conflicts with; existing allocations are not affected",
+		action:   "correct or replace this pool; existing allocations are not affected",
 	},
 	PoolRefused: {
 		severity: SeverityProblem,
@@ -342,7 +341,7 @@ var kinds = map[Code]advice{
 		severity:  SeverityProblem,
 		why:       "the pod's CNI DEL was lost, so an IP address that outlives the pod still counts as in use on the pod's node",
 		action:    "start the collector (allod-gc). Do not release the address: it belongs to the VM, or to the next pod",
-		collected: "nothing if the node's agent runs: it removes the pod from the record once its sandbox is gone. Otherwise start it, or the collector does that after the grace period. The IP remains allocated",
+		collected: "nothing: the node's agent removes the pod from the record once its sandbox is gone. If that agent does not run, the collector does it after the grace period. The IP remains allocated",
 	},
 	HandleIncomplete: {
 		severity:  SeverityProblem,
@@ -370,7 +369,7 @@ var kinds = map[Code]advice{
 	RetainedAddresses: {
 		severity: SeverityNotice,
 		why:      "the IP addresses are sticky: only the next pod with the same name or claim gets them",
-		action:   `nothing. "allod-agent who-has ADDRESS" says how to release one. All are released when their StatefulSet, other controller or claim and its pods have been deleted for leakGracePeriod`,
+		action:   `nothing: they are released when their StatefulSet, other controller or claim and its pods have been deleted for leakGracePeriod. "allod-agent who-has ADDRESS" says how to release one sooner`,
 		lasting:  true,
 	},
 	UnknownKeepers: {
@@ -382,7 +381,7 @@ var kinds = map[Code]advice{
 	ServiceWaits: {
 		severity: SeverityProblem,
 		why:      "the Service lacks an address that it asks for",
-		action:   "follow the message; \"allod-agent explain service NAME\" shows the request. A wait for the cooldown of a requested address, for a restore, or for the collector, is a notice",
+		action:   "run \"allod-agent explain service NAME\", which shows the request. A wait for the cooldown of a requested address, for a restore, or for the collector, is a notice",
 	},
 	ServiceAddressConflict: {
 		severity: SeverityProblem,
@@ -413,7 +412,7 @@ var kinds = map[Code]advice{
 	MoveConflict: {
 		severity: SeverityProblem,
 		why:      "two pods may be using the same IP address, or the next pod can get it",
-		action:   "follow the message, and look again with \"allod-agent migrate status\"",
+		action:   "after the repair, run \"allod-agent migrate status\"",
 	},
 }
 

@@ -4,6 +4,7 @@ package fullness
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/allod/allod/ipam/pool"
@@ -26,6 +27,24 @@ func TestFindReserved(t *testing.T) {
 		r := pool.Reservation{CIDRs: []netip.Prefix{netip.MustParsePrefix(tt.cidr)}, AddressSpace: tt.space}
 		if got := FindReserved([]pool.Pool{p}, []pool.Reservation{r}); (got != nil) != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}
+
+// Allod's own reservation must not be edited, so the error names the range that it stands for.
+func TestServiceRangeIsNamedInPlaceOfItsReservation(t *testing.T) {
+	for _, tt := range []struct {
+		name, cidr     string
+		isServiceRange bool
+	}{
+		{pool.ClusterReservation, "10.96.5.0/24", true},
+		{pool.ClusterReservation + "-2", "10.96.5.0/24", true},
+		{pool.ClusterReservation, "10.96.5.1/32", false},
+		{"printers", "10.96.5.0/24", false},
+	} {
+		text := (&ReservedError{[]pool.Reservation{{Name: tt.name, CIDRs: []netip.Prefix{netip.MustParsePrefix(tt.cidr)}}}}).Error()
+		if strings.Contains(text, tt.cidr) != tt.isServiceRange || strings.Contains(text, tt.name) == tt.isServiceRange {
+			t.Errorf("%+v: %s", tt, text)
 		}
 	}
 }

@@ -24,6 +24,7 @@ const (
 	AddressWithheld   Code = "AddressWithheld"   // the address
 	AddressKept       Code = "AddressKept"       // the address
 	ReplicasShareIP   Code = "ReplicasShareIP"   // the address
+	ReplicaIPsChanged Code = "ReplicaIPsChanged" // the address
 	RolloutBlocked    Code = "RolloutBlocked"    // the Deployment
 	OwnerEnding       Code = "OwnerEnding"       // the owner's node
 	OwnerUnreachable  Code = "OwnerUnreachable"  // the owner's node

@@ -92,7 +92,7 @@ func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, messa
 		return ReasonTerminating, "the pool is being deleted"
 	}
 	if winner != nil {
-		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which goes first; delete one of the two. "+
+		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which goes first; keep that pool, and delete this one. "+
 			"To share a subnet, give one pool spec.ranges: [{name: %s, addresses: [FIRST-LAST]}, …]; on isolated networks, set spec.addressSpace",
 			p.Spec.CIDR, winner.Name, winner.Spec.CIDR, p.Name)
 	}

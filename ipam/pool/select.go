@@ -226,7 +226,7 @@ func checkEligible(p Pool, winner *Pool, r Request) string {
 	case p.CheckFeatures() != nil:
 		return p.CheckFeatures().Error()
 	case p.Deleting:
-		return "it is being deleted"
+		return "it is being deleted, and applying it again does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"
 	case s.Disabled:
 		return "it is disabled (spec.disabled)"
 	case p.Status.ObservedGeneration != p.Generation:

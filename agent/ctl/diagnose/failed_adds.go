@@ -162,6 +162,8 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 	}
 	switch why.Code {
 	case refusal.BadAnnotation, refusal.AddressCooling, refusal.ReplicasShareIP:
+	case refusal.ReplicaIPsChanged:
+		found.Command = advice.Own("show addresses -n %s", pod.namespace)
 	case refusal.PoolFull:
 		found.Command = showAddressesCommand(subject)
 	case refusal.NoEligiblePool:

@@ -17,15 +17,18 @@ import (
 
 func (f Facts) downNodeFinding(nodes []node) Finding {
 	names, first := namesOf(nodes), nodes[0]
-	return Finding{
+	found := Finding{
 		Code: "NodeUnreachable", Nodes: names,
-		Cause: sentence(fmt.Sprintf("%s %s unreachable (NotReady), so the state of Allod there is unknown", nameAll("node", names), output.IsOrAre(len(names)))),
-		Evidence: []string{
-			fmt.Sprintf("The kubelet of %s has been silent since %s.", first.name, f.timeAndAge(first.readySince)),
-			"The IPs of its pods stay allocated, because the pods may still run.",
-		},
-		Command: advice.Kubectl("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", first.name),
+		Cause:    sentence(fmt.Sprintf("%s %s unreachable (NotReady), so the state of Allod there is unknown", nameAll("node", names), output.IsOrAre(len(names)))),
+		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", first.name, f.timeAndAge(first.readySince))},
 	}
+	if first.isOutOfService {
+		found.Next = "Repair the node, or delete its Node if the machine does not come back."
+		return found
+	}
+	found.Evidence = append(found.Evidence, "The IPs of its pods stay allocated, because the pods may still run.")
+	found.Command = advice.Kubectl("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", first.name)
+	return found
 }
 
 // findNewName returns the younger Node that is Ready with the address of a node that is down, or "".

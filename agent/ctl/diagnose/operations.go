@@ -143,7 +143,7 @@ func (f Facts) addRemovedNodes(p *Part, earlier causes, names []string) {
 		return
 	}
 	if len(recent) > 0 {
-		p.add(Finding{Code: string(tunnels.NodeMissing), State: Note, Nodes: recent, Cause: describe(recent), Next: "Do nothing: the collector releases them within minutes."})
+		p.add(Finding{Code: string(tunnels.NodeMissing), State: Note, Nodes: recent, Cause: describe(recent), Next: "The collector releases them within minutes."})
 	}
 	if len(overdue) > 0 {
 		p.add(Finding{

@@ -232,6 +232,11 @@ func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	if countUsable(u.Usage).Sign() == 0 {
 		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
 		found.Next, found.Command = "", advice.Own("show reservations")
+		s := f.snapshot.value.OfPool(u.Name)
+		of, _ := s.Pool(u.Name)
+		if reserved := fullness.FindReserved([]pool.Pool{of}, s.Reservations); reserved != nil {
+			found.Evidence = []string{sentence(reserved.Error())}
+		}
 		return f.withUnusedIPs(found, u.Name, u.CIDR.Contains)
 	}
 	if u.Cooling.Sign() > 0 {

@@ -43,7 +43,7 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 			found.Cause = fmt.Sprintf("%s is %d%% full, with %s of %s IPs free.", name, percentUsed(r.Usage), r.Available, usable)
 		case usable.Sign() == 0:
 			found.Cause = name + " has only reserved IPs."
-			found.Next, found.Command = "Add addresses to the range, or shrink the reservation:", advice.Own("show reservations")
+			found.Next, found.Command = "To see the reservations:", advice.Own("show reservations")
 		case r.Cooling.Sign() > 0:
 			found.Cause = fmt.Sprintf("%s is full (%s/%s in use, %s in cooldown).", name, r.Allocated, usable, r.Cooling)
 		default:

@@ -116,13 +116,11 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	first := group[0]
 	found := Finding{
 		Code: string(first.Code), State: Note, isOfAudit: true,
-		Cause: sentence(first.Object + output.InSpace(first.AddressSpace) + ": " + first.What), Evidence: []string{sentence(first.Why)}, Next: sentence(first.Action),
+		Cause: sentence(first.Object + output.InSpace(first.AddressSpace) + ": " + first.What), Evidence: []string{sentence(first.Why)},
+		Next: sentence(strings.TrimPrefix(first.Action, "nothing: ")), // check prints an action behind the label "do".
 	}
 	if first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid {
 		found.effects = NewPods
-	}
-	if strings.HasPrefix(first.Action, "nothing") { // check prints an action behind the label "do".
-		found.Next = sentence("do " + first.Action)
 	}
 	if first.Code == audit.LeakedAddress && first.Severity == audit.SeverityNotice {
 		found.Evidence = []string{"The IP becomes free again by itself."}

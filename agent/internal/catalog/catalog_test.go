@@ -3,7 +3,6 @@
 package catalog
 
 import (
-	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -69,8 +68,11 @@ func TestManualHasTheTable(t *testing.T) {
 	want := []byte(introduction + head)
 	leadsToCommand := regexp.MustCompile(`(^| )((For|To) [^.]*|[A-Z][^.]*, run):$`)
 	for _, c := range all {
-		remedy := strings.TrimRight(cmp.Or(leadsToCommand.ReplaceAllString(c.Remedy, ""), "See the finding"), ".:")
-		want = fmt.Appendf(want, "| `%s` | %s | %s | %s | %s. |\n", c.Code, c.AppliesTo, c.State, c.Meaning, remedy)
+		remedy := leadsToCommand.ReplaceAllString(c.Remedy, "")
+		if sentence, hasColon := strings.CutSuffix(remedy, ":"); hasColon {
+			remedy = sentence + "."
+		}
+		want = fmt.Appendf(want, "| `%s` | %s | %s | %s | %s |\n", c.Code, c.AppliesTo, c.State, c.Meaning, remedy)
 	}
 	if *update {
 		err = os.WriteFile(page, want, 0o600)

@@ -33,7 +33,7 @@ var causes = []Cause{
 	},
 	{"OwnersUnknown", All, Unknown, 0, "Your account may not read pods or nodes.", "Bind the ClusterRole allod-viewer or allod-operator to it."},
 	{"CRDMissing", All, Unknown, 0, "A CRD is missing.", "Install Allod, or apply the manifests or the chart of this version."},
-	{"ReadFailed", All, Unknown, 0, "A read has failed.", "Run the command again."},
+	{"ReadFailed", All, Unknown, 0, "A read has failed.", ""},
 	{"CollectorDown", All, Failed, NewPods, "No collector runs.", "Find out why its pods do not run:"},
 	{"NoLeader", All, Note, 0, "The collectors are choosing a leader.", "To wait for it:"},
 	{"RolloutUnfinished", All, Warning, 0, "Only some agents are replaced.", "See whether the rollout goes on:"},
@@ -50,7 +50,7 @@ var causes = []Cause{
 	{"AgentStarting", All, Note, NewPods | Traffic, "An agent is starting.", "To wait for it:"},
 	{"AgentMissing", All, Failed, NewPods | Traffic, "A node has no agent pod.", "Check the DaemonSet's node selector, affinity, tolerations and Events:"},
 	{"AgentNotRunning", All, Failed, NewPods | Traffic, "An agent's pod does not run.", "Read the pod's Events or its log."},
-	{"AgentNotReady", All, Failed, NewPods | Traffic, "An agent runs, and is not ready.", "If its log has stopped, delete the pod. Read the log:"},
+	{"AgentNotReady", All, Failed, NewPods | Traffic, "An agent runs, and is not ready.", "Read the agent's log:"},
 	{
 		"ReportMissing", All, Unknown, 0, "An agent has written no NodeReport.",
 		"A deleted report returns within 4 minutes. Otherwise finish the upgrade, or read the agent's log:",
@@ -76,9 +76,9 @@ var causes = []Cause{
 	{"PoolNotActive", All, Failed, NewPods, "The collector has not activated a pool.", "If this lasts, read the collector's log, or activate the pool yourself:"},
 	{"PoolEditPending", All, Warning, 0, "An edit of a pool is not in effect.", "Remove the obstacle, or undo the edit. For the settings in effect:"},
 	{"PoolSelectsNoNode", All, Warning, 0, "A pool's nodeSelector matches no node.", "Correct the selector, or label the nodes:"},
-	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses to the pool, or release retained IPs that are no longer needed. To see who uses it:"},
+	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses to the pool, or see who uses it:"},
 	{"PoolNearlyFull", All, Warning, 0, "A pool is at least 90% full.", "Add a pool, or see who uses it:"},
-	{"PoolReserved", All, Warning, NewPods, "All IPs of a pool are reserved.", "Shrink the reservation, or add a pool:"},
+	{"PoolReserved", All, Warning, NewPods, "All IPs of a pool are reserved.", "To see the reservations:"},
 	{"RangeFull", All, Warning, NewPods, "A range has no free IP.", "Add addresses to the range, or see who uses it:"},
 	{"RangeNearlyFull", All, Warning, 0, "A range is at least 90% full.", "Add addresses to the range, or see who uses it:"},
 	{
@@ -152,8 +152,16 @@ var causes = []Cause{
 		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway is only a part of its link's subnet.",
 		"If its pods must reach the whole subnet, widen the pool's cidr, list its present addresses in ranges, and restart its pods.",
 	},
+	{
+		"PoolOutsideLink", SecondNetwork, Note, 0, "A pool is in none of the subnets of its network's link.",
+		"Unless the link carries both subnets, correct the pool's cidr, or the link that the network names.",
+	},
+	{
+		"RouterIPInUse", SecondNetwork, Warning, 0, "A pod or a VM has the IP that its network names as a gateway.",
+		"Unless it is that router, restart the pod. A sticky pod or a VM keeps its IP, so name another one in its template first. To see the owner:",
+	},
 	{"NetworkInvalid", SecondNetwork, Warning, 0, "The configuration of a network is invalid.", "Correct it:"},
-	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", "Create or change the pool, or correct the pools that the network names."},
+	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", ""},
 	{
 		"NetworkIgnoresPools", SecondNetwork, Warning, 0, "A network names pools of a family that it does not ask for.",
 		`List each wanted family in "families" of the network's ipam section, and restart its pods:`,
@@ -177,10 +185,10 @@ var causes = []Cause{
 		"BadAnnotation", All, Failed, 0, "An annotation is invalid.",
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
-	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "The error says why each pool was skipped. For details:"},
+	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "For details:"},
 	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Choose another IP in the pod's template or the IPReservation's host, and delete the pod. To list the pools:"},
 	{"AddressCooling", All, Warning, 0, "A static IP was just released.", "The pod starts by itself when the cooldown ends, at the time in the error."},
-	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template or the IPReservation's host and delete the pod, or remove the owner. To see it:"},
+	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template or the IPReservation's host, and delete the waiting pod. To see the owner:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
 		"If its owner no longer needs the IP, release it. Unless forced, a release is refused while that pod or VM exists:",
@@ -188,6 +196,10 @@ var causes = []Cause{
 	{
 		"ReplicasShareIP", All, Failed, 0, "Several replicas ask for one IP.",
 		"Run one replica, or use a StatefulSet with the annotation ipam.allod.io/replicaIPs. Then delete the waiting pod.",
+	},
+	{
+		"ReplicaIPsChanged", All, Failed, 0, "The list of the replicas' IPs gives a replica the IP of another.",
+		"Correct ipam.allod.io/replicaIPs in the template, and add new IPs only at its end. Then delete the waiting pod, and no other. To see the present IPs:",
 	},
 	{"RolloutBlocked", All, Failed, 0, "A rolling update waits for the IP of the old pod.", "Give the Deployment the strategy Recreate, which stops the old pod first:"},
 	{"WebhookDown", All, Failed, 0, "An admission webhook that intercepts Allod's writes does not answer.", exemptAllod},

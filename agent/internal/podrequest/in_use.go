@@ -87,12 +87,14 @@ func (c contest) explain(err error) error {
 		return withFate(err, c.fate, o)
 	case c.holder.Deleting:
 		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
-	case isReplica && !c.hasReplicaIPs:
+	case isReplica && c.hasReplicaIPs:
+		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
+	case isReplica:
 		return advise(refusal.ReplicasShareIP, addr, "that is another replica; only a StatefulSet with "+annotation.ReplicaIPsKey+" gives each its own IP")
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:
 		return advise(refusal.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")
 	}
-	return advise(refusal.AddressInUse, addr, "ask for another address, or remove its owner")
+	return advise(refusal.AddressInUse, addr, "ask for another address")
 }
 
 // withFate adds to err what keeps the address with the pod o.

@@ -30,7 +30,8 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		{func(c *contest) { c.holder = c.pod }, refusal.ReplicasShareIP, "10.0.0.1"},
 		{func(c *contest) {
 			c.hasReplicaIPs, c.pod.Controller, c.holder.Controller = true, "StatefulSet.apps/dns", "StatefulSet.apps/dns"
-		}, refusal.AddressInUse, "10.0.0.1"},
+		}, refusal.ReplicaIPsChanged, "10.0.0.1"},
+		{func(c *contest) { c.hasReplicaIPs, c.pod.Controller = true, "StatefulSet.apps/dns" }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder.Deleting = true }, refusal.OwnerEnding, "n1"},
 		{func(c *contest) { c.holder.Namespace = "other" }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder = podOf("ntp", "old") }, refusal.AddressInUse, "10.0.0.1"},

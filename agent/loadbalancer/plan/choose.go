@@ -148,7 +148,7 @@ func (d *decision) chooseUnused(m *member, from pools) netip.Addr {
 func (d *decision) whyUnavailable(m *member, p pool.Pool, a netip.Addr) Condition {
 	o := m.owner
 	inUse := func(by string) Condition {
-		return AddressInUse.because("%s is in use by %s; free it there, share it with a sharing key, or ask for another address", a, by)
+		return AddressInUse.because("%s is in use by %s; share it with a sharing key, or ask for another address", a, by)
 	}
 	verdict := d.requestOf(m).Judge(d.pools.withAllRanges(p), a, permit.Static)
 	predecessor := d.predecessorAt(o, a)
@@ -194,7 +194,7 @@ func (d *decision) describeUser(a netip.Addr) string {
 // exhaustedCondition explains that the eligible pools and ranges are full (case L17).
 func (d *decision) exhaustedCondition(m *member, f pool.Family, full pools, skipped []string) Condition {
 	var tried []string
-	growth, advice := "add an IPPool with allowedUses [LoadBalancer]", "delete a Service"
+	growth := "add an IPPool with allowedUses [LoadBalancer]"
 	for _, p := range full {
 		unassignable := d.queueOf(p, d.requestOf(m)).unassignable
 		tally := pool.NewTally(p.Spec.CIDR, unassignable)
@@ -204,9 +204,6 @@ func (d *decision) exhaustedCondition(m *member, f pool.Family, full pools, skip
 		}
 		tried = append(tried, fmt.Sprintf("%s: %v reserved, the other %v in use or cooling down",
 			describePart(p), u.Reserved, new(big.Int).Sub(u.Capacity, u.Reserved)))
-		if u.Reserved.Sign() > 0 {
-			advice = "reserve fewer addresses, or delete a Service"
-		}
 		for i := range d.blocks {
 			b := &d.blocks[i].Value
 			if err := b.CanAllocate(); err != nil && p.HasBlock(b.CIDR) && !unassignable.Covers(b.CIDR) {
@@ -226,6 +223,6 @@ func (d *decision) exhaustedCondition(m *member, f pool.Family, full pools, skip
 	if slices.Sort(rivals); len(rivals) > 0 {
 		tried = slices.Insert(tried, 0, "some are external IPs of Service "+joinFirst(rivals, ", "))
 	}
-	return PoolExhausted.because("no %s address is free (%s); %s, or %s; the oldest waiting Service gets an address %.0f s after its release",
-		f, joinFirst(append(tried, skipped...), "; "), growth, advice, max(d.Cooldown, block.ServiceCooldown).Seconds())
+	return PoolExhausted.because("no %s address is free (%s); %s; the oldest waiting Service gets an address %.0f s after its release",
+		f, joinFirst(append(tried, skipped...), "; "), growth, max(d.Cooldown, block.ServiceCooldown).Seconds())
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"
@@ -105,7 +106,15 @@ func (e *ExhaustedError) Error() string {
 		parts = append(parts, reserved.Error())
 	}
 	parts = append(parts, failure.DescribeSkipped(e.Skipped)...)
-	return strings.Join(append(parts, e.hint()), "; ")
+	if e.hasUsable() {
+		parts = append(parts, e.hint())
+	}
+	return strings.Join(parts, "; ")
+}
+
+// hasUsable is false if reservations leave the request no address, so that no setting and no release can help.
+func (e *ExhaustedError) hasUsable() bool {
+	return !e.isFull() || slices.ContainsFunc(e.Pools, func(p PoolReport) bool { return p.Reserved == "0" || e.usable[p.Name].Sign() > 0 })
 }
 
 // isFull reports whether the pools have no free address at all, so that no setting of the node is to blame.
@@ -249,6 +258,9 @@ func (s *survey) exhaustedError() *ExhaustedError {
 	e.poolClosed = len(s.closedPools) > 0
 	for name := range s.closedPools {
 		e.Skipped = append(e.Skipped, pool.Skipped{Pool: name, Reason: "it was disabled or changed during the request"})
+	}
+	if e.lostBlock != "" { // The commands must not call the pool full.
+		e.causes = append(e.causes, refusal.Wrap(failure.ErrExhausted, refusal.Other))
 	}
 	switch {
 	case e.Limit > 0:

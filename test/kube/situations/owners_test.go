@@ -53,7 +53,7 @@ var _ = Describe("The owners of addresses:", func() {
 		ip := pod.IPs[0].String()
 		kubectl(ctx, "delete", "pod", "lost", "--force") // No kubelet sends the DEL.
 		awaitText(ctx, "who-has "+ip, "default/lost", "node1", "Leaked", "15m", "leakGracePeriod", "CNI DEL")
-		r := awaitAnswer(ctx, answer{code: "LeakedAddress", state: "note", cause: []string{ip, "default/lost"}, next: []string{"Do nothing", "collector"}})
+		r := awaitAnswer(ctx, answer{code: "LeakedAddress", state: "note", cause: []string{ip, "default/lost"}, next: []string{"The collector releases it"}})
 		Expect(r.Exit).To(BeZero(), "the collector will release it")
 	})
 
