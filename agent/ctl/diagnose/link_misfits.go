@@ -49,6 +49,10 @@ func (f Facts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
 	}
 	for _, name := range n.Pools {
 		of, _ := f.snapshot.value.OfPool(name).Pool(name)
+		if subnets := listOtherSubnets(n, of.Spec.CIDR); len(subnets) > 0 {
+			found = append(found, linkMisfit{code: "PoolOutsideLink", cause: fmt.Sprintf("Pool %s is %s, but link %s of network %s is in %s, so other machines there may not reach its pods.",
+				name, of.Spec.CIDR, n.Link, n.Name, strings.Join(subnets, " and "))})
+		}
 		for _, text := range n.LinkAddresses {
 			own, _ := netip.ParsePrefix(text) // an invalid one overlaps nothing
 			cidr, _ := of.BlockOf(own.Addr())
@@ -66,4 +70,22 @@ func (f Facts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
 		}
 	}
 	return found
+}
+
+// listOtherSubnets returns the subnets of a network's link in the family of a pool, if none of them overlaps it. The pods of the plugin
+// vlan are on another segment than their link, and those of ipvlan in layer 3 are on none.
+func listOtherSubnets(n v1alpha1.NetworkReport, cidr netip.Prefix) (subnets []string) {
+	if !n.Segment || n.Plugin == "vlan" || !cidr.IsValid() {
+		return nil
+	}
+	for _, text := range n.LinkAddresses {
+		own, err := netip.ParsePrefix(text)
+		if own.Overlaps(cidr) {
+			return nil
+		}
+		if err == nil && own.Addr().Is4() == cidr.Addr().Is4() && !own.IsSingleIP() {
+			subnets = append(subnets, own.Masked().String())
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(subnets)))
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -64,7 +65,7 @@ func (f Facts) addSecondDefaultRoutes(p *Part) {
 // addMisfittingIPs warns of static IPs outside the pools of their networks, which an ADD accepts.
 func (f Facts) addMisfittingIPs(p *Part) {
 	for _, pod := range f.runningPods {
-		if !slices.Contains(pod.ours, annotation.AddrsKey) && !slices.Contains(pod.ours, annotation.ReplicaIPsKey) {
+		if !pod.asksForIP() {
 			continue
 		}
 		for _, a := range pod.report.Annotated {
@@ -77,6 +78,35 @@ func (f Facts) addMisfittingIPs(p *Part) {
 			}
 		}
 	}
+}
+
+func (p runningPod) asksForIP() bool {
+	return slices.Contains(p.ours, annotation.AddrsKey) || slices.Contains(p.ours, annotation.ReplicaIPsKey)
+}
+
+// addRouterUsers warns of an owner that has the gateway of a network's routes by chance. A pod that is the router asks for that IP,
+// or has it as a host.
+func (f Facts) addRouterUsers(p *Part, definition string) {
+	r := f.definitions.value[definition].Request
+	for _, router := range r.Routers {
+		for _, at := range f.snapshot.value.In(r.AddressSpace).Find(router) {
+			owner := at.Slot.Active
+			hasAsked := slices.ContainsFunc(f.runningPods, func(pod runningPod) bool { return pod.uid == owner.PodUID && pod.asksForIP() })
+			if at.Slot.State != block.Allocated || at.Slot.IsForeign() || hasAsked || f.isHost(router) {
+				continue
+			}
+			p.add(Finding{
+				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{owner.PodName()}, Command: advice.Own("who-has %s", router.String()),
+				Cause: fmt.Sprintf("Network %s names %s as a gateway, but that IP is allocated to %s.", definition, router, at.Slot.DescribeOwner()),
+			})
+		}
+	}
+}
+
+func (f Facts) isHost(addr netip.Addr) bool {
+	return slices.ContainsFunc(f.snapshot.value.Reservations, func(r pool.Reservation) bool {
+		return slices.ContainsFunc(r.Hosts, func(h pool.Host) bool { return slices.Contains(h.Addrs, addr) })
+	})
 }
 
 // findAddedInterfaces returns, by the UID of each running pod, the interfaces that an ADD has served.

@@ -140,6 +140,7 @@ func (f Facts) addDefinition(p *Part, earlier causes, name string) {
 		return
 	}
 	r := network.Request
+	f.addRouterUsers(p, name)
 	ignored, family := r.Pools6, pool.V6
 	if r.Num6 > 0 {
 		ignored, family = r.Pools4, pool.V4

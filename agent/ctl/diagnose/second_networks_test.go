@@ -98,6 +98,7 @@ func TestBesideAnotherPlugin(t *testing.T) {
 	asks := map[string]string{multus.NetworksKey: "lan"}
 	has := map[string]string{multus.NetworksKey: "lan", multus.StatusKey: `[{"name": "shop/lan", "interface": "net1", "ips": ["192.168.10.5"]}]`}
 	const own, other, wrongPool = "10.0.0.1", `"type": "whereabouts"`, `"type": "allod", "ipv4Pools": ["lna"]`
+	const withRouter = `"type": "allod", "ipv4Pools": ["lan"], "routes": [{"dst": "10.9.0.0/16", "gw": "192.168.10.2"}]`
 	for name, tt := range map[string]struct {
 		change func(*Facts)
 		want   string // of each finding: state, reason or code, pods, and the start of its command
@@ -172,6 +173,35 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"a wider LAN": {func(f *Facts) {
 			f.defaultPool().Spec.Gateway, f.report("n1").Networks[0].LinkAddresses = pool.Gateway{}, []string{"192.168.10.200/24"}
 		}, "note PoolNarrowerThanLink"},
+		"another subnet": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.1.11/24"} }, "note PoolOutsideLink"},
+		"another family": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"fd00::1/64"} }, ""},
+		"a VLAN of the link": {func(f *Facts) {
+			n := &f.report("n1").Networks[0]
+			n.Plugin, n.LinkAddresses = "vlan", []string{"192.168.1.11/24"}
+		}, ""},
+		"no segment": {func(f *Facts) {
+			n := &f.report("n1").Networks[0]
+			n.Segment, n.LinkAddresses = false, []string{"192.168.1.11/24"}
+		}, ""},
+		"a free router's IP": {func(f *Facts) { f.defineLAN(withRouter) }, ""},
+		"a pod has the router's IP": {func(f *Facts) {
+			f.defineLAN(withRouter)
+			f.fillPoolOn(t, "net1", f.defaultPool(), 2)
+		}, "warning RouterIPInUse"},
+		"the router asks for its IP": {func(f *Facts) {
+			f.defineLAN(withRouter)
+			f.runPod(own, has)
+			f.runningPods[0].uid, f.runningPods[0].ours = "u2", []string{annotation.AddrsKey}
+			f.fillPoolOn(t, "net1", f.defaultPool(), 2)
+		}, ""},
+		"the router is a host": {func(f *Facts) {
+			f.defineLAN(withRouter)
+			f.fillPoolOn(t, "net1", f.defaultPool(), 2)
+			f.snapshot.value.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{Addrs: []netip.Addr{netip.MustParseAddr("192.168.10.2")}}}}}
+		}, ""},
+		"a pool in the Service range": {func(f *Facts) {
+			f.snapshot.value.Reservations = []pool.Reservation{{Name: pool.ClusterReservation, CIDRs: []netip.Prefix{f.defaultPool().Spec.CIDR}}}
+		}, "warning PoolReserved [] show reservations"},
 		"no uplink": {func(f *Facts) { f.report("n1").Networks[0].Isolated = true }, "note BridgeIsolated"},
 		"a webhook on the other plugin's network": {func(f *Facts) { f.addWebhook(nil) }, ""},
 		"a pod waits for that webhook":            {func(f *Facts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookDown [] patch"},
@@ -216,6 +246,7 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"an unknown error": {func(f *Facts) { f.failOnLAN("pool lan is on fire [allod:Later]") }, "failed PodsWaiting [] explain"},
 		"a forged subject": {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept --force]") }, "failed PodsWaiting [] explain"},
 		"a kept IP":        {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5]") }, "failed AddressKept [] release 192.168.10.5"},
+		"a shifted list":   {func(f *Facts) { f.failOnLAN("in use [allod:ReplicaIPsChanged 192.168.10.5]") }, "failed ReplicaIPsChanged [] show addresses -n shop"},
 		"a short wait":     {func(f *Facts) { f.failOnLAN("in use [allod:OwnerEnding n2]") }, "note OwnerEnding []"},
 		"a long wait":      {func(f *Facts) { f.failOnLAN("in use [allod:OwnerEnding n2]").since = now.Add(-time.Hour) }, "failed OwnerEnding [] explain node n2"},
 		"no link":          {func(f *Facts) { f.failOnLAN("Link not found") }, "failed LinkMissing []"},
@@ -232,6 +263,15 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		}
 		if len(got) != min(len(tt.want), 1) || !strings.HasPrefix(cmp.Or(got...), tt.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestTaintIsAdvisedOnlyIfMissing(t *testing.T) {
+	for _, hasTaint := range []bool{false, true} {
+		found := healthyFacts(1).downNodeFinding([]node{{name: "n1", isOutOfService: hasTaint}})
+		if strings.Contains(found.Command.String(), "taint") == hasTaint {
+			t.Errorf("with the taint %t: %+v", hasTaint, found)
 		}
 	}
 }
