@@ -21,14 +21,16 @@ import (
 func Command(ds store.Opener) *cobra.Command {
 	var out output.Format
 	var namespaceFlag string
+	var isVerbose bool
 	cmd := &cobra.Command{
 		Use:   "explain pod|node|pool|service|vm NAME",
 		Short: "Explain the IP addresses of a pod, node, pool, Service or VM, or why it has none",
 		Long: `Explain the IP addresses of one object. The output starts with the result, followed by the
-evidence and the next steps. explain changes nothing.
+evidence and the next steps. --verbose adds all other details, which JSON and YAML always have.
+explain changes nothing.
 
 pod      Which IP addresses the pod has, and what may keep it from reaching others. For a pod
-         without an IP, explain shows its last sandbox Event, checks its node, and simulates the
+         without an IP, explain reads its Events, checks its node, and simulates the
          allocation with the network configuration that the node's agent has reported.
 node     The node's agent, CNI configuration, pools, blocks, tunnel, probes and waiting pods.
 pool     Whether the pool is active, its settings, how full it is, who uses it and who waits for it.
@@ -69,7 +71,9 @@ namespace matches containers in every namespace.`,
 			return err
 		}
 		width := min(output.TerminalOf(cmd.OutOrStdout()).Width, output.DefaultWidth)
-		writeText := func(w io.Writer) { doc.writeTo(page{w: w, width: width, program: advice.Program(cli.Program(cmd))}) }
+		writeText := func(w io.Writer) {
+			doc.writeTo(page{w: w, width: width, program: advice.Program(cli.Program(cmd)), isVerbose: isVerbose})
+		}
 		if err := out.Write(cmd.OutOrStdout(), doc, writeText); err != nil {
 			return err
 		}
@@ -77,6 +81,7 @@ namespace matches containers in every namespace.`,
 	}
 	cmd.ValidArgsFunction = completeArgs(&ds, &namespaceFlag)
 	cmd.Flags().StringVarP(&namespaceFlag, "namespace", "n", "", "namespace of the pod, Service or VM; default: that of the context")
+	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "also show the settings and details that do not support the result")
 	ds.CompleteFlag(cmd, "namespace", store.NamespaceNames)
 	out.AddFlag(cmd)
 	ds.Bind(cmd)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -33,7 +34,7 @@ func TestTablesShowNamesAsText(t *testing.T) {
 
 func render(d document, width int) string {
 	var out strings.Builder
-	d.writeTo(page{w: &out, width: width, program: "kubectl allod"})
+	d.writeTo(page{w: &out, width: width, program: "kubectl allod", isVerbose: true})
 	return out.String()
 }
 
@@ -53,6 +54,24 @@ func TestTextFitsAndCommandsStayWhole(t *testing.T) {
 		if !strings.Contains(text, " kubectl allod "+command+"\n") || strings.Contains(text, "allod-agent") {
 			t.Error(text)
 		}
+	}
+}
+
+func TestDetailsNeedVerbose(t *testing.T) {
+	e := &Explanation{
+		Event: &SandboxEvent{Message: "detail of an Event"}, Annotations: map[string]string{"key": "detail of an annotation"},
+		Addresses: []view.HolderRow{{}, {}},
+		Findings:  findings{{What: "result"}, {What: "detail of a finding", isDetail: true}, {What: "warning"}},
+	}
+	e.Addresses[0].Reason, e.Addresses[0].Why = string(gc.OwnerExists), "detail of a record"
+	e.Addresses[1].Reason, e.Addresses[1].Why = string(gc.OwnerGone), "leak"
+	var short strings.Builder
+	e.writeTo(page{w: &short, width: 120})
+	if text := short.String(); strings.Contains(text, "detail") || !strings.HasPrefix(text, "result") || !strings.Contains(text, "warning") || !strings.Contains(text, "leak") {
+		t.Error(text)
+	}
+	if text := render(e, 120); strings.Count(text, "detail") != 4 {
+		t.Error(text)
 	}
 }
 

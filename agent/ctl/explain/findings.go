@@ -23,6 +23,8 @@ type Finding struct {
 	// Code and State are those of status. They are empty if the finding only explains.
 	Code  string         `json:"code,omitempty"`
 	State diagnose.State `json:"state,omitempty"`
+
+	isDetail bool // the text has it only with --verbose
 }
 
 // MarshalJSON implements json.Marshaler. In the document, the action ends with its command.
@@ -42,7 +44,7 @@ func fromDiagnosis(found []diagnose.Finding, own advice.Command, matches func(di
 		if f.Command == own && own != (advice.Command{}) { // Only the last sentence introduces it.
 			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], advice.Command{}
 		}
-		all = append(all, Finding{strings.Join(append([]string{f.Cause}, f.Evidence...), " "), f.Next, f.Command, f.Code, f.State})
+		all = append(all, Finding{What: strings.Join(append([]string{f.Cause}, f.Evidence...), " "), Action: f.Next, Command: f.Command, Code: f.Code, State: f.State})
 	}
 	return all
 }

@@ -216,12 +216,12 @@ func (e *NodeExplanation) writeTo(p page) {
 	for _, c := range e.Conditions {
 		conditions = append(conditions, fmt.Sprintf("%s=%s (%s)", c.Type, c.Status, c.Reason))
 	}
-	p.writeField("Conditions", conditions...)
-	p.writeField("CNI config", e.CNI.describe()...)
+	p.details().writeField("Conditions", conditions...)
+	p.details().writeField("CNI config", e.CNI.describe()...)
 	for _, n := range e.Networks {
 		p.writeField("Network", diagnose.DescribeLink(n)+output.Prefixed(", plugin ", n.Plugin)+output.Prefixed(", pools ", strings.Join(n.Pools, ", ")))
 	}
-	p.writePoolChoices("Pools", e.Pools)
+	p.details().writePoolChoices("Pools", e.Pools)
 	p.writeField("Blocks", describeBlocks(e.Blocks)...)
 	if t := e.Tunnel; t != nil {
 		p.writeField("Tunnel", describeTunnel(*t))

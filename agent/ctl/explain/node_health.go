@@ -78,14 +78,6 @@ func (h nodeHealth) harmsPod(f diagnose.Finding, pod string, isRoutedByNode bool
 	return f.IsProblem() && (isOfAgent || (isRoutedByNode && isOfNetwork))
 }
 
-// adviseLog returns the advice to read the agent's log, behind lead.
-func (h nodeHealth) adviseLog(lead string) Finding {
-	if h.Agent.Pod == "" {
-		return Finding{Action: lead + "Check the node:", Command: advice.Own("explain node %s", h.Name)}
-	}
-	return Finding{Action: lead + "Read the agent's log:", Command: advice.Kubectl("logs -n %s %s", h.Agent.Namespace, h.Agent.Pod)}
-}
-
 // isKnownToStartPods reports whether the node was read, and its running agent vouches for itself and for the
 // CNI plugins.
 func (h nodeHealth) isKnownToStartPods() bool {

@@ -4,6 +4,7 @@ package explain
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -88,8 +89,9 @@ func TestUnreportedIPIsNormalOnlyWithoutACause(t *testing.T) {
 	}
 }
 
+// A restart is advised only if the pod would get an IP from Allod afterwards.
 func TestForeignIPHasANextStep(t *testing.T) {
-	for reason, want := range map[string]string{"OtherPluginPreferred": "kubectl delete pod -n shop api", "": "Do nothing"} {
+	for reason, want := range map[string]bool{"OtherPluginPreferred": true, "": false} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
 		nodes[0].Report.Status.CNI.Config = `{"name":"cbr0","cniVersion":"1.0.0","plugins":[{"type":"flannel"}]}`
 		if reason != "" {
@@ -100,7 +102,7 @@ func TestForeignIPHasANextStep(t *testing.T) {
 			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "api"}, Spec: corev1.PodSpec{NodeName: "n0"},
 			Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.244.3.2", PodIPs: []corev1.PodIP{{IP: "10.244.3.2"}}},
 		})
-		if e := explainAsData(t, s, "pod/api"); !strings.Contains(e.Findings[0].Action, want) {
+		if e := explainAsData(t, s, "pod/api"); strings.Contains(fmt.Sprint(e.Findings), "kubectl delete pod -n shop api") != want {
 			t.Errorf("%q: %+v", reason, e.Findings)
 		}
 	}

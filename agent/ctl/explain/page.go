@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -29,6 +30,16 @@ type page struct {
 	w       io.Writer
 	width   int
 	program advice.Program
+	// isVerbose adds the details that do not support the result.
+	isVerbose bool
+}
+
+// details returns the page for the fields that need --verbose.
+func (p page) details() page {
+	if !p.isVerbose {
+		p.w = io.Discard
+	}
+	return p
 }
 
 // clean returns text as one printable line, with the program named as the user has typed it.
@@ -70,6 +81,9 @@ func (p page) writeResult(all findings) {
 
 func (p page) writeFindings(all findings) {
 	for _, f := range all {
+		if f.isDetail && !p.isVerbose {
+			continue
+		}
 		fmt.Fprintln(p.w)
 		p.writeWrapped("- ", f.What, 0)
 		p.writeAction(f)
@@ -111,7 +125,11 @@ func (p page) writeAllocations(label string, rows []view.HolderRow) {
 		if a.ResourceClaim != "" {
 			place = view.DescribeDevice(a.IfName, a.ResourceClaim, a.Network)
 		}
-		p.writeField(label, record, strings.TrimLeft(place+output.Prefixed(", since ", a.Since), ", "), a.VMDetails, a.Why)
+		place, why := strings.TrimLeft(place+output.Prefixed(", since ", a.Since), ", "), a.Why
+		if !p.isVerbose && gc.Reason(a.Reason) == gc.OwnerExists {
+			place, why = "", ""
+		}
+		p.writeField(label, record, place, a.VMDetails, why)
 	}
 }
 

@@ -68,6 +68,7 @@ type podCase struct {
 	add       addResult
 	collector owners.Collector
 	failure   []Finding // the last failed ADD, if its cause is known
+	warning   []Finding // the pod's last Event of that type, unless it is a refusal by Allod
 	withheld  []Finding // the withheld addresses that the pod waits for
 	unread    []Finding // what could not be read
 }
@@ -174,10 +175,12 @@ func readFaults(ctx context.Context, c *store.Cluster, part *store.Part, k podCa
 
 // readRequest reads the pod's Events, node and annotations, and rehearses its ADD. A missing permission is no
 // error: it goes into k.unread.
-func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *podCase, e *Explanation) (err error) {
-	if e.Event, err = readSandboxEvent(ctx, c, k.pod, k.s.At); err != nil {
+func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *podCase, e *Explanation) error {
+	warnings, err := readWarnings(ctx, c, k.pod)
+	if err != nil {
 		k.unread = append(k.unread, cannotTell("the pod's last sandbox Event", err))
 	}
+	e.Event, k.warning = lastSandboxEvent(warnings, k.s.At), explainLastWarning(warnings, k.s.At)
 	if err := part.AddNode(ctx, e.Pod.Node); err != nil { // The pod may have been scheduled just now.
 		return err
 	}
@@ -276,10 +279,17 @@ func isOfRunningPod(a view.HolderRow) bool {
 func (e *Explanation) writeTo(p page) {
 	p.writeResult(e.Findings)
 	fmt.Fprintln(p.w)
+	p.writeField("Pod", e.name()+output.Prefixed(" on node ", e.Pod.Node)+", "+e.State)
+	p.writeAllocations("Allocation", e.Addresses)
+	e.writeDetails(p.details())
+	p.writeFindings(e.Findings[1:])
+}
+
+func (e *Explanation) writeDetails(p page) {
 	if e.Event != nil {
 		p.writeField("Last Event", e.Event.String())
 	}
-	p.writeField("Pod", e.name()+output.Prefixed(" on node ", e.Pod.Node)+", "+e.State+output.Prefixed(", UID ", e.Pod.PodUID))
+	p.writeField("UID", e.Pod.PodUID)
 	p.writeField("Pod IPs", strings.Join(e.Reports, ", "))
 	p.writeField("CNI config", e.CNI.describe()...)
 	p.writeAnnotations(e.Annotations)
@@ -289,10 +299,8 @@ func (e *Explanation) writeTo(p page) {
 		interfaces = append(interfaces, fmt.Sprintf("%s on network %s: %s", n.Interface, n.Network, asks))
 	}
 	p.writeField("Interfaces", interfaces...)
-	p.writeAllocations("Allocation", e.Addresses)
 	p.writePoolChoices("Pools of eth0", e.Pools)
 	if len(e.Pools) > 0 && slices.ContainsFunc(e.Addresses, func(a view.HolderRow) bool { return a.ResourceClaim != "" }) {
 		p.writeField("Note", "these pools are for eth0; the profile of a device names its own pools")
 	}
-	p.writeFindings(e.Findings[1:])
 }

@@ -9,13 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -23,7 +22,6 @@ import (
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -118,26 +116,24 @@ func (k podCase) setResult(e *Explanation) {
 	default:
 		k.concludeForeign(e, "reports the IP "+reported+" from another CNI plugin, and also has "+describeIPs(own)+" from Allod")
 	}
+	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.AppliesTo == catalog.SecondNetwork && isAboutPoolsOf(f, own) })...)
 	e.Findings.addAll(k.unread...)
+}
+
+// isAboutPoolsOf reports whether a finding names no pods, but a pool of the places.
+func isAboutPoolsOf(f diagnose.Finding, places []snapshot.Place) bool {
+	return len(f.Pods) == 0 && slices.ContainsFunc(places, func(at snapshot.Place) bool { return slices.Contains(f.Pools, at.Pool.Name) })
 }
 
 // concludeForeign sets the result for a pod whose primary IP is not from Allod.
 func (k podCase) concludeForeign(e *Explanation, predicate string) {
-	causes := k.health.startObstacles()
-	e.Findings.addAll(causes...)
-	isMisconfigured := meta.IsStatusConditionFalse(k.health.conditions(), v1alpha1.ConditionCNIConfigured)
-	const recreate = "delete the pod, and create it again if it has no controller:"
-	action := Finding{Action: "Unless a migration is under way, " + recreate, Command: advice.Kubectl("delete pod -n %s %s", e.Pod.Namespace, e.Pod.Pod)}
-	switch {
-	case k.health.IsBeside:
-		action = Finding{}
-	case k.network.usesOtherIPAM && !isMisconfigured:
+	e.Findings.addAll(k.health.startObstacles()...)
+	if k.network.usesOtherIPAM && !k.health.IsBeside {
 		e.Findings.addAll(k.explainOtherIPAM())
-		action = Finding{Action: "Do nothing if that is intended. Otherwise make Allod the node's pod network, and recreate the pod."}
-	case len(causes) > 0:
-		action.Action = "Solve the node's problem below. Then " + recreate
 	}
-	e.setResult(predicate, action)
+	// Only this finding knows whether a restart gives the pod an IP from Allod.
+	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Code == "PodsOutsidePools" })...)
+	e.setResult(predicate, Finding{})
 }
 
 func (k podCase) explainOtherIPAM() Finding {
@@ -155,17 +151,14 @@ func (k podCase) explainRecentEvent(event *SandboxEvent) []Finding {
 	if at, err := time.Parse(time.RFC3339, event.Time); err != nil || k.s.At.Sub(at) > recentEvent {
 		return nil
 	}
-	return []Finding{{
-		What:   fmt.Sprintf("its sandbox failed %s ago: %s", event.Age, diagnose.ParseSandboxError(event.Message).Summary()),
-		Action: "The kubelet keeps retrying. See whether the failure repeats:", Command: describePodCommand(k.pod),
-	}}
+	return []Finding{event.explain()}
 }
 
 // concludeAllocated sets the result for a pod that has an address and does not report it. A plugin that runs after
 // Allod can still fail.
 func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
 	causes := k.health.startObstacles()
-	if len(causes) == 0 { // The field "Last Event" shows it in any case.
+	if len(causes) == 0 {
 		causes = k.explainOtherNetwork(e.Event)
 	}
 	if len(causes) == 0 {
@@ -219,7 +212,7 @@ func (k podCase) explainUnseen(own []snapshot.Place) (all findings) {
 	if diagnose.ChoosesDefaultRoute(k.pod) {
 		all.add(`the pod asks Multus for a "default-route", so its packets to Services and the cluster's DNS leave by a second network, unless eth0 has routes for them`, "")
 	}
-	all.add(diagnose.Unseen, "")
+	all.addAll(Finding{What: diagnose.Unseen, isDetail: true})
 	return all
 }
 
@@ -243,7 +236,7 @@ func (k podCase) explainBroadcast(at snapshot.Place) []Finding {
 // node was examined, has no fault, and the rehearsal with its real configuration has succeeded.
 func (k podCase) concludeWaiting(e *Explanation) {
 	causes := append(k.explainOtherNetwork(e.Event), k.health.startObstacles()...)
-	if k.health.IsBeside && len(causes) == 0 {
+	if k.health.IsBeside && len(causes)+len(k.warning) == 0 {
 		e.setResult("has no IP address yet, and no error is recorded", Finding{Action: "See what it is waiting for:", Command: describePodCommand(k.pod)})
 		return
 	}
@@ -261,23 +254,22 @@ func (k podCase) concludeWaiting(e *Explanation) {
 		causes = append(causes, k.explainFailedAdd(e))
 	}
 	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Part == diagnose.Network && f.IsProblem() && len(f.Pods) == 0 })...)
+	if len(causes) == 0 {
+		causes = k.warning
+	}
 	if len(causes) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has no IP address: ", causes)
 		return
 	}
 
 	var offered []string
-	withoutGateway := "" // a pool
 	for _, a := range k.add.assigned.All() {
 		offered = append(offered, a.Addr.String())
-		if !a.Pool.HasGateway() {
-			withoutGateway = a.Pool.Name
-		}
 	}
 	example := strings.Join(offered, " and ")
 	action := Finding{Action: "See what it is waiting for:", Command: describePodCommand(k.pod)}
-	if e.Event != nil {
-		action = k.health.adviseLog("The kubelet keeps retrying. If the Event below repeats, it names the cause. ")
+	if e.Event != nil { // The rehearsal has shown that its cause is gone, or it could not tell.
+		e.Findings.addAll(e.Event.explain())
 	}
 	if len(k.pod.Spec.ResourceClaims) > 0 {
 		e.Findings.addAll(Finding{
@@ -290,19 +282,13 @@ func (k podCase) concludeWaiting(e *Explanation) {
 		e.setResult("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)
 	case k.network.Assumed != "":
 		e.setResult("has no IP address, and the cause is unknown: with the assumed network configuration it would get "+example, action)
-	case k.network.Plugin == "bridge" && withoutGateway != "": // A report lacks the settings of the main plugin.
-		action.Action = "Set the pool's spec.gateway if the network has isGateway or isDefaultGateway. " + action.Action
-		e.setResult("has no IP address, possibly because pool "+withoutGateway+" has no gateway, which a bridge with isGateway needs", action)
 	case !k.health.isKnownToStartPods():
 		e.setResult("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
 	case e.Event == nil && !podstatus.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
-		action.Action = "If no Event names a cause, look for a hung CNI plugin on node " + k.health.Name + ", and read the logs of its kubelet and runtime. " + action.Action
-		e.setResult(fmt.Sprintf("has no IP address after %s, although %s is free and no sandbox error was found: "+
-			"the CNI call may hang, the kubelet or container runtime may be stuck, or a volume is not ready", formatAge(k.s.At, scheduled), example), action)
+		action.Action = "Look for a hung CNI plugin on node " + k.health.Name + ", and read the logs of its kubelet and runtime. " + action.Action
+		e.setResult(fmt.Sprintf("has no IP address after %s, although %s is free and no Event names a cause: "+
+			"the CNI call may hang, or the kubelet or container runtime may be stuck", formatAge(k.s.At, scheduled), example), action)
 	default:
-		if k.pod.Annotations[multusNetworks] != "" {
-			e.Findings.add("the pod's other networks ("+multusNetworks+") were not examined, and a failure there also keeps eth0 from getting an IP", "")
-		}
 		e.setResult("has no IP address yet, but its eth0 could get one now ("+example+", for example)", action)
 	}
 }
@@ -323,9 +309,6 @@ func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
 	}
 	return nil
 }
-
-// multusNetworks is the annotation with which a pod asks Multus for more interfaces.
-const multusNetworks = "k8s.v1.cni.cncf.io/networks"
 
 // explainFailedAdd returns the error of the rehearsal, with a next step.
 func (k podCase) explainFailedAdd(e *Explanation) Finding {

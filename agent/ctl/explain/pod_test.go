@@ -29,7 +29,7 @@ func TestLastSandboxEvent(t *testing.T) {
 	const kubelet = "Failed to create pod sandbox: rpc error: code = Unknown desc = "
 	const cause = `pool "tiny" is full: 7 of 7`
 	event := func(uid types.UID, ago time.Duration, count int32, message string) corev1.Event {
-		return corev1.Event{InvolvedObject: corev1.ObjectReference{UID: uid}, LastTimestamp: metav1.NewTime(now.Add(-ago)), Count: count, Message: message}
+		return corev1.Event{Reason: sandboxFailed, InvolvedObject: corev1.ObjectReference{UID: uid}, LastTimestamp: metav1.NewTime(now.Add(-ago)), Count: count, Message: message}
 	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "u1", Annotations: map[string]string{staticpod.MirrorKey: "hash", staticpod.HashKey: "hash"}}}
 	for _, prefix := range []string{
@@ -40,11 +40,11 @@ func TestLastSandboxEvent(t *testing.T) {
 	} {
 		events := []corev1.Event{event("u1", 26*time.Second, 3, prefix+cause), event("hash", time.Minute, 1, "older"), event("u0", 0, 9, "of an earlier pod")}
 		want := SandboxEvent{Message: cause, Time: "2026-01-01T11:59:34Z", Age: "26s", Count: 4}
-		if got := lastSandboxEvent(events, pod, now); got == nil || *got != want {
+		if got := lastSandboxEvent(selectEventsOf(pod, events), now); got == nil || *got != want {
 			t.Errorf("%q: %v", prefix, got)
 		}
 	}
-	if got := lastSandboxEvent([]corev1.Event{event("u0", 0, 1, cause)}, pod, now); got != nil {
+	if got := lastSandboxEvent(selectEventsOf(pod, []corev1.Event{event("u0", 0, 1, cause)}), now); got != nil {
 		t.Errorf("the Event of an earlier pod counts: %v", got)
 	}
 }
@@ -99,14 +99,17 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 	}
 }
 
-func TestBridgeMayNeedAGateway(t *testing.T) {
-	s, nodes := clustertest.NewHealthyCluster(t, 2)
-	nodes[0].Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, "ptp", "bridge", 1)
-	s.PutNodes(nodes)
-	s.PutPool("v4", func(spec *pool.Spec) { spec.Gateway, spec.VXLANMode = pool.Gateway{}, pool.Never })
-	s.PutWaitingPod("new", "n0", 0, "", "")
-	if got := explainAsData(t, s, "pod/new").Summary; !strings.Contains(got, "isGateway") {
-		t.Error(got)
+// The rehearsal succeeds, and a cause that it cannot see must not be guessed.
+func TestWaitingPodShowsItsLastWarning(t *testing.T) {
+	const message = "words of the kubelet"
+	for reason, isShown := range map[string]bool{"FailedMount": true, sandboxFailed: true, "FailedScheduling": false} {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		s.PutNodes(nodes)
+		s.PutWaitingPod("new", "n0", time.Hour, reason, message)
+		e := explainAsData(t, s, "pod/new")
+		if strings.Contains(e.Summary, message) != isShown || (isShown && e.Findings[0].Action != "") {
+			t.Errorf("%s: %+v", reason, e.Findings)
+		}
 	}
 }
 
@@ -114,7 +117,7 @@ func TestResultStartsWithTheNetworkThatFails(t *testing.T) {
 	for network, want := range map[string]string{"lan": "has no IP address: network lan fails: there is no pool lna", "net": "could get one now"} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
 		s.PutNodes(nodes)
-		s.PutWaitingPod("new", "n0", time.Minute, sandboxFailed, `[shop/new/u1:`+network+`]: error adding container to network "`+network+`": there is no pool lna`)
+		s.PutWaitingPod("new", "n0", time.Minute, sandboxFailed, `[shop/new/u1:`+network+`]: error adding container to network "`+network+`": there is no pool lna [allod:NoEligiblePool lna]`)
 		if got := explainAsData(t, s, "pod/new").Summary; !strings.Contains(got, want) {
 			t.Errorf("want %q in %q", want, got)
 		}

@@ -387,16 +387,23 @@ func (e *PoolExplanation) writeTo(p page) {
 	if e.Pool == nil {
 		return
 	}
-	row, spec := e.Pool, e.Settings
+	row := e.Pool
 	fmt.Fprintln(p.w)
 	p.writeField("Pool", fmt.Sprintf("%s, %s, %s of /%d in use", e.Name, row.CIDR+output.InSpace(row.AddressSpace), output.Count(row.Blocks, "block"), row.BlockSize))
 	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s reserved", row.Allocated, row.Available, row.Cooling, row.Reserved))
 	for _, r := range row.Ranges {
 		p.writeField("Range", r.Describe(), fmt.Sprintf("for %s, assignmentMode %s", view.JoinUses(r.AllowedUses, ", "), r.AssignmentMode), r.DescribeSelectors())
 	}
+	p.writeField("Networks", strings.Join(e.Networks, ", "))
+	p.writeField("Overlaps", e.Overlaps...)
+	e.writeDetails(p.details())
+	p.writeFindings(e.Findings[1:])
+}
+
+func (e *PoolExplanation) writeDetails(p page) {
+	row, spec := e.Pool, e.Settings
 	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", view.JoinUses(spec.AllowedUses, ", "), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
-	p.writeField("Networks", strings.Join(e.Networks, ", "))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
 	if spec.RangesOnly {
 		p.writeField("Static IPs", "only inside the ranges (rangesOnly)")
@@ -413,7 +420,6 @@ func (e *PoolExplanation) writeTo(p page) {
 	p.writeField("Nodes", nodes)
 	p.writeField("Namespaces", cmp.Or(spec.NamespaceSelector, "all"))
 	p.writeField("Reservations", e.Reservations...)
-	p.writeField("Overlaps", e.Overlaps...)
 	var lines []string
 	for _, userKind := range userKinds {
 		var users []string
@@ -425,5 +431,4 @@ func (e *PoolExplanation) writeTo(p page) {
 		lines = append(lines, output.Prefixed("by "+userKind+": ", strings.Join(users, ", ")))
 	}
 	p.writeField("Largest users", lines...)
-	p.writeFindings(e.Findings[1:])
 }

@@ -195,12 +195,13 @@ func explainAnnouncers(names []string, areKnown bool) []Finding {
 func (e *ServiceExplanation) writeTo(p page) {
 	p.writeResult(e.Findings)
 	fmt.Fprintln(p.w)
-	p.writeField("Service", path.Join(e.Namespace, e.Service)+", "+e.Type+output.Prefixed(", class ", e.Class)+output.Prefixed(", UID ", e.ServiceUID))
-	p.writeAnnotations(e.Annotations)
+	p.writeField("Service", path.Join(e.Namespace, e.Service)+", "+e.Type+output.Prefixed(", class ", e.Class))
+	p.details().writeField("UID", e.ServiceUID)
+	p.details().writeAnnotations(e.Annotations)
 	p.writeField("Requested IP", e.LoadBalancerIP)
 	p.writeField("Sharing group", strings.Join(e.Group, ", "))
 	p.writeField("External IPs", strings.Join(e.Shows, ", "))
-	p.writeField("Condition", e.Reason+output.Prefixed(": ", e.Message))
+	p.details().writeField("Condition", e.Reason+output.Prefixed(": ", e.Message))
 	p.writeAllocations("Allocation", e.Addresses)
 	p.writeFindings(e.Findings[1:])
 }

@@ -94,7 +94,7 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 		case err != nil:
 			e.Findings.add("interface "+ifName+" gets no IP address: "+err.Error(), "")
 		case len(inUse) > 0:
-			e.Findings.add(fmt.Sprintf("interface %s is waiting for %s, which pod %s is using", ifName, claimOwner.KeeperName(), inUse[0].Slot.Active.PodName()), "Delete that pod, or name another claim.")
+			e.Findings.add(fmt.Sprintf("interface %s is waiting for %s, which pod %s is using", ifName, claimOwner.KeeperName(), inUse[0].Slot.Active.PodName()), "Give each pod a claim of its own.")
 		case claim.Failure() != "":
 			e.Findings.add(fmt.Sprintf("the last allocation for %s failed: %s", claimOwner.KeeperName(), claim.Failure()), "")
 		default:
@@ -236,14 +236,14 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 	case s.Active.Replaces != "": // the findings below say which addresses these replace
 	case s.Since.Before(k.pod.Created):
 		inherited := slices.DeleteFunc(slices.Clone(here), func(at snapshot.Place) bool { return !at.Slot.Since.Before(k.pod.Created) })
-		all = append(all, Finding{What: "a previous pod had " + joinAddresses(inherited) + " too"})
+		all = append(all, Finding{What: "a previous pod had " + joinAddresses(inherited) + " too", isDetail: true})
 	default:
 		causes := "they were not sticky, an operator released them, or " + keeper + " was deleted"
 		if s.Active.Retention == block.ReleaseWhenScaled {
 			causes += " or scaled down"
 		}
 		all = append(all, Finding{What: fmt.Sprintf("this pod is the first to have %s. If a previous pod had other IPs on network %s, %s for longer than leakGracePeriod",
-			joinAddresses(here), a.Network, causes)})
+			joinAddresses(here), a.Network, causes), isDetail: true})
 	}
 	for text := range strings.SplitSeq(s.Active.Replaces, ",") {
 		if old, err := netip.ParseAddr(text); err == nil {

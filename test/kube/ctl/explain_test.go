@@ -31,7 +31,7 @@ import (
 // words on one line, so that a test does not depend on where a sentence is wrapped.
 func (o *operator) explain(format string, args ...any) result {
 	o.t.Helper()
-	r := o.run("", strings.Fields("explain "+fmt.Sprintf(format, args...))...).ends(0)
+	r := o.run("", strings.Fields("explain --verbose "+fmt.Sprintf(format, args...))...).ends(0)
 	for line := range strings.Lines(r.out) {
 		if len([]rune(line)) > 121 && !strings.Contains(format, "-o json") {
 			o.t.Errorf("wider than 120 columns: %s", line)
@@ -176,7 +176,7 @@ func TestExplainStuckPod(t *testing.T) {
 	web := start(t, "node-a", "web", withAnnotation("cni.projectcalico.org/ipv4pools", `["v4"]`))
 	failSandbox(t, web, 4, "the cause")
 	failSandbox(t, block.Owner{Pod: "web", PodUID: "earlier"}, 1, "of an earlier pod")
-	o.explain("pod shop/web").ends(0, "could get one now", "(5h ago, 4 times): the cause", "logs -n shop allod-node-a", "ignores the annotation cni.projectcalico.org/ipv4pools").
+	o.explain("pod shop/web").ends(0, "could get one now", "(5h ago, 4 times): the cause", "ignores the annotation cni.projectcalico.org/ipv4pools").
 		lacks("rpc error", "earlier pod")
 	o.explain("pod shop/web -o json").ends(0, `"count": 4`, `"summary": "Pod shop/web`, `"plugin": "ptp"`)
 	isStuck := func(says ...string) {

@@ -87,10 +87,10 @@ func TestDevices(t *testing.T) {
 		return string(text)
 	}
 	const described = "device 0000:8a:00.0 of ResourceClaim train"
-	wantOutput("explain pod train -n "+namespace, "has no IP address", described)
+	wantOutput("explain pod train --verbose -n "+namespace, "has no IP address", described)
 	conf := n.conf(nil, nil)
 	c.runs(first.pod, n.add(conf, first.pod).Addrs()[0].String())
-	wantOutput("explain pod train -n "+namespace, "names its own pools")
+	wantOutput("explain pod train --verbose -n "+namespace, "names its own pools")
 	wantOutput("who-has "+addr, "pod "+namespace+"/train", described)
 	wantOutput("show addresses -A -o json", `"resourceClaim": "train"`)
 	if text := wantOutput("check"); strings.Contains(text, addr) {

@@ -28,7 +28,7 @@ var _ = Describe("A pod's request fails:", func() {
 	It("5. the pod asks for a pool of other nodes", func(ctx SpecContext) {
 		addPool(ctx, "zoned", "cidr: 10.83.0.0/24, gateway: 10.83.0.1, assignmentMode: Manual, nodeSelector: zone=b")
 		Expect(startStuckPod(ctx, node1, "elsewhere", fromPool("zoned"))).To(ContainSubstring("zoned"))
-		awaitText(ctx, "explain pod default/elsewhere", "has no IP address", `nodeSelector "zone=b"`, "node1", "explain pool zoned", "1 time): no eligible")
+		awaitText(ctx, "explain pod default/elsewhere --verbose", "has no IP address", `nodeSelector "zone=b"`, "node1", "explain pool zoned", "1 time): no eligible")
 	})
 
 	It("5. the pod asks for another pod's IP", func(ctx SpecContext) {

@@ -39,7 +39,7 @@ func ownSet(ctx context.Context, name string, network lab.Network, retention str
 // explain returns the output of that command on one line.
 func explain(ctx context.Context, pod string) string {
 	GinkgoHelper()
-	return strings.Join(strings.Fields(c.run(ctx, "explain", "pod", "default/"+pod)), " ")
+	return strings.Join(strings.Fields(c.run(ctx, "explain", "pod", "default/"+pod, "--verbose")), " ")
 }
 
 var _ = Describe("A sticky pod", func() {

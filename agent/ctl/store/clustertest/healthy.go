@@ -156,7 +156,7 @@ func (s *Server) PutWaitingPod(name, node string, age time.Duration, reason, mes
 	s.putPod(name, node, "", func(p *corev1.Pod) { p.CreationTimestamp.Time = time.Now().Add(-age) })
 	if reason != "" {
 		s.Put(&corev1.Event{
-			TypeMeta: coreType("Event"), ObjectMeta: metaOf("shop", name+".1"), Reason: reason, Message: message, LastTimestamp: metav1.Now(),
+			TypeMeta: coreType("Event"), ObjectMeta: metaOf("shop", name+".1"), Type: corev1.EventTypeWarning, Reason: reason, Message: message, LastTimestamp: metav1.Now(),
 			InvolvedObject: corev1.ObjectReference{Kind: "Pod", Name: name, UID: uidOf(name)},
 		})
 	}
