@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -21,7 +22,10 @@ import (
 	"github.com/allod/allod/test/fixture/suite"
 )
 
-const readme = "../README.md"
+const (
+	readme     = "../README.md"
+	lanSection = "Fixed IPs beside your CNI plugin"
+)
 
 var shellExample = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```")
 
@@ -69,7 +73,6 @@ func (h kubeadmHost) installOtherNetwork(ctx SpecContext, number int, peer kubea
 
 // followReadme gives two hosts a LAN and Multus, and runs the README's first installation. It returns the LAN's router and the pod's IP.
 func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
-	const section = "Fixed IPs beside your CNI plugin"
 	hosts, router := []kubeadmHost{admin, worker}, newNetns(newSpecTB(), "lan")
 	for _, h := range hosts {
 		h.installPlugins("loopback", "macvlan")
@@ -84,12 +87,26 @@ func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, n
 
 	importRelease(ctx, hosts...)
 	build := listCommands(readme, "Build")
-	admin.write("/var/lib/release/lan.yaml", strings.Replace(manualExample(readme, section), "image: nginx", "image: nginx, imagePullPolicy: Never", 1))
+	admin.write("/var/lib/release/lan.yaml", strings.Replace(manualExample(readme, lanSection), "image: nginx", "image: nginx, imagePullPolicy: Never", 1))
 	admin.run(ctx, build[len(build)-1]) // installs the kubectl plugin
-	Expect(admin.run(ctx, "kubectl allod preflight --pod-network=false")).To(ContainSubstring(listCommands(readme, section)[0] + "\n"))
-	shown := admin.run(ctx, listCommands(readme, section)...)
-	Expect(shown).To(resembleSample(readme, section))
-	return router, netip.MustParseAddr(regexp.MustCompile(`192\.168\.10\.1\d\d`).FindString(shown))
+	Expect(admin.run(ctx, "kubectl allod preflight --pod-network=false")).To(ContainSubstring(listCommands(readme, lanSection)[0] + "\n"))
+	shown := admin.run(ctx, listCommands(readme, lanSection)...)
+	Expect(shown).To(resembleSample(readme, lanSection))
+	return router, findLANAddress(shown)
+}
+
+func findLANAddress(text string) netip.Addr {
+	return netip.MustParseAddr(regexp.MustCompile(`192\.168\.10\.1\d\d`).FindString(text))
+}
+
+// deleteAndApplyAgain deletes the README's file, which must not take the grace period of its sticky IP. It returns the IP of the next pod.
+func (h kubeadmHost) deleteAndApplyAgain(ctx SpecContext) netip.Addr {
+	GinkgoHelper()
+	h.run(ctx, "kubectl delete -f lan.yaml --wait=false", "kubectl wait --for delete pod/web-0 --timeout 5m")
+	podEnded := time.Now()
+	h.run(ctx, "kubectl wait --for delete ippools.ipam.allod.io/lan --timeout 5m")
+	AddReportEntry("the pool has outlasted its pod by", time.Since(podEnded).Round(time.Second))
+	return findLANAddress(h.run(ctx, listCommands(readme, lanSection)[1:]...))
 }
 
 // `make test-kubeadm` selects this spec by the first word of its name.
@@ -102,6 +119,13 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the REA
 		admin.installOtherNetwork(ctx, 0, worker)
 		worker.installOtherNetwork(ctx, 1, admin)
 		router, ip := followReadme(ctx, admin, worker)
+		for range 2 {
+			ip = admin.deleteAndApplyAgain(ctx)
+		}
+		Expect(admin.run(ctx, "kubectl get events --field-selector type=Warning,involvedObject.kind=Pod --ignore-not-found")).To(BeEmpty())
+		explanation := admin.run(ctx, "kubectl allod explain pod web-0")
+		AddReportEntry("explain pod", explanation)
+		Expect(strings.Count(explanation, "\n")).To(BeNumerically("<=", 8), explanation)
 
 		expectServedFrom := func(node string) {
 			GinkgoHelper()
