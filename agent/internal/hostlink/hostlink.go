@@ -77,14 +77,16 @@ func ReadState(index int) State {
 }
 
 // ListSubnets returns the host's own addresses on a link, each with the length of its subnet. It leaves out the single
-// addresses that announcers add, and those that come and go.
+// addresses that announcers add, and temporary IPv6 addresses.
 func ListSubnets(index int) (subnets []netip.Prefix) {
 	addrs, err := netlink.AddrList(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: index}}, unix.AF_UNSPEC)
 	if err != nil { // also for a part of the list; the next check asks again
 		return nil
 	}
 	for _, a := range addrs {
-		if p, ok := netipx.FromStdIPNet(a.IPNet); ok && p.Addr().IsGlobalUnicast() && !p.IsSingleIP() && a.Flags&unix.IFA_F_TEMPORARY == 0 {
+		p, ok := netipx.FromStdIPNet(a.IPNet)
+		isTemporary := p.Addr().Is6() && a.Flags&unix.IFA_F_TEMPORARY != 0 // For IPv4, this bit marks a subnet's further addresses.
+		if ok && p.Addr().IsGlobalUnicast() && !p.IsSingleIP() && !isTemporary {
 			subnets = append(subnets, p)
 		}
 	}

@@ -58,7 +58,7 @@ func TestListSubnets(t *testing.T) {
 	run := enterNewNetwork(t)
 	run(`ip addr add 203.0.113.1/24 dev switch
 		for a in 198.51.100.1/24 198.51.100.2/32 198.51.100.3/24 169.254.0.1/16 2001:db8::1/64 2001:db8::2/128 fe80::1/64; do ip addr add $a dev lan; done`)
-	if got, want := fmt.Sprint(ListSubnets(FindIndex("lan"))), "[198.51.100.1/24 2001:db8::1/64]"; got != want {
+	if got, want := fmt.Sprint(ListSubnets(FindIndex("lan"))), "[198.51.100.1/24 198.51.100.3/24 2001:db8::1/64]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
