@@ -40,7 +40,7 @@ func CheckBeside(f Facts) Report {
 }
 
 func (f Facts) checkNodeVersions() []Finding {
-	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool { return found.Code != "KubeletTooOld" })
+	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool { return found.Code != "KubeletTooOld" && found.Code != "RuntimeUnsupported" })
 }
 
 func (f Facts) checkMultus() []Finding {

@@ -27,6 +27,8 @@ func TestTheOtherPluginStays(t *testing.T) {
 	expect(true, 0, 0)
 	f.ConfigMaps = map[string]map[string]string{ciliumConfig: {"cni-exclusive": "true"}}
 	expect(true, 1, 0)
+	f.Nodes[0].Name, f.Nodes[0].Status.NodeInfo.ContainerRuntimeVersion = "node-a", "docker://28.3.2"
+	expect(true, 1, 1)
 	f.Nodes[0].Labels = map[string]string{"node.openshift.io/os_id": "rhcos"}
 	if got := CheckBeside(f).Values; got["agent.cniBinDir"] != "/var/lib/cni/bin" {
 		t.Errorf("on OpenShift: %v", got)

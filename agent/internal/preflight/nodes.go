@@ -28,6 +28,11 @@ var nodeChecks = []struct {
 		What:   "containerd is too old for CNI 1.0.0, so no pod would start on: %s.",
 		Action: fmt.Sprintf("Upgrade containerd to %s or later.", oldestContainerd),
 	}},
+	{hasUnsupportedRuntime, Finding{
+		Code: "RuntimeUnsupported", Severity: Warning,
+		What:   "The container runtime is neither containerd nor CRI-O, so the IPs of deleted pods may be released late on: %s.",
+		Action: "Use containerd or CRI-O; see docs/requirements.md.",
+	}},
 	{func(n corev1.Node) bool { return isVersionBefore(n.Status.NodeInfo.KubeletVersion, oldestKubernetes) }, Finding{
 		Code: "KubeletTooOld", Severity: Warning,
 		What:   "The kubelet is older than Allod supports on: %s.",
@@ -146,6 +151,11 @@ func isNotLinux(n corev1.Node) bool {
 func hasOldContainerd(n corev1.Node) bool {
 	number, isContainerd := strings.CutPrefix(n.Status.NodeInfo.ContainerRuntimeVersion, "containerd://")
 	return isContainerd && isVersionBefore(number, oldestContainerd)
+}
+
+func hasUnsupportedRuntime(n corev1.Node) bool {
+	name, _, _ := strings.Cut(n.Status.NodeInfo.ContainerRuntimeVersion, "://")
+	return name != "" && name != "containerd" && name != "cri-o"
 }
 
 func hasCondition(n corev1.Node, kind corev1.NodeConditionType) bool {

@@ -103,6 +103,8 @@ func TestFindings(t *testing.T) {
 		"an old kubelet":            {change: func(f *Facts) { f.Nodes[1].Status.NodeInfo.KubeletVersion = "v1.29.1" }, want: "warning KubeletTooOld", names: "node-b"},
 		"an old containerd":         {change: func(f *Facts) { f.Nodes[1].Status.NodeInfo.ContainerRuntimeVersion = "containerd://1.5.13" }, want: "problem RuntimeTooOld", names: "node-b"},
 		"Debian's containerd":       {change: func(f *Facts) { f.Nodes[1].Status.NodeInfo.ContainerRuntimeVersion = "containerd://1.6.20~ds1" }},
+		"CRI-O":                     {change: func(f *Facts) { f.Nodes[1].Status.NodeInfo.ContainerRuntimeVersion = "cri-o://1.34.1" }},
+		"Docker":                    {change: func(f *Facts) { f.Nodes[1].Status.NodeInfo.ContainerRuntimeVersion = "docker://28.3.2" }, want: "warning RuntimeUnsupported", names: "node-b"},
 		"a Windows node":            {change: func(f *Facts) { f.Nodes[1].Labels[corev1.LabelOSStable] = "windows" }, want: "warning NotLinux", names: "node-b"},
 		"a node without an address": {change: func(f *Facts) { f.Nodes[1].Status.Addresses = nil }, want: "warning NoNodeAddress", names: "node-b"},
 		"only an ExternalIP":        {change: func(f *Facts) { f.Nodes[1].Status.Addresses[0].Type = corev1.NodeExternalIP }},
