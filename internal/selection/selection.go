@@ -7,7 +7,6 @@ package selection
 import (
 	"cmp"
 	"encoding/json"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -35,8 +34,15 @@ func Parse(text, namespace string) (networks []Network) {
 	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
 	switch {
 	case strings.ContainsAny(text, `[{"`): // the rule by which Multus tells the forms apart
-		_ = json.Unmarshal([]byte(text), &networks)
-		networks = slices.Clone(networks[:min(len(networks), MaxNetworks+1)])
+		var entries []struct {
+			Network
+			InterfaceRequest string // the old key for Interface, which Multus still reads
+		}
+		_ = json.Unmarshal([]byte(text), &entries)
+		for _, e := range entries[:min(len(entries), MaxNetworks+1)] {
+			e.Interface = cmp.Or(e.Interface, e.InterfaceRequest)
+			networks = append(networks, e.Network)
+		}
 	case text != "":
 		for _, item := range strings.SplitN(text, ",", MaxNetworks+1) {
 			networks = append(networks, parseShort(item))

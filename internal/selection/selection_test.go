@@ -19,6 +19,13 @@ func TestBothForms(t *testing.T) {
 	}
 }
 
+func TestOldKeyNamesTheInterface(t *testing.T) {
+	got := Parse(`[{"name": "a", "interfaceRequest": "old"}, {"name": "b", "interface": "new", "interfaceRequest": "ignored"}]`, "shop")
+	if fmt.Sprint(got) != "[{shop a old [] } {shop b new [] }]" {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestLongListIsCut(t *testing.T) {
 	for _, text := range []string{strings.Repeat(",", 1<<18), "[" + strings.Repeat("{},", 1<<16) + "{}]"} {
 		if got := Parse(text, "shop"); len(got) != MaxNetworks+1 || cap(got) > 4*MaxNetworks {

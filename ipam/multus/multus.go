@@ -6,6 +6,7 @@
 package multus
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -39,6 +40,11 @@ type Selection struct {
 func ParseSelections(text string) ([]Selection, error) {
 	var selections []Selection
 	err := json.Unmarshal([]byte(trimBOM(text)), &selections)
+	var old []struct{ InterfaceRequest string } // Multus still reads this key in place of "interface".
+	_ = json.Unmarshal([]byte(trimBOM(text)), &old)
+	for i := range old {
+		selections[i].Interface = cmp.Or(selections[i].Interface, old[i].InterfaceRequest)
+	}
 	return selections, err
 }
 

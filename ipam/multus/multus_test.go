@@ -44,3 +44,10 @@ func TestParseStatus(t *testing.T) {
 		})
 	}
 }
+
+func TestOldKeyNamesTheInterface(t *testing.T) {
+	got, err := ParseSelections(`[{"interfaceRequest": "old"}, {"interface": "new", "interfaceRequest": "ignored"}]`)
+	if err != nil || len(got) != 2 || got[0].Interface != "old" || got[1].Interface != "new" {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
