@@ -46,6 +46,7 @@ var layers = []layer{
 	{pkg: "internal/kept", own: []string{"internal/guest", "ipam/block"}},
 	{pkg: "internal/staticpod"},
 	{pkg: "internal/input"},
+	{pkg: "internal/tmpfs"},
 	{pkg: "internal/hostpaths", own: []string{"internal/input"}},
 	{pkg: "internal/admission", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "internal/fullness", own: []string{"ipam/pool"}, libs: []string{"go4.org/netipx"}},
@@ -104,7 +105,7 @@ var layers = []layer{
 	{pkg: "tunnel/tunneltest", own: append([]string{"tunnel"}, domain...)},
 	{pkg: "tunnel/kernel", own: []string{"ipam/plaintext", "ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
 
-	{pkg: "install", own: []string{"internal/hostpaths", "internal/input"}, libs: []string{"github.com/google/renameio/v2"}},
+	{pkg: "install", own: []string{"internal/hostpaths", "internal/input", "internal/tmpfs"}, libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/annotation", "internal/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package

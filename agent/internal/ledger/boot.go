@@ -5,13 +5,11 @@
 package ledger
 
 import (
-	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
+	"github.com/allod/allod/internal/tmpfs"
 )
 
 // bootInMemory replaces the ID of the boot on a file system in memory.
@@ -20,11 +18,7 @@ const bootInMemory = "current"
 // ReadBootID returns the ID of this boot for the ledger beside lockFile. A file system in memory ends with the boot anyway,
 // and needs none. That matters on a node that is a container itself, whose pods may see another ID than it does.
 func ReadBootID(lockFile string) (string, error) {
-	var fs unix.Statfs_t
-	for path := lockFile; errors.Is(unix.Statfs(path, &fs), unix.ENOENT) && path != filepath.Dir(path); {
-		path = filepath.Dir(path)
-	}
-	if fs.Type == unix.TMPFS_MAGIC {
+	if tmpfs.Contains(lockFile) {
 		return bootInMemory, nil
 	}
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")

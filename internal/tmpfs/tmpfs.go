@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+// Package tmpfs tells which files a reboot deletes.
+package tmpfs
+
+import (
+	"errors"
+	"path/filepath"
+	"syscall"
+)
+
+const magic = 0x01021994 // TMPFS_MAGIC
+
+// Contains reports whether path is on a file system in memory. If path does not exist, its nearest parent counts.
+func Contains(path string) bool {
+	var fs syscall.Statfs_t
+	for errors.Is(syscall.Statfs(path, &fs), syscall.ENOENT) && path != filepath.Dir(path) {
+		path = filepath.Dir(path)
+	}
+	return fs.Type == magic
+}
