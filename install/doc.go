@@ -21,6 +21,10 @@
 // If the pods of a host have the network of another CNI plugin, no new network configuration is
 // written, because the runtime might prefer it. The record stores this decision for the next runs.
 //
+// Talos keeps Host.ConfDir in memory, so every reboot deletes the record. A copy in Host.BinDir then
+// takes its place. The copy is written on every host, because an upgrade of the host can move the
+// directory into memory. It is not read on other hosts, where deleting the record means a new start.
+//
 // [Unit] is installed only on request. The operator runs "systemctl enable" and "disable".
 // Uninstall removes the link of "systemctl enable".
 //
@@ -52,6 +56,7 @@ const (
 const (
 	privateDir = "allod.d" // a folder, which runtimes ignore
 	recordFile = privateDir + "/installed.json"
+	recordCopy = "allod.installed" // in Host.BinDir
 
 	// The runtime and systemd ignore files with these suffixes.
 	savedSuffix  = ".allod-saved"
@@ -80,7 +85,7 @@ type Host struct {
 // Path returns the path of the file called name.
 func (h Host) Path(name string) string {
 	switch {
-	case name == Agent, name == Plugin, slices.Contains(unrecorded, name), slices.Contains(ReferencePlugins(), name):
+	case name == Agent, name == Plugin, name == recordCopy, slices.Contains(unrecorded, name), slices.Contains(ReferencePlugins(), name):
 		return filepath.Join(h.BinDir, name)
 	case name == Unit:
 		return filepath.Join(h.UnitDir, name)

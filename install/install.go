@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/tmpfs"
 )
 
 // Options are the options of Install and Uninstall.
@@ -37,7 +38,8 @@ type Options struct {
 	// longer call the plugin, but before Agent is removed, so that Uninstall can run again if it fails.
 	Last func() error
 
-	after func(step) error // for tests: called after each step; an error ends the run
+	after      func(step) error      // for tests: called after each step; an error ends the run
+	isInMemory func(dir string) bool // for tests: replaces tmpfs.Contains
 }
 
 // Install writes the files of sources, by name, to the host. Files without a source stay as they
@@ -136,9 +138,15 @@ func (o Options) run(ctx context.Context, sources map[string]Source, plan func(s
 			}
 		}
 	}
-	s, err := readState(ctx, o.Host, sources)
+	if o.isInMemory == nil {
+		o.isInMemory = tmpfs.Contains
+	}
+	s, err := readState(ctx, o.Host, sources, o.isInMemory(o.ConfDir))
 	if err != nil {
 		return err
+	}
+	for _, name := range s.lostMigrations {
+		o.Warn("a reboot has deleted %s, the network of this node's migration, because the directory is in memory; see docs/distributions.md", o.Path(name))
 	}
 	steps := plan(s)
 	if err := o.checkPlugins(steps, sources); err != nil {
@@ -239,7 +247,7 @@ func restoreSaved(saved, path string) error {
 
 var privateTemporary = regexp.MustCompile(`^\.(token|kubeconfig|installed\.json)[0-9]+$`)
 
-// removeRecord removes the record, the temporary files beside it, and their folder. If the folder has
+// removeRecord removes the record, its copy, its temporary files and its folder. If the folder has
 // files of other programs, it stays.
 func (o Options) removeRecord() error {
 	dir := o.Path(privateDir)
@@ -254,8 +262,10 @@ func (o Options) removeRecord() error {
 			}
 		}
 	}
-	if err := os.Remove(o.Path(recordFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	for _, name := range []string{recordCopy, recordFile} {
+		if err := os.Remove(o.Path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	err = os.Remove(dir)
 	if errors.Is(err, syscall.ENOTEMPTY) {

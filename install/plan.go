@@ -99,7 +99,7 @@ func planInstall(s state, heldBack []string) []step {
 			puts = append(puts, step{op: opPut, name: f.name})
 		}
 	}
-	isRecordCurrent := len(ours) == len(s.record) &&
+	isRecordCurrent := s.isCopyCurrent && len(ours) == len(s.record) &&
 		maps.EqualFunc(digestsDuring, s.wrote, slices.Equal) &&
 		slices.Equal(beside, s.beside)
 	if !isRecordCurrent {

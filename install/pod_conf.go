@@ -46,7 +46,7 @@ func (h Host) ReadPodConf() (PodConf, error) {
 // IsWithoutNetwork reports whether Allod was installed on purpose without a network configuration. It is false
 // if the configuration was left out because of another CNI plugin, and if the host has no readable record.
 func (h Host) IsWithoutNetwork() bool {
-	r, err := readRecord(h)
+	r, err := readRecord(h.Path(recordFile))
 	if err != nil || r.Files == nil {
 		return false
 	}

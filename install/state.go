@@ -12,10 +12,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/internal/input"
 )
 
@@ -29,6 +32,9 @@ type state struct {
 	others    []foreignConf       // network configurations of other programs
 	temporary []string            // paths of temporary files of killed runs
 	empty     bool                // the record's folder exists, and has no files but temporary ones
+
+	isCopyCurrent  bool     // the record and its copy are equal
+	lostMigrations []string // networks of a migration that a reboot has deleted
 }
 
 // file is the state of one of the files that Allod installs.
@@ -64,11 +70,22 @@ func (s state) isEdited(f file, ifUnknown bool) bool {
 }
 
 // readState reads the state of a host. sources are the files to install; nil for an Uninstall.
-func readState(ctx context.Context, h Host, sources map[string]Source) (state, error) {
+func readState(ctx context.Context, h Host, sources map[string]Source, isConfDirInMemory bool) (state, error) {
 	var s state
-	r, err := readRecord(h)
+	r, err := readRecord(h.Path(recordFile))
 	if err != nil {
 		return s, err
+	}
+	copied, _ := readRecord(h.Path(recordCopy)) // A damaged copy is written again.
+	s.isCopyCurrent = reflect.DeepEqual(r, copied)
+	if r.Files == nil && isConfDirInMemory {
+		if r, err = recoverRecord(h); err != nil {
+			return s, err
+		}
+		// No program writes a migration's network again, so waiting for it would leave the node without a network.
+		isMigration := func(name string) bool { return strings.HasSuffix(name, MovedSuffix) }
+		s.lostMigrations = slices.DeleteFunc(slices.Clone(r.Beside), func(name string) bool { return !isMigration(name) })
+		r.Beside = slices.DeleteFunc(r.Beside, isMigration)
 	}
 	s.record, s.wrote, s.beside = r.Files, r.Wrote, r.Beside
 	for _, name := range unrecorded {
@@ -178,9 +195,26 @@ type record struct {
 	Beside []string `json:"beside,omitempty"`
 }
 
-// readRecord reads the record. If no record exists, the result has no Files.
-func readRecord(h Host) (record, error) {
-	path := h.Path(recordFile)
+// recoverRecord returns the record that a reboot has deleted. If Allod is not installed, the result has no Files.
+func recoverRecord(h Host) (record, error) {
+	// The uninstall of an older version leaves the copy behind.
+	if isInstalled, err := exists(h.Path(Agent)); !isInstalled {
+		return record{Wrote: map[string][]string{}}, err
+	}
+	r, err := readRecord(h.Path(recordCopy))
+	if err != nil || r.Files != nil {
+		return r, err
+	}
+	// An older version wrote no copy, but this file shows that it has installed the binaries.
+	hasPaths, err := exists(h.Path(hostpaths.File))
+	if hasPaths {
+		r.Files = []string{Agent, Plugin}
+	}
+	return r, err
+}
+
+// readRecord reads the record or its copy. If the file does not exist, the result has no Files.
+func readRecord(path string) (record, error) {
 	text, err := input.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return record{Wrote: map[string][]string{}}, nil
@@ -205,7 +239,7 @@ func readRecord(h Host) (record, error) {
 	return r, nil
 }
 
-// writeRecord writes r with its Files in installOrder. It leaves out the unrecorded ones.
+// writeRecord writes r and its copy, with the Files in installOrder. It leaves out the unrecorded ones.
 func writeRecord(h Host, r record) error {
 	r.Files = slices.DeleteFunc(slices.Clone(installOrder), func(name string) bool {
 		return slices.Contains(unrecorded, name) || !slices.Contains(r.Files, name)
@@ -214,7 +248,16 @@ func writeRecord(h Host, r record) error {
 	if err != nil {
 		return err
 	}
-	return writeAtomically(h.Path(recordFile), bytes.NewReader(append(text, '\n')), 0o600)
+	// An Uninstall writes the record too, and may not find these directories.
+	if err := errors.Join(os.MkdirAll(h.Path(privateDir), 0o700), os.MkdirAll(h.BinDir, 0o755)); err != nil {
+		return err
+	}
+	for _, name := range []string{recordFile, recordCopy} {
+		if err := writeAtomically(h.Path(name), bytes.NewReader(append(text, '\n')), 0o600); err != nil {
+			return err
+		}
+	}
+	return syncDir(h.BinDir)
 }
 
 // temporaryFiles lists the temporary files of interrupted writes. Their names are like .allod123,
@@ -222,7 +265,7 @@ func writeRecord(h Host, r record) error {
 // temporary files count only after an hour.
 func temporaryFiles(h Host, now time.Time) ([]string, error) {
 	var found []string
-	paths := []string{h.Path(recordFile)}
+	paths := []string{h.Path(recordFile), h.Path(recordCopy)}
 	for _, name := range editable {
 		paths = append(paths, h.Path(name)+editedSuffix)
 	}
