@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/tmpfs"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/filelock"
 	"github.com/allod/allod/ipam/pool"
@@ -47,6 +48,15 @@ type Host struct {
 	Expect func(ctx context.Context, source string, d migration.Direction) error
 	// Did reports a write after it was made. An error ends the task.
 	Did func(text string) error
+
+	memoryDir string // for tests: the only directory that counts as being in memory
+}
+
+func (h *Host) isInMemory(dir string) bool {
+	if h.memoryDir != "" {
+		return dir == h.memoryDir
+	}
+	return tmpfs.Contains(dir)
 }
 
 // taskTimeout limits a task, because new pods of the node wait for its locks.

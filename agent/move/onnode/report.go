@@ -166,6 +166,11 @@ func (w *taskRun) findObstacles(state move.State) (found []obstacle, err error) 
 	if w.Plugin != "" && !exists(w.Plugin) {
 		found = append(found, w.newObstacle(`run "allod-agent install --conflist none", or set --cni-bin-dir`, "the plugin %s does not exist", w.Plugin))
 	}
+	// A migration that has begun can go on, because repeating it is what repairs a node after a reboot.
+	if state == move.Waiting && w.isInMemory(w.ConfDir) && !w.isInMemory(w.leaseDir()) {
+		found = append(found, w.newObstacle("replace the plugin instead, which restarts the pods (docs/other-cni.md)",
+			"%s is in memory, so a reboot would delete the migrated network and leave host-local closed", w.ConfDir))
+	}
 	found = append(found, w.checkNeighbours()...)
 	k, err := kernel.Open(kernel.SysctlDir)
 	if err != nil {

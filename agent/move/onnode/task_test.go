@@ -86,3 +86,20 @@ func TestRollbackEndsTheEntriesOfItsNetwork(t *testing.T) {
 		t.Errorf("the ledger has %+v", left)
 	}
 }
+
+func TestConfDirInMemoryIsAnObstacleUntilTheMigrationBegins(t *testing.T) {
+	m := newModel(t.Context(), t, t.TempDir())
+	m.memoryDir, m.Did = m.ConfDir, func(string) error { return nil }
+	expect := func(action Action, state move.State, obstacles int) {
+		t.Helper()
+		r, err := m.Run(t.Context(), Task{Action: action})
+		if m.must(err); r.State != state || len(r.Obstacles) != obstacles {
+			t.Errorf("%s: got %+v, want %s with %d obstacles", action, r, state, obstacles)
+		}
+	}
+	expect(Look, move.Waiting, 1)
+	expect(Move, move.Moved, 0) // An older version has migrated the node, which then reboots.
+	m.must(errors.Join(os.Remove(m.path("net-moved.conflist")), os.Remove(m.path("net.conflist"+copySuffix))))
+	expect(Look, move.Closed, 0)
+	expect(Move, move.Moved, 0)
+}
