@@ -35,11 +35,12 @@ const objectsTimeout = 2 * time.Minute
 func objectsCommand(version string) *cobra.Command {
 	var s config.Install
 	var isBeforeUpgrade bool
+	var values podNetworkValues
 	cmd := &cobra.Command{
-		Use:    "objects FILE...",
+		Use:    "objects [FILE...]",
 		Short:  "Apply the pools, reservations and configuration of the Helm chart (run by its Job)",
 		Hidden: true,
-		Args:   cobra.MinimumNArgs(1),
+		Args:   cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, files []string) error {
 			objects, err := readChartObjects(files)
 			if err != nil {
@@ -55,6 +56,9 @@ func objectsCommand(version string) *cobra.Command {
 			}
 			services, err := kube.NewServices(cfg)
 			if err != nil {
+				return err
+			}
+			if err := retryUnlessInvalid(cmd.Context(), func(ctx context.Context) error { return values.check(ctx, client) }); err != nil {
 				return err
 			}
 			apply := func(ctx context.Context) error {
@@ -76,6 +80,8 @@ func objectsCommand(version string) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&s.Kubeconfig, config.FlagKubeconfig, "", "kubeconfig for the API server; default: the account of this process's pod")
 	cmd.Flags().BoolVar(&isBeforeUpgrade, "before-upgrade", false, "fail only for an invalid object, because the CRDs may still be missing or lack a field")
+	cmd.Flags().BoolVar(&values.isWithoutPodNetwork, "refuse-pod-network", false, "fail if Allod is the pod network")
+	cmd.Flags().StringVar(&values.unusedIPv4Pool, "refuse-ipv4-pool", "", "fail if the pool of this name exists, because pods would get only IPv6 addresses")
 	return cmd
 }
 
@@ -128,7 +134,7 @@ func applyChartObjects(ctx context.Context, client dynamic.Interface, objects []
 
 // isInvalidValue reports whether the error comes from an invalid chart value, so that a retry cannot help.
 func isInvalidValue(err error) bool {
-	return apierrors.IsInvalid(err) || errors.Is(err, errPoolRefused)
+	return apierrors.IsInvalid(err) || errors.Is(err, errPoolRefused) || errors.Is(err, errValuesRefused)
 }
 
 // retryUnlessInvalid calls try every second until it succeeds, reports an invalid value, or objectsTimeout

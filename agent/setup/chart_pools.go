@@ -149,7 +149,7 @@ func checkNoNodeInside(ctx context.Context, client dynamic.Interface, p poolRang
 var nodesResource = corev1.SchemeGroupVersion.WithResource("nodes")
 
 // forEach reads objects in pages, because the Job has little memory.
-func forEach[T corev1.Node | corev1.Pod](ctx context.Context, objects dynamic.ResourceInterface, kind string, visit func(*T) error) error {
+func forEach[T corev1.Node | corev1.Pod | unstructured.Unstructured](ctx context.Context, objects dynamic.ResourceInterface, kind string, visit func(*T) error) error {
 	for options := (metav1.ListOptions{Limit: 250}); ; {
 		page, err := objects.List(ctx, options)
 		if err != nil {

@@ -146,6 +146,46 @@ func TestHookRunsWithoutAPodNetwork(t *testing.T) {
 	}
 }
 
+// Argo CD runs "helm template" with the cluster's API versions, and stops at the first wave that fails.
+func TestArgoCDChecksBeforeItChangesAnything(t *testing.T) {
+	const check = hookJob + "-before-install"
+	chart := pack(t, realManifests(t))
+	const files = "/objects/values.yaml /objects/network.yaml "
+	for values, want := range map[string]string{
+		"podNetwork: false":                                                       "--before-upgrade --refuse-pod-network",
+		"podCIDRv6: fd00:64::/104":                                                files + "--before-upgrade --refuse-ipv4-pool=default-v4",
+		"{podCIDRv6: 'fd00:64::/104', podPool: pods}":                             files + "--before-upgrade --refuse-ipv4-pool=pods",
+		"{podCIDRv6: 'fd00:64::/104', podCIDR: 10.0.0.0/16}":                      files + "--before-upgrade",
+		"{podCIDRv6: 'fd00:64::/104', agent: {settings: {ALLOD_FAMILIES: IPv6}}}": files + "--before-upgrade",
+	} {
+		if render(t, chart, "ipam", values)[check] != nil {
+			t.Errorf("%s: a cluster without Allod is checked", values)
+		}
+		got := render(t, chart, "ipam", values, "--api-versions", "ipam.allod.io/v1alpha1")
+		if got[check] == nil {
+			t.Fatalf("%s: there is no %s", values, check)
+		}
+		if args := fmt.Sprint(at(got[check], "spec", "template", "spec", "containers", 0, "args")); args != "[install objects "+want+"]" {
+			t.Errorf("%s: the arguments are %s, want %s", values, args, want)
+		}
+		if rules := fmt.Sprint(got["ClusterRole/allod-pools"]); strings.Contains(want, "pod-network") && !strings.Contains(rules, "nodereports tunnelendpoints") {
+			t.Errorf("%s: the Job lacks permissions: %s", values, rules)
+		}
+		for name, o := range got {
+			want := "0"
+			switch {
+			case name == check:
+				want = "-1"
+			case name != hookJob && strings.HasSuffix(name, "/allod-pools"):
+				want = "-2"
+			}
+			if wave := at(o, "metadata", "annotations", "argocd.argoproj.io/sync-wave"); wave != want && (wave != nil || want != "0") {
+				t.Errorf("%s: %s is in wave %v, want %s", values, name, wave, want)
+			}
+		}
+	}
+}
+
 // TestChartHasTheObjectsOfTheManifests shows that install.yaml has the same CRDs.
 func TestNoToolDeletesACRDOrAPool(t *testing.T) {
 	defaultPool := must[archive.File](t)(realManifests(t).File("default-pool.yaml"))

@@ -63,14 +63,22 @@ must accept that.
 {{- include "allod.settings" (list . .Values.collector.settings) }}
 {{- end }}
 
+{{- /* (root): the name of the IPv4 pool for pods, if podCIDRv6 alone leaves pods without IPv4. */}}
+{{- define "allod.unusedIPv4Pool" }}
+{{- if and .Values.podCIDRv6 (not .Values.podCIDR) (not (hasKey (.Values.agent.settings | default dict) "ALLOD_FAMILIES")) }}
+{{- .Values.podPool | default "default-v4" }}
+{{- end }}
+{{- end }}
+
 {{- /* (root): the data of the agents' ConfigMap, as JSON. */}}
 {{- define "allod.agentSettings" }}
 {{- $agent := .Values.agent }}
 {{- $data := include "allod.settings" (list . $agent.settings) | fromJson }}
 {{- with .Values.underlay }}{{ $data = merge $data (dict "ALLOD_UNDERLAY" (join "," .)) }}{{ end }}
 {{- if and .Values.podCIDRv6 (not (hasKey $data "ALLOD_FAMILIES")) }}
-{{- if and (not .Values.podCIDR) (.Capabilities.APIVersions.Has "ipam.allod.io/v1alpha1/IPPool") }}
-{{- if lookup "ipam.allod.io/v1alpha1" "IPPool" "" (.Values.podPool | default "default-v4") }}
+{{- $unused := include "allod.unusedIPv4Pool" . }}
+{{- if and $unused (.Capabilities.APIVersions.Has "ipam.allod.io/v1alpha1/IPPool") }}
+{{- if lookup "ipam.allod.io/v1alpha1" "IPPool" "" $unused }}
 {{- fail "podCIDRv6 alone would give new pods no IPv4 address, but the cluster has an IPv4 pool for pods: set podCIDR too, or set agent.settings.ALLOD_FAMILIES" }}
 {{- end }}
 {{- end }}

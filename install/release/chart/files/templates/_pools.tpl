@@ -107,7 +107,7 @@ nodeNetwork has a file of its own, because pools stay when they leave the values
 {{- toJson $files }}
 {{- end }}
 
-{{- /* (root, name, events, weight): the metadata of a hook. Argo CD runs it during the sync, and not after it. */}}
+{{- /* (root, name, events, weight): the metadata of a hook. Argo CD runs it during the sync, and before all other objects if the weight is negative. */}}
 {{- define "allod.hookMetadata" }}
 name: {{ index . 1 }}
 labels: {{ include "allod.labels" (first .) }}

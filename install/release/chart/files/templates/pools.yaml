@@ -3,16 +3,28 @@ A Job creates the pools, the reservations and the configuration. They cannot be 
 objects whose CRD is in the same release, and would delete them while they are in use.
 */}}
 {{- $files := include "allod.hookFiles" . | fromJson }}
-{{- if $files }}
+{{- /*
+Argo CD only renders the chart, always as an installation, and lookup finds nothing. It does pass the cluster's API
+versions. So if the cluster has Allod, the first Job runs at every sync, and makes the checks that need lookup.
+*/}}
+{{- $isOnlyRendered := false }}{{ $checks := list }}
+{{- if and .Release.IsInstall (.Capabilities.APIVersions.Has "ipam.allod.io/v1alpha1") }}
+{{- $isOnlyRendered = not (lookup "v1" "Node" "" "") }}
+{{- end }}
+{{- if $isOnlyRendered }}
+{{- if include "allod.lacksPodNetwork" . }}{{ $checks = append $checks "--refuse-pod-network" }}{{ end }}
+{{- with include "allod.unusedIPv4Pool" . }}{{ $checks = append $checks (print "--refuse-ipv4-pool=" .) }}{{ end }}
+{{- end }}
+{{- if or $files $checks }}
 {{- $after := "post-install,post-upgrade,post-rollback" }}
 {{- /* On Talos a wrong range stops the first installation too, before an agent changes a node. */}}
-{{- $before := "pre-upgrade" }}
+{{- $before := ternary "pre-install" "pre-upgrade" $isOnlyRendered }}
 {{- if .Release.IsInstall }}
 {{- range (lookup "v1" "Node" "" "").items }}
 {{- if hasPrefix "Talos " (dig "status" "nodeInfo" "osImage" "" .) }}{{ $before = "pre-install" }}{{ end }}
 {{- end }}
 {{- end }}
-{{- $metadata := include "allod.hookMetadata" (list . "allod-pools" (print $before "," $after) -1) | trim | nindent 2 }}
+{{- $metadata := include "allod.hookMetadata" (list . "allod-pools" (print $before "," $after) -2) | trim | nindent 2 }}
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- $metadata }}
@@ -34,6 +46,11 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [servicecidrs]
   verbs: [list]
+{{- if $checks }}
+- apiGroups: [ipam.allod.io]
+  resources: [nodereports, tunnelendpoints]
+  verbs: [list]
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -84,13 +101,15 @@ data: {{- toYaml $files | nindent 2 }}
 {{- range $name, $value := pick (include "allod.collectorSettings" . | fromJson) "KUBERNETES_SERVICE_HOST" "KUBERNETES_SERVICE_PORT" }}
 {{- $_ := set $container "env" (append ($container.env | default list) (dict "name" $name "value" $value)) }}
 {{- end }}
-{{- $args := list "install" "objects" "/objects/values.yaml" }}
+{{- $args := list "install" "objects" }}
+{{- if $files }}{{ $args = append $args "/objects/values.yaml" }}{{ end }}
 {{- if hasKey $files "network.yaml" }}{{ $args = append $args "/objects/network.yaml" }}{{ end }}
 
 {{- /* The run before an upgrade stops it if a value is invalid, and creates a new pool before agents ask for it. */}}
-{{- $jobs := list (dict "name" "allod-pools" "events" $after "args" $args) }}
+{{- $jobs := list }}
+{{- if $files }}{{ $jobs = append $jobs (dict "name" "allod-pools" "events" $after "weight" 0 "args" $args) }}{{ end }}
 {{- if or .Release.IsUpgrade (eq $before "pre-install") }}
-{{- $jobs = append $jobs (dict "name" (print "allod-pools-before-" (trimPrefix "pre-" $before)) "events" $before "args" (append $args "--before-upgrade")) }}
+{{- $jobs = append $jobs (dict "name" (print "allod-pools-before-" (trimPrefix "pre-" $before)) "events" $before "weight" -1 "args" (concat $args (list "--before-upgrade") $checks)) }}
 {{- end }}
 {{- range $jobs }}
 {{- if eq .events "pre-install" }}{{ $_ := unset $container "envFrom" }}{{ end }}
@@ -98,7 +117,7 @@ data: {{- toYaml $files | nindent 2 }}
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: {{- include "allod.hookMetadata" (list $ .name .events 0) | trim | nindent 2 }}
+metadata: {{- include "allod.hookMetadata" (list $ .name .events .weight) | trim | nindent 2 }}
   namespace: {{ quote $.Release.Namespace }}
 spec:
   backoffLimit: 0
