@@ -119,7 +119,6 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 		return nil, c.Diagnose(err)
 	}
 	if len(e.Reports) == 0 {
-		explainExternalIPs(ctx, c, k, e)
 		if k.withheld, err = explainWithheld(ctx, c, part, k, e); err != nil {
 			return nil, err
 		}

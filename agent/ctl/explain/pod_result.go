@@ -271,12 +271,6 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	if e.Event != nil { // The rehearsal has shown that its cause is gone, or it could not tell.
 		e.Findings.addAll(e.Event.explain())
 	}
-	if len(k.pod.Spec.ResourceClaims) > 0 {
-		e.Findings.addAll(Finding{
-			What:   "the pod has ResourceClaims, and gets no sandbox until their devices are prepared",
-			Action: "Read their Events:", Command: advice.Kubectl("describe resourceclaim -n %s", k.pod.Namespace),
-		})
-	}
 	switch scheduled := owners.ScheduledAt(k.pod); {
 	case example == "":
 		e.setResult("has no IP address, and the cause is unknown, because the allocation could not be simulated", action)
@@ -320,18 +314,10 @@ func (k podCase) explainFailedAdd(e *Explanation) Finding {
 	if k.network.Assumed != "" && k.add.requests != nil {
 		f.What = "with the assumed network configuration, " + toClause(f.What)
 	}
-	for _, r := range k.add.requests {
-		hasPool := slices.ContainsFunc(k.s.In(r.AddressSpace).Pools, func(p pool.Pool) bool { return p.Family() == r.Family })
-		if !hasPool && slices.Contains(k.network.Families, r.Family.String()) && k.network.Assumed == "" {
-			f.Action = fmt.Sprintf("The network configuration of node %s asks for %s, so all its new pods fail. Create an %[2]s pool, or remove the family (ALLOD_FAMILIES).", k.health.Name, r.Family)
-			return f
-		}
-	}
 	choices := e.Pools
 	if len(choices) == 0 {
 		return f
 	}
-	f.Action, f.Command = "List the pools:", advice.Own("show")
 	if _, exists := k.s.OfPool(choices[0].Name).Pool(choices[0].Name); exists && (choices[0].Serves || len(choices) == 1) {
 		f.Action, f.Command = "See the pool's settings and users:", advice.Own("explain pool %s", choices[0].Name)
 	}

@@ -4,7 +4,6 @@ package explain
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/ctl/store/clustertest"
-	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
@@ -102,7 +100,7 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 // The rehearsal succeeds, and a cause that it cannot see must not be guessed.
 func TestWaitingPodShowsItsLastWarning(t *testing.T) {
 	const message = "words of the kubelet"
-	for reason, isShown := range map[string]bool{"FailedMount": true, sandboxFailed: true, "FailedScheduling": false} {
+	for reason, isShown := range map[string]bool{"FailedMount": true, "FailedPrepareDynamicResources": true, sandboxFailed: true, "FailedScheduling": false} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
 		s.PutNodes(nodes)
 		s.PutWaitingPod("new", "n0", time.Hour, reason, message)
@@ -141,21 +139,6 @@ func TestCutOffPodsAreThoseThatTheAgentNames(t *testing.T) {
 		s.PutNodes(nodes)
 		if got := explainAsData(t, s, "pod/web-0").Summary; strings.Contains(got, "cut off") != tc.isCutOff {
 			t.Errorf("%+v: %s", tc, got)
-		}
-	}
-}
-
-func TestWaitingPodPointsToItsResourceClaims(t *testing.T) {
-	for _, claims := range [][]corev1.PodResourceClaim{nil, {{Name: "nic"}}} {
-		k := podCase{pod: &corev1.Pod{Spec: corev1.PodSpec{ResourceClaims: claims}}}
-		k.pod.Namespace = "shop"
-		e := &Explanation{Pod: view.PodRow{Namespace: "shop", Pod: "web"}}
-		k.setResult(e)
-		pointsToClaims := func(f Finding) bool {
-			return strings.Contains(f.Command.String(), "kubectl describe resourceclaim -n shop")
-		}
-		if slices.ContainsFunc(e.Findings, pointsToClaims) != (claims != nil) {
-			t.Errorf("with the claims %v: %+v", claims, e.Findings)
 		}
 	}
 }

@@ -238,12 +238,7 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 		inherited := slices.DeleteFunc(slices.Clone(here), func(at snapshot.Place) bool { return !at.Slot.Since.Before(k.pod.Created) })
 		all = append(all, Finding{What: "a previous pod had " + joinAddresses(inherited) + " too", isDetail: true})
 	default:
-		causes := "they were not sticky, an operator released them, or " + keeper + " was deleted"
-		if s.Active.Retention == block.ReleaseWhenScaled {
-			causes += " or scaled down"
-		}
-		all = append(all, Finding{What: fmt.Sprintf("this pod is the first to have %s. If a previous pod had other IPs on network %s, %s for longer than leakGracePeriod",
-			joinAddresses(here), a.Network, causes), isDetail: true})
+		all = append(all, Finding{What: "this pod is the first to have " + joinAddresses(here), isDetail: true})
 	}
 	for text := range strings.SplitSeq(s.Active.Replaces, ",") {
 		if old, err := netip.ParseAddr(text); err == nil {

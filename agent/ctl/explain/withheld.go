@@ -12,11 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/reserve"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -81,26 +77,4 @@ func (k podCase) isAwaitedByEth0(at snapshot.Place) bool {
 	return isFull && slices.ContainsFunc(k.add.requests, func(r pool.Request) bool {
 		return r.Family == full.Family && slices.ContainsFunc(pool.Select(k.s.AllPools(), r).Pools, isOfPool)
 	})
-}
-
-// explainExternalIPs names the Services in the pool on which a pod's ADD has failed. Direct mode may not list them.
-func explainExternalIPs(ctx context.Context, c *store.Cluster, k podCase, e *Explanation) {
-	if len(k.explainRecentEvent(e.Event)) == 0 {
-		return
-	}
-	failure, external := diagnose.ParseSandboxError(e.Event.Message), kube.ExternalIPs{API: c.Config}
-	var names []string
-	for _, addr := range reserve.OfServices(k.s.Reservations) {
-		isFull := func(p pool.Pool) bool {
-			return p.Spec.CIDR.Contains(addr) && !p.Spec.IsOutsideRanges(addr) && failure.IsAbout(p.Name)
-		}
-		if failure.Refusal.Code == refusal.PoolFull && slices.ContainsFunc(k.s.Pools, isFull) {
-			services, _ := external.Find(ctx, addr) // the Event names the reservation
-			names = append(names, services...)
-		}
-	}
-	if len(names) > 0 {
-		e.Findings.add("addresses of the full pool are external IPs of Service "+listing.FirstFew(slices.Compact(slices.Sorted(slices.Values(names)))),
-			"To free them, remove them from spec.externalIPs there.")
-	}
 }

@@ -185,7 +185,7 @@ func TestExplainStuckPod(t *testing.T) {
 	}
 
 	agent.useNetwork(t, "ptp", `"type": "allod", "families": ["IPv4", "IPv6"]`)
-	isStuck("asks for IPv6", "ALLOD_FAMILIES")
+	isStuck("no IPv6 pool", "ALLOD_FAMILIES")
 	o.explain("node node-a").ends(0, "no IPv6 pool")
 	agent.useNetwork(t, "ptp", `"type": "allod", "ipv4Pools": ["bare"]`)
 	isStuck("bare is not eligible", "spec.gateway")
