@@ -113,7 +113,10 @@ type PoolUse struct {
 	// OnlyBroadcastLeft says that the only available address is the pool's broadcast address. No pod gets it
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool
-	Ranges            []RangeUse // in the order of the spec
+	// OnlyEndsLeft says that only the pool's network address is available, and perhaps its broadcast address. Pods on a
+	// layer-2 segment get neither.
+	OnlyEndsLeft bool
+	Ranges       []RangeUse // in the order of the spec
 	// Strangers are the addresses that probes have found in use, in no particular order.
 	Strangers []ipam.Holding
 }
@@ -123,6 +126,7 @@ type RangeUse struct {
 	Range             pool.AddressRange
 	Usage             pool.Usage
 	OnlyBroadcastLeft bool // as in PoolUse
+	OnlyEndsLeft      bool // as in PoolUse
 }
 
 // NoNode is the NodeUse.Node of the addresses of Services, of retained addresses and of VMs that have no

@@ -464,10 +464,12 @@ func (p *pass) buildSnapshot() Snapshot {
 	for i, q := range p.pools {
 		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
 		isAvailable := p.isAvailableIn(use.Unassignable)
-		use.OnlyBroadcastLeft = fullness.Of(q, use.Usage, isAvailable) == fullness.OnlyBroadcast
+		level := fullness.Of(q, use.Usage, isAvailable)
+		use.OnlyBroadcastLeft, use.OnlyEndsLeft = level == fullness.OnlyBroadcast, level == fullness.OnlyEnds
 		for _, r := range q.Spec.Ranges {
 			usage := p.tallies[i].UsageIn(r)
-			use.Ranges = append(use.Ranges, RangeUse{r, usage, fullness.OfRange(q, r, usage, isAvailable) == fullness.OnlyBroadcast})
+			level := fullness.OfRange(q, r, usage, isAvailable)
+			use.Ranges = append(use.Ranges, RangeUse{r, usage, level == fullness.OnlyBroadcast, level == fullness.OnlyEnds})
 		}
 		s.Pools = append(s.Pools, use)
 	}

@@ -5,7 +5,6 @@ package collector
 import (
 	"context"
 	"log/slog"
-	"net/netip"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,9 +13,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
 )
@@ -56,24 +53,4 @@ func (s *segments) run(ctx context.Context) error {
 func (s *segments) has(poolName string) bool {
 	s.needed.Notify()
 	return slices.Contains(slices.Concat(s.pools.All()...), poolName)
-}
-
-// reserveEnds returns the pools with no available address where a segment has only its two ends left. No pod of a
-// segment has one of them, so they are available unless they are reserved.
-func reserveEnds(pools []gc.PoolUse, isOnSegment func(poolName string) bool) []gc.PoolUse {
-	pools = slices.Clone(pools)
-	for i := range pools {
-		p := &pools[i]
-		isAvailable := func(end netip.Addr) bool { return !p.Unassignable.Contains(end) }
-		if fullness.Of(p.Pool, p.Usage, isAvailable) == fullness.OnlyEnds && isOnSegment(p.Pool.Name) {
-			p.Usage = fullness.ReserveRest(p.Usage)
-		}
-		p.Ranges = slices.Clone(p.Ranges)
-		for j, r := range p.Ranges {
-			if fullness.OfRange(p.Pool, r.Range, r.Usage, isAvailable) == fullness.OnlyEnds && isOnSegment(p.Pool.Name) {
-				p.Ranges[j].Usage = fullness.ReserveRest(r.Usage)
-			}
-		}
-	}
-	return pools
 }

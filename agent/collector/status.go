@@ -75,14 +75,12 @@ func exhaustedCondition(p gc.PoolUse) metav1.Condition {
 		return newCondition(p.Pool, v1alpha1.ConditionExhausted, true, reason, message)
 	}
 	switch {
-	case p.Usage.Available.Sign() > 0 && !p.OnlyBroadcastLeft:
+	case p.Usage.Available.Sign() > 0:
 		return newCondition(p.Pool, v1alpha1.ConditionExhausted, false, reasonLeft, "the pool has free IP addresses")
 	case p.Usage.Cooling.Sign() > 0 && plan.ForServices(p.Pool): // ipCooldownSeconds cannot shorten the one-minute cooldown of Services
 		return exhausted(reasonCooling, "the pool is full until released IPs have cooled down; wait, or add a pool")
 	case p.Usage.Cooling.Sign() > 0:
 		return exhausted(reasonCooling, "the pool is full until released IPs have cooled down; add a pool, or lower ipCooldownSeconds")
-	case p.OnlyBroadcastLeft:
-		return exhausted(reasonNoneLeft, "only the broadcast address is free, which no pod gets unless it asks for it; add a pool")
 	}
 	return exhausted(reasonNoneLeft, "the pool is full; add a pool, or see who uses its IPs: kubectl allod show addresses --pool "+p.Pool.Name)
 }

@@ -31,8 +31,15 @@ const (
 // MostEnds is the most available addresses that a pool can have without having room.
 const MostEnds = 2
 
-// IsFull reports whether a pod gets no address, whatever its network is.
-func (l Level) IsFull() bool { return l >= OnlyBroadcast }
+// Count returns the figures that the commands, the pool's status and the metrics show for a pool or range at this level.
+// u has the figures of its records. If no pod can get an address, the ends of the pool count as reserved, so that a
+// pool is full exactly if no address is available. isOnSegment is called only if its answer matters.
+func (l Level) Count(u pool.Usage, poolName string, isOnSegment func(poolName string) bool) pool.Usage {
+	if l == OnlyBroadcast || (l == OnlyEnds && isOnSegment(poolName)) {
+		return ReserveRest(u)
+	}
+	return u
+}
 
 // ReserveRest returns the figures of a full pool or range. The addresses that no pod gets count as reserved.
 func ReserveRest(u pool.Usage) pool.Usage {

@@ -37,6 +37,19 @@ func TestOf(t *testing.T) {
 	}
 }
 
+func TestCount(t *testing.T) {
+	for _, tt := range []struct {
+		level       Level
+		isOnSegment bool
+		want        int64
+	}{{HasRoom, true, 1}, {OnlyEnds, false, 1}, {OnlyEnds, true, 0}, {OnlyBroadcast, false, 0}} {
+		got := tt.level.Count(pool.Usage{Available: big.NewInt(1), Reserved: new(big.Int)}, "lan", func(string) bool { return tt.isOnSegment })
+		if got.Available.Int64() != tt.want || got.Reserved.Int64() != 1-tt.want {
+			t.Errorf("%+v: %v are available, and %v reserved", tt, got.Available, got.Reserved)
+		}
+	}
+}
+
 // The broadcast address of the pool counts only for the range that has it.
 func TestOfRange(t *testing.T) {
 	p := pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}}

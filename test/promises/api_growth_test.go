@@ -20,6 +20,8 @@ import (
 var intendedAdditions = map[string]string{
 	"gc.Options.Reports":                              forWithholding,
 	"gc.Options.Reserver":                             forWithholding,
+	"gc.PoolUse.OnlyEndsLeft":                         "only a pass knows whether the ends of a pool are free",
+	"gc.RangeUse.OnlyEndsLeft":                        "only a pass knows whether the ends of a pool are free",
 	"gc.Runner.Reports":                               forWithholding,
 	"gc.Runner.Reserver":                              forWithholding,
 	"ipam.AssignIPRequest.EditReservation":            forOneRequest,

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/fullness"
@@ -101,19 +102,16 @@ func judgePools(f Facts, earlier causes) Part {
 	return p
 }
 
-// countAddresses counts the addresses of the pools of one address space, and of their ranges. Free addresses that no
-// pod would get count as reserved.
+// countAddresses counts the addresses of the pools of one address space, and of their ranges. On one host, only the
+// journal tells that a network cannot use the rest.
 func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
-	isFull := func(level fullness.Level, part poolPart, u pool.Usage) bool {
-		return level.IsFull() || (level == fullness.OnlyEnds && f.isOnSegment(part.pool)) || f.isRefusedAsFull(part, u)
-	}
-	all := s.Utilization(s.Reserved()).Pools
+	all := poolstate.CountAddresses(s, view.Surroundings{ListSegmentPools: f.ListSegmentPools}.IsOnSegment).Pools
 	for i, u := range all {
-		if isFull(view.Fullness(s, s.Pools[i], u.Usage), poolPart{pool: u.Name}, u.Usage) {
+		if f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
 			all[i].Usage = fullness.ReserveRest(u.Usage)
 		}
 		for j, r := range u.Ranges {
-			if isFull(view.FullnessOfRange(s, s.Pools[i], r), poolPart{u.Name, r.Range.String()}, r.Usage) {
+			if f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
 				u.Ranges[j].Usage = fullness.ReserveRest(r.Usage)
 			}
 		}
@@ -121,14 +119,8 @@ func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	return all
 }
 
-func (f Facts) isOnSegment(poolName string) bool {
-	for _, report := range f.reports.value {
-		if slices.Contains(nodecheck.ListSegmentPools(report), poolName) {
-			return true
-		}
-	}
-	return false
-}
+// ListSegmentPools returns the pools from which pods have addresses on a layer-2 segment.
+func (f Facts) ListSegmentPools() []string { return nodecheck.ListAllSegmentPools(f.reports.value) }
 
 // nearlyFull is the percentage of used IPs from which status warns. The alert has the same threshold.
 const nearlyFull = 90
@@ -158,12 +150,9 @@ func summarizePools(active []ipam.PoolUtilization, total, inactive int) string {
 	return fmt.Sprintf("%d active, %s%d%% used", len(active), verbFor(len(active), "", "up to "), fullest)
 }
 
-// countUsable returns the number of IPs that are not reserved.
-func countUsable(u pool.Usage) *big.Int { return new(big.Int).Sub(u.Capacity, u.Reserved) }
-
 // percentUsed returns the share of the usable IPs that are not available, rounded down.
 func percentUsed(u pool.Usage) int {
-	usable := countUsable(u)
+	usable := poolstate.Usable(u)
 	if usable.Sign() == 0 {
 		return 100
 	}
@@ -226,10 +215,10 @@ func showAddressesCommand(poolName string) advice.Command {
 func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	found := Finding{
 		Code: "PoolFull", Pools: []string{u.Name},
-		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, countUsable(u.Usage)),
+		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, poolstate.Usable(u.Usage)),
 		Next:  view.AdviseGrowth(len(u.Ranges)) + ", or see who uses it:", Command: showAddressesCommand(u.Name),
 	}
-	if countUsable(u.Usage).Sign() == 0 {
+	if poolstate.Usable(u.Usage).Sign() == 0 {
 		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
 		found.Next, found.Command = "", advice.Own("show reservations")
 		s := f.snapshot.value.OfPool(u.Name)
@@ -240,7 +229,7 @@ func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 		return f.withUnusedIPs(found, u.Name, u.CIDR.Contains)
 	}
 	if u.Cooling.Sign() > 0 {
-		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, countUsable(u.Usage), u.Cooling)
+		found.Cause = fmt.Sprintf("Pool %s is full (%s/%s in use, %s in cooldown).", u.Name, u.Allocated, poolstate.Usable(u.Usage), u.Cooling)
 	}
 	found.Evidence = append(found.Evidence, f.describeUse(u.Name, u.CIDR.Contains, u.Cooling.Sign() > 0)...)
 	return f.withUnusedIPs(found, u.Name, u.CIDR.Contains)
@@ -320,7 +309,7 @@ func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users 
 func (f Facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 	return Finding{
 		Code: "PoolNearlyFull", Pools: []string{u.Name},
-		Cause:   fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, countUsable(u.Usage)),
+		Cause:   fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, poolstate.Usable(u.Usage)),
 		Command: showAddressesCommand(u.Name),
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -35,7 +36,7 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 			Code: "RangeFull", Pools: []string{u.Name},
 			Command: showAddressesCommand(u.Name),
 		}
-		switch usable := countUsable(r.Usage); {
+		switch usable := poolstate.Usable(r.Usage); {
 		case percentUsed(r.Usage) < nearlyFull:
 			continue
 		case r.Available.Sign() > 0:

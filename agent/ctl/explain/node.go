@@ -7,8 +7,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -103,7 +103,7 @@ func explainNode(ctx context.Context, st store.Store, part *store.Part, name str
 }
 
 func blocksOfNode(s snapshot.Snapshot, name string) []view.BlockRow {
-	return slices.DeleteFunc(view.BlockRows(s), func(b view.BlockRow) bool { return b.Affinity != block.Host(name).String() })
+	return slices.DeleteFunc(view.BlockRows(s, view.Surroundings{}), func(b view.BlockRow) bool { return b.Affinity != block.Host(name).String() })
 }
 
 func (k nodeCase) buildExplanation() *NodeExplanation {
@@ -234,7 +234,8 @@ func (e *NodeExplanation) writeTo(p page) {
 	p.writeFindings(e.Findings[1:])
 }
 
-// describeBlocks returns a line for each pool in which the node has blocks.
+// describeBlocks returns a line for each pool in which the node has blocks. It names no free IPs, because a node
+// also gets those of other blocks.
 func describeBlocks(blocks []view.BlockRow) (lines []string) {
 	if len(blocks) == 0 {
 		return []string{"none"}
@@ -245,22 +246,15 @@ func describeBlocks(blocks []view.BlockRow) (lines []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(byPool)) {
 		var cidrs []string
-		used, free := new(big.Int), new(big.Int)
+		used := 0
 		for _, b := range byPool[name] {
 			cidrs = append(cidrs, b.CIDR)
-			used.Add(used, parseCount(b.Allocated))
-			free.Add(free, parseCount(b.Available))
+			allocated, _ := strconv.Atoi(b.Allocated) // package view has formatted it
+			used += allocated
 		}
-		lines = append(lines, fmt.Sprintf("%s from pool %s: %s in use, %s free", listing.FirstFew(cidrs), name, used, free))
+		lines = append(lines, fmt.Sprintf("%s from pool %s: %d in use", listing.FirstFew(cidrs), name, used))
 	}
 	return lines
-}
-
-// parseCount reads a number of view.Usage.
-func parseCount(decimal string) *big.Int {
-	n := new(big.Int)
-	n.SetString(decimal, 10)
-	return n
 }
 
 func describeTunnel(t tunnels.Row) string {

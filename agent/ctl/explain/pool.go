@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"slices"
 	"strings"
 
@@ -194,7 +193,7 @@ func (k poolCase) isWantedBy(r pool.Request) bool {
 }
 
 func (k poolCase) findRow() view.PoolRow {
-	rows := view.PoolRows(k.s, k.occupied...)
+	rows := view.PoolRows(k.s, view.Surroundings{Occupied: k.occupied, ListSegmentPools: k.facts.ListSegmentPools})
 	return rows[slices.IndexFunc(rows, func(r view.PoolRow) bool { return r.Name == k.pool.Name })]
 }
 
@@ -239,8 +238,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 
 // describeState returns the predicate for a pool that has no problem.
 func describeState(row view.PoolRow) Finding {
-	usable := new(big.Int).Sub(parseCount(row.Capacity), parseCount(row.Reserved))
-	use := fmt.Sprintf("%s of %s IPs are in use", row.Allocated, usable)
+	use := fmt.Sprintf("%s of %s IPs are in use", row.Allocated, row.Usable())
 	switch fullRanges := row.FullRanges(); {
 	case row.Status == pool.ReasonDisabled:
 		return Finding{What: "is disabled and allocates no new IPs: " + use, Action: "To enable it, set spec.disabled to false."}

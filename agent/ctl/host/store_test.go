@@ -58,7 +58,7 @@ func TestApplyForgetsNetworksWithoutAddresses(t *testing.T) {
 		t.Helper()
 		s, err := st.Snapshot(t.Context(), nil)
 		must(t, err)
-		return view.PoolRows(s)[0].NamedBy
+		return view.PoolRows(s, view.Surroundings{})[0].NamedBy
 	}
 	if got := named(); !slices.Equal(got, []string{"goes", "stays"}) {
 		t.Errorf("named by %v", got)

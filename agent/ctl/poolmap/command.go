@@ -67,11 +67,11 @@ func run(cmd *cobra.Command, ds *store.Opener, out output.Format, args []string)
 	if err := view.CheckPoolsExist(s, names...); err != nil {
 		return errors.Join(err, cli.CheckComplete(s))
 	}
-	occupied, err := view.OccupiedAddresses(cmd.Context(), st, s)
+	around, err := view.ReadSurroundings(cmd.Context(), st, s)
 	if err != nil {
 		return err
 	}
-	list := List{Pools: slices.DeleteFunc(summarizePools(s, occupied), func(p Pool) bool {
+	list := List{Pools: slices.DeleteFunc(summarizePools(s, around), func(p Pool) bool {
 		return len(names) > 0 && !slices.Contains(names, p.Name)
 	})}
 	if len(s.AllPools())+len(s.Unreadable) == 0 {

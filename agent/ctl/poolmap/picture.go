@@ -158,7 +158,7 @@ func (p *Pool) glyphOf(cell netip.Prefix, use cellUse) glyph {
 	}
 	isAddress := cell.IsSingleIP()
 	switch {
-	case usable.Sign() == 0:
+	case usable.Sign() == 0, taken == 0 && p.usage.Available.Sign() == 0: // No pod gets what is left of a full pool.
 		return glyphReserved
 	case taken == 0 && use.isClaimed && !isAddress:
 		return glyphEmpty

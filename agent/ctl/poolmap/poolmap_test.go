@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -56,7 +57,7 @@ func TestPicture(t *testing.T) {
 	for i, allocated := range []int{0, 2, 5, 7, 8} {
 		addBlock(t, &s, netip.MustParsePrefix(fmt.Sprintf("10.0.0.%d/29", 8*i)), fmt.Sprint("node-", i/2), []string{"shop", "till"}[i%2], allocated)
 	}
-	got := summarizePools(s, nil)[0].text(output.Terminal{Width: 80}, "allod-agent")
+	got := summarizePools(s, view.Surroundings{})[0].text(output.Terminal{Width: 80}, "allod-agent")
 	for _, want := range []string{"22 of 52", "\n10.0.0.0 _░▒▓█··x\n", "shop (13), till (9)", "node-1 (12), node-2 (8), node-0 (2)", "2 of 8 blocks", "1 more node", "Unknown"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, got)
@@ -87,7 +88,7 @@ func TestPictureOfAnyPool(t *testing.T) {
 				addBlock(t, &s, cidr, strings.Repeat("n", 1+i*4), "shop", 1+chance.IntN(1<<min(length-blockSize, 3)))
 			}
 		}
-		p := summarizePools(s, nil)[0]
+		p := summarizePools(s, view.Surroundings{})[0]
 		if want := new(big.Int).Sub(powerOfTwo(blockSize-whole.Bits()), big.NewInt(int64(len(isClaimed)))); p.FreeBlocks != want.String() {
 			t.Fatalf("%s free blocks; want %s", p.FreeBlocks, want)
 		}

@@ -61,19 +61,19 @@ type Cell struct {
 	Cooling   int          `json:"cooling"`
 }
 
-// summarizePools returns the figures of each pool of s. occupied is the result of view.OccupiedAddresses.
-func summarizePools(s snapshot.Snapshot, occupied []pool.Occupied) []Pool {
+// summarizePools returns the figures of each pool of s.
+func summarizePools(s snapshot.Snapshot, around view.Surroundings) []Pool {
 	rows := map[string]view.PoolRow{}
-	for _, row := range view.PoolRows(s, occupied...) {
+	for _, row := range view.PoolRows(s, around) {
 		rows[row.Name] = row
 	}
-	return snapshot.Gather(s, func(space snapshot.Snapshot) []Pool { return summarizeSpace(space, rows) })
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []Pool { return summarizeSpace(space, rows, around) })
 }
 
 // summarizeSpace returns the figures of the pools of one address space. rows has the row of each pool by name.
-func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow) []Pool {
+func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around view.Surroundings) []Pool {
 	reserved := s.Reserved()
-	usage := s.Utilization(reserved).Pools
+	usage := poolstate.CountAddresses(s, around.IsOnSegment).Pools
 	pools := make([]Pool, len(s.Pools))
 	for i, p := range s.Pools {
 		pools[i] = Pool{

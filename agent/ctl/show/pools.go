@@ -18,7 +18,6 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -36,11 +35,11 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if err := view.CheckPoolsExist(s, o.names...); err != nil {
 		return listing{}, err
 	}
-	occupied, err := view.OccupiedAddresses(cmd.Context(), st, s)
+	around, err := view.ReadSurroundings(cmd.Context(), st, s)
 	if err != nil {
 		return listing{}, err
 	}
-	rows := slices.DeleteFunc(view.PoolRows(s, occupied...), func(r view.PoolRow) bool { return !o.isNamed(r.Name) || !o.isOfPool(r.Name) })
+	rows := slices.DeleteFunc(view.PoolRows(s, around), func(r view.PoolRow) bool { return !o.isNamed(r.Name) || !o.isOfPool(r.Name) })
 	list := PoolList{Pools: rows, BlocksWithoutPool: view.BlocksWithoutPool(s)}
 	l := listing{document: list, grid: withSpaces(o.poolGrid(s, rows), o.format, rows, func(r view.PoolRow) string { return r.AddressSpace })}
 	if ranges := o.rangeGrid(rows); len(ranges.Rows) > 0 && o.format.isForPeople() && !o.noHeaders {
@@ -55,7 +54,9 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if c, ok := st.Cluster(); ok && c.NodesError() != nil {
 		l.notes = append(l.notes, "note: a pool that is shown as OK may overlap the nodes, because they cannot be listed: "+c.NodesError().Error())
 	}
-	onEnds := snapshot.Gather(s, notesOnEnds)
+	ifOnSegment := snapshot.Gather(s, func(space snapshot.Snapshot) []ipam.PoolUtilization {
+		return poolstate.CountAddresses(space, func(string) bool { return true }).Pools
+	})
 	asksForNetwork := false
 	for _, r := range rows {
 		if advice := r.Advice(cli.Program(cmd)); advice != "" && o.format.isForPeople() {
@@ -64,11 +65,7 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 		if edit := r.DescribeEdit(); edit != "" {
 			l.notes = append(l.notes, edit)
 		}
-		for _, note := range onEnds {
-			if note.pool == r.Name {
-				l.notes = append(l.notes, note.text)
-			}
-		}
+		l.notes = append(l.notes, notesOnEnds(r, ifOnSegment)...)
 		asksForNetwork = asksForNetwork || r.NATOutgoing || r.Tunnel != poolstate.NoTunnel
 	}
 	isNetworkOff := !s.Embedded && s.Settings().NodeNetwork != datastore.NetworkEnabled
@@ -198,37 +195,31 @@ func formatCount(f format, decimal string) string {
 	return poolstate.Count(n)
 }
 
-// notesOnEnds returns a note for each pool, or else for each of its ranges, that is full only for containers on a
-// layer-2 segment. s is one address space.
-func notesOnEnds(s snapshot.Snapshot) (notes []poolNote) {
+// notesOnEnds returns a note for the pool, or else for each of its ranges, that would be full on a layer-2 segment, but
+// is not known to serve one. ifOnSegment has the figures that all pools would have there.
+func notesOnEnds(row view.PoolRow, ifOnSegment []ipam.PoolUtilization) (notes []string) {
 	const isFull = "is full for containers on a bridge, macvlan or ipvlan"
-	for i, u := range s.Utilization(s.Reserved()).Pools {
-		p := s.Pools[i]
-		if view.Fullness(s, p, u.Usage) == fullness.OnlyEnds {
-			notes = append(notes, poolNote{p.Name, fmt.Sprintf("note: pool %s %s: only its network or broadcast address is free", p.Name, isFull)})
-			continue
-		}
-		for _, r := range u.Ranges {
-			if view.FullnessOfRange(s, p, r) == fullness.OnlyEnds {
-				notes = append(notes, poolNote{p.Name, fmt.Sprintf("note: range %s of pool %s %s: only the pool's network or broadcast address is free",
-					ipam.DescribeRange(r.Range), p.Name, isFull)})
-			}
+	u := ifOnSegment[slices.IndexFunc(ifOnSegment, func(u ipam.PoolUtilization) bool { return u.Name == row.Name })]
+	if u.Available.String() != row.Available {
+		return []string{fmt.Sprintf("note: pool %s %s: only its network or broadcast address is free", row.Name, isFull)}
+	}
+	for i, r := range u.Ranges {
+		if r.Available.String() != row.Ranges[i].Available {
+			notes = append(notes, fmt.Sprintf("note: range %s of pool %s %s: only the pool's network or broadcast address is free",
+				ipam.DescribeRange(r.Range), row.Name, isFull))
 		}
 	}
 	return notes
 }
-
-// poolNote is a note about a pool.
-type poolNote struct{ pool, text string }
 
 // BlockList is the document of "show blocks" in JSON and YAML.
 type BlockList struct {
 	Blocks []view.BlockRow `json:"blocks"`
 }
 
-func (o *showOptions) listBlocks(_ *cobra.Command, _ store.Store, s snapshot.Snapshot) (listing, error) {
+func (o *showOptions) listBlocks(cmd *cobra.Command, st store.Store, s snapshot.Snapshot) (listing, error) {
 	type row = view.BlockRow
-	rows := slices.DeleteFunc(view.BlockRows(s), func(r row) bool {
+	rows := slices.DeleteFunc(view.BlockRows(s, view.NewSurroundings(cmd.Context(), st)), func(r row) bool {
 		isOnNode := o.node == "" || r.Affinity == block.Host(o.node).String()
 		return !isOnNode || !o.isOfPool(r.Pool)
 	})

@@ -63,7 +63,7 @@ func BenchmarkVerbs(b *testing.B) {
 	}
 	for name, verb := range map[string]func(){
 		"check": func() { audit.Objects(s, nil); audit.Owners(s, c) },
-		"show":  func() { PoolRows(s); BlockRows(s); _ = slices.Collect(AddressRows(s)) },
+		"show":  func() { PoolRows(s, Surroundings{}); BlockRows(s, Surroundings{}); _ = slices.Collect(AddressRows(s)) },
 		"whoHas": func() {
 			j := owners.Judge(s, c)
 			NewHolderRow(s, s.Find(netip.MustParseAddr("10.0.99.1"))[0], j)

@@ -13,16 +13,18 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// INV-13: for any store show, the collector and the library count the addresses of a pool alike,
-// and each address once.
+// INV-13: for any store the commands and the collector count the addresses of a pool alike, and each address once. The
+// library differs only in that it counts the ends of a full pool as available.
 func TestEverybodyCountsAlike(t *testing.T) {
 	now := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 	rapid.Check(t, func(rt *rapid.T) {
@@ -37,9 +39,14 @@ func TestEverybodyCountsAlike(t *testing.T) {
 			rt.Fatal(err)
 		}
 		_, collector := stateOf(s).Scan(everybody{}, now)
-		for i, row := range PoolRows(s.AsOf(now)) {
+		around := drawSurroundings(rt, s)
+		uses := poolstate.CountUses(collector.Pools, around.IsOnSegment)
+		for i, row := range PoolRows(s.AsOf(now), around) {
 			want := fmt.Sprint(row.Name, row.Blocks, row.Usage)
-			p, u := library.Pools[i], collector.Pools[i]
+			p, u := library.Pools[i], uses[i]
+			if row.Available == "0" && p.Available.Int64() <= fullness.MostEnds {
+				p.Usage = fullness.ReserveRest(p.Usage)
+			}
 			if got := fmt.Sprint(p.Name, len(p.Blocks), formatUsage(p.Usage)); got != want {
 				rt.Errorf("the library counts %s, show %s", got, want)
 			}
@@ -48,6 +55,16 @@ func TestEverybodyCountsAlike(t *testing.T) {
 			}
 		}
 	})
+}
+
+func drawSurroundings(rt *rapid.T, s snapshot.Snapshot) Surroundings {
+	var names []string
+	for _, p := range s.Pools {
+		if rapid.Bool().Draw(rt, "on a segment") {
+			names = append(names, p.Name)
+		}
+	}
+	return Surroundings{ListSegmentPools: func() []string { return names }}
 }
 
 // everybody are the facts of a cluster in which every owner exists.

@@ -160,7 +160,7 @@ func (w *world) check(rt *rapid.T) {
 		}
 	}
 	var allocated, cooling int64
-	for _, p := range PoolRows(s) {
+	for _, p := range PoolRows(s, Surroundings{}) {
 		sum := new(big.Int)
 		for _, n := range []string{p.Allocated, p.Cooling, p.Reserved, p.Available} {
 			sum.Add(sum, number(n))

@@ -8,15 +8,16 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/fullness"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
@@ -24,15 +25,39 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// OccupiedAddresses returns the addresses of nodes and Services, if a pool of s contains some. Activating a pool
-// reserves them, so without such a reservation there is no need to list the nodes.
-func OccupiedAddresses(ctx context.Context, st store.Store, s snapshot.Snapshot) ([]pool.Occupied, error) {
+// Surroundings are the facts about pools that the records lack. The zero value knows none.
+type Surroundings struct {
+	Occupied []pool.Occupied // the addresses of nodes and Services
+	// ListSegmentPools returns the pools from which pods have addresses on a layer-2 segment. It may be nil.
+	ListSegmentPools func() []string
+}
+
+// IsOnSegment reports whether a pool is known to serve a layer-2 segment.
+func (a Surroundings) IsOnSegment(poolName string) bool {
+	return a.ListSegmentPools != nil && slices.Contains(a.ListSegmentPools(), poolName)
+}
+
+// NewSurroundings returns surroundings that know only the segments. They read the NodeReports at the first question.
+func NewSurroundings(ctx context.Context, st store.Store) Surroundings {
 	c, isCluster := st.Cluster()
-	isOfCluster := func(r pool.Reservation) bool { return r.IsPartOf(pool.ClusterReservation) }
-	if !isCluster || !slices.ContainsFunc(s.In("").Reservations, isOfCluster) {
-		return nil, nil
+	if !isCluster {
+		return Surroundings{}
 	}
-	return c.OccupiedAddresses(ctx)
+	return Surroundings{ListSegmentPools: sync.OnceValue(func() []string {
+		reports, _ := agents.Reports(ctx, c) // Without them, show notes for whom a pool with only its ends left is full.
+		return nodecheck.ListAllSegmentPools(reports)
+	})}
+}
+
+// ReadSurroundings also reads the addresses of nodes and Services, if a pool of s contains some. Activating a pool
+// reserves them, so without such a reservation there is no need to list the nodes.
+func ReadSurroundings(ctx context.Context, st store.Store, s snapshot.Snapshot) (around Surroundings, err error) {
+	around = NewSurroundings(ctx, st)
+	isOfCluster := func(r pool.Reservation) bool { return r.IsPartOf(pool.ClusterReservation) }
+	if c, isCluster := st.Cluster(); isCluster && slices.ContainsFunc(s.In("").Reservations, isOfCluster) {
+		around.Occupied, err = c.OccupiedAddresses(ctx)
+	}
+	return around, err
 }
 
 // summarizePool returns the state of p in one word. Unless that is OK, it also returns the evidence.
@@ -44,7 +69,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	if collisions := p.Collisions(pool.NewUnassignable(p, s.Reserved()), occupied); overlap == "" && len(collisions) > 0 {
 		overlap = fmt.Sprintf("it contains %s, which is not reserved yet", collisions[0])
 	}
-	isFull := Fullness(s, p, u).IsFull()
+	isFull := u.Available.Sign() == 0
 	state = poolstate.WithEdit(poolstate.Of(standing.Status, isFull, overlap != ""), p.Edit)
 	switch state {
 	case pool.ReasonOK:
@@ -59,27 +84,10 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	return state, standing.Message
 }
 
-// Fullness returns how full p is. u has its figures.
-func Fullness(s snapshot.Snapshot, p pool.Pool, u pool.Usage) fullness.Level {
-	return fullness.Of(p, u, isAvailableIn(s))
-}
-
-// FullnessOfRange returns how full a range of p is.
-func FullnessOfRange(s snapshot.Snapshot, p pool.Pool, u ipam.RangeUtilization) fullness.Level {
-	return fullness.OfRange(p, u.Range, u.Usage, isAvailableIn(s))
-}
-
-func isAvailableIn(s snapshot.Snapshot) func(netip.Addr) bool {
-	return func(addr netip.Addr) bool { return s.Find(addr)[0].State(s) == snapshot.StateFree }
-}
-
 func describeFullPool(s snapshot.Snapshot, p pool.Pool, u pool.Usage) string {
 	text := fmt.Sprintf("%s of %s IPs are in use", u.Allocated, poolstate.Usable(u))
 	if u.Cooling.Sign() > 0 {
 		text += fmt.Sprintf(", %s in cooldown (the first is free again at %s)", u.Cooling, output.Time(firstCooldownEnd(s, p.Spec.CIDR)))
-	}
-	if u.Available.Sign() > 0 {
-		text += ", and the last is the broadcast address, which no pod gets"
 	}
 	return text
 }

@@ -23,7 +23,7 @@ func TestStateOfAnEditedPool(t *testing.T) {
 		s := snapshottest.Sound(t)
 		p := &s.Pools[0]
 		p.Edit = &pool.Edit{Spec: p.Spec, Reason: reason, Message: "why"}
-		row := PoolRows(s)[0]
+		row := PoolRows(s, Surroundings{})[0]
 		if row.State != want || row.Status != pool.ReasonOK || !strings.Contains(row.StateDetails, reason) {
 			t.Errorf("reason %q: got %+v, want state %s", reason, row, want)
 		}
@@ -50,7 +50,7 @@ func TestStateOfAFullPool(t *testing.T) {
 		s.Pools = pool.Admit([]pool.Pool{p}, nil)
 		reserved := netipx.IPRangeFrom(p.Spec.CIDR.Addr(), netip.MustParseAddr(lastReserved))
 		s.Reservations = []pool.Reservation{{Name: "most", CIDRs: reserved.Prefixes()}}
-		if got := PoolRows(s)[0].State; got != want {
+		if got := PoolRows(s, Surroundings{})[0].State; got != want {
 			t.Errorf("reserved up to %s: got %s, want %s", lastReserved, got, want)
 		}
 	}

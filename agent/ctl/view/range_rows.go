@@ -31,12 +31,12 @@ type RangeRow struct {
 	ServiceSelector   string              `json:"serviceSelector,omitempty"`
 }
 
-func rangeRows(s snapshot.Snapshot, p pool.Pool, ranges []ipam.RangeUtilization, standing snapshot.Standing) (rows []RangeRow) {
+func rangeRows(p pool.Pool, ranges []ipam.RangeUtilization, standing snapshot.Standing) (rows []RangeRow) {
 	for _, u := range ranges {
 		r := u.Range
 		const overlapsCluster = false // The row of the pool says that.
 		row := RangeRow{
-			Name: r.Name, Usage: formatUsage(u.Usage), State: poolstate.Of(standing.Status, FullnessOfRange(s, p, u).IsFull(), overlapsCluster),
+			Name: r.Name, Usage: formatUsage(u.Usage), State: poolstate.Of(standing.Status, u.Available.Sign() == 0, overlapsCluster),
 			AllowedUses: p.Spec.UsesOf(r), AssignmentMode: r.AssignmentMode,
 			NamespaceSelector: r.NamespaceSelector, PodSelector: r.PodSelector, ServiceSelector: r.ServiceSelector,
 		}

@@ -133,21 +133,20 @@ func formatUsage(u pool.Usage) Usage {
 	return Usage{s(u.Capacity), s(u.Allocated), s(u.Cooling), s(u.Reserved), s(u.Available)}
 }
 
-// PoolRows returns a row for each pool. occupied are the addresses of nodes and Services, see OccupiedAddresses.
-// Like the other functions that return rows, it covers all address spaces.
-func PoolRows(s snapshot.Snapshot, occupied ...pool.Occupied) []PoolRow {
-	return snapshot.Gather(s, func(space snapshot.Snapshot) []PoolRow { return poolRowsOfSpace(space, occupied) })
+// PoolRows returns a row for each pool. Like the other functions that return rows, it covers all address spaces.
+func PoolRows(s snapshot.Snapshot, around Surroundings) []PoolRow {
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []PoolRow { return poolRowsOfSpace(space, around) })
 }
 
-func poolRowsOfSpace(s snapshot.Snapshot, occupied []pool.Occupied) []PoolRow {
+func poolRowsOfSpace(s snapshot.Snapshot, around Surroundings) []PoolRow {
 	if s.AddressSpace != "" {
-		occupied = nil // Nodes and Services are in the default space.
+		around.Occupied = nil // Nodes and Services are in the default space.
 	}
 	rows := make([]PoolRow, 0, len(s.Pools))
 	standings := snapshot.Standings(s.Pools)
-	for i, u := range s.Utilization(s.Reserved()).Pools {
+	for i, u := range poolstate.CountAddresses(s, around.IsOnSegment).Pools {
 		p := s.Pools[i]
-		state, details := summarizePool(s, p, u.Usage, standings[p.Name], occupied)
+		state, details := summarizePool(s, p, u.Usage, standings[p.Name], around.Occupied)
 		edit := ""
 		if p.Edit != nil {
 			edit = store.DescribeEdit(*p.Edit)
@@ -156,7 +155,7 @@ func poolRowsOfSpace(s snapshot.Snapshot, occupied []pool.Occupied) []PoolRow {
 			Name: p.Name, CIDR: p.Spec.CIDR.String(), BlockSize: p.Spec.BlockSize, Blocks: len(u.Blocks),
 			Usage: formatUsage(u.Usage), Status: standings[p.Name].Status, Message: standings[p.Name].Message, NamedBy: p.NamedBy,
 			State: state, StateDetails: details, Tunnel: poolstate.Tunnel(p.Spec), NATOutgoing: p.Spec.NATOutgoing,
-			AddressSpace: s.AddressSpace, Ranges: rangeRows(s, p, u.Ranges, standings[p.Name]), PendingEdit: edit,
+			AddressSpace: s.AddressSpace, Ranges: rangeRows(p, u.Ranges, standings[p.Name]), PendingEdit: edit,
 		})
 	}
 	return rows
@@ -176,10 +175,12 @@ func BlocksWithoutPool(s snapshot.Snapshot) []string {
 }
 
 // BlockRows returns a row for each block.
-func BlockRows(s snapshot.Snapshot) []BlockRow { return snapshot.Gather(s, blockRowsOfSpace) }
+func BlockRows(s snapshot.Snapshot, around Surroundings) []BlockRow {
+	return snapshot.Gather(s, func(space snapshot.Snapshot) []BlockRow { return blockRowsOfSpace(space, around) })
+}
 
-func blockRowsOfSpace(s snapshot.Snapshot) []BlockRow {
-	all := s.Utilization(s.Reserved())
+func blockRowsOfSpace(s snapshot.Snapshot, around Surroundings) []BlockRow {
+	all := poolstate.CountAddresses(s, around.IsOnSegment)
 	usageOf := make(map[netip.Prefix]pool.Usage, len(s.Blocks))
 	for _, p := range append(all.Pools, ipam.PoolUtilization{Blocks: all.Orphans}) {
 		for _, b := range p.Blocks {

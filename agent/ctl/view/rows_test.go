@@ -16,7 +16,7 @@ import (
 
 func TestPoolRowHasTheStanding(t *testing.T) {
 	p := snapshottest.Pool() // which nobody has admitted
-	row, want := PoolRows(snapshot.Snapshot{Pools: []pool.Pool{p}})[0], snapshot.Standings([]pool.Pool{p})[p.Name]
+	row, want := PoolRows(snapshot.Snapshot{Pools: []pool.Pool{p}}, Surroundings{})[0], snapshot.Standings([]pool.Pool{p})[p.Name]
 	if row.Status != want.Status || row.Message != want.Message || row.Message == "" || row.Available == "0" {
 		t.Errorf("row %+v, want %+v", row, want)
 	}
@@ -47,8 +47,8 @@ func FuzzSnapshot(f *testing.F) {
 		if rows := slices.Collect(AddressRows(s)); len(rows) != r.Summary.Allocated+r.Summary.Cooling {
 			t.Fatalf("show lists %d addresses, check counts %d + %d", len(rows), r.Summary.Allocated, r.Summary.Cooling)
 		}
-		PoolRows(s)
-		BlockRows(s)
+		PoolRows(s, Surroundings{})
+		BlockRows(s, Surroundings{})
 		BlocksWithoutPool(s)
 		for row := range AddressRows(s) {
 			addr, err := netip.ParseAddr(row.Address)

@@ -72,6 +72,15 @@ func ListSegmentPools(report *v1alpha1.NodeReport) (names []string) {
 	return names
 }
 
+// ListAllSegmentPools is ListSegmentPools for the reports of all nodes. It names each pool once.
+func ListAllSegmentPools(reports map[string]*v1alpha1.NodeReport) (names []string) {
+	for _, report := range reports {
+		names = append(names, ListSegmentPools(report)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // The starts of the messages that an agent logs when it cannot write its NodeReport. Released agents log them too.
 //
 //nolint:gosec // no credentials

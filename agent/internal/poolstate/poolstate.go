@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package poolstate sums up a pool in a few words. "kubectl get ippools", show and map all use these words.
+// Package poolstate sums up a pool in a few figures and words. "kubectl get ippools", the metrics and the commands all use them.
 package poolstate
 
 import (

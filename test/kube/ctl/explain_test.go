@@ -230,7 +230,7 @@ func TestExplainNodeAndPool(t *testing.T) {
 	})
 	must(t, err)
 	o.explain("node node-a").startsWith("Node node-a is healthy").
-		ends(0, "version v9.9.9", "CNIConfigured=True", "v4 is eligible", "color=blue", "does not ask for IPv6", "10.64.0.240/28 from pool v4: 1 in use, 15 free")
+		ends(0, "version v9.9.9", "CNIConfigured=True", "v4 is eligible", "color=blue", "does not ask for IPv6", "10.64.0.240/28 from pool v4: 1 in use")
 	report(t, web, corev1.PodRunning, broadcast)
 
 	blocked := v1alpha1.PathProbe{Via: "vxlan", Result: v1alpha1.PathTunnelBlocked, Cause: "no answer inside the tunnel", Remedy: "Open UDP 4789."}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// runOn runs a command against a server, and returns its JSON.
+func runOn(t *testing.T, s *clustertest.Server, command string) string {
+	t.Helper()
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	text := fmt.Sprintf(`{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: %q}}]}`, s.Cluster.Config.Host)
+	if err := os.WriteFile(kubeconfig, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	root := NewRoot(Program{Name: PluginProgram, Machine: Workstation{}})
+	root.SetOut(&out)
+	root.SetErr(io.Discard)
+	root.SetArgs(append(strings.Fields(command), "--datastore", "kubernetes", "--kubeconfig", kubeconfig, "-o", "json"))
+	if err := root.ExecuteContext(t.Context()); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, &out)
+	}
+	return out.String()
+}
+
+// INV-13: only the NodeReports tell that the ends of a pool serve no pod, so each command has to read them.
+func TestCommandsAgreeOnAPoolWithOnlyItsEndsLeft(t *testing.T) {
+	for isOnSegment, want := range map[bool]string{false: "2", true: "0"} {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"lan"}, Segment: isOnSegment}}
+		s.PutNodes(nodes)
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("192.168.10.0/30"), BlockSize: 30, AssignmentMode: pool.Manual}
+		lan := v1alpha1.FromPool(pool.Admit([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)[0])
+		lan.UID = "u"
+		s.Put(lan)
+		middle := []netip.Prefix{netip.MustParsePrefix("192.168.10.1/32"), netip.MustParsePrefix("192.168.10.2/32")}
+		s.Put(v1alpha1.FromReservation(pool.Reservation{Name: "middle", CIDRs: middle}))
+
+		for _, command := range []string{"show pools lan", "map lan", "explain pool lan"} {
+			if out := runOn(t, s, command); !regexp.MustCompile(`"available": *"` + want + `"`).MatchString(out) {
+				t.Errorf("on a segment: %t; %s does not count %s free IPs:\n%s", isOnSegment, command, want, out)
+			}
+		}
+		if out := runOn(t, s, "status"); strings.Contains(out, "PoolReserved") != isOnSegment {
+			t.Errorf("on a segment: %t; status differs:\n%s", isOnSegment, out)
+		}
+	}
+}

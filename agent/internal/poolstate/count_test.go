@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package poolstate
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+var now = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
+
+// lan is the pool 192.168.10.0/28 with its records, and the oracle's view of them. An address is named by its last byte.
+type lan struct {
+	snapshot.Snapshot
+	isOnSegment bool
+	isFree      [16]bool
+	parts       [][2]int // the first and the last address of the pool, and then of each range
+}
+
+func addrOf(n int) netip.Addr { return netip.AddrFrom4([4]byte{192, 168, 10, byte(n)}) }
+
+// countFree is the oracle. It counts the free addresses of a part, or none if no pod gets any of them.
+func (l lan) countFree(part [2]int) (free int64) {
+	hasRoom := false
+	for n := part[0]; n <= part[1]; n++ {
+		if l.isFree[n] {
+			free++
+			hasRoom = hasRoom || (n != 15 && (n != 0 || !l.isOnSegment))
+		}
+	}
+	if !hasRoom {
+		return 0
+	}
+	return free
+}
+
+func drawLAN(t *rapid.T) lan {
+	config := datastore.ConfigDefaults()
+	config.IPCooldown = time.Minute
+	l := lan{Snapshot: snapshot.Snapshot{Config: &config, At: now}, isOnSegment: rapid.Bool().Draw(t, "on a segment")}
+	l.parts = append([][2]int{{0, 15}}, rapid.SampledFrom([][][2]int{nil, {{8, 13}, {2, 5}}, {{12, 15}, {0, 3}}}).Draw(t, "ranges")...)
+	spec := pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 28), BlockSize: 30, AssignmentMode: pool.Manual, RangesOnly: len(l.parts) > 1}
+	for i, r := range l.parts[1:] {
+		interval := pool.Interval(fmt.Sprint(addrOf(r[0]), "-", addrOf(r[1])))
+		spec.Ranges = append(spec.Ranges, pool.AddressRange{Name: []string{"", "static"}[i], Addresses: []pool.Interval{interval}})
+	}
+	for n := range l.isFree {
+		l.isFree[n] = !spec.RangesOnly || slices.ContainsFunc(l.parts[1:], func(r [2]int) bool { return r[0] <= n && n <= r[1] })
+	}
+	if rapid.Bool().Draw(t, "has a gateway") {
+		spec.Gateway.Addr, l.isFree[1] = addrOf(1), false
+	}
+	l.Pools = pool.Admit([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)
+	for i, n := range rapid.SliceOfN(rapid.IntRange(0, 15), 0, 2).Draw(t, "reserved") {
+		l.Reservations = append(l.Reservations, pool.Reservation{Name: fmt.Sprint("r", i), CIDRs: []netip.Prefix{netip.PrefixFrom(addrOf(n), 32)}})
+		l.isFree[n] = false
+	}
+	// Few addresses stay unused, and often the ends, because the rules differ only in a pool that is nearly full.
+	unused := rapid.SliceOfN(rapid.OneOf(rapid.SampledFrom([]int{0, 15}), rapid.IntRange(0, 15)), 0, 4).Draw(t, "unused")
+	for first := 0; first < 16; first += 4 {
+		if rapid.IntRange(0, 9).Draw(t, "block") < 9 {
+			l.addBlock(t, first, unused)
+		}
+	}
+	return l
+}
+
+func (l *lan) addBlock(t *rapid.T, first int, unused []int) {
+	const ofPod = " type=workload net=lan pod=shop/web uid=u cid=c if=net1 node=a"
+	w := block.Wire{
+		Format: 1, CIDR: netip.PrefixFrom(addrOf(first), 30).String(), ClaimedAt: now.Format(time.RFC3339), Sequence: "100",
+		Affinity: rapid.SampledFrom([]string{"host:a", "host:b"}).Draw(t, "owner"), // Node a borrows from node b.
+	}
+	var queue []string
+	for i := range 4 {
+		isUnused, isReleased := slices.Contains(unused, first+i), rapid.Bool().Draw(t, "released")
+		l.isFree[first+i] = l.isFree[first+i] && isUnused
+		switch {
+		case isUnused && isReleased: // The cooldown is over, but nobody has written the block since.
+			w.Slots = append(w.Slots, fmt.Sprintf("%d cooling - %d released=2026-12-01T09:00:00Z last=lan.c%s", i, i+1, ofPod))
+		case isUnused:
+			queue = append(queue, fmt.Sprint(i))
+		case isReleased:
+			w.Slots = append(w.Slots, fmt.Sprintf("%d cooling - %d released=2026-12-01T09:59:59Z last=lan.c%s", i, i+1, ofPod))
+		default:
+			owner := rapid.SampledFrom([]string{ofPod, retained}).Draw(t, "owner")
+			w.Slots = append(w.Slots, fmt.Sprintf("%d allocated lan.c%d %d%s", i, first+i, i+1, owner))
+		}
+	}
+	w.Queue = strings.Join(queue, ",")
+	b, err := block.Decode(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.Blocks = append(l.Blocks, snapshot.Block{Block: b.Relabel("lan", nil), UID: w.CIDR})
+}
+
+const retained = " type=sticky net=lan pod=shop/db-0 if=net1 keeper=StatefulSet.apps/db retention=Retain"
+
+// everybody are the facts of a cluster in which every owner exists.
+type everybody struct{}
+
+func (everybody) Node(string) gc.Presence { return gc.Present }
+
+func (everybody) Owners(of ...gc.Holder) []gc.Presence {
+	return slices.Repeat([]gc.Presence{gc.Present}, len(of))
+}
+
+func put[K comparable, V any](key K, value V) datastore.Change[K, V] {
+	return datastore.Change[K, V]{Kind: datastore.Put, Entry: datastore.Entry[K, V]{Key: key, Value: value, UID: fmt.Sprint(key)}}
+}
+
+// scan returns the pools after a pass of the collector.
+func (l lan) scan() []gc.PoolUse {
+	state := gc.NewState()
+	state.ApplyConfig(put(datastore.DefaultConfig, *l.Config))
+	state.ApplyPool(put("lan", l.Pools[0]))
+	for _, r := range l.Reservations {
+		state.ApplyReservation(put(r.Name, r))
+	}
+	for _, b := range l.Blocks {
+		state.ApplyBlock(put(b.CIDR, b.Block))
+	}
+	_, s := state.Scan(everybody{}, now)
+	return s.Pools
+}
+
+// INV-13: the commands and the collector call the same addresses of a pool and of its ranges free.
+func TestCommandsAndCollectorCountTheFreeAddressesOfALAN(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		l := drawLAN(t)
+		isOnSegment := func(string) bool { return l.isOnSegment }
+		ofCommands, ofCollector := CountAddresses(l.AsOf(now), isOnSegment).Pools[0], CountUses(l.scan(), isOnSegment)[0]
+		for i, part := range l.parts {
+			command, collector := ofCommands.Usage, ofCollector.Usage
+			if i > 0 {
+				command, collector = ofCommands.Ranges[i-1].Usage, ofCollector.Ranges[i-1].Usage
+			}
+			if want := l.countFree(part); command.Available.Int64() != want || fmt.Sprint(command) != fmt.Sprint(collector) {
+				t.Fatalf("%v has %d free addresses; the commands count %v, and the collector %v", part, want, command, collector)
+			}
+			if Usable(command).Int64() != Taken(command).Int64()+command.Available.Int64() {
+				t.Fatalf("the figures of %v do not add up: %v", part, command)
+			}
+		}
+		var inBlocks int64
+		for _, b := range ofCommands.Blocks {
+			inBlocks += b.Available.Int64()
+		}
+		if len(l.Blocks) == 4 && inBlocks != ofCommands.Available.Int64() {
+			t.Fatalf("the blocks have %d free addresses, and their pool %v", inBlocks, ofCommands.Available)
+		}
+	})
+}
+
+// The first address is the gateway of the pool inner, although it is free in the pool that goes first.
+func TestOverlappingPoolIsCountedByItsOwnSettings(t *testing.T) {
+	cidr := netip.PrefixFrom(addrOf(0), 30)
+	s := snapshot.Snapshot{
+		Pools: pool.Admit([]pool.Pool{
+			{Name: "first", UID: "a", Generation: 1, Spec: pool.Spec{CIDR: cidr, BlockSize: 30}.WithDefaults()},
+			{Name: "inner", UID: "b", Generation: 1, Spec: pool.Spec{CIDR: cidr, BlockSize: 30, Gateway: pool.Gateway{First: true}}.WithDefaults()},
+		}, nil),
+		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.PrefixFrom(addrOf(2), 32)}}},
+	}
+	if got := CountAddresses(s, func(string) bool { return true }).Pools[1]; got.Available.Int64() != 2 {
+		t.Errorf("%v addresses are free, want 2", got.Available)
+	}
+}
