@@ -29,9 +29,9 @@ func Command(ds store.Opener) *cobra.Command {
 		Long: `Draw each pool as a picture, with its largest users, the room for more nodes, and a
 forecast of IP exhaustion. map never changes anything.
 
-One cell is one block, and its shade says how full the block is. In a pool of one block a cell
-is one address. If the picture would be too long, a cell covers several blocks. Rows without a
-claimed block are left out.
+One cell is one block, and its shade says how full the block is. In a pool of one block, and on a
+LAN of up to 1024 IPs, a cell is one address. If the picture would be too long, a cell covers
+several blocks. Rows without a claimed block are left out.
 
 The forecast comes from the ages of the addresses and blocks that are in use now. Allod keeps
 no record of earlier use, so map gives a date only for a pool that has grown steadily for at

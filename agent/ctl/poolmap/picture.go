@@ -42,6 +42,8 @@ const (
 	minColumnBits, maxColumnBits = 3, 6
 	// maxRows limits the rows that have a block. A row of 64 cells shows a /16 with the default block size in full.
 	maxRows = 16
+	// maxHostBitsOfDrawnLAN is the size of the largest LAN whose addresses fit into that many rows.
+	maxHostBitsOfDrawnLAN = 10
 )
 
 // layout divides a pool into rows and cells. Each of them is a prefix.
@@ -62,6 +64,21 @@ func (p *Pool) chooseLayout(width int) layout {
 	}
 }
 
+// isDrawnByAddress reports whether the picture has a cell for each address of the pool. A single block would show
+// little, and the blocks of a LAN mean nothing.
+func (p *Pool) isDrawnByAddress() bool {
+	hostBits := p.spec.CIDR.Addr().BitLen() - p.spec.CIDR.Bits()
+	return p.spec.BlockSize == p.spec.CIDR.Bits() || (p.isLAN && hostBits <= maxHostBitsOfDrawnLAN)
+}
+
+// countUnits names a number of addresses in the unit that matters for the pool.
+func (p *Pool) countUnits(addresses *big.Int) string {
+	if p.isLAN {
+		return countNoun(addresses, "IP")
+	}
+	return countNoun(new(big.Int).Rsh(addresses, uint(p.spec.CIDR.Addr().BitLen()-p.spec.BlockSize)), "block")
+}
+
 // finestLayout returns the layout with the smallest cells in which at most maxRows rows have a block.
 func (p *Pool) finestLayout(columnBits int) layout {
 	whole := p.spec.CIDR
@@ -69,13 +86,12 @@ func (p *Pool) finestLayout(columnBits int) layout {
 	for _, b := range p.blocks { // A pool that is not active may have larger blocks than its spec says.
 		l.cellBits = max(min(l.cellBits, b.CIDR.Bits()), whole.Bits())
 	}
-	isOneBlock := p.spec.BlockSize == whole.Bits()
-	if isOneBlock {
-		l.cellBits = whole.Addr().BitLen() // One cell would show little, so draw the addresses of the only block.
+	if p.isDrawnByAddress() {
+		l.cellBits = whole.Addr().BitLen()
 	}
 	for ; ; l.cellBits-- {
 		l.rowBits = max(l.cellBits-columnBits, whole.Bits())
-		if l.rows = p.chooseRows(l.rowBits); len(l.rows) <= maxRows || isOneBlock {
+		if l.rows = p.chooseRows(l.rowBits); len(l.rows) <= maxRows || p.isDrawnByAddress() {
 			break
 		}
 	}
@@ -89,7 +105,7 @@ func (p *Pool) finestLayout(columnBits int) layout {
 func (p *Pool) chooseRows(rowBits int) (rows []netip.Prefix) {
 	whole := p.spec.CIDR
 	const maxBitsOfSmallPool = 2
-	if rowBits-whole.Bits() <= maxBitsOfSmallPool || p.spec.BlockSize == whole.Bits() {
+	if rowBits-whole.Bits() <= maxBitsOfSmallPool || p.isDrawnByAddress() {
 		return splitPrefix(whole, rowBits)
 	}
 	for _, b := range p.blocks {
@@ -160,7 +176,7 @@ func (p *Pool) glyphOf(cell netip.Prefix, use cellUse) glyph {
 	switch {
 	case usable.Sign() == 0, taken == 0 && p.usage.Available.Sign() == 0: // No pod gets what is left of a full pool.
 		return glyphReserved
-	case taken == 0 && use.isClaimed && !isAddress:
+	case taken == 0 && use.isClaimed && !isAddress && !p.isLAN:
 		return glyphEmpty
 	case taken == 0:
 		return glyphFree
@@ -185,10 +201,13 @@ func (p *Pool) draw(t output.Terminal) (lines []string) {
 	l := p.chooseLayout(t.Width)
 	cells := p.countCells(l.cellBits)
 	isShown := map[glyph]bool{}
+	gapState := " unclaimed"
+	if p.isLAN {
+		gapState = " unused"
+	}
 	addGap := func(from, to *big.Int) {
-		blocks := new(big.Int).Sub(to, from)
-		if blocks.Rsh(blocks, uint(p.spec.CIDR.Addr().BitLen()-p.spec.BlockSize)).Sign() > 0 {
-			lines = append(lines, t.Paint(output.Faint, "... "+countNoun(blocks, "block")+" unclaimed"))
+		if gap := new(big.Int).Sub(to, from); gap.Sign() > 0 {
+			lines = append(lines, t.Paint(output.Faint, "... "+p.countUnits(gap)+gapState))
 		}
 	}
 	drawnUpTo := numberOf(p.spec.CIDR.Addr())
@@ -218,8 +237,7 @@ func (p *Pool) describeCell(cellBits int) string {
 	if cellBits == p.spec.CIDR.Addr().BitLen() {
 		return "1 cell = 1 IP"
 	}
-	blocks := powerOfTwo(p.spec.BlockSize - cellBits)
-	return fmt.Sprintf("1 cell = %s (/%d)", countNoun(blocks, "block"), cellBits)
+	return fmt.Sprintf("1 cell = %s (/%d)", p.countUnits(powerOfTwo(p.spec.CIDR.Addr().BitLen()-cellBits)), cellBits)
 }
 
 func numberOf(a netip.Addr) *big.Int { return new(big.Int).SetBytes(a.AsSlice()) }

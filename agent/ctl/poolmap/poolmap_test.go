@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -61,6 +62,48 @@ func TestPicture(t *testing.T) {
 	for _, want := range []string{"22 of 52", "\n10.0.0.0 _░▒▓█··x\n", "shop (13), till (9)", "node-1 (12), node-2 (8), node-0 (2)", "2 of 8 blocks", "1 more node", "Unknown"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, got)
+		}
+	}
+}
+
+// Any node gets any IP of a LAN, so its blocks limit nothing.
+func TestBlocksDoNotShowOnALAN(t *testing.T) {
+	onSegment := view.Surroundings{ListSegmentPools: func() []string { return []string{"p"} }}
+	setRanges := func(s *snapshot.Snapshot) {
+		spec := &s.Pools[0].Spec
+		spec.AssignmentMode, spec.RangesOnly = pool.Manual, true
+		spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.8.0-192.168.8.99"}}, {Name: "static", Addresses: []pool.Interval{"192.168.8.120-192.168.8.169"}}}
+		*spec = spec.WithDefaults()
+	}
+	keep := func(*snapshot.Snapshot) {}
+	for name, tt := range map[string]struct {
+		cidr   string
+		change func(*snapshot.Snapshot)
+		around view.Surroundings
+		want   []string // nil if the blocks matter
+	}{
+		"ranges":              {"192.168.8.0/24", setRanges, view.Surroundings{}, []string{"147 IPs free", "\n192.168.8.0   ███·", "\n192.168.8.192 xxx"}},
+		"a segment":           {"192.168.8.0/22", keep, onSegment, []string{"1021 IPs free", "1 cell = 1 IP", "\n192.168.11.192 ·"}},
+		"a large segment":     {"192.168.0.0/16", keep, onSegment, []string{"65533 IPs free", "1 cell = 64 IPs", "61440 IPs"}},
+		"a routed pool":       {"192.168.8.0/24", keep, view.Surroundings{}, nil},
+		"a tunnel":            {"192.168.8.0/24", func(s *snapshot.Snapshot) { s.Pools[0].Spec.VXLANMode = pool.Always }, onSegment, nil},
+		"subnets of nodes":    {"192.168.8.0/24", func(s *snapshot.Snapshot) { s.Pools[0].Spec.NodeSubnets = true }, onSegment, nil},
+		"a gateway per block": {"192.168.8.0/24", func(s *snapshot.Snapshot) { s.Pools[0].Spec.Gateway.Second = true }, onSegment, nil},
+		"strict affinity":     {"192.168.8.0/24", func(s *snapshot.Snapshot) { s.Config = &datastore.Config{StrictAffinity: true} }, onSegment, nil},
+	} {
+		s := newSnapshot(tt.cidr, 26)
+		tt.change(&s)
+		addBlock(t, &s, netip.MustParsePrefix("192.168.8.0/26"), "node-a", "shop", 3)
+		addBlock(t, &s, netip.MustParsePrefix("192.168.8.64/26"), "node-b", "shop", 0)
+		p := summarizePools(s, tt.around)[0]
+		got := p.text(output.Terminal{Width: 80}, "allod-agent")
+		if blocksMatter := tt.want == nil; regexp.MustCompile("block|claimed").MatchString(got) != blocksMatter || (p.RoomForNodes != "") != blocksMatter {
+			t.Errorf("%s: room for %q nodes, and\n%s", name, p.RoomForNodes, got)
+		}
+		for _, want := range tt.want {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: %q is missing in\n%s", name, want, got)
+			}
 		}
 	}
 }

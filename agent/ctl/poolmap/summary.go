@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/subnets"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -25,7 +26,7 @@ type Pool struct {
 	// FreeBlocks counts the blocks that a node can still claim.
 	FreeBlocks string `json:"freeBlocks"`
 	// RoomForNodes is the number of further nodes that get as many blocks as the average node has. It is empty
-	// on one host, and for a pool of Services.
+	// on one host, on a LAN, and for a pool of Services.
 	RoomForNodes string `json:"roomForNodes,omitempty"`
 	// Namespaces and Nodes are the users of the pool, the largest first.
 	Namespaces []User `json:"namespaces"`
@@ -45,6 +46,7 @@ type Pool struct {
 	freeBlocks       *big.Int
 	nodeRoom         *big.Int // nil where RoomForNodes is empty
 	isAffinityStrict bool
+	isLAN            bool
 }
 
 // User counts the allocated addresses of a namespace or node.
@@ -79,6 +81,7 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around vi
 		pools[i] = Pool{
 			PoolRow: rows[p.Name], Cells: []Cell{}, spec: p.Spec, usage: usage[i].Usage,
 			unassignable: pool.NewUnassignable(p, reserved), isAffinityStrict: s.Settings().StrictAffinity,
+			isLAN: isLAN(p, s.Settings().StrictAffinity, around),
 		}
 	}
 	for _, b := range s.Blocks {
@@ -100,13 +103,22 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around vi
 		p.freeBlocks = p.countFreeBlocks(slices.DeleteFunc(slices.Clone(reserved), func(r pool.Reservation) bool { return !r.AppliesTo(s.Pools[i]) }))
 		p.FreeBlocks = p.freeBlocks.String()
 		isForNodes := p.spec.Allows(pool.UseWorkload) || p.spec.Allows(pool.UseTunnel)
-		if !s.Embedded && isForNodes {
+		if !s.Embedded && isForNodes && !p.isLAN {
 			p.nodeRoom = p.countRoomForNodes()
 			p.RoomForNodes = p.nodeRoom.String()
 		}
 		p.addForecasts(s.Pools[i].Created, s.At)
 	}
 	return pools
+}
+
+// isLAN reports whether all nodes take their addresses from anywhere in p, so that its blocks mean nothing to an
+// operator. Until a pod has one of the addresses, only the ranges of a pool that must be named tell that.
+func isLAN(p pool.Pool, isAffinityStrict bool, around view.Surroundings) bool {
+	if p.Spec.HasTunnel() || p.Spec.NodeSubnets || subnets.HasGatewayPerBlock(p) || isAffinityStrict {
+		return false
+	}
+	return (len(p.Spec.Ranges) > 0 && p.Spec.AssignmentMode == pool.Manual) || around.IsOnSegment(p.Name)
 }
 
 // rankUsers counts the allocated addresses by the name that nameOf finds in their owner. Owners without such a name

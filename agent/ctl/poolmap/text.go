@@ -110,6 +110,9 @@ func describeUsers(users []User, width int) string {
 }
 
 func (p *Pool) describeRoom() string {
+	if p.isLAN {
+		return countNoun(p.usage.Available, "IP") + " free."
+	}
 	total := powerOfTwo(p.spec.BlockSize - p.spec.CIDR.Bits())
 	text := fmt.Sprintf("%s of %s free", poolstate.Count(p.freeBlocks), countNoun(total, "block"))
 	blocks, nodes := p.countNodeBlocks()
@@ -142,7 +145,7 @@ func (p *Pool) describeForecast() string {
 	default:
 		text = "Unknown: it takes at least four days of use and eight IPs to see a trend."
 	}
-	if f := p.BlockForecast; f.Result == resultGrowing {
+	if f := p.BlockForecast; f.Result == resultGrowing && !p.isLAN {
 		text += fmt.Sprintf(" The free blocks last about %s, if nodes keep claiming %s a day.", f.describeDate(), formatRate(f.PerDay))
 	}
 	if p.Forecast.Result == resultGrowing {
