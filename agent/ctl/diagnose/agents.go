@@ -23,7 +23,7 @@ import (
 // ofAllod selects the objects of Allod's installation.
 const ofAllod = nodepod.NameLabel + "=allod"
 
-// judgeAgents checks that each Linux node has a ready agent whose current report names no problem.
+// judgeAgents checks that each Linux node that needs an agent has a ready one whose current report names no problem.
 func judgeAgents(f Facts, earlier causes) Part {
 	if f.nodes.err != nil {
 		return unreadPart(Agents, "nodes and pods", f.nodes.err)
@@ -38,6 +38,8 @@ func judgeAgents(f Facts, earlier causes) Part {
 			Command: advice.Kubectl("get nodes"),
 		})
 	}
+	total := len(f.nodes.value)
+	f.nodes.value = f.listServedNodes()
 	f.addConditions(&p, earlier, isOfAgents)
 	f.addMachineChecks(&p, earlier)
 	f.addNodesStillOutOfService(&p)
@@ -68,7 +70,40 @@ func judgeAgents(f Facts, earlier causes) Part {
 	case len(versions.keys) > 1:
 		p.Summary += ", " + output.Count(len(versions.keys), "version")
 	}
+	if leftOut := total - len(f.nodes.value); leftOut > 0 {
+		p.Summary += ", " + output.Count(leftOut, "node") + " left out"
+	}
 	return p
+}
+
+// listServedNodes returns the nodes that have or need an agent. Beside another CNI plugin, an operator may keep the
+// DaemonSet off some nodes. Such a node needs an agent only once one of its pods needs Allod.
+func (f Facts) listServedNodes() []node {
+	if len(f.agents.value) == 0 || f.hasNetwork {
+		return f.nodes.value
+	}
+	isLeftOut := map[string]bool{}
+	for _, n := range f.nodes.value {
+		if _, hasPod := f.agents.value[n.name]; !hasPod && f.isBeside(n.name) && !f.isStarting(n) {
+			isLeftOut[n.name] = true
+		}
+	}
+	if len(isLeftOut) == 0 {
+		return f.nodes.value
+	}
+	for _, pod := range f.pods.value {
+		if f.mayWaitForAllod(pod) {
+			delete(isLeftOut, pod.node)
+		}
+	}
+	for _, b := range f.snapshot.value.AllBlocks() {
+		for _, slot := range b.All() {
+			for _, owner := range slot.Sandboxes() { // Without an agent, nothing on the node defends the IP.
+				delete(isLeftOut, owner.Node)
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(f.nodes.value), func(n node) bool { return isLeftOut[n.name] })
 }
 
 // absence is the reason why a node has no agent that is ready and reports.

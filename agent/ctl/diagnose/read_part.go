@@ -215,5 +215,6 @@ func (r *partReader) dependsOnOthers(name string) bool {
 		return len(d.selection.Pools) == 0
 	})
 	mayBeUninstalled := own != nil && len(r.seen.agents) == 0
-	return r.seen.nodes[name].isDown || mayBeUninstalled || lacksPool || hasRival(r.tunnels.value) || mayLackEnforcer || isUnprobed
+	mayBeLeftOut := !r.hasNetwork && len(r.seen.agents) == 0 // see listServedNodes
+	return r.seen.nodes[name].isDown || mayBeUninstalled || mayBeLeftOut || lacksPool || hasRival(r.tunnels.value) || mayLackEnforcer || isUnprobed
 }

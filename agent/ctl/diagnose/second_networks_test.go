@@ -46,6 +46,12 @@ func (f *Facts) installBeside() {
 	f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"]`)
 }
 
+// leaveOutNode keeps the DaemonSet off node n1.
+func (f *Facts) leaveOutNode() {
+	delete(f.agents.value, "n1")
+	delete(f.reports.value, "n1")
+}
+
 func (f *Facts) defineLAN(section string) {
 	config := `{"cniVersion": "1.0.0", "type": "macvlan", "master": "eth1", "ipam": {` + section + `}}`
 	f.definitions.value = map[string]podnetwork.Network{"shop/lan": podnetwork.ParseDefinition(config, "lan")}
@@ -116,7 +122,18 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"a reboot": {func(f *Facts) {
 			f.changeAgent("n1", func(a *agents.Agent) { a.Running, a.HasFailed, a.State = false, true, "Unknown" })
 		}, "note AgentStarting [] status --wait"},
-		"a forgotten taint": {func(f *Facts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
+		"a node is left out":   {func(f *Facts) { f.leaveOutNode(); f.addPod("db", "n1", "unable to connect to Cilium agent") }, ""},
+		"it had an agent once": {func(f *Facts) { delete(f.agents.value, "n1") }, ""},
+		"it is switched off":   {func(f *Facts) { f.leaveOutNode(); f.nodes.value[0].isDown = true }, ""},
+		"it has just joined":   {func(f *Facts) { f.leaveOutNode(); f.nodes.value[0].created = now }, "note AgentStarting"},
+		"a pod waits there": {func(f *Facts) {
+			f.leaveOutNode()
+			f.failOnLAN(`failed to find plugin \"allod\" in path [/opt/cni/bin]`)
+		}, "failed AgentMissing"},
+		"a pod has an IP there": {func(f *Facts) { f.leaveOutNode(); f.fillPoolOn(t, "net1", f.defaultPool(), 1) }, "failed AgentMissing"},
+		"it lacks the tunnels":  {func(f *Facts) { f.leaveOutNode(); f.hasNetwork = true }, "failed AgentMissing"},
+		"no node has an agent":  {func(f *Facts) { clear(f.agents.value) }, "failed AgentMissing"},
+		"a forgotten taint":     {func(f *Facts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
 		"a recreated link": {func(f *Facts) {
 			n := &f.report("n2").Networks[0]
 			n.LinkState, n.CutOff = catalog.LinkRecreated, []string{"shop/db"}

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -182,6 +183,24 @@ func TestStatusListsEachKindOnce(t *testing.T) {
 	lists := s.TakeLists()
 	if slices.Max(slices.Collect(maps.Values(lists))) > 1 || lists["pods"]+lists["nodes"]+lists["events"] != 3 {
 		t.Errorf("the lists are %v", lists)
+	}
+}
+
+// Only the reports of the other nodes tell that a node without an agent has another pod network.
+func TestExplainKnowsThatANodeMayBeLeftOut(t *testing.T) {
+	s, nodes := clustertest.NewHealthyCluster(t, 1)
+	s.Put(v1alpha1.FromConfig(datastore.ConfigDefaults()))
+	nodes[0].Endpoint = nil
+	nodes[0].Report.Status.Conditions[1].Reason = nodecheck.OtherPodNetwork
+	s.PutNodes(nodes)
+	other := nodes[0].Node.DeepCopy()
+	other.Name, other.UID, other.Status.Addresses = "other", "other", nil
+	s.Put(other)
+	if found := diagnose.Judge(readStatus(t, s)).AboutNode("other"); len(found) > 0 {
+		t.Errorf("status finds %+v", found)
+	}
+	if e := explainAsData(t, s, "node/other"); len(e.Findings) != 1 || e.Findings[0].Code != "" {
+		t.Errorf("explain finds %+v", e)
 	}
 }
 
