@@ -105,6 +105,20 @@ func TestFiguresAreWrittenNowAndThen(t *testing.T) {
 	})
 }
 
+func TestStatusCountsNoAddressThatNoPodGets(t *testing.T) {
+	testReporter(t, func(d *reporterTest) {
+		routed, lan, last := use("routed", "10.0.0.0/30", 2, 0), use("lan", "10.0.1.0/30", 2, 0), use("last", "10.0.2.0/30", 3, 0)
+		routed.OnlyEndsLeft, lan.OnlyEndsLeft, last.OnlyBroadcastLeft = true, true, true
+		d.isOnSegment = func(name string) bool { return name == "lan" }
+		d.sees(time.Second, routed, lan, last)
+		for name, want := range map[string]string{"routed": "OK 2/4 2", "lan": "Full 2/2 0", "last": "Full 3/3 0"} {
+			if s := d.pools[name]; s.State+" "+s.Used+" "+s.Available != want {
+				t.Errorf("pool %s has the status %+v, want %s", name, s, want)
+			}
+		}
+	})
+}
+
 // An Event tells once that a pool can hand out the address of a node. A restarted collector does
 // not repeat the Event: it writes no condition before it knows the nodes.
 func TestClusterAddressesAreTold(t *testing.T) {
