@@ -9,9 +9,11 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -61,14 +63,16 @@ func (f facts) judgeSecondNetwork() Path {
 	if to.Network == "" {
 		from, to = to, from
 	}
-	p := Path{Family: pool.FamilyOf(to.IPs[0]).String(), Result: v1alpha1.PathOK}
+	p := Path{Family: pool.FamilyOf(to.IPs[0]).String(), Steps: []Step{}, Result: v1alpha1.PathOK}
 	f.addLinkSteps(&p, to.second)
 	if plugin := f.findIsolatingPlugin(to); plugin != "" && from.Pod == "" && from.Node == to.Node {
 		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("A node cannot reach its own pods on %s, unless it has a %[1]s link of its own there.", plugin),
 			"On that node, use the IP of the pod's eth0. Or change the network to the plugin bridge.")
 	}
-	p.addStep("pod", Unknown, "%s: %s was not tested", to.Pod, to.IPs[0])
-	p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("Allod cannot send packets on the second network %s.", to.Network), adviseOwnPing(from, to.IPs[0])+" "+diagnose.Unseen)
+	if len(f.listNetworks(to, to.second)) == 0 {
+		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("No agent reports on network %s of node %s.", to.Network, to.Node), adviseOwnPing(from, to.IPs[0]))
+	}
+	p.leaveUntested(fmt.Sprintf("The traffic was not tested, because Allod sends no packets on the second network %s.", to.Network), adviseOwnPing(from, to.IPs[0]))
 	return p
 }
 
@@ -82,20 +86,48 @@ func (f facts) findIsolatingPlugin(e End) string {
 	return ""
 }
 
-// judgeOtherPlugin is for a pod network of another plugin, whose routes prove nothing. Only answers count.
+// isBeside reports whether another CNI plugin is the pod network at an end. On a node that the DaemonSet leaves out,
+// only the pod's IPs tell that.
+func (f facts) isBeside(e End) bool {
+	if report := f.reports[e.Node]; report != nil {
+		return nodecheck.IsBeside(report)
+	}
+	return f.agents[e.Node].Pod == "" && !slices.ContainsFunc(e.IPs, func(ip netip.Addr) bool { return !f.isForeign(ip) })
+}
+
+// hasLostEcho reports whether the node of s has sent a ping to a pod, and got no sign of life.
+func (s *side) hasLostEcho() bool {
+	isLost := func(a probe.Answer) bool { return a != "" && a != probe.Echoed && a != probe.Filtered }
+	return s.reply != nil && (isLost(s.reply.LocalPod.Answer) || isLost(s.reply.RemotePod.Answer))
+}
+
+// judgeOtherPlugin is for a pod network of another plugin, whose routes prove nothing. Only answers count. An agent
+// without a pod network has no permission to send pings, so a healthy path may have none.
 func judgeOtherPlugin(family pool.Family, there, back *side) Path {
-	echoes, p := Path{Result: v1alpha1.PathOK}, Path{Family: family.String(), Result: v1alpha1.PathOK}
+	echoes, p := Path{Result: v1alpha1.PathOK}, Path{Family: family.String(), Steps: []Step{}, Result: v1alpha1.PathOK}
 	echoes.judgeEcho(there, back)
 	echoes.judgeEcho(back, there)
 	if echoes.Result == v1alpha1.PathOK && there.reply != nil && back.reply != nil {
 		p.Steps = echoes.Steps
 		return p
 	}
-	p.addStep("eth0", Unknown, "it belongs to another CNI plugin")
-	remedy := "For eth0: " + adviseOwnPing(there.End, back.ip(family))
-	if len(back.second) > 0 {
-		remedy += fmt.Sprintf(" For network %s, use %s instead. %s", back.second[0].Network, back.second[0].Addr, diagnose.Unseen)
+	remedy := adviseOwnPing(there.End, back.ip(family))
+	for _, s := range []*side{there, back} {
+		switch {
+		case s.hasLostEcho():
+			p.Steps = echoes.Steps
+			p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("A pod does not answer ping from node %s. Another CNI plugin provides the pod network.", s.Node), remedy)
+		case s.reply == nil && s.agent.Pod != "":
+			p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("The agent on node %s could not be asked%s.", s.Node, describeWhyUnasked(s)), remedy)
+		}
 	}
-	p.setResult(v1alpha1.PathUnknown, "Another CNI plugin provides the pod network, and Allod cannot test it.", remedy)
+	p.leaveUntested("The traffic was not tested, because another CNI plugin provides the pod network.", remedy)
 	return p
+}
+
+func describeWhyUnasked(s *side) string {
+	if s.err != nil {
+		return ": " + output.OneLine(s.err)
+	}
+	return ", because it is not running"
 }

@@ -20,35 +20,62 @@ import (
 
 func TestNetworksThatAllodDoesNotCarry(t *testing.T) {
 	ip := netip.MustParseAddr
-	for _, tt := range []struct {
-		network, link string
-		answer        probe.Answer
-		want          v1alpha1.PathResult
+	answer := func(a probe.Answer) func(*facts, *probe.PodObservation) {
+		return func(_ *facts, seen *probe.PodObservation) { *seen = probe.PodObservation{Answer: a} }
+	}
+	cutOff := func(f *facts, _ *probe.PodObservation) {
+		link := &f.reports["b"].Status.Networks[0]
+		link.LinkState, link.CutOff = catalog.LinkDown, []string{"shop/db"}
+	}
+	leaveOut := func(f *facts, _ *probe.PodObservation) {
+		delete(f.agents, "a")
+		delete(f.reports, "a")
+	}
+	stopAgent := func(f *facts, _ *probe.PodObservation) { f.agents["b"] = agents.Agent{Pod: "agent"} }
+	for name, tt := range map[string]struct {
+		network   string // by whose IP the pod db is named
+		change    func(*facts, *probe.PodObservation)
+		want      v1alpha1.PathResult
+		isProblem bool
 	}{
-		{"", nodecheck.LinkUp, probe.Echoed, v1alpha1.PathOK},
-		{"", nodecheck.LinkUp, probe.Silent, v1alpha1.PathUnknown},
-		{"", catalog.LinkDown, probe.Echoed, catalog.LinkDown},
-		{"lan", nodecheck.LinkUp, probe.Echoed, v1alpha1.PathUnknown},
-		{"lan", catalog.LinkDown, probe.Echoed, catalog.LinkDown},
+		"the agents may send no ping": {"", nil, v1alpha1.PathUnknown, false},
+		"the pods answer":             {"", answer(probe.Echoed), v1alpha1.PathOK, false},
+		"the pods refuse pings":       {"", answer(probe.Filtered), v1alpha1.PathUnknown, false},
+		"the pods are silent":         {"", answer(probe.Silent), v1alpha1.PathUnknown, true},
+		"a link is down":              {"", cutOff, catalog.LinkDown, true},
+		"an agent is stopped":         {"", stopAgent, v1alpha1.PathUnknown, true},
+		"a node is left out":          {"", leaveOut, v1alpha1.PathUnknown, false},
+		"its pod has an IP of Allod": {"", func(f *facts, _ *probe.PodObservation) {
+			leaveOut(f, nil)
+			f.from.IPs = []netip.Addr{ip("192.168.10.6")}
+		}, AgentDown, true},
+		"a healthy LAN":                    {"lan", nil, v1alpha1.PathUnknown, false},
+		"the LAN's link is down":           {"lan", cutOff, catalog.LinkDown, true},
+		"the LAN's agent is stopped":       {"lan", stopAgent, v1alpha1.PathUnknown, true},
+		"a node pings its own macvlan pod": {"lan", func(f *facts, _ *probe.PodObservation) { f.from = End{Node: "b"} }, v1alpha1.PathUnknown, true},
 	} {
-		report := &v1alpha1.NodeReport{Status: v1alpha1.NodeReportStatus{
-			PodUID: "agent", Conditions: []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Reason: nodecheck.OtherPodNetwork}},
-			Networks: []v1alpha1.NetworkReport{{LinkState: tt.link, Pools: []string{"lan"}}},
-		}}
-		if tt.link != nodecheck.LinkUp {
-			report.Status.Networks[0].CutOff = []string{"shop/db"}
-		}
 		f := facts{
 			from:   End{Node: "a", Pod: "shop/web", IPs: []netip.Addr{ip("10.0.0.1")}},
-			to:     End{Node: "a", Pod: "shop/db", IPs: []netip.Addr{ip("10.0.0.2")}, Network: tt.network, second: []podstatus.Address{{Addr: ip("192.168.10.5")}}},
-			agents: map[string]agents.Agent{"a": {UID: "agent", Running: true, Ready: true}}, reports: map[string]*v1alpha1.NodeReport{"a": report},
+			to:     End{Node: "b", Pod: "shop/db", IPs: []netip.Addr{ip("10.0.0.2")}, Network: tt.network, second: []podstatus.Address{{Addr: ip("192.168.10.5")}}},
+			agents: map[string]agents.Agent{}, reports: map[string]*v1alpha1.NodeReport{},
 			cidrOfPool: map[string]netip.Prefix{"lan": netip.MustParsePrefix("192.168.10.0/24")},
 		}
-		var reply probe.Reply // with no route to a pod
-		reply.LocalPod.Answer = tt.answer
-		got, err := f.ping(t.Context(), func(context.Context, agents.Agent, ...string) ([]byte, error) { return json.Marshal(reply) })
-		if err != nil || got.Paths[0].Result != tt.want {
-			t.Errorf("%+v: got %+v, %v", tt, got.Paths, err)
+		for _, node := range []string{"a", "b"} {
+			f.agents[node] = agents.Agent{Pod: "agent", UID: "agent", Running: true, Ready: true}
+			f.reports[node] = &v1alpha1.NodeReport{Status: v1alpha1.NodeReportStatus{
+				PodUID: "agent", Conditions: []metav1.Condition{{Type: v1alpha1.ConditionCNIConfigured, Reason: nodecheck.OtherPodNetwork}},
+				Networks: []v1alpha1.NetworkReport{{Plugin: "macvlan", LinkState: nodecheck.LinkUp, Pools: []string{"lan"}}},
+			}}
+		}
+		seen := probe.PodObservation{Failure: "operation not permitted"} // with no route to a pod
+		if tt.change != nil {
+			tt.change(&f, &seen)
+		}
+		got, err := f.ping(t.Context(), func(context.Context, agents.Agent, ...string) ([]byte, error) {
+			return json.Marshal(probe.Reply{LocalPod: seen, RemotePod: seen})
+		})
+		if err != nil || got.Paths[0].Result != tt.want || got.Paths[0].isProblem() != tt.isProblem {
+			t.Errorf("%s: got %+v, %v", name, got.Paths, err)
 		}
 	}
 }

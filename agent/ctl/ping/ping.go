@@ -22,7 +22,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
@@ -44,14 +43,16 @@ fails, ping says why and what to do.
 Name a pod as pod/NAME, NAMESPACE/NAME or by its IP, and a node as node/NAME. A bare name works
 if only a pod or only a node has it.
 
-For an IP on a second network, ping only shows the state of the nodes' links.
+On a second network, and beside another CNI plugin, ping may only be able to check the nodes'
+links. It then says that it has not tested the traffic.
 
 TO can also be a Service, as svc/NAME, svc/NAMESPACE/NAME or by its ClusterIP. ping then starts a
 connection to its first TCP port. It does not test a LoadBalancer IP.
 
 The packets start on the node of FROM and not inside the pod, so ping does not test the pod's
 own routes or its NetworkPolicies. It needs the permission to create pods/exec in the namespace
-of the agents. The exit code is 3 if the path is broken, or if it cannot be proven to work.`,
+of the agents. The exit code is 3 if the path is broken, or if a test that should work
+proves nothing.`,
 		Example: `  allod-agent ping shop/web-0 shop/db-0
   allod-agent ping web-0 10.64.97.130 -n shop
   allod-agent ping web-0 svc/kube-system/kube-dns
@@ -83,7 +84,7 @@ of the agents. The exit code is 3 if the path is broken, or if it cannot be prov
 		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, advice.Program(cli.Program(cmd)), width) }); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(report.Paths, func(p Path) bool { return p.Result != v1alpha1.PathOK }) {
+		if slices.ContainsFunc(report.Paths, Path.isProblem) {
 			return cli.ErrProblems
 		}
 		return nil
@@ -117,7 +118,7 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		return report, nil
 	}
 	judge := judgePath
-	if len(f.endpoints) == 0 && nodecheck.IsBeside(f.reports[f.from.Node]) && nodecheck.IsBeside(f.reports[f.to.Node]) {
+	if len(f.endpoints) == 0 && f.isBeside(f.from) && f.isBeside(f.to) {
 		judge = judgeOtherPlugin
 	}
 	for _, family := range tunnel.Families() {
@@ -250,10 +251,12 @@ func (r Report) writeText(w io.Writer, program advice.Program, width int) {
 			write(fmt.Sprintf("  %-7s  %-11s  ", s.State, s.Name), s.Detail)
 		}
 		fmt.Fprintln(w)
-		switch p.Result {
-		case v1alpha1.PathOK:
+		switch {
+		case p.Result == v1alpha1.PathOK:
 			write("", r.describeSuccess())
-		case v1alpha1.PathUnknown:
+		case p.Tolerated:
+			write("", "No fault was found. "+p.Cause)
+		case p.Result == v1alpha1.PathUnknown:
 			write("Unknown: ", p.Cause)
 		default:
 			write("Broken:  ", p.Cause)
@@ -262,7 +265,7 @@ func (r Report) writeText(w io.Writer, program advice.Program, width int) {
 			write("Next:    ", p.Remedy)
 		}
 	}
-	if r.From.Pod != "" && r.From.Network+r.To.Network == "" {
+	if r.From.Pod != "" && r.From.Network+r.To.Network == "" && !slices.ContainsFunc(r.Paths, func(p Path) bool { return p.Tolerated }) {
 		fmt.Fprintln(w)
 		write("", "The probes start on the nodes, not inside the pod. The pod's own routes and NetworkPolicies were not tested.")
 	}

@@ -31,6 +31,8 @@ type Path struct {
 	Result v1alpha1.PathResult `json:"result"`
 	Cause  string              `json:"cause,omitempty"`
 	Remedy string              `json:"remedy,omitempty"`
+	// Tolerated marks the result Unknown of a path that has no fault, but on which Allod never sends packets.
+	Tolerated bool `json:"tolerated,omitempty"`
 	// MTU is the largest pod MTU that works, if full-size packets are lost.
 	MTU int `json:"mtu,omitempty"`
 }
@@ -60,9 +62,19 @@ func (p *Path) addStep(name string, state State, format string, args ...any) {
 func (p *Path) setResult(result v1alpha1.PathResult, cause, remedy string) {
 	isFirstFault := probe.IsFault(result) && !probe.IsFault(p.Result)
 	if p.Result == v1alpha1.PathOK || isFirstFault {
-		p.Result, p.Cause, p.Remedy = result, cause, remedy
+		p.Result, p.Cause, p.Remedy, p.Tolerated = result, cause, remedy, false
 	}
 }
+
+// leaveUntested says that Allod has nothing more to test on a path. That is no problem, unless another step has one.
+func (p *Path) leaveUntested(cause, remedy string) {
+	if p.Result == v1alpha1.PathOK {
+		p.Result, p.Cause, p.Remedy, p.Tolerated = v1alpha1.PathUnknown, cause, remedy, true
+	}
+}
+
+// isProblem reports whether the path is broken, or lacks evidence that a healthy one would give.
+func (p Path) isProblem() bool { return p.Result != v1alpha1.PathOK && !p.Tolerated }
 
 // judgePath turns the replies of the two nodes into steps and a result. Causes come before their effects: a node
 // without an agent lacks routes, and a missing route back looks like a blocked tunnel.

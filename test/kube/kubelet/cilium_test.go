@@ -146,7 +146,7 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 	It("ping calls no working path broken", func(ctx SpecContext) {
 		admin.await(ctx, "kubectl exec client -- /busybox ping -c 1 $(kubectl get pod web-0 -o jsonpath={.status.podIP})")
 		for _, to := range []string{"web-0", ip.String()} {
-			Expect(admin.run(ctx, "kubectl allod ping client "+to+" -o json || true")).To(ContainSubstring(`"result": "Unknown"`))
+			Expect(admin.run(ctx, "kubectl allod ping client "+to+" -o json")).To(ContainSubstring(`"tolerated": true`))
 		}
 		admin.run(ctx, "kubectl allod ping client svc/kubernetes")
 	})
