@@ -4,6 +4,7 @@ package diagnose
 
 import (
 	"fmt"
+	"math/big"
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/store"
@@ -49,6 +50,9 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 			found.Cause = fmt.Sprintf("%s is full (%s/%s in use, %s in cooldown).", name, r.Allocated, usable, r.Cooling)
 		default:
 			found.Cause = fmt.Sprintf("%s is full (%s/%s).", name, r.Allocated, usable)
+			if usable.Cmp(big.NewInt(1)) == 0 { // As for the alert, a range of one IP is meant to be full.
+				found.State = OK
+			}
 		}
 		found.Evidence = f.describeUse(u.Name, r.Range.Contains, r.Available.Sign() == 0 && r.Cooling.Sign() > 0)
 		addFullPart(p, f.withUnusedIPs(found, u.Name, r.Range.Contains), starved[poolPart{u.Name, r.Range.String()}])

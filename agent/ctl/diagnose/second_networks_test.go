@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/selection"
@@ -50,6 +51,13 @@ func (f *Facts) installBeside() {
 func (f *Facts) leaveOutNode() {
 	delete(f.agents.value, "n1")
 	delete(f.reports.value, "n1")
+}
+
+func (f *Facts) fillRangeOfOneIP(t *testing.T) {
+	spec := &f.defaultPool().Spec
+	spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.10.8-192.168.10.14"}}, {Name: "dns", Addresses: []pool.Interval{"192.168.10.2"}}}
+	*spec = spec.WithDefaults()
+	f.fillPoolOn(t, "net1", f.defaultPool(), 2)
 }
 
 func (f *Facts) defineLAN(section string) {
@@ -130,10 +138,17 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.leaveOutNode()
 			f.failOnLAN(`failed to find plugin \"allod\" in path [/opt/cni/bin]`)
 		}, "failed AgentMissing"},
-		"a pod has an IP there": {func(f *Facts) { f.leaveOutNode(); f.fillPoolOn(t, "net1", f.defaultPool(), 1) }, "failed AgentMissing"},
-		"it lacks the tunnels":  {func(f *Facts) { f.leaveOutNode(); f.hasNetwork = true }, "failed AgentMissing"},
-		"no node has an agent":  {func(f *Facts) { clear(f.agents.value) }, "failed AgentMissing"},
-		"a forgotten taint":     {func(f *Facts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
+		"a pod has an IP there":            {func(f *Facts) { f.leaveOutNode(); f.fillPoolOn(t, "net1", f.defaultPool(), 1) }, "failed AgentMissing"},
+		"it lacks the tunnels":             {func(f *Facts) { f.leaveOutNode(); f.hasNetwork = true }, "failed AgentMissing"},
+		"no node has an agent":             {func(f *Facts) { clear(f.agents.value) }, "failed AgentMissing"},
+		"a Service for another controller": {func(f *Facts) { f.addService("", plan.Condition{}) }, ""},
+		"a pool could serve it": {func(f *Facts) {
+			f.addService("", plan.Condition{})
+			f.addPool("services", "192.0.2.0/28").Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+		}, "warning ServiceWithoutClass"},
+		"a range of one IP is in use": {func(f *Facts) { f.fillRangeOfOneIP(t) }, ""},
+		"a pod waits for that range":  {func(f *Facts) { f.fillRangeOfOneIP(t); f.failOnLAN("full [allod:PoolFull lan]") }, "failed RangeFull"},
+		"a forgotten taint":           {func(f *Facts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
 		"a recreated link": {func(f *Facts) {
 			n := &f.report("n2").Networks[0]
 			n.LinkState, n.CutOff = catalog.LinkRecreated, []string{"shop/db"}

@@ -4,6 +4,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
@@ -11,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // The reasons for a pending Service that has no condition from Allod.
@@ -26,8 +28,10 @@ func judgeServices(f Facts, earlier causes) Part {
 	}
 	var byReason groups[plan.Reason, *owners.Service]
 	assigned, pending := 0, 0
+	// An installation that serves only second networks has nothing to do with a Service that does not ask for it.
+	isForServices := !f.IsBeside() || slices.ContainsFunc(f.snapshot.value.Pools, func(p pool.Pool) bool { return p.Spec.Allows(pool.UseLoadBalancer) })
 	for _, s := range f.services.value {
-		if reason := whyPending(s); reason != "" {
+		if reason := whyPending(s); reason != "" && (reason != noClass || isForServices) {
 			byReason.add(reason, s)
 			pending++
 		} else if s.Condition.Reason == plan.Assigned {
