@@ -21,7 +21,7 @@ func (e *ReservedError) Error() string {
 	for _, r := range e.Reservations {
 		// Of the cluster's addresses, only the Service range is more than a single IP.
 		i := slices.IndexFunc(r.CIDRs, func(cidr netip.Prefix) bool { return !cidr.IsSingleIP() })
-		if i >= 0 && strings.HasPrefix(r.Name, pool.ClusterReservation) {
+		if i >= 0 && r.IsPartOf(pool.ClusterReservation) {
 			return r.CIDRs[i].String() + " is in the cluster's Service range, so no pod can have these IPs; use another subnet"
 		}
 		names = append(names, r.Name)

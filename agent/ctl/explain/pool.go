@@ -387,7 +387,7 @@ func (e *PoolExplanation) writeTo(p page) {
 	}
 	row := e.Pool
 	fmt.Fprintln(p.w)
-	p.writeField("Pool", fmt.Sprintf("%s, %s, %s of /%d in use", e.Name, row.CIDR+output.InSpace(row.AddressSpace), output.Count(row.Blocks, "block"), row.BlockSize))
+	p.writeField("Pool", e.Name+", "+row.CIDR+output.InSpace(row.AddressSpace))
 	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s reserved", row.Allocated, row.Available, row.Cooling, row.Reserved))
 	for _, r := range row.Ranges {
 		p.writeField("Range", r.Describe(), fmt.Sprintf("for %s, assignmentMode %s", view.JoinUses(r.AllowedUses, ", "), r.AssignmentMode), r.DescribeSelectors())
@@ -406,9 +406,11 @@ func (e *PoolExplanation) writeDetails(p page) {
 	if spec.RangesOnly {
 		p.writeField("Static IPs", "only inside the ranges (rangesOnly)")
 	}
+	blocks := fmt.Sprintf("%d of /%d in use", row.Blocks, row.BlockSize)
 	if spec.NodeSubnets {
-		p.writeField("Blocks", "one for each node (nodeSubnets)")
+		blocks += ", one for each node (nodeSubnets)"
 	}
+	p.writeField("Blocks", blocks)
 	p.writeField("Tunnel", fmt.Sprintf("vxlanMode %s, ipipMode %s", spec.VXLANMode, spec.IPIPMode))
 	p.writeField("NAT", fmt.Sprintf("natOutgoing %t", spec.NATOutgoing))
 	nodes := cmp.Or(spec.NodeSelector, "all")
