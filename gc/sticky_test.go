@@ -35,6 +35,9 @@ func newMember(t *testing.T, grace time.Duration, keeper block.Keeper) member {
 	m.config(func(c *datastore.Config) { c.LeakGracePeriod = grace })
 	m.pool("v4", "10.0.0.0/24", 28)
 	m.pod = block.Owner{Network: "net", Namespace: "shop", Pod: "web-0", PodUID: "u1", ContainerID: "c1", IfName: "eth0", Node: "node-a", Keeper: keeper}
+	if keeper == releasingOperator {
+		m.pod.Retention = block.ReleaseWhenScaled
+	}
 	m.nodes["node-a"], m.pods["u1"], m.keeping = Present, m.pod, Keeping{Keeper: Present, Successor: Absent}
 	got, err := m.client().Attach(t.Context(), ipam.AttachRequest{
 		AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Owner: m.pod}, Sticky: &ipam.Sticky{},
@@ -55,6 +58,9 @@ func (m member) state() string {
 }
 
 const web = block.Keeper(block.StatefulSetKind + "/web")
+
+// releasingOperator is a controller whose pods have the retention Release.
+const releasingOperator = block.Keeper("Cluster.example.org/web")
 
 func TestStickyAddresses(t *testing.T) {
 	type pods int
@@ -112,17 +118,19 @@ func TestStickyAddresses(t *testing.T) {
 
 func TestStickyAddressOfADeletedPool(t *testing.T) {
 	for name, tt := range map[string]struct {
+		keeper  block.Keeper
 		hadDEL  bool
 		keeping Keeping
 		want    string
 	}{
-		"its set is deleted too": {true, Keeping{Keeper: Absent, Successor: Absent}, "released"},
-		"its set exists":         {true, Keeping{Keeper: Present, Successor: Absent}, "retained"},
-		"a successor waits":      {true, Keeping{Keeper: Absent, Successor: Present}, "retained"},
-		"its pod has had no DEL": {false, Keeping{Keeper: Absent, Successor: Absent}, "used"},
+		"an operator may restart it": {releasingOperator, true, Keeping{Keeper: Absent, Successor: Absent}, "retained"},
+		"its set is deleted too":     {web, true, Keeping{Keeper: Absent, Successor: Absent}, "released"},
+		"its set exists":             {web, true, Keeping{Keeper: Present, Successor: Absent}, "retained"},
+		"a successor waits":          {web, true, Keeping{Keeper: Absent, Successor: Present}, "retained"},
+		"its pod has had no DEL":     {web, false, Keeping{Keeper: Absent, Successor: Absent}, "used"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := newMember(t, time.Hour, web)
+			m := newMember(t, time.Hour, tt.keeper)
 			if tt.hadDEL {
 				m.del(m.pod)
 			}
