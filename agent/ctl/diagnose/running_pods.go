@@ -65,7 +65,7 @@ func (f Facts) addSecondDefaultRoutes(p *Part) {
 // addMisfittingIPs warns of static IPs outside the pools of their networks, which an ADD accepts.
 func (f Facts) addMisfittingIPs(p *Part) {
 	for _, pod := range f.runningPods {
-		if !pod.asksForIP() {
+		if !slices.Contains(pod.ours, annotation.AddrsKey) && !slices.Contains(pod.ours, annotation.ReplicaIPsKey) {
 			continue
 		}
 		for _, a := range pod.report.Annotated {
@@ -80,23 +80,26 @@ func (f Facts) addMisfittingIPs(p *Part) {
 	}
 }
 
-func (p runningPod) asksForIP() bool {
-	return slices.Contains(p.ours, annotation.AddrsKey) || slices.Contains(p.ours, annotation.ReplicaIPsKey)
+// mayAskForIP reports whether the pod names an IP, or has the annotation whose entries can.
+func (p runningPod) mayAskForIP() bool {
+	canNameIP := func(key string) bool {
+		return key == annotation.AddrsKey || key == annotation.ReplicaIPsKey || key == annotation.NetworksKey
+	}
+	return slices.ContainsFunc(p.ours, canNameIP) || slices.ContainsFunc(p.networks, func(n selection.Network) bool { return len(n.IPs) > 0 })
 }
 
-// addRouterUsers warns of an owner that has the gateway of a network's routes by chance. A pod that is the router asks for that IP,
-// or has it as a host.
+// addRouterUsers warns of a running pod that has the gateway of a network's routes by chance. A pod that is the router asks for
+// that IP, or has it as a host. The record does not say that, so an absent pod cannot be judged.
 func (f Facts) addRouterUsers(p *Part, definition string) {
 	r := f.definitions.value[definition].Request
 	for _, router := range r.Routers {
 		for _, at := range f.snapshot.value.In(r.AddressSpace).Find(router) {
-			owner := at.Slot.Active
-			hasAsked := slices.ContainsFunc(f.runningPods, func(pod runningPod) bool { return pod.uid == owner.PodUID && pod.asksForIP() })
-			if at.Slot.State != block.Allocated || at.Slot.IsForeign() || hasAsked || f.isHost(router) {
+			i := slices.IndexFunc(f.runningPods, func(pod runningPod) bool { return pod.uid == at.Slot.Active.PodUID })
+			if at.Slot.State != block.Allocated || i < 0 || f.runningPods[i].mayAskForIP() || f.isHost(router) {
 				continue
 			}
 			p.add(Finding{
-				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{owner.PodName()}, Command: advice.Own("who-has %s", router.String()),
+				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{f.runningPods[i].name}, Command: advice.Own("who-has %s", router.String()),
 				Cause: fmt.Sprintf("Network %s names %s as a gateway, but that IP is allocated to %s.", definition, router, at.Slot.DescribeOwner()),
 			})
 		}

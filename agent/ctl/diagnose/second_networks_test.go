@@ -113,6 +113,13 @@ func TestBesideAnotherPlugin(t *testing.T) {
 	has := map[string]string{multus.NetworksKey: "lan", multus.StatusKey: `[{"name": "shop/lan", "interface": "net1", "ips": ["192.168.10.5"]}]`}
 	const own, other, wrongPool = "10.0.0.1", `"type": "whereabouts"`, `"type": "allod", "ipv4Pools": ["lna"]`
 	const withRouter = `"type": "allod", "ipv4Pools": ["lan"], "routes": [{"dst": "10.9.0.0/16", "gw": "192.168.10.2"}]`
+	takeRouterIP := func(f *Facts) *runningPod {
+		f.defineLAN(withRouter)
+		f.fillPoolOn(t, "net1", f.defaultPool(), 2)
+		f.runPod(own, has)
+		f.runningPods[0].uid = "u2"
+		return &f.runningPods[0]
+	}
 	for name, tt := range map[string]struct {
 		change func(*Facts)
 		want   string // of each finding: state, reason or code, pods, and the start of its command
@@ -215,20 +222,14 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			n := &f.report("n1").Networks[0]
 			n.Segment, n.LinkAddresses = false, []string{"192.168.1.11/24"}
 		}, ""},
-		"a free router's IP": {func(f *Facts) { f.defineLAN(withRouter) }, ""},
-		"a pod has the router's IP": {func(f *Facts) {
-			f.defineLAN(withRouter)
-			f.fillPoolOn(t, "net1", f.defaultPool(), 2)
-		}, "warning RouterIPInUse"},
-		"the router asks for its IP": {func(f *Facts) {
-			f.defineLAN(withRouter)
-			f.runPod(own, has)
-			f.runningPods[0].uid, f.runningPods[0].ours = "u2", []string{annotation.AddrsKey}
-			f.fillPoolOn(t, "net1", f.defaultPool(), 2)
-		}, ""},
+		"a free router's IP":         {func(f *Facts) { f.defineLAN(withRouter) }, ""},
+		"a pod has the router's IP":  {func(f *Facts) { takeRouterIP(f) }, "warning RouterIPInUse [shop/web]"},
+		"an absent pod has it":       {func(f *Facts) { takeRouterIP(f).uid = "other" }, ""},
+		"the router asks for its IP": {func(f *Facts) { takeRouterIP(f).ours = []string{annotation.AddrsKey} }, ""},
+		"it asks in an entry":        {func(f *Facts) { takeRouterIP(f).ours = []string{annotation.NetworksKey} }, ""},
+		"it asks Multus":             {func(f *Facts) { takeRouterIP(f).networks[0].IPs = []string{"192.168.10.2/24"} }, ""},
 		"the router is a host": {func(f *Facts) {
-			f.defineLAN(withRouter)
-			f.fillPoolOn(t, "net1", f.defaultPool(), 2)
+			takeRouterIP(f)
 			f.snapshot.value.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{Addrs: []netip.Addr{netip.MustParseAddr("192.168.10.2")}}}}}
 		}, ""},
 		"a pool in the Service range": {func(f *Facts) {
