@@ -7,9 +7,11 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -383,6 +385,12 @@ func TestRequests(t *testing.T) {
 			w.pool("v6", b0+"/126", disabled)
 			w.serve("web", dualStack)
 			w.expect("web", "", plan.NoPool, "IPv6", "PreferDualStack")
+		},
+		"no preference helps a Service that names its IPv6 pool": func(w *world) {
+			w.serve("web", dualStack, annotated(annotation.IPv6PoolsKey, "none"))
+			if w.expect("web", "", plan.NoPool); strings.Contains(w.get("web").Condition.Message, "PreferDualStack") {
+				w.t.Fatalf("%+v", w.get("web").Condition)
+			}
 		},
 		"a Service that a finalizer holds keeps its address, and gets no new one": func(w *world) {
 			w.serve("web")

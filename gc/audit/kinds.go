@@ -264,7 +264,7 @@ var kinds = map[Code]advice{
 	},
 	PoolTerminating: {
 		severity:  SeverityProblem,
-		why:       "the pool allocates no IP addresses, and remains until its deletion is completed",
+		why:       "applying the pool again does not stop its deletion",
 		action:    `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it`,
 		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show --addresses" lists them). To keep the pool, see docs/troubleshooting.md`,
 	},

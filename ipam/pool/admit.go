@@ -91,6 +91,9 @@ func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, messa
 	if p.Deleting {
 		return ReasonTerminating, "the pool is being deleted"
 	}
+	if winner != nil && winner.Deleting {
+		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which is being deleted; this pool becomes active when that one is gone", p.Spec.CIDR, winner.Name, winner.Spec.CIDR)
+	}
 	if winner != nil {
 		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which goes first; keep that pool, and delete this one. "+
 			"To share a subnet, give one pool spec.ranges: [{name: %s, addresses: [FIRST-LAST]}, …]; on isolated networks, set spec.addressSpace",

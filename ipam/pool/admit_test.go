@@ -134,12 +134,16 @@ func TestAdmitMessages(t *testing.T) {
 		valid("second", "10.0.0.0/16", born(2)),
 		valid("third", "10.1.0.0/16", born(3)),
 		valid("fourth", "10.2.0.0/16", born(4), spec(func(s *Spec) { s.NodeSelector, s.IPIPMode, s.VXLANMode = "all()", Always, Always })),
+		valid("old", "10.3.0.0/24", born(5), was(ReasonOK), deleting),
+		valid("renamed", "10.3.0.0/24", born(6)),
 	}, cidrs("10.1.9.0/28", "10.1.0.16/28", "10.1.3.0/26"))
 	for i, want := range [][]string{
 		{"hands out"},
 		{"10.0.0.0/16", "pool first (10.0.0.0/24)", "delete"},
 		{"block 10.1.0.16/28", "spec.blockSize 26", "(blocks of other sizes: 2)", "set spec.blockSize to 28"},
 		{"spec.nodeSelector", "leave it empty", "; spec.ipipMode"},
+		{"being deleted"},
+		{"pool old (10.3.0.0/24), which is being deleted"},
 	} {
 		for _, part := range want {
 			if m := pools[i].Status.Message; !strings.Contains(m, part) || strings.Contains(m, "\n") {

@@ -165,7 +165,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 	case refusal.ReplicaIPsChanged:
 		found.Command = advice.Own("show addresses -n %s", pod.namespace)
 	case refusal.PoolFull:
-		found.Command = showAddressesCommand(subject)
+		found.Next, found.Command = "For details:", advice.Own("explain pool %s", subject) // Only the pool's records tell what helps.
 	case refusal.NoEligiblePool:
 		found.Command = advice.Own("explain pod %s", pod.namespace+"/"+pod.name)
 	case refusal.AddressNotAllowed:

@@ -101,7 +101,9 @@ func writeFinding(b *strings.Builder, f Finding, t output.Terminal, labelWidth i
 	indent := strings.Repeat(" ", labelWidth+2)
 	width := min(t.Width, output.DefaultWidth) - len(indent)
 	lines := output.Wrap(plaintext.Line(f.Cause+" "+strings.Join(f.Evidence, " ")), width)
-	lines = append(lines, output.Wrap(plaintext.Line(f.Next), width)...)
+	if f.Next != "" {
+		lines = append(lines, output.Wrap(plaintext.Line(f.Next), width)...)
+	}
 	if command := plaintext.Line(f.Command); command != "" {
 		last := &lines[len(lines)-1]
 		if utf8.RuneCountInString(*last+" "+command) <= width {

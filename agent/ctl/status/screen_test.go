@@ -91,6 +91,13 @@ func TestWaitEndsOnlyWhenNoChangeIsUnderWay(t *testing.T) {
 	}
 }
 
+func TestFindingWithoutAdviceEndsWithItsCause(t *testing.T) {
+	d := diagnosisOf(diagnose.Finding{State: diagnose.Failed, Cause: "The cause."})
+	if screen := formatScreen(newReport(d, "", false), output.Terminal{Width: 120}); !strings.HasSuffix(screen, "The cause.\n") {
+		t.Errorf("got %q", screen)
+	}
+}
+
 func TestTextOfOthersStaysText(t *testing.T) {
 	const hostile = "bad\x1b]0;title\a\nFAIL forged"
 	d := diagnosisOf(diagnose.Finding{State: diagnose.Failed, Cause: hostile, Evidence: []string{hostile, `Run "allod-agent check".`}, Next: hostile})

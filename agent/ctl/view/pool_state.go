@@ -116,6 +116,9 @@ func (r PoolRow) Advice(program string) string {
 	case pool.ReasonDisabled, pool.ReasonTerminating:
 		return ""
 	case poolstate.Full:
+		if r.Capacity == r.Reserved {
+			return fmt.Sprintf("All IPs of pool %s are reserved.\nFor details, run: %s explain pool %[1]s", r.Name, program)
+		}
 		return fmt.Sprintf("Pool %s is full: %s.\n%s, or see who uses it: %s show addresses --pool %[1]s", r.Name, r.StateDetails, AdviseGrowth(len(r.Ranges)), program)
 	case poolstate.OverlapsCluster:
 		return fmt.Sprintf("Pool %s overlaps the cluster's own addresses: %s.", r.Name, r.StateDetails)

@@ -55,3 +55,13 @@ func TestStateOfAFullPool(t *testing.T) {
 		}
 	}
 }
+
+// More addresses do not help a pool that a reservation covers, such as that of the Service range.
+func TestReservedPoolIsNotToldToGrow(t *testing.T) {
+	for reserved, isToldToGrow := range map[string]bool{"8": false, "2": true} {
+		row := PoolRow{Name: "lan", State: poolstate.Full, Usage: Usage{Capacity: "8", Reserved: reserved}}
+		if advice := row.Advice("allod"); strings.Contains(advice, AdviseGrowth(0)) != isToldToGrow {
+			t.Errorf("%s reserved: %s", reserved, advice)
+		}
+	}
+}

@@ -78,17 +78,19 @@ func (c contest) explain(err error) error {
 	o, addr := c.record.Active, c.addr.String()
 	isNeighbour := c.holder.Namespace == c.pod.Namespace
 	isReplica := isNeighbour && c.pod.Controller != "" && c.holder.Controller == c.pod.Controller
+	isKept := c.record.Outlives() && len(c.record.Sandboxes()) == 0
+	isKeptForReplica := isKept && o.Namespace == c.pod.Namespace && o.Keeper == c.pod.Controller
 	switch deployment := findDeployment(c.pod.Meta); {
-	case c.record.Outlives() && len(c.record.Sandboxes()) == 0:
-		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`"`)
+	case c.hasReplicaIPs && (isReplica || isKeptForReplica):
+		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
+	case isKept:
+		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`", which refuses the IP of a VM that exists`)
 	case c.fate == vmipam.Ended:
 		return advise(refusal.OwnerEnding, o.Node, "that pod's node is gone or out of service, so the collector is about to release it")
 	case c.fate != vmipam.Alive:
 		return withFate(err, c.fate, o)
 	case c.holder.Deleting:
 		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
-	case isReplica && c.hasReplicaIPs:
-		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
 	case isReplica:
 		return advise(refusal.ReplicasShareIP, addr, "that is another replica; only a StatefulSet with "+annotation.ReplicaIPsKey+" gives each its own IP")
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:

@@ -32,6 +32,10 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 			c.hasReplicaIPs, c.pod.Controller, c.holder.Controller = true, "StatefulSet.apps/dns", "StatefulSet.apps/dns"
 		}, refusal.ReplicaIPsChanged, "10.0.0.1"},
 		{func(c *contest) { c.hasReplicaIPs, c.pod.Controller = true, "StatefulSet.apps/dns" }, refusal.AddressInUse, "10.0.0.1"},
+		{func(c *contest) {
+			c.hasReplicaIPs, c.holder = true, kube.PodState{}
+			c.record.Type, c.record.Active = block.Sticky, block.Owner{Namespace: "shop", Keeper: c.pod.Controller}
+		}, refusal.ReplicaIPsChanged, "10.0.0.1"},
 		{func(c *contest) { c.holder.Deleting = true }, refusal.OwnerEnding, "n1"},
 		{func(c *contest) { c.holder.Namespace = "other" }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder = podOf("ntp", "old") }, refusal.AddressInUse, "10.0.0.1"},

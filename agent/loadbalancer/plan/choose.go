@@ -28,7 +28,7 @@ func (d *decision) assignAddresses(m *member) {
 		if a.IsValid() && !d.pools.satisfies(m.wishes[f], a) {
 			problem = groupMismatchCondition(m.wishes[f], a)
 		}
-		if problem.Reason == NoPool && f != needed[0] && !m.PrefersBoth {
+		if problem.Reason == NoPool && f != needed[0] && !m.PrefersBoth && m.wishes[f].isZero() {
 			problem.Message += fmt.Sprintf("; with spec.ipFamilyPolicy PreferDualStack the Service needs no %s address", f)
 		}
 		m.problem = problem

@@ -175,7 +175,7 @@ func (p PoolReport) describeRange() string {
 		text += ", " + p.Reserved + " reserved"
 	}
 	if p.Barred != "" {
-		text += ", " + p.Barred + " excluded as network or broadcast address, or as address of the node or of a running pod"
+		text += ", " + p.Barred + " excluded as network or broadcast address, or as address of a router, of the node or of a running pod"
 	}
 	return text
 }
