@@ -35,9 +35,9 @@ func (f Facts) addLinkMisfits(p *Part) {
 	}
 	for m, served := range misfits.all {
 		found := findingOfNetworks(m.code, served)
-		found.State, found.Cause, found.Evidence = m.state, m.cause, []string{"That is so on " + nameAll("node", found.Nodes) + "."}
+		found.State, found.Cause, found.Evidence = m.state, m.cause, []string{"That concerns " + nameAll("node", found.Nodes) + "."}
 		if first := served[0]; len(first.LinkAddresses) > 0 {
-			found.Evidence = append(found.Evidence, fmt.Sprintf("Node %s has %s there.", first.node, strings.Join(first.LinkAddresses, ", ")))
+			found.Evidence = append(found.Evidence, fmt.Sprintf("Node %s has %s on that link.", first.node, strings.Join(first.LinkAddresses, ", ")))
 		}
 		p.add(found)
 	}

@@ -73,6 +73,7 @@ func findingOfNetworks(code string, served []servedNetwork) Finding {
 	found := Finding{Code: code}
 	for _, s := range served {
 		found.Nodes, found.Pools, found.Pods = append(found.Nodes, s.node), append(found.Pools, s.Pools...), append(found.Pods, s.CutOff...)
+		found.Networks = append(found.Networks, s.Name)
 	}
 	found.Nodes, found.Pools = slices.Compact(found.Nodes), slices.Compact(slices.Sorted(slices.Values(found.Pools)))
 	return found

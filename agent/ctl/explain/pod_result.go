@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -116,13 +117,16 @@ func (k podCase) setResult(e *Explanation) {
 	default:
 		k.concludeForeign(e, "reports the IP "+reported+" from another CNI plugin, and also has "+describeIPs(own)+" from Allod")
 	}
-	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.AppliesTo == catalog.SecondNetwork && isAboutPoolsOf(f, own) })...)
+	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return isAboutNetworksOf(f, own) })...)
+	if len(e.Reports) > 0 && k.pod.Status.Phase == corev1.PodPending { // It waits for something else, such as its image.
+		e.Findings.addAll(k.warning...)
+	}
 	e.Findings.addAll(k.unread...)
 }
 
-// isAboutPoolsOf reports whether a finding names no pods, but a pool of the places.
-func isAboutPoolsOf(f diagnose.Finding, places []snapshot.Place) bool {
-	return len(f.Pods) == 0 && slices.ContainsFunc(places, func(at snapshot.Place) bool { return slices.Contains(f.Pools, at.Pool.Name) })
+// isAboutNetworksOf reports whether a finding names no pods, but a second network of the places.
+func isAboutNetworksOf(f diagnose.Finding, places []snapshot.Place) bool {
+	return len(f.Pods) == 0 && slices.ContainsFunc(places, func(at snapshot.Place) bool { return slices.Contains(f.Networks, at.Slot.Active.Network) })
 }
 
 // concludeForeign sets the result for a pod whose primary IP is not from Allod.

@@ -12,7 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
@@ -107,6 +109,28 @@ func TestWaitingPodShowsItsLastWarning(t *testing.T) {
 		e := explainAsData(t, s, "pod/new")
 		if strings.Contains(e.Summary, message) != isShown || (isShown && e.Findings[0].Action != "") {
 			t.Errorf("%s: %+v", reason, e.Findings)
+		}
+	}
+}
+
+func TestPodWithAnIPShowsWhatElseConcernsIt(t *testing.T) {
+	for _, tc := range []struct {
+		phase   corev1.PodPhase
+		network string
+		want    string
+	}{{corev1.PodRunning, "dmz", ""}, {corev1.PodRunning, "lan", "Note."}, {corev1.PodPending, "dmz", "Warning."}} {
+		k := podCase{pod: &corev1.Pod{Status: corev1.PodStatus{Phase: tc.phase}}, warning: []Finding{{What: "warning"}}}
+		k.places = []snapshot.Place{{Addr: netip.MustParseAddr("10.0.0.5"), Slot: block.Slot{Active: block.Owner{Network: "lan"}}}}
+		k.health.IsBeside, k.health.found = true, []diagnose.Finding{{Cause: "note", State: diagnose.Note, Networks: []string{tc.network}}}
+		e := &Explanation{Reports: []string{"10.0.0.5"}, Addresses: []view.HolderRow{{}}}
+		e.Addresses[0].Reason = string(gc.OwnerExists)
+		k.setResult(e)
+		got := ""
+		for _, f := range e.Findings[1:] {
+			got += f.What
+		}
+		if got != tc.want {
+			t.Errorf("%+v: got %q", tc, got)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func run(cmd *cobra.Command, ds *store.Opener, out output.Format, args []string)
 		return len(names) > 0 && !slices.Contains(names, p.Name)
 	})}
 	if len(s.AllPools())+len(s.Unreadable) == 0 {
-		fmt.Fprintln(cmd.ErrOrStderr(), view.NoPoolsAdvice(cli.Program(cmd)))
+		fmt.Fprintln(cmd.ErrOrStderr(), view.NoPoolsAdvice(s, cli.Program(cmd)))
 	}
 	if note := view.DescribeBlocksWithoutPool(s, cli.Program(cmd)); note != "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), note)

@@ -46,7 +46,7 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 		l.footer = "\n" + ranges.Text(output.TerminalOf(cmd.OutOrStdout()), true)
 	}
 	if len(s.Unreadable) == 0 {
-		l.ifEmpty = view.NoPoolsAdvice(cli.Program(cmd))
+		l.ifEmpty = view.NoPoolsAdvice(s, cli.Program(cmd))
 	}
 	if warning := view.DescribeBlocksWithoutPool(s, cli.Program(cmd)); warning != "" {
 		l.notes = append(l.notes, warning)

@@ -134,12 +134,14 @@ func AdviseGrowth(ranges int) string {
 	return "Add a pool"
 }
 
-// NoPoolsAdvice says that there is no pool, and how to create one.
-func NoPoolsAdvice(program string) string {
-	return `No IP pools found, so no pod or container gets an IP address. Create one with a range that your network does not use:
+// NoPoolsAdvice says that there is no pool, and how to create one. On a cluster, the right pool depends on its networks.
+func NoPoolsAdvice(s snapshot.Snapshot, program string) string {
+	if !s.Embedded {
+		return "No IP pools found. To see which are needed, run: " + program + " status"
+	}
+	return `No IP pools found, so no container gets an IP address. Create one with a range that your network does not use:
   echo '{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: default-v4},
-    spec: {cidr: 10.64.0.0/16, gateway: 10.64.0.1}}' | ` + program + ` apply -f -
-If Allod also connects the nodes of a cluster, apply default-pool.yaml of the release instead: it has a tunnel and NAT.`
+    spec: {cidr: 10.64.0.0/16, gateway: 10.64.0.1}}' | ` + program + ` apply -f -`
 }
 
 // DescribeBlocksWithoutPool returns a warning that names the blocks that no pool counts, or "".

@@ -65,3 +65,12 @@ func TestReservedPoolIsNotToldToGrow(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyOneHostIsOfferedAPool(t *testing.T) {
+	s := snapshottest.Sound(t)
+	for _, s.Embedded = range []bool{false, true} {
+		if advice := NoPoolsAdvice(s, "allod"); strings.Contains(advice, "apply") != s.Embedded {
+			t.Errorf("embedded %t: %s", s.Embedded, advice)
+		}
+	}
+}

@@ -121,7 +121,7 @@ var causes = []Cause{
 	},
 	{
 		LinkMissing, SecondNetwork, Failed, 0, "The node lacks the link that the network names.",
-		"Create the link on the node, or correct its name in the network, or keep such pods off the node. Then restart the pods that have lost the network.",
+		"Give the node a link of that name, or keep such pods off the node. Change the name in the network only if it is wrong on every node. Then restart the pods that have lost the network.",
 	},
 	{
 		LinkRecreated, SecondNetwork, Failed, 0, "The link was created again, which has cut off its pods.",
@@ -154,7 +154,7 @@ var causes = []Cause{
 	},
 	{
 		"PoolOutsideLink", SecondNetwork, Note, 0, "A pool is in none of the subnets of its network's link.",
-		"Unless the link carries both subnets, correct the pool's cidr, or the link that the network names.",
+		"Unless the link carries both subnets, the network names the wrong pool or the wrong link. Name a pool with the link's subnet, or the link with the pool's subnet.",
 	},
 	{
 		"RouterIPInUse", SecondNetwork, Warning, 0, "A pod or a VM has the IP that its network names as a gateway.",
@@ -186,9 +186,9 @@ var causes = []Cause{
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
 	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "For details:"},
-	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Choose another IP in the pod's template or the IPReservation's host, and delete the pod. To list the pools:"},
+	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Ask for another IP, and delete the waiting pod. To list the pools and their ranges:"},
 	{"AddressCooling", All, Warning, 0, "A static IP was just released.", "The pod starts by itself when the cooldown ends, at the time in the error."},
-	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Choose another IP in the pod's template or the IPReservation's host, and delete the waiting pod. To see the owner:"},
+	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Ask for another IP, and delete the waiting pod. To see the owner:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
 		"If its owner no longer needs the IP, release it. Unless forced, a release is refused while that pod or VM exists:",
