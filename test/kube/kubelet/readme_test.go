@@ -105,7 +105,7 @@ func (h kubeadmHost) deleteAndApplyAgain(ctx SpecContext) netip.Addr {
 	h.run(ctx, "kubectl delete -f lan.yaml --wait=false", "kubectl wait --for delete pod/web-0 --timeout 5m")
 	podEnded := time.Now()
 	h.run(ctx, "kubectl wait --for delete ippools.ipam.allod.io/lan --timeout 5m")
-	AddReportEntry("the pool has outlasted its pod by", time.Since(podEnded).Round(time.Second))
+	AddReportEntry("figures", fmt.Sprintf("the deleted pool ends %.0f s after its pod", time.Since(podEnded).Seconds()))
 	return findLANAddress(h.run(ctx, listCommands(readme, lanSection)[1:]...))
 }
 
@@ -124,7 +124,6 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the REA
 		}
 		Expect(admin.run(ctx, "kubectl get events --field-selector type=Warning,involvedObject.kind=Pod --ignore-not-found")).To(BeEmpty())
 		explanation := admin.run(ctx, "kubectl allod explain pod web-0")
-		AddReportEntry("explain pod", explanation)
 		Expect(strings.Count(explanation, "\n")).To(BeNumerically("<=", 8), explanation)
 
 		expectServedFrom := func(node string) {
