@@ -249,7 +249,7 @@ var kinds = map[Code]advice{
 	PoolNotAllocatable: {
 		severity: SeverityProblem,
 		why:      "no IP addresses are allocated from the pool",
-		action:   "correct or replace this pool; existing allocations are not affected",
+		action:   "correct or replace this pool, unless it only waits for another to be deleted; existing allocations are not affected",
 	},
 	PoolRefused: {
 		severity: SeverityProblem,

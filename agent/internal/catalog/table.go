@@ -154,7 +154,7 @@ var causes = []Cause{
 	},
 	{
 		"PoolOutsideLink", SecondNetwork, Note, 0, "A pool is in none of the subnets of its network's link.",
-		"Unless the link carries both subnets, the network names the wrong pool or the wrong link. Name a pool with the link's subnet, or the link with the pool's subnet.",
+		"Unless the link carries both subnets, the network names the wrong pool or the wrong link. Name a pool with the link's subnet, or the link with the pool's subnet. A running pod keeps its IP and its link until it restarts.",
 	},
 	{
 		"RouterIPInUse", SecondNetwork, Warning, 0, "A pod or a VM has the IP that its network names as a gateway.",
