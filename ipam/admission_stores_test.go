@@ -119,7 +119,7 @@ func TestFullnessAgreesWithTheADD(t *testing.T) {
 			r := request(pod("node-a", "u1", "c1"), 1, 0)
 			r.SpareLast, r.Segment = true, isOnSegment
 			_, err := w.attach(w.c, r)
-			if isFull := level.IsFull() || (isOnSegment && level == fullness.OnlyEnds); isFull != (err != nil) {
+			if isFull := level >= fullness.OnlyBroadcast || (isOnSegment && level == fullness.OnlyEnds); isFull != (err != nil) {
 				t.Errorf("%v are taken, on a segment: %t; the level is %d, and the ADD ends with %v", allocated, isOnSegment, level, err)
 			}
 		}
