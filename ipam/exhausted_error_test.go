@@ -30,7 +30,7 @@ func TestARefusalBeginsWithItsCause(t *testing.T) {
 			w.mustAttach(pod("node-a", "gone", "gone"), 3, 0)
 			w.mustDetach(pod("node-a", "gone", "gone"))
 		}, "5 of 8 IPs are in use and 3 cooling", "ipCooldownSeconds"},
-		{"all is reserved", func(w *world, _ *AttachRequest) { w.reserve("all", "10.0.0.0/29") }, "pool tiny has no usable IP address", "add a pool"},
+		{"all is reserved", func(w *world, _ *AttachRequest) { w.reserve("all", "10.0.0.0/29") }, "pool tiny has no usable IP address", "IPReservation all"},
 		{"the block limit", func(w *world, _ *AttachRequest) {
 			w.config(limitToOneBlock)
 			take(w, 4)
