@@ -17,19 +17,23 @@ type ReservedError struct{ Reservations []pool.Reservation }
 
 func (e *ReservedError) Error() string {
 	const most = 3
-	var names []string
+	var causes, names []string
 	for _, r := range e.Reservations {
 		// Of the cluster's addresses, only the Service range is more than a single IP.
 		i := slices.IndexFunc(r.CIDRs, func(cidr netip.Prefix) bool { return !cidr.IsSingleIP() })
 		if i >= 0 && r.IsPartOf(pool.ClusterReservation) {
-			return r.CIDRs[i].String() + " is in the cluster's Service range, so no pod can have these IPs; use another subnet"
+			causes = append(causes, r.CIDRs[i].String()+" is in the cluster's Service range, so no pod can have these IPs")
+		} else {
+			names = append(names, r.Name)
 		}
-		names = append(names, r.Name)
 	}
 	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > most {
 		names = append(names[:most], "and more")
 	}
-	return "IPs are reserved by IPReservation " + strings.Join(names, ", ")
+	if len(names) > 0 {
+		causes = append(causes, "IPs are reserved by IPReservation "+strings.Join(names, ", "))
+	}
+	return strings.Join(slices.Compact(causes), "; ")
 }
 
 // FindReserved returns what the reservations keep from the pools of [pool.Select], or nil.

@@ -48,3 +48,11 @@ func TestServiceRangeIsNamedInPlaceOfItsReservation(t *testing.T) {
 		}
 	}
 }
+
+func TestServiceRangeHidesNoOtherReservation(t *testing.T) {
+	cidrs := []netip.Prefix{netip.MustParsePrefix("10.96.5.0/25")}
+	text := (&ReservedError{[]pool.Reservation{{Name: pool.ClusterReservation, CIDRs: cidrs}, {Name: "printers", CIDRs: cidrs}}}).Error()
+	if !strings.Contains(text, "10.96.5.0/25") || !strings.Contains(text, "printers") {
+		t.Error(text)
+	}
+}
