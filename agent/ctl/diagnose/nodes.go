@@ -22,12 +22,13 @@ func (f Facts) downNodeFinding(nodes []node) Finding {
 		Cause:    sentence(fmt.Sprintf("%s %s unreachable (NotReady), so the state of Allod there is unknown", nameAll("node", names), output.IsOrAre(len(names)))),
 		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", first.name, f.timeAndAge(first.readySince))},
 	}
-	if first.isOutOfService {
+	untainted := slices.IndexFunc(nodes, func(n node) bool { return !n.isOutOfService })
+	if untainted < 0 {
 		found.Next = "Repair the node, or delete its Node if the machine does not come back."
 		return found
 	}
 	found.Evidence = append(found.Evidence, "The IPs of its pods stay allocated, because the pods may still run.")
-	found.Command = advice.Kubectl("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", first.name)
+	found.Command = advice.Kubectl("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", nodes[untainted].name)
 	return found
 }
 

@@ -307,6 +307,10 @@ func TestTaintIsAdvisedOnlyIfMissing(t *testing.T) {
 			t.Errorf("with the taint %t: %+v", hasTaint, found)
 		}
 	}
+	found := healthyFacts(1).downNodeFinding([]node{{name: "n1", isOutOfService: true}, {name: "n2"}})
+	if !strings.Contains(found.Command.String(), "taint node n2") {
+		t.Errorf("the second node lacks the taint: %+v", found)
+	}
 }
 
 func TestNoAdviceDeletesALauncher(t *testing.T) {

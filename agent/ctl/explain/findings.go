@@ -34,14 +34,14 @@ func (f Finding) MarshalJSON() ([]byte, error) {
 	return json.Marshal(plain(f))
 }
 
-// fromDiagnosis returns the findings of status that match. They lose the advice to run the command own, which is
-// running. matches may be nil.
-func fromDiagnosis(found []diagnose.Finding, own advice.Command, matches func(diagnose.Finding) bool) (all []Finding) {
+// fromDiagnosis returns the findings of status that match. They lose the advice to run the command omitted, such as
+// the one that is running. matches may be nil.
+func fromDiagnosis(found []diagnose.Finding, omitted advice.Command, matches func(diagnose.Finding) bool) (all []Finding) {
 	for _, f := range found {
 		if matches != nil && !matches(f) {
 			continue
 		}
-		if f.Command == own && own != (advice.Command{}) { // Only the last sentence introduces it.
+		if f.Command == omitted && omitted != (advice.Command{}) { // Only the last sentence introduces it.
 			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], advice.Command{}
 		}
 		all = append(all, Finding{What: strings.Join(append([]string{f.Cause}, f.Evidence...), " "), Action: f.Next, Command: f.Command, Code: f.Code, State: f.State})

@@ -63,14 +63,15 @@ type podCase struct {
 	pod    *corev1.Pod
 	faults []audit.Finding // of check
 
-	health    nodeHealth
-	network   podNetwork
-	add       addResult
-	collector owners.Collector
-	failure   []Finding // the last failed ADD, if its cause is known
-	warning   []Finding // the pod's last Event of that type, unless it is a refusal by Allod
-	withheld  []Finding // the withheld addresses that the pod waits for
-	unread    []Finding // what could not be read
+	health             nodeHealth
+	network            podNetwork
+	add                addResult
+	collector          owners.Collector
+	failure            []Finding // the last failed ADD, if its cause is known
+	warning            []Finding // the pod's last Event of that type, unless it is a refusal by Allod
+	isWarningOfSandbox bool      // that Event is the last failure of a sandbox
+	withheld           []Finding // the withheld addresses that the pod waits for
+	unread             []Finding // what could not be read
 }
 
 // explainPod explains the addresses of a pod. The namespace "" matches containers of every namespace.
@@ -180,6 +181,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		k.unread = append(k.unread, cannotTell("the pod's last sandbox Event", err))
 	}
 	e.Event, k.warning = lastSandboxEvent(warnings, k.s.At), explainLastWarning(warnings, k.s.At)
+	k.isWarningOfSandbox = len(warnings) > 0 && warnings[len(warnings)-1].Reason == sandboxFailed
 	if err := part.AddNode(ctx, e.Pod.Node); err != nil { // The pod may have been scheduled just now.
 		return err
 	}

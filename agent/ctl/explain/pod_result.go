@@ -136,7 +136,13 @@ func (k podCase) concludeForeign(e *Explanation, predicate string) {
 		e.Findings.addAll(k.explainOtherIPAM())
 	}
 	// Only this finding knows whether a restart gives the pod an IP from Allod.
-	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Code == "PodsOutsidePools" })...)
+	if i := slices.IndexFunc(k.health.found, func(f diagnose.Finding) bool { return f.Code == "PodsOutsidePools" }); i >= 0 {
+		var forAnotherPod advice.Command
+		if command := k.health.found[i].Command; command != advice.Kubectl("delete pod -n %s %s", k.pod.Namespace, k.pod.Name) {
+			forAnotherPod = command
+		}
+		e.Findings.addAll(fromDiagnosis(k.health.found[i:i+1], forAnotherPod, nil)...)
+	}
 	e.setResult(predicate, Finding{})
 }
 
@@ -258,8 +264,8 @@ func (k podCase) concludeWaiting(e *Explanation) {
 		causes = append(causes, k.explainFailedAdd(e))
 	}
 	e.Findings.addAll(k.health.list(func(f diagnose.Finding) bool { return f.Part == diagnose.Network && f.IsProblem() && len(f.Pods) == 0 })...)
-	if len(causes) == 0 {
-		causes = k.warning
+	if len(causes) == 0 || !k.isWarningOfSandbox {
+		causes = append(causes, k.warning...)
 	}
 	if len(causes) > 0 {
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has no IP address: ", causes)

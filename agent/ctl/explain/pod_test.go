@@ -3,6 +3,7 @@
 package explain
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
@@ -110,6 +112,35 @@ func TestWaitingPodShowsItsLastWarning(t *testing.T) {
 		if strings.Contains(e.Summary, message) != isShown || (isShown && e.Findings[0].Action != "") {
 			t.Errorf("%s: %+v", reason, e.Findings)
 		}
+	}
+}
+
+func TestSandboxFailureDoesNotHideALaterWarning(t *testing.T) {
+	k := podCase{pod: &corev1.Pod{}, warning: []Finding{{What: "volume not found"}}}
+	k.health.IsBeside = true
+	e := &Explanation{Event: &SandboxEvent{Message: "no route to host"}}
+	k.concludeWaiting(e)
+	if got := fmt.Sprint(e.Findings); !strings.Contains(got, "not found") || !strings.Contains(got, "route to host") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestOldSandboxFailureExplainsNothing(t *testing.T) {
+	var k podCase
+	k.s.At = time.Now()
+	for age, want := range map[time.Duration]int{time.Minute: 1, time.Hour: 0} {
+		if got := k.explainRecentEvent(&SandboxEvent{Time: k.s.At.Add(-age).Format(time.RFC3339)}); len(got) != want {
+			t.Errorf("after %s: %+v", age, got)
+		}
+	}
+}
+
+func TestForeignPodGetsNoCommandForAnotherPod(t *testing.T) {
+	k := podCase{pod: &corev1.Pod{}}
+	k.health.found = []diagnose.Finding{{Code: "PodsOutsidePools", Cause: "Two pods.", Command: advice.Kubectl("delete pod other")}}
+	e := &Explanation{}
+	if k.concludeForeign(e, "has another plugin's IP"); len(e.Findings) == 0 || e.Findings[0].Command != (advice.Command{}) {
+		t.Errorf("got %+v", e.Findings)
 	}
 }
 
