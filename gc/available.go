@@ -6,25 +6,42 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/pool"
 )
 
-// isAvailableIn returns a function that reports whether an address of a pool counts as available.
-func (p *pass) isAvailableIn(unassignable pool.Unassignable) func(netip.Addr) bool {
-	return func(addr netip.Addr) bool {
-		for _, r := range p.state.blocks.Items {
-			if !r.cidr.Contains(addr) {
-				continue
-			}
-			isHeld := slices.ContainsFunc(r.held, func(h packedSlot) bool { return block.AddrAt(r.cidr, int(h.ordinal)) == addr })
-			isCooling := slices.ContainsFunc(r.cooling, func(c coolingSlot) bool {
-				return block.AddrAt(r.cidr, int(c.ordinal)) == addr && c.sinceCooldownEnd(p.storeNow, p.cooldown) < 0
-			})
-			if isHeld || isCooling {
-				return false
+// describePool returns the use of the pass's pool number i.
+func (p *pass) describePool(i int) PoolUse {
+	q := p.pools[i]
+	use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
+	for _, r := range q.Spec.Ranges {
+		use.Ranges = append(use.Ranges, RangeUse{Range: r, Usage: p.tallies[i].UsageIn(r)})
+	}
+	if fullness.HasFewLeft(use.Usage) || slices.ContainsFunc(use.Ranges, func(r RangeUse) bool { return fullness.HasFewLeft(r.Usage) }) {
+		use.Taken = p.listTaken(q.Spec.CIDR)
+	}
+	rest := fullness.NewRemainder(q, use.Usage, use.Unassignable, use.Taken)
+	use.OnlyBroadcastLeft = rest.IsUnusable(fullness.Networks{})
+	for j, r := range use.Ranges {
+		use.Ranges[j].OnlyBroadcastLeft = rest.In(r.Range, r.Usage).IsUnusable(fullness.Networks{})
+	}
+	return use
+}
+
+// listTaken returns the addresses that are allocated or cooling in the blocks that overlap cidr, in no particular order.
+func (p *pass) listTaken(cidr netip.Prefix) (taken []netip.Addr) {
+	for _, r := range p.state.blocks.Items {
+		if !r.cidr.Overlaps(cidr) {
+			continue
+		}
+		for _, h := range r.held {
+			taken = append(taken, block.AddrAt(r.cidr, int(h.ordinal)))
+		}
+		for _, c := range r.cooling {
+			if c.sinceCooldownEnd(p.storeNow, p.cooldown) < 0 {
+				taken = append(taken, block.AddrAt(r.cidr, int(c.ordinal)))
 			}
 		}
-		return !unassignable.Contains(addr)
 	}
+	return taken
 }

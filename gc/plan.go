@@ -113,10 +113,10 @@ type PoolUse struct {
 	// OnlyBroadcastLeft says that the only available address is the pool's broadcast address. No pod gets it
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool
-	// OnlyEndsLeft says that only the pool's network address is available, and perhaps its broadcast address. Pods on a
-	// layer-2 segment get neither.
-	OnlyEndsLeft bool
-	Ranges       []RangeUse // in the order of the spec
+	// Taken has the allocated and cooling addresses, in no particular order, but only while the pool or one of its ranges
+	// has at most four available ones. It tells which these are: a network may be unable to use them.
+	Taken  []netip.Addr
+	Ranges []RangeUse // in the order of the spec
 	// Strangers are the addresses that probes have found in use, in no particular order.
 	Strangers []ipam.Holding
 }
@@ -126,7 +126,6 @@ type RangeUse struct {
 	Range             pool.AddressRange
 	Usage             pool.Usage
 	OnlyBroadcastLeft bool // as in PoolUse
-	OnlyEndsLeft      bool // as in PoolUse
 }
 
 // NoNode is the NodeUse.Node of the addresses of Services, of retained addresses and of VMs that have no

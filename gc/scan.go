@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/internal/owner"
-	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -461,17 +460,8 @@ func (p *pass) buildSnapshot() Snapshot {
 		NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled,
 		IsEmpty:     len(p.pools)+len(p.state.blocks.Items)+len(p.state.affinities.Items)+len(p.state.intents.Items) == 0,
 	}
-	for i, q := range p.pools {
-		use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
-		isAvailable := p.isAvailableIn(use.Unassignable)
-		level := fullness.Of(q, use.Usage, isAvailable)
-		use.OnlyBroadcastLeft, use.OnlyEndsLeft = level == fullness.OnlyBroadcast, level == fullness.OnlyEnds
-		for _, r := range q.Spec.Ranges {
-			usage := p.tallies[i].UsageIn(r)
-			level := fullness.OfRange(q, r, usage, isAvailable)
-			use.Ranges = append(use.Ranges, RangeUse{r, usage, level == fullness.OnlyBroadcast, level == fullness.OnlyEnds})
-		}
-		s.Pools = append(s.Pools, use)
+	for i := range p.pools {
+		s.Pools = append(s.Pools, p.describePool(i))
 	}
 	for _, u := range p.use {
 		s.Nodes = append(s.Nodes, *u)

@@ -38,7 +38,7 @@ func (u *usageChanges) noteBlock(cidr netip.Prefix, before, after *blockRecord) 
 		}
 		// A released address may have to cool down, so it does not count as room.
 		p.left -= max(gained, 0)
-		if p.left <= fullness.MostEnds { // The last addresses may be those that no pod gets.
+		if p.left <= fullness.MostUnusable { // The last addresses may be those that no pod gets.
 			u.isUrgent = true
 		}
 	}
@@ -54,7 +54,7 @@ func (u *usageChanges) noteSnapshot(s Snapshot) {
 		}
 		u.pools = append(u.pools, room)
 		// The end of a cooldown gives a full pool room again, and changes no block.
-		if room.left <= fullness.MostEnds && p.Usage.Cooling.Sign() > 0 {
+		if room.left <= fullness.MostUnusable && p.Usage.Cooling.Sign() > 0 {
 			u.isUrgent = true
 		}
 	}

@@ -33,19 +33,14 @@ func TestUseIsTheUtilization(t *testing.T) {
 	}
 }
 
-func TestOnlyEndsLeft(t *testing.T) {
+func TestTakenAddressesAreListedOnlyIfFewAreLeft(t *testing.T) {
 	c := newCluster(t)
-	c.pool("v4", "10.0.0.0/30", 30)
-	first := c.run("node-a", "web-0")
-	c.run("node-a", "web-1")
-	if _, s := c.collect(); s.Pools[0].OnlyEndsLeft {
-		t.Errorf("a pod has the network address, and an ordinary one is free: %+v", s.Pools[0])
-	}
-	c.run("node-a", "web-2")
-	c.del(first)
-	c.wait(time.Hour)
-	if _, s := c.collect(); !s.Pools[0].OnlyEndsLeft {
-		t.Errorf("the network and the broadcast address are free: %+v", s.Pools[0])
+	c.pool("v4", "10.0.0.0/29", 29)
+	for i, want := range []int{0, 0, 0, 4, 5} {
+		c.run("node-a", fmt.Sprint("web-", i))
+		if _, s := c.collect(); len(s.Pools[0].Taken) != want {
+			t.Errorf("%d pods: %+v", i+1, s.Pools[0])
+		}
 	}
 }
 

@@ -103,7 +103,7 @@ func TestStrangerHoldsUpNoEdit(t *testing.T) {
 func TestFullnessAgreesWithTheADD(t *testing.T) {
 	cidr := netip.MustParsePrefix("10.0.0.0/30")
 	for taken := range 1 << 4 {
-		for _, isOnSegment := range []bool{false, true} {
+		for _, on := range []fullness.Networks{{}, {IsSegment: true}, {IsSegment: true, Routers: []netip.Addr{cidr.Addr().Next()}}} {
 			w := newWorld(t)
 			p := w.pool("v4", cidr.String(), size(30))
 			isTaken := func(addr netip.Addr) bool { return taken&(1<<addr.As4()[3]) != 0 }
@@ -115,12 +115,14 @@ func TestFullnessAgreesWithTheADD(t *testing.T) {
 					allocated = append(allocated, w.mustGet(w.c, r)...)
 				}
 			}
-			level := fullness.Of(p, pool.UsageOf(cidr, pool.NewUnassignable(p, nil), allocated, nil), func(addr netip.Addr) bool { return !isTaken(addr) })
+			unassignable := pool.NewUnassignable(p, nil)
+			rest := fullness.NewRemainder(p, pool.UsageOf(cidr, unassignable, allocated, nil), unassignable, allocated)
+			free := rest.Count(func(string) fullness.Networks { return on }).Available
 			r := request(pod("node-a", "u1", "c1"), 1, 0)
-			r.SpareLast, r.Segment = true, isOnSegment
+			r.SpareLast, r.Segment, r.Routers = true, on.IsSegment, on.Routers
 			_, err := w.attach(w.c, r)
-			if isFull := level >= fullness.OnlyBroadcast || (isOnSegment && level == fullness.OnlyEnds); isFull != (err != nil) {
-				t.Errorf("%v are taken, on a segment: %t; the level is %d, and the ADD ends with %v", allocated, isOnSegment, level, err)
+			if (free.Sign() == 0) != (err != nil) {
+				t.Errorf("%v are taken on %+v; %v count as free, and the ADD ends with %v", allocated, on, free, err)
 			}
 		}
 	}

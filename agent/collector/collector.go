@@ -61,7 +61,7 @@ type Collector struct {
 	reserver    *reserver
 	janitor     *endpointJanitor
 	endpoints   *kube.Endpoints
-	segments    *segments
+	networks    *poolNetworks
 	policies    *policyChecker
 }
 
@@ -164,8 +164,8 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	if err != nil {
 		return err
 	}
-	c.segments = newSegments(own, c.spaces.hurry, c.log)
-	c.report.isOnSegment = c.segments.has
+	c.networks = newPoolNetworks(own, c.spaces.hurry, c.log)
+	c.report.findNetworks = c.networks.find
 	c.reserver = &reserver{
 		task: newTask(reserverPause), store: store.Store(), pools: pools.list, occupants: occupied, watchServices: serviceCIDRs.Watch,
 		serviceAddresses: c.services.Addresses, afterWrite: c.spaces.hurry, failed: c.report.warn, log: c.log,
@@ -299,7 +299,7 @@ func (c *Collector) collect(ctx context.Context) error {
 	defer c.metrics.Lead(false)
 	g, ctx := errgroup.WithContext(ctx)
 	parts := []func(context.Context) error{
-		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.segments.run,
+		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.networks.run,
 	}
 	if !c.o.WithoutPodNetwork {
 		parts = append(parts, c.cleanEndpoints, c.policies.run)

@@ -5,6 +5,7 @@ package collector
 import (
 	"context"
 	"log/slog"
+	"reflect"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,43 +15,45 @@ import (
 
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
 )
 
-// segments knows from the NodeReports which pools serve a layer-2 segment. That matters only for a pool that has nothing
-// left but its two ends, so the watch starts with the first question.
-type segments struct {
+// poolNetworks knows from the NodeReports which networks use a pool. That matters only for a pool that has few
+// addresses left, so the watch starts with the first question.
+type poolNetworks struct {
 	needed wake.Signal
-	pools  *kubewatch.Objects[string, []string] // by node
+	byNode *kubewatch.Objects[string, []v1alpha1.NetworkReport]
 }
 
-func newSegments(api rest.Interface, changed func(), log *slog.Logger) *segments {
+func newPoolNetworks(api rest.Interface, changed func(), log *slog.Logger) *poolNetworks {
 	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
-	return &segments{needed: wake.New(), pools: kubewatch.New(kubewatch.Source[string, []string]{
-		Resource: resource, Group: v1alpha1.Group, Latest: true, Log: log, Changed: changed, Same: slices.Equal[[]string],
+	isSame := func(x, y []v1alpha1.NetworkReport) bool { return reflect.DeepEqual(x, y) }
+	return &poolNetworks{needed: wake.New(), byNode: kubewatch.New(kubewatch.Source[string, []v1alpha1.NetworkReport]{
+		Resource: resource, Group: v1alpha1.Group, Latest: true, Log: log, Changed: changed, Same: isSame,
 		Otherwise: "until they are, a full pool of a LAN may not count as exhausted",
 		Server:    cache.NewListWatchFromClient(api, resource, metav1.NamespaceAll, fields.Everything()),
-		Trim: func(o metav1.Object) (string, []string, bool) {
+		Trim: func(o metav1.Object) (string, []v1alpha1.NetworkReport, bool) {
 			report, ok := o.(*v1alpha1.NodeReport)
 			if !ok {
 				return "", nil, false
 			}
-			return report.Name, nodecheck.ListSegmentPools(report), true
+			return report.Name, report.Status.Networks, true
 		},
 	})}
 }
 
-func (s *segments) run(ctx context.Context) error {
+func (s *poolNetworks) run(ctx context.Context) error {
 	select {
 	case <-s.needed:
-		s.pools.Run(ctx)
+		s.byNode.Run(ctx)
 	case <-ctx.Done():
 	}
 	return nil
 }
 
-func (s *segments) has(poolName string) bool {
+func (s *poolNetworks) find(poolName string) fullness.Networks {
 	s.needed.Notify()
-	return slices.Contains(slices.Concat(s.pools.All()...), poolName)
+	return nodecheck.DescribeNetworks(poolName, slices.Concat(s.byNode.All()...))
 }

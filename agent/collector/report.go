@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -68,12 +69,12 @@ type reporter struct {
 	write      func(ctx context.Context, name, uid string, want v1alpha1.IPPoolStatus) (was v1alpha1.IPPoolStatus, err error)
 	writeEvent func(ctx context.Context, p pool.Pool, kind, reason, message string) error
 	// occupied returns the addresses of the cluster's nodes and Services, or nil and an error.
-	occupied    func(ctx context.Context) ([]pool.Occupied, error)
-	isOnSegment func(poolName string) bool
-	claims      *claimReporter // may be nil
-	overlaps    overlapReporter
-	log         *slog.Logger
-	changed     wake.Signal // pending after a new Snapshot
+	occupied     func(ctx context.Context) ([]pool.Occupied, error)
+	findNetworks func(poolName string) fullness.Networks
+	claims       *claimReporter // may be nil
+	overlaps     overlapReporter
+	log          *slog.Logger
+	changed      wake.Signal // pending after a new Snapshot
 
 	mu        sync.Mutex
 	bySpace   map[string]gc.Snapshot
@@ -92,7 +93,7 @@ type releasedLeaks struct {
 
 func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
 	return &reporter{
-		Metrics: m, log: log, changed: wake.New(), isOnSegment: func(string) bool { return false },
+		Metrics: m, log: log, changed: wake.New(), findNetworks: func(string) fullness.Networks { return fullness.Networks{} },
 		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
 		newClaims: map[string][]gc.ClaimUse{}, lastPass: map[string]time.Time{},
 	}

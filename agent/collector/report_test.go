@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -93,14 +94,14 @@ func (d *reporterTest) want(said ...string) {
 func TestFiguresAreWrittenNowAndThen(t *testing.T) {
 	testReporter(t, func(d *reporterTest) {
 		for _, n := range []int{1, 1, 2, 3} {
-			d.sees(20*time.Second, use("a", "10.0.0.0/30", n, 0))
+			d.sees(20*time.Second, use("a", "10.0.0.0/29", n, 0))
 		}
-		d.sees(10*time.Second, use("a", "10.0.0.0/30", 4, 0))
-		d.sees(10*time.Second, use("a", "10.0.0.0/30", 4, 0))
-		d.sees(0, use("a", "10.0.0.0/30", 3, 0))
+		d.sees(10*time.Second, use("a", "10.0.0.0/29", 8, 0))
+		d.sees(10*time.Second, use("a", "10.0.0.0/29", 8, 0))
+		d.sees(0, use("a", "10.0.0.0/29", 3, 0))
 		d.want(
 			"0s a has 1 in use", "1m0s a has 3 in use",
-			"1m20s a has 4 in use", "1m20s Warning Exhausted of a: the pool is full; add a pool, or see who uses its IPs: kubectl allod show addresses --pool a",
+			"1m20s a has 8 in use", "1m20s Warning Exhausted of a: the pool is full; add a pool, or see who uses its IPs: kubectl allod show addresses --pool a",
 			"1m40s a has 3 in use", "1m40s Normal Recovered of a: the pool has free IP addresses")
 	})
 }
@@ -108,8 +109,9 @@ func TestFiguresAreWrittenNowAndThen(t *testing.T) {
 func TestStatusCountsNoAddressThatNoPodGets(t *testing.T) {
 	testReporter(t, func(d *reporterTest) {
 		routed, lan, last := use("routed", "10.0.0.0/30", 2, 0), use("lan", "10.0.1.0/30", 2, 0), use("last", "10.0.2.0/30", 3, 0)
-		routed.OnlyEndsLeft, lan.OnlyEndsLeft, last.OnlyBroadcastLeft = true, true, true
-		d.isOnSegment = func(name string) bool { return name == "lan" }
+		d.findNetworks = func(string) fullness.Networks {
+			return fullness.Networks{Routers: []netip.Addr{netip.MustParseAddr("10.0.1.2")}}
+		}
 		d.sees(time.Second, routed, lan, last)
 		for name, want := range map[string]string{"routed": "OK 2/4 2", "lan": "Full 2/2 0", "last": "Full 3/3 0"} {
 			if s := d.pools[name]; s.State+" "+s.Used+" "+s.Available != want {

@@ -49,7 +49,7 @@ func (r *reporter) isSpaceEmpty(space string) bool {
 
 // Scanned implements gc.Observer.
 func (o spaceObserver) Scanned(s gc.Snapshot, took time.Duration) {
-	s.Pools = poolstate.CountUses(s.Pools, o.isOnSegment)
+	s.Pools = poolstate.CountUses(s.Pools, o.findNetworks)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.bySpace[o.space], o.newClaims[o.space], o.lastPass[o.space] = s, s.Claims, time.Now()

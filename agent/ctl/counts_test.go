@@ -36,17 +36,17 @@ func runOn(t *testing.T, s *clustertest.Server, command string) string {
 	return out.String()
 }
 
-// INV-13: only the NodeReports tell that the ends of a pool serve no pod, so each command has to read them.
-func TestCommandsAgreeOnAPoolWithOnlyItsEndsLeft(t *testing.T) {
-	for isOnSegment, want := range map[bool]string{false: "2", true: "0"} {
+// INV-13: only the NodeReports tell that the ends of a pool and its router serve no pod, so each command has to read them.
+func TestCommandsAgreeOnAPoolWithOnlyItsEndsAndItsRouterLeft(t *testing.T) {
+	for isOnSegment, want := range map[bool]string{false: "3", true: "0"} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
-		nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"lan"}, Segment: isOnSegment}}
+		nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"lan"}, Segment: isOnSegment, Routers: []string{"192.168.10.1"}}}
 		s.PutNodes(nodes)
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("192.168.10.0/30"), BlockSize: 30, AssignmentMode: pool.Manual}
 		lan := v1alpha1.FromPool(pool.Admit([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)[0])
 		lan.UID = "u"
 		s.Put(lan)
-		middle := []netip.Prefix{netip.MustParsePrefix("192.168.10.1/32"), netip.MustParsePrefix("192.168.10.2/32")}
+		middle := []netip.Prefix{netip.MustParsePrefix("192.168.10.2/32")}
 		s.Put(v1alpha1.FromReservation(pool.Reservation{Name: "middle", CIDRs: middle}))
 
 		for _, command := range []string{"show pools lan", "map lan", "explain pool lan"} {

@@ -1,75 +1,86 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package fullness says whether a pool or a range is full (INV-13). That is not the same as having no available
-// address, because not every pod can use the first and the last address of the pool.
+// address, because not every pod can use the first and the last address of the pool, or that of a router.
 package fullness
 
 import (
 	"math/big"
 	"net/netip"
+	"slices"
 
 	"go4.org/netipx"
 
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Level is how full a pool or a range is. A fuller one has a higher level.
-type Level uint8
+// Networks is what the nodes know about the networks that use a pool.
+type Networks struct {
+	// IsSegment says that pods have addresses of the pool on a layer-2 segment. They do not get its network address.
+	IsSegment bool
+	// Routers are the gateways of the networks' routes, which no pod gets unless it asks for them.
+	Routers []netip.Addr
+}
 
-// The levels.
-const (
-	HasRoom Level = iota
-	// OnlyEnds means that only the network address is left, and perhaps the broadcast address. Pods on a layer-2
-	// segment get neither.
-	OnlyEnds
-	// OnlyBroadcast means that only the broadcast address is left, which no pod gets unless it asks for it.
-	OnlyBroadcast
-	// Nothing means that no address is available.
-	Nothing
-)
+// MostUnusable is the most available addresses that a pool can have and count as full: its two ends, and two routers.
+const MostUnusable = 4
 
-// MostEnds is the most available addresses that a pool can have without having room.
-const MostEnds = 2
+// HasFewLeft reports whether it depends on the available addresses themselves if u are the figures of a full pool or range.
+func HasFewLeft(u pool.Usage) bool {
+	return u.Available.Sign() > 0 && u.Available.Cmp(big.NewInt(MostUnusable)) <= 0
+}
 
-// Count returns the figures that the commands, the pool's status and the metrics show for a pool or range at this level.
-// u has the figures of its records. If no pod can get an address, the ends of the pool count as reserved, so that a
-// pool is full exactly if no address is available. isOnSegment is called only if its answer matters.
-func (l Level) Count(u pool.Usage, poolName string, isOnSegment func(poolName string) bool) pool.Usage {
-	if l == OnlyBroadcast || (l == OnlyEnds && isOnSegment(poolName)) {
-		return ReserveRest(u)
+// Remainder is what the records leave of a pool, or of one of its ranges.
+type Remainder struct {
+	Pool  pool.Pool
+	Usage pool.Usage
+	// IsAvailable reports whether an address is among Usage.Available. It is called only if few are.
+	IsAvailable func(netip.Addr) bool
+}
+
+// NewRemainder returns the remainder of a pool of which these addresses are unassignable, and these allocated or cooling.
+func NewRemainder(p pool.Pool, u pool.Usage, unassignable pool.Unassignable, taken []netip.Addr) Remainder {
+	return Remainder{p, u, func(addr netip.Addr) bool { return !unassignable.Contains(addr) && !slices.Contains(taken, addr) }}
+}
+
+// In returns the remainder of a range of the pool, whose figures are u.
+func (r Remainder) In(part pool.AddressRange, u pool.Usage) Remainder {
+	return Remainder{r.Pool, u, func(addr netip.Addr) bool { return part.Contains(addr) && r.IsAvailable(addr) }}
+}
+
+// IsUnusable reports whether addresses are available, but no pod on these networks gets one of them.
+func (r Remainder) IsUnusable(on Networks) bool {
+	if !HasFewLeft(r.Usage) {
+		return false
 	}
-	return u
+	cidr := r.Pool.Spec.CIDR
+	ends := []netip.Addr{netipx.PrefixLastIP(cidr)}
+	if on.IsSegment {
+		ends = append(ends, cidr.Addr())
+	}
+	ends = slices.DeleteFunc(ends, func(end netip.Addr) bool { return pool.Role(cidr, end) == "" })
+	unusable := map[netip.Addr]bool{}
+	for _, addr := range slices.Concat(ends, on.Routers) {
+		isForServices := r.Pool.Spec.AllowsAt(addr, pool.UseLoadBalancer) // Services can use any address.
+		if cidr.Contains(addr) && !isForServices && r.IsAvailable(addr) {
+			unusable[addr] = true
+		}
+	}
+	return int64(len(unusable)) == r.Usage.Available.Int64()
+}
+
+// Count returns the figures that the commands, the pool's status and the metrics show. If no pod can get an address, the
+// rest counts as reserved, so that a pool is full exactly if no address is available. findNetworks is called only if
+// few addresses are left.
+func (r Remainder) Count(findNetworks func(poolName string) Networks) pool.Usage {
+	if HasFewLeft(r.Usage) && r.IsUnusable(findNetworks(r.Pool.Name)) {
+		return ReserveRest(r.Usage)
+	}
+	return r.Usage
 }
 
 // ReserveRest returns the figures of a full pool or range. The addresses that no pod gets count as reserved.
 func ReserveRest(u pool.Usage) pool.Usage {
 	u.Reserved, u.Available = new(big.Int).Add(u.Reserved, u.Available), new(big.Int)
 	return u
-}
-
-// Of returns the level of the pool p, whose figures are u. isAvailable reports whether an address is among u.Available;
-// it is asked only if few are.
-func Of(p pool.Pool, u pool.Usage, isAvailable func(netip.Addr) bool) Level {
-	if u.Available.Cmp(big.NewInt(MostEnds)) > 0 {
-		return HasRoom
-	}
-	isLeft := func(end netip.Addr) bool { // Services can use both ends
-		return pool.Role(p.Spec.CIDR, end) != "" && !p.Spec.AllowsAt(end, pool.UseLoadBalancer) && isAvailable(end)
-	}
-	others, level := u.Available.Int64(), Nothing
-	if isLeft(netipx.PrefixLastIP(p.Spec.CIDR)) {
-		others, level = others-1, OnlyBroadcast
-	}
-	if isLeft(p.Spec.CIDR.Addr()) {
-		others, level = others-1, OnlyEnds
-	}
-	if others > 0 {
-		return HasRoom
-	}
-	return level
-}
-
-// OfRange is Of for the range r of p.
-func OfRange(p pool.Pool, r pool.AddressRange, u pool.Usage, isAvailable func(netip.Addr) bool) Level {
-	return Of(p, u, func(addr netip.Addr) bool { return r.Contains(addr) && isAvailable(addr) })
 }

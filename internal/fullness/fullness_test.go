@@ -11,52 +11,53 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-func TestOf(t *testing.T) {
+func TestIsUnusable(t *testing.T) {
+	routed, segment := Networks{}, Networks{IsSegment: true}
+	router := netip.MustParseAddr("10.0.0.1")
+	withRouter := Networks{IsSegment: true, Routers: []netip.Addr{router, router, netip.MustParseAddr("10.9.9.9")}}
 	for name, tt := range map[string]struct {
 		cidr      string
 		use       pool.Use
 		available []string
-		want      Level
+		on        Networks
+		want      bool
 	}{
-		"nothing":                {"10.0.0.0/24", pool.UseWorkload, nil, Nothing},
-		"one":                    {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7"}, HasRoom},
-		"the broadcast address":  {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.255"}, OnlyBroadcast},
-		"that and another":       {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7", "10.0.0.255"}, HasRoom},
-		"the network address":    {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0"}, OnlyEnds},
-		"both ends":              {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.255"}, OnlyEnds},
-		"both ends and another":  {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.7", "10.0.0.255"}, HasRoom},
-		"the last, for Services": {"10.0.0.0/24", pool.UseLoadBalancer, []string{"10.0.0.255"}, HasRoom},
-		"the last of two":        {"10.0.0.0/31", pool.UseWorkload, []string{"10.0.0.1"}, HasRoom},
-		"the last of IPv6":       {"fd00::/120", pool.UseWorkload, []string{"fd00::ff"}, HasRoom},
+		"nothing":                    {"10.0.0.0/24", pool.UseWorkload, nil, segment, false},
+		"one":                        {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7"}, segment, false},
+		"the broadcast address":      {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.255"}, routed, true},
+		"that and another":           {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7", "10.0.0.255"}, segment, false},
+		"both ends, routed":          {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.255"}, routed, false},
+		"both ends, on a segment":    {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.255"}, segment, true},
+		"both ends and the router":   {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.1", "10.0.0.255"}, withRouter, true},
+		"the router and another":     {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.1", "10.0.0.7"}, withRouter, false},
+		"another, the router is had": {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7"}, withRouter, false},
+		"the last, for Services":     {"10.0.0.0/24", pool.UseLoadBalancer, []string{"10.0.0.255"}, segment, false},
+		"the last of two":            {"10.0.0.0/31", pool.UseWorkload, []string{"10.0.0.1"}, segment, false},
+		"the last of IPv6":           {"fd00::/120", pool.UseWorkload, []string{"fd00::ff"}, segment, false},
 	} {
-		p := pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix(tt.cidr), AllowedUses: []pool.Use{tt.use}}}
-		isAvailable := func(addr netip.Addr) bool { return slices.Contains(tt.available, addr.String()) }
-		if got := Of(p, pool.Usage{Available: big.NewInt(int64(len(tt.available)))}, isAvailable); got != tt.want {
-			t.Errorf("%s: got %d, want %d", name, got, tt.want)
+		r := Remainder{
+			Pool:        pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix(tt.cidr), AllowedUses: []pool.Use{tt.use}}},
+			Usage:       pool.Usage{Available: big.NewInt(int64(len(tt.available)))},
+			IsAvailable: func(addr netip.Addr) bool { return slices.Contains(tt.available, addr.String()) },
+		}
+		if got := r.IsUnusable(tt.on); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }
 
-func TestCount(t *testing.T) {
+// The broadcast address of the pool counts only for the range that has it. Only a part with few addresses costs a question.
+func TestCountOfARange(t *testing.T) {
+	whole := NewRemainder(pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}}, pool.Usage{}, pool.Unassignable{}, nil)
 	for _, tt := range []struct {
-		level       Level
-		isOnSegment bool
-		want        int64
-	}{{HasRoom, true, 1}, {OnlyEnds, false, 1}, {OnlyEnds, true, 0}, {OnlyBroadcast, false, 0}} {
-		got := tt.level.Count(pool.Usage{Available: big.NewInt(1), Reserved: new(big.Int)}, "lan", func(string) bool { return tt.isOnSegment })
-		if got.Available.Int64() != tt.want || got.Reserved.Int64() != 1-tt.want {
-			t.Errorf("%+v: %v are available, and %v reserved", tt, got.Available, got.Reserved)
-		}
-	}
-}
-
-// The broadcast address of the pool counts only for the range that has it.
-func TestOfRange(t *testing.T) {
-	p := pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}}
-	for addresses, want := range map[pool.Interval]Level{"10.0.0.7": HasRoom, "10.0.0.255": OnlyBroadcast} {
-		r := pool.AddressRange{Addresses: []pool.Interval{addresses}}
-		if got := OfRange(p, r, pool.Usage{Available: big.NewInt(1)}, func(netip.Addr) bool { return true }); got != want {
-			t.Errorf("%s: got %d", addresses, got)
+		addresses  pool.Interval
+		free, want int64
+	}{{"10.0.0.7", 1, 1}, {"10.0.0.255", 1, 0}, {"10.0.0.128/25", 128, 128}} {
+		isAsked := false
+		part := whole.In(pool.AddressRange{Addresses: []pool.Interval{tt.addresses}}, pool.Usage{Available: big.NewInt(tt.free), Reserved: new(big.Int)})
+		got := part.Count(func(string) Networks { isAsked = true; return Networks{} })
+		if got.Available.Int64() != tt.want || got.Reserved.Int64() != tt.free-tt.want || isAsked != (tt.free == 1) {
+			t.Errorf("%+v: got %v, asked: %t", tt, got, isAsked)
 		}
 	}
 }

@@ -229,6 +229,15 @@ spec:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
+                    routers:
+                      description: Routers are the gateways of the network's routes.
+                        No pod gets their IP addresses unless it asks for them.
+                      items:
+                        maxLength: 45
+                        type: string
+                      maxItems: 8
+                      type: array
+                      x-kubernetes-list-type: atomic
                     segment:
                       description: Segment says that the network is a layer-2 segment,
                         whose pods cannot use the first and the last address of a

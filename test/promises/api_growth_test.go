@@ -20,8 +20,8 @@ import (
 var intendedAdditions = map[string]string{
 	"gc.Options.Reports":                              forWithholding,
 	"gc.Options.Reserver":                             forWithholding,
-	"gc.PoolUse.OnlyEndsLeft":                         "only a pass knows whether the ends of a pool are free",
-	"gc.RangeUse.OnlyEndsLeft":                        "only a pass knows whether the ends of a pool are free",
+	"gc.PoolUse.Taken":                                "only a pass knows which are the last free addresses of a pool",
+	"ipam/datastore/v1alpha1.NetworkReport.Routers":   "a pool is full if only the IPs of its routers are free",
 	"gc.Runner.Reports":                               forWithholding,
 	"gc.Runner.Reserver":                              forWithholding,
 	"ipam.AssignIPRequest.EditReservation":            forOneRequest,

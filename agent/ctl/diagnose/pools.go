@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -105,7 +106,7 @@ func judgePools(f Facts, earlier causes) Part {
 // countAddresses counts the addresses of the pools of one address space, and of their ranges. On one host, only the
 // journal tells that a network cannot use the rest.
 func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
-	all := poolstate.CountAddresses(s, view.Surroundings{ListSegmentPools: f.ListSegmentPools}.IsOnSegment).Pools
+	all := poolstate.CountAddresses(s, view.Surroundings{ListNetworks: f.ListNetworks}.FindNetworks).Pools
 	for i, u := range all {
 		if f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
 			all[i].Usage = fullness.ReserveRest(u.Usage)
@@ -119,8 +120,10 @@ func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	return all
 }
 
-// ListSegmentPools returns the pools from which pods have addresses on a layer-2 segment.
-func (f Facts) ListSegmentPools() []string { return nodecheck.ListAllSegmentPools(f.reports.value) }
+// ListNetworks returns the second networks that the nodes report.
+func (f Facts) ListNetworks() []v1alpha1.NetworkReport {
+	return nodecheck.ListNetworks(f.reports.value)
+}
 
 // nearlyFull is the percentage of used IPs from which status warns. The alert has the same threshold.
 const nearlyFull = 90

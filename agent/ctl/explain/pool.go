@@ -193,7 +193,7 @@ func (k poolCase) isWantedBy(r pool.Request) bool {
 }
 
 func (k poolCase) findRow() view.PoolRow {
-	rows := view.PoolRows(k.s, view.Surroundings{Occupied: k.occupied, ListSegmentPools: k.facts.ListSegmentPools})
+	rows := view.PoolRows(k.s, view.Surroundings{Occupied: k.occupied, ListNetworks: k.facts.ListNetworks})
 	return rows[slices.IndexFunc(rows, func(r view.PoolRow) bool { return r.Name == k.pool.Name })]
 }
 

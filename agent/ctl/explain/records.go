@@ -182,7 +182,7 @@ func hasFreeAddresses(s snapshot.Snapshot, p pool.Pool) bool {
 			}
 		}
 	}
-	return free > fullness.MostEnds
+	return free > fullness.MostUnusable
 }
 
 // queryBlocksIn selects the blocks of p. During a split they still have the label of the pool that p replaces.

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -68,7 +69,9 @@ func TestPicture(t *testing.T) {
 
 // Any node gets any IP of a LAN, so its blocks limit nothing.
 func TestBlocksDoNotShowOnALAN(t *testing.T) {
-	onSegment := view.Surroundings{ListSegmentPools: func() []string { return []string{"p"} }}
+	onSegment := view.Surroundings{ListNetworks: func() []v1alpha1.NetworkReport {
+		return []v1alpha1.NetworkReport{{Pools: []string{"p"}, Segment: true}}
+	}}
 	setRanges := func(s *snapshot.Snapshot) {
 		spec := &s.Pools[0].Spec
 		spec.AssignmentMode, spec.RangesOnly = pool.Manual, true

@@ -75,7 +75,7 @@ func summarizePools(s snapshot.Snapshot, around view.Surroundings) []Pool {
 // summarizeSpace returns the figures of the pools of one address space. rows has the row of each pool by name.
 func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around view.Surroundings) []Pool {
 	reserved := s.Reserved()
-	usage := poolstate.CountAddresses(s, around.IsOnSegment).Pools
+	usage := poolstate.CountAddresses(s, around.FindNetworks).Pools
 	pools := make([]Pool, len(s.Pools))
 	for i, p := range s.Pools {
 		pools[i] = Pool{
@@ -118,7 +118,7 @@ func isLAN(p pool.Pool, isAffinityStrict bool, around view.Surroundings) bool {
 	if p.Spec.HasTunnel() || p.Spec.NodeSubnets || subnets.HasGatewayPerBlock(p) || isAffinityStrict {
 		return false
 	}
-	return (len(p.Spec.Ranges) > 0 && p.Spec.AssignmentMode == pool.Manual) || around.IsOnSegment(p.Name)
+	return (len(p.Spec.Ranges) > 0 && p.Spec.AssignmentMode == pool.Manual) || around.FindNetworks(p.Name).IsSegment
 }
 
 // rankUsers counts the allocated addresses by the name that nameOf finds in their owner. Owners without such a name

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -55,7 +56,9 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 		l.notes = append(l.notes, "note: a pool that is shown as OK may overlap the nodes, because they cannot be listed: "+c.NodesError().Error())
 	}
 	ifOnSegment := snapshot.Gather(s, func(space snapshot.Snapshot) []ipam.PoolUtilization {
-		return poolstate.CountAddresses(space, func(string) bool { return true }).Pools
+		return poolstate.CountAddresses(space, func(name string) fullness.Networks {
+			return fullness.Networks{IsSegment: true, Routers: around.FindNetworks(name).Routers}
+		}).Pools
 	})
 	asksForNetwork := false
 	for _, r := range rows {

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -40,11 +41,11 @@ func TestEverybodyCountsAlike(t *testing.T) {
 		}
 		_, collector := stateOf(s).Scan(everybody{}, now)
 		around := drawSurroundings(rt, s)
-		uses := poolstate.CountUses(collector.Pools, around.IsOnSegment)
+		uses := poolstate.CountUses(collector.Pools, around.FindNetworks)
 		for i, row := range PoolRows(s.AsOf(now), around) {
 			want := fmt.Sprint(row.Name, row.Blocks, row.Usage)
 			p, u := library.Pools[i], uses[i]
-			if row.Available == "0" && p.Available.Int64() <= fullness.MostEnds {
+			if row.Available == "0" && p.Available.Int64() <= fullness.MostUnusable {
 				p.Usage = fullness.ReserveRest(p.Usage)
 			}
 			if got := fmt.Sprint(p.Name, len(p.Blocks), formatUsage(p.Usage)); got != want {
@@ -58,13 +59,11 @@ func TestEverybodyCountsAlike(t *testing.T) {
 }
 
 func drawSurroundings(rt *rapid.T, s snapshot.Snapshot) Surroundings {
-	var names []string
+	var networks []v1alpha1.NetworkReport
 	for _, p := range s.Pools {
-		if rapid.Bool().Draw(rt, "on a segment") {
-			names = append(names, p.Name)
-		}
+		networks = append(networks, v1alpha1.NetworkReport{Pools: []string{p.Name}, Segment: rapid.Bool().Draw(rt, "on a segment")})
 	}
-	return Surroundings{ListSegmentPools: func() []string { return names }}
+	return Surroundings{ListNetworks: func() []v1alpha1.NetworkReport { return networks }}
 }
 
 // everybody are the facts of a cluster in which every owner exists.

@@ -18,8 +18,10 @@ import (
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -28,24 +30,27 @@ import (
 // Surroundings are the facts about pools that the records lack. The zero value knows none.
 type Surroundings struct {
 	Occupied []pool.Occupied // the addresses of nodes and Services
-	// ListSegmentPools returns the pools from which pods have addresses on a layer-2 segment. It may be nil.
-	ListSegmentPools func() []string
+	// ListNetworks returns the second networks that the nodes report. It may be nil.
+	ListNetworks func() []v1alpha1.NetworkReport
 }
 
-// IsOnSegment reports whether a pool is known to serve a layer-2 segment.
-func (a Surroundings) IsOnSegment(poolName string) bool {
-	return a.ListSegmentPools != nil && slices.Contains(a.ListSegmentPools(), poolName)
+// FindNetworks returns what is known about the networks that use a pool.
+func (a Surroundings) FindNetworks(poolName string) fullness.Networks {
+	if a.ListNetworks == nil {
+		return fullness.Networks{}
+	}
+	return nodecheck.DescribeNetworks(poolName, a.ListNetworks())
 }
 
-// NewSurroundings returns surroundings that know only the segments. They read the NodeReports at the first question.
+// NewSurroundings returns surroundings that know only the networks. They read the NodeReports at the first question.
 func NewSurroundings(ctx context.Context, st store.Store) Surroundings {
 	c, isCluster := st.Cluster()
 	if !isCluster {
 		return Surroundings{}
 	}
-	return Surroundings{ListSegmentPools: sync.OnceValue(func() []string {
+	return Surroundings{ListNetworks: sync.OnceValue(func() []v1alpha1.NetworkReport {
 		reports, _ := agents.Reports(ctx, c) // Without them, show notes for whom a pool with only its ends left is full.
-		return nodecheck.ListAllSegmentPools(reports)
+		return nodecheck.ListNetworks(reports)
 	})}
 }
 

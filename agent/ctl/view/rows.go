@@ -144,7 +144,7 @@ func poolRowsOfSpace(s snapshot.Snapshot, around Surroundings) []PoolRow {
 	}
 	rows := make([]PoolRow, 0, len(s.Pools))
 	standings := snapshot.Standings(s.Pools)
-	for i, u := range poolstate.CountAddresses(s, around.IsOnSegment).Pools {
+	for i, u := range poolstate.CountAddresses(s, around.FindNetworks).Pools {
 		p := s.Pools[i]
 		state, details := summarizePool(s, p, u.Usage, standings[p.Name], around.Occupied)
 		edit := ""
@@ -180,7 +180,7 @@ func BlockRows(s snapshot.Snapshot, around Surroundings) []BlockRow {
 }
 
 func blockRowsOfSpace(s snapshot.Snapshot, around Surroundings) []BlockRow {
-	all := poolstate.CountAddresses(s, around.IsOnSegment)
+	all := poolstate.CountAddresses(s, around.FindNetworks)
 	usageOf := make(map[netip.Prefix]pool.Usage, len(s.Blocks))
 	for _, p := range append(all.Pools, ipam.PoolUtilization{Blocks: all.Orphans}) {
 		for _, b := range p.Blocks {

@@ -36,6 +36,8 @@ type Entry struct {
 	Addresses []Address `json:"addresses"`
 	Leases    []Lease   `json:"leases,omitempty"`
 	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
+	// Routers are the gateways of the interface's routes.
+	Routers []netip.Addr `json:"routers,omitempty"`
 	// IsGuess says that the entry comes from a record which was made from the pod's report. Its network and its address
 	// space may be wrong, and it displaces nobody.
 	IsGuess bool `json:"guess,omitempty"`

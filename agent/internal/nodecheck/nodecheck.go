@@ -5,12 +5,14 @@
 package nodecheck
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -62,23 +64,28 @@ func AffectsPod(status v1alpha1.NodeReportStatus, reason, pod string) bool {
 	})
 }
 
-// ListSegmentPools returns the pools from which pods of a node have addresses on a layer-2 segment.
-func ListSegmentPools(report *v1alpha1.NodeReport) (names []string) {
-	for _, n := range report.Status.Networks {
-		if n.Segment {
-			names = append(names, n.Pools...)
+// DescribeNetworks returns what the nodes report about the networks on which pods have addresses of a pool.
+func DescribeNetworks(poolName string, networks []v1alpha1.NetworkReport) (found fullness.Networks) {
+	for _, n := range networks {
+		if !slices.Contains(n.Pools, poolName) {
+			continue
+		}
+		found.IsSegment = found.IsSegment || n.Segment
+		for _, text := range n.Routers {
+			if router, err := netip.ParseAddr(text); err == nil && !slices.Contains(found.Routers, router) {
+				found.Routers = append(found.Routers, router)
+			}
 		}
 	}
-	return names
+	return found
 }
 
-// ListAllSegmentPools is ListSegmentPools for the reports of all nodes. It names each pool once.
-func ListAllSegmentPools(reports map[string]*v1alpha1.NodeReport) (names []string) {
+// ListNetworks returns the second networks of all nodes.
+func ListNetworks(reports map[string]*v1alpha1.NodeReport) (all []v1alpha1.NetworkReport) {
 	for _, report := range reports {
-		names = append(names, ListSegmentPools(report)...)
+		all = append(all, report.Status.Networks...)
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return all
 }
 
 // The starts of the messages that an agent logs when it cannot write its NodeReport. Released agents log them too.

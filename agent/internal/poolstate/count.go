@@ -15,10 +15,10 @@ import (
 )
 
 // The commands count from a snapshot of the records, and the collector from its last pass. Both apply
-// [fullness.Level.Count], so that they call the same addresses free (INV-13).
+// [fullness.Remainder.Count], so that they call the same addresses free (INV-13).
 
 // CountAddresses returns the figures of the pools of one address space, with their ranges and blocks.
-func CountAddresses(s snapshot.Snapshot, isOnSegment func(poolName string) bool) ipam.Utilization {
+func CountAddresses(s snapshot.Snapshot, findNetworks func(poolName string) fullness.Networks) ipam.Utilization {
 	reserved := s.Reserved()
 	all := s.Utilization(reserved)
 	for i, p := range s.Pools {
@@ -28,9 +28,10 @@ func CountAddresses(s snapshot.Snapshot, isOnSegment func(poolName string) bool)
 			return !isTaken && !pool.NewUnassignable(p, reserved).Contains(addr)
 		}
 		u := &all.Pools[i]
-		u.Usage = fullness.Of(p, u.Usage, isAvailable).Count(u.Usage, p.Name, isOnSegment)
+		rest := fullness.Remainder{Pool: p, Usage: u.Usage, IsAvailable: isAvailable}
+		u.Usage = rest.Count(findNetworks)
 		for j, r := range u.Ranges {
-			u.Ranges[j].Usage = fullness.OfRange(p, r.Range, r.Usage, isAvailable).Count(r.Usage, p.Name, isOnSegment)
+			u.Ranges[j].Usage = rest.In(r.Range, r.Usage).Count(findNetworks)
 		}
 		if u.Available.Sign() == 0 {
 			for j, b := range u.Blocks {
@@ -42,25 +43,16 @@ func CountAddresses(s snapshot.Snapshot, isOnSegment func(poolName string) bool)
 }
 
 // CountUses returns the pools of a collector's pass with the figures for their status and the metrics.
-func CountUses(pools []gc.PoolUse, isOnSegment func(poolName string) bool) []gc.PoolUse {
+func CountUses(pools []gc.PoolUse, findNetworks func(poolName string) fullness.Networks) []gc.PoolUse {
 	pools = slices.Clone(pools)
 	for i := range pools {
 		p := &pools[i]
-		p.Usage = levelOf(p.OnlyBroadcastLeft, p.OnlyEndsLeft).Count(p.Usage, p.Pool.Name, isOnSegment)
+		rest := fullness.NewRemainder(p.Pool, p.Usage, p.Unassignable, p.Taken)
+		p.Usage = rest.Count(findNetworks)
 		p.Ranges = slices.Clone(p.Ranges)
 		for j, r := range p.Ranges {
-			p.Ranges[j].Usage = levelOf(r.OnlyBroadcastLeft, r.OnlyEndsLeft).Count(r.Usage, p.Pool.Name, isOnSegment)
+			p.Ranges[j].Usage = rest.In(r.Range, r.Usage).Count(findNetworks)
 		}
 	}
 	return pools
-}
-
-func levelOf(hasOnlyBroadcast, hasOnlyEnds bool) fullness.Level {
-	switch {
-	case hasOnlyBroadcast:
-		return fullness.OnlyBroadcast
-	case hasOnlyEnds:
-		return fullness.OnlyEnds
-	}
-	return fullness.HasRoom
 }

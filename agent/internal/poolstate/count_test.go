@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -25,6 +26,7 @@ var now = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 type lan struct {
 	snapshot.Snapshot
 	isOnSegment bool
+	router      int
 	isFree      [16]bool
 	parts       [][2]int // the first and the last address of the pool, and then of each range
 }
@@ -37,7 +39,7 @@ func (l lan) countFree(part [2]int) (free int64) {
 	for n := part[0]; n <= part[1]; n++ {
 		if l.isFree[n] {
 			free++
-			hasRoom = hasRoom || (n != 15 && (n != 0 || !l.isOnSegment))
+			hasRoom = hasRoom || (n != 15 && n != l.router && (n != 0 || !l.isOnSegment))
 		}
 	}
 	if !hasRoom {
@@ -50,6 +52,7 @@ func drawLAN(t *rapid.T) lan {
 	config := datastore.ConfigDefaults()
 	config.IPCooldown = time.Minute
 	l := lan{Snapshot: snapshot.Snapshot{Config: &config, At: now}, isOnSegment: rapid.Bool().Draw(t, "on a segment")}
+	l.router = rapid.IntRange(1, 16).Draw(t, "router") // the last is outside the pool
 	l.parts = append([][2]int{{0, 15}}, rapid.SampledFrom([][][2]int{nil, {{8, 13}, {2, 5}}, {{12, 15}, {0, 3}}}).Draw(t, "ranges")...)
 	spec := pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 28), BlockSize: 30, AssignmentMode: pool.Manual, RangesOnly: len(l.parts) > 1}
 	for i, r := range l.parts[1:] {
@@ -68,7 +71,7 @@ func drawLAN(t *rapid.T) lan {
 		l.isFree[n] = false
 	}
 	// Few addresses stay unused, and often the ends, because the rules differ only in a pool that is nearly full.
-	unused := rapid.SliceOfN(rapid.OneOf(rapid.SampledFrom([]int{0, 15}), rapid.IntRange(0, 15)), 0, 4).Draw(t, "unused")
+	unused := rapid.SliceOfN(rapid.OneOf(rapid.SampledFrom([]int{0, 15, l.router}), rapid.IntRange(0, 15)), 0, 4).Draw(t, "unused")
 	for first := 0; first < 16; first += 4 {
 		if rapid.IntRange(0, 9).Draw(t, "block") < 9 {
 			l.addBlock(t, first, unused)
@@ -141,8 +144,10 @@ func (l lan) scan() []gc.PoolUse {
 func TestCommandsAndCollectorCountTheFreeAddressesOfALAN(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := drawLAN(t)
-		isOnSegment := func(string) bool { return l.isOnSegment }
-		ofCommands, ofCollector := CountAddresses(l.AsOf(now), isOnSegment).Pools[0], CountUses(l.scan(), isOnSegment)[0]
+		networks := func(string) fullness.Networks {
+			return fullness.Networks{IsSegment: l.isOnSegment, Routers: []netip.Addr{addrOf(l.router)}}
+		}
+		ofCommands, ofCollector := CountAddresses(l.AsOf(now), networks).Pools[0], CountUses(l.scan(), networks)[0]
 		for i, part := range l.parts {
 			command, collector := ofCommands.Usage, ofCollector.Usage
 			if i > 0 {
@@ -175,7 +180,7 @@ func TestOverlappingPoolIsCountedByItsOwnSettings(t *testing.T) {
 		}, nil),
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.PrefixFrom(addrOf(2), 32)}}},
 	}
-	if got := CountAddresses(s, func(string) bool { return true }).Pools[1]; got.Available.Int64() != 2 {
+	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{IsSegment: true} }).Pools[1]; got.Available.Int64() != 2 {
 		t.Errorf("%v addresses are free, want 2", got.Available)
 	}
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // The limits of a NodeReport.
-const maxNetworks, maxSubnets, maxName = 64, 8, 253
+const maxNetworks, maxSubnets, maxRouters, maxName = 64, 8, 8, 253
 
 // Networks describes the node's second networks, and checks their links. It is not safe for concurrent use.
 type Networks struct {
@@ -78,7 +78,7 @@ func (c *Networks) describe(entries []ledger.Entry, pools []pool.Pool) (all []v1
 	for k, group := range groups {
 		n := v1alpha1.NetworkReport{
 			Name: plaintext.Shorten(k.network, maxName), Plugin: plaintext.Shorten(k.Plugin, maxName), Link: plaintext.Shorten(k.Link, maxName),
-			LinkState: c.judgeLink(k.Wiring), Pools: listPools(group, pools), Segment: k.IsSegment,
+			LinkState: c.judgeLink(k.Wiring), Pools: listPools(group, pools), Segment: k.IsSegment, Routers: listRouters(group),
 		}
 		if n.LinkState != "" && n.LinkState != nodecheck.LinkUp {
 			n.CutOff = listPods(group)
@@ -121,6 +121,16 @@ func listPods(entries []ledger.Entry) (names []string) {
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	return names[:min(len(names), nodecheck.MaxPods)]
+}
+
+func listRouters(entries []ledger.Entry) (routers []string) {
+	for _, e := range entries {
+		for _, router := range e.Routers {
+			routers = append(routers, router.WithZone("").String())
+		}
+	}
+	routers = slices.Compact(slices.Sorted(slices.Values(routers)))
+	return routers[:min(len(routers), maxRouters)]
 }
 
 func listPools(entries []ledger.Entry, pools []pool.Pool) (names []string) {

@@ -26,6 +26,7 @@ func TestLinksOfSecondNetworks(t *testing.T) {
 		o.Network, o.Namespace, o.PodUID = "on-"+o.IfName, "shop", o.Pod
 		e := ledger.EntryOf("", o)
 		e.Addresses, e.Wiring = []ledger.Address{{Addr: netip.MustParseAddr("10.0.0.1")}}, ledger.Wiring{Plugin: "bridge", Link: "br0", LinkIndex: 7}
+		e.Routers = []netip.Addr{netip.MustParseAddr("10.0.0.254")}
 		entries = append(entries, e)
 	}
 	cidr, web := netip.MustParsePrefix("10.0.0.0/24"), []string{"shop/web"}
@@ -49,7 +50,7 @@ func TestLinksOfSecondNetworks(t *testing.T) {
 			ListSubnets: func(int) []netip.Prefix { return nil }, CountPorts: func(string) int { return 2 },
 		}
 		err := c.Check(t.Context())
-		report := v1alpha1.NetworkReport{Name: "on-net1", Plugin: "bridge", Link: "br0", LinkState: want, CutOff: tt.cutOff, Pools: []string{"lan"}}
+		report := v1alpha1.NetworkReport{Name: "on-net1", Plugin: "bridge", Link: "br0", LinkState: want, CutOff: tt.cutOff, Pools: []string{"lan"}, Routers: []string{"10.0.0.254"}}
 		if diff := cmp.Diff([]v1alpha1.NetworkReport{report}, c.List()); diff != "" || (err == nil) != (tt.cutOff == nil) {
 			t.Errorf("%q: %v\n%s", want, err, diff)
 		}

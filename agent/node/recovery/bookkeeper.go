@@ -105,7 +105,7 @@ func findWiring(r agentapi.AddRequest, findDefaultLink func() string) ledger.Wir
 func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, w ledger.Wiring, serve attachFunc) attachFunc {
 	return func(ctx context.Context, r ipam.AttachRequest) (none ipam.Assigned, _ error) {
 		e := newEntry(b.Space, r.Owner, keeper, pod.Launcher)
-		e.Wiring = w
+		e.Wiring, e.Routers = w, r.Routers
 		r.Guard = b.NewGuard(Applicant{entry: e, static: r.Addrs})
 		if err := b.checkNotLate(ctx, e); err != nil {
 			return none, err

@@ -255,3 +255,16 @@ func TestWiringWithoutAMasterHasTheDefaultLink(t *testing.T) {
 		}
 	}
 }
+
+// The node's report takes them from the entry, and the counts of a pool from the report.
+func TestEntryHasTheRoutersOfItsAdd(t *testing.T) {
+	s := newSpace(t)
+	r := ipam.AttachRequest{Accept: func(ipam.Assigned) error { return nil }}
+	r.AutoAssignRequest = ipam.AutoAssignRequest{Host: pool.Node{Name: "node-a"}, Owner: sandboxOwner("u1"), Use: pool.UseWorkload, Num4: 1}
+	r.Routers = []netip.Addr{netip.MustParseAddr("10.0.0.1")}
+	_, err := s.Books.supervise(kube.Meta{}, "", ledger.Wiring{}, s.IPAM.Attach)(t.Context(), r)
+	must(t, err)
+	if found := s.Books.Ledger.Select(func(e ledger.Entry) bool { return slices.Equal(e.Routers, r.Routers) }); len(found) != 1 {
+		t.Errorf("got %+v", found)
+	}
+}

@@ -170,6 +170,13 @@ type NetworkReport struct {
 	//
 	// +optional
 	Segment bool `json:"segment,omitempty"`
+	// Routers are the gateways of the network's routes. No pod gets their IP addresses unless it asks for them.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MaxLength=45
+	Routers []string `json:"routers,omitempty"`
 	// LinkAddresses are the node's own addresses on the link, with their prefix lengths.
 	//
 	// +optional

@@ -792,6 +792,11 @@ func (in *NetworkReport) DeepCopyInto(out *NetworkReport) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.Routers != nil {
+		in, out := &in.Routers, &out.Routers
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.LinkAddresses != nil {
 		in, out := &in.LinkAddresses, &out.LinkAddresses
 		*out = make([]string, len(*in))
