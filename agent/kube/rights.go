@@ -17,8 +17,16 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/ipam/wake"
+)
+
+// The starts of the messages that [Rights] logs. The commands look for them, and released agents log them too.
+//
+//nolint:gosec // no credentials
+const (
+	LogTokenRefused  = "the credential is refused"
+	LogTokenAccepted = "the credential is no longer refused"
+	LogRightsMissing = "permissions are missing"
 )
 
 // Rights checks whether the API server grants an account all rights that a mode needs (case C6).
@@ -94,10 +102,10 @@ func (r *Rights) noteAnswer(ctx context.Context, refused bool) {
 	switch wasRefused := !r.refusedSince.IsZero(); {
 	case refused && !wasRefused:
 		r.refusedSince = time.Now()
-		r.log.ErrorContext(ctx, nodecheck.LogTokenRefused, "err", errTokenRefused)
+		r.log.ErrorContext(ctx, LogTokenRefused, "err", errTokenRefused)
 	case !refused && wasRefused:
 		r.refusedSince = time.Time{}
-		r.log.InfoContext(ctx, nodecheck.LogTokenAccepted)
+		r.log.InfoContext(ctx, LogTokenAccepted)
 	}
 }
 
@@ -174,7 +182,7 @@ func (r *Rights) setMissing(ctx context.Context, missing []Access) error {
 	before := missingError(r.missing)
 	err := missingError(missing)
 	if err != nil && (before == nil || before.Error() != err.Error()) {
-		r.log.ErrorContext(ctx, nodecheck.LogRightsMissing, "err", err)
+		r.log.ErrorContext(ctx, LogRightsMissing, "err", err)
 	}
 	r.missing = missing
 	return err

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -41,12 +42,12 @@ func findComplaint(log string) (c complaint) {
 		}
 		kind := otherWarning
 		switch {
-		case has(nodecheck.LogTokenAccepted):
+		case has(kube.LogTokenAccepted):
 			c = complaint{}
 			continue
-		case has(nodecheck.LogTokenRefused):
+		case has(kube.LogTokenRefused):
 			kind = tokenRefused
-		case has(nodecheck.LogRightsMissing):
+		case has(kube.LogRightsMissing):
 			kind = rightsMissing
 		case has(nodecheck.LogReportRefused):
 			kind = reportRefused

@@ -88,15 +88,8 @@ func ListNetworks(reports map[string]*v1alpha1.NodeReport) (all []v1alpha1.Netwo
 	return all
 }
 
-// The starts of the messages that an agent logs when it cannot write its NodeReport. Released agents log them too.
-//
-//nolint:gosec // no credentials
-const (
-	LogTokenRefused  = "the credential is refused"
-	LogTokenAccepted = "the credential is no longer refused"
-	LogRightsMissing = "permissions are missing"
-	LogReportRefused = "the API server refuses the NodeReport"
-)
+// LogReportRefused starts the message that an agent logs when it cannot write its NodeReport. Released agents log it too.
+const LogReportRefused = "the API server refuses the NodeReport"
 
 // IsKubeProxy reports whether a pod is kube-proxy. A DaemonSet has the first label, and a static pod the second. Only
 // an administrator can create a pod in that namespace.
