@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allod/allod/agent/internal/gate"
+	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -154,7 +154,7 @@ func (h *host) start() {
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,
 	}, h.dir, memory.Invalidate)
 	queue := killableQueue{h.queue(), &m.dead}
-	m.queue, m.recovery.Ready = queue, gate.New()
+	m.queue, m.recovery.Ready = queue, recovery.NewGate()
 	ctx, cancel := context.WithCancel(h.t.Context())
 	m.end = cancel
 	m.parts.Go(func() { _ = memory.Run(ctx) })

@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
@@ -49,9 +48,9 @@ type adopter struct {
 	space spaceView
 	log   *slog.Logger
 
-	gate      *gate.Gate
+	gate      *Gate
 	pools     *poolGate
-	compared  *gate.Gate  // shut until a comparison has tried every address
+	compared  *Gate       // shut until a comparison has tried every address
 	requested wake.Signal // pending if the next comparison is due
 
 	// signs counts the signs of a loss, of which the agent's start is the first. A comparison spends those before it.
@@ -101,7 +100,7 @@ type spaceView interface {
 func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.Logger) *adopter {
 	a := &adopter{
 		Agent: agent, name: name, ipam: l, space: space, log: log,
-		gate: gate.New(), compared: gate.New(), requested: wake.New(), goneSince: map[ledger.Key]time.Time{},
+		gate: NewGate(), compared: NewGate(), requested: wake.New(), goneSince: map[ledger.Key]time.Time{},
 	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	a.suspectLoss()
@@ -181,7 +180,7 @@ func (a *adopter) run(ctx context.Context) error {
 
 // setGates opens the gates if err is nil and no further comparison is due. With an error the gates stay as they
 // are, and ADDs report the error. In every case it passes err on to the poolGate.
-func (a *adopter) setGates(err error, gates ...*gate.Gate) {
+func (a *adopter) setGates(err error, gates ...*Gate) {
 	a.mu.Lock()
 	if err != nil || !a.requested.IsPending() { // with an error, openUnless only notes the reason
 		for _, g := range gates {

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -24,7 +23,7 @@ const vanishedFor = 5 * time.Minute
 // poolGate is the gate for single pools. A pool is compared if the adopter has looked for addresses in
 // use since the pool became active, and has recorded those that it found in the pool.
 type poolGate struct {
-	gate              *gate.Gate                      // while it is shut, no pool is compared
+	gate              *Gate                           // while it is shut, no pool is compared
 	listUsed          func(netip.Prefix) []netip.Addr // returns the addresses of a range that the node may use; it makes no call
 	requestComparison func()                          // starts a comparison
 
@@ -37,7 +36,7 @@ type poolGate struct {
 	changed    chan struct{} // closed and replaced after each change that can open a pool
 }
 
-func newPoolGate(g *gate.Gate, listUsed func(netip.Prefix) []netip.Addr, request func()) *poolGate {
+func newPoolGate(g *Gate, listUsed func(netip.Prefix) []netip.Addr, request func()) *poolGate {
 	return &poolGate{
 		gate: g, listUsed: listUsed, requestComparison: request, changed: make(chan struct{}),
 		surveyed: map[string]bool{}, unrecorded: map[netip.Addr]error{}, vanished: map[netip.Prefix]time.Time{},

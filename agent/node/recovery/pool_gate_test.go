@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/usage"
@@ -19,7 +18,7 @@ import (
 
 // gateOver returns the poolGate of a node that uses the addresses, and the number of comparisons that it requests.
 func gateOver(used ...netip.Addr) (g *poolGate, requests *int) {
-	open, requests := gate.New(), new(int)
+	open, requests := NewGate(), new(int)
 	open.OpenUnless(nil)
 	listUsed := func(cidr netip.Prefix) []netip.Addr {
 		return slices.DeleteFunc(slices.Clone(used), func(a netip.Addr) bool { return !cidr.Contains(a) })

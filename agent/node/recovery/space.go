@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/internal/gate"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/direct/journal"
@@ -32,9 +31,9 @@ type Space struct {
 	IPAM  *ipam.Client
 	Books *Bookkeeper
 	// Ready is shut while nobody knows which pools lack records. Every ADD must wait for it.
-	Ready *gate.Gate
+	Ready *Gate
 	// Compared is shut until a comparison has tried to record every address.
-	Compared *gate.Gate
+	Compared *Gate
 
 	node    *Node
 	name    string

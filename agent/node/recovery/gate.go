@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gate makes requests wait until the node agent is ready for them.
-package gate
+package recovery
 
 import (
 	"context"
@@ -19,8 +18,8 @@ type Gate struct {
 	why  error         // error of the last attempt to open the gate; nil: no attempt has ended yet
 }
 
-// New returns a Gate that is shut.
-func New() *Gate { return &Gate{open: make(chan struct{})} }
+// NewGate returns a Gate that is shut.
+func NewGate() *Gate { return &Gate{open: make(chan struct{})} }
 
 // Shut shuts the gate.
 func (g *Gate) Shut() {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package gate
+package recovery
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 func TestGateStaysShutForACallerThatHasGone(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := New().Wait(ctx, time.Hour); !errors.Is(err, context.Canceled) {
+	if err := NewGate().Wait(ctx, time.Hour); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }
