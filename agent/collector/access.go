@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )

@@ -10,7 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc"
 )
 

@@ -18,8 +18,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/internal/ownobject"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/ownobject"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/tunnel"

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/tools/pager"
 	netutils "k8s.io/utils/net"
 
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 )
 
 // ExternalIPs finds the Services that have an address in spec.externalIPs or from a load balancer. No selector finds them,

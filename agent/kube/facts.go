@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
 )
 

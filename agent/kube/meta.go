@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/selection"

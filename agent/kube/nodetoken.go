@@ -25,7 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/install"
 )
 

@@ -16,8 +16,8 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"

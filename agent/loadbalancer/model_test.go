@@ -13,7 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/datastore/memstore"

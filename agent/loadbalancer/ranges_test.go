@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -18,7 +18,7 @@ import (
 
 	clocktesting "k8s.io/utils/clock/testing"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/tunnel/kernel"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
 )
 
 func TestAUsersPodIsNoEnforcer(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel/kernel"

@@ -5,8 +5,8 @@
 package node
 
 import (
-	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"

@@ -18,7 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"

@@ -15,8 +15,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/internal/inuse"
-	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"

@@ -19,8 +19,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kept"

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/internal/inuse"
-	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/loadbalancer"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"

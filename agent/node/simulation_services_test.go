@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

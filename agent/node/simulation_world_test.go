@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"

@@ -22,8 +22,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/internal/input"
 )
 

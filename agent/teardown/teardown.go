@@ -16,8 +16,8 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/trust"
 )
 
 // Options are the settings of a run.

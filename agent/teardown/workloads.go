@@ -15,11 +15,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
 )

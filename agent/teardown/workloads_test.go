@@ -14,8 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 )
 
 // workloadsIn returns the workloads of an installation, without pods.

@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 )
 
 // ListNodes returns the nodes that have an agent pod, in no order.

@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 )

@@ -8,9 +8,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 )
 
 func TestAUsersPodIsNoneOfAllods(t *testing.T) {

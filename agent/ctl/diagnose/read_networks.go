@@ -14,10 +14,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/internal/staticpod"

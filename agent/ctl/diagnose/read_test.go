@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/internal/trust/trusttest"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/internal/staticpod"
 )
 

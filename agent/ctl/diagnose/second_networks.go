@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"

@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/kube/trust"
 )
 
 // nameAll returns "node a" or "3 nodes (a, b, c)". It names only the first few.

@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/internal/staticpod"
 )

@@ -12,9 +12,9 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam/block"

@@ -8,8 +8,8 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/agent/kube/annotation"
 )
 
 // The pod has 10.64.99.0 from Allod, and 172.30.0.5 from another plugin.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"

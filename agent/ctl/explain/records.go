@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/poolstate"
-	"github.com/allod/allod/agent/ipamclaim"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"

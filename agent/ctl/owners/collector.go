@@ -20,9 +20,9 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
 )

@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/gc"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/loadbalancer/kubeservices"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"

@@ -18,11 +18,11 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"

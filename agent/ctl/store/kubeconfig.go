@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/internal/input"
 )
 

@@ -5,8 +5,8 @@ package featuregate
 import (
 	"testing"
 
-	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/ipam/pool"
 )
 

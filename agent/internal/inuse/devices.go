@@ -10,8 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/dra"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/selection"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"

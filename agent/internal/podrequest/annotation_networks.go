@@ -14,7 +14,7 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 	kjson "sigs.k8s.io/json"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/vmipam"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/vmipam"
 )

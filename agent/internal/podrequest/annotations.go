@@ -13,8 +13,8 @@ import (
 	"go4.org/netipx"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -11,8 +11,8 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"

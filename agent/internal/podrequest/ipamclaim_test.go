@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"

@@ -11,9 +11,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/ipamclaim"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam/block"
 )

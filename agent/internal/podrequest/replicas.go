@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 )
 
 // parseFor is parse for the pod with this name. The addresses that replicaIPs has for it become its static ones.

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/pool"

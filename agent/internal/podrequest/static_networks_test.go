@@ -15,9 +15,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"

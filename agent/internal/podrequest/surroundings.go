@@ -14,8 +14,8 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/agent/annotation"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/internal/refusal"

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/flannelnode"
+	"github.com/allod/allod/agent/kube/flannelnode"
 )
 
 // distribution is the program that has set the cluster up, with the settings that it has published.

@@ -17,9 +17,9 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
-	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

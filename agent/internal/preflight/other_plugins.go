@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/internal/nodestatus"
 )
 

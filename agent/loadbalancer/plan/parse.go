@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 )
 
 func readList[T any](s *Service, key string, parse func(name, value string) ([]T, error)) ([]T, error) {

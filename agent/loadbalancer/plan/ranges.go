@@ -9,7 +9,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -14,12 +14,12 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/migration"
-	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/agent/move"
-	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/internal/nodestatus"
 	"github.com/allod/allod/internal/podstatus"
 )

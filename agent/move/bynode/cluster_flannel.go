@@ -18,11 +18,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 
-	"github.com/allod/allod/agent/internal/flannelnode"
-	"github.com/allod/allod/agent/internal/trust"
+	"github.com/allod/allod/agent/kube/flannelnode"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
-	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/tunnel"
 )

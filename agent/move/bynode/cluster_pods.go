@@ -13,8 +13,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/move/onnode"
-	"github.com/allod/allod/agent/nodepod"
 )
 
 const upgradeAction = "upgrade Allod's DaemonSet and Deployment to the version of this command, and wait until all their pods are new"

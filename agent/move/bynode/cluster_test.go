@@ -15,9 +15,9 @@ import (
 	fakedynamic "k8s.io/client-go/dynamic/fake"
 
 	"github.com/allod/allod/agent/internal/migration"
-	"github.com/allod/allod/agent/internal/trust/trusttest"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/agent/move/flannel"
-	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

@@ -9,8 +9,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"
 	"github.com/allod/allod/agent/move/onnode"

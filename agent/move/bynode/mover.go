@@ -10,9 +10,9 @@ import (
 	"fmt"
 
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"
-	"github.com/allod/allod/agent/nodepod"
 )
 
 // Options are the operator's settings.

@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/move/onnode"
-	"github.com/allod/allod/agent/nodepod"
 )
 
 const (

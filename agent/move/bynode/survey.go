@@ -16,12 +16,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/internal/migration"
-	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/move/onnode"
-	"github.com/allod/allod/agent/nodepod"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -13,7 +13,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/agent/internal/flannelnode"
+	"github.com/allod/allod/agent/kube/flannelnode"
 )
 
 // The backends that a move can continue.

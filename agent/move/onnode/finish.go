@@ -11,8 +11,8 @@ import (
 	"os/exec"
 	"strings"
 
-	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"

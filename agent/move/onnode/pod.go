@@ -22,9 +22,9 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/apiclient"
 	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/agent/node/sweep"

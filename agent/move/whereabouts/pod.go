@@ -10,9 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/trust"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"
 	"github.com/allod/allod/ipam/block"

@@ -6,8 +6,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 )
 
 func TestAUsersPodIsNoAgent(t *testing.T) {

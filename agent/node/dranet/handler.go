@@ -13,7 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 
-	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/plaintext"

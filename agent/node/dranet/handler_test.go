@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/ipam"
 )
 

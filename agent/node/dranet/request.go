@@ -10,7 +10,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/dra"
+	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 )

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/agent/internal/flannelnode"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )

@@ -6,8 +6,8 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/block"

@@ -23,7 +23,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/internal/flannelnode"
+	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/warm"

@@ -15,8 +15,8 @@ import (
 
 	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/podnetwork"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"

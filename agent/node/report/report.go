@@ -20,7 +20,7 @@ import (
 
 	"github.com/allod/allod/agent/internal/beat"
 	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/podnetwork"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"

@@ -14,8 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/allod/allod/agent/annotation"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/apiclient"
+	"github.com/allod/allod/agent/kube/apiclient"
 )
 
 // DefinitionResource is the resource of NetworkAttachmentDefinitions.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/annotation"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )

@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/internal/trust/trusttest"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
+	"github.com/allod/allod/agent/kube/trust/trusttest"
 )
 
 func TestOwnPodOfDaemonSet(t *testing.T) {

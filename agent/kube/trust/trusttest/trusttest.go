@@ -20,8 +20,8 @@ import (
 	fakecore "k8s.io/client-go/kubernetes/typed/core/v1/fake"
 	clienttesting "k8s.io/client-go/testing"
 
-	"github.com/allod/allod/agent/internal/trust"
-	"github.com/allod/allod/agent/nodepod"
+	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/trust"
 )
 
 // Tenant is the namespace of an ordinary user. The service accounts of all other namespaces have every permission.
