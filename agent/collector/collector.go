@@ -21,10 +21,10 @@ import (
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/client-go/util/flowcontrol"
 
+	"github.com/allod/allod/agent/addresses/inuse"
+	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/internal/featuregate"
-	"github.com/allod/allod/agent/internal/inuse"
-	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/ipamclaim"

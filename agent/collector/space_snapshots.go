@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/gc"
 )
 

@@ -17,8 +17,8 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"

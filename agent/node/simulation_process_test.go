@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/loadbalancer"
 	"github.com/allod/allod/agent/loadbalancer/plan"

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/vms"

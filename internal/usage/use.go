@@ -3,7 +3,7 @@
 // Package usage tells whether a record names the user of an address (INV-13). The node agent, the collector, the recovery
 // on one host and the audit turn what they see into a [Use], and obey the answer.
 //
-// On a cluster, agent/internal/inuse has the sources of uses.
+// On a cluster, agent/addresses/inuse has the sources of uses.
 package usage
 
 import (

@@ -13,13 +13,13 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
+	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/poolstate"
-	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/internal/withheld"

@@ -7,9 +7,9 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
@@ -21,7 +22,6 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/enforcement"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/internal/webhooks"
 	"github.com/allod/allod/agent/kube/apiclient"

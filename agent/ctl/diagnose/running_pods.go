@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/internal/advice"
 	"github.com/allod/allod/agent/internal/catalog"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube/annotation"

@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
@@ -22,7 +23,6 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/teardown"
 	"github.com/allod/allod/gc"

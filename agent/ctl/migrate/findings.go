@@ -7,10 +7,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"

@@ -11,8 +11,8 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/subnets"
 	"github.com/allod/allod/ipam/block"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/hosts"
 	"github.com/allod/allod/internal/withheld"

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -11,12 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/block"

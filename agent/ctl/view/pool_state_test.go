@@ -9,7 +9,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/agent/internal/poolstate"
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/pool"
 )

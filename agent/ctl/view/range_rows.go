@@ -8,9 +8,9 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/poolstate"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/reserve"
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam"
 )

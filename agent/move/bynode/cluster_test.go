@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	fakedynamic "k8s.io/client-go/dynamic/fake"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/agent/move/flannel"

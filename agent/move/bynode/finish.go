@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"

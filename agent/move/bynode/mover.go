@@ -9,7 +9,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/onnode"

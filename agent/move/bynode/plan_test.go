@@ -14,8 +14,8 @@ import (
 	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/flannel"

@@ -16,7 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/cni/direct"

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
 	"github.com/allod/allod/install"

@@ -21,8 +21,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/move/conflist"

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/move"
 )
 

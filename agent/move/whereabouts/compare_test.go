@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/internal/staticpod"

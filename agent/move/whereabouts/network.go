@@ -14,7 +14,7 @@ import (
 	"go4.org/netipx"
 	netutils "k8s.io/utils/net"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/cni/plugin"
 )

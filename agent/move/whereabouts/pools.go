@@ -9,7 +9,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/dynamic/fake"
 	"pgregory.net/rapid"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

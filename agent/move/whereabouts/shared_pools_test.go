@@ -14,8 +14,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/convert"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/block"

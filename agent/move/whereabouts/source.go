@@ -29,7 +29,7 @@ import (
 	"k8s.io/client-go/tools/pager"
 	"k8s.io/client-go/util/retry"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/internal/nodestatus"

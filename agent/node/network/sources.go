@@ -12,7 +12,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/internal/reserve"
+	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/datastore"

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/inuse"
+	"github.com/allod/allod/agent/addresses/inuse"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/migration"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/usage"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/reserve"
+	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/withheld"
 )

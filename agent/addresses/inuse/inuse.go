@@ -15,7 +15,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/migration"
+	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/internal/usage"
