@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/allod/allod/agent/internal/enforcement"
+	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"

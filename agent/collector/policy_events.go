@@ -15,8 +15,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/enforcement"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

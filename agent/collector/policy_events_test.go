@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/internal/enforcement"
+	"github.com/allod/allod/agent/health/enforcement"
 )
 
 // policyWorld has policies, and records the Events about them as "NotEnforced p7".

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 )
 
 // adviceWriter applies advice.Program.Quote to each write. The commands write whole messages, so it keeps nothing back.

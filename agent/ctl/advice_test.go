@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 )
 
 func TestAdviceWriterKeepsTheTerminal(t *testing.T) {

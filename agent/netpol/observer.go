@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"

@@ -19,9 +19,9 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/internal/podrequest"
-	"github.com/allod/allod/agent/internal/probe"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/netpol"

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/bridges"
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/bridges"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/probe/sockets"
 	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/hostcheck"
 	"github.com/allod/allod/agent/node/report"

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/health/nodecheck"
+	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/agent/health/probe/sockets"
 	"github.com/allod/allod/agent/internal/hostlink"
-	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/probe"
-	"github.com/allod/allod/agent/internal/probe/sockets"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/hostcheck"

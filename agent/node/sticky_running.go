@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
 
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -17,8 +17,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/yaml"
 
-	"github.com/allod/allod/agent/internal/enforcement"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/enforcement"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"

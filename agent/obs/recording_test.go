@@ -22,7 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/allod/allod/agent/internal/enforcement"
+	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"

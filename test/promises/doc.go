@@ -41,7 +41,7 @@
 //     test/kube/upgrade/owners_test.go. Never change a reader: add one if they cannot see the new records.
 //  3. Run `make record-release RELEASED=COMMIT` as root, and commit the new directory.
 //  4. Remove the names that it has released from intendedAdditions, and add its new codes of findings to
-//     agent/internal/catalog/catalog_test.go.
+//     agent/health/catalog/catalog_test.go.
 //  5. Make it the default of RELEASED in test/tools/tools.mk, and add the former default to
 //     nightly-cluster in test/suites.mk.
 //

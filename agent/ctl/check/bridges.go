@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/subnets"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"

@@ -5,7 +5,7 @@ package diagnose
 import (
 	"slices"
 
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/ipam/pool"
 )
 

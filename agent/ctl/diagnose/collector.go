@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/agents"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc"

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam/plaintext"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"

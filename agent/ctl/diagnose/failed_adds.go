@@ -12,9 +12,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/internal/fullness"
 	"github.com/allod/allod/ipam/plaintext"

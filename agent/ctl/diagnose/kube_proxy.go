@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"

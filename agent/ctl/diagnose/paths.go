@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

@@ -8,7 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/internal/enforcement"
+	"github.com/allod/allod/agent/health/enforcement"
 )
 
 // judgePolicies checks that NetworkPolicies are enforced. It returns no part for a cluster that has neither policies

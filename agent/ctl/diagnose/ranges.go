@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/ctl/agents"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/internal/staticpod"

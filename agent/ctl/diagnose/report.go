@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/catalog"
 )
 
 // State is the verdict on a part, or the severity of a finding.

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"

@@ -9,7 +9,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"

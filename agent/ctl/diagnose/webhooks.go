@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/health/webhooks"
 )
 
 // addWebhooks warns of the webhooks that can keep the cluster down. One that does so explains why agents and pods wait.

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"

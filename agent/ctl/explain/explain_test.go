@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"

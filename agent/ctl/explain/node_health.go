@@ -7,9 +7,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"

@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/audit"

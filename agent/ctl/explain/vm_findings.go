@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/internal/advice"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/bridges"
+	"github.com/allod/allod/agent/health/bridges"
 	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/teardown"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"

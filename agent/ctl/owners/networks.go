@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"

@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/block"

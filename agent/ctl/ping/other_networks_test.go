@@ -11,9 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/agents"
-	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/nodecheck"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/internal/podstatus"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )

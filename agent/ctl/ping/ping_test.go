@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/agents"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -16,8 +16,8 @@ import (
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/agent/internal/advice"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/allod/allod/agent/internal/probe"
-	"github.com/allod/allod/agent/internal/probe/sockets"
+	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/agent/health/probe/sockets"
 )
 
 // pingCommand returns the node's side of ping. It reads a probe.Question and prints a probe.Reply, both as JSON.

@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/version"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/kubewatch"

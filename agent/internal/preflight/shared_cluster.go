@@ -12,8 +12,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/internal/selection"

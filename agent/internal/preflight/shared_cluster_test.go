@@ -8,7 +8,7 @@ import (
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/webhooks"
+	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/ipam/multus"

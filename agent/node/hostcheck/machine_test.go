@@ -14,7 +14,7 @@ import (
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/report"
 )

@@ -9,10 +9,10 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/internal/hostlink"
 	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/internal/podstatus"

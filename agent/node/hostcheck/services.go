@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/nodecheck"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/report"
 )

@@ -22,7 +22,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"

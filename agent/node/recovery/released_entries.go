@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam"

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/direct/journal"

@@ -5,7 +5,7 @@ package report
 import (
 	"testing"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/install"
 )

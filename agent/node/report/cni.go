@@ -16,7 +16,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

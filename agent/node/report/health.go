@@ -14,9 +14,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/internal/catalog"
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/beat"
+	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/gentype"
 
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/ownobject"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -18,8 +18,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/internal/beat"
-	"github.com/allod/allod/agent/internal/catalog"
+	"github.com/allod/allod/agent/health/beat"
+	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

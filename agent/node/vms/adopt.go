@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/ipam"
 )
 

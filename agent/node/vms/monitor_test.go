@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/internal/beat"
+	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

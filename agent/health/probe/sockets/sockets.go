@@ -20,7 +20,7 @@ import (
 	"go4.org/netipx"
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/tunnel"
 )
 

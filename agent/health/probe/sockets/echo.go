@@ -18,7 +18,7 @@ import (
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 
-	"github.com/allod/allod/agent/internal/probe"
+	"github.com/allod/allod/agent/health/probe"
 )
 
 const (

@@ -77,7 +77,7 @@ func TestManualHasTheTable(t *testing.T) {
 	if *update {
 		err = os.WriteFile(page, want, 0o600)
 	} else if string(text) != string(want) {
-		err = errors.New("the page is outdated: run go test ./agent/internal/catalog -update")
+		err = errors.New("the page is outdated: run go test ./agent/health/catalog -update")
 	}
 	if err != nil {
 		t.Error(err)

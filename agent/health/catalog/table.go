@@ -3,7 +3,7 @@
 package catalog
 
 import (
-	"github.com/allod/allod/agent/internal/nodecheck"
+	"github.com/allod/allod/agent/health/nodecheck"
 )
 
 // machineChecks are the checks of a node's machine. Each fails with its own condition, whose message has the advice.
