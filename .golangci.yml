@@ -96,7 +96,7 @@ linters:
         linters: [forbidigo]
         text: netlinksafe
       # This one drops a part of a dump. netlinksafe would add two modules to the agent.
-      - path: ^agent/internal/hostlink/hostlink\.go$
+      - path: ^agent/node/hostlink/hostlink\.go$
         linters: [forbidigo]
         text: netlinksafe
       # A bug report keeps a part of a dump, and says that it is one.

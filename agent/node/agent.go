@@ -20,13 +20,13 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/health/probe"
-	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/dra"
-	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/networkpolicy"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"
@@ -83,7 +83,7 @@ type Agent struct {
 
 	reporter *report.Reporter
 	prober   *probe.Prober
-	enforcer *netpol.Observer
+	enforcer *networkpolicy.Observer
 }
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log

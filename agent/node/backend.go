@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"

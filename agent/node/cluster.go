@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 )
 

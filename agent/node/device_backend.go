@@ -13,10 +13,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"

@@ -19,9 +19,9 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"

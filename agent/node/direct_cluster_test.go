@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"

@@ -18,10 +18,10 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/agent/obs"

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 )
 

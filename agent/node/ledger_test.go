@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

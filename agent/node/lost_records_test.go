@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"

@@ -13,10 +13,10 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/health/probe/sockets"
-	"github.com/allod/allod/agent/internal/hostlink"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/netpol"
 	"github.com/allod/allod/agent/node/hostcheck"
+	"github.com/allod/allod/agent/node/hostlink"
+	"github.com/allod/allod/agent/node/networkpolicy"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -29,7 +29,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		Interval: a.settings.Network.ProbeInterval, Wire: sockets.Wire{}, Topology: a.network.Topology,
 		Changed: a.notePathChange, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
-	a.enforcer = &netpol.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
+	a.enforcer = &networkpolicy.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
 	features := []string{v1alpha1.FeatureHistory, nodecheck.Feature}
 	for _, f := range pool.KnownFeatures() {
 		features = append(features, string(f))

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

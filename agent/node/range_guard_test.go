@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -18,7 +18,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"

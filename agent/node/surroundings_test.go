@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"

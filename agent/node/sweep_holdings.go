@@ -10,8 +10,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"

@@ -32,8 +32,8 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"

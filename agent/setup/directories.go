@@ -13,8 +13,8 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube/dra"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/netpol"
+	"github.com/allod/allod/agent/node/networkpolicy"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/tunnel"
@@ -139,7 +139,7 @@ func newRun(cmd *cobra.Command, s config.Install) *run {
 	r := &run{
 		settings: s, packageDirs: []string{"/usr/lib/cni", "/usr/libexec/cni"},
 		findUnderlay: kernel.FindUnderlay, clearKernel: kernel.Remove,
-		readPolicyRules: kernel.ReadPolicyState, removePolicyRules: netpol.RemoveRules,
+		readPolicyRules: kernel.ReadPolicyState, removePolicyRules: networkpolicy.RemoveRules,
 	}
 	r.note = func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), "note: "+format+"\n", args...) }
 	r.options = install.Options{

@@ -134,7 +134,7 @@ var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 
 // daemons, commands and migrations are the three parts of allod-agent.
 var (
-	daemons    = []string{"agent/collector", "agent/netpol", "agent/node", "agent/node/dranet", "agent/node/hostcheck", "agent/node/network", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
+	daemons    = []string{"agent/collector", "agent/node/networkpolicy", "agent/node", "agent/node/dranet", "agent/node/hostcheck", "agent/node/network", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
 	commands   = []string{"agent/ctl/...", "agent/teardown"}
 	migrations = []string{"agent/move/..."}
 	// migrating are the commands that carry migrations out.

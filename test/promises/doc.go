@@ -25,7 +25,7 @@
 //
 // Two checks need other programs, so they are elsewhere. test/kube/crds restores resources.yaml on an
 // API server, and install/release/chart renders the values with Helm. The ledger is internal to the
-// agent, so agent/internal/ledger reads the recorded one.
+// agent, so agent/node/ledger reads the recorded one.
 //
 // # The Go API does not grow
 //

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/hosts"
 	"github.com/allod/allod/internal/macaddr"

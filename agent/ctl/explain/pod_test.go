@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/internal/podrequest"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"

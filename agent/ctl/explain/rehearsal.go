@@ -13,8 +13,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam/block"

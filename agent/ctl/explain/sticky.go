@@ -16,10 +16,10 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/ipamclaim"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"

@@ -15,10 +15,10 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/agent/move/conflist"
 	"github.com/allod/allod/agent/move/hostlocal"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 )

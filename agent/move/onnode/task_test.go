@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/node/ledger"
 )
 
 func TestX15RollbackRestoresAMissingNetwork(t *testing.T) {

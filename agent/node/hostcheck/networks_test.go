@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/agent/internal/hostlink"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/hostlink"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/hostlink"
-	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/hostlink"
+	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/internal/refusal"

@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/ipam"

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/usage"

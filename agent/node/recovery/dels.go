@@ -6,7 +6,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"

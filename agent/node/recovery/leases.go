@@ -11,8 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/usage"

@@ -14,8 +14,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
-	"github.com/allod/allod/agent/internal/podrequest"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/ipamclaim"
+	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/gc/kubefacts"

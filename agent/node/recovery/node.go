@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"

@@ -5,7 +5,7 @@ package recovery
 import (
 	"slices"
 
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

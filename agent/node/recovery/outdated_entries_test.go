@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/internal/withheld"

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"

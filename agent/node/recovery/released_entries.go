@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/health/beat"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/ipam"
 )
 

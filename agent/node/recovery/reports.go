@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/rebuilt"

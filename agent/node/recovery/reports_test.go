@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/selection"
 	"github.com/allod/allod/ipam"

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/internal/ledger"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/internal/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/health/beat"
-	"github.com/allod/allod/agent/internal/ledger"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"

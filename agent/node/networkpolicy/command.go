@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package netpol runs kube-network-policies on a node, and adds what that program lacks: a filter against
+// Package networkpolicy runs kube-network-policies on a node, and adds what that program lacks: a filter against
 // forged source addresses, protection for new pods, repair of lost rules, and a report of its state.
 // docs/design/network-policy.md has the reasons.
-package netpol
+package networkpolicy
 
 import (
 	"context"
