@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/addresses/inuse"
+	"github.com/allod/allod/agent/collector/loadbalancer"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/agent/loadbalancer"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"

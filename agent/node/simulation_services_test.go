@@ -15,8 +15,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

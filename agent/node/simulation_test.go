@@ -23,7 +23,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -106,7 +106,7 @@ var layers = []layer{
 	{pkg: "tunnel/kernel", own: []string{"ipam/plaintext", "ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
 
 	{pkg: "install", own: []string{"internal/hostpaths", "internal/input", "internal/tmpfs"}, libs: []string{"github.com/google/renameio/v2"}},
-	{pkg: "agent/loadbalancer/plan", own: append([]string{"agent/kube/annotation", "internal/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
+	{pkg: "agent/collector/loadbalancer/plan", own: append([]string{"agent/kube/annotation", "internal/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},

@@ -16,12 +16,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"

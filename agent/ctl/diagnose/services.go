@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/agent/collector/featuregate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/move"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"

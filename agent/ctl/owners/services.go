@@ -16,11 +16,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/kubeservices"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/agent/loadbalancer/kubeservices"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"

@@ -18,9 +18,9 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/addresses/reserve"
+	"github.com/allod/allod/agent/collector/featuregate"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/featuregate"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubefacts"

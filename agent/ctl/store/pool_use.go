@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"

@@ -15,9 +15,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/addresses/migration"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/ctl/convert"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

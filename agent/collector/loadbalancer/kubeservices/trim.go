@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam/pool"
 )
 

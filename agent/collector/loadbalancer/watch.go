@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/internal/watchmap"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

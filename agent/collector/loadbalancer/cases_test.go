@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

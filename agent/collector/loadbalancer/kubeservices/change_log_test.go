@@ -6,7 +6,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/gc/kubewatch"
 )
 

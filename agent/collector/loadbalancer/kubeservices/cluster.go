@@ -22,8 +22,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/agent/loadbalancer/plan"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/ipam/wake"

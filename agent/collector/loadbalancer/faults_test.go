@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/loadbalancer/plan"
+	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
