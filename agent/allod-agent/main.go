@@ -16,9 +16,9 @@ import (
 	"github.com/allod/allod/agent/ctl"
 	"github.com/allod/allod/agent/ctl/host"
 	"github.com/allod/allod/agent/ctl/query"
+	"github.com/allod/allod/agent/installation"
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/agent/node/networkpolicy"
-	"github.com/allod/allod/agent/setup"
 	"github.com/allod/allod/cni/plugin"
 )
 
@@ -43,7 +43,7 @@ If something does not work, start with "allod-agent status".`,
 		OpenEmbedded: host.OpenStore,
 	})
 	// These commands do not have the flags of the operator's commands.
-	modes := append(setup.Commands(version), node.Command(version), node.DirectCommand(version), query.Command(), collector.Command(version), networkpolicy.Command(version))
+	modes := append(installation.Commands(version), node.Command(version), node.DirectCommand(version), query.Command(), collector.Command(version), networkpolicy.Command(version))
 	ctl.AddGroup(root, "Run on a host or node", modes...)
 	return root
 }

@@ -135,7 +135,7 @@ var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 // daemons, commands and migrations are the three parts of allod-agent.
 var (
 	daemons    = []string{"agent/collector", "agent/node/networkpolicy", "agent/node", "agent/node/dranet", "agent/node/hostcheck", "agent/node/network", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
-	commands   = []string{"agent/ctl/...", "agent/teardown"}
+	commands   = []string{"agent/ctl/...", "agent/installation/uninstallcluster"}
 	migrations = []string{"agent/move/..."}
 	// migrating are the commands that carry migrations out.
 	migrating = []string{"agent/ctl", "agent/ctl/host", "agent/ctl/migrate"}
@@ -147,7 +147,7 @@ func mayImportPart(importer, imported string) bool {
 	case importer == "agent/allod-agent", importer == "agent/kubectl-allod", matches("test/...", importer):
 		return true
 	case matchesAny(daemons, imported):
-		return matchesAny(daemons, importer) || importer == "agent/setup"
+		return matchesAny(daemons, importer) || importer == "agent/installation"
 	case matchesAny(commands, imported):
 		return matchesAny(commands, importer)
 	case matchesAny(migrations, imported):
@@ -159,7 +159,7 @@ func mayImportPart(importer, imported string) bool {
 // notInBinary has the packages that must not be in a binary.
 var notInBinary = map[string][]string{
 	"cni/allod":           {"k8s.io/client-go/...", "k8s.io/apimachinery/...", "k8s.io/klog/...", "testing", "net/http", "crypto/tls"},
-	"agent/kubectl-allod": {"testing", module + "/agent/node", module + "/agent/ctl/host", module + "/agent/collector", module + "/agent/setup"},
+	"agent/kubectl-allod": {"testing", module + "/agent/node", module + "/agent/ctl/host", module + "/agent/collector", module + "/agent/installation"},
 	"agent/allod-agent":   {"testing", "pgregory.net/rapid/...", "github.com/google/go-cmp/..."},
 }
 
@@ -287,7 +287,7 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "a command imports the host's parts", pkg: "agent/ctl/check", imports: module + "/agent/ctl/host", bad: true},
 		{name: "a command imports a daemon", pkg: "agent/ctl/explain", imports: module + "/agent/node", bad: true},
 		{name: "a daemon imports a command", pkg: "agent/node", imports: module + "/agent/ctl/cli", bad: true},
-		{name: "a shared package imports a migration", pkg: "agent/internal/preflight", imports: module + "/agent/move", bad: true},
+		{name: "a shared package imports a migration", pkg: "agent/installation/preflight", imports: module + "/agent/move", bad: true},
 		{name: "the command migrate imports one", pkg: "agent/ctl/migrate", imports: module + "/agent/move"},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},
 		{name: "the collector imports client-go", pkg: "gc", imports: lib, bad: true},

@@ -9,8 +9,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/internal/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/permit"
 	"github.com/allod/allod/ipam/datastore"

@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/health/webhooks"
-	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/webhooks"
-	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/audit"

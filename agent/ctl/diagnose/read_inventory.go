@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/internal/nodestatus"

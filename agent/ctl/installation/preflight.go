@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/preflight"
+	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

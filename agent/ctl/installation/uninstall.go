@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/agent/teardown"
+	"github.com/allod/allod/agent/installation/uninstallcluster"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/podstatus"
@@ -37,7 +37,7 @@ import (
 
 // UninstallClusterCommand returns the command uninstall-cluster.
 func UninstallClusterCommand(ds store.Opener) *cobra.Command {
-	var o teardown.Options
+	var o uninstallcluster.Options
 	cmd := &cobra.Command{
 		Use:   "uninstall-cluster",
 		Short: "Remove Allod from all nodes, and delete its pools, records and CRDs",
@@ -66,8 +66,8 @@ More: docs/uninstall.md.`,
 	return cmd
 }
 
-// runUninstallCluster removes Allod from the cluster with teardown.Run.
-func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o teardown.Options) error {
+// runUninstallCluster removes Allod from the cluster with uninstallcluster.Run.
+func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o uninstallcluster.Options) error {
 	st, err := ds.Open(cmd)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o teardown.Options
 		}
 		return nil
 	}
-	if err := teardown.Run(cmd.Context(), c.Config, o); err != nil {
+	if err := uninstallcluster.Run(cmd.Context(), c.Config, o); err != nil {
 		return c.Diagnose(err)
 	}
 	if !o.DryRun {

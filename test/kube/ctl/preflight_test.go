@@ -66,7 +66,7 @@ spec:
 `
 )
 
-// There is one obstacle for each kind of object that preflight reads. The rules are tested in agent/internal/preflight.
+// There is one obstacle for each kind of object that preflight reads. The rules are tested in agent/installation/preflight.
 func TestPreflightNamesEachObstacle(t *testing.T) {
 	s := withoutCRDs.Use(t)
 	cfg := s.Config()
