@@ -32,7 +32,7 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -47,7 +47,7 @@ type Collector struct {
 	log      *slog.Logger
 	registry *prometheus.Registry
 	metrics  *gc.Metrics
-	process  *obs.Process
+	process  *monitoring.Process
 	rights   *kube.Rights
 	election *election
 
@@ -69,7 +69,7 @@ type Collector struct {
 // callLog, unless that is empty.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry()}
-	c.process, c.metrics = obs.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace, opPolicies)
+	c.process, c.metrics = monitoring.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace, opPolicies)
 	c.metrics.PerNode = o.PerNodeMetrics
 	c.registry.MustRegister(c.metrics)
 
@@ -381,8 +381,8 @@ func (c *Collector) countWatchFailures() {
 }
 
 // newHTTPServer returns the server for the collector's metrics and probes.
-func (c *Collector) newHTTPServer() obs.Server {
-	return obs.Server{Metrics: c.registry, Pprof: c.o.Pprof, Log: c.log, Ready: []obs.Check{
+func (c *Collector) newHTTPServer() monitoring.Server {
+	return monitoring.Server{Metrics: c.registry, Pprof: c.o.Pprof, Log: c.log, Ready: []monitoring.Check{
 		{Name: "rights", Run: func(context.Context) error { return c.rights.State() }},
 		{Name: "lease", Run: func(context.Context) error { return c.election.checkLeaderKnown() }},
 	}}

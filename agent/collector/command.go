@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/agent/monitoring"
 )
 
 // heapGrowthPercent is the default of GOGC. Nearly all of the heap is the lasting copy of blocks and pods, and
@@ -27,7 +27,7 @@ decides which IP pools are active, and maintains their status and metrics. More:
 docs/how-it-works.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, callLog, err := obs.Begin(cmd, version, &o)
+			log, callLog, err := monitoring.Begin(cmd, version, &o)
 			if err != nil {
 				return err
 			}

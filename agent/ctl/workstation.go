@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/migrate"
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -33,7 +33,7 @@ func (Workstation) AuditInterfaces(context.Context, string, snapshot.Snapshot) (
 func (Workstation) DescribeHost(context.Context, string) []bugreport.Part { return nil }
 
 // HostLocalSource implements migrate.Host.
-func (Workstation) HostLocalSource(migrate.HostMigration) (move.Source, error) {
+func (Workstation) HostLocalSource(migrate.HostMigration) (migrations.Source, error) {
 	return nil, store.ErrNoEmbeddedStore
 }
 

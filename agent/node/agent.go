@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/dra"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
@@ -31,7 +32,6 @@ import (
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
@@ -60,7 +60,7 @@ type Agent struct {
 	settings     config.Node
 	log          *slog.Logger
 	registry     *prometheus.Registry
-	metrics      *obs.Metrics
+	metrics      *monitoring.Metrics
 	cfg          *rest.Config
 	pace         *kube.Pace
 	connections  *kube.Connections
@@ -90,7 +90,7 @@ type Agent struct {
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
 	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: kube.NewPace(), connections: kube.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
-	a.metrics = obs.NewMetrics(a.registry, version)
+	a.metrics = monitoring.NewMetrics(a.registry, version)
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
 	}
@@ -143,14 +143,14 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	}
 	a.metrics.WatchMemory(defaultSpace.recovery.Cache.ReadAt)
 	a.metrics.WatchConflicts(a.backend.nodeRecovery.CountConflicts)
-	a.metrics.WatchDelQueue(func() (obs.DelQueue, error) {
-		var sum obs.DelQueue
+	a.metrics.WatchDelQueue(func() (monitoring.DelQueue, error) {
+		var sum monitoring.DelQueue
 		for _, q := range a.listQueues() {
 			s, err := q.Stats()
 			if err != nil {
 				return sum, err
 			}
-			sum = obs.DelQueue{Length: sum.Length + s.Queued, Oldest: max(sum.Oldest, s.Oldest), DeadLetters: sum.DeadLetters + s.Dead}
+			sum = monitoring.DelQueue{Length: sum.Length + s.Queued, Oldest: max(sum.Oldest, s.Oldest), DeadLetters: sum.DeadLetters + s.Dead}
 		}
 		return sum, nil
 	})
@@ -404,10 +404,10 @@ func (a *Agent) Run(ctx context.Context) error {
 }
 
 // newHTTPServer returns the server of the agent's metrics and probes.
-func (a *Agent) newHTTPServer() obs.Server {
-	server := obs.Server{Metrics: a.registry, Pprof: a.settings.Pprof, Log: a.log}
+func (a *Agent) newHTTPServer() monitoring.Server {
+	server := monitoring.Server{Metrics: a.registry, Pprof: a.settings.Pprof, Log: a.log}
 	for _, check := range a.reporter.Checks() {
-		server.Ready = append(server.Ready, obs.Check{Name: check.Name, Warns: !check.AffectsReadiness, Run: check.Run})
+		server.Ready = append(server.Ready, monitoring.Check{Name: check.Name, Warns: !check.AffectsReadiness, Run: check.Run})
 	}
 	return server
 }

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
@@ -57,7 +57,7 @@ type backend struct {
 	lock            direct.HostLock
 	invalidateCache func() // invalidates the cache after direct mode has written
 	queue           direct.Queue
-	metrics         *obs.Metrics
+	metrics         *monitoring.Metrics
 	log             *slog.Logger
 
 	mu       sync.Mutex // guards the fields below
@@ -323,16 +323,16 @@ func (s *backend) GC(ctx context.Context, r agentapi.GCRequest) error {
 }
 
 // resultOf returns the result for the metrics.
-func resultOf(ctx context.Context, err error) obs.Result {
+func resultOf(ctx context.Context, err error) monitoring.Result {
 	switch {
 	case err == nil:
-		return obs.OK
+		return monitoring.OK
 	case ctx.Err() != nil:
-		return obs.Canceled
+		return monitoring.Canceled
 	case errors.Is(err, ipam.ErrExhausted), errors.Is(err, ipam.ErrAddressInUse), errors.Is(err, ipam.ErrAddressCooling):
-		return obs.Exhausted
+		return monitoring.Exhausted
 	case agentapi.AsError(err).Code == agentapi.CodeBadConfig:
-		return obs.Config
+		return monitoring.Config
 	}
-	return obs.Unavailable
+	return monitoring.Unavailable
 }

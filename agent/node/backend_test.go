@@ -18,9 +18,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -42,7 +42,7 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 		space: &space{Service: s, node: s.Node.Name, log: log},
 		lock:  direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
 		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
-		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
+		metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
 	out.ledger = ledger.New(out.lock.Path, filepath.Dir(out.lock.Path), "first", log)
 	unused := memstore.New(memstore.Options{}).Store() // this recovery never runs

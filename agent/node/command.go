@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/cni/plugin"
 )
 
@@ -27,7 +27,7 @@ the node's blocks. So an ADD or DEL costs one write, and simultaneous requests s
 While the API server is unreachable, releases are kept on disk.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, callLog, err := obs.Begin(cmd, version, &o)
+			log, callLog, err := monitoring.Begin(cmd, version, &o)
 			if err != nil {
 				return err
 			}

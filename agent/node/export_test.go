@@ -19,12 +19,12 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
@@ -81,7 +81,7 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 	cfg := &rest.Config{Host: "http://api.invalid", Transport: noTransport{}}
 	a := &Agent{
 		settings: config.Node{Name: n.Name, PodUID: "agent", StateDir: n.Dir, LockFile: n.lockFile(), ConfDir: filepath.Join(n.Dir, "net.d")},
-		log:      n.Log, cfg: cfg, rights: kube.NewRights(cfg, agentAccess, n.Log), metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"),
+		log:      n.Log, cfg: cfg, rights: kube.NewRights(cfg, agentAccess, n.Log), metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"),
 		pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
 		cluster: cluster{nodeFacts: n.Facts, live: n.Live, claims: n.Claims, clock: n.Clock}, machine: n.describeMachine(),
 	}

@@ -18,9 +18,9 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc"
@@ -158,8 +158,8 @@ func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Nod
 	return recovery.New(recovery.Agent{
 		Node: "node-a", Store: store.Spaces, Host: h, Cluster: h, Requests: h, Spaces: b.spaces, Sources: h,
 		Ledger: b.ledger, Networks: &inuse.Networks{ReadPodNetwork: func() podnetwork.Network { return podnetwork.Network{} }},
-		Report: func(result obs.Adoption) {
-			if result == obs.Conflict {
+		Report: func(result monitoring.Adoption) {
+			if result == monitoring.Conflict {
 				n.locked(func() { n.conflicts++ })
 			}
 		},

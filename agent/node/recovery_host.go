@@ -15,10 +15,10 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
@@ -40,7 +40,7 @@ func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
 			LinkAddresses: a.machine.tunnelAddresses, ListAllPools: a.spaces.ListAllPools, OpenSpace: func(name string) { a.spaces.open(name) },
 		},
 		Networks: &inuse.Networks{ReadConfig: a.cluster.live.NetworkConfig, ReadPodNetwork: a.readPodNetwork}, Ledger: a.backend.ledger,
-		Report: func(r obs.Adoption) { a.metrics.Adopt(r, 1) },
+		Report: func(r monitoring.Adoption) { a.metrics.Adopt(r, 1) },
 	})
 }
 

@@ -33,10 +33,10 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
@@ -196,7 +196,7 @@ func (n *wiredNode) start() {
 	lock := direct.HostLock{Path: filepath.Join(n.dir, "host.lock")}
 	a := &Agent{
 		settings: config.Node{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
-		metrics: obs.NewMetrics(prometheus.NewRegistry(), "test"), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
+		metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
 		rights: kube.NewRights(cfg, agentAccess, log), machine: n.describeMachine(),
 	}
 	a.settings.StateDir, a.settings.LockFile, a.settings.DRANETSocket = n.dir, lock.Path, "unused"

@@ -136,7 +136,7 @@ var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 var (
 	daemons    = []string{"agent/collector", "agent/node/networkpolicy", "agent/node", "agent/node/dranet", "agent/node/hostcheck", "agent/node/network", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
 	commands   = []string{"agent/ctl/...", "agent/installation/uninstallcluster"}
-	migrations = []string{"agent/move/..."}
+	migrations = []string{"agent/migrations/..."}
 	// migrating are the commands that carry migrations out.
 	migrating = []string{"agent/ctl", "agent/ctl/host", "agent/ctl/migrate"}
 )
@@ -287,8 +287,8 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "a command imports the host's parts", pkg: "agent/ctl/check", imports: module + "/agent/ctl/host", bad: true},
 		{name: "a command imports a daemon", pkg: "agent/ctl/explain", imports: module + "/agent/node", bad: true},
 		{name: "a daemon imports a command", pkg: "agent/node", imports: module + "/agent/ctl/cli", bad: true},
-		{name: "a shared package imports a migration", pkg: "agent/installation/preflight", imports: module + "/agent/move", bad: true},
-		{name: "the command migrate imports one", pkg: "agent/ctl/migrate", imports: module + "/agent/move"},
+		{name: "a shared package imports a migration", pkg: "agent/installation/preflight", imports: module + "/agent/migrations", bad: true},
+		{name: "the command migrate imports one", pkg: "agent/ctl/migrate", imports: module + "/agent/migrations"},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},
 		{name: "the collector imports client-go", pkg: "gc", imports: lib, bad: true},
 		{name: "a package nobody placed", pkg: "elsewhere", imports: "fmt", bad: true},

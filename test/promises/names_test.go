@@ -167,7 +167,7 @@ var (
 	metricRow  = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| ([^|]*) \\|")
 )
 
-// metrics lists the metrics in the generated tables of docs/metrics.md. A test of agent/obs
+// metrics lists the metrics in the generated tables of docs/metrics.md. A test of agent/monitoring
 // compares these tables with the registries of the programs.
 func metrics(t *testing.T, v version) []string {
 	var all []string

@@ -12,10 +12,10 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/migrate"
-	"github.com/allod/allod/agent/move"
-	"github.com/allod/allod/agent/move/bynode"
-	"github.com/allod/allod/agent/move/conflist"
-	"github.com/allod/allod/agent/move/onnode"
+	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/agent/migrations/bynode"
+	"github.com/allod/allod/agent/migrations/conflist"
+	"github.com/allod/allod/agent/migrations/onnode"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
@@ -24,7 +24,7 @@ import (
 )
 
 // HostLocalSource implements migrate.Host.
-func (Machine) HostLocalSource(m migrate.HostMigration) (move.Source, error) {
+func (Machine) HostLocalSource(m migrate.HostMigration) (migrations.Source, error) {
 	host, err := describeHost(m)
 	if err != nil {
 		return nil, err

@@ -14,8 +14,8 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
-	"github.com/allod/allod/agent/move/bynode"
+	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/agent/migrations/bynode"
 	"github.com/allod/allod/cni/plugin"
 )
 
@@ -58,7 +58,7 @@ After any interruption run the same command again. More: docs/from-host-local.md
 // completeByNodeCommand adds the flags and the run function to the command for Flannel or host-local, which are
 // migrated node by node.
 func completeByNodeCommand(ds store.Opener, host Host, cmd *cobra.Command) *cobra.Command {
-	var r move.Request
+	var r migrations.Request
 	o := nodeOptions{ds: ds, host: host}
 	fs := cmd.Flags()
 	fs.StringSliceVar(&r.Nodes, "node", nil, "only this node; may be repeated")
@@ -66,7 +66,7 @@ func completeByNodeCommand(ds store.Opener, host Host, cmd *cobra.Command) *cobr
 	if cmd.Name() == migration.HostLocal {
 		o.addFlags(fs)
 	}
-	return completeCommand(cmd, &o.ds, &r, func(st store.Store, p *output.Progress) (move.Source, error) {
+	return completeCommand(cmd, &o.ds, &r, func(st store.Store, p *output.Progress) (migrations.Source, error) {
 		if fs.Changed("node") && len(r.Nodes) == 0 {
 			return nil, config.UsageError{Err: errors.New("--node is empty: name a node, or leave the flag out for all nodes")}
 		}
@@ -95,7 +95,7 @@ func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
 
 // newSource returns the source for a migration from the allocator name, on a cluster or on one host. It refuses
 // flags that do not fit the store. On one host each write is reported to out.
-func (o *nodeOptions) newSource(name string, st store.Store, p *output.Progress, out io.Writer) (move.Source, error) {
+func (o *nodeOptions) newSource(name string, st store.Store, p *output.Progress, out io.Writer) (migrations.Source, error) {
 	o.Count = p.Count
 	c, isCluster := st.Cluster()
 	switch {

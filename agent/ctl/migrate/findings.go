@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/pool"
@@ -29,7 +29,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 	}
 	for _, name := range names {
 		m := audit.Move{Source: name}
-		status, err := move.Status{}, errNotCompared
+		status, err := migrations.Status{}, errNotCompared
 		if compares || name == migration.Whereabouts {
 			status, err = new(nodeOptions).readStatus(ctx, name, c, p)
 		}
@@ -45,9 +45,9 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 		var waiting, closed []string
 		for _, part := range status.Parts {
 			switch part.State {
-			case move.Closed:
+			case migrations.Closed:
 				closed = append(closed, describeClosed(part))
-			case move.Waiting, move.Unknown:
+			case migrations.Waiting, migrations.Unknown:
 				waiting = append(waiting, part.Name)
 			default:
 				continue
@@ -69,7 +69,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 	return found, nil
 }
 
-func describeClosed(part move.Part) string {
+func describeClosed(part migrations.Part) string {
 	if len(part.Stranded) == 0 {
 		return part.Name
 	}

@@ -14,15 +14,15 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
-	"github.com/allod/allod/agent/move/bynode"
+	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/agent/migrations/bynode"
 	"github.com/allod/allod/ipam"
 )
 
 // Host is the machine on which migrate runs.
 type Host interface {
 	// HostLocalSource returns the source of a migration of this machine from host-local to its embedded store.
-	HostLocalSource(m HostMigration) (move.Source, error)
+	HostLocalSource(m HostMigration) (migrations.Source, error)
 	// NodeCommands returns the hidden commands that a migration of a cluster runs in pods on the nodes.
 	NodeCommands() []*cobra.Command
 }

@@ -15,16 +15,16 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
 // sourceFactory returns the source of a migration. It makes no call.
-type sourceFactory func(st store.Store, p *output.Progress) (move.Source, error)
+type sourceFactory func(st store.Store, p *output.Progress) (migrations.Source, error)
 
 // completeCommand adds to cmd the flags that every migration has, and a run function that plans the migration and
 // carries it out. r holds the values of the command's own flags, if any.
-func completeCommand(cmd *cobra.Command, ds *store.Opener, r *move.Request, source sourceFactory) *cobra.Command {
+func completeCommand(cmd *cobra.Command, ds *store.Opener, r *migrations.Request, source sourceFactory) *cobra.Command {
 	var dryRun, rollback, finish bool
 	fs := cmd.Flags()
 	fs.BoolVar(&dryRun, "dry-run", false, "only print the obstacles and the steps")
@@ -63,7 +63,7 @@ func completeCommand(cmd *cobra.Command, ds *store.Opener, r *move.Request, sour
 }
 
 // runPlan prints a plan, and carries it out unless it has obstacles.
-func runPlan(ctx context.Context, w io.Writer, plan move.Plan, dryRun bool, p *output.Progress) error {
+func runPlan(ctx context.Context, w io.Writer, plan migrations.Plan, dryRun bool, p *output.Progress) error {
 	for _, note := range plan.Notes {
 		fmt.Fprintf(w, "note: %s\n", plaintext.Line(note))
 	}

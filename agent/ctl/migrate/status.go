@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/migrations"
 )
 
 // sources are the allocators from which Allod can take over.
@@ -24,7 +24,7 @@ var sources = []string{migration.Flannel, migration.HostLocal, migration.Whereab
 
 // MoveList is the document that "migrate status" writes as JSON or YAML.
 type MoveList struct {
-	Moves []move.Status `json:"moves"`
+	Moves []migrations.Status `json:"moves"`
 }
 
 func moveStatusCommand(ds store.Opener, host Host) *cobra.Command {
@@ -57,7 +57,7 @@ It changes neither side. For Flannel and host-local it starts a short-lived pod 
 					return st.Diagnose(err)
 				}
 			}
-			list := MoveList{Moves: []move.Status{}}
+			list := MoveList{Moves: []migrations.Status{}}
 			p := output.NewProgress(cmd.ErrOrStderr())
 			for _, name := range names {
 				status, err := o.readStatus(cmd.Context(), name, st, p)
@@ -88,8 +88,8 @@ func listRunningMigrations(ctx context.Context, st store.Store) ([]string, error
 }
 
 // readStatus compares both sides of the migration from a source.
-func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Store, p *output.Progress) (status move.Status, err error) {
-	var source move.Source
+func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Store, p *output.Progress) (status migrations.Status, err error) {
+	var source migrations.Source
 	switch name {
 	case migration.Flannel, migration.HostLocal:
 		source, err = o.newSource(name, st, p, io.Discard)
@@ -99,16 +99,16 @@ func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Stor
 		err = fmt.Errorf("this version knows no migration from %q", name)
 	}
 	if err != nil {
-		return move.Status{}, err
+		return migrations.Status{}, err
 	}
 	status, err = source.Status(ctx)
 	// JSON must have empty lists, not null.
-	status.Parts = append([]move.Part{}, status.Parts...)
-	status.Differences = append([]move.Difference{}, status.Differences...)
+	status.Parts = append([]migrations.Part{}, status.Parts...)
+	status.Differences = append([]migrations.Difference{}, status.Differences...)
 	return status, err
 }
 
-func writeMoves(w io.Writer, moves []move.Status) {
+func writeMoves(w io.Writer, moves []migrations.Status) {
 	if len(moves) == 0 {
 		fmt.Fprintf(w, "no migration is in progress; to look before a migration, name its source: %s\n", strings.Join(sources, ", "))
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/agent/collector/featuregate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
+	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -19,19 +19,19 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// moveStore adapts a store.Store to move.Store.
+// moveStore adapts a store.Store to migrations.Store.
 type moveStore struct {
 	st store.Store
 	p  *output.Progress
 }
 
-// Snapshot implements move.Store.
+// Snapshot implements migrations.Store.
 func (m moveStore) Snapshot(ctx context.Context) (snapshot.Snapshot, error) {
 	s, err := m.st.Snapshot(ctx, m.p)
 	return s.AsOf(s.At), err
 }
 
-// Apply implements move.Store. With rehearse a cluster only checks the objects, and an embedded store does
+// Apply implements migrations.Store. With rehearse a cluster only checks the objects, and an embedded store does
 // nothing, because it has no rules that the plan has not checked.
 func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1.Object) error {
 	c, isCluster := m.st.Cluster()
@@ -46,7 +46,7 @@ func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1
 	return err
 }
 
-// Delete implements move.Store. The pools go first, because the guard of an existing pool cannot be deleted.
+// Delete implements migrations.Store. The pools go first, because the guard of an existing pool cannot be deleted.
 func (m moveStore) Delete(ctx context.Context, pools, reservations []string) error {
 	if err := m.deleteExisting(ctx, pools, nil); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (m moveStore) deleteExisting(ctx context.Context, pools, reservations []str
 	return err
 }
 
-// MarkDeleted implements move.Store.
+// MarkDeleted implements migrations.Store.
 func (m moveStore) MarkDeleted(ctx context.Context, name string) error {
 	c, ok := m.st.Cluster()
 	if !ok {
@@ -93,16 +93,16 @@ func (m moveStore) MarkDeleted(ctx context.Context, name string) error {
 	return c.MarkPoolDeleted(ctx, name)
 }
 
-// Change implements move.Store.
+// Change implements migrations.Store.
 func (m moveStore) Change(ctx context.Context, fn func(context.Context, *ipam.Client) error) error {
 	const rehearse = false
 	return m.st.Change(ctx, rehearse, fn)
 }
 
-// InSpace implements move.Store.
-func (m moveStore) InSpace(name string) move.Store { return moveStore{m.st.InSpace(name), m.p} }
+// InSpace implements migrations.Store.
+func (m moveStore) InSpace(name string) migrations.Store { return moveStore{m.st.InSpace(name), m.p} }
 
-// NodesLacking implements move.Store.
+// NodesLacking implements migrations.Store.
 func (m moveStore) NodesLacking(ctx context.Context, feature pool.Feature) ([]string, error) {
 	c, ok := m.st.Cluster()
 	if !ok {
@@ -112,4 +112,4 @@ func (m moveStore) NodesLacking(ctx context.Context, feature pool.Feature) ([]st
 }
 
 // NewMoveStore returns st as the store of a migration.
-func NewMoveStore(st store.Store, p *output.Progress) move.Store { return moveStore{st, p} }
+func NewMoveStore(st store.Store, p *output.Progress) migrations.Store { return moveStore{st, p} }

@@ -11,12 +11,12 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/move"
-	"github.com/allod/allod/agent/move/whereabouts"
+	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/agent/migrations/whereabouts"
 )
 
 func whereaboutsCommand(ds store.Opener) *cobra.Command {
-	var r move.Request
+	var r migrations.Request
 	cmd := &cobra.Command{
 		Use:   migration.Whereabouts,
 		Short: "Migrate from whereabouts without restarting pods",
@@ -43,7 +43,7 @@ account. More: docs/from-whereabouts.md.`,
 }
 
 // newWhereaboutsSource is the sourceFactory for whereabouts. It refuses an embedded store.
-func newWhereaboutsSource(st store.Store, p *output.Progress) (move.Source, error) {
+func newWhereaboutsSource(st store.Store, p *output.Progress) (migrations.Source, error) {
 	c, ok := st.Cluster()
 	if !ok {
 		return nil, config.UsageError{Err: errors.New("whereabouts keeps its addresses in a cluster, and this is an embedded store; set --kubeconfig")}

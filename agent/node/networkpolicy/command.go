@@ -19,7 +19,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/agent/monitoring"
 )
 
 // Command returns "allod-agent network-policy".
@@ -34,7 +34,7 @@ It runs the program kube-network-policies from its own directory, and drops pack
 pods send from addresses that are not theirs. More: docs/network-policy.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, callLog, err := obs.Begin(cmd, version, &settings)
+			log, callLog, err := monitoring.Begin(cmd, version, &settings)
 			if err != nil {
 				return err
 			}
@@ -55,7 +55,7 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 		return err
 	}
 	registry := prometheus.NewRegistry()
-	cfg.Wrap(obs.NewProcess(registry, version).CountCalls)
+	cfg.Wrap(monitoring.NewProcess(registry, version).CountCalls)
 	if callLog != "" {
 		if err := kube.LogCalls(cfg, callLog); err != nil {
 			return err
@@ -73,7 +73,7 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 	if err != nil {
 		return fmt.Errorf("http-address: %w", err)
 	}
-	server := obs.Server{Metrics: registry, Pprof: settings.Pprof, Log: log, Ready: []obs.Check{
+	server := monitoring.Server{Metrics: registry, Pprof: settings.Pprof, Log: log, Ready: []monitoring.Check{
 		{Name: "enforcer", Run: func(context.Context) error {
 			if state := s.currentState(); state.Status != metav1.ConditionTrue {
 				return errors.New(state.Message)

@@ -15,9 +15,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -31,7 +31,7 @@ type adoptLibrary struct {
 
 	mu       sync.Mutex // guards the fields below
 	assigned []string
-	reported []obs.Adoption
+	reported []monitoring.Adoption
 }
 
 func (l *adoptLibrary) HostHoldings(context.Context, string) ([]ipam.Holding, error) {
@@ -89,7 +89,7 @@ func TestAdopt(t *testing.T) {
 		}
 	}
 	slices.Sort(l.reported)
-	if d := cmp.Diff([]obs.Adoption{obs.Adopted, obs.Conflict}, l.reported); d != "" {
+	if d := cmp.Diff([]monitoring.Adoption{monitoring.Adopted, monitoring.Conflict}, l.reported); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/obs"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/vmipam"
@@ -112,7 +112,7 @@ func TestConflictIsRetriedAndStopsNoAdd(t *testing.T) {
 			l.mu.Unlock()
 			<-time.After(time.Minute)
 			synctest.Wait()
-			if n := len(a.listConflicts()); n != 0 || !slices.Contains(l.reported, obs.Adopted) {
+			if n := len(a.listConflicts()); n != 0 || !slices.Contains(l.reported, monitoring.Adopted) {
 				t.Errorf("%v: %d conflicts after the address has become free; results: %v", taken, n, l.reported)
 			}
 		})

@@ -16,9 +16,9 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/kept"
@@ -224,7 +224,7 @@ func newAgent(t *testing.T) (Agent, *answers) {
 		allPools: []pool.Pool{activePool("a", "10.0.0.0/8")}, config: datastore.Config{LeakGracePeriod: time.Hour},
 	}}
 	return Agent{
-		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(obs.Adoption) {},
+		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(monitoring.Adoption) {},
 		Networks: &inuse.Networks{ReadPodNetwork: func() podnetwork.Network { return f.to.podNetwork }},
 		Ledger:   ledger.New(filepath.Join(t.TempDir(), "lock"), t.TempDir(), "1", discard),
 	}, f.to
@@ -239,7 +239,7 @@ type testAdopter struct {
 // adopterOn returns the adopter of a node with these entries and their pods.
 func adopterOn(t *testing.T, l *adoptLibrary, entries ...ledger.Entry) testAdopter {
 	agent, to := newAgent(t)
-	agent.Report = func(a obs.Adoption) {
+	agent.Report = func(a monitoring.Adoption) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.reported = append(l.reported, a)

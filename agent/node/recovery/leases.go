@@ -12,8 +12,8 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/internal/kept"
 	"github.com/allod/allod/internal/usage"
 	"github.com/allod/allod/ipam"
@@ -128,7 +128,7 @@ func (a *adopter) recordLeases(ctx context.Context) (errs error) {
 			case errors.Is(err, errLeaseTaken):
 				if conflicting = append(conflicting, u); !slices.Contains(known, u) {
 					a.log.ErrorContext(ctx, "duplicate IP address: restart the VM", "addr", u.Addr, "namespace", e.Namespace, "vm", e.VM, "err", err)
-					a.Report(obs.Conflict)
+					a.Report(monitoring.Conflict)
 				}
 			case err != nil && !errors.Is(err, ipam.ErrNotInPool):
 				errs = errors.Join(errs, fmt.Errorf("record %s for VM %s/%s: %w", lease.Addr, e.Namespace, e.VM, err))
@@ -185,7 +185,7 @@ func (a *adopter) recordLease(ctx context.Context, e ledger.Entry, lease ledger.
 		return errLeaseTaken
 	}
 	if err == nil {
-		a.Report(obs.Adopted)
+		a.Report(monitoring.Adopted)
 	}
 	return err
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/ipamclaim"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/rebuilt"
 	"github.com/allod/allod/internal/withheld"
@@ -145,7 +145,7 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 		if err := a.setOwner(ctx, h.Addr, h.Slot, block.OwnerUpdate{Active: &o}); err != nil {
 			return err
 		}
-		a.Report(obs.Adopted)
+		a.Report(monitoring.Adopted)
 	}
 	return nil
 }

@@ -17,9 +17,9 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/kept"
@@ -50,7 +50,7 @@ type Agent struct {
 	Sources  Sources
 	Networks *inuse.Networks
 	Ledger   *ledger.Ledger
-	Report   func(obs.Adoption) // counts a result
+	Report   func(monitoring.Adoption) // counts a result
 }
 
 // Host tells what runs on the node.

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/agent/obs"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/internal/usage"
@@ -47,7 +47,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	}
 	defer leave()
 	var mu sync.Mutex
-	results := map[finding]obs.Adoption{}
+	results := map[finding]monitoring.Adoption{}
 	var postponed error
 	adoptAll := func(findings []finding) error {
 		var g errgroup.Group
@@ -78,17 +78,17 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 	return cmp.Or(err, a.recordLeases(ctx), a.space.repairAffinities(ctx), a.makeMissingEntries(ctx, s.sandboxes), postponed)
 }
 
-func (a *adopter) noteResults(s survey, results map[finding]obs.Adoption) {
+func (a *adopter) noteResults(s survey, results map[finding]monitoring.Adoption) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	isAdopted := func(u usage.Use) bool { return results[finding{Use: u}] == obs.Adopted }
+	isAdopted := func(u usage.Use) bool { return results[finding{Use: u}] == monitoring.Adopted }
 	a.lostDevices = append(slices.DeleteFunc(s.lostDevices, isAdopted), a.lostDevices[s.numLost:]...) // later losses wait for the next comparison
 	a.conflicting = nil
 	for f, result := range results {
-		if result == obs.Conflict {
+		if result == monitoring.Conflict {
 			a.conflicting = append(a.conflicting, f)
 		}
-		if result == obs.Adopted {
+		if result == monitoring.Adopted {
 			delete(a.mayBeLost, f)
 		}
 	}
@@ -96,7 +96,7 @@ func (a *adopter) noteResults(s survey, results map[finding]obs.Adoption) {
 
 // adoptAddress assigns an address to its user, and logs and counts the result. It returns "" if there is nothing to
 // report. An error means that the attempt must be repeated.
-func (a *adopter) adoptAddress(ctx context.Context, f finding, s survey) (result obs.Adoption, err error) {
+func (a *adopter) adoptAddress(ctx context.Context, f finding, s survey) (result monitoring.Adoption, err error) {
 	isWritten := true
 	if f.IsOfSandbox() {
 		isWritten, err = a.recordEntry(ctx, f, s)
@@ -109,7 +109,7 @@ func (a *adopter) adoptAddress(ctx context.Context, f finding, s survey) (result
 	case err == nil && !isWritten:
 		return "", nil
 	case err == nil:
-		result = obs.Adopted
+		result = monitoring.Adopted
 		log.InfoContext(ctx, "an IP address in use was not recorded for its pod; it is assigned again")
 	case errors.Is(err, ipam.ErrNotInPool): // its pool is gone
 		return "", nil
@@ -118,12 +118,12 @@ func (a *adopter) adoptAddress(ctx context.Context, f finding, s survey) (result
 	case isTaken && isWritten && f.IsOfSandbox(): // another writer was first, perhaps for the same pod
 		return "", errPostponed
 	case isTaken && a.isKnownConflict(f):
-		return obs.Conflict, nil
+		return monitoring.Conflict, nil
 	case isTaken:
-		result = obs.Conflict
+		result = monitoring.Conflict
 		log.ErrorContext(ctx, "duplicate IP address: an address in use here belongs to another owner in the store: delete this pod, so that it gets another address; after a restore, first wait five minutes", "err", err)
 	case agentapi.AsError(direct.Coded(err)).Code == agentapi.CodeBadConfig:
-		result = obs.Failed
+		result = monitoring.Failed
 		log.WarnContext(ctx, "an address in use cannot be assigned to its pod", "err", err)
 	default:
 		return "", fmt.Errorf("record %s, which is in use on this node: %w", f.Addr, err)
