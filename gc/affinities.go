@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/subnets"
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

@@ -10,8 +10,8 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/internal/usage"
-	"github.com/allod/allod/internal/watchmap"
+	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

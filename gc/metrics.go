@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/pool"
 )
 

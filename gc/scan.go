@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/internal/owner"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

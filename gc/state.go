@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/watchmap"
+	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc/internal/owner"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"net/netip"
 
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 )
 
 // usageChanges decides whether the addresses must be counted again soon. A pass looks at every

@@ -35,7 +35,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // The files of an installation: binaries by their name in Host.BinDir, the others by

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // foreignConf is a network configuration that Allod did not write.

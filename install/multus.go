@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // generatedByMultus starts the name of the configuration that Multus writes for the runtime.

@@ -18,8 +18,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/hostpaths"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // state is the state of a host. The steps of a run are derived from it.

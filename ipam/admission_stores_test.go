@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/booking"
 	"github.com/allod/allod/ipam/internal/home"

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"

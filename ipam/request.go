@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/hosts"
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"

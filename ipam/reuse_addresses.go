@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/permit"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/records"

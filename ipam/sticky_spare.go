@@ -6,7 +6,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

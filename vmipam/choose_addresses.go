@@ -8,9 +8,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/hosts"
-	"github.com/allod/allod/internal/kept"
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/kept"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/multus"
 )
 

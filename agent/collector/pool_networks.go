@@ -15,7 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/wake"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/tunnel"
 )
 

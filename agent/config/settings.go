@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // objectsTimeout limits the wait for new CRDs and permissions, which take effect after a moment.

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 	"github.com/allod/allod/tunnel"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // chooseNetwork returns the network configuration to install: the operator's or the default one. It

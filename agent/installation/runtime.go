@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // runtimeTimeout is short, because the agent starts only after the installation.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"

@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // ErrNoKubeconfig means that the kubeconfig does not exist. The caller may try again: an

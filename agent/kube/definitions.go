@@ -10,7 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 )
 
 // NetworkConfig returns the CNI configuration in a NetworkAttachmentDefinition. It is "" if the object does not exist,

@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 )
 
 // Machine describes the machine behind a Node object.

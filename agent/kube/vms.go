@@ -22,8 +22,8 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )

@@ -11,8 +11,8 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -38,7 +38,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/linkaddr"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/internal/subnets"
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"

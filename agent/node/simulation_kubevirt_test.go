@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/allod/allod/internal/watchmap"
+	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )

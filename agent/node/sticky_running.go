@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

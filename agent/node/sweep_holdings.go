@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 

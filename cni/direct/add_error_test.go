@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 )
 

@@ -14,8 +14,8 @@ import (
 	"strconv"
 
 	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/internal/rebuilt"
-	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/cni/internal/agentapi"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

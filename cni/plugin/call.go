@@ -15,8 +15,8 @@ import (
 	"github.com/containernetworking/cni/pkg/version"
 
 	"github.com/allod/allod/cni/internal/agentapi"
-	"github.com/allod/allod/internal/hostpaths"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // call is one request of a runtime: the environment and the standard input that the CNI

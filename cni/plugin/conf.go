@@ -9,7 +9,7 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/cni/internal/agentapi"
-	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // Conf is a decoded network configuration, with defaults filled in: the whole ipam

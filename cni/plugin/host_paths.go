@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/internal/agentapi"
-	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // installedAt returns a node whose pod network names its own socket.

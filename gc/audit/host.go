@@ -2,7 +2,7 @@
 
 package audit
 
-import "github.com/allod/allod/internal/permit"
+import "github.com/allod/allod/internal/rules/permit"
 
 // checkHosts reports the hosts of reservations whose interfaces will not get their IPs.
 func (a *audit) checkHosts() {

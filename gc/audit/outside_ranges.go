@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

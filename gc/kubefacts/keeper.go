@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/wake"
 )

@@ -5,7 +5,7 @@ package kubefacts
 import (
 	"net/netip"
 
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 )
 
 // ReportedAddress is an address in the annotation network-status of a pod.

@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )

@@ -16,9 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/podstatus"
-	"github.com/allod/allod/internal/rebuilt"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/records/rebuilt"
 )
 
 // uid is the UID of an object in an API server. All such UIDs are UUIDs.

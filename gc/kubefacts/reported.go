@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 )
 

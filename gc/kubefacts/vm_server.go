@@ -18,8 +18,8 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/kept"
+	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 )
 

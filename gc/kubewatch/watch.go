@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/internal/relist"
+	"github.com/allod/allod/internal/watch/relist"
 )
 
 // retry is the delay before the next call after a fault. It is long because 5,000 nodes can have

@@ -12,7 +12,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/macaddr"
+	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/internal/labels"
 )
 

@@ -17,9 +17,9 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/permit"
-	"github.com/allod/allod/internal/usage"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

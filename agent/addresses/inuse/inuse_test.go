@@ -15,7 +15,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 )
 
 // configLasts is the time for which Networks does not read a configuration again. The pod's age cannot replace it,

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/internal/watchmap"
+	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/status"
-	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"

@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )

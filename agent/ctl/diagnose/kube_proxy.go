@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/installation/preflight"
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )

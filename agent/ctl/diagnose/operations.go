@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 // An ordinary operation gives a note for these times, unless a container has crashed. After them it is a failure.

@@ -18,9 +18,9 @@ import (
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/nodestatus"
-	"github.com/allod/allod/internal/podstatus"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -18,9 +18,9 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/podstatus"
-	"github.com/allod/allod/internal/selection"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )

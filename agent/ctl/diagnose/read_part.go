@@ -30,7 +30,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

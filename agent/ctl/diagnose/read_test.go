@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 )
 
 func eventIn(namespace string, about types.UID, reason string) *corev1.Event {

@@ -11,8 +11,8 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/tunnel"
 )
 

@@ -26,7 +26,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/multus"

@@ -16,8 +16,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube/trust"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 // nameAll returns "node a" or "3 nodes (a, b, c)". It names only the first few.

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 )
 
 // sandboxFailed is the reason of the kubelet's Event for a failed CNI ADD.

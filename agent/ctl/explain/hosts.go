@@ -11,9 +11,9 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/hosts"
-	"github.com/allod/allod/internal/macaddr"
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )

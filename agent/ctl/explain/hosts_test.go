@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"

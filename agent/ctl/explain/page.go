@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"

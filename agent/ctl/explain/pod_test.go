@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

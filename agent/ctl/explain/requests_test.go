@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/vmipam"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 // Result says how certain an Answer is.

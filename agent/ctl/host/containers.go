@@ -13,11 +13,11 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/bridges"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
 )

@@ -10,10 +10,10 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -26,7 +26,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/health/probe"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )

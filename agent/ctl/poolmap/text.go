@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

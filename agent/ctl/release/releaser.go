@@ -17,11 +17,11 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/hosts"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

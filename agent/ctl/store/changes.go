@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 )

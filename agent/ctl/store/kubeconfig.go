@@ -18,7 +18,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // loadRESTConfig finds the API server as kubectl does. It takes the first of these: the kubeconfig of

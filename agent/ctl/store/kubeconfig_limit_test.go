@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 func TestLargeKubeconfigIsRefused(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/hosts"
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

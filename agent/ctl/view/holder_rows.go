@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"

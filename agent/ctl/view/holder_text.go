@@ -12,9 +12,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

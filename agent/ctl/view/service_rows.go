@@ -8,8 +8,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 )
 

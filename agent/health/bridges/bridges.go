@@ -12,7 +12,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/internal/subnets"
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )

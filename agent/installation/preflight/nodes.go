@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 // oldestContainerd is the first version that knows CNI 1.0.0, the version of Allod's network configuration.

@@ -11,9 +11,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube/nodepod"
-	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 const flannelName = "Flannel"

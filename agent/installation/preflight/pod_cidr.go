@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/listing"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/hostpaths"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/plaintext"
 )

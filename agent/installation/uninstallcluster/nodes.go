@@ -15,10 +15,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 const (

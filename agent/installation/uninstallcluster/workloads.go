@@ -16,12 +16,12 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/nodestatus"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 // stopLabel is a label that no node has. A DaemonSet that selects it has no pods.

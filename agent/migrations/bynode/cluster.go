@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/nodestatus"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 )
 
 // moveComponent is the component of the pods that a move starts.

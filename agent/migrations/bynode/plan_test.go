@@ -15,12 +15,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/flannel"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"

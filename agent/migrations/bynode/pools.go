@@ -10,10 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/migrations/onnode"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/tmpfs"
+	"github.com/allod/allod/internal/host/tmpfs"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/filelock"
 	"github.com/allod/allod/ipam/pool"

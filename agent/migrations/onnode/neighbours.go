@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // findNeighbours sets w.otherNetworks and w.neighbours. A cluster's node has none, because its runtime uses only one

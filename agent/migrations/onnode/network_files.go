@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/migrations/flannel"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // copySuffix ends the name of the copy of the old network configuration. Runtimes ignore such a file.

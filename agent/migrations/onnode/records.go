@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

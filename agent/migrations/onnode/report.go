@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 	"github.com/allod/allod/tunnel/kernel"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/podstatus"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

@@ -12,7 +12,7 @@ import (
 	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/internal/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/multus"
 )
 

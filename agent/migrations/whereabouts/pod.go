@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/podstatus"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )

@@ -32,7 +32,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/ipam"
 )
 

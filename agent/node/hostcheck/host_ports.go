@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/pool"
 )
 

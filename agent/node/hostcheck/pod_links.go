@@ -12,9 +12,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/internal/listing"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/internal/text/listing"
 )
 
 // settleTime is how long the link of a pod must be incomplete before the agent acts. ptp fails if it finds the gateway

@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/allod/allod/internal/tmpfs"
+	"github.com/allod/allod/internal/host/tmpfs"
 )
 
 // bootInMemory replaces the ID of the boot on a file system in memory.

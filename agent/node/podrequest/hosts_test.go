@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"

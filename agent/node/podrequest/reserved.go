@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/reserve"
-	"github.com/allod/allod/agent/internal/listing"
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
+	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam"
 )
 

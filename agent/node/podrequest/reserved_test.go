@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/fullness"
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

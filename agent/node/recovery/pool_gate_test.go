@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )

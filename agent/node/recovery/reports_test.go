@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/selection"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"

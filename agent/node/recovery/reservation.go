@@ -10,7 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/internal/withheld"
+	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

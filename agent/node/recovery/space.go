@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

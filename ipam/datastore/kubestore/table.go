@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/internal/relist"
+	"github.com/allod/allod/internal/watch/relist"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"

@@ -19,7 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 
-	"github.com/allod/allod/internal/relist"
+	"github.com/allod/allod/internal/watch/relist"
 	"github.com/allod/allod/ipam/datastore"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/ipam/datastore/internal/record"
 	"github.com/allod/allod/ipam/pool"
 )

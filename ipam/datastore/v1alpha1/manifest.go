@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kjson "sigs.k8s.io/json"
 
-	"github.com/allod/allod/internal/input"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // MaxManifest is the largest manifest that is read, in bytes. The limit also applies after the

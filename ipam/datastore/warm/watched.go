@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/allod/allod/internal/watchmap"
+	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam/datastore"
 )
 

@@ -10,7 +10,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/booking"

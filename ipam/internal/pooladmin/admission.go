@@ -12,7 +12,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
 	"github.com/allod/allod/ipam/internal/failure"

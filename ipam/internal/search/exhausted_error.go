@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/fullness"
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/rules/fullness"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/refusal"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"

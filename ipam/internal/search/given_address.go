@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"

@@ -10,7 +10,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/refusal"
-	"github.com/allod/allod/internal/subnets"
+	"github.com/allod/allod/internal/rules/subnets"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"

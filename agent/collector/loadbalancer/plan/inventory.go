@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/permit"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/macaddr"
+	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )

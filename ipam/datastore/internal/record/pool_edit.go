@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/allod/allod/internal/admission"
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/ipam/pool"
 )
 

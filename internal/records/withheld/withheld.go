@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/usage"
+	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"testing"
 
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

@@ -3,7 +3,7 @@
 package usage
 
 import (
-	"github.com/allod/allod/internal/rebuilt"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -14,8 +14,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/allod/allod/internal/selection"
-	"github.com/allod/allod/internal/staticpod"
+	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/multus"
 )
 

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/hosts"
+	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/ipam/pool"
 )
 
