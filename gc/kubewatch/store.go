@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/tools/cache"
+
+	"github.com/allod/allod/internal/watch/paging"
 )
 
 // entry is a trimmed object with its key. It is a runtime.Object so that lists can contain it.
@@ -38,15 +40,19 @@ func (w *Objects[K, V]) trimToEntry(o any) (entry[K, V], error) {
 	return entry[K, V]{}, fmt.Errorf("%s: the API server sent a %T", w.source.Resource, o)
 }
 
-// pageSize limits the number of untrimmed objects in memory.
-const pageSize = 500
-
 // list reads all objects, in pages of the size in o. It trims each page before it reads the next:
-// the untrimmed pods of a large cluster take gigabytes.
-func (w *Objects[K, V]) list(ctx context.Context, o metav1.ListOptions, progress func(n int)) (*internalversion.List, error) {
+// the untrimmed pods of a large cluster take gigabytes. A watch needs all objects of one revision, so its list fails when
+// the token expires.
+func (w *Objects[K, V]) list(ctx context.Context, o metav1.ListOptions, isForWatch bool, progress func(n int)) (*internalversion.List, error) {
 	all := &internalversion.List{}
 	for {
 		page, err := w.source.Server.ListWithContext(ctx, o)
+		if resumed, ok := paging.Resume(o, err); ok && !isForWatch {
+			if o = resumed; o.Continue == "" {
+				all.Items = nil
+			}
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +79,8 @@ func (w *Objects[K, V]) list(ctx context.Context, o metav1.ListOptions, progress
 // Fill reads all objects once, for a user that does not call Run. After each page it calls progress
 // with the number of objects read so far.
 func (w *Objects[K, V]) Fill(ctx context.Context, progress func(n int)) error {
-	all, err := w.list(ctx, metav1.ListOptions{Limit: pageSize}, progress)
+	const isForWatch = false
+	all, err := w.list(ctx, metav1.ListOptions{Limit: paging.PageSize}, isForWatch, progress)
 	if err != nil {
 		return fmt.Errorf("list %s: %w", w.source.Resource, AdvisedIn(w.source.Group, err, "the verb list on "+w.source.Resource))
 	}

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/internal/watch/relist"
 )
 
@@ -182,9 +183,10 @@ func (c *calls[K, V]) listAll(ctx context.Context, o metav1.ListOptions) (runtim
 		return nil, c.streamErr
 	}
 	if c.source.Latest {
-		o = metav1.ListOptions{Limit: pageSize}
+		o = metav1.ListOptions{Limit: paging.PageSize}
 	}
-	all, err := c.list(ctx, o, func(int) {})
+	const isForWatch = true
+	all, err := c.list(ctx, o, isForWatch, func(int) {})
 	c.due, c.broken = time.Now(), false
 	return all, err
 }

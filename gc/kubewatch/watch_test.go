@@ -18,6 +18,7 @@ import (
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -373,7 +374,7 @@ func TestStopsWithoutServer(t *testing.T) {
 // read etcd at once. The cache serves only lists without a limit. The collector reads the latest
 // objects, in pages.
 func TestWhatIsAskedFor(t *testing.T) {
-	for latest, want := range map[bool]metav1.ListOptions{false: {ResourceVersion: "0"}, true: {Limit: pageSize}} {
+	for latest, want := range map[bool]metav1.ListOptions{false: {ResourceVersion: "0"}, true: {Limit: paging.PageSize}} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newScript(thing("a", "1"))
 			_, _, stop := watching(t, s, latest)
@@ -389,7 +390,7 @@ func TestWhatIsAskedFor(t *testing.T) {
 // The untrimmed objects of a large cluster are never all in memory at once.
 func TestPages(t *testing.T) {
 	s := newScript()
-	const all = 2*pageSize + 1
+	const all = 2*paging.PageSize + 1
 	for i := range all {
 		s.change(apiwatch.Added, thing(fmt.Sprint("thing-", i), "1"))
 	}
@@ -398,7 +399,7 @@ func TestPages(t *testing.T) {
 	if err := w.Fill(t.Context(), func(n int) { told = append(told, n) }); err != nil {
 		t.Fatal(err)
 	}
-	if want := []int{pageSize, 2 * pageSize, all}; !slices.Equal(told, want) || len(w.All()) != all {
+	if want := []int{paging.PageSize, 2 * paging.PageSize, all}; !slices.Equal(told, want) || len(w.All()) != all {
 		t.Errorf("pages end at %v; want %v; %d are known", told, want, len(w.All()))
 	}
 }
