@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -150,22 +151,18 @@ var nodesResource = corev1.SchemeGroupVersion.WithResource("nodes")
 
 // forEach reads objects in pages, because the Job has little memory.
 func forEach[T corev1.Node | corev1.Pod | unstructured.Unstructured](ctx context.Context, objects dynamic.ResourceInterface, kind string, visit func(*T) error) error {
-	for options := (metav1.ListOptions{Limit: 250}); ; {
-		page, err := objects.List(ctx, options)
+	list := func(ctx context.Context, o metav1.ListOptions) (*unstructured.UnstructuredList, error) {
+		page, err := objects.List(ctx, o)
 		if err != nil {
-			return fmt.Errorf("list the %s: %w", kind, err)
+			return nil, fmt.Errorf("list the %s: %w", kind, err)
 		}
-		for _, item := range page.Items {
-			var typed T
-			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &typed); err != nil {
-				return fmt.Errorf("read the %s: %w", kind, err)
-			}
-			if err := visit(&typed); err != nil {
-				return err
-			}
-		}
-		if options.Continue = page.GetContinue(); options.Continue == "" {
-			return nil
-		}
+		return page, nil
 	}
+	return paging.TryEach(ctx, list, metav1.ListOptions{Limit: 250}, func(item *unstructured.Unstructured) error {
+		var typed T
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &typed); err != nil {
+			return fmt.Errorf("read the %s: %w", kind, err)
+		}
+		return visit(&typed)
+	})
 }

@@ -10,12 +10,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/pager"
 	netutils "k8s.io/utils/net"
 
 	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/internal/watch/paging"
 )
 
 // ExternalIPs finds the Services that have an address in spec.externalIPs or from a load balancer. No selector finds them,
@@ -45,13 +44,8 @@ func listExternalIPs(ctx context.Context, cfg *rest.Config) (map[netip.Addr][]st
 	if err != nil {
 		return nil, err
 	}
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return core.Services("").List(ctx, o)
-	})
-	pages.PageBufferSize = 0
 	users := map[netip.Addr][]string{}
-	return users, pages.EachListItem(ctx, metav1.ListOptions{}, func(o runtime.Object) error {
-		s := o.(*corev1.Service)
+	return users, paging.ForEach(ctx, core.Services("").List, metav1.ListOptions{}, func(s *corev1.Service) {
 		texts := s.Spec.ExternalIPs
 		for _, ingress := range s.Status.LoadBalancer.Ingress {
 			texts = append(texts, ingress.IP)
@@ -59,7 +53,6 @@ func listExternalIPs(ctx context.Context, cfg *rest.Config) (map[netip.Addr][]st
 		for _, addr := range ParseServiceIPs(texts...) {
 			users[addr] = append(users[addr], s.Namespace+"/"+s.Name)
 		}
-		return nil
 	})
 }
 

@@ -16,13 +16,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/pager"
 
-	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -55,34 +53,24 @@ func (a Agent) Wrote(r *v1alpha1.NodeReport) bool {
 
 // List returns the agents of all nodes, by the name of the node. They are all in one namespace, or it returns a
 // [trust.AmbiguousError].
-func List(ctx context.Context, cfg *rest.Config) (map[string]Agent, error) {
-	return list(ctx, cfg, fields.Everything())
+func List(ctx context.Context, c *store.Cluster) (map[string]Agent, error) {
+	return list(ctx, c, fields.Everything())
 }
 
 // OnNode returns the agent of one node. It returns false if the node has no agent pod.
-func OnNode(ctx context.Context, cfg *rest.Config, node string) (Agent, bool, error) {
-	all, err := list(ctx, cfg, fields.OneTermEqualSelector("spec.nodeName", node))
+func OnNode(ctx context.Context, c *store.Cluster, node string) (Agent, bool, error) {
+	all, err := list(ctx, c, fields.OneTermEqualSelector("spec.nodeName", node))
 	agent, found := all[node]
 	return agent, found, err
 }
 
-func list(ctx context.Context, cfg *rest.Config, selector fields.Selector) (map[string]Agent, error) {
-	core, err := apiclient.Core(cfg)
-	if err != nil {
-		return nil, err
-	}
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return core.Pods(metav1.NamespaceAll).List(ctx, o)
-	})
-	pages.PageBufferSize = 0 // The default keeps ten more pages in memory.
+func list(ctx context.Context, c *store.Cluster, selector fields.Selector) (map[string]Agent, error) {
 	options := metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent), FieldSelector: selector.String()}
 	var all []Agent
-	err = pages.EachListItem(ctx, options, func(o runtime.Object) error {
-		pod, _ := o.(*corev1.Pod)
+	err := paging.ForEach(ctx, c.API.Core.Pods(metav1.NamespaceAll).List, options, func(pod *corev1.Pod) {
 		if pod.Spec.NodeName != "" && trust.IsOwnPod(pod, nodepod.OfAgent) {
 			all = append(all, Describe(pod))
 		}
-		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the agent pods: %w", err)

@@ -14,11 +14,10 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/streaming/pkg/httpstream"
 
-	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/ctl/store"
 )
 
 // QueryCommand is the hidden command of allod-agent whose subcommands answer Ask.
@@ -32,11 +31,11 @@ const (
 
 // Ask runs "allod-agent query ARGS" in the agent's container and returns its standard output. It needs the
 // permission to create pods/exec in the agent's namespace.
-func (a Agent) Ask(ctx context.Context, cfg *rest.Config, args ...string) ([]byte, error) {
+func (a Agent) Ask(ctx context.Context, c *store.Cluster, args ...string) ([]byte, error) {
 	if !a.Running {
 		return nil, fmt.Errorf("the agent on node %s is not running (%s); see: kubectl describe pod -n %s %s", a.Node, a.State, a.Namespace, a.Pod)
 	}
-	executor, err := a.newExecutor(cfg, append([]string{programPath, QueryCommand}, args...))
+	executor, err := a.newExecutor(c, append([]string{programPath, QueryCommand}, args...))
 	if err != nil {
 		return nil, err
 	}
@@ -79,21 +78,17 @@ func (a Agent) explainFailure(err error, stderr string) error {
 var requestURL = regexp.MustCompile(`\w+ "(https?|wss?)://[^"]*": `)
 
 // newExecutor prefers WebSocket and falls back to SPDY for older proxies, as kubectl does.
-func (a Agent) newExecutor(cfg *rest.Config, command []string) (remotecommand.Executor, error) {
-	core, err := apiclient.Core(cfg)
-	if err != nil {
-		return nil, err
-	}
-	request := core.RESTClient().Post().Namespace(a.Namespace).Resource("pods").Name(a.Pod).SubResource("exec").
+func (a Agent) newExecutor(c *store.Cluster, command []string) (remotecommand.Executor, error) {
+	request := c.API.Core.RESTClient().Post().Namespace(a.Namespace).Resource("pods").Name(a.Pod).SubResource("exec").
 		Param("container", a.Container).Param("stdout", "true").Param("stderr", "true")
 	for _, word := range command {
 		request.Param("command", word)
 	}
-	websocket, err := remotecommand.NewWebSocketExecutor(cfg, http.MethodGet, request.URL().String())
+	websocket, err := remotecommand.NewWebSocketExecutor(c.Config, http.MethodGet, request.URL().String())
 	if err != nil {
 		return nil, err
 	}
-	spdy, err := remotecommand.NewSPDYExecutor(cfg, http.MethodPost, request.URL())
+	spdy, err := remotecommand.NewSPDYExecutor(c.Config, http.MethodPost, request.URL())
 	if err != nil {
 		return nil, err
 	}

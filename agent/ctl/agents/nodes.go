@@ -9,31 +9,25 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 )
 
 // ListNodes returns the nodes that have an agent pod, in no order.
-func ListNodes(ctx context.Context, cfg *rest.Config) ([]string, error) {
-	if nodes, ok := readNodeColumn(ctx, cfg); ok {
+func ListNodes(ctx context.Context, c *store.Cluster) ([]string, error) {
+	if nodes, ok := readNodeColumn(ctx, c); ok {
 		return nodes, nil
 	}
-	all, err := List(ctx, cfg)
+	all, err := List(ctx, c)
 	return slices.Collect(maps.Keys(all)), err
 }
 
 // readNodeColumn asks for the table that "kubectl get pods -o wide" prints, whose rows are a fiftieth of the pods.
 // It returns false after any failure: Kubernetes does not promise the columns, and before 1.28 lacks the selector.
-func readNodeColumn(ctx context.Context, cfg *rest.Config) (nodes []string, ok bool) {
-	api, err := apiclient.CoreREST(cfg, runtime.ContentTypeJSON)
-	if err != nil {
-		return nil, false
-	}
-	text, err := api.Get().Resource("pods").SetHeader("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io").
+func readNodeColumn(ctx context.Context, c *store.Cluster) (nodes []string, ok bool) {
+	text, err := c.API.Core.RESTClient().Get().Resource("pods").SetHeader("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io").
 		Param("includeObject", string(metav1.IncludeNone)).
 		Param("labelSelector", trust.Selector(nodepod.OfAgent)).Param("fieldSelector", "spec.hostNetwork=true,spec.nodeName!=").DoRaw(ctx)
 	var table metav1.Table

@@ -12,10 +12,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -87,12 +85,8 @@ func (p PackedReports) Unpack() (map[string]*v1alpha1.NodeReport, error) {
 }
 
 // Report returns the report of one node. If there is none, apierrors.IsNotFound is true of the error.
-func Report(ctx context.Context, cfg *rest.Config, node string) (*v1alpha1.NodeReport, error) {
-	api, err := apiclient.Dynamic(cfg)
-	if err != nil {
-		return nil, err
-	}
-	object, err := api.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Get(ctx, node, metav1.GetOptions{})
+func Report(ctx context.Context, c *store.Cluster, node string) (*v1alpha1.NodeReport, error) {
+	object, err := c.API.Dynamic.Resource(v1alpha1.Resource(v1alpha1.KindNodeReport)).Get(ctx, node, metav1.GetOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the NodeReport of node %s: %w", node, err)
 	}

@@ -18,13 +18,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -41,17 +40,11 @@ var ofAllod = metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"}
 // cluster collects from an API server.
 type cluster struct {
 	*store.Cluster
-	api     apiclient.Set
 	archive *archive
 }
 
-func newCluster(c *store.Cluster, a *archive) (*cluster, error) {
-	api, err := apiclient.NewSet(c.Config)
-	return &cluster{Cluster: c, api: api, archive: a}, err
-}
-
 func (c *cluster) readServerVersion(ctx context.Context) (string, error) {
-	text, err := c.api.Core.RESTClient().Get().AbsPath("/version").DoRaw(ctx)
+	text, err := c.API.Core.RESTClient().Get().AbsPath("/version").DoRaw(ctx)
 	if err != nil {
 		return "unknown", err
 	}
@@ -75,7 +68,7 @@ func (c *cluster) collect(ctx context.Context, o *options, found []status.Findin
 	c.addList(ctx, corev1.SchemeGroupVersion.WithResource("nodes"), "", metav1.ListOptions{}, nil)
 	facts := nodeFacts{ranks: rankNodes(found)}
 	var err error
-	facts.agents, err = agents.List(ctx, c.Config)
+	facts.agents, err = agents.List(ctx, c.Cluster)
 	c.archive.noteMissing("the logs and routes of the nodes", err)
 	facts.reports, err = agents.Reports(ctx, c.Cluster)
 	c.archive.noteMissing("the versions of the agents", err)
@@ -98,19 +91,6 @@ func (c *cluster) collect(ctx context.Context, o *options, found []status.Findin
 	return versions
 }
 
-// forEach calls visit for each object of a list, which it reads page by page.
-func (c *cluster) forEach(ctx context.Context, r schema.GroupVersionResource, namespace string, o metav1.ListOptions, visit func(*unstructured.Unstructured)) error {
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return c.api.Dynamic.Resource(r).Namespace(namespace).List(ctx, o)
-	})
-	pages.PageBufferSize = 0
-	return pages.EachListItem(ctx, o, func(item runtime.Object) error {
-		object, _ := item.(*unstructured.Unstructured)
-		visit(object)
-		return nil
-	})
-}
-
 // addList adds the objects of a resource for which keep is true, or all if keep is nil.
 func (c *cluster) addList(ctx context.Context, r schema.GroupVersionResource, namespace string, o metav1.ListOptions, keep func(*unstructured.Unstructured) bool) {
 	var batch []map[string]any
@@ -120,7 +100,7 @@ func (c *cluster) addList(ctx context.Context, r schema.GroupVersionResource, na
 		files++
 		batch, name = nil, fmt.Sprintf("%s-%d", r.Resource, files)
 	}
-	err := c.forEach(ctx, r, namespace, o, func(object *unstructured.Unstructured) {
+	err := paging.ForEach(ctx, c.API.Dynamic.Resource(r).Namespace(namespace).List, o, func(object *unstructured.Unstructured) {
 		if keep == nil || keep(object) {
 			batch = append(batch, object.Object)
 		}
@@ -137,7 +117,8 @@ func (c *cluster) addEvents(ctx context.Context, namespace string) {
 	add := func(name, namespace, selector, namePart string) {
 		var events []map[string]any
 		options := metav1.ListOptions{FieldSelector: selector}
-		err := c.forEach(ctx, corev1.SchemeGroupVersion.WithResource("events"), namespace, options, func(event *unstructured.Unstructured) {
+		list := c.API.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("events")).Namespace(namespace).List
+		err := paging.ForEach(ctx, list, options, func(event *unstructured.Unstructured) {
 			if strings.Contains(event.GetName(), namePart) {
 				events = append(events, event.Object)
 			}
@@ -198,7 +179,7 @@ func (c *cluster) addSettings(ctx context.Context, namespace string, pods []*cor
 			}
 		}
 	}
-	configMaps := c.api.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("configmaps")).Namespace(namespace)
+	configMaps := c.API.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("configmaps")).Namespace(namespace)
 	var found []map[string]any
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		object, err := configMaps.Get(ctx, name, metav1.GetOptions{})

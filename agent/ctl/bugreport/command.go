@@ -146,11 +146,7 @@ func (o *options) run(cmd *cobra.Command) error {
 
 // collectCluster adds everything about a cluster, and returns the lines with its versions.
 func (o *options) collectCluster(ctx context.Context, a *archive, c *store.Cluster) (versions string) {
-	cl, err := newCluster(c, a)
-	if err != nil {
-		a.noteMissing("everything about the cluster", err)
-		return ""
-	}
+	cl := &cluster{Cluster: c, archive: a}
 	server, err := cl.readServerVersion(ctx)
 	if _, isUnreachable := errors.AsType[net.Error](err); isUnreachable {
 		// Each further call would wait for its own timeout.

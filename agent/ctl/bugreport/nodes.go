@@ -113,7 +113,7 @@ func (c *cluster) addLogsAndNodes(ctx context.Context, pods []*corev1.Pod, nodes
 
 func (c *cluster) askAgent(ctx context.Context, agent agents.Agent) error {
 	for _, query := range []string{NetworkQuery, JournalQuery} {
-		answer, err := agent.Ask(ctx, c.Config, query)
+		answer, err := agent.Ask(ctx, c.Cluster, query)
 		if err != nil {
 			return err
 		}
@@ -154,7 +154,7 @@ func (c *cluster) addLogs(ctx context.Context, pod *corev1.Pod) error {
 
 func (c *cluster) addLog(ctx context.Context, pod *corev1.Pod, container string, previous bool) error {
 	options := &corev1.PodLogOptions{Container: container, Previous: previous, TailLines: new(int64(logLines))}
-	stream, err := c.api.Core.Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
+	stream, err := c.API.Core.Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
 	if err != nil {
 		return err
 	}

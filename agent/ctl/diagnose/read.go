@@ -11,9 +11,6 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/check"
@@ -24,7 +21,6 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/installation/preflight"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -80,11 +76,7 @@ func (r Reader) Read(ctx context.Context) Facts {
 
 // readCluster adds the facts around the records s.
 func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, auditor check.Auditor) {
-	core, err := apiclient.Core(c.Config)
-	if err != nil {
-		f.unreachable = err
-		return
-	}
+	core := c.API.Core
 	seen := newInventory(s.AllPools())
 	around, err := check.ReadSurroundings(ctx, c, s, auditor.Progress, seen.visit)
 	if err != nil {
@@ -100,7 +92,7 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	f.setTunnels(tunnels.NewFacts(f.snapshot.value, around.Endpoints, around.ServiceRanges, around.Owners), around.EndpointsErr)
 	settings, configMap, err := preflight.ReadKubeProxy(ctx, core, f.cluster.Nodes, f.cluster.Pods)
 	f.kubeProxy = sourceOf(proxySettings{settings, owners.LastWrite(configMap)}, cmp.Or(around.Owners.Refusal, err))
-	f.hasPolicies = sourceOf(readHasPolicies(ctx, c.Config))
+	f.hasPolicies = sourceOf(readHasPolicies(ctx, c))
 	if f.snapshot.err == nil {
 		f.audit = sourceOf(auditor.AuditCluster(ctx, c, s, around))
 	}
@@ -108,8 +100,8 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 		f.reports = sourceOf(reports.Unpack())
 	}
 	f.readEvidence(ctx, core)
-	f.readDefinitions(ctx, c.Config)
-	f.readStatefulSets(ctx, c.Config)
+	f.readDefinitions(ctx, c)
+	f.readStatefulSets(ctx, c)
 	f.webhooks = sourceOf(webhooks.List(ctx, core))
 	isMigrating := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool { return p.Code == audit.MoveUnderWay })
 	f.isMigrating = sourceOf(isMigrating, f.audit.err)
@@ -121,25 +113,9 @@ func (f *Facts) setTunnels(network tunnels.Facts, err error) {
 	}
 }
 
-// forEach lists objects page by page, and calls visit for each. T is the type of the list's items.
-func forEach[T any, L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), options metav1.ListOptions, visit func(*T)) error {
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) })
-	pages.PageBufferSize = 0 // The default keeps ten more pages in memory.
-	return pages.EachListItem(ctx, options, func(o runtime.Object) error {
-		if item, ok := any(o).(*T); ok {
-			visit(item)
-		}
-		return nil
-	})
-}
-
 // readHasPolicies reports whether any NetworkPolicy exists. It reads the metadata of at most one.
-func readHasPolicies(ctx context.Context, cfg *rest.Config) (bool, error) {
-	api, err := apiclient.Metadata(cfg)
-	if err != nil {
-		return false, err
-	}
-	page, err := api.Resource(networkingv1.SchemeGroupVersion.WithResource("networkpolicies")).List(ctx, metav1.ListOptions{Limit: 1})
+func readHasPolicies(ctx context.Context, c *store.Cluster) (bool, error) {
+	page, err := c.API.Metadata.Resource(networkingv1.SchemeGroupVersion.WithResource("networkpolicies")).List(ctx, metav1.ListOptions{Limit: 1})
 	if err != nil {
 		return false, err
 	}

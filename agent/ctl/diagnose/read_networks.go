@@ -12,15 +12,15 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -107,23 +107,20 @@ func (f Facts) hasSignsOfMultus() bool {
 		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return len(p.networks) > 0 })
 }
 
-func (f *Facts) readDefinitions(ctx context.Context, cfg *rest.Config) {
+func (f *Facts) readDefinitions(ctx context.Context, c *store.Cluster) {
 	if f.hasSignsOfMultus() {
-		f.definitions = sourceOf(podnetwork.ListDefinitions(ctx, cfg))
+		f.definitions = sourceOf(podnetwork.ListDefinitions(ctx, c.API.Dynamic))
 	}
 }
 
 // readStatefulSets looks for Allod's annotations on the StatefulSets themselves, if one has a pod on a second network.
-func (f *Facts) readStatefulSets(ctx context.Context, cfg *rest.Config) {
+func (f *Facts) readStatefulSets(ctx context.Context, c *store.Cluster) {
 	if !slices.ContainsFunc(f.runningPods, func(p runningPod) bool { return p.statefulSet != "" && len(p.networks) > 0 }) {
 		return
 	}
 	f.misplaced.value = map[string][]string{}
-	api, err := apiclient.Metadata(cfg)
-	if f.misplaced.err = err; err == nil {
-		list := api.Resource(appsv1.SchemeGroupVersion.WithResource("statefulsets")).List
-		f.misplaced.err = forEach(ctx, list, metav1.ListOptions{}, func(o *metav1.PartialObjectMetadata) {
-			f.misplaced.value[o.Namespace+"/"+o.Name] = listOurKeys(o.Annotations)
-		})
-	}
+	list := c.API.Metadata.Resource(appsv1.SchemeGroupVersion.WithResource("statefulsets")).List
+	f.misplaced.err = paging.ForEach(ctx, list, metav1.ListOptions{}, func(o *metav1.PartialObjectMetadata) {
+		f.misplaced.value[o.Namespace+"/"+o.Name] = listOurKeys(o.Annotations)
+	})
 }

@@ -12,7 +12,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/agents"
@@ -24,13 +23,13 @@ import (
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/health/webhooks"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -40,14 +39,12 @@ import (
 type partReader struct {
 	Facts
 	cluster           *store.Cluster
-	core              coreclient.CoreV1Interface
 	seen              *inventory
 	errNodes, errPods error
 }
 
-func newPartReader(c *store.Cluster, s snapshot.Snapshot, of scope) (*partReader, error) {
-	core, err := apiclient.Core(c.Config)
-	return &partReader{Facts: Facts{scope: of}.WithRecords(s), cluster: c, core: core, seen: newInventory(s.AllPools())}, err
+func newPartReader(c *store.Cluster, s snapshot.Snapshot, of scope) *partReader {
+	return &partReader{Facts: Facts{scope: of}.WithRecords(s), cluster: c, seen: newInventory(s.AllPools())}
 }
 
 // WithRecords returns the facts with other records. A pool counts as full only if they show it.
@@ -57,14 +54,14 @@ func (f Facts) WithRecords(s snapshot.Snapshot) Facts {
 }
 
 func (r *partReader) readPods(ctx context.Context, options metav1.ListOptions) {
-	err := forEach(ctx, r.core.Pods(metav1.NamespaceAll).List, options, r.seen.addPod)
+	err := paging.ForEach(ctx, r.cluster.API.Core.Pods(metav1.NamespaceAll).List, options, r.seen.addPod)
 	r.errPods = cmp.Or(r.errPods, kubewatch.Advised(err, "the verb list on pods"))
 }
 
 // readAllNodes reads all Nodes with their agents and reports.
 func (r *partReader) readAllNodes(ctx context.Context) {
 	r.scope = allNodes
-	r.errNodes = kubewatch.Advised(forEach(ctx, r.core.Nodes().List, metav1.ListOptions{}, r.seen.addNode), "the verb list on nodes")
+	r.errNodes = kubewatch.Advised(paging.ForEach(ctx, r.cluster.API.Core.Nodes().List, metav1.ListOptions{}, r.seen.addNode), "the verb list on nodes")
 	r.readPods(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent)})
 	if len(r.seen.agents) == 0 { // for isUninstalled
 		r.readPods(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfCollector)})
@@ -81,20 +78,17 @@ func (r *partReader) finish(ctx context.Context) Facts {
 		r.isMigrating = sourceOf(len(records) > 0, err)
 	}
 	r.now = r.cluster.Records.Now()
-	r.readEvidence(ctx, r.core)
-	r.readDefinitions(ctx, r.cluster.Config)
+	r.readEvidence(ctx, r.cluster.API.Core)
+	r.readDefinitions(ctx, r.cluster)
 	if slices.ContainsFunc(r.pods.value, func(p pendingPod) bool { return ParseSandboxError(p.event).Refusal.Code == refusal.WebhookDown }) {
-		r.webhooks = sourceOf(webhooks.List(ctx, r.core))
+		r.webhooks = sourceOf(webhooks.List(ctx, r.cluster.API.Core))
 	}
 	return r.Facts
 }
 
 // ReadNetwork returns the facts for [Facts.ListTunnels]. s must be whole.
 func ReadNetwork(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.Progress) (Facts, error) {
-	r, err := newPartReader(c, s, allNodes)
-	if err != nil {
-		return Facts{}, err
-	}
+	r := newPartReader(c, s, allNodes)
 	r.setTunnels(tunnels.Read(ctx, c, s, p))
 	if r.tunnels.err != nil {
 		return Facts{}, r.tunnels.err
@@ -105,10 +99,7 @@ func ReadNetwork(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *
 
 // ReadPools returns the facts for [Report.AboutPool]. The caller adds the records of the pool, and their audit.
 func ReadPools(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (Facts, error) {
-	r, err := newPartReader(c, s, allNodes)
-	if err != nil {
-		return Facts{}, err
-	}
+	r := newPartReader(c, s, allNodes)
 	r.readAllNodes(ctx)
 	r.readPods(ctx, metav1.ListOptions{FieldSelector: "status.phase=Pending"})
 	return r.finish(ctx), nil
@@ -128,14 +119,11 @@ func (f Facts) WithAudit(found []audit.Finding) Facts {
 
 // ReadService returns the facts about one Service.
 func ReadService(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, service *owners.Service) (Facts, error) {
-	r, err := newPartReader(c, s, oneNode)
-	if err != nil {
-		return Facts{}, err
-	}
+	r := newPartReader(c, s, oneNode)
 	r.services.value = []*owners.Service{service}
 	for _, selector := range listAnnouncerSelectors() {
 		const enough = 20 // Most pods with these labels are on the host's network.
-		page, err := r.core.Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: selector, Limit: enough})
+		page, err := r.cluster.API.Core.Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: selector, Limit: enough})
 		if err != nil {
 			r.errNodes = err
 			break
@@ -150,14 +138,11 @@ func ReadService(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, ser
 // ReadNode returns the facts for [Report.AboutNode] and [Facts.OfNode]. s needs the records of the node. Without
 // withPeers it does not search for the probes towards the node. It reads the other nodes only if they can change the verdict.
 func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, name string, withPeers bool) (Facts, error) {
-	r, err := newPartReader(c, s, oneNode)
-	if err != nil {
-		return Facts{}, err
-	}
+	r := newPartReader(c, s, oneNode)
 	network, err := tunnels.ReadNode(ctx, c, s, name)
 	r.setTunnels(network, err)
 	r.tunnels.value = r.tunnels.value.OfNode(name)
-	if whole, err := r.core.Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil {
+	if whole, err := r.cluster.API.Core.Nodes().Get(ctx, name, metav1.GetOptions{}); err == nil {
 		r.seen.nodes[name] = describeNode(whole)
 	} else if !apierrors.IsNotFound(err) {
 		r.errNodes = kubewatch.Advised(err, "the verb get on nodes")
@@ -165,11 +150,11 @@ func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, name s
 	r.readPods(ctx, metav1.ListOptions{FieldSelector: ofNode(name)})
 	r.readReports(ctx, name, withPeers)
 	if own := r.reports.value[name]; own != nil && len(r.seen.proxies) == 0 && lacksServices(own) { // Do other nodes have kube-proxy?
-		if page, err := r.core.Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", Limit: 1}); err == nil && len(page.Items) > 0 {
+		if page, err := r.cluster.API.Core.Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-proxy", Limit: 1}); err == nil && len(page.Items) > 0 {
 			r.seen.addPod(&page.Items[0])
 		}
 	}
-	r.hasPolicies = sourceOf(readHasPolicies(ctx, c.Config))
+	r.hasPolicies = sourceOf(readHasPolicies(ctx, c))
 	if r.dependsOnOthers(name) {
 		r.setTunnels(tunnels.Read(ctx, c, s, output.NewProgress(io.Discard)))
 		r.readAllNodes(ctx)
@@ -183,7 +168,7 @@ func ofNode(name string) string { return fields.OneTermEqualSelector("spec.nodeN
 // readReports reads the report of a node. With withPeers it adds those with a path to it, and their agents.
 func (r *partReader) readReports(ctx context.Context, name string, withPeers bool) {
 	if !withPeers {
-		if report, err := agents.Report(ctx, r.cluster.Config, name); err == nil {
+		if report, err := agents.Report(ctx, r.cluster, name); err == nil {
 			r.reports.value = map[string]*v1alpha1.NodeReport{name: report}
 		} else if !apierrors.IsNotFound(err) {
 			r.reports.err = err

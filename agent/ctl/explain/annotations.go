@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -22,15 +21,11 @@ type NetworkRow struct {
 // explainAnnotations adds the annotations of the pod and of its namespace to e; for the same key the pod's wins.
 // It then explains what they mean for each interface, and for sticky addresses.
 func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Explanation) error {
-	r, err := kube.NewReader(c.Config)
+	ns, err := c.Reader.Namespace(ctx, e.Pod.Namespace)
 	if err != nil {
 		return err
 	}
-	ns, err := r.Namespace(ctx, e.Pod.Namespace)
-	if err != nil {
-		return err
-	}
-	p, err := r.Pod(ctx, e.Pod.Namespace, e.Pod.Pod, "")
+	p, err := c.Reader.Pod(ctx, e.Pod.Namespace, e.Pod.Pod, "")
 	if err != nil {
 		return err
 	}
@@ -47,7 +42,7 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 	e.Findings.addAll(ofHosts...)
 	if len(e.Annotations) > 0 {
 		e.Networks = requests.listRows()
-		e.Findings.addAll(requests.explainIneffective(ctx, r)...)
+		e.Findings.addAll(requests.explainIneffective(ctx, c.Reader)...)
 	}
 	return explainSticky(ctx, c, k, e, ns, p)
 }

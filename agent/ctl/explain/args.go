@@ -14,13 +14,11 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"
 )
@@ -143,18 +141,9 @@ func listNames(k kind, namespace, prefix string) store.Names {
 
 // listMetadata returns the names and labels of all objects of a resource, by name.
 func listMetadata(ctx context.Context, c *store.Cluster, resource schema.GroupVersionResource, namespace string) ([]metav1.ObjectMeta, error) {
-	client, err := apiclient.Metadata(c.Config)
-	if err != nil {
-		return nil, err
-	}
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return client.Resource(resource).Namespace(namespace).List(ctx, o)
-	})
 	var all []metav1.ObjectMeta
-	err = pages.EachListItem(ctx, metav1.ListOptions{}, func(o runtime.Object) error {
-		m, _ := o.(*metav1.PartialObjectMetadata)
+	err := paging.ForEach(ctx, c.API.Metadata.Resource(resource).Namespace(namespace).List, metav1.ListOptions{}, func(m *metav1.PartialObjectMetadata) {
 		all = append(all, metav1.ObjectMeta{Name: m.Name, Labels: m.Labels})
-		return nil
 	})
 	return all, err
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 )
@@ -44,12 +43,8 @@ func (e *SandboxEvent) explain() Finding {
 
 // readWarnings returns the pod's Events of the type Warning, the oldest first. It leaves out those of earlier pods with the same name.
 func readWarnings(ctx context.Context, c *store.Cluster, pod *corev1.Pod) ([]corev1.Event, error) {
-	core, err := apiclient.Core(c.Config)
-	if err != nil {
-		return nil, err
-	}
 	selector := fields.Set{"involvedObject.name": pod.Name, "type": corev1.EventTypeWarning}
-	list, err := core.Events(pod.Namespace).List(ctx, metav1.ListOptions{FieldSelector: selector.AsSelector().String()})
+	list, err := c.API.Core.Events(pod.Namespace).List(ctx, metav1.ListOptions{FieldSelector: selector.AsSelector().String()})
 	if err != nil {
 		return nil, kubewatch.Advised(err, "the verb list on events")
 	}

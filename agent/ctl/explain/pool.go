@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -151,10 +150,6 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 		k.unread = append(k.unread, Finding{What: fmt.Sprintf("%d pods of the cluster have no IP address, and only the oldest %d were examined", len(waiting), maxExaminedPods)})
 		waiting = waiting[:maxExaminedPods]
 	}
-	reader, err := kube.NewReader(c.Config)
-	if err != nil {
-		return err
-	}
 	if err := readSamples(ctx, part); err != nil {
 		return err
 	}
@@ -168,7 +163,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 			continue
 		}
 		request := requestOfPod(networkOf(s, w.Node, node.Report, ""), w.PodRow)
-		informed, err := podrequest.Surroundings{Facts: reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
+		informed, err := podrequest.Surroundings{Facts: c.Reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
 		if store.IsForbidden(err) {
 			return err
 		}

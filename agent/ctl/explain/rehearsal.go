@@ -73,14 +73,10 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 	if err != nil {
 		return addResult{}, err
 	}
-	facts, err := kube.NewReader(c.Config)
-	if err != nil {
-		return addResult{}, err
-	}
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
 	r := &rehearsal{s: s, client: lib, Cluster: podrequest.Surroundings{
-		Facts: facts, IPAM: lib, Store: copied, Pools: copied.Pools, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: facts,
-		Claims: facts.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
+		Facts: c.Reader, IPAM: lib, Store: copied, Pools: copied.Pools, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: c.Reader,
+		Claims: c.Reader.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
 		FindServices: (&kube.ExternalIPs{API: c.Config}).Find,
 	}}
 	agent := direct.Service{IPAM: lib, AddressSpace: n.request.AddressSpace, Node: pool.Node{Name: pod.Node}, Cluster: r}

@@ -71,10 +71,6 @@ func explainSticky(ctx context.Context, c *store.Cluster, p podCase, e *Explanat
 // explainClaims adds a finding for each interface that names an IPAMClaim and does not have its addresses, with
 // the reason.
 func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Explanation) error {
-	claims, err := ipamclaim.New(c.Config)
-	if err != nil {
-		return err
-	}
 	for _, ifName := range ipamclaim.Interfaces(k.pod.Annotations) {
 		name, err := ipamclaim.Reference(k.pod.Annotations, ifName)
 		if err != nil {
@@ -89,7 +85,7 @@ func explainClaims(ctx context.Context, c *store.Cluster, k stickyCase, e *Expla
 		if len(inUse) > 0 && (k.pod.Is(inUse[0].Slot.Active.PodUID) || k.pod.Is(inUse[0].Slot.Alternate.PodUID)) {
 			continue // the pod has the claim's addresses
 		}
-		claim, err := claims.Get(ctx, claimOwner.Namespace, name)
+		claim, err := c.Reader.Claims.Get(ctx, claimOwner.Namespace, name)
 		switch {
 		case err != nil:
 			e.Findings.add("interface "+ifName+" gets no IP address: "+err.Error(), "")

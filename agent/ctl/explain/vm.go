@@ -22,7 +22,6 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
@@ -101,11 +100,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 // explainNewestLauncher returns the result of "explain pod" for the newest launcher of an instance, or zero if it has none.
 func explainNewestLauncher(ctx context.Context, st store.Store, part *store.Part, vmi vmipam.Instance) (Finding, error) {
 	c, _ := st.Cluster()
-	client, err := apiclient.Metadata(c.Config)
-	if err != nil {
-		return Finding{}, err
-	}
-	pods, err := client.Resource(kinds[kindPod].resource).Namespace(vmi.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selectLaunchers(vmi)})
+	pods, err := c.API.Metadata.Resource(kinds[kindPod].resource).Namespace(vmi.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selectLaunchers(vmi)})
 	if store.IsForbidden(err) {
 		return cannotTell("why the VM's launcher pod has no IP address", err), nil
 	}
@@ -304,11 +299,7 @@ func readVM(ctx context.Context, c *store.Cluster, n owners.VMName) (vmUID strin
 	if vmUID, err = kubefacts.VMUID(ctx, c.Config, n.Namespace, n.Name); err != nil {
 		return "", vmi, err
 	}
-	r, err := kube.NewReader(c.Config)
-	if err != nil {
-		return "", vmi, err
-	}
-	if vmi, err = r.Instance(ctx, n.Namespace, n.Name); errors.Is(err, kube.ErrNoInstance) {
+	if vmi, err = c.Reader.Instance(ctx, n.Namespace, n.Name); errors.Is(err, kube.ErrNoInstance) {
 		err = nil
 	}
 	return vmUID, vmi, err

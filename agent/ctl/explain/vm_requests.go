@@ -13,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/vmipam"
@@ -21,10 +20,6 @@ import (
 
 // explainVMRequests adds a finding for each request of a VM that has no effect.
 func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, v vmCase, e *VMExplanation) error {
-	r, err := kube.NewReader(c.Config)
-	if err != nil {
-		return err
-	}
 	all := &e.Findings
 	own, template, macs, err := readVMSpec(ctx, c, v)
 	if err != nil {
@@ -44,7 +39,7 @@ func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, 
 	if v.launcher != nil {
 		launcher := kube.PodStateOf(v.launcher)
 		requests, vmi = requestCase{s: v.s, name: launcher.Name, pod: launcher.Meta}, v.vmi
-		all.addAll(requests.explainIneffective(ctx, r)...)
+		all.addAll(requests.explainIneffective(ctx, c.Reader)...)
 		maps.Copy(a.annotations, v.launcher.Annotations)
 		a.settled = launcher.ListReported()
 	}
@@ -67,11 +62,7 @@ func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own, template,
 	if v.vmUID == "" {
 		return nil, nil, nil, nil
 	}
-	api, err := apiclient.Dynamic(c.Config)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	object, err := api.Resource(kubefacts.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
+	object, err := c.API.Dynamic.Resource(kubefacts.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, nil, nil, err
 	}

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"net/netip"
 
-	"k8s.io/client-go/rest"
-
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/cni/direct/journal"
@@ -24,7 +22,7 @@ type Local interface {
 // NewSearch returns a Search in the journals that belong to a store.
 func NewSearch(st store.Store) Search {
 	if c, isCluster := st.Cluster(); isCluster {
-		nodes := &nodeJournals{cfg: c.Config}
+		nodes := &nodeJournals{cluster: c}
 		return Search{ListNodes: nodes.list, Ask: nodes.ask}
 	}
 	return Search{Ask: func(_ context.Context, _ string, addrs []netip.Addr) (journal.Extract, error) {
@@ -37,14 +35,14 @@ func NewSearch(st store.Store) Search {
 }
 
 // nodeJournals reads the journals of a cluster through its node agents.
-type nodeJournals struct{ cfg *rest.Config }
+type nodeJournals struct{ cluster *store.Cluster }
 
 func (n *nodeJournals) list(ctx context.Context) ([]string, error) {
-	return agents.ListNodes(ctx, n.cfg)
+	return agents.ListNodes(ctx, n.cluster)
 }
 
 func (n *nodeJournals) ask(ctx context.Context, node string, addrs []netip.Addr) (journal.Extract, error) {
-	agent, found, err := agents.OnNode(ctx, n.cfg, node)
+	agent, found, err := agents.OnNode(ctx, n.cluster, node)
 	if err != nil {
 		return journal.Extract{}, err
 	}
@@ -55,7 +53,7 @@ func (n *nodeJournals) ask(ctx context.Context, node string, addrs []netip.Addr)
 	for _, a := range addrs {
 		args = append(args, a.String())
 	}
-	text, err := agent.Ask(ctx, n.cfg, args...)
+	text, err := agent.Ask(ctx, n.cluster, args...)
 	if err != nil {
 		return journal.Extract{}, err
 	}

@@ -91,7 +91,7 @@ More: docs/quick-start.md.`,
 }
 
 func readPreflightFacts(ctx context.Context, c *store.Cluster) (preflight.Facts, error) {
-	facts, err := preflight.Read(ctx, c.Config, c.Records.Store())
+	facts, err := preflight.Read(ctx, c.API, c.Records.Store())
 	if err != nil {
 		return facts, c.Diagnose(err)
 	}

@@ -14,15 +14,11 @@ import (
 // readRenamedNode returns the UID of the Node newName. It also returns an error if that Node is not the same
 // machine as the Node oldName; with --force the caller still uses the UID.
 func readRenamedNode(ctx context.Context, c *store.Cluster, oldName, newName string) (uid string, err error) {
-	nodes, err := kube.NewReader(c.Config)
+	to, err := c.Reader.Machine(ctx, newName)
 	if err != nil {
 		return "", err
 	}
-	to, err := nodes.Machine(ctx, newName)
-	if err != nil {
-		return "", err
-	}
-	from, err := nodes.Machine(ctx, oldName)
+	from, err := c.Reader.Machine(ctx, oldName)
 	if err != nil {
 		return to.UID, err
 	}

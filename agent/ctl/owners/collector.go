@@ -12,15 +12,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/client-go/kubernetes/scheme"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
-	"k8s.io/client-go/rest"
 	"k8s.io/utils/ptr"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc"
@@ -46,26 +43,18 @@ type Collector struct {
 // holds that, the Leases of this name in all namespaces. If they cannot be read, the result is Unknown and no
 // error, so that the command can still print its other results.
 func ReadCollector(ctx context.Context, c *store.Cluster) Collector {
-	api, err := newLeaseClient(c)
-	if err != nil {
-		return unknownCollector(err)
+	usual, err := c.API.Leases.Leases(config.DefaultLeaseNamespace).Get(ctx, config.DefaultLeaseName, metav1.GetOptions{})
+	if err == nil {
+		if found := collectorFromLeases(c.Records.Now(), *usual); found.Presence == gc.Present {
+			return found
+		}
 	}
-	var usual coordinationv1.Lease
-	err = api.Get().Namespace(config.DefaultLeaseNamespace).Resource("leases").Name(config.DefaultLeaseName).Do(ctx).Into(&usual)
-	if found := collectorFromLeases(c.Records.Now(), usual); err == nil && found.Presence == gc.Present {
-		return found
-	}
-	var all coordinationv1.LeaseList
 	byName := fields.OneTermEqualSelector(metav1.ObjectNameField, config.DefaultLeaseName) // RBAC with resourceNames requires this selector
-	err = api.Get().Resource("leases").Param("fieldSelector", byName.String()).Do(ctx).Into(&all)
+	all, err := c.API.Leases.Leases(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: byName.String()})
 	if err != nil {
 		return unknownCollector(kubewatch.Advised(err, "the verbs get and list on the leases "+config.DefaultLeaseName))
 	}
-	core, err := apiclient.Core(c.Config)
-	if err != nil {
-		return unknownCollector(err)
-	}
-	return collectorFromLeases(c.Records.Now(), preferOwnNamespaces(ctx, core, all.Items)...)
+	return collectorFromLeases(c.Records.Now(), preferOwnNamespaces(ctx, c.API.Core, all.Items)...)
 }
 
 // preferOwnNamespaces returns the Leases in whose namespace Allod has a pod, because a user can create a Lease of
@@ -152,8 +141,4 @@ func LastWrite(o metav1.Object) (last time.Time) {
 
 func renewTime(l coordinationv1.Lease) time.Time {
 	return ptr.Deref(l.Spec.RenewTime, metav1.MicroTime{}).Time
-}
-
-func newLeaseClient(c *store.Cluster) (*rest.RESTClient, error) {
-	return apiclient.REST(c.Config, coordinationv1.SchemeGroupVersion, scheme.Codecs, "")
 }

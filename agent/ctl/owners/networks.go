@@ -23,7 +23,7 @@ import (
 )
 
 // newNetworks makes no call before the first question.
-func newNetworks(ctx context.Context, c *store.Cluster, reader *kube.Reader) *inuse.Networks {
+func newNetworks(ctx context.Context, c *store.Cluster) *inuse.Networks {
 	readPodNetwork := func() (network podnetwork.Network) {
 		reports, _ := agents.Reports(ctx, c) // without them the network is unreadable, and may be Allod's
 		for _, report := range reports {
@@ -36,7 +36,7 @@ func newNetworks(ctx context.Context, c *store.Cluster, reader *kube.Reader) *in
 		}
 		return network
 	}
-	return &inuse.Networks{ReadConfig: reader.NetworkConfig, ReadPodNetwork: sync.OnceValue(readPodNetwork)}
+	return &inuse.Networks{ReadConfig: c.Reader.NetworkConfig, ReadPodNetwork: sync.OnceValue(readPodNetwork)}
 }
 
 // IsApart reports whether a pod has addr only on networks that Allod does not serve in a named address space. Such a space
@@ -47,12 +47,8 @@ func IsApart(ctx context.Context, c *store.Cluster, space string, p kubefacts.Po
 
 // isOnOtherNetwork reports whether a pod has addr only on networks that Allod does not serve in an address space.
 func isOnOtherNetwork(ctx context.Context, c *store.Cluster, space string, o block.Owner, addr netip.Addr) bool {
-	reader, err := kube.NewReader(c.Config)
-	if err != nil {
-		return false
-	}
-	pod, err := reader.ReadPod(ctx, o.Namespace, o.Pod)
-	return err == nil && isApart(ctx, newNetworks(ctx, c, reader), space, pod, addr)
+	pod, err := c.Reader.ReadPod(ctx, o.Namespace, o.Pod)
+	return err == nil && isApart(ctx, newNetworks(ctx, c), space, pod, addr)
 }
 
 func isApart(ctx context.Context, networks *inuse.Networks, space string, pod kube.PodState, addr netip.Addr) bool {
@@ -85,9 +81,8 @@ func (f apartFacts) Used() iter.Seq[kubefacts.Pod] { return slices.Values(f.pods
 // looks only at the addresses of the findings that name a user in a named address space.
 func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Finding) (audit.Facts, error) {
 	some, arePodsKnown := o.Partial()
-	reader, err := kube.NewReader(c.Config)
-	if err != nil || !arePodsKnown {
-		return o, err
+	if !arePodsKnown {
+		return o, nil
 	}
 	doubted := map[netip.Addr][]string{} // the address spaces
 	for _, f := range found {
@@ -95,7 +90,7 @@ func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Fin
 			doubted[f.Addr] = append(doubted[f.Addr], f.AddressSpace)
 		}
 	}
-	networks, pods := newNetworks(ctx, c, reader), slices.Collect(o.Used())
+	networks, pods := newNetworks(ctx, c), slices.Collect(o.Used())
 	for i, p := range pods {
 		pods[i].Apart = map[string][]netip.Addr{}
 		for _, addr := range p.Addrs {

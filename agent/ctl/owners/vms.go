@@ -30,17 +30,13 @@ func withInstances(ctx context.Context, c *store.Cluster, o Facts, of []gc.Holde
 			names[VMName{h.Namespace, h.VM}] = true
 		}
 	}
-	r, err := kube.NewReader(c.Config)
-	if err != nil {
-		return o, err
-	}
 	o.instances = map[VMName]vmipam.Instance{}
 	var mu sync.Mutex
 	var g errgroup.Group
 	g.SetLimit(maxParallelReads)
 	for n := range names {
 		g.Go(func() error {
-			vmi, err := r.Instance(ctx, n.Namespace, n.Name)
+			vmi, err := c.Reader.Instance(ctx, n.Namespace, n.Name)
 			if errors.Is(err, kube.ErrNoInstance) {
 				return nil
 			}

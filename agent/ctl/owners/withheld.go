@@ -10,7 +10,6 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/withheld"
@@ -21,16 +20,12 @@ import (
 // FindWithholders returns those pods of o whose reports withhold the address of at, sorted by name. It compares the
 // reports with the stored records of these address spaces.
 func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, at snapshot.Place, spaces []string) (pods []block.Owner, _ error) {
-	reader, err := kube.NewReader(c.Config)
-	if err != nil {
-		return nil, err
-	}
 	var reports []withheld.Report
 	for p := range o.Used() {
 		if p.HostNetwork || !slices.Contains(p.Addrs, at.Addr) {
 			continue
 		}
-		pod, err := reader.ReadPod(ctx, p.Namespace, p.Name)
+		pod, err := c.Reader.ReadPod(ctx, p.Namespace, p.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -42,14 +37,15 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, at snapsho
 			}
 		}
 	}
-	if reports, err = inuse.CompareElsewhere(ctx, c.Records.Store().Spaces, spaces, reports); err != nil {
+	reports, err := inuse.CompareElsewhere(ctx, c.Records.Store().Spaces, spaces, reports)
+	if err != nil {
 		return nil, err
 	}
 	judge := inuse.Judge{
-		Space: at.AddressSpace, Pools: []pool.Pool{at.Pool}, ReadPod: reader.ReadPod, Networks: newNetworks(ctx, c, reader),
+		Space: at.AddressSpace, Pools: []pool.Pool{at.Pool}, ReadPod: c.Reader.ReadPod, Networks: newNetworks(ctx, c),
 		ReadNode: func(_ context.Context, name string) gc.Presence { return o.Node(name) },
 		NamespaceLabels: func(ctx context.Context, name string) map[string]string {
-			namespace, _ := reader.Namespace(ctx, name) // without its labels the report counts
+			namespace, _ := c.Reader.Namespace(ctx, name) // without its labels the report counts
 			return namespace.Labels
 		},
 	}

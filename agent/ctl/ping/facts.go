@@ -15,18 +15,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
-	"k8s.io/client-go/tools/pager"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/probe"
-	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -87,22 +85,18 @@ func (f facts) isInRoutedPool(ip netip.Addr) bool {
 }
 
 func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string) (f facts, err error) {
-	core, err := apiclient.Core(c.Config)
-	if err != nil {
-		return f, err
-	}
 	namespace = cmp.Or(namespace, c.Namespace)
-	if f.from, err = findEnd(ctx, core, from, namespace); err != nil {
+	if f.from, err = findEnd(ctx, c.API.Core, from, namespace); err != nil {
 		return f, err
 	}
-	if f.to, err = findEnd(ctx, core, to, namespace); err != nil {
+	if f.to, err = findEnd(ctx, c.API.Core, to, namespace); err != nil {
 		return f, err
 	}
 	if f.from.Service != "" {
 		return f, config.UsageError{Err: fmt.Errorf("FROM is %s, which sends no packets; name it as TO", f.from)}
 	}
 	if f.to.Service != "" {
-		agent, _, err := agents.OnNode(ctx, c.Config, f.from.Node)
+		agent, _, err := agents.OnNode(ctx, c, f.from.Node)
 		f.agents = map[string]agents.Agent{f.from.Node: agent}
 		return f, err
 	}
@@ -114,10 +108,10 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 	f.reports, f.cidrOfPool = map[string]*v1alpha1.NodeReport{}, map[string]netip.Prefix{}
 	f.agents, f.endpoints = map[string]agents.Agent{}, map[string]tunnel.Endpoint{}
 	for _, node := range slices.Compact([]string{f.from.Node, f.to.Node}) {
-		if f.agents[node], _, err = agents.OnNode(ctx, c.Config, node); err != nil {
+		if f.agents[node], _, err = agents.OnNode(ctx, c, node); err != nil {
 			return f, err
 		}
-		if report, err := agents.Report(ctx, c.Config, node); err == nil { // without it, no link is judged
+		if report, err := agents.Report(ctx, c, node); err == nil { // without it, no link is judged
 			f.reports[node] = report
 		}
 		affinities, err := records.Affinities.List(ctx, datastore.Query{Owner: block.Host(node)})
@@ -233,13 +227,9 @@ var errFound = errors.New("found")
 // findPodByIP returns the running pod with an IP. The API server can only select by a pod's first IP, so the search
 // for another one reads all pods.
 func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip.Addr) (End, error) {
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-		return core.Pods(metav1.NamespaceAll).List(ctx, o)
-	})
 	for _, selector := range []string{"status.podIP=" + ip.String(), ""} {
 		var end End
-		err := pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: selector}, func(o runtime.Object) error {
-			pod, _ := o.(*corev1.Pod)
+		err := paging.TryEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, func(pod *corev1.Pod) error {
 			candidate, err := endOfPod(pod)
 			if err == nil && slices.Contains(podstatus.ReadIPs(pod), ip) {
 				end = candidate

@@ -75,7 +75,7 @@ proves nothing.`,
 			return cluster.Diagnose(err)
 		}
 		report, err := facts.ping(cmd.Context(), func(ctx context.Context, a agents.Agent, args ...string) ([]byte, error) {
-			return a.Ask(ctx, cluster.Config, args...)
+			return a.Ask(ctx, cluster, args...)
 		})
 		if err != nil {
 			return err

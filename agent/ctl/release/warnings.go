@@ -114,11 +114,7 @@ func findNodeOfGuest(ctx context.Context, c *store.Cluster, record block.Slot) (
 	if !record.OfVM() {
 		return "", nil
 	}
-	reader, err := kube.NewReader(c.Config)
-	if err != nil {
-		return "", err
-	}
-	vmi, run, err := reader.ReadGuest(ctx, record.Active.Namespace, record.Active.VM)
+	vmi, run, err := c.Reader.ReadGuest(ctx, record.Active.Namespace, record.Active.VM)
 	if errors.Is(err, kube.ErrNoInstance) {
 		return "", nil
 	}

@@ -36,13 +36,15 @@ import (
 // userAgent identifies these commands in the log of an API server.
 const userAgent = "allod-agent-operator"
 
-// Cluster is the store on an API server. It reads each kind and writes each object by itself.
+// Cluster is the store on an API server, and has the clients of all commands. It reads each kind and writes each object by itself.
 type Cluster struct {
 	Name string // for people
 	// Namespace is the default namespace of commands: that of the kubeconfig's context, as in kubectl.
 	Namespace string
 	Config    *rest.Config
 	Records   *kubestore.Store // Allod's own objects
+	API       apiclient.Set    // all other objects; package paging reads their lists
+	Reader    *kube.Reader     // single objects, as a node agent reads them
 	api       *rest.RESTClient // for Search
 	dryRun    *kubestore.Store // the API server checks writes to it, and does not store them
 	log       *slog.Logger
@@ -73,6 +75,12 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 		return nil, err
 	}
 	if c.dryRun, err = kubestore.New(kubestore.DryRun(cfg), o); err != nil {
+		return nil, err
+	}
+	if c.API, err = apiclient.NewSet(cfg); err != nil {
+		return nil, err
+	}
+	if c.Reader, err = kube.NewReader(cfg); err != nil {
 		return nil, err
 	}
 	forSearch := rest.CopyConfig(cfg)
@@ -216,11 +224,7 @@ func (c *Cluster) Cluster() (*Cluster, bool) { return c, true }
 // Identity implements Store. The identity of a cluster contains the UID of the namespace kube-system, which
 // never changes. If the account may not read this namespace, the UIDs of the blocks still tell clusters apart.
 func (c *Cluster) Identity(ctx context.Context) string {
-	r, err := kube.NewReader(c.Config)
-	if err != nil {
-		return config.Kubernetes
-	}
-	namespace, err := r.Namespace(ctx, "kube-system")
+	namespace, err := c.Reader.Namespace(ctx, "kube-system")
 	if err != nil {
 		return config.Kubernetes
 	}

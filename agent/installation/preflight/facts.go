@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -47,21 +48,17 @@ type Facts struct {
 
 // Read returns all facts but Occupied, which other commands need too. A missing permission is an error,
 // because a check that has seen no DaemonSet would pass a cluster with another CNI plugin.
-func Read(ctx context.Context, cfg *rest.Config, store datastore.Store) (Facts, error) {
-	clients, err := apiclient.NewSet(cfg)
-	if err != nil {
-		return Facts{}, err
-	}
+func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (Facts, error) {
 	core, apps := clients.Core, clients.Apps
 	var server version.Info
 	if err := getJSON(ctx, core.RESTClient(), "/version", &server); err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb get on /version")
 	}
-	nodes, err := core.Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := paging.ListAll[corev1.Node](ctx, core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on nodes")
 	}
-	daemonSets, err := apps.DaemonSets(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
+	daemonSets, err := paging.ListAll[appsv1.DaemonSet](ctx, apps.DaemonSets(metav1.NamespaceAll).List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on daemonsets")
 	}
@@ -69,11 +66,11 @@ func Read(ctx context.Context, cfg *rest.Config, store datastore.Store) (Facts, 
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb get on namespaces")
 	}
-	pods, err := core.Pods(Namespace).List(ctx, metav1.ListOptions{})
+	pods, err := paging.ListAll[corev1.Pod](ctx, core.Pods(Namespace).List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on pods")
 	}
-	configMaps, err := core.ConfigMaps(Namespace).List(ctx, metav1.ListOptions{})
+	configMaps, err := paging.ListAll[corev1.ConfigMap](ctx, core.ConfigMaps(Namespace).List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on configmaps")
 	}
@@ -87,16 +84,16 @@ func Read(ctx context.Context, cfg *rest.Config, store datastore.Store) (Facts, 
 	}
 
 	f := Facts{
-		Version: server.GitVersion, Nodes: nodes.Items, DaemonSets: daemonSets.Items, APIServer: apiServer,
-		NamespaceLabels: namespace.Labels, Pods: pods.Items, ConfigMaps: map[string]map[string]string{},
+		Version: server.GitVersion, Nodes: nodes, DaemonSets: daemonSets, APIServer: apiServer,
+		NamespaceLabels: namespace.Labels, Pods: pods, ConfigMaps: map[string]map[string]string{},
 	}
 	if f.Webhooks, err = webhooks.List(ctx, core); err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on webhook configurations, services and pods")
 	}
-	if f.Networks, err = podnetwork.ListDefinitions(ctx, cfg); err != nil {
+	if f.Networks, err = podnetwork.ListDefinitions(ctx, clients.Dynamic); err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on network-attachment-definitions")
 	}
-	for _, m := range configMaps.Items {
+	for _, m := range configMaps {
 		f.ConfigMaps[m.Name] = m.Data
 	}
 	for _, set := range f.DaemonSets {

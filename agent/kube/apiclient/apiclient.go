@@ -60,12 +60,14 @@ func Authorization(cfg *rest.Config) (*authorization.AuthorizationV1Client, erro
 	return newClient(cfg, authorization.NewForConfig)
 }
 
-// Set has the clients for commands that work with pods, workloads and custom resources.
+// Set has the clients that the commands use.
 type Set struct {
-	Core    *core.CoreV1Client
-	Apps    *apps.AppsV1Client
-	Dynamic *dynamic.DynamicClient
-	Access  *authorization.AuthorizationV1Client
+	Core     *core.CoreV1Client
+	Apps     *apps.AppsV1Client
+	Dynamic  *dynamic.DynamicClient
+	Access   *authorization.AuthorizationV1Client
+	Metadata metadata.Interface
+	Leases   *coordination.CoordinationV1Client
 }
 
 // NewSet returns a Set.
@@ -80,6 +82,12 @@ func NewSet(cfg *rest.Config) (s Set, err error) {
 		return Set{}, err
 	}
 	if s.Access, err = Authorization(cfg); err != nil {
+		return Set{}, err
+	}
+	if s.Metadata, err = Metadata(cfg); err != nil {
+		return Set{}, err
+	}
+	if s.Leases, err = Coordination(cfg); err != nil {
 		return Set{}, err
 	}
 	return s, nil

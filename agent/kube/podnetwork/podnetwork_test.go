@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/install"
@@ -75,7 +76,7 @@ func TestListDefinitionsReadsAllPagesOrFails(t *testing.T) {
 			fmt.Fprintf(w, `{"apiVersion": "v1", "kind": "AnyList", "metadata": {"continue": %q}, "items": [{"metadata": {"name": "lan%[1]s"}}]}`, next)
 		}))
 		t.Cleanup(server.Close)
-		if got, err := ListDefinitions(t.Context(), &rest.Config{Host: server.URL}); len(got) != want || (err != nil) != (code == http.StatusForbidden) {
+		if got, err := ListDefinitions(t.Context(), dynamic.NewForConfigOrDie(&rest.Config{Host: server.URL})); len(got) != want || (err != nil) != (code == http.StatusForbidden) {
 			t.Errorf("status %d: %v, %v", code, got, err)
 		}
 	}

@@ -26,13 +26,13 @@ import (
 	"k8s.io/client-go/dynamic"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/pager"
 	"k8s.io/client-go/util/retry"
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam"
 )
 
@@ -203,22 +203,9 @@ func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 	return w, nil
 }
 
-// forEachObject calls fn with every object of a consistent list, page by page.
-func forEachObject[T, L runtime.Object](ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), fn func(T)) error {
-	page := func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) }
-	return pager.New(page).EachListItem(ctx, metav1.ListOptions{}, func(o runtime.Object) error {
-		item, ok := o.(T)
-		if !ok {
-			return fmt.Errorf("the list has a %T", o)
-		}
-		fn(item)
-		return nil
-	})
-}
-
 // list returns the objects of all namespaces, and none if the kind is not installed.
 func (s *Source) list(ctx context.Context, kind schema.GroupVersionResource) (objects []*unstructured.Unstructured, err error) {
-	err = forEachObject(ctx, s.api.Resource(kind).List, func(o *unstructured.Unstructured) { objects = append(objects, o) })
+	err = paging.ForEach(ctx, s.api.Resource(kind).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) { objects = append(objects, o) })
 	if err != nil && !apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("list %s: %w", kind.GroupResource(), err)
 	}
@@ -227,14 +214,14 @@ func (s *Source) list(ctx context.Context, kind schema.GroupVersionResource) (ob
 
 func (s *Source) readPods(ctx context.Context, f *facts) error {
 	f.pods, f.agents = map[string]*pod{}, map[string]bool{}
-	err := forEachObject(ctx, s.core.Pods(metav1.NamespaceAll).List, func(o *corev1.Pod) {
+	err := paging.ForEach(ctx, s.core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{}, func(o *corev1.Pod) {
 		f.addPod(o)
 		s.progress("reading pods: %d", len(f.pods))
 	})
 	if err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
-	if err := forEachObject(ctx, s.core.Nodes().List, f.addNode); err != nil {
+	if err := paging.ForEach(ctx, s.core.Nodes().List, metav1.ListOptions{}, f.addNode); err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
 	return nil
