@@ -43,6 +43,9 @@ var layers = []layer{
 	{pkg: "internal/kubeobjects/guest"},
 	{pkg: "internal/text/refusal"},
 	{pkg: "internal/watch/relist"},
+	{pkg: "internal/watch/paging", libs: []string{"k8s.io/apimachinery/..."}},
+	{pkg: "internal/text/listing"},
+	{pkg: "internal/text/subject"},
 	{pkg: "internal/rules/kept", own: []string{"internal/kubeobjects/guest", "ipam/block"}},
 	{pkg: "internal/kubeobjects/staticpod"},
 	{pkg: "internal/text/input"},
@@ -81,12 +84,12 @@ var layers = []layer{
 	{pkg: "internal/kubeobjects/nodestatus", libs: []string{"k8s.io/api/core/v1"}},
 	{pkg: "vmipam", own: append([]string{"internal/kubeobjects/guest", "internal/rules/hosts", "internal/rules/kept", "internal/rules/permit", "ipam", "ipam/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
-	{pkg: "gc/kubewatch", own: []string{"internal/watch/relist", "ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
+	{pkg: "gc/kubewatch", own: []string{"internal/watch/paging", "internal/watch/relist", "ipam/wake"}, libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/tools/cache", "k8s.io/utils/clock"}},
 	{pkg: "gc/internal/owner", own: []string{"internal/records/rebuilt", "ipam", "ipam/block"}},
 	{pkg: "gc", own: append([]string{"internal/rules/subnets", "internal/records/usage", "internal/watch/watchmap", "internal/records/withheld", "gc/internal/owner", "internal/rules/admission", "internal/rules/fullness", "internal/records/rebuilt", "ipam", "ipam/backoff", "ipam/datastore/follow", "ipam/wake", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"internal/records/usage", "ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"internal/rules/hosts", "internal/rules/permit", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"internal/text/subject", "internal/rules/hosts", "internal/rules/permit", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"internal/kubeobjects/guest", "internal/rules/kept", "internal/kubeobjects/nodestatus", "internal/kubeobjects/podstatus", "internal/records/rebuilt", "gc", "gc/internal/owner", "gc/kubewatch", "internal/kubeobjects/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/internal/agentapi"},
@@ -132,20 +135,32 @@ var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/
 // come to depend on the parts that need a Linux host.
 var soleImporter = map[string]string{"agent/ctl/host": "agent/allod-agent"}
 
-// daemons, commands and migrations are the three parts of allod-agent.
+// agentParts are the directories of agent, the lowest first. A package imports only from its own part and from lower ones.
+var agentParts = []string{
+	"config", "monitoring", "kube", "addresses", "health", "node", "collector", "installation", "migrations", "ctl", "kubectl-allod", "allod-agent",
+}
+
+// rankOfPart returns the index in agentParts of a package's part, or -1.
+func rankOfPart(pkg string) int {
+	return slices.IndexFunc(agentParts, func(part string) bool { return matches("agent/"+part+"/...", pkg) })
+}
+
+// daemons, commands and migrations do their own work. Others must not import them for a helper.
 var (
-	daemons    = []string{"agent/collector", "agent/node/networkpolicy", "agent/node", "agent/node/dranet", "agent/node/hostcheck", "agent/node/network", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
+	daemons    = []string{"agent/collector", "agent/node", "agent/node/dranet", "agent/node/hostcheck", "agent/node/network", "agent/node/networkpolicy", "agent/node/recovery", "agent/node/report", "agent/node/vms"}
 	commands   = []string{"agent/ctl/...", "agent/installation/uninstallcluster"}
 	migrations = []string{"agent/migrations/..."}
 	// migrating are the commands that carry migrations out.
 	migrating = []string{"agent/ctl", "agent/ctl/host", "agent/ctl/migrate"}
 )
 
-// mayImportPart reports whether a package may import one of these parts. What two parts share is in agent/internal.
+// mayImportPart reports whether a package may import another, as far as the parts of agent decide that.
 func mayImportPart(importer, imported string) bool {
 	switch {
 	case importer == "agent/allod-agent", importer == "agent/kubectl-allod", matches("test/...", importer):
 		return true
+	case matches("agent/...", importer) && (rankOfPart(importer) < 0 || rankOfPart(imported) > rankOfPart(importer)):
+		return false
 	case matchesAny(daemons, imported):
 		return matchesAny(daemons, importer) || importer == "agent/installation"
 	case matchesAny(commands, imported):
@@ -288,6 +303,10 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "a command imports a daemon", pkg: "agent/ctl/explain", imports: module + "/agent/node", bad: true},
 		{name: "a daemon imports a command", pkg: "agent/node", imports: module + "/agent/ctl/cli", bad: true},
 		{name: "a shared package imports a migration", pkg: "agent/installation/preflight", imports: module + "/agent/migrations", bad: true},
+		{name: "a check imports access to Kubernetes", pkg: "agent/health/webhooks", imports: module + "/agent/kube/apiclient"},
+		{name: "access to Kubernetes imports a check", pkg: "agent/kube", imports: module + "/agent/health/nodecheck", bad: true},
+		{name: "the node agent imports from the collector", pkg: "agent/node", imports: module + "/agent/collector/featuregate", bad: true},
+		{name: "a part nobody placed", pkg: "agent/helpers", imports: module + "/ipam", bad: true},
 		{name: "the command migrate imports one", pkg: "agent/ctl/migrate", imports: module + "/agent/migrations"},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},
 		{name: "the collector imports client-go", pkg: "gc", imports: lib, bad: true},
