@@ -9,6 +9,7 @@ import (
 
 	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/plaintext"
@@ -139,7 +140,7 @@ func adviseOnRestarts(s snapshot.Snapshot) string {
 
 // add appends a finding and returns it, so that the caller can add to it. The pointer is valid
 // until the next call.
-func (a *audit) add(code Code, object, what string, args ...any) *Finding {
+func (a *audit) add(code Code, object subject.Subject, what string, args ...any) *Finding {
 	k := kinds[code]
 	action := k.action
 	if k.embedded != "" && a.Embedded {
@@ -149,8 +150,8 @@ func (a *audit) add(code Code, object, what string, args ...any) *Finding {
 		action += a.restartAdvice
 	}
 	a.findings = append(a.findings, Finding{
-		Code: code, Severity: k.severity, Object: object, AddressSpace: a.AddressSpace,
-		What: fmt.Sprintf(what, args...), Why: k.why, Action: withObjectName(action, object),
+		Code: code, Severity: k.severity, Object: object.String(), Subject: object, AddressSpace: a.AddressSpace,
+		What: fmt.Sprintf(what, args...), Why: k.why, Action: withObjectName(action, object.String()),
 	})
 	return &a.findings[len(a.findings)-1]
 }
@@ -184,7 +185,7 @@ func (a *audit) checkPools(occupied []pool.Occupied) {
 
 // checkBlock looks at one block.
 func (a *audit) checkBlock(b snapshot.Block) {
-	object := "block " + b.CIDR.String()
+	object := subject.Of("block", b.CIDR.String())
 	a.reportUnreadableLines(b, object)
 	a.checkBlockValid(b, object)
 	a.checkFormat(b, object)

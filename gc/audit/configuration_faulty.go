@@ -3,6 +3,7 @@
 package audit
 
 import (
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/datastore"
 )
 
@@ -12,6 +13,6 @@ func (a *audit) checkConfiguration() {
 		return
 	}
 	if err := a.Config.Validate(); err != nil {
-		a.add(ConfigurationFaulty, "configuration "+datastore.DefaultConfig, "%s", oneLine(err))
+		a.add(ConfigurationFaulty, subject.Of("configuration", datastore.DefaultConfig), "%s", oneLine(err))
 	}
 }

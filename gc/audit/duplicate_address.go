@@ -4,6 +4,7 @@ package audit
 
 import (
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -12,7 +13,7 @@ func (a *audit) checkDuplicateAddresses(outer, inner snapshot.Block) {
 	for addr, innerSlot := range inner.All() {
 		outerSlot, ok := outer.Slot(addr)
 		if ok && innerSlot.State == block.Allocated && outerSlot.State == block.Allocated {
-			a.add(DuplicateAddress, "address "+addr.String(), "allocated to %s in block %s and to %s in block %s",
+			a.add(DuplicateAddress, subject.Address(addr), "allocated to %s in block %s and to %s in block %s",
 				snapshot.OwnerOf(outerSlot), outer.CIDR, snapshot.OwnerOf(innerSlot), inner.CIDR)
 		}
 	}

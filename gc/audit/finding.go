@@ -5,11 +5,11 @@ package audit
 import (
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -17,7 +17,8 @@ import (
 type Finding struct {
 	Code     Code
 	Severity Severity
-	Object   string // kind and name, "block 10.64.0.64/29"
+	Object   string          // kind and name, "block 10.64.0.64/29"
+	Subject  subject.Subject // Object as values
 	What     string
 	Why      string
 	Action   string
@@ -43,8 +44,7 @@ type Finding struct {
 // For a node the holder has only the name of the node.
 func (f Finding) Holders() []gc.Holder {
 	if f.Code == NodeMissing {
-		_, name, _ := strings.Cut(f.Object, " ")
-		return []gc.Holder{{Owner: block.Owner{Node: name}}}
+		return []gc.Holder{{Owner: block.Owner{Node: subject.Parse(f.Object).Name}}} // A caller's own finding may lack Subject.
 	}
 	var out []gc.Holder
 	if at := f.Allocation; at != nil {

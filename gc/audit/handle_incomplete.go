@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 )
 
 // checkHandles reports each address of a VM that is missing in the VM's IPAMHandle, unless that object is
@@ -22,7 +23,7 @@ func (a *audit) checkHandles() {
 		if !exists {
 			fault = "does not exist"
 		}
-		found := a.add(HandleIncomplete, "address "+at.Addr.String(), "allocated to %s, and the IPAMHandle of %s %s", snapshot.OwnerOf(at.Slot), id, fault)
+		found := a.add(HandleIncomplete, subject.Address(at.Addr), "allocated to %s, and the IPAMHandle of %s %s", snapshot.OwnerOf(at.Slot), id, fault)
 		found.Addr, found.Allocation = at.Addr, &at
 	}
 }

@@ -2,15 +2,18 @@
 
 package audit
 
-import "github.com/allod/allod/internal/rules/permit"
+import (
+	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/text/subject"
+)
 
 // checkHosts reports the hosts of reservations whose interfaces will not get their IPs.
 func (a *audit) checkHosts() {
 	for _, f := range permit.FindHostFaults(a.Reservations, a.Pools) {
 		if f.IsConflict {
-			a.add(HostConflict, "reservation "+f.Reservation, "%s", f.What)
+			a.add(HostConflict, subject.Of("reservation", f.Reservation), "%s", f.What)
 		} else {
-			a.add(HostOutsidePools, "reservation "+f.Reservation, "%s", f.What)
+			a.add(HostOutsidePools, subject.Of("reservation", f.Reservation), "%s", f.What)
 		}
 	}
 }

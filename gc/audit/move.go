@@ -5,6 +5,8 @@ package audit
 import (
 	"net/netip"
 	"slices"
+
+	"github.com/allod/allod/internal/text/subject"
 )
 
 // Move has the facts of a move from another allocator that is under way.
@@ -31,7 +33,7 @@ func WithMove(found []Finding, m Move) []Finding {
 		isAboutUse := f.Code == UsedNotAllocated || f.Code == UsedByAnother
 		return isAboutUse && slices.ContainsFunc(m.Foreign, func(r netip.Prefix) bool { return r.Contains(f.Addr) })
 	})}
-	object := "move from " + m.Source
+	object := subject.Of("move", "from "+m.Source)
 	switch {
 	case m.Unknown != "":
 		a.add(MoveUnderWay, object, "the side of %s was not compared: %s", m.Source, m.Unknown)
@@ -44,7 +46,7 @@ func WithMove(found []Finding, m Move) []Finding {
 		a.add(MoveInterrupted, object, "neither allocator assigns IPs for %s", m.Closed)
 	}
 	for _, c := range m.Conflicts {
-		a.add(MoveConflict, "address "+c.Addr.String(), "%s", c.What).Addr = c.Addr
+		a.add(MoveConflict, subject.Address(c.Addr), "%s", c.What).Addr = c.Addr
 	}
 	return a.findings
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -39,7 +40,7 @@ func (a *audit) checkOccupiedAddresses(occupied []pool.Occupied) {
 			isRival := func(o pool.Occupied) bool { return o.CIDR.Contains(addr) && !isTunnelOf(o, s) }
 			for _, candidates := range [][]pool.Occupied{machines[addr], ranges} {
 				if i := slices.IndexFunc(candidates, isRival); i >= 0 {
-					a.add(OccupiedAddress, "address "+addr.String(), "it belongs to %s, and is allocated to %s", candidates[i].By, s.DescribeOwner())
+					a.add(OccupiedAddress, subject.Address(addr), "it belongs to %s, and is allocated to %s", candidates[i].By, s.DescribeOwner())
 					break
 				}
 			}
@@ -74,7 +75,7 @@ func (a *audit) checkSharedNodeAddresses(occupied []pool.Occupied) {
 			continue
 		}
 		slices.Sort(nodes)
-		found := a.add(OccupiedAddress, "address "+addr.String(), "it belongs to the nodes %s", strings.Join(nodes[:min(len(nodes), maxRivals)], ", "))
+		found := a.add(OccupiedAddress, subject.Address(addr), "it belongs to the nodes %s", strings.Join(nodes[:min(len(nodes), maxRivals)], ", "))
 		found.Why = "other nodes reach the pods of only one of them"
 		found.Action = "delete the Node object of the machine that no longer exists, or give each machine an address of its own"
 	}

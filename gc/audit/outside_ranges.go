@@ -8,6 +8,7 @@ import (
 
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -22,7 +23,7 @@ func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 		if r, isInRange := p.Spec.RangeOf(at.Addr); isInRange {
 			where = fmt.Sprintf("range %v of pool %s, which allows only %v", r, p.Name, p.Spec.UsesOf(r))
 		}
-		found := a.add(OutsideRanges, "address "+at.Addr.String(), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
+		found := a.add(OutsideRanges, subject.Address(at.Addr), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
 		if p.Spec.RangesOnly && at.Slot.Active.HasPod() && !at.Slot.Outlives() {
 			found.Action = "if the pod asks for this IP, add it to a range, because rangesOnly refuses it to the pod's next sandbox"

@@ -4,6 +4,7 @@ package audit
 
 import (
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -16,7 +17,7 @@ func (a *audit) checkMigrations(f Facts) {
 		if !runsGuest || f.Owners(gc.Holder{Type: block.Workload, Owner: alternate, Addr: at.Addr})[0] == gc.Absent {
 			continue
 		}
-		found := a.add(OwnersNotSwapped, "address "+at.Addr.String(), "allocated to %s, and a migration has left the guest in pod %s on node %s",
+		found := a.add(OwnersNotSwapped, subject.Address(at.Addr), "allocated to %s, and a migration has left the guest in pod %s on node %s",
 			at.Slot.DescribeOwner(), alternate.PodName(), alternate.Node)
 		found.Addr, found.Allocation = at.Addr, &at
 	}

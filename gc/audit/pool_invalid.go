@@ -3,12 +3,13 @@
 package audit
 
 import (
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // checkPoolValid reports a pool that breaks the rules of pool.Validate.
 func (a *audit) checkPoolValid(p pool.Pool) {
 	if err := p.Validate(); err != nil {
-		a.add(PoolInvalid, "pool "+p.Name, "%s", oneLine(err))
+		a.add(PoolInvalid, subject.Pool(p.Name), "%s", oneLine(err))
 	}
 }

@@ -4,10 +4,11 @@ package audit
 
 import (
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 )
 
 // reportMissingPool reports a block whose pool does not exist.
-func (a *audit) reportMissingPool(b snapshot.Block, object string) {
+func (a *audit) reportMissingPool(b snapshot.Block, object subject.Subject) {
 	n, are := b.Counts().Allocated, "are"
 	if n == 1 {
 		are = "is"

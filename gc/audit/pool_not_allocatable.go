@@ -4,6 +4,7 @@ package audit
 
 import (
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -12,7 +13,7 @@ func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
 	if standing.Intended() || standing.Status == snapshot.NotAdmitted { // checkPoolStatus reports NotAdmitted
 		return
 	}
-	found := a.add(PoolNotAllocatable, "pool "+p.Name, "%s: %s", standing.Status, standing.Message)
+	found := a.add(PoolNotAllocatable, subject.Pool(p.Name), "%s: %s", standing.Status, standing.Message)
 	if standing.Status == pool.ReasonWaitingForAgents || standing.Status == snapshot.UnknownFeature {
 		found.Action = "complete the upgrade of Allod: its agents, its collector and this program"
 	}

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // checkPoolSplit reports a split that is not complete.
 func (a *audit) checkPoolSplit(p pool.Pool) {
 	if parts := a.Successors(p); len(parts) > 0 {
-		a.add(PoolSplit, "pool "+p.Name, "it is being split into %s", strings.Join(parts, ", "))
+		a.add(PoolSplit, subject.Pool(p.Name), "it is being split into %s", strings.Join(parts, ", "))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -16,7 +17,7 @@ func (a *audit) checkPoolFinalizer(p pool.Pool, want pool.Status) {
 	isStatusCurrent := describeOutdatedStatus(p, want) == ""
 	lacksFinalizer := !p.Status.Finalizer && !a.Embedded
 	if isStatusCurrent && lacksFinalizer && a.hasBlocks(p) {
-		a.add(PoolUnprotected, "pool "+p.Name, "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
+		a.add(PoolUnprotected, subject.Pool(p.Name), "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
 	}
 }
 

@@ -2,11 +2,13 @@
 
 package audit
 
+import "github.com/allod/allod/internal/text/subject"
+
 // checkReservations reports reservations that break their own rules.
 func (a *audit) checkReservations() {
 	for _, r := range a.Reservations {
 		if err := r.Validate(); err != nil {
-			a.add(ReservationInvalid, "reservation "+r.Name, "%s", oneLine(err))
+			a.add(ReservationInvalid, subject.Of("reservation", r.Name), "%s", oneLine(err))
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -27,6 +28,6 @@ func (a *audit) reportRetainedAddresses(f Facts) {
 		if len(addrs) > named {
 			more = ", …"
 		}
-		a.add(RetainedAddresses, keeper, "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
+		a.add(RetainedAddresses, subject.Parse(keeper), "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
 	}
 }

@@ -2,10 +2,12 @@
 
 package audit
 
+import "github.com/allod/allod/internal/text/subject"
+
 // reportUnknownKeepers reports that keepers have addresses and cannot be read. Such keepers never count as deleted
 // (INV-2).
 func (a *audit) reportUnknownKeepers(f Facts) {
 	if keepers, ok := f.(interface{ KeeperFault() error }); ok && keepers.KeeperFault() != nil {
-		a.add(UnknownKeepers, "sticky addresses", "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
+		a.add(UnknownKeepers, subject.Of("sticky", "addresses"), "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
@@ -111,7 +112,7 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 	if isEnding && !isWithheld {
 		return // a pod reports its address until it is gone, and the address may be released before
 	}
-	object := "address " + addr.String()
+	object := subject.Address(addr)
 	pod := fmt.Sprintf("pod %s/%s on node %s", p.Namespace, p.Name, p.Node)
 	var found *Finding
 	switch {
@@ -201,7 +202,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		if len(places) == 0 {
 			continue
 		}
-		at, object, users := places[0], "address "+use.Addr.String(), strings.Join(use.Interfaces, " and by ")
+		at, object, users := places[0], subject.Address(use.Addr), strings.Join(use.Interfaces, " and by ")
 		var found *Finding
 		switch {
 		case at.Slot.State == block.Allocated:

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -56,7 +57,7 @@ func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Fi
 			}
 		}
 		if len(users) > 1 && !mayHaveSeveralUsers(finder.Find(addr)) && !isOneVM(users) {
-			found := a.add(UsedTwice, "address "+addr.String(), "used by %s", strings.Join(names, " and by "))
+			found := a.add(UsedTwice, subject.Address(addr), "used by %s", strings.Join(names, " and by "))
 			found.Addr, found.users = addr, &users
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -73,7 +74,7 @@ func TestOnlyAConfirmedAffinityInAClusterClosesABlockWithoutAHome(t *testing.T) 
 	} {
 		a := newAudit(snapshottest.Sound(t))
 		a.Embedded = tt.isEmbedded
-		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, "affinity")
+		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, subject.Of("affinity", ""))
 		if len(a.findings) != 1 || a.findings[0].Code != tt.want {
 			t.Errorf("%s: found %+v", name, a.findings)
 		}

@@ -20,6 +20,7 @@ import (
 var intendedAdditions = map[string]string{
 	"gc.Options.Reports":                              forWithholding,
 	"gc.Options.Reserver":                             forWithholding,
+	"gc/audit.Finding.Subject":                        "status must know what a finding is about without parsing Object",
 	"gc.PoolUse.Taken":                                "only a pass knows which are the last free addresses of a pool",
 	"ipam/datastore/v1alpha1.NetworkReport.Routers":   "a pool is full if only the IPs of its routers are free",
 	"gc.Runner.Reports":                               forWithholding,

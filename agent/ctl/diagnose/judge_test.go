@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -548,9 +549,9 @@ func TestJudge(t *testing.T) {
 		"findings of check are grouped by code": {
 			change: func(_ *testing.T, f *Facts) {
 				f.audit.value.Problems = []view.Problem{
-					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2"},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2", Subject: subject.Parse("address 10.64.0.2")},
 					{Code: audit.AffinityPending, Severity: audit.SeverityNotice},
-					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3"},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3", Subject: subject.Parse("address 10.64.0.3")},
 				}
 			},
 			parts: "Records=failed", findings: "UsedTwice", words: []string{"10.64.0.2", "10.64.0.3", "allod-agent check"},

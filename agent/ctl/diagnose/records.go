@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -47,7 +48,7 @@ func (f Facts) partOfProblem(problem view.Problem) PartName {
 	case audit.ServiceWaits, audit.UnknownServices:
 		return ""
 	case audit.PoolStatusOutdated:
-		if !f.isEmbedded && f.isAwaitingActivation(poolOfProblem(problem)) {
+		if !f.isEmbedded && f.isAwaitingActivation(problem.Subject.NameOf(subject.KindPool)) {
 			return ""
 		}
 		return Pools
@@ -56,15 +57,6 @@ func (f Facts) partOfProblem(problem view.Problem) PartName {
 		return Pools
 	}
 	return Records
-}
-
-// poolOfProblem returns the name of the pool that a finding of check is about, or "".
-func poolOfProblem(problem view.Problem) string {
-	name, isPool := strings.CutPrefix(problem.Object, "pool ")
-	if !isPool {
-		return ""
-	}
-	return name
 }
 
 // addAuditFindings adds one finding for each code of check that belongs to the part, and returns the number of
@@ -100,11 +92,11 @@ func (f Facts) isConsequence(problem view.Problem, earlier causes) bool {
 		case problem.Code == audit.UsedNotAllocated && problem.UsedBy != nil:
 			return c.Code == "PoolSharedWithPlugin" && slices.Contains(c.Pods, problem.UsedBy.Namespace+"/"+problem.UsedBy.Pod)
 		case problem.Code == audit.NodeMissing:
-			return c.Code == collectorDown && slices.Contains(c.Nodes, strings.TrimPrefix(problem.Object, "node "))
+			return c.Code == collectorDown && slices.Contains(c.Nodes, problem.Subject.NameOf(subject.KindNode))
 		case problem.Code == audit.OccupiedAddress && (c.Code == nodeRenamed || c.Code == string(tunnel.EndpointRefused)):
 			return slices.ContainsFunc(c.Nodes, func(name string) bool {
 				n, _ := f.findNode(name)
-				return problem.Object == "address "+n.internal.String()
+				return problem.Subject == subject.Address(n.internal)
 			})
 		}
 		return false
@@ -132,11 +124,11 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	var objects []string
 	for _, problem := range group {
 		objects = append(objects, problem.Object+output.InSpace(problem.AddressSpace))
-		if name := poolOfProblem(problem); name != "" {
+		if name := problem.Subject.NameOf(subject.KindPool); name != "" {
 			found.Pools = append(found.Pools, name)
 		}
 	}
-	if p, exists := f.snapshot.value.In(first.AddressSpace).Pool(poolOfProblem(first)); exists {
+	if p, exists := f.snapshot.value.In(first.AddressSpace).Pool(first.Subject.NameOf(subject.KindPool)); exists {
 		found.Cause = sentence(fmt.Sprintf("%s (%s): %s", first.Object, p.Spec.CIDR, first.What))
 	}
 	if len(group) > 1 {

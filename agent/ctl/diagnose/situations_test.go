@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -164,7 +165,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 				old.internal, old.isDown = netip.MustParseAddr("192.0.2.13"), true
 				renamed.internal, renamed.created = old.internal, now.Add(-time.Hour)
 				f.addTunnelProblem(tunnel.EndpointRefused, "n2", "n3")
-				f.audit.value.Problems = []view.Problem{{Code: audit.OccupiedAddress, Severity: audit.SeverityProblem, Object: "address 192.0.2.13"}}
+				f.audit.value.Problems = []view.Problem{{Code: audit.OccupiedAddress, Severity: audit.SeverityProblem, Object: "address 192.0.2.13", Subject: subject.Parse("address 192.0.2.13")}}
 			},
 			parts: "Agents=failed Network=unknown", findings: "NodeRenamed", words: []string{"migrate rename-node n2 n3"},
 		},
@@ -191,7 +192,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 			change: func(_ *testing.T, f *Facts) {
 				f.removeNode()
 				f.collector = owners.Collector{Presence: gc.Absent}
-				f.audit.value.Problems = []view.Problem{{Code: audit.NodeMissing, Severity: audit.SeverityProblem, Object: "node n3"}}
+				f.audit.value.Problems = []view.Problem{{Code: audit.NodeMissing, Severity: audit.SeverityProblem, Object: "node n3", Subject: subject.Parse("node n3")}}
 				f.addService(config.DefaultLoadBalancerClass, plan.Condition{})
 			},
 			parts: "Collector=failed Network=failed Services=failed", findings: "CollectorDown", words: []string{"n3 was deleted", "shop/web"},

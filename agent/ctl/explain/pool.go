@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -204,7 +205,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets, RangesOnly: spec.RangesOnly,
 		},
 	}
-	isOfOtherObject := func(f audit.Finding) bool { return f.Object != "pool "+p.Name }
+	isOfOtherObject := func(f audit.Finding) bool { return f.Subject != subject.Pool(p.Name) }
 	report := diagnose.Judge(k.facts.WithRecords(k.s.In("")).WithAudit(slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)))
 	found, own := report.AboutPool(p.Name), advice.Own("explain pool %s", p.Name)
 	hasFinding := func(code string) bool {

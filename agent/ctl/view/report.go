@@ -5,6 +5,7 @@ package view
 import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
 )
 
 // Report is the document that check writes as JSON or YAML.
@@ -36,12 +37,13 @@ type Summary struct {
 
 // Problem is a finding in the output of check.
 type Problem struct {
-	Code     audit.Code     `json:"code"`
-	Severity audit.Severity `json:"severity"`
-	Object   string         `json:"object"` // kind and name, "block 10.64.0.64/29"
-	What     string         `json:"what"`
-	Why      string         `json:"why"`
-	Action   string         `json:"action"`
+	Code     audit.Code      `json:"code"`
+	Severity audit.Severity  `json:"severity"`
+	Object   string          `json:"object"` // kind and name, "block 10.64.0.64/29"
+	Subject  subject.Subject `json:"-"`      // Object as values
+	What     string          `json:"what"`
+	Why      string          `json:"why"`
+	Action   string          `json:"action"`
 	// Manifest is the YAML that Action says to apply.
 	Manifest string `json:"manifest,omitempty"`
 	// Allocation is the allocation of the address in the store. "release --from-report" releases
@@ -90,7 +92,7 @@ func NewReport(s snapshot.Snapshot, found []audit.Finding) Report {
 
 func newProblem(s snapshot.Snapshot, f audit.Finding) Problem {
 	p := Problem{
-		Code: f.Code, Severity: f.Severity, Object: f.Object, What: f.What, Why: f.Why, Action: f.Action, Reason: string(f.Reason),
+		Code: f.Code, Severity: f.Severity, Object: f.Object, Subject: f.Subject, What: f.What, Why: f.Why, Action: f.Action, Reason: string(f.Reason),
 		AddressSpace: f.AddressSpace, Manifest: f.Manifest,
 	}
 	if f.Allocation != nil {
