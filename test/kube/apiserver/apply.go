@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -28,12 +29,23 @@ import (
 // FieldManager is the owner of the fields that Apply sets.
 const FieldManager = "allod-test"
 
-// ApplyFile applies every object of the files in order, like `kubectl apply --server-side`. An
-// unknown field is an error, and an existing object is changed to match the manifest. After a
-// CustomResourceDefinition it waits until the kind is served. After roles it waits until the
-// API server uses them.
+// ApplyFile applies every object of the files in order, like `kubectl apply --server-side`. A
+// directory stands for its YAML files. An unknown field is an error, and an existing object is
+// changed to match the manifest. After a CustomResourceDefinition it waits until the kind is
+// served. After roles it waits until the API server uses them.
 func (s *Server) ApplyFile(ctx context.Context, paths ...string) error {
+	var files []string
 	for _, path := range paths {
+		inside, err := filepath.Glob(filepath.Join(path, "*.yaml"))
+		if err != nil {
+			return err
+		}
+		if len(inside) == 0 {
+			inside = []string{path}
+		}
+		files = append(files, inside...)
+	}
+	for _, path := range files {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err

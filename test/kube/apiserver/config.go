@@ -8,8 +8,6 @@ import (
 	"os/exec"
 	"strings"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -26,6 +24,16 @@ func (s *Server) ConfigFor(token string) *rest.Config {
 		Host: s.url, BearerToken: token, QPS: -1,
 		TLSClientConfig: rest.TLSClientConfig{CAData: s.ca},
 	}
+}
+
+// Core returns the administrator's client for the built-in kinds.
+func (s *Server) Core() *kubernetes.Clientset {
+	s.coreOnce.Do(func() {
+		config := s.Config()
+		config.WarningHandler = rest.NoWarnings{} // Some tests use names that are too long for DNS.
+		s.core = kubernetes.NewForConfigOrDie(config)
+	})
+	return s.core
 }
 
 // AdminToken returns the bearer token of the cluster's administrator.
@@ -63,29 +71,4 @@ func (s *Server) Kubectl(ctx context.Context, args ...string) (string, error) {
 		return "", fmt.Errorf("kubectl %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
 	return string(out), nil
-}
-
-// NodeToken returns a token of a service account that is bound to a Node object, like the token
-// of a node's agent: it contains the node's name. Service account and node must exist.
-func (s *Server) NodeToken(ctx context.Context, namespace, name, node string) (string, error) {
-	client, err := kubernetes.NewForConfig(s.Config())
-	if err != nil {
-		return "", err
-	}
-	n, err := client.CoreV1().Nodes().Get(ctx, node, metav1.GetOptions{})
-	if err != nil {
-		return "", fmt.Errorf("token of %s/%s for node %s: %w", namespace, name, node, err)
-	}
-	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
-		BoundObjectRef: &authenticationv1.BoundObjectReference{Kind: "Node", APIVersion: "v1", Name: node, UID: n.UID},
-	}}
-	var tokens [2]string // AwaitToken uses the second one, so that the server remembers it instead of the first
-	for i := range tokens {
-		r, err := client.CoreV1().ServiceAccounts(namespace).CreateToken(ctx, name, request, metav1.CreateOptions{})
-		if err != nil {
-			return "", fmt.Errorf("token of %s/%s for node %s: %w", namespace, name, node, err)
-		}
-		tokens[i] = r.Status.Token
-	}
-	return tokens[0], s.AwaitToken(ctx, tokens[1], true)
 }

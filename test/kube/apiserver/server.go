@@ -40,6 +40,9 @@ type Server struct {
 	args       []string // the arguments of binary
 	baseline   baseline // only of a Pool's server
 
+	coreOnce sync.Once // sets core
+	core     *kubernetes.Clientset
+
 	mu  sync.Mutex // guards api
 	api *fixture.Process
 }

@@ -87,16 +87,12 @@ func (s *Server) AwaitRoles(ctx context.Context) error {
 			return fmt.Errorf("apply %s %s: %w", o.GetKind(), o.GetName(), err)
 		}
 	}
-	client, err := kubernetes.NewForConfig(s.Config())
-	if err != nil {
-		return err
-	}
 	for _, about := range []authorizationv1.ResourceAttributes{
 		{Verb: "get", Group: "test.allod.io", Resource: name},
 		{Verb: "get", Group: "test.allod.io", Resource: name + "-here", Namespace: metav1.NamespaceDefault},
 	} {
 		err := await(ctx, "the API server goes by its roles", func(ctx context.Context) (fault, err error) {
-			r, err := client.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
+			r, err := s.Core().AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
 				Spec: authorizationv1.SubjectAccessReviewSpec{User: name, ResourceAttributes: &about},
 			}, metav1.CreateOptions{})
 			if err == nil && !r.Status.Allowed {
