@@ -30,7 +30,7 @@ func TestDeadNodes(t *testing.T) {
 		t.Helper()
 		pod := "on-" + node
 		c.pod(t, node, pod, "v4")
-		must(t, c.core.CoreV1().Pods("default").Delete(t.Context(), pod, metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
+		must(t, c.server.DeletePod(t.Context(), "default", pod))
 	}
 	left := func(want ...string) {
 		t.Helper()

@@ -12,10 +12,12 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // awaitPool waits until a pool is as wanted, and returns it.
@@ -39,12 +41,11 @@ func isRefusedFor(reason string) func(pool.Pool) bool {
 // agentPod creates the pod of a node's agent, and returns its UID.
 func (c *cluster) agentPod(t *testing.T, node string) string {
 	t.Helper()
-	p, err := c.core.CoreV1().Pods("default").Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: "agent-" + node, Labels: map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"},
-		},
-		Spec: corev1.PodSpec{NodeName: node, HostNetwork: true, AutomountServiceAccountToken: new(false), Containers: []corev1.Container{{Name: "c", Image: "i"}}},
-	}, metav1.CreateOptions{})
+	p := apiserver.Pod(node, metav1.ObjectMeta{
+		Name: "agent-" + node, Labels: map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"},
+	})
+	p.Spec.HostNetwork = true
+	p, err := c.server.CreatePod(t.Context(), p)
 	must(t, err)
 	return string(p.UID)
 }
@@ -60,14 +61,10 @@ func (c *cluster) reportFeatures(t *testing.T, node, podUID string, features ...
 // reportAddress puts an address into the status of a pod, which it creates if it does not exist.
 func (c *cluster) reportAddress(t *testing.T, node, name string, addr netip.Addr) {
 	t.Helper()
-	must(t, c.server.Apply(t.Context(), fmt.Appendf(nil, `{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: default},
-  spec: {nodeName: %s, automountServiceAccountToken: false, containers: [{name: c, image: i}]}}`, name, node)))
-	pods := c.core.CoreV1().Pods("default")
-	p, err := pods.Get(t.Context(), name, metav1.GetOptions{})
-	must(t, err)
-	p.Status.Phase, p.Status.PodIP, p.Status.PodIPs = corev1.PodRunning, addr.String(), []corev1.PodIP{{IP: addr.String()}}
-	_, err = pods.UpdateStatus(t.Context(), p, metav1.UpdateOptions{})
-	must(t, err)
+	if _, err := c.server.CreatePod(t.Context(), apiserver.Pod(node, metav1.ObjectMeta{Name: name})); !apierrors.IsAlreadyExists(err) {
+		must(t, err)
+	}
+	must(t, c.server.SetPodStatus(t.Context(), "default", name, corev1.PodRunning, addr))
 }
 
 // An edit that adds ranges waits for the one agent that lacks the feature, and the pool serves meanwhile.
@@ -128,7 +125,7 @@ func TestWideningAndNarrowing(t *testing.T) {
 
 	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/28, blockSize: 29")
 	c.awaitPool(t, "lan", "waits for the pod outside", isRefusedFor(pool.ReasonAddressesInUse))
-	must(t, c.core.CoreV1().Pods("default").Delete(t.Context(), "foreign", metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
+	must(t, c.server.DeletePod(t.Context(), "default", "foreign"))
 	c.awaitPool(t, "lan", "is narrower", func(p pool.Pool) bool { return isActive(p) && p.Spec.CIDR.Bits() == 28 })
 	if got, want := c.held(t, "lan"), (map[string]string{first: "first"}); !maps.Equal(got, want) {
 		t.Errorf("after the narrowing the pool has %v, want %v", got, want)

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam"
@@ -118,9 +117,8 @@ func (h *hammer) jobs() (jobs []func(context.Context, *rand.Rand) error) {
 // nodeLife is the life of a node that disappears with all its pods. Often it comes back under
 // its name while the collector removes its records (case D5).
 func (h *hammer) nodeLife(ctx context.Context, node string, rnd *rand.Rand) error {
-	nodes := h.core.CoreV1().Nodes()
 	for {
-		if _, err := nodes.Create(ctx, apiserver.Node(node), metav1.CreateOptions{}); err != nil {
+		if _, err := h.server.CreateNode(ctx, apiserver.Node(node)); err != nil {
 			return err
 		}
 		var pods []block.Owner
@@ -136,11 +134,11 @@ func (h *hammer) nodeLife(ctx context.Context, node string, rnd *rand.Rand) erro
 		}
 		for _, o := range pods {
 			h.ledger.Ends(sandbox(o))
-			if err := h.delete(ctx, o.Pod); err != nil {
+			if err := h.server.DeletePod(ctx, metav1.NamespaceDefault, o.Pod); err != nil {
 				return err
 			}
 		}
-		if err := nodes.Delete(ctx, node, metav1.DeleteOptions{}); err != nil {
+		if err := h.core.CoreV1().Nodes().Delete(ctx, node, metav1.DeleteOptions{}); err != nil {
 			return err
 		}
 		if rnd.IntN(3) == 0 {
@@ -166,7 +164,7 @@ func (h *hammer) life(ctx context.Context, node, name string, rnd *rand.Rand) er
 		default: // no DEL ever comes (case R7)
 			h.ledger.Ends(sandbox(o))
 		}
-		if err := h.delete(ctx, name); err != nil {
+		if err := h.server.DeletePod(ctx, metav1.NamespaceDefault, name); err != nil {
 			return err
 		}
 		if rnd.IntN(3) > 0 { // else a pod of the same name is created at once (case D2)
@@ -175,20 +173,13 @@ func (h *hammer) life(ctx context.Context, node, name string, rnd *rand.Rand) er
 	}
 }
 
-func (h *hammer) delete(ctx context.Context, pod string) error {
-	return h.core.CoreV1().Pods(metav1.NamespaceDefault).Delete(ctx, pod, metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))})
-}
-
 func sandbox(o block.Owner) fixture.Sandbox {
 	return fixture.Sandbox{Pod: o.Namespace + "/" + o.Pod, ContainerID: o.ContainerID, IfName: o.IfName}
 }
 
 // run makes a pod and gives it an address, as the agent of its node does.
 func (h *hammer) run(ctx context.Context, node, name string) (block.Owner, error) {
-	p, err := h.core.CoreV1().Pods(metav1.NamespaceDefault).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       corev1.PodSpec{NodeName: node, AutomountServiceAccountToken: new(false), Containers: []corev1.Container{{Name: "main", Image: "none"}}},
-	}, metav1.CreateOptions{})
+	p, err := h.server.CreatePod(ctx, apiserver.Pod(node, metav1.ObjectMeta{Name: name}))
 	if err != nil {
 		return block.Owner{}, err
 	}

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -169,22 +168,12 @@ func (c *cluster) mayHold(t *testing.T, lease string) {
 // lacking: case C6. If a permission is missing, the log and /readyz name its verb, and the
 // collector does not ask again and again.
 func lacking(t *testing.T, c *cluster) {
-	_, err := c.core.CoreV1().ServiceAccounts("kube-system").Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "lame"}}, metav1.CreateOptions{})
-	must(t, err)
 	role, err := c.core.RbacV1().ClusterRoles().Get(t.Context(), "allod-gc", metav1.GetOptions{})
 	must(t, err)
-	role.ObjectMeta = metav1.ObjectMeta{Name: "lame"}
-	role.Rules = slices.DeleteFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "ippools/status") })
-	_, err = c.core.RbacV1().ClusterRoles().Create(t.Context(), role, metav1.CreateOptions{})
-	must(t, err)
-	_, err = c.core.RbacV1().ClusterRoleBindings().Create(t.Context(), &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "lame"}, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "lame"},
-		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: "kube-system", Name: "lame"}},
-	}, metav1.CreateOptions{})
-	must(t, err)
-	must(t, c.server.AwaitRoles(t.Context()))
+	rules := slices.DeleteFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "ippools/status") })
+	must(t, c.server.GrantRules(t.Context(), "kube-system", "lame", rules))
 	path := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, c.server.Kubeconfig(path, c.token(t, "lame")))
+	must(t, c.server.AccountKubeconfig(t.Context(), path, "kube-system", "lame"))
 	began := time.Now()
 	r := startAt(t, "lame", path, nil, "--lease-name", "lame")
 	var status int

@@ -14,8 +14,6 @@ import (
 	"testing"
 	"time"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -54,14 +52,10 @@ var servers = &apiserver.Pool{Prepare: install}
 
 // install applies the CRDs, the collector's permissions, and the account that pods need.
 func install(ctx context.Context, s *apiserver.Server) error {
-	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "crds", "*.yaml"))
-	if err != nil {
+	if err := s.ApplyFile(ctx, filepath.Join(moduleRoot, "manifests", "crds"), rbacFile()); err != nil {
 		return err
 	}
-	if err := s.ApplyFile(ctx, append(files, rbacFile())...); err != nil {
-		return err
-	}
-	return s.Apply(ctx, []byte("{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}"))
+	return s.EnsureAccount(ctx, "default", "default")
 }
 
 // cluster is an API server with the manifests of the collector, for one test.
@@ -80,9 +74,8 @@ type cluster struct {
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{server: servers.Use(t)}
+	c.core = c.server.Core()
 	var err error
-	c.core, err = kubernetes.NewForConfig(c.server.Config())
-	must(t, err)
 	c.raw, err = dynamic.NewForConfig(c.server.Config())
 	must(t, err)
 	c.store, err = kubestore.New(c.server.Config(), kubestore.Options{})
@@ -122,7 +115,7 @@ func (c *cluster) await(t *testing.T, what string, is func() bool, why func() st
 // apply applies an object as kubectl does, without the checks of allod-agent.
 func (c *cluster) apply(t *testing.T, kind, name, spec string) {
 	t.Helper()
-	must(t, c.server.Apply(t.Context(), []byte("apiVersion: "+v1alpha1.APIVersion+"\nkind: "+kind+"\nmetadata: {name: "+name+"}\nspec: {"+spec+"}\n")))
+	must(t, c.server.Apply(t.Context(), []byte(apiserver.Manifest(kind, name, spec))))
 }
 
 func (c *cluster) remove(t *testing.T, kind, name string) {
@@ -169,16 +162,16 @@ func (r *replica) revive() {
 // token returns a token of a service account in kube-system.
 func (c *cluster) token(t *testing.T, account string) string {
 	t.Helper()
-	token, err := c.core.CoreV1().ServiceAccounts("kube-system").CreateToken(t.Context(), account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	token, err := c.server.Token(t.Context(), "kube-system", account)
 	must(t, err)
-	return token.Status.Token
+	return token
 }
 
 // start starts a replica with the account of the manifests. It ends with the test.
 func (c *cluster) start(t *testing.T, name string, args ...string) *replica {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, c.server.Kubeconfig(path, c.token(t, "allod-gc")))
+	must(t, c.server.AccountKubeconfig(t.Context(), path, "kube-system", "allod-gc"))
 	return startAt(t, name, path, c.env, args...)
 }
 
@@ -243,18 +236,14 @@ func (r *replica) writes() []string {
 // node makes a Node.
 func (c *cluster) node(t *testing.T, name string) {
 	t.Helper()
-	_, err := c.core.CoreV1().Nodes().Create(t.Context(), apiserver.Node(name), metav1.CreateOptions{})
+	_, err := c.server.CreateNode(t.Context(), apiserver.Node(name))
 	must(t, err)
 }
 
 // pod makes a pod that runs on a node and has an address.
 func (c *cluster) pod(t *testing.T, node, name, of string) ipam.Assignment {
 	t.Helper()
-	no := false
-	p, err := c.core.CoreV1().Pods("default").Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       corev1.PodSpec{NodeName: node, AutomountServiceAccountToken: &no, Containers: []corev1.Container{{Name: "c", Image: "i"}}},
-	}, metav1.CreateOptions{})
+	p, err := c.server.CreatePod(t.Context(), apiserver.Pod(node, metav1.ObjectMeta{Name: name}))
 	must(t, err)
 	return c.attach(t, node, name, string(p.UID), of)
 }

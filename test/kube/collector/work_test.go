@@ -174,10 +174,8 @@ func (c *cluster) reportOnSecondNetwork(t *testing.T, r *replica) {
 	c.apply(t, v1alpha1.KindPool, "second", "cidr: 10.77.0.0/29, blockSize: 30")
 	c.awaitConditions(t, "second", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
 	status := fmt.Sprintf(`[{"name":"default/vlan","interface":"net1","ips":["%s"]}]`, c.pod(t, "node-a", "recorded", "second").Addr)
-	_, err := c.core.CoreV1().Pods("default").Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "reporter", Annotations: map[string]string{multus.NetworksKey: "vlan", multus.StatusKey: status}},
-		Spec:       corev1.PodSpec{NodeName: "node-a", AutomountServiceAccountToken: new(bool), Containers: []corev1.Container{{Name: "c", Image: "i"}}},
-	}, metav1.CreateOptions{})
+	reporter := metav1.ObjectMeta{Name: "reporter", Annotations: map[string]string{multus.NetworksKey: "vlan", multus.StatusKey: status}}
+	_, err := c.server.CreatePod(t.Context(), apiserver.Pod("node-a", reporter))
 	must(t, err)
 	c.await(t, "the collector reads the pod's network", func() bool {
 		return rightsOf(t, r)["get network-attachment-definitions.k8s.cni.cncf.io"]

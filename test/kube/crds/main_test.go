@@ -27,10 +27,6 @@ func TestMain(m *testing.M) {
 			return err
 		}
 		server, manifests = s, filepath.Join(root, "manifests")
-		files, err := filepath.Glob(filepath.Join(manifests, "crds", "*.yaml"))
-		if err != nil {
-			return err
-		}
-		return s.ApplyFile(ctx, files...)
+		return s.ApplyFile(ctx, filepath.Join(manifests, "crds"))
 	}))
 }

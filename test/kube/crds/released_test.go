@@ -28,11 +28,7 @@ func TestReleasedObjects(t *testing.T) {
 		t.Run(r.Commit, func(t *testing.T) {
 			// The owners create and delete objects, so each release gets its own server.
 			own := apiserver.New(t)
-			files, err := filepath.Glob(filepath.Join(manifests, "crds", "*.yaml"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := own.ApplyFile(t.Context(), files...); err != nil {
+			if err := own.ApplyFile(t.Context(), filepath.Join(manifests, "crds")); err != nil {
 				t.Fatal(err)
 			}
 			restoreObjects(t, own, readRecorded(t, r, "resources.yaml"))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // The API server's defaults and omissions do not make a second apply see a change. These samples
@@ -123,7 +124,7 @@ func TestApplyRelabels(t *testing.T) {
 		}
 	}
 	space(block.SpaceFree)
-	r := manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: ["+got.Block.String()+"]")
+	r := apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: ["+got.Block.String()+"]")
 	o.apply(r).ends(0, "ipreservation/r created")
 	space(block.SpaceReserved)
 	// An interrupted apply has stored the objects but not the labels. The same apply completes
@@ -147,7 +148,7 @@ func TestApplyRefused(t *testing.T) {
 		free = free.Next()
 	}
 	for name, tt := range map[string]struct{ manifest, want string }{
-		"not valid":               {manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [x]"), `spec.reservedCIDRs[0]: "x" is no CIDR`},
+		"not valid":               {apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [x]"), `spec.reservedCIDRs[0]: "x" is no CIDR`},
 		"case C8: the block size": {poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 30"), "spec.blockSize: cannot change from 28 to 30 now: block " + got.Block.String()},
 		"a gateway in use":        {poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, gateway: "+got.Addr.String()), "spec.gateway: " + got.Addr.String() + " is in use by pod shop/web on node node-a"},
 	} {
@@ -171,7 +172,7 @@ func TestApplyRefused(t *testing.T) {
 func TestApplyCutShort(t *testing.T) {
 	o := administrator(t)
 	all := poolManifest("one", "cidr: 10.64.0.0/16") + poolManifest("two", "cidr: 10.65.0.0/16") +
-		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/28]")
+		apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/28]")
 	n := 0
 	broken, _ := o.through(func(call string, w http.ResponseWriter, r *http.Request) bool {
 		if call != "create ippools" || r.URL.Query().Get("dryRun") != "" {
@@ -197,8 +198,8 @@ func TestApplyCutShort(t *testing.T) {
 // A second apply of the same manifests writes nothing.
 func TestApplyAgainWritesNothing(t *testing.T) {
 	o := administrator(t)
-	all := poolManifest("v4", "cidr: 10.64.0.0/16, gateway: first") + manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 30") +
-		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/28]")
+	all := poolManifest("v4", "cidr: 10.64.0.0/16, gateway: first") + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 30") +
+		apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/28]")
 	o.apply(all).ends(0)
 	attach(t, "node-a", "web", 1)
 	through, p := o.through(nil)

@@ -49,10 +49,10 @@ func startRestartedAgent(t *testing.T, node string, state corev1.ContainerState)
 		p.Labels = map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"}
 		p.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: "PLANTED"}
 		p.Spec.HostNetwork = true
-		p.Spec.InitContainers = []corev1.Container{{Name: "install", Image: "i"}}
+		p.Spec.InitContainers = []corev1.Container{{Name: "install", Image: p.Spec.Containers[0].Image}}
 		p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DB", Value: "PLANTED"}}
 	})
-	pods := core(t).CoreV1().Pods(namespace)
+	pods := server.Core().CoreV1().Pods(namespace)
 	p, err := pods.Get(t.Context(), "allod-agent-"+node, metav1.GetOptions{})
 	must(t, err)
 	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "Completed"}}

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 func wantGone(t *testing.T, kind, name string) {
@@ -33,8 +34,8 @@ func left(t *testing.T, kind string) int {
 // delete removes a pool with its affinities and blocks, but only if no pod uses the pool.
 func TestDeletePool(t *testing.T) {
 	o := administrator(t)
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true") +
-		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/30]")).ends(0)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true") +
+		apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/30]")).ends(0)
 	attach(t, "node-a", "web", 1)
 	attach(t, "node-b", "db", 1)
 	through, p := o.through(nil)
@@ -124,6 +125,6 @@ func TestDeletePoolWithReportedAddresses(t *testing.T) {
 		}
 	}
 
-	o.apply(v4 + manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 2")).ends(0)
+	o.apply(v4 + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 2")).ends(0)
 	o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
 }

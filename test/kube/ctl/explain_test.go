@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // explain runs that command, and fails the test unless it succeeds and fits 120 columns. The result has all
@@ -69,7 +70,7 @@ func startReportingAgent(t testing.TB, node string) *reportingAgent {
 		p.Spec.HostNetwork = true
 	})}
 	const running = `{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": [{"name": "c", "state": {"running": {}}}]}}`
-	_, err := core(t).CoreV1().Pods(namespace).Patch(t.Context(), a.Pod, types.MergePatchType, []byte(running), metav1.PatchOptions{}, "status")
+	_, err := server.Core().CoreV1().Pods(namespace).Patch(t.Context(), a.Pod, types.MergePatchType, []byte(running), metav1.PatchOptions{}, "status")
 	must(t, err)
 	a.Version, a.NodeReportStatus.PodUID = "v9.9.9", a.Owner.PodUID
 	for _, condition := range []string{v1alpha1.ConditionAgentHealthy, v1alpha1.ConditionCNIConfigured} {
@@ -101,7 +102,7 @@ func (a *reportingAgent) publish(t testing.TB) {
 // failSandbox writes the Event with which a kubelet reports a failed ADD.
 func failSandbox(t testing.TB, o block.Owner, count int32, cause string) {
 	t.Helper()
-	_, err := core(t).CoreV1().Events(namespace).Create(t.Context(), &corev1.Event{
+	_, err := server.Core().CoreV1().Events(namespace).Create(t.Context(), &corev1.Event{
 		ObjectMeta:     metav1.ObjectMeta{GenerateName: o.Pod},
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: namespace, Name: o.Pod, UID: types.UID(o.PodUID)},
 		Reason:         "FailedCreatePodSandBox", Type: corev1.EventTypeWarning, Count: count, LastTimestamp: metav1.NewTime(time.Now().Add(-5 * time.Hour)),
@@ -220,7 +221,7 @@ func TestExplainNodeAndPool(t *testing.T) {
 	o := administrator(t)
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, gateway: 10.64.0.1, natOutgoing: true") +
 		poolManifest("blue", "cidr: 10.65.0.0/24, gateway: first, nodeSelector: color=blue") + poolManifest("v6", "cidr: 'fd00::/48'") +
-		manifest(v1alpha1.KindReservation, "printers", "reservedCIDRs: [10.64.0.8/30, 10.99.0.0/24]")).ends(0)
+		apiserver.Manifest(v1alpha1.KindReservation, "printers", "reservedCIDRs: [10.64.0.8/30, 10.99.0.0/24]")).ends(0)
 	a, b := startReportingAgent(t, "node-a"), startReportingAgent(t, "node-b")
 	web := start(t, "node-a", "web")
 	broadcast := netip.MustParseAddr("10.64.0.255")

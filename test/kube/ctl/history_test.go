@@ -32,7 +32,7 @@ func TestWhoHasWithoutJournals(t *testing.T) {
 		p.Spec.HostNetwork = true
 	})
 	o.run("", "who-has", addr, "--at", "1h ago").ends(0, "It is not known", "is not running")
-	pods := core(t).CoreV1().Pods(namespace)
+	pods := server.Core().CoreV1().Pods(namespace)
 	agent, err := pods.Get(t.Context(), "agent", metav1.GetOptions{})
 	must(t, err)
 	agent.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "c", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
@@ -47,7 +47,7 @@ func TestWhoHasWithoutJournals(t *testing.T) {
 
 func TestWhoHasAClusterIP(t *testing.T) {
 	o := administrator(t)
-	api, err := core(t).CoreV1().Services("default").Get(t.Context(), "kubernetes", metav1.GetOptions{})
+	api, err := server.Core().CoreV1().Services("default").Get(t.Context(), "kubernetes", metav1.GetOptions{})
 	must(t, err)
 	o.run("", "who-has", api.Spec.ClusterIP).ends(0, "the ClusterIP of Service default/kubernetes").lacks("no pool")
 	o.run("", "who-has", netip.MustParseAddr(api.Spec.ClusterIP).Next().String()).ends(0, "Service CIDR")

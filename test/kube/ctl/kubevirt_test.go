@@ -21,6 +21,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/virt"
 	"github.com/allod/allod/vmipam"
 )
@@ -43,7 +44,7 @@ var _ = Describe("the commands with KubeVirt and the operator's role", Ordered, 
 		empty(t)
 		o = account(t, "vms", nil)
 		o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, vxlanMode: Always") +
-			manifest(v1alpha1.KindConfiguration, "default", "nodeNetwork: Enabled")).ends(0)
+			apiserver.Manifest(v1alpha1.KindConfiguration, "default", "nodeNetwork: Enabled")).ends(0)
 		node(t, "node-a", "machine-a", true)
 		node(t, "node-b", "machine-b", true)
 		lease(t, "gc-1", lasting)

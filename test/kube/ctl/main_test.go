@@ -66,15 +66,11 @@ func prepare(ctx context.Context, s *apiserver.Server, dir string) error {
 		return err
 	}
 	agentPath = filepath.Join(dir, "allod-agent")
-	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "crds", "*.yaml"))
-	if err != nil {
-		return err
-	}
 	server = s
 	if raw, err = dynamic.NewForConfig(s.Config()); err != nil {
 		return err
 	}
-	return s.ApplyFile(ctx, append(files, filepath.Join(moduleRoot, "manifests", "rbac", "operator.yaml"))...)
+	return s.ApplyFile(ctx, filepath.Join(moduleRoot, "manifests", "crds"), filepath.Join(moduleRoot, "manifests", "rbac", "operator.yaml"))
 }
 
 // operator runs commands on the emptied API server.
@@ -160,19 +156,11 @@ func (r result) lacks(texts ...string) result {
 func empty(t testing.TB) {
 	t.Helper()
 	nobody(t)
-	for _, kind := range []string{
+	must(t, server.DeleteRecords(t.Context(),
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration,
 		v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle, v1alpha1.KindTunnelEndpoint,
 		v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle,
-	} {
-		all := raw.Resource(v1alpha1.Resource(kind))
-		must(t, all.DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}))
-		left, err := all.List(t.Context(), metav1.ListOptions{})
-		must(t, err)
-		for _, o := range left.Items {
-			patch(t, kind, o.GetName(), `{"metadata":{"finalizers":null}}`)
-		}
-	}
+	))
 }
 
 // object reads a stored object from the API server.
@@ -225,12 +213,7 @@ func detach(t *testing.T, node, pod string) {
 	must(t, err)
 }
 
-// manifest returns a YAML document.
-func manifest(kind, name, spec string) string {
-	return "---\napiVersion: " + v1alpha1.APIVersion + "\nkind: " + kind + "\nmetadata: {name: " + name + "}\nspec: {" + spec + "}\n"
-}
-
-func poolManifest(name, spec string) string { return manifest(v1alpha1.KindPool, name, spec) }
+func poolManifest(name, spec string) string { return apiserver.Manifest(v1alpha1.KindPool, name, spec) }
 
 // condition returns the result of a pool's admission: status, reason, and whether the pool has
 // its finalizer.

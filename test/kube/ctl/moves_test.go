@@ -17,7 +17,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -30,9 +29,7 @@ import (
 // node makes a Node object for one test. Its kubelet reports this machine ID.
 func node(t testing.TB, name, machine string, ready bool) {
 	t.Helper()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
-	n, err := core.CoreV1().Nodes().Create(t.Context(), apiserver.Node(name), metav1.CreateOptions{})
+	n, err := server.CreateNode(t.Context(), apiserver.Node(name))
 	must(t, err)
 	t.Cleanup(func() { dropNode(t, name) })
 	n.Status.NodeInfo.SystemUUID = machine
@@ -40,15 +37,13 @@ func node(t testing.TB, name, machine string, ready bool) {
 	if ready {
 		n.Status.Conditions[0].Status = corev1.ConditionTrue
 	}
-	_, err = core.CoreV1().Nodes().UpdateStatus(t.Context(), n, metav1.UpdateOptions{})
+	_, err = server.Core().CoreV1().Nodes().UpdateStatus(t.Context(), n, metav1.UpdateOptions{})
 	must(t, err)
 }
 
 func dropNode(t testing.TB, name string) {
 	t.Helper()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
-	if err := core.CoreV1().Nodes().Delete(context.Background(), name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+	if err := server.Core().CoreV1().Nodes().Delete(context.Background(), name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 		t.Error(err)
 	}
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // found returns the codes of the findings in a report.
@@ -67,7 +68,7 @@ func older(t *testing.T, a netip.Addr, in netip.Prefix) {
 func TestTenProblems(t *testing.T) {
 	o := administrator(t)
 	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + poolManifest("spare", "cidr: 10.65.0.0/24") +
-		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.66.0.0/24]")).ends(0)
+		apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.66.0.0/24]")).ends(0)
 	web, db, gone := start(t, "node-a", "web"), start(t, "node-a", "db"), start(t, "node-a", "gone")
 	mine := add(t, web, 1)[0]
 	report(t, web, corev1.PodRunning, mine.Addr)
@@ -151,7 +152,7 @@ func TestCheckOfABusyCluster(t *testing.T) {
 				if n%2 == 0 {
 					report(t, pod, corev1.PodSucceeded, a)
 				} else {
-					must(t, core(t).CoreV1().Pods(namespace).Delete(t.Context(), pod.Pod, metav1.DeleteOptions{}))
+					must(t, server.Core().CoreV1().Pods(namespace).Delete(t.Context(), pod.Pod, metav1.DeleteOptions{}))
 				}
 				del(t, pod)
 				ended.end(i)
@@ -217,7 +218,7 @@ func TestWhoHas(t *testing.T) {
 	vanish(t, gone)
 	vanish(t, old)
 	now := add(t, start(t, "node-a", "db"), 1)[0].Addr
-	must(t, core(t).CoreV1().Nodes().Delete(t.Context(), "node-b", deleteNow))
+	must(t, server.Core().CoreV1().Nodes().Delete(t.Context(), "node-b", deleteNow))
 	report(t, start(t, "node-c", "loose"), corev1.PodRunning, netip.MustParseAddr("10.64.0.250"))
 	report(t, start(t, "node-c", "other"), corev1.PodRunning, netip.MustParseAddr("192.0.2.8"))
 	report(t, start(t, "node-c", "host", func(p *corev1.Pod) { p.Spec.HostNetwork = true }), corev1.PodRunning, netip.MustParseAddr("192.0.2.7"))
@@ -253,7 +254,7 @@ func TestWhoHas(t *testing.T) {
 // address without an owner, together with its whole handle or not at all (INV-9).
 func TestRelease(t *testing.T) {
 	o := administrator(t)
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 600")).ends(0)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 600")).ends(0)
 	web, gone := start(t, "node-a", "web"), start(t, "node-a", "gone")
 	mine, left := add(t, web, 1)[0].Addr.String(), add(t, gone, 2)
 	o.run("", "release", mine, left[0].Addr.String()).ends(1, "nothing was changed", mine+" (pod shop/web) is kept: the pod exists; --force")
@@ -271,7 +272,7 @@ func TestRelease(t *testing.T) {
 	silence(t, "node-b")
 	o.run("", "release", there).ends(1, "nothing was changed", "(pod shop/lost) is kept: the pod was deleted, but may still run because its node is not Ready", corev1.TaintNodeOutOfService+"; --force")
 	o.run("", "check").lacks(there)
-	_, err := core(t).CoreV1().Nodes().Patch(t.Context(), "node-b", types.MergePatchType, []byte(`{"spec":{"taints":[{"key":"`+corev1.TaintNodeOutOfService+`","effect":"NoExecute"}]}}`), metav1.PatchOptions{})
+	_, err := server.Core().CoreV1().Nodes().Patch(t.Context(), "node-b", types.MergePatchType, []byte(`{"spec":{"taints":[{"key":"`+corev1.TaintNodeOutOfService+`","effect":"NoExecute"}]}}`), metav1.PatchOptions{})
 	must(t, err)
 	o.run("", "who-has", there).ends(0, "its node is out of service")
 	o.run("", "release", there).ends(0, "released")
@@ -280,7 +281,7 @@ func TestRelease(t *testing.T) {
 // silence makes a node's kubelet silent, as Kubernetes records it.
 func silence(t *testing.T, node string) {
 	t.Helper()
-	nodes := core(t).CoreV1().Nodes()
+	nodes := server.Core().CoreV1().Nodes()
 	n, err := nodes.Get(t.Context(), node, metav1.GetOptions{})
 	must(t, err)
 	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}
@@ -340,7 +341,7 @@ const lasting = -time.Hour
 // The Lease is removed at the end of the test.
 func lease(t testing.TB, holder string, ago time.Duration) {
 	t.Helper()
-	leases := core(t).CoordinationV1().Leases("kube-system")
+	leases := server.Core().CoordinationV1().Leases("kube-system")
 	gone := func(ctx context.Context) {
 		if err := leases.Delete(ctx, "allod-gc", deleteNow); err != nil && !apierrors.IsNotFound(err) {
 			t.Error(err)
@@ -366,7 +367,7 @@ func TestWithoutACollector(t *testing.T) {
 	older(t, b.Addr, b.Block)
 	vanish(t, web)
 	vanish(t, db)
-	must(t, core(t).CoreV1().Nodes().Delete(t.Context(), "node-b", deleteNow))
+	must(t, server.Core().CoreV1().Nodes().Delete(t.Context(), "node-b", deleteNow))
 	want := []string{"LeakedAddress: address " + a.Addr.String(), "LeakedAddress: address " + b.Addr.String(), "NodeMissing: node node-b"}
 	slices.Sort(want)
 	const why = "no collector runs (no namespace has a Lease allod-gc)"

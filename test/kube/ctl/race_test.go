@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // Case D10: operators apply overlapping pools at the same moment. In the end one of the pools
@@ -79,7 +80,7 @@ func TestAdmissionCutShort(t *testing.T) {
 	o.apply(v4).ends(0, "ippool/v4 configured")
 	wantCondition(t, "v4", admitted)
 	patch(t, v1alpha1.KindPool, "v4", `{"spec":{"disabled":true}}`)
-	o.apply(manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true")).ends(0)
+	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true")).ends(0)
 	wantCondition(t, "v4", "False Disabled "+v1alpha1.PoolFinalizer)
 }
 

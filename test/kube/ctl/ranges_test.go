@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // addFrom gives a pod's sandbox an address from a pool or a range of an address space, as an ADD does.
@@ -89,14 +90,14 @@ func TestEditRanges(t *testing.T) {
 	guard := pool.GuardName("lan")
 	o.run("", "show", "reservations").ends(0, guard+" (Allod's own)")
 	o.run("", "delete", "ipreservation/"+guard).ends(1, "it is Allod's own")
-	o.apply(manifest(v1alpha1.KindReservation, guard, "reservedCIDRs: [10.9.0.5]")).ends(1, "it is Allod's own")
+	o.apply(apiserver.Manifest(v1alpha1.KindReservation, guard, "reservedCIDRs: [10.9.0.5]")).ends(1, "it is Allod's own")
 
 	o.apply(poolManifest("lan", "cidr: 10.9.0.0/24, gateway: 10.9.0.1, ranges: ["+unnamed+"]")).ends(0, "has 1 IP in use outside its ranges")
 	o.run("", "check").ends(0, "notice OutsideRanges: address 10.9.0.200", "shop/till")
 
 	del(t, till)
 	vanish(t, till)
-	o.apply(manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0")).ends(0)
+	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0")).ends(0)
 	o.run("", "delete", "ippool/lan").ends(0)
 	o.run("", "show", "reservations").ends(0).lacks(guard)
 }
@@ -133,7 +134,7 @@ func TestAddressSpaces(t *testing.T) {
 	o := account(t, "operator", nil)
 	startNewAgent(t, "n1")
 	const addresses = "cidr: 10.9.0.0/24, ranges: [{addresses: [10.9.0.10]}]"
-	o.apply(manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0") + poolManifest("lan", addresses) +
+	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0") + poolManifest("lan", addresses) +
 		poolManifest("blue", addresses+", addressSpace: blue, assignmentMode: Manual")).ends(0).lacks("warning")
 	web, db := start(t, "n1", "web"), start(t, "n1", "db")
 	report(t, web, corev1.PodRunning, addFrom(t, "", "lan", web))

@@ -14,12 +14,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -33,29 +30,15 @@ import (
 // with its token.
 func account(t testing.TB, name string, rules []rbacv1.PolicyRule) *operator {
 	t.Helper()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
-	ctx := t.Context()
 	name += "-" + strings.ToLower(rand.Text()[:6]) // a test may run again
-	_, err = core.CoreV1().ServiceAccounts("default").Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
-	must(t, err)
-	role := name
 	if rules == nil {
-		role = "allod-operator" // the role of the manifest, which TestMain applied
+		must(t, server.GrantRole(t.Context(), "default", name, "allod-operator")) // the role of the manifest, which TestMain applied
 	} else {
-		_, err = core.RbacV1().ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: rules}, metav1.CreateOptions{})
-		must(t, err)
+		must(t, server.GrantRules(t.Context(), "default", name, rules))
 	}
-	_, err = core.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
-		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: "default", Name: name}},
-	}, metav1.CreateOptions{})
+	token, err := server.Token(t.Context(), "default", name)
 	must(t, err)
-	must(t, server.AwaitRoles(ctx))
-	token, err := core.CoreV1().ServiceAccounts("default").CreateToken(ctx, name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
-	must(t, err)
-	return with(t, token.Status.Token)
+	return with(t, token)
 }
 
 // granted returns the rules of manifests/rbac/operator.yaml.
@@ -83,10 +66,10 @@ func TestRoleOfOperators(t *testing.T) {
 	nobody(t)
 	o := new(recordedOperator)
 	o.operator, o.proxy = account(t, "golden", nil).through(nil)
-	all := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0") +
-		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.1.0/24]")
-	changed := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, natOutgoing: true") + manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true") +
-		manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/24]")
+	all := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28") + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0") +
+		apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.1.0/24]")
+	changed := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, natOutgoing: true") + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true") +
+		apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/24]")
 	o.apply(all).ends(0)
 	got := attach(t, "node-a", "web", 1).V4[0]
 	vm := newGuest(t, kubeVirt(t), "golden")
@@ -212,7 +195,7 @@ func TestNoPermission(t *testing.T) {
 		rules = append(rules, r)
 	}
 	some := account(t, "some", rules)
-	some.apply(poolManifest("v4", "cidr: 10.64.0.0/24")+manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/28]")).
+	some.apply(poolManifest("v4", "cidr: 10.64.0.0/24")+apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/28]")).
 		ends(1, "nothing was changed", "ipreservation/r: create IPReservation r: ", "needs the verb create on ipreservations")
 	if left(t, v1alpha1.KindPool) != 0 {
 		t.Error("the pool is stored")

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // balancer is a Service of type LoadBalancer. No collector runs, so the test writes the status.
@@ -36,7 +37,7 @@ func (b balancer) create(t testing.TB) block.Owner {
 	if b.key != "" {
 		s.Annotations = map[string]string{"ipam.allod.io/sharingKey": b.key}
 	}
-	services := core(t).CoreV1().Services(namespace)
+	services := server.Core().CoreV1().Services(namespace)
 	s, err := services.Create(t.Context(), s, metav1.CreateOptions{})
 	must(t, err)
 	if b.shows != "" {
@@ -72,7 +73,9 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		})
 		must(t, err)
 	}
-	remove := func(name string) { must(t, core(t).CoreV1().Services(namespace).Delete(t.Context(), name, deleteNow)) }
+	remove := func(name string) {
+		must(t, server.Core().CoreV1().Services(namespace).Delete(t.Context(), name, deleteNow))
+	}
 	BeforeEach(func() {
 		t = GinkgoTB()
 		empty(t)
@@ -82,7 +85,7 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		})
 		o = account(t, "services", nil)
 		o.apply(poolManifest("lb", "cidr: 192.0.2.0/27, blockSize: 29, allowedUses: [LoadBalancer]") +
-			manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0, leakGracePeriod: 0s")).ends(0)
+			apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0, leakGracePeriod: 0s")).ends(0)
 		record("192.0.2.1", balancer{name: "web", shows: "192.0.2.1"}.create(t))
 		record("192.0.2.2", balancer{name: "tcp", key: "dns", shows: "192.0.2.2"}.create(t))
 		balancer{name: "udp", key: "dns", shows: "192.0.2.2"}.create(t)
@@ -140,13 +143,13 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 
 	It("find no conflict in a member whose sharing key is misspelt", func() {
 		patch := []byte(`{"metadata":{"annotations":{"ipam.allod.io/sharingKey":null,"ipam.allod.io/sharingkey":"dns"}}}`)
-		_, err := core(t).CoreV1().Services(namespace).Patch(t.Context(), "udp", types.MergePatchType, patch, metav1.PatchOptions{})
+		_, err := server.Core().CoreV1().Services(namespace).Patch(t.Context(), "udp", types.MergePatchType, patch, metav1.PatchOptions{})
 		must(t, err)
 		run("check").ends(0, "0 problems, 0 notices")
 	})
 
 	It("notice a Service of Allod's class that no collector has served", func() {
-		_, err := core(t).CoreV1().Services(namespace).Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: corev1.ServiceSpec{
+		_, err := server.Core().CoreV1().Services(namespace).Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: corev1.ServiceSpec{
 			Type: corev1.ServiceTypeLoadBalancer, LoadBalancerClass: new("ipam.allod.io/loadbalancer"), Ports: []corev1.ServicePort{{Port: 80}},
 		}}, metav1.CreateOptions{})
 		must(t, err)

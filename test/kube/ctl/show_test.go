@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -26,7 +25,7 @@ func TestShowFollowsContext(t *testing.T) {
 	other := owner("node-a", "db")
 	other.Namespace = "till"
 	add(t, other, 1)
-	_, err := core(t).CoreV1().Nodes().Create(t.Context(), apiserver.Node("node-idle"), metav1.CreateOptions{})
+	_, err := server.CreateNode(t.Context(), apiserver.Node("node-idle"))
 	must(t, err)
 
 	o.run("", "show", "addresses").ends(0, "No addresses found in namespace default", "-A").lacks("ADDRESS")
@@ -59,9 +58,9 @@ func TestShowPoolOverNodes(t *testing.T) {
 	o := administrator(t)
 	nobody(t)
 	must(t, server.Apply(t.Context(), []byte(`{apiVersion: v1, kind: Node, metadata: {name: inside}}`)))
-	_, err := core(t).CoreV1().Nodes().PatchStatus(t.Context(), "inside", []byte(`{"status":{"addresses":[{"type":"InternalIP","address":"10.99.0.11"}]}}`))
+	_, err := server.Core().CoreV1().Nodes().PatchStatus(t.Context(), "inside", []byte(`{"status":{"addresses":[{"type":"InternalIP","address":"10.99.0.11"}]}}`))
 	must(t, err)
-	o.apply(manifest(v1alpha1.KindConfiguration, "default", "nodeNetwork: Enabled")+poolManifest("lan", "cidr: 10.99.0.0/24, vxlanMode: Always")).
+	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "nodeNetwork: Enabled")+poolManifest("lan", "cidr: 10.99.0.0/24, vxlanMode: Always")).
 		ends(0, "warning: ippool/lan", "10.99.0.11 of node inside")
 	o.run("", "show", "pools").ends(0, "OverlapsCluster", "VXLAN", "10.99.0.11", "node inside").lacks(" OK ")
 	nobody(t)

@@ -40,7 +40,7 @@ func join(t testing.TB, name string, n byte) tunnel.Endpoint {
 	t.Helper()
 	underlay, object := netip.AddrFrom4([4]byte{192, 0, 2, n}), apiserver.Node(name)
 	object.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: underlay.String()}}
-	object, err := core(t).CoreV1().Nodes().Create(t.Context(), object, metav1.CreateOptions{})
+	object, err := server.CreateNode(t.Context(), object)
 	must(t, err)
 	self := tunnel.Node{Name: name, UID: string(object.UID)}
 	e := tunnel.Endpoint{
@@ -171,7 +171,7 @@ var _ = Describe("A cluster with tunnels:", func() {
 		node(t, "node-z", "machine-1", true)
 		dropNode(t, "node-a")
 		o.run("", "migrate", "rename-node", "node-a", "node-z").ends(0, "2 blocks, 2 claims and 2 addresses")
-		z, err := core(t).CoreV1().Nodes().Get(t.Context(), "node-z", metav1.GetOptions{})
+		z, err := server.Core().CoreV1().Nodes().Get(t.Context(), "node-z", metav1.GetOptions{})
 		must(t, err)
 		c, _ := library(t)
 		self := tunnel.Node{Name: z.Name, UID: string(z.UID)}
@@ -190,7 +190,7 @@ var _ = Describe("A cluster with tunnels:", func() {
 		must(t, err)
 		Expect(add(t, pod, 1)[0].Addr.String()).To(Equal("10.65.0.3"))
 		o.run("", "split", "ippool/small", "--into", "2").ends(1, "vxlan-tunnel-addr-node-b", "reserve the address of a pod in the part")
-		o.apply(manifest(v1alpha1.KindReservation, "gateway", "reservedCIDRs: [10.65.0.3/32]")).ends(0)
+		o.apply(apiserver.Manifest(v1alpha1.KindReservation, "gateway", "reservedCIDRs: [10.65.0.3/32]")).ends(0)
 		del(t, pod)
 		o.run("", "split", "ippool/small", "--into", "2", "--gateway", "10.65.0.3").ends(0, "10.65.0.2/31   10.65.0.3")
 		o.run("", "who-has", "10.65.0.2").ends(0, "small-1", "In use: the node exists")

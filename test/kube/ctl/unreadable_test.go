@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 var crds = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
@@ -108,7 +109,7 @@ func TestUnreadableIsRepaired(t *testing.T) {
 		spec         map[string]any
 		good         string // a manifest of the object
 	}{
-		"reservation": {v1alpha1.KindReservation, "r", map[string]any{"reservedCIDRs": []any{"10.64.0.0"}}, manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/30]")},
+		"reservation": {v1alpha1.KindReservation, "r", map[string]any{"reservedCIDRs": []any{"10.64.0.0"}}, apiserver.Manifest(v1alpha1.KindReservation, "r", "reservedCIDRs: [10.64.0.0/30]")},
 		"pool":        {v1alpha1.KindPool, "v6", map[string]any{"cidr": "fd00:64::/112", "gateway": "last"}, poolManifest("v6", "cidr: 'fd00:64::/112'")},
 	} {
 		t.Run(name, func(t *testing.T) {

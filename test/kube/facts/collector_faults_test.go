@@ -77,7 +77,7 @@ func TestRestoredBackup(t *testing.T) {
 func TestCollectorRights(t *testing.T) {
 	c := newCluster(t, server)
 	h := c.add("web", nil)
-	grant(t, "collector", map[string][]string{"pods, nodes": {"get", "list"}})
+	grant(t, "collector", map[string][]string{"pods": {"get", "list"}, "nodes": {"get", "list"}})
 	token, err := server.NodeToken(t.Context(), "kube-system", "collector", c.node)
 	must(t, err)
 	o := know(t, server.ConfigFor(token))

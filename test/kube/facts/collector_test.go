@@ -67,7 +67,7 @@ func TestReportedAddress(t *testing.T) {
 	o.isLive(h, gc.Unreported)
 	c.report("web", corev1.PodRunning, "10.0.0.5")
 	o.is(h, gc.Present)
-	must(t, c.api.CoreV1().Pods(c.namespace).Delete(t.Context(), "web", metav1.DeleteOptions{GracePeriodSeconds: new(int64(30))}))
+	must(t, c.server.Core().CoreV1().Pods(c.namespace).Delete(t.Context(), "web", metav1.DeleteOptions{GracePeriodSeconds: new(int64(30))}))
 	o.is(h, gc.Terminating)
 }
 
@@ -101,7 +101,7 @@ func TestNodeAddedAgain(t *testing.T) {
 		t.Error("a node is gone, and none was deleted")
 	default:
 	}
-	must(t, c.api.CoreV1().Nodes().Delete(t.Context(), c.node, metav1.DeleteOptions{}))
+	must(t, c.server.Core().CoreV1().Nodes().Delete(t.Context(), c.node, metav1.DeleteOptions{}))
 	select {
 	case <-o.NodeGone():
 	case <-t.Context().Done():

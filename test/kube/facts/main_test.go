@@ -7,7 +7,7 @@ package facts
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -15,8 +15,8 @@ import (
 
 	"go.uber.org/goleak"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
@@ -47,19 +47,17 @@ func must(t testing.TB, err error) {
 // namespace belong to the test.
 type cluster struct {
 	t         testing.TB
-	api       *kubernetes.Clientset
+	server    *apiserver.Server
 	node      string
 	namespace string
 }
 
 func newCluster(t testing.TB, s *apiserver.Server) *cluster {
 	t.Helper()
-	api, err := kubernetes.NewForConfig(s.Config())
-	must(t, err)
 	name := strings.ToLower(t.Name() + "-" + rand.Text()[:6])
-	c := &cluster{t: t, api: api, node: "node-" + name, namespace: name}
+	c := &cluster{t: t, server: s, node: "node-" + name, namespace: name}
 	c.addNode()
-	c.newNamespace(c.namespace, nil)
+	must(t, s.EnsureNamespace(t.Context(), metav1.ObjectMeta{Name: c.namespace}))
 	return c
 }
 
@@ -67,16 +65,7 @@ func (c *cluster) addNode() {
 	c.t.Helper()
 	n := apiserver.Node(c.node)
 	n.Labels = map[string]string{"rack": "r1"}
-	_, err := c.api.CoreV1().Nodes().Create(c.t.Context(), n, metav1.CreateOptions{})
-	must(c.t, err)
-}
-
-// newNamespace makes a namespace in which pods can be created.
-func (c *cluster) newNamespace(name string, annotations map[string]string) {
-	c.t.Helper()
-	_, err := c.api.CoreV1().Namespaces().Create(c.t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations}}, metav1.CreateOptions{})
-	must(c.t, err)
-	_, err = c.api.CoreV1().ServiceAccounts(name).Create(c.t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
+	_, err := c.server.CreateNode(c.t.Context(), n)
 	must(c.t, err)
 }
 
@@ -85,61 +74,35 @@ const poolsKey = "ipam.allod.io/ipv4pools"
 // pod makes a pod that runs on the node and returns its UID.
 func (c *cluster) pod(name string, annotations map[string]string) string {
 	c.t.Helper()
-	p, err := c.api.CoreV1().Pods(c.namespace).Create(c.t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations, Labels: map[string]string{"app": name}},
-		Spec: corev1.PodSpec{
-			NodeName: c.node, AutomountServiceAccountToken: new(false),
-			Containers: []corev1.Container{{Name: "main", Image: "none"}},
-		},
-	}, metav1.CreateOptions{})
+	meta := metav1.ObjectMeta{Namespace: c.namespace, Name: name, Annotations: annotations, Labels: map[string]string{"app": name}}
+	p, err := c.server.CreatePod(c.t.Context(), apiserver.Pod(c.node, meta))
 	must(c.t, err)
 	return string(p.UID)
 }
 
 func (c *cluster) deletePod(name string) {
 	c.t.Helper()
-	must(c.t, c.api.CoreV1().Pods(c.namespace).Delete(c.t.Context(), name, metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
+	must(c.t, c.server.DeletePod(c.t.Context(), c.namespace, name))
 }
 
 // report sets phase and addresses in the status of a pod.
 func (c *cluster) report(name string, phase corev1.PodPhase, ips ...string) {
 	c.t.Helper()
-	p, err := c.api.CoreV1().Pods(c.namespace).Get(c.t.Context(), name, metav1.GetOptions{})
-	must(c.t, err)
-	p.Status = corev1.PodStatus{Phase: phase}
+	var addrs []netip.Addr
 	for _, ip := range ips {
-		p.Status.PodIP = ips[0]
-		p.Status.PodIPs = append(p.Status.PodIPs, corev1.PodIP{IP: ip})
+		addrs = append(addrs, netip.MustParseAddr(ip))
 	}
-	_, err = c.api.CoreV1().Pods(c.namespace).UpdateStatus(c.t.Context(), p, metav1.UpdateOptions{})
-	must(c.t, err)
+	must(c.t, c.server.SetPodStatus(c.t.Context(), c.namespace, name, phase, addrs...))
 }
-
-const account = `
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: %[1]s, namespace: kube-system}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: {name: %[1]s}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: %[1]s}
-subjects: [{kind: ServiceAccount, name: %[1]s, namespace: kube-system}]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: {name: %[1]s}
-rules:
-`
 
 // grant gives a service account exactly these permissions: verbs by resource.
 func grant(t testing.TB, name string, rights map[string][]string) {
 	t.Helper()
-	text := fmt.Sprintf(account, name)
+	var rules []rbacv1.PolicyRule
 	for resource, verbs := range rights {
-		text += fmt.Sprintf("- {apiGroups: [\"\"], resources: [%s], verbs: [%s]}\n", resource, strings.Join(verbs, ", "))
+		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{resource}, Verbs: verbs})
 	}
-	must(t, server.Apply(t.Context(), []byte(text)))
+	must(t, server.GrantRules(t.Context(), "kube-system", name, rules))
 }
 
 // keep runs Facts until the test ends. Then only the connection may remain, which client-go

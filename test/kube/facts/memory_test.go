@@ -31,7 +31,7 @@ func TestMemory(t *testing.T) {
 	g.SetLimit(8)
 	for i := range namespaces {
 		g.Go(func() error {
-			_, err := c.api.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
+			_, err := c.server.Core().CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 				Name: fmt.Sprintf("team-%04d-staging", i), Annotations: bulk,
 				Labels: map[string]string{"team": fmt.Sprint("team-", i), "stage": "staging", "pod-security.kubernetes.io/enforce": "baseline"},
 			}}, metav1.CreateOptions{})

@@ -61,9 +61,9 @@ func TestServerRestarts(t *testing.T) {
 func TestMissingRight(t *testing.T) {
 	c := newCluster(t, server)
 	uid := c.pod("web", nil)
-	allow := func(verbs string) {
+	allow := func(verbs ...string) {
 		t.Helper()
-		grant(t, "agent", map[string][]string{"pods, namespaces, nodes": {verbs}})
+		grant(t, "agent", map[string][]string{"pods": verbs, "namespaces": verbs, "nodes": verbs})
 	}
 	allow("get")
 	token, err := server.NodeToken(t.Context(), "kube-system", "agent", c.node)
@@ -81,9 +81,9 @@ func TestMissingRight(t *testing.T) {
 	if err := o.WaitSynced(ctx); err == nil || !strings.Contains(err.Error(), "needs the verbs list and watch on pods") {
 		t.Errorf("waited for the pods: %v", err)
 	}
-	allow("get, list")
+	allow("get", "list")
 	o.synced()
-	allow("get, list, watch")
+	allow("get", "list", "watch")
 	fixture.Await(t, "pods are watched", func() bool { return o.log.Count("INFO", "pods are watched now") > 0 }, nil)
 	o.fromMemory(func() { o.is(c.namespace, "web", uid, uid, "") })
 	toldOnce(t, o.log)

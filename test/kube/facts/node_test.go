@@ -128,7 +128,7 @@ func TestPodsAreFollowed(t *testing.T) {
 	}
 	c.report("web", corev1.PodRunning, "10.0.0.5", "fd00::5")
 	fixture.Await(t, "it runs", one(func(p kube.PodState) bool { return !p.Terminal && fmt.Sprint(p.IPs) == "[10.0.0.5 fd00::5]" }), nil)
-	must(t, c.api.CoreV1().Pods(c.namespace).Delete(t.Context(), "web", metav1.DeleteOptions{GracePeriodSeconds: new(int64(30))}))
+	must(t, c.server.Core().CoreV1().Pods(c.namespace).Delete(t.Context(), "web", metav1.DeleteOptions{GracePeriodSeconds: new(int64(30))}))
 	fixture.Await(t, "it is being deleted", one(func(p kube.PodState) bool { return p.Deleting && !p.Terminal }), nil)
 	c.report("web", corev1.PodSucceeded)
 	fixture.Await(t, "it has ended", one(func(p kube.PodState) bool { return p.Deleting && p.Terminal }), nil)
@@ -145,16 +145,16 @@ func TestChangesArrive(t *testing.T) {
 		return m
 	}
 	before := o.fromMemory(func() { namespace() })
-	n, err := c.api.CoreV1().Namespaces().Get(t.Context(), c.namespace, metav1.GetOptions{})
+	n, err := c.server.Core().CoreV1().Namespaces().Get(t.Context(), c.namespace, metav1.GetOptions{})
 	must(t, err)
 	n.Annotations = map[string]string{poolsKey: "blue", "a": "not ours"}
-	_, err = c.api.CoreV1().Namespaces().Update(t.Context(), n, metav1.UpdateOptions{})
+	_, err = c.server.Core().CoreV1().Namespaces().Update(t.Context(), n, metav1.UpdateOptions{})
 	must(t, err)
 	fixture.Await(t, "the annotation is known", func() bool { return namespace().Annotations[poolsKey] == "blue" }, nil)
 	if m := namespace(); len(m.Annotations) != 1 || m.Labels["kubernetes.io/metadata.name"] != c.namespace || len(o.reads()) != before {
 		t.Errorf("%+v after %q", m, o.reads())
 	}
-	c.newNamespace(c.namespace+"-2", map[string]string{poolsKey: "red"})
+	must(t, c.server.EnsureNamespace(t.Context(), metav1.ObjectMeta{Name: c.namespace + "-2", Annotations: map[string]string{poolsKey: "red"}}))
 	if m, err := o.Namespace(t.Context(), c.namespace+"-2"); err != nil || m.Annotations[poolsKey] != "red" {
 		t.Errorf("a new namespace: %+v, %v", m, err)
 	}

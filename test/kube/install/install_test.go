@@ -19,13 +19,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	authenticationv1 "k8s.io/api/authentication/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 const (
@@ -145,21 +145,11 @@ func (n *node) admin(object string) {
 // workload returns a sandbox of a pod on this node.
 func (n *node) workload(name string) fixture.Sandbox {
 	n.t.Helper()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(n.t, err)
 	ctx := n.t.Context()
-	_, err = core.CoreV1().ServiceAccounts("default").Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
-	if !apierrors.IsAlreadyExists(err) {
-		must(n.t, err)
-	}
-	p, err := core.CoreV1().Pods("default").Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       corev1.PodSpec{NodeName: n.name, Containers: []corev1.Container{{Name: "c", Image: "none"}}},
-	}, metav1.CreateOptions{})
+	must(n.t, server.EnsureAccount(ctx, "default", "default"))
+	p, err := server.CreatePod(ctx, apiserver.Pod(n.name, metav1.ObjectMeta{Name: name}))
 	must(n.t, err)
-	n.t.Cleanup(func() {
-		must(n.t, core.CoreV1().Pods("default").Delete(context.WithoutCancel(ctx), name, metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}))
-	})
+	n.t.Cleanup(func() { must(n.t, server.DeletePod(context.WithoutCancel(ctx), "default", name)) })
 	return fixture.Sandbox{ContainerID: fixture.Digest(string(p.UID)), Netns: "/run/netns/x", Namespace: "default", Pod: name, UID: string(p.UID)}
 }
 
@@ -201,12 +191,7 @@ func TestCredential(t *testing.T) {
 		t.Errorf("it is %+v", user)
 	}
 
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
-	_, err = core.CoreV1().ServiceAccounts("default").Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "allod-node"}}, metav1.CreateOptions{})
-	if !apierrors.IsAlreadyExists(err) { // by an earlier run
-		must(t, err)
-	}
+	must(t, server.EnsureAccount(ctx, "default", "allod-node"))
 	own, err := server.NodeToken(ctx, "kube-system", "allod-agent", n.name)
 	must(t, err)
 	agent, err := kubernetes.NewForConfig(server.ConfigFor(own))
@@ -236,10 +221,8 @@ func TestCredential(t *testing.T) {
 func TestNodeMadeAnew(t *testing.T) {
 	n := unpacked(t, "node-again")
 	n.mustInstall()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
-	must(t, core.CoreV1().Nodes().Delete(t.Context(), n.name, metav1.DeleteOptions{}))
-	_, err = core.CoreV1().Nodes().Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: n.name}}, metav1.CreateOptions{})
+	must(t, server.Core().CoreV1().Nodes().Delete(t.Context(), n.name, metav1.DeleteOptions{}))
+	_, err := server.CreateNode(t.Context(), apiserver.NodeWithoutStatus(n.name))
 	must(t, err)
 	if diff := cmp.Diff([]string{"wrote " + token}, lines(n.mustInstall())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -19,7 +19,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/test/kube/apiserver"
 )
@@ -37,12 +36,10 @@ const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount"
 // newNode makes a Node object and an empty host for it.
 func newNode(t *testing.T, name string) *node {
 	t.Helper()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
-	_, err = core.CoreV1().Nodes().Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	_, err := server.CreateNode(t.Context(), apiserver.NodeWithoutStatus(name))
 	must(t, err)
 	t.Cleanup(func() { // the test may run again
-		must(t, core.CoreV1().Nodes().Delete(context.WithoutCancel(t.Context()), name, metav1.DeleteOptions{}))
+		must(t, server.Core().CoreV1().Nodes().Delete(context.WithoutCancel(t.Context()), name, metav1.DeleteOptions{}))
 	})
 	n := &node{t: t, name: name, root: t.TempDir(), ds: daemonSet(t)}
 	n.folder("/run/allod")
@@ -157,10 +154,8 @@ func environment(t *testing.T, namespace string, c corev1.Container, fields map[
 		}
 		env = append(env, e.Name+"="+value)
 	}
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
 	for _, from := range slices.Backward(c.EnvFrom) {
-		settings, err := core.CoreV1().ConfigMaps(namespace).Get(t.Context(), from.ConfigMapRef.Name, metav1.GetOptions{})
+		settings, err := server.Core().CoreV1().ConfigMaps(namespace).Get(t.Context(), from.ConfigMapRef.Name, metav1.GetOptions{})
 		if !apierrors.IsNotFound(err) || !*from.ConfigMapRef.Optional {
 			must(t, err)
 		}

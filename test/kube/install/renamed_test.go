@@ -92,8 +92,7 @@ func applySite(t *testing.T, core *kubernetes.Clientset) (*appsv1.DaemonSet, *ap
 // Installation, direct mode, agent, collector and commands work in any namespace and with any
 // names, with the settings and permissions that kustomize makes of the manifests.
 func TestOwnNamespaceAndNames(t *testing.T) {
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(t, err)
+	core := server.Core()
 	ds, gc := applySite(t, core)
 	checkEnforcerPermissions(t, "a-allod-network-policy-z")
 	n := unpacked(t, "node-site")
@@ -141,10 +140,8 @@ func collects(t *testing.T, core *kubernetes.Clientset, gc *appsv1.Deployment) {
 	program := filepath.Join(binDir, "allod-agent")
 	as := func(account string) string {
 		t.Helper()
-		r, err := core.CoreV1().ServiceAccounts("lab").CreateToken(t.Context(), account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
-		must(t, err)
 		path := filepath.Join(t.TempDir(), "kubeconfig")
-		must(t, server.Kubeconfig(path, r.Status.Token))
+		must(t, server.AccountKubeconfig(t.Context(), path, "lab", account))
 		return path
 	}
 	spec := gc.Spec.Template.Spec

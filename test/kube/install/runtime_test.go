@@ -15,7 +15,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/test/fixture"
 )
@@ -23,10 +22,8 @@ import (
 // reportRuntime writes the container runtime into the Node's status, as a kubelet does.
 func (n *node) reportRuntime(runtime string) {
 	n.t.Helper()
-	core, err := kubernetes.NewForConfig(server.Config())
-	must(n.t, err)
 	patch := fmt.Appendf(nil, `{"status": {"nodeInfo": {"containerRuntimeVersion": %q}}}`, runtime)
-	_, err = core.CoreV1().Nodes().Patch(n.t.Context(), n.name, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
+	_, err := server.Core().CoreV1().Nodes().Patch(n.t.Context(), n.name, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
 	must(n.t, err)
 }
 

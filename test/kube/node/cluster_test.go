@@ -11,12 +11,10 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -55,16 +53,12 @@ func newCluster(t *testing.T) *cluster {
 // clusterOn returns a cluster on a server with Allod installed. It does not change the server.
 func clusterOn(t *testing.T, s *apiserver.Server) *cluster {
 	t.Helper()
-	c := &cluster{t: t, server: s}
-	var errs [3]error
-	quiet := s.Config()
-	quiet.WarningHandler = rest.NoWarnings{} // about names that are long on purpose
-	c.core, errs[0] = kubernetes.NewForConfig(quiet)
-	c.kinds, errs[1] = dynamic.NewForConfig(s.Config())
-	c.store, errs[2] = kubestore.New(s.Config(), kubestore.Options{})
-	for _, err := range errs {
-		must(t, err)
-	}
+	c := &cluster{t: t, server: s, core: s.Core()}
+	var err error
+	c.kinds, err = dynamic.NewForConfig(s.Config())
+	must(t, err)
+	c.store, err = kubestore.New(s.Config(), kubestore.Options{})
+	must(t, err)
 	t.Cleanup(c.store.Close)
 	c.namespace(namespace, nil, nil)
 	return c
@@ -88,20 +82,10 @@ func must(t *testing.T, err error) {
 func (c *cluster) empty() {
 	c.t.Helper()
 	ctx := c.t.Context()
-	for _, kind := range []string{
+	must(c.t, c.server.DeleteRecords(ctx,
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindBlock, v1alpha1.KindAffinity, v1alpha1.KindHandle,
 		v1alpha1.KindSpaceBlock, v1alpha1.KindSpaceAffinity, v1alpha1.KindSpaceHandle, v1alpha1.KindNodeReport,
-	} {
-		all := c.kinds.Resource(v1alpha1.Resource(kind))
-		if kind == v1alpha1.KindPool { // finalizers hold the pools
-			list, err := all.List(ctx, metav1.ListOptions{})
-			must(c.t, err)
-			for _, o := range list.Items {
-				c.patch(kind, o.GetName(), `{"metadata":{"finalizers":null}}`)
-			}
-		}
-		must(c.t, all.DeleteCollection(ctx, deleteNow, everything))
-	}
+	))
 	namespaces, err := c.core.CoreV1().Namespaces().List(ctx, metav1.ListOptions{})
 	must(c.t, err)
 	for _, ns := range namespaces.Items {
@@ -179,19 +163,10 @@ func (c *cluster) patch(kind, name, merge string) {
 // namespace makes a namespace, or gives an existing one these labels and annotations.
 func (c *cluster) namespace(name string, labels, annotations map[string]string) {
 	c.t.Helper()
-	ctx, all := c.t.Context(), c.core.CoreV1().Namespaces()
-	want := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels, Annotations: annotations}}
-	_, err := all.Create(ctx, want, metav1.CreateOptions{})
-	if apierrors.IsAlreadyExists(err) {
-		_, err = all.Update(ctx, want, metav1.UpdateOptions{})
-	}
+	meta := metav1.ObjectMeta{Name: name, Labels: labels, Annotations: annotations}
+	must(c.t, c.server.EnsureNamespace(c.t.Context(), meta))
+	_, err := c.core.CoreV1().Namespaces().Update(c.t.Context(), &corev1.Namespace{ObjectMeta: meta}, metav1.UpdateOptions{})
 	must(c.t, err)
-	// Admission gives this account to every pod. Normally a controller makes it.
-	_, err = c.core.CoreV1().ServiceAccounts(name).Create(ctx,
-		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
-	if !apierrors.IsAlreadyExists(err) {
-		must(c.t, err)
-	}
 }
 
 // pod makes a pod and returns a sandbox of it.
@@ -208,10 +183,7 @@ func (c *cluster) podIn(ns, name string, annotations map[string]string) fixture.
 // podOn makes a pod that is scheduled on a node, or on none if node is "".
 func (c *cluster) podOn(node, ns, name string, annotations map[string]string) fixture.Sandbox {
 	c.t.Helper()
-	p, err := c.core.CoreV1().Pods(ns).Create(c.t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations},
-		Spec:       corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "c", Image: "none"}}},
-	}, metav1.CreateOptions{})
+	p, err := c.server.CreatePod(c.t.Context(), apiserver.Pod(node, metav1.ObjectMeta{Namespace: ns, Name: name, Annotations: annotations}))
 	must(c.t, err)
 	return sandboxOf(p)
 }
@@ -226,13 +198,14 @@ func sandboxOf(p *corev1.Pod) fixture.Sandbox {
 
 func (c *cluster) deletePod(s fixture.Sandbox) {
 	c.t.Helper()
-	must(c.t, c.core.CoreV1().Pods(s.Namespace).Delete(c.t.Context(), s.Pod, deleteNow))
+	must(c.t, c.server.DeletePod(c.t.Context(), s.Namespace, s.Pod))
 }
 
 func (c *cluster) nodeObject(name string, labels map[string]string) {
 	c.t.Helper()
-	_, err := c.core.CoreV1().Nodes().Create(c.t.Context(),
-		&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}, metav1.CreateOptions{})
+	object := apiserver.NodeWithoutStatus(name)
+	object.Labels = labels
+	_, err := c.server.CreateNode(c.t.Context(), object)
 	must(c.t, err)
 }
 
@@ -337,5 +310,5 @@ func (c *cluster) settledBut(left datastore.AffinityState) {
 
 // poolManifest is a manifest of a pool with these fields of its spec, in YAML flow style.
 func poolManifest(name, spec string) string {
-	return "---\napiVersion: ipam.allod.io/v1alpha1\nkind: IPPool\nmetadata: {name: " + name + "}\nspec: {" + strings.TrimSpace(spec) + "}\n"
+	return apiserver.Manifest(v1alpha1.KindPool, name, strings.TrimSpace(spec))
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // This file plays DRANET and the scheduler. The package test/kube/dranet has DRANET's real client.
@@ -47,13 +48,9 @@ type device struct {
 func (n *node) podWithDevice(name, profile string) *device {
 	n.t.Helper()
 	ctx, claims := n.t.Context(), n.c.core.ResourceV1().ResourceClaims(namespace)
-	pod, err := n.c.core.CoreV1().Pods(namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec: corev1.PodSpec{
-			NodeName: n.name, Containers: []corev1.Container{{Name: "c", Image: "none"}},
-			ResourceClaims: []corev1.PodResourceClaim{{Name: "nic", ResourceClaimName: &name}},
-		},
-	}, metav1.CreateOptions{})
+	pod := apiserver.Pod(n.name, metav1.ObjectMeta{Namespace: namespace, Name: name})
+	pod.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "nic", ResourceClaimName: &name}}
+	pod, err := n.c.server.CreatePod(ctx, pod)
 	must(n.t, err)
 	_ = claims.Delete(ctx, name, deleteNow) // an earlier test may have left it
 	claim, err := claims.Create(ctx, &resourcev1.ResourceClaim{

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd/api"
@@ -81,10 +80,7 @@ func TestStaticPod(t *testing.T) {
 // unbound writes a kubeconfig with a token of the nodes' account that is bound to no Node.
 func (n *node) unbound() {
 	n.t.Helper()
-	r, err := n.c.core.CoreV1().ServiceAccounts("kube-system").CreateToken(
-		n.t.Context(), "allod-node", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
-	must(n.t, err)
-	must(n.t, n.c.server.Kubeconfig(n.kubeconfig, r.Status.Token))
+	must(n.t, n.c.server.AccountKubeconfig(n.t.Context(), n.kubeconfig, "kube-system", "allod-node"))
 }
 
 // A node's name is the name in its token. The configuration may have the same name, or a name

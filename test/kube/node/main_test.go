@@ -57,11 +57,8 @@ func prepare(m *testing.M) (code int, err error) {
 
 // install applies the objects of a cluster with Allod: the kinds, the nodes' accounts and their fence.
 func install(ctx context.Context, s *apiserver.Server) error {
-	files, err := filepath.Glob(filepath.Join(moduleRoot, "manifests", "crds", "*.yaml"))
-	if err != nil {
-		return err
-	}
-	return s.ApplyFile(ctx, append(files, rbacFile(), agentRBACFile(), filepath.Join(moduleRoot, "manifests", "rbac", "fence.yaml"))...)
+	manifests := filepath.Join(moduleRoot, "manifests")
+	return s.ApplyFile(ctx, filepath.Join(manifests, "crds"), rbacFile(), agentRBACFile(), filepath.Join(manifests, "rbac", "fence.yaml"))
 }
 
 func agentRBACFile() string { return filepath.Join(moduleRoot, "manifests", "rbac", "agent.yaml") }

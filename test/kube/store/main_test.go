@@ -52,11 +52,7 @@ func applyCRDs(ctx context.Context, s *apiserver.Server) error {
 	if err != nil {
 		return err
 	}
-	files, err := filepath.Glob(filepath.Join(root, "manifests", "crds", "*.yaml"))
-	if err != nil {
-		return err
-	}
-	return s.ApplyFile(ctx, files...)
+	return s.ApplyFile(ctx, filepath.Join(root, "manifests", "crds"))
 }
 
 // calls records the requests of a store, and the status of the answers.
