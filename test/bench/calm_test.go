@@ -139,13 +139,13 @@ func countRequests(byKind map[string]int) (total int) {
 func (c *cluster) reportReady(node string) {
 	c.Helper()
 	ready := corev1.NodeCondition{Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastTransitionTime: metav1.Now()}
-	_, err := c.core.CoreV1().Nodes().PatchStatus(c.Context(), node, encode(c.T, object{"status": object{"conditions": []corev1.NodeCondition{ready}}}))
+	_, err := server.Core().CoreV1().Nodes().PatchStatus(c.Context(), node, encode(c.T, object{"status": object{"conditions": []corev1.NodeCondition{ready}}}))
 	c.must(err)
 }
 
 func (c *cluster) reportRunning(pod member) {
 	c.Helper()
 	patch := encode(c.T, object{"status": corev1.PodStatus{Phase: corev1.PodRunning, PodIPs: []corev1.PodIP{{IP: pod.addr.String()}}}})
-	_, err := c.core.CoreV1().Pods(namespace).Patch(c.Context(), pod.sandbox.Pod, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
+	_, err := server.Core().CoreV1().Pods(namespace).Patch(c.Context(), pod.sandbox.Pod, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
 	c.must(err)
 }

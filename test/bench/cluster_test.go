@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -22,16 +21,10 @@ import (
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 const namespace = "shop"
-
-const namespaceManifest = `
----
-{apiVersion: v1, kind: Namespace, metadata: {name: shop}}
----
-{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: shop}}
-`
 
 // Three pools: one for the whole cluster; one of 128 blocks that all get full; and one with
 // blocks of one address, so that every ADD claims another block.
@@ -60,7 +53,6 @@ spec: {maxBlocksPerHost: 200}
 // cluster has the objects that an administrator makes.
 type cluster struct {
 	*testing.T
-	core  *kubernetes.Clientset
 	store datastore.Store
 	lib   *ipam.Client
 	full  int // addresses of the pool of that name
@@ -70,14 +62,12 @@ type cluster struct {
 func newEmptyCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{T: t}
-	core, err := kubernetes.NewForConfig(server.Config())
-	c.must(err)
 	store, err := kubestore.New(server.Config(), kubestore.Options{})
 	c.must(err)
 	t.Cleanup(store.Close)
-	c.core, c.store = core, store.Store()
+	c.store = store.Store()
 	c.lib = ipam.New(c.store, ipam.Options{Clock: store})
-	c.must(server.Apply(t.Context(), []byte(namespaceManifest)))
+	c.must(server.EnsureNamespace(t.Context(), metav1.ObjectMeta{Name: namespace}))
 	return c
 }
 
@@ -136,7 +126,7 @@ func (c *cluster) otherNode(i int) error {
 
 // createNode makes a Node without the condition Ready. The collector keeps the addresses of such a node, also if their pods do not exist.
 func (c *cluster) createNode(name string) error {
-	_, err := c.core.CoreV1().Nodes().Create(c.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	_, err := server.CreateNode(c.Context(), apiserver.NodeWithoutStatus(name))
 	return err
 }
 
@@ -168,23 +158,22 @@ func (c *cluster) pods(node, name string, n int) []fixture.Sandbox {
 // pod makes a pod and returns its sandbox.
 func (c *cluster) pod(node string, meta metav1.ObjectMeta) fixture.Sandbox {
 	c.Helper()
-	p, err := c.core.CoreV1().Pods(namespace).Create(c.Context(), &corev1.Pod{
-		ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "c", Image: "none"}}},
-	}, metav1.CreateOptions{})
+	meta.Namespace = namespace
+	p, err := server.CreatePod(c.Context(), apiserver.Pod(node, meta))
 	c.must(err)
 	return sandboxOf(p)
 }
 
 func (c *cluster) deletePods() {
 	c.Helper()
-	c.must(c.core.CoreV1().Pods(namespace).DeleteCollection(c.Context(), *metav1.NewDeleteOptions(0), metav1.ListOptions{}))
+	c.must(server.Core().CoreV1().Pods(namespace).DeleteCollection(c.Context(), *metav1.NewDeleteOptions(0), metav1.ListOptions{}))
 }
 
 // statefulSet makes a StatefulSet, without which the collector would release the addresses of its pods. No controller runs.
 func (c *cluster) statefulSet(name string, replicas int) types.UID {
 	c.Helper()
 	labels := map[string]string{"app": name}
-	set, err := c.core.AppsV1().StatefulSets(namespace).Create(c.Context(), &appsv1.StatefulSet{
+	set, err := server.Core().AppsV1().StatefulSets(namespace).Create(c.Context(), &appsv1.StatefulSet{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: new(int32(replicas)), Selector: &metav1.LabelSelector{MatchLabels: labels},

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"syscall"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -21,10 +20,8 @@ import (
 // startCollector starts the collector in the directory bin, with its default settings. It runs until stop or the end of the test.
 func (c *cluster) startCollector(bin string) (stop func()) {
 	c.Helper()
-	token, err := c.core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(c.Context(), "allod-gc", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
-	c.must(err)
 	kubeconfig := filepath.Join(c.TempDir(), "kubeconfig")
-	c.must(server.Kubeconfig(kubeconfig, token.Status.Token))
+	c.must(server.AccountKubeconfig(c.Context(), kubeconfig, metav1.NamespaceSystem, "allod-gc"))
 	collector, err := fixture.StartMode(filepath.Join(bin, "allod-agent"), []string{}, "gc", "--kubeconfig", kubeconfig, "--http-address", "127.0.0.1:0")
 	c.must(err)
 	stop = func() { collector.End(syscall.SIGTERM) } // it gives up its Lease, so the next collector leads at once
@@ -54,7 +51,7 @@ func (c *cluster) awaitStatus(name, what string, is func(v1alpha1.IPPoolStatus) 
 	c.Helper()
 	var p v1alpha1.IPPool
 	fixture.Await(c, "the pool "+name+" "+what, func() bool {
-		text, err := c.core.RESTClient().Get().AbsPath("apis", v1alpha1.APIVersion, v1alpha1.Resource(v1alpha1.KindPool).Resource, name).DoRaw(c.Context())
+		text, err := server.Core().RESTClient().Get().AbsPath("apis", v1alpha1.APIVersion, v1alpha1.Resource(v1alpha1.KindPool).Resource, name).DoRaw(c.Context())
 		c.must(err)
 		c.must(json.Unmarshal(text, &p))
 		return is(p.Status)

@@ -134,11 +134,7 @@ func hostLocal(t *testing.T, pods []fixture.Sandbox) *contender {
 func whereabouts(t *testing.T, binary, node string, pods []fixture.Sandbox) *contender {
 	t.Helper()
 	c := &contender{name: "whereabouts", pods: pods, plugin: fixture.Plugin{Binary: binary}, line: openLine(t)}
-	crds, err := filepath.Glob(filepath.Join(filepath.Dir(binary), "..", "crds", "*.yaml"))
-	if err != nil || len(crds) == 0 {
-		t.Fatalf("no CRDs beside %s: %v", binary, err)
-	}
-	if err := server.ApplyFile(t.Context(), crds...); err != nil {
+	if err := server.ApplyFile(t.Context(), filepath.Join(filepath.Dir(binary), "..", "crds")); err != nil {
 		t.Fatal(err)
 	}
 	taken := object{}

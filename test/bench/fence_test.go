@@ -8,10 +8,7 @@ import (
 	"fmt"
 	"testing"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -19,19 +16,17 @@ import (
 // The test measures the API server's CPU for one write of a block, in turn with a node's token and with a
 // token of the same account that names no node. Only the first is judged by the fence.
 func TestFenceCPU(t *testing.T) {
-	core, err := kubernetes.NewForConfig(server.Config())
-	c := &cluster{T: t, core: core}
-	c.must(err)
+	c := &cluster{T: t}
 	bound := c.node(blockOwner, "allod-agent")
 	c.must(server.AwaitFence(t.Context(), bound))
-	unbound, err := core.CoreV1().ServiceAccounts("kube-system").CreateToken(t.Context(), "allod-agent", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	unbound, err := server.Token(t.Context(), "kube-system", "allod-agent")
 	c.must(err)
-	c.must(server.AwaitToken(t.Context(), unbound.Status.Token, true))
+	c.must(server.AwaitToken(t.Context(), unbound, true))
 
 	wire := v1alpha1.Resource(v1alpha1.KindBlock)
 	var all []*stored
 	for i, f := range []form{{name: "an empty /26", cidr: "0/26"}, {name: "a full /26", cidr: "0/26", filled: true}, {name: "a full /24", cidr: "0/24", filled: true}} {
-		for k, token := range []string{unbound.Status.Token, bound} {
+		for k, token := range []string{unbound, bound} {
 			s := store(t, form{f.name, wire, fmt.Sprintf("10.200.%d.%s", 2*i+k, f.cidr), f.filled, wireForm})
 			s.writer, err = dynamic.NewForConfig(server.ConfigFor(token))
 			c.must(err)

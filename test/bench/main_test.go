@@ -73,12 +73,7 @@ func prepare(m *testing.M) (code int, err error) {
 
 // install prepares the shared server. It adds a CRD of blocks in other forms that only this package uses.
 func install(ctx context.Context) error {
-	files, errC := filepath.Glob(filepath.Join(programs.Root, "manifests", "crds", "*.yaml"))
-	rbac, errR := filepath.Glob(filepath.Join(programs.Root, "manifests", "rbac", "*.yaml"))
-	if err := errors.Join(errC, errR); err != nil {
-		return err
-	}
-	if err := server.ApplyFile(ctx, append(files, rbac...)...); err != nil {
+	if err := server.ApplyFile(ctx, filepath.Join(programs.Root, "manifests", "crds"), filepath.Join(programs.Root, "manifests", "rbac")); err != nil {
 		return err
 	}
 	path := filepath.Join(programs.Root, "manifests", "crds", "ipam.allod.io_ipamblocks.yaml")

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -57,7 +58,7 @@ func newCluster(t *testing.T, work *fixture.Workspace, n network, size int) *clu
 	t.Cleanup(c.line.Close)
 	c.underlay, err = work.NewUnderlay(t.Context(), c.id())
 	c.must(err)
-	c.must(c.server.Apply(t.Context(), []byte("{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}}")))
+	c.must(c.server.EnsureAccount(t.Context(), metav1.NamespaceDefault, "default"))
 	c.daemon = n.install(c)
 	for range size {
 		c.must(c.bootNode().register())

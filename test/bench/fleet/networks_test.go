@@ -14,7 +14,6 @@ import (
 
 	"github.com/containernetworking/cni/libcni"
 	appsv1 "k8s.io/api/apps/v1"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -115,16 +114,13 @@ func (*allod) ownedKinds() []schema.GroupVersionResource {
 // install also starts the collector, and returns when the pool is active.
 func (a *allod) install(c *cluster) *appsv1.DaemonSet {
 	ctx := c.Context()
-	for _, pattern := range []string{"crds/*.yaml", "rbac/*.yaml", "daemonset.yaml", "collector.yaml", "default-pool.yaml"} {
-		files, err := filepath.Glob(filepath.Join(programs.Root, "manifests", pattern))
-		c.must(err)
-		c.must(c.server.ApplyFile(ctx, files...))
+	for _, name := range []string{"crds", "rbac", "daemonset.yaml", "collector.yaml", "default-pool.yaml"} {
+		c.must(c.server.ApplyFile(ctx, filepath.Join(programs.Root, "manifests", name)))
 	}
-	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(24 * 3600))}}
-	token, err := c.core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(ctx, "allod-gc", request, metav1.CreateOptions{})
+	token, err := c.server.Token(ctx, metav1.NamespaceSystem, "allod-gc")
 	c.must(err)
 	kubeconfig := filepath.Join(c.TempDir(), "kubeconfig")
-	c.must(c.line.Kubeconfig(kubeconfig, token.Status.Token))
+	c.must(c.line.Kubeconfig(kubeconfig, token))
 	collector, err := fixture.StartMode(a.agent(), []string{}, "gc", "--kubeconfig", kubeconfig, "--http-address=127.0.0.1:0")
 	c.must(err)
 	c.Cleanup(func() { collector.End(syscall.SIGKILL) })

@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
@@ -30,26 +29,8 @@ const (
 	podPool   = "pods"
 )
 
-// baseManifest is the default pool of the manifests with a larger CIDR, and the accounts of pods and operators.
+// baseManifest is the default pool of the manifests with a larger CIDR.
 const baseManifest = `
-apiVersion: v1
-kind: Namespace
-metadata: {name: shop}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: default, namespace: shop}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: operator, namespace: kube-system}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: {name: operator}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-operator}
-subjects: [{kind: ServiceAccount, name: operator, namespace: kube-system}]
----
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPAMConfiguration
 metadata: {name: default}
@@ -76,13 +57,12 @@ func newCluster(t *testing.T) *cluster {
 	c.work, err = fixture.OpenWorkspace()
 	c.must(err)
 	t.Cleanup(func() { c.must(c.work.Close()) })
-	c.core, err = kubernetes.NewForConfig(c.server.Config())
-	c.must(err)
-	for _, pattern := range []string{"crds/*.yaml", "rbac/*.yaml", "daemonset.yaml", "collector.yaml"} {
-		files, err := filepath.Glob(filepath.Join(programs.Root, "manifests", pattern))
-		c.must(err)
-		c.must(c.server.ApplyFile(t.Context(), files...))
+	c.core = c.server.Core()
+	for _, name := range []string{"crds", "rbac", "daemonset.yaml", "collector.yaml"} {
+		c.must(c.server.ApplyFile(t.Context(), filepath.Join(programs.Root, "manifests", name)))
 	}
+	c.must(c.server.EnsureNamespace(t.Context(), metav1.ObjectMeta{Name: namespace}))
+	c.must(c.server.GrantRole(t.Context(), metav1.NamespaceSystem, "operator", "allod-operator"))
 	c.must(c.server.Apply(t.Context(), []byte(baseManifest)))
 	collector := c.startCollector()
 	c.awaitActivePool(collector, podPool)
@@ -99,11 +79,8 @@ func (c *cluster) must(err error) {
 
 // writeKubeconfig returns the path of a kubeconfig for an account of kube-system.
 func (c *cluster) writeKubeconfig(account string) string {
-	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(24 * 3600))}}
-	token, err := c.core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(c.Context(), account, request, metav1.CreateOptions{})
-	c.must(err)
 	path := filepath.Join(c.work.Dir, account)
-	c.must(c.server.Kubeconfig(path, token.Status.Token))
+	c.must(c.server.AccountKubeconfig(c.Context(), path, metav1.NamespaceSystem, account))
 	return path
 }
 
