@@ -16,7 +16,6 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -172,6 +171,5 @@ func findFreePort() string {
 
 func createToken(ctx context.Context, account string) string {
 	GinkgoHelper()
-	accounts := cluster.Core.CoreV1().ServiceAccounts(kubeVirtNamespace)
-	return suite.Must(accounts.CreateToken(ctx, account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Status.Token
+	return suite.Must(cluster.Server.Token(ctx, kubeVirtNamespace, account))
 }

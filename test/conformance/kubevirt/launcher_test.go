@@ -90,7 +90,7 @@ func (l *launcher) awaitDeletionRequest(ctx context.Context) {
 func (l *launcher) remove(ctx context.Context) {
 	GinkgoHelper()
 	l.exit(ctx)
-	err := cluster.Core.CoreV1().Pods(vmNamespace).Delete(ctx, l.Name, *metav1.NewDeleteOptions(0))
+	err := cluster.Server.DeletePod(ctx, vmNamespace, l.Name)
 	Expect(err).To(Or(Succeed(), Satisfy(apierrors.IsNotFound)))
 }
 

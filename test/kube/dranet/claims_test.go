@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -95,7 +96,7 @@ func (c *churn) endPod(ctx context.Context, via *client, d device, dropRelease b
 	} else if got.Error != "" {
 		c.failed.Add(1)
 	}
-	return c.Core.CoreV1().Pods(lab.Namespace).Delete(ctx, d.owner.Pod, *metav1.NewDeleteOptions(0))
+	return c.Server.DeletePod(ctx, lab.Namespace, d.owner.Pod)
 }
 
 // runPods starts a pod for each number that it receives, and ends them all. It drops every tenth release.
@@ -114,10 +115,7 @@ func (c *churn) runPods(ctx context.Context, via *client, numbers <-chan int) er
 		return nil
 	}
 	for number := range numbers {
-		pod, err := c.Core.CoreV1().Pods(lab.Namespace).Create(ctx, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("job-", number)},
-			Spec:       corev1.PodSpec{NodeName: via.node.Name, Containers: []corev1.Container{{Name: "job", Image: "none"}}},
-		}, metav1.CreateOptions{})
+		pod, err := c.Server.CreatePod(ctx, apiserver.Pod(via.node.Name, metav1.ObjectMeta{Name: fmt.Sprint("job-", number)}))
 		if err != nil {
 			return err
 		}

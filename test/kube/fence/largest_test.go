@@ -68,7 +68,7 @@ var _ = Describe("At the largest block a node", Ordered, func() {
 	var try func(ctx SpecContext, was, now block.Block) error
 
 	BeforeAll(func(ctx SpecContext) {
-		must(c.Core.CoreV1().Nodes().Create(ctx, apiserver.Node(writer), metav1.CreateOptions{}))
+		must(c.Server.CreateNode(ctx, apiserver.Node(writer)))
 		as := client(must(c.Server.NodeToken(ctx, metav1.NamespaceSystem, "allod-agent", writer)))
 		try = func(ctx SpecContext, was, now block.Block) error {
 			now.Seq = max(now.Seq, was.Seq)

@@ -18,18 +18,18 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/test/kube/lab"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 func affinityOf(node string) string {
 	const cidr = "10.200.1.0/26"
-	return lab.Manifest(v1alpha1.KindAffinity, node+"."+dashed(cidr), fmt.Sprintf("name: %s, cidr: %s, state: confirmed", node, cidr))
+	return apiserver.Manifest(v1alpha1.KindAffinity, node+"."+dashed(cidr), fmt.Sprintf("name: %s, cidr: %s, state: confirmed", node, cidr))
 }
 
-var emptyBlock = lab.Manifest(v1alpha1.KindBlock, dashed(largest.String()), "format: 1, cidr: "+largest.String())
+var emptyBlock = apiserver.Manifest(v1alpha1.KindBlock, dashed(largest.String()), "format: 1, cidr: "+largest.String())
 
 func endpointOf(node string) string {
-	return lab.Manifest(v1alpha1.KindTunnelEndpoint, node, "nodeUID: n1")
+	return apiserver.Manifest(v1alpha1.KindTunnelEndpoint, node, "nodeUID: n1")
 }
 
 func reportOf(node string) string {
@@ -37,7 +37,7 @@ func reportOf(node string) string {
 }
 
 func handle(id block.HandleID) string {
-	return lab.Manifest(v1alpha1.KindHandle, string(id), "handle: "+string(id))
+	return apiserver.Manifest(v1alpha1.KindHandle, string(id), "handle: "+string(id))
 }
 
 func tokenOf(ctx context.Context, as kubernetes.Interface, bound *authenticationv1.BoundObjectReference) (*authenticationv1.TokenRequest, error) {
@@ -68,7 +68,7 @@ var _ = Describe("A node's token", func() {
 		Entry("its own affinity", affinityOf(me), ""),
 		Entry("no affinity of another node", affinityOf(other), "write an affinity"),
 		Entry("no affinity of a virtual owner with its name",
-			lab.Manifest(v1alpha1.KindAffinity, strings.Repeat("a", 52), "type: virtual, cidr: 10.200.1.0/26, name: "+me), "write an affinity"),
+			apiserver.Manifest(v1alpha1.KindAffinity, strings.Repeat("a", 52), "type: virtual, cidr: 10.200.1.0/26, name: "+me), "write an affinity"),
 		Entry("its own endpoint", endpointOf(me), ""),
 		Entry("no endpoint of another node", endpointOf(other), "write the TunnelEndpoint"),
 		Entry("its own report", reportOf(me), ""),

@@ -16,7 +16,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/test/kube/lab"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // largest is the CIDR of the specs' block. No block has more slots.
@@ -28,7 +28,7 @@ func blockOf(owner string, lines ...string) *unstructured.Unstructured {
 	if owner != "" && !strings.Contains(owner, ":") {
 		owner = "host:" + owner
 	}
-	o := object(lab.Manifest(v1alpha1.KindBlock, dashed(largest.String()), fmt.Sprintf("format: 1, cidr: %s, affinity: %q", largest, owner)))
+	o := object(apiserver.Manifest(v1alpha1.KindBlock, dashed(largest.String()), fmt.Sprintf("format: 1, cidr: %s, affinity: %q", largest, owner)))
 	if len(lines) > 0 {
 		Expect(unstructured.SetNestedStringSlice(o.Object, lines, "spec", "slots")).To(Succeed())
 	}

@@ -127,11 +127,9 @@ func resources(t testing.TB) []string {
 func (c *cluster) controllers(t testing.TB) {
 	t.Helper()
 	for _, ns := range []string{metav1.NamespaceDefault, metav1.NamespaceSystem} {
-		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}
-		_, err := c.core.CoreV1().ServiceAccounts(ns).Create(t.Context(), account, metav1.CreateOptions{})
-		must(t, err)
+		must(t, c.server.EnsureAccount(t.Context(), ns, "default"))
 		ca := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "kube-root-ca.crt"}, Data: map[string]string{"ca.crt": string(c.server.Config().CAData)}}
-		_, err = c.core.CoreV1().ConfigMaps(ns).Create(t.Context(), ca, metav1.CreateOptions{})
+		_, err := c.core.CoreV1().ConfigMaps(ns).Create(t.Context(), ca, metav1.CreateOptions{})
 		must(t, err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/containernetworking/cni/pkg/types"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/lab"
@@ -65,7 +66,7 @@ func (r *replay) next(ctx context.Context, c *cluster) (err error) {
 	s := r.step()
 	switch {
 	case r.done == 1:
-		err = c.virt.EnsureNamespace(ctx, r.namespace)
+		err = c.Server.EnsureNamespace(ctx, metav1.ObjectMeta{Name: r.namespace})
 	case s.Add != "":
 		err = r.add(ctx, c, s)
 	case s.Del != "":

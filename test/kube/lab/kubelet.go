@@ -6,13 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // This file has what a kubelet publishes, for the tests of the commands that read it.
@@ -59,7 +59,7 @@ func (n *Node) DeleteAgentPod(ctx context.Context) error {
 	n.AgentPod = nil
 	return errors.Join(
 		n.recordEvent(ctx, pod, corev1.EventTypeNormal, "Killing", "Stopping container agent"),
-		n.lab.Core.CoreV1().Pods(pod.Namespace).Delete(ctx, pod.Name, *metav1.NewDeleteOptions(0)),
+		n.lab.Server.DeletePod(ctx, pod.Namespace, pod.Name),
 	)
 }
 
@@ -85,10 +85,7 @@ func (n *Node) publishAgentState(ctx context.Context, state corev1.ContainerStat
 // SchedulePod creates a Pod object with annotations, and sends one ADD. If that succeeds, the Pod is Running with its
 // IPs. Otherwise the Pod stays Pending, and refusal is the text of its FailedCreatePodSandBox Event.
 func (n *Node) SchedulePod(ctx context.Context, name string, annotations map[string]string) (p *Pod, refusal string, err error) {
-	object, err := n.lab.Core.CoreV1().Pods(Namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations},
-		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
-	}, metav1.CreateOptions{})
+	object, err := n.lab.Server.CreatePod(ctx, apiserver.Pod(n.Name, metav1.ObjectMeta{Name: name, Annotations: annotations}))
 	if err != nil {
 		return nil, "", err
 	}
@@ -150,13 +147,12 @@ func (n *Node) BinDir() string { return n.binDir }
 // OperatorWith returns the commands of allod-agent for a new account that has only this ClusterRole.
 func (l *Lab) OperatorWith(ctx context.Context, role string) (fixture.Agent, error) {
 	name := "with-" + role
-	account := strings.ReplaceAll(strings.ReplaceAll(accounts, "name: operator", "name: "+name), "name: allod-operator", "name: "+role)
-	if err := l.Server.Apply(ctx, []byte(account)); err != nil {
+	if err := l.Server.GrantRole(ctx, metav1.NamespaceSystem, name, role); err != nil {
 		return fixture.Agent{}, err
 	}
 	kubeconfig, err := l.kubeconfig(ctx, name)
 	if err != nil {
 		return fixture.Agent{}, err
 	}
-	return fixture.Agent{Binary: l.Operator.Binary, Kubeconfig: kubeconfig}, l.Server.AwaitRoles(ctx)
+	return fixture.Agent{Binary: l.Operator.Binary, Kubeconfig: kubeconfig}, nil
 }

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -125,9 +124,7 @@ func (l *Lab) startControlPlane(ctx context.Context, flags ...string) error {
 
 // connect makes the clients of the API server.
 func (l *Lab) connect(ctx context.Context) (err error) {
-	if l.Core, err = kubernetes.NewForConfig(l.Server.Config()); err != nil {
-		return err
-	}
+	l.Core = l.Server.Core()
 	if l.Kinds, err = dynamic.NewForConfig(l.Server.Config()); err != nil {
 		return err
 	}
@@ -136,44 +133,21 @@ func (l *Lab) connect(ctx context.Context) (err error) {
 	return err
 }
 
-// accounts are the pods' account, which a controller would make, and an operator's.
-const accounts = `
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: default}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: operator, namespace: kube-system}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: {name: operator}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-operator}
-subjects: [{kind: ServiceAccount, name: operator, namespace: kube-system}]
-`
-
+// installManifests applies Allod's kinds and permissions, and creates the accounts of the pods and of an operator.
 func installManifests(ctx context.Context, s *apiserver.Server, root string) error {
-	for _, folder := range []string{"crds", "rbac"} {
-		files, err := filepath.Glob(filepath.Join(root, "manifests", folder, "*.yaml"))
-		if err != nil {
-			return err
-		}
-		if err := s.ApplyFile(ctx, files...); err != nil {
-			return err
-		}
+	if err := s.ApplyFile(ctx, filepath.Join(root, "manifests", "crds"), filepath.Join(root, "manifests", "rbac")); err != nil {
+		return err
 	}
-	return s.Apply(ctx, []byte(accounts))
+	if err := s.EnsureAccount(ctx, Namespace, "default"); err != nil {
+		return err
+	}
+	return s.GrantRole(ctx, metav1.NamespaceSystem, "operator", "allod-operator")
 }
 
 // kubeconfig writes a kubeconfig for an account of kube-system, and returns its path.
 func (l *Lab) kubeconfig(ctx context.Context, account string) (string, error) {
-	token, err := l.Core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(ctx, account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
-	if err != nil {
-		return "", fmt.Errorf("token of %s: %w", account, err)
-	}
 	path := filepath.Join(l.work.Dir, account+".kubeconfig")
-	return path, l.Server.Kubeconfig(path, token.Status.Token)
+	return path, l.Server.AccountKubeconfig(ctx, path, metav1.NamespaceSystem, account)
 }
 
 // NewNetns makes a namespace that ends with the lab. The name must be unique.

@@ -7,12 +7,8 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/kube/apiserver"
 )
-
-// Manifest returns a YAML document with an object of Allod. spec has the form "a: 1, b: 2".
-func Manifest(kind, name, spec string) string {
-	return fmt.Sprintf("---\napiVersion: ipam.allod.io/v1alpha1\nkind: %s\nmetadata: {name: %s}\nspec: {%s}\n", kind, name, spec)
-}
 
 // NamespaceManifest returns a YAML document with a namespace and the account that its pods need.
 func NamespaceManifest(name string) string {
@@ -23,10 +19,10 @@ func NamespaceManifest(name string) string {
 // Pool returns the manifest of a pool with further fields. The second address is the gateway.
 func Pool(name, cidr, fields string) string {
 	gateway := netip.MustParsePrefix(cidr).Addr().Next()
-	return Manifest(v1alpha1.KindPool, name, fmt.Sprintf("cidr: %q, gateway: %q, %s", cidr, gateway, fields))
+	return apiserver.Manifest(v1alpha1.KindPool, name, fmt.Sprintf("cidr: %q, gateway: %q, %s", cidr, gateway, fields))
 }
 
 // Configuration returns the manifest of the IPAMConfiguration.
 func Configuration(fields string) string {
-	return Manifest(v1alpha1.KindConfiguration, "default", fields)
+	return apiserver.Manifest(v1alpha1.KindConfiguration, "default", fields)
 }

@@ -125,7 +125,7 @@ func (n *Node) Register(ctx context.Context) error {
 	for _, a := range n.IPs {
 		object.Status.Addresses = append(object.Status.Addresses, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: a.String()})
 	}
-	if _, err := n.lab.Core.CoreV1().Nodes().Create(ctx, object, metav1.CreateOptions{}); err != nil {
+	if _, err := n.lab.Server.CreateNode(ctx, object); err != nil {
 		return fmt.Errorf("register %s: %w", n.Name, err)
 	}
 	for _, account := range []string{agentAccount, directAccount} {

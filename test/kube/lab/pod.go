@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // Pod is a namespace that ptp and allod have attached to a node, with a Pod object. The pod answers
@@ -63,10 +64,7 @@ func (p *Pod) Attached() (err error) {
 
 // NewPod creates a Pod object and its sandbox, which will ask for the static addresses. It sends no ADD.
 func (n *Node) NewPod(ctx context.Context, metadata metav1.ObjectMeta, static ...netip.Addr) (*Pod, error) {
-	object, err := n.lab.Core.CoreV1().Pods(cmp.Or(metadata.Namespace, Namespace)).Create(ctx, &corev1.Pod{
-		ObjectMeta: metadata,
-		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
-	}, metav1.CreateOptions{})
+	object, err := n.lab.Server.CreatePod(ctx, apiserver.Pod(n.Name, metadata))
 	if err != nil {
 		return nil, err
 	}
@@ -125,11 +123,9 @@ func (p *Pod) MapHostPort(port uint16) error {
 
 // StartPodWithHostPort starts a pod on the installed network, with its echo at a UDP port of the node.
 func (n *Node) StartPodWithHostPort(ctx context.Context, name string, port uint16) (*Pod, error) {
-	ports := []corev1.ContainerPort{{HostPort: int32(port), ContainerPort: fixture.EchoPort, Protocol: corev1.ProtocolUDP}}
-	object, err := n.lab.Core.CoreV1().Pods(Namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none", Ports: ports}}},
-	}, metav1.CreateOptions{})
+	object := apiserver.Pod(n.Name, metav1.ObjectMeta{Name: name})
+	object.Spec.Containers[0].Ports = []corev1.ContainerPort{{HostPort: int32(port), ContainerPort: fixture.EchoPort, Protocol: corev1.ProtocolUDP}}
+	object, err := n.lab.Server.CreatePod(ctx, object)
 	if err != nil {
 		return nil, err
 	}
@@ -219,5 +215,5 @@ func (p *Pod) Delete(ctx context.Context) error {
 	if err := p.Del(ctx); err != nil {
 		return err
 	}
-	return errors.Join(p.Netns.Delete(), p.Node.lab.Core.CoreV1().Pods(p.sandbox.Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0)))
+	return errors.Join(p.Netns.Delete(), p.Node.lab.Server.DeletePod(ctx, p.sandbox.Namespace, p.Name))
 }

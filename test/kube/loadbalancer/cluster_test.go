@@ -12,7 +12,6 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -21,7 +20,6 @@ import (
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
-	"github.com/allod/allod/test/kube/lab"
 )
 
 // cluster is a dual-stack API server with pools for Services. Only the goroutine of a spec may use it.
@@ -50,14 +48,12 @@ func newCluster() *cluster {
 	c.server = suite.Must(apiserver.Start(ctx, dir, "--service-cluster-ip-range=10.96.0.0/16,fd00:96::/112"))
 	DeferCleanup(c.server.Stop)
 	DeferCleanup(cancel)
-	crds := suite.Must(filepath.Glob(filepath.Join(programs.Root, "manifests", "crds", "*.yaml")))
-	Expect(c.server.ApplyFile(ctx, append(crds, rbacFile())...)).To(Succeed())
+	Expect(c.server.ApplyFile(ctx, filepath.Join(programs.Root, "manifests", "crds"), rbacFile())).To(Succeed())
 
 	cfg := c.server.Config()
 	cfg.ContentType = runtime.ContentTypeProtobuf
 	c.core = suite.Must(kubernetes.NewForConfig(cfg))
-	c.token = suite.Must(c.core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).
-		CreateToken(ctx, "allod-gc", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Status.Token
+	c.token = suite.Must(c.server.Token(ctx, metav1.NamespaceSystem, "allod-gc"))
 	c.operator = fixture.Agent{Binary: filepath.Join(programs.Bin, "allod-agent"), Kubeconfig: filepath.Join(dir, "admin")}
 	Expect(c.server.Kubeconfig(c.operator.Kubeconfig, c.server.AdminToken())).To(Succeed())
 	c.apply(pool("v4", "10.200.0.0/21"), pool("v6", "fd00:200::/116"), pool("fixed", "10.201.0.0/20", manual))
@@ -75,7 +71,7 @@ const manual = "assignmentMode: Manual"
 
 // pool returns the manifest of a pool for Services, with further fields.
 func pool(name, cidr string, fields ...string) string {
-	return lab.Manifest("IPPool", name, fmt.Sprintf("cidr: %q, allowedUses: [LoadBalancer], %s", cidr, strings.Join(fields, ", ")))
+	return apiserver.Manifest("IPPool", name, fmt.Sprintf("cidr: %q, allowedUses: [LoadBalancer], %s", cidr, strings.Join(fields, ", ")))
 }
 
 // apply runs allod-agent apply, which also admits a pool.

@@ -11,12 +11,12 @@ import (
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/test/kube/lab"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 // sharedLAN returns a pool with a range for pods, and a range for the Services with a label.
 func sharedLAN(cidr, forServices string) string {
-	return lab.Manifest("IPPool", "lan", fmt.Sprintf(`cidr: %s, %s, ranges: [{addresses: [10.205.0.10-10.205.0.20]},
+	return apiserver.Manifest("IPPool", "lan", fmt.Sprintf(`cidr: %s, %s, ranges: [{addresses: [10.205.0.10-10.205.0.20]},
   {name: storefront, addresses: [%s], allowedUses: [LoadBalancer], serviceSelector: tier=public}]`, cidr, manual, forServices))
 }
 

@@ -7,7 +7,6 @@ package loadbalancer
 import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -49,7 +48,7 @@ var _ = It("LoadBalancer rights are optional: with the released role the collect
 func (c *cluster) leakPodAddress() string {
 	const node = "node-a"
 	c.apply(lab.Pool("pods", "10.64.0.0/24", ""), lab.Configuration("leakGracePeriod: 1s"))
-	suite.Must(c.core.CoreV1().Nodes().Create(c.ctx, apiserver.Node(node), metav1.CreateOptions{}))
+	suite.Must(c.server.CreateNode(c.ctx, apiserver.Node(node)))
 	store := suite.Must(kubestore.New(c.server.Config(), kubestore.Options{}))
 	defer store.Close()
 	return suite.Must(ipam.New(store.Store(), ipam.Options{Clock: store}).Attach(c.ctx, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{

@@ -14,7 +14,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	appsv1 "k8s.io/api/apps/v1"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -91,7 +90,7 @@ func (n *node) startFlannel() {
 	c, f, files := n.c, n.c.flannel, n.flannelFiles()
 	n.write(flannelConflist, string(must(files.Conflist(f.config.Data["cni-conf.json"]))))
 
-	Expect(n.Line.Kubeconfig(files.Kubeconfig(), must(c.Core.CoreV1().ServiceAccounts(f.set.Namespace).CreateToken(c.ctx, "flannel", &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Status.Token)).To(Succeed())
+	Expect(n.Line.Kubeconfig(files.Kubeconfig(), must(c.Server.Token(c.ctx, f.set.Namespace, "flannel")))).To(Succeed())
 	pod := podOf(f.set, n)
 	pod.Spec.PriorityClassName = ""
 	_ = os.Remove(files.SubnetFile())

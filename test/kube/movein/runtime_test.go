@@ -22,7 +22,7 @@ import (
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/allod/allod/test/fixture"
-	"github.com/allod/allod/test/kube/lab"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 const criSocket = "cri.sock"
@@ -124,10 +124,7 @@ func (p *pod) detach() {
 // tryPod starts a pod that answers probes. It returns the error of the ADD.
 func (n *node) tryPod() (*pod, error) {
 	GinkgoHelper()
-	object := must(n.c.Core.CoreV1().Pods(lab.Namespace).Create(n.c.ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("web-", n.c.serial.Add(1))},
-		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
-	}, metav1.CreateOptions{}))
+	object := must(n.c.Server.CreatePod(n.c.ctx, apiserver.Pod(n.Name, metav1.ObjectMeta{Name: fmt.Sprint("web-", n.c.serial.Add(1))})))
 	p, err := n.attach(object)
 	if err != nil {
 		n.c.deletePod(object.Namespace, object.Name)
@@ -166,6 +163,6 @@ func (c *cluster) setRunning(p *corev1.Pod, addrs ...netip.Addr) {
 
 func (c *cluster) deletePod(namespace, name string) {
 	GinkgoHelper()
-	err := c.Core.CoreV1().Pods(namespace).Delete(context.WithoutCancel(c.ctx), name, *metav1.NewDeleteOptions(0))
+	err := c.Server.DeletePod(context.WithoutCancel(c.ctx), namespace, name)
 	Expect(err).To(Or(Succeed(), Satisfy(apierrors.IsNotFound)))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/traffic"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"
 )
@@ -91,7 +92,7 @@ var _ = Describe("a KubeVirt guest behind a bridge exchanges packets with pods",
 	ptp := lab.PodNetwork.Main
 	DescribeTable("on a network of its own", func(ctx SpecContext, poolSpec string, main, ipam fixture.Object) {
 		name := fmt.Sprint("net-", serial)
-		site.apply(ctx, lab.Manifest(v1alpha1.KindPool, name, "assignmentMode: Manual, "+poolSpec))
+		site.apply(ctx, apiserver.Manifest(v1alpha1.KindPool, name, "assignmentMode: Manual, "+poolSpec))
 		network := lab.Network{Name: name, Main: main, IPAM: fixture.Merge(fixture.Object{"families": []string{"IPv4"}, "ipv4Pools": []string{name}}, ipam)}
 		var pair []launcher // the second one stays without a guest, and is the pod
 		for _, role := range []string{"guest", "pod"} {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/traffic"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -26,7 +27,7 @@ var _ = Describe("the life of pools", Ordered, func() {
 	BeforeAll(func(ctx SpecContext) {
 		c := emptyCluster(ctx, fixture.IPv4)
 		c.apply(ctx, lab.Configuration("nodeNetwork: Enabled")+lab.Pool("first", first, small)+
-			lab.Manifest("IPReservation", "ends", "reservedCIDRs: [10.64.0.0/32, 10.64.0.7/32]"))
+			apiserver.Manifest("IPReservation", "ends", "reservedCIDRs: [10.64.0.0/32, 10.64.0.7/32]"))
 		p = c.pair(ctx)
 		spare = must(p.a.AddPod(ctx, "spare"))
 	})

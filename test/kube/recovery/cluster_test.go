@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"
 )
@@ -23,10 +24,10 @@ import (
 // between any two passes of the collector, so a wrong verdict has its effect in a short test. The pool
 // "spare" is for wakeCollector.
 var manifests = lab.Configuration("nodeNetwork: Enabled, leakGracePeriod: 1ms") +
-	lab.Manifest(v1alpha1.KindReservation, "broadcast", "reservedCIDRs: [10.64.0.31/32]") +
+	apiserver.Manifest(v1alpha1.KindReservation, "broadcast", "reservedCIDRs: [10.64.0.31/32]") +
 	lab.Pool("v4", "10.64.0.0/27", "blockSize: 29, vxlanMode: Always") +
 	lab.Pool("v6", "fd00:64::/123", "blockSize: 125, vxlanMode: Always") +
-	lab.Manifest(v1alpha1.KindPool, "services", "cidr: 10.70.0.0/29, blockSize: 29, allowedUses: [LoadBalancer]") +
+	apiserver.Manifest(v1alpha1.KindPool, "services", "cidr: 10.70.0.0/29, blockSize: 29, allowedUses: [LoadBalancer]") +
 	lab.Pool("spare", "10.99.0.0/24", "assignmentMode: Manual")
 
 // cluster is the lab of one case. Errors fail the spec.

@@ -43,7 +43,7 @@ func (c *cluster) awaitAgreement(ctx context.Context) {
 	must(marker.Run(ctx, "ip link delete eth0"))
 	c.pods = c.pods[:len(c.pods)-1]
 	c.ledger.Ends(ledgerName(marker.Name))
-	Expect(c.Core.CoreV1().Pods(metav1.NamespaceDefault).Delete(ctx, marker.Name, *metav1.NewDeleteOptions(0))).To(Succeed())
+	Expect(c.Server.DeletePod(ctx, metav1.NamespaceDefault, marker.Name)).To(Succeed())
 
 	Eventually(ctx, func() error {
 		c.wakeCollector(ctx)

@@ -210,5 +210,5 @@ func (c *cluster) reinstallCRDs(ctx context.Context) {
 			return err
 		}).Should(Satisfy(apierrors.IsNotFound), "the CRD %s", name)
 	}
-	Expect(c.Server.ApplyFile(ctx, must(filepath.Glob(filepath.Join(c.Root, "manifests", "crds", "*.yaml")))...)).To(Succeed())
+	Expect(c.Server.ApplyFile(ctx, filepath.Join(c.Root, "manifests", "crds"))).To(Succeed())
 }

@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -102,8 +103,7 @@ func (c *cluster) startVM(ctx context.Context, n *lab.Node) *lab.Pod {
 }
 
 func (c *cluster) startPod(ctx context.Context, n *lab.Node, meta metav1.ObjectMeta) *lab.Pod {
-	object := &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}}}
-	return c.runPod(ctx, n, must(c.Core.CoreV1().Pods(lab.Namespace).Create(ctx, object, metav1.CreateOptions{})))
+	return c.runPod(ctx, n, must(c.Server.CreatePod(ctx, apiserver.Pod(n.Name, meta))))
 }
 
 // runPod starts sandboxes for a pod until one gets its addresses, and reports these in the pod's status.

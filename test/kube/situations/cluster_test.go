@@ -12,6 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -59,7 +60,7 @@ func kubectl(ctx context.Context, args ...string) string {
 // createPool creates a pool as kubectl does, so the collector must activate it. The pool ends with the spec.
 func createPool(ctx context.Context, name, spec string) {
 	GinkgoHelper()
-	Expect(cluster.Server.Apply(ctx, []byte(lab.Manifest("IPPool", name, spec)))).To(Succeed())
+	Expect(cluster.Server.Apply(ctx, []byte(apiserver.Manifest("IPPool", name, spec)))).To(Succeed())
 	DeferCleanup(func(ctx SpecContext) {
 		Eventually(ctx, func() (string, error) { return cluster.Operator.Must(ctx, "", "delete", "ippool/"+name) }).Should(ContainSubstring(name))
 	})

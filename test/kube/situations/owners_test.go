@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -37,7 +38,7 @@ var _ = Describe("The owners of addresses:", func() {
 		awaitText(ctx, "who-has 10.64.0.1", "gateway", "default-v4")
 		awaitText(ctx, "who-has "+node2.IPs[0].String(), "node node2")
 
-		Expect(cluster.Operator.Apply(ctx, lab.Manifest("IPReservation", "printer", "reservedCIDRs: [10.64.255.8/32]"))).To(Succeed())
+		Expect(cluster.Operator.Apply(ctx, apiserver.Manifest("IPReservation", "printer", "reservedCIDRs: [10.64.255.8/32]"))).To(Succeed())
 		DeferCleanup(func(ctx SpecContext) { kubectl(ctx, "delete", "ipreservation", "printer") })
 		awaitText(ctx, "who-has 10.64.255.8", "reserved", "printer")
 

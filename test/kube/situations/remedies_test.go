@@ -16,7 +16,6 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/kube/apiserver"
-	"github.com/allod/allod/test/kube/lab"
 )
 
 func administratorShell() apiserver.Workstation {
@@ -73,7 +72,7 @@ var _ = DescribeTable("The command of a finding ends it, and brings no other:", 
 		kubectl(ctx, "taint", "node", "node3", "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute")
 	}),
 	Entry(nil, "RangesLost", func(ctx context.Context) {
-		Expect(cluster.Server.Apply(ctx, []byte(lab.Manifest("IPReservation", "allod-ranges-default-v4", "reservedCIDRs: [10.64.255.0/24]")))).To(Succeed())
+		Expect(cluster.Server.Apply(ctx, []byte(apiserver.Manifest("IPReservation", "allod-ranges-default-v4", "reservedCIDRs: [10.64.255.0/24]")))).To(Succeed())
 	}),
 )
 

@@ -19,6 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -82,7 +83,7 @@ var _ = Describe("In a shared cluster", Ordered, ContinueOnFailure, func() {
 		for _, object := range strings.Fields(kubectl(ctx, "get", "ippools,ipreservations,ipamconfigurations,ipamblocks,blockaffinities", "-o", "name")) {
 			Expect(blue.kubectl(ctx, "delete", "--dry-run=server", object)).Error().To(MatchError(ContainSubstring("Forbidden")))
 		}
-		Expect(blue.kubectl(ctx, "create", "-f", writeManifest(lab.Manifest("IPPool", "own", tinySpec)))).Error().To(MatchError(ContainSubstring("Forbidden")))
+		Expect(blue.kubectl(ctx, "create", "-f", writeManifest(apiserver.Manifest("IPPool", "own", tinySpec)))).Error().To(MatchError(ContainSubstring("Forbidden")))
 	})
 
 	It("a user gets no IP of another namespace, until that is deleted", func(ctx SpecContext) {

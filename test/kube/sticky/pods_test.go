@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -268,9 +269,7 @@ var _ = Describe("A sticky pod", func() {
 
 func plainPod(ctx context.Context, name string, n *lab.Node, annotations map[string]string, owners ...metav1.OwnerReference) *corev1.Pod {
 	GinkgoHelper()
-	return must(c.Core.CoreV1().Pods(lab.Namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations, OwnerReferences: owners}, Spec: specOn(n.Name),
-	}, metav1.CreateOptions{}))
+	return must(c.Server.CreatePod(ctx, apiserver.Pod(n.Name, metav1.ObjectMeta{Name: name, Annotations: annotations, OwnerReferences: owners})))
 }
 
 const otherKind = `

@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -60,14 +61,10 @@ func (s *set) create(ctx context.Context, replicas int32) {
 		ObjectMeta: metav1.ObjectMeta{Name: s.name},
 		Spec: appsv1.StatefulSetSpec{
 			Replicas: &replicas, Selector: &metav1.LabelSelector{MatchLabels: labels},
-			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: s.annotations}, Spec: specOn("")},
+			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: s.annotations}, Spec: apiserver.Pod("", metav1.ObjectMeta{}).Spec},
 		},
 	}, metav1.CreateOptions{}))
 	s.controller = *metav1.NewControllerRef(made, schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "StatefulSet"})
-}
-
-func specOn(node string) corev1.PodSpec {
-	return corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "db", Image: "none"}}}
 }
 
 func (s *set) patch(ctx context.Context, change string) {
@@ -98,14 +95,11 @@ func (s *set) podName(ordinal int) string { return fmt.Sprintf("%s-%d", s.name, 
 // schedule creates the pod of an ordinal on a node.
 func (s *set) schedule(ctx context.Context, ordinal int, n *lab.Node) *corev1.Pod {
 	GinkgoHelper()
-	spec := specOn(n.Name)
-	spec.NodeSelector = s.nodeSelector
-	return must(c.Core.CoreV1().Pods(lab.Namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: s.podName(ordinal), GenerateName: s.name + "-", Annotations: s.annotations, OwnerReferences: []metav1.OwnerReference{s.controller},
-		},
-		Spec: spec,
-	}, metav1.CreateOptions{}))
+	pod := apiserver.Pod(n.Name, metav1.ObjectMeta{
+		Name: s.podName(ordinal), GenerateName: s.name + "-", Annotations: s.annotations, OwnerReferences: []metav1.OwnerReference{s.controller},
+	})
+	pod.Spec.NodeSelector = s.nodeSelector
+	return must(c.Server.CreatePod(ctx, pod))
 }
 
 func sandbox(ctx context.Context, n *lab.Node, pod metav1.Object, network lab.Network, ifName string) *lab.Pod {
@@ -185,7 +179,7 @@ func dels(ctx context.Context, p *lab.Pod) {
 
 func deletePod(ctx context.Context, name string) {
 	GinkgoHelper()
-	Expect(c.Core.CoreV1().Pods(lab.Namespace).Delete(ctx, name, *metav1.NewDeleteOptions(0))).To(Succeed())
+	Expect(c.Server.DeletePod(ctx, lab.Namespace, name)).To(Succeed())
 }
 
 // judge compares the store with the ledger. Besides the addresses of running pods the store must have those of

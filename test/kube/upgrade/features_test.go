@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture/traffic"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"
 )
@@ -32,7 +33,7 @@ var _ = fromFirstRelease && Describe("A cluster with records that only today's v
 		c = newCluster(ctx, today)
 		a, b = c.Nodes[0], c.Nodes[1]
 		kubevirt := must(virt.Install(ctx, c.Server))
-		c.apply(ctx, statefulSet+lab.Manifest(v1alpha1.KindPool, "services", "cidr: 10.70.0.0/28, allowedUses: [LoadBalancer]"))
+		c.apply(ctx, statefulSet+apiserver.Manifest(v1alpha1.KindPool, "services", "cidr: 10.70.0.0/28, allowedUses: [LoadBalancer]"))
 		earlier = c.startSticky(ctx, a, 0)
 		Expect(c.end(ctx, earlier)).To(Succeed())
 		for i := range db {
@@ -83,7 +84,7 @@ var _ = fromFirstRelease && Describe("A cluster with records that only today's v
 		By("starting a pod with the annotation, and without it")
 		refused := c.member(ctx, b, 3, sticky)
 		Expect(c.tryStart(ctx, b, refused)).Error().To(MatchError(ContainSubstring("ipam.allod.io/sticky")))
-		Expect(c.Core.CoreV1().Pods(lab.Namespace).Delete(ctx, refused.Name, *metav1.NewDeleteOptions(0))).To(Succeed())
+		Expect(c.Server.DeletePod(ctx, lab.Namespace, refused.Name)).To(Succeed())
 		c.start(ctx, b, c.member(ctx, b, 3, nil))
 		c.judge(ctx)
 	})

@@ -9,14 +9,14 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/test/kube/lab"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 var _ = fromFirstRelease && It("A pool with the gateway second stops the released version, which releases nothing in use and recovers", func(ctx SpecContext) {
 	const unreadable = `"second" is neither an address nor`
 	c := newCluster(ctx, today)
 	n := c.Nodes[0]
-	pool := lab.Manifest(v1alpha1.KindPool, "moved", "cidr: 10.71.0.0/24, gateway: second, assignmentMode: Manual")
+	pool := apiserver.Manifest(v1alpha1.KindPool, "moved", "cidr: 10.71.0.0/24, gateway: second, assignmentMode: Manual")
 	Expect(c.Operator.Apply(ctx, pool)).To(Succeed())
 	object := podOn(n, "moved")
 	object.Annotations = map[string]string{"ipam.allod.io/ipv4pools": `["moved"]`}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/multus"
-	"github.com/allod/allod/test/kube/lab"
+	"github.com/allod/allod/test/kube/apiserver"
 )
 
 var _ = Describe("A released agent", func() {
@@ -22,7 +22,7 @@ var _ = Describe("A released agent", func() {
 		c := newCluster(ctx, released)
 		c.startLoad(ctx)
 		c.applyManifests(ctx, today)
-		c.apply(ctx, lab.Manifest(v1alpha1.KindReservation, "vms", `hosts: [{name: db, mac: "`+mac+`", addresses: [`+ofHost.String()+`]}]`))
+		c.apply(ctx, apiserver.Manifest(v1alpha1.KindReservation, "vms", `hosts: [{name: db, mac: "`+mac+`", addresses: [`+ofHost.String()+`]}]`))
 		older, newer := c.Nodes[0], c.Nodes[1]
 		c.replacePod(ctx, newer, today)
 

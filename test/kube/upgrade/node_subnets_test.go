@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -39,7 +40,7 @@ var _ = fromBeforeNodeSubnets && !fromBeforeRanges && Describe("A pool with a su
 	BeforeAll(func(ctx SpecContext) {
 		c = newCluster(ctx, released)
 		old = c.Nodes[2]
-		c.apply(ctx, lab.Manifest(v1alpha1.KindPool, "rail", "cidr: 10.74.0.0/24, blockSize: 29, gateway: second, assignmentMode: Manual"))
+		c.apply(ctx, apiserver.Manifest(v1alpha1.KindPool, "rail", "cidr: 10.74.0.0/24, blockSize: 29, gateway: second, assignmentMode: Manual"))
 		c.follow(ctx, `"strictAffinity":true`)
 		for _, n := range c.Nodes {
 			resident := c.join(ctx, n, onRail)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"
 	"github.com/allod/allod/test/promises/recorded"
@@ -29,7 +30,7 @@ var _ = !fromFirstRelease && It("Every kind of owner keeps the addresses that th
 	a, b := c.Nodes[0], c.Nodes[1]
 	kubevirt := must(virt.Install(ctx, c.Server))
 	Expect(c.Server.ApplyFile(ctx, filepath.Join("..", "sticky", "testdata", "ipamclaims.yaml"))).To(Succeed())
-	c.apply(ctx, statefulSet+lab.Manifest(v1alpha1.KindPool, "services", "cidr: 10.70.0.0/28, allowedUses: [LoadBalancer]"))
+	c.apply(ctx, statefulSet+apiserver.Manifest(v1alpha1.KindPool, "services", "cidr: 10.70.0.0/28, allowedUses: [LoadBalancer]"))
 	c.startLoad(ctx)
 	c.turnNetworkOn(ctx)
 

@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -29,16 +30,13 @@ type pod struct {
 }
 
 func podOn(n *lab.Node, name string) *corev1.Pod {
-	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: lab.Namespace, Name: name},
-		Spec:       corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{Name: "echo", Image: "none"}}},
-	}
+	return apiserver.Pod(n.Name, metav1.ObjectMeta{Name: name})
 }
 
 // create creates a Pod object, and no sandbox.
 func (c *cluster) create(ctx context.Context, object *corev1.Pod) *corev1.Pod {
 	GinkgoHelper()
-	return must(c.Core.CoreV1().Pods(object.Namespace).Create(ctx, object, metav1.CreateOptions{}))
+	return must(c.Server.CreatePod(ctx, object))
 }
 
 // start creates a Pod object and starts its sandbox.
@@ -48,7 +46,7 @@ func (c *cluster) start(ctx context.Context, n *lab.Node, object *corev1.Pod) *p
 }
 
 func (c *cluster) tryStart(ctx context.Context, n *lab.Node, object *corev1.Pod) (*pod, error) {
-	object, err := c.Core.CoreV1().Pods(object.Namespace).Create(ctx, object, metav1.CreateOptions{})
+	object, err := c.Server.CreatePod(ctx, object)
 	if err != nil {
 		return nil, err
 	}
@@ -120,5 +118,5 @@ func (c *cluster) lose(ctx context.Context, p *pod) error {
 		return err
 	}
 	c.ledger.Ends(p.CNI())
-	return c.Core.CoreV1().Pods(lab.Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0))
+	return c.Server.DeletePod(ctx, lab.Namespace, p.Name)
 }

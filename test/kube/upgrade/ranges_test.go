@@ -14,10 +14,10 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -55,7 +55,7 @@ func (c *cluster) tryJoin(ctx context.Context, n *lab.Node, network lab.Network)
 	p := must(n.Sandbox(ctx, c.create(ctx, podOn(n, fmt.Sprint("guest-", guests.Add(1))))))
 	Expect(p.Use(network, "net1")).To(Succeed())
 	if err := p.TryAdd(ctx); err != nil {
-		Expect(c.Core.CoreV1().Pods(lab.Namespace).Delete(ctx, p.Name, *metav1.NewDeleteOptions(0))).To(Succeed())
+		Expect(c.Server.DeletePod(ctx, lab.Namespace, p.Name)).To(Succeed())
 		return nil, err
 	}
 	return p, p.Attached()
@@ -235,7 +235,7 @@ var _ = fromBeforeRanges && It("The released version refuses an embedded store t
 	}
 	Expect(run(today, lan, "apply", "-f", "-")).To(Succeed())
 	before := must(os.ReadFile(store))
-	Expect(run(released, lab.Manifest(v1alpha1.KindPool, "other", "cidr: 10.74.0.0/24"), "apply", "-f", "-")).NotTo(Succeed())
+	Expect(run(released, apiserver.Manifest(v1alpha1.KindPool, "other", "cidr: 10.74.0.0/24"), "apply", "-f", "-")).NotTo(Succeed())
 	Expect(os.ReadFile(store)).To(Equal(before))
 
 	Expect(run(today, lab.Pool("lan", "10.72.0.0/24", "assignmentMode: Manual"), "apply", "-f", "-")).To(Succeed())
@@ -249,7 +249,7 @@ var _ = !fromBeforeRanges && It("The released version keeps the ranges and addre
 	before := must(newer.Must(ctx, "", "show", "pools", "-o", "json"))
 	Expect(before).To(And(ContainSubstring("10.72.0.20"), ContainSubstring("addressSpace")))
 
-	Expect(older.Apply(ctx, lab.Manifest(v1alpha1.KindPool, "other", "cidr: 10.74.0.0/24"))).To(Succeed())
+	Expect(older.Apply(ctx, apiserver.Manifest(v1alpha1.KindPool, "other", "cidr: 10.74.0.0/24"))).To(Succeed())
 	must(older.Must(ctx, "", "delete", "ippool/other"))
 	Expect(newer.Must(ctx, "", "show", "pools", "-o", "json")).To(Equal(before))
 })

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"
 )
@@ -48,7 +49,7 @@ func (c *cluster) startSecondNetworks(ctx context.Context, kubevirt *virt.KubeVi
 	c.startAgent(ctx, n, released)
 	c.apply(ctx, lan+lab.Pool("widened", "10.75.0.0/25", "assignmentMode: Manual")+lab.Pool("refused", "10.98.0.0/24", "assignmentMode: Manual")+
 		lab.Pool("probed", "10.76.0.0/28", "blockSize: 28, assignmentMode: Manual")+
-		lab.Manifest(v1alpha1.KindReservation, "in-blue", "addressSpace: blue, reservedCIDRs: [10.73.0.240/28]"))
+		apiserver.Manifest(v1alpha1.KindReservation, "in-blue", "addressSpace: blue, reservedCIDRs: [10.73.0.240/28]"))
 	for _, space := range []string{"blue", "red"} {
 		c.apply(ctx, lab.Pool(space, cidrOfSpaces.String(), "blockSize: 24, assignmentMode: Manual, allowedUses: [Workload], addressSpace: "+space))
 	}

@@ -38,16 +38,14 @@ type fields = map[string]any
 
 // KubeVirt has the administrator's clients of one API server.
 type KubeVirt struct {
+	server  *apiserver.Server
 	Core    kubernetes.Interface
 	Dynamic dynamic.Interface
 }
 
 // Install applies KubeVirt's CRDs, and returns when the kinds are served. It can be repeated.
 func Install(ctx context.Context, s *apiserver.Server) (k *KubeVirt, err error) {
-	k = &KubeVirt{}
-	if k.Core, err = kubernetes.NewForConfig(s.Config()); err != nil {
-		return nil, err
-	}
+	k = &KubeVirt{server: s, Core: s.Core()}
 	if k.Dynamic, err = dynamic.NewForConfig(s.Config()); err != nil {
 		return nil, err
 	}
@@ -71,18 +69,6 @@ func (k *KubeVirt) Remove(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-// EnsureNamespace creates a namespace and the account of its pods, unless they exist.
-func (k *KubeVirt) EnsureNamespace(ctx context.Context, name string) error {
-	_, err := k.Core.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
-	if err == nil || apierrors.IsAlreadyExists(err) {
-		_, err = k.Core.CoreV1().ServiceAccounts(name).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
-	}
-	if err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("create namespace %s: %w", name, err)
 	}
 	return nil
 }

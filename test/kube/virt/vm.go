@@ -43,7 +43,7 @@ func (k *KubeVirt) CreateVM(ctx context.Context, namespace, name string) (*VM, e
 
 // Bare returns a VM whose Start creates a bare VMI. Bare creates only the namespace.
 func (k *KubeVirt) Bare(ctx context.Context, namespace, name string) (*VM, error) {
-	return &VM{Namespace: namespace, Name: name, k: k}, k.EnsureNamespace(ctx, namespace)
+	return &VM{Namespace: namespace, Name: name, k: k}, k.server.EnsureNamespace(ctx, metav1.ObjectMeta{Name: namespace})
 }
 
 func (v *VM) client(r schema.GroupVersionResource) dynamic.ResourceInterface {

@@ -20,7 +20,6 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"golang.org/x/sync/errgroup"
-	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -88,14 +87,6 @@ spec:
     served: true
     storage: true
     schema: {openAPIV3Schema: {type: object, properties: {spec: {type: object, properties: {config: {type: string}}}}}}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: default}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: default, namespace: kube-system}
 `
 
 // cluster has whereabouts and Allod. The first two nodes run an agent of Allod, the others use direct mode.
@@ -132,13 +123,13 @@ func (c *cluster) start() {
 	DeferCleanup(c.server.Stop)
 	DeferCleanup(cancel)
 	suite.BePatient(200 * time.Millisecond)
-	files := []string{programs.Root + "/manifests/protect-blocks.yaml"} // a rollback deletes blocks in use
-	for _, folder := range []string{programs.Root + "/manifests/crds", programs.Root + "/manifests/rbac", filepath.Dir(c.whereabouts) + "/../crds"} {
-		files = append(files, suite.Must(filepath.Glob(folder+"/*.yaml"))...)
-	}
-	Expect(c.server.ApplyFile(ctx, files...)).To(Succeed())
+	manifests := programs.Root + "/manifests"
+	protection := manifests + "/protect-blocks.yaml" // a rollback deletes blocks in use
+	Expect(c.server.ApplyFile(ctx, protection, manifests+"/crds", manifests+"/rbac", filepath.Dir(c.whereabouts)+"/../crds")).To(Succeed())
+	Expect(c.server.EnsureAccount(ctx, lab.Namespace, "default")).To(Succeed())
+	Expect(c.server.EnsureAccount(ctx, metav1.NamespaceSystem, "default")).To(Succeed())
 	Expect(c.server.Apply(ctx, []byte(basics))).To(Succeed())
-	c.core, c.api = suite.Must(kubernetes.NewForConfig(c.server.Config())), suite.Must(dynamic.NewForConfig(c.server.Config()))
+	c.core, c.api = c.server.Core(), suite.Must(dynamic.NewForConfig(c.server.Config()))
 	c.operator = fixture.Agent{Binary: filepath.Join(c.bin, "allod-agent"), Kubeconfig: c.path("admin")}
 	Expect(c.server.Kubeconfig(c.operator.Kubeconfig, c.server.AdminToken())).To(Succeed())
 	Expect(c.operator.Apply(ctx, lab.Configuration("leakGracePeriod: 1s"))).To(Succeed())
@@ -172,7 +163,7 @@ func (c *cluster) nodeToken(account, node string) string {
 }
 
 func (c *cluster) addNode(name string, withAgent bool) {
-	suite.Must(c.core.CoreV1().Nodes().Create(c.ctx, apiserver.Node(name), metav1.CreateOptions{}))
+	suite.Must(c.server.CreateNode(c.ctx, apiserver.Node(name)))
 	c.nodes = append(c.nodes, name)
 	podUID := c.addAgentPod(name)
 	Expect(os.Mkdir(c.path(name), 0o700)).To(Succeed())
@@ -186,18 +177,12 @@ func (c *cluster) addNode(name string, withAgent bool) {
 
 var agentLabels = map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"}
 
-func podOn(node string, meta metav1.ObjectMeta) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Name: "main", Image: "none"}}}}
-}
-
 // addAgentPod makes the pod of an agent and its report, and returns the UID of the pod.
 func (c *cluster) addAgentPod(node string) string {
-	pods := c.core.CoreV1().Pods(metav1.NamespaceSystem)
-	pod := podOn(node, metav1.ObjectMeta{Name: "allod-" + node, Labels: agentLabels})
+	pod := apiserver.Pod(node, metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "allod-" + node, Labels: agentLabels})
 	pod.Spec.HostNetwork = true
-	o := suite.Must(pods.Create(c.ctx, pod, metav1.CreateOptions{}))
-	o.Status.Phase = corev1.PodRunning
-	suite.Must(pods.UpdateStatus(c.ctx, o, metav1.UpdateOptions{}))
+	o := suite.Must(c.server.CreatePod(c.ctx, pod))
+	Expect(c.server.SetPodStatus(c.ctx, o.Namespace, o.Name, corev1.PodRunning)).To(Succeed())
 	Expect(c.server.Apply(c.ctx, encode(object{
 		"apiVersion": ours.String(), "kind": "NodeReport", "metadata": object{"name": node},
 		"status": object{"podUID": o.UID, "features": []string{"AddressSpaces", "Ranges"}},
@@ -213,8 +198,7 @@ func (c *cluster) daemon(mode string, args ...string) {
 
 // startCollector starts a collector for the rest of the spec.
 func (c *cluster) startCollector() {
-	token := suite.Must(c.core.CoreV1().ServiceAccounts(metav1.NamespaceSystem).CreateToken(c.ctx, "allod-gc", &authenticationv1.TokenRequest{}, metav1.CreateOptions{}))
-	Expect(c.server.Kubeconfig(c.path("collector"), token.Status.Token)).To(Succeed())
+	Expect(c.server.AccountKubeconfig(c.ctx, c.path("collector"), metav1.NamespaceSystem, "allod-gc")).To(Succeed())
 	c.daemon("gc", "--kubeconfig", c.path("collector"))
 }
 

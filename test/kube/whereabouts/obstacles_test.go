@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -41,17 +42,16 @@ func obstacleSpecs(c *cluster) {
 		c.show(second, first.result.Addrs()[0].String())
 		DeferCleanup(c.end, second)
 
-		Expect(c.operator.Apply(c.ctx, lab.Manifest("IPPool", "mine", "cidr: 10.10.4.0/24, blockSize: 28"))).To(Succeed())
+		Expect(c.operator.Apply(c.ctx, apiserver.Manifest("IPPool", "mine", "cidr: 10.10.4.0/24, blockSize: 28"))).To(Succeed())
 		DeferCleanup(func() { suite.Must(c.operator.Must(c.ctx, "", "delete", "ippool/mine")) })
 
-		Expect(c.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(c.ctx, "allod-node-2", *metav1.NewDeleteOptions(0))).To(Succeed())
+		Expect(c.server.DeletePod(c.ctx, metav1.NamespaceSystem, "allod-node-2")).To(Succeed())
 		DeferCleanup(func() { c.addAgentPod("node-2") })
 
-		unreported := podOn("node-3", metav1.ObjectMeta{Name: "older-agent", Labels: agentLabels})
+		unreported := apiserver.Pod("node-3", metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "older-agent", Labels: agentLabels})
 		unreported.Spec.HostNetwork = true
-		agents := c.core.CoreV1().Pods(metav1.NamespaceSystem)
-		suite.Must(agents.Create(c.ctx, unreported, metav1.CreateOptions{}))
-		DeferCleanup(func() error { return agents.Delete(c.ctx, unreported.Name, *metav1.NewDeleteOptions(0)) })
+		suite.Must(c.server.CreatePod(c.ctx, unreported))
+		DeferCleanup(func() error { return c.server.DeletePod(c.ctx, unreported.Namespace, unreported.Name) })
 
 		for _, flags := range [][]string{{"--dry-run"}, nil} {
 			r := c.run(run{}, flags...)

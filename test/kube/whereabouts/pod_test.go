@@ -22,6 +22,7 @@ import (
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/kube/apiserver"
 	"github.com/allod/allod/test/kube/lab"
 )
 
@@ -61,7 +62,7 @@ func (c *cluster) call(verb string, p *pod, config string) fixture.Answer {
 // newPod creates a Pod object, and sends no ADD.
 func (c *cluster) newPod(node string, n network) *pod {
 	name := fmt.Sprintf("pod-%d", c.serial.Add(1))
-	o := suite.Must(c.core.CoreV1().Pods(lab.Namespace).Create(c.ctx, podOn(node, metav1.ObjectMeta{Name: name}), metav1.CreateOptions{}))
+	o := suite.Must(c.server.CreatePod(c.ctx, apiserver.Pod(node, metav1.ObjectMeta{Name: name})))
 	return &pod{node: node, network: n, Sandbox: fixture.Sandbox{
 		ContainerID: fixture.Digest(name), Netns: c.path("netns"), IfName: "net1", Namespace: lab.Namespace, Pod: name, UID: string(o.UID),
 	}}
