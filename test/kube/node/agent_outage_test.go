@@ -40,7 +40,7 @@ func (n *node) line() *fixture.Line {
 // holds with an agent and without one. When the server is back, all programs recover by
 // themselves, and the next agent executes the DELs that were queued without an agent.
 func TestOutage(t *testing.T) {
-	server := servers.Use(t)
+	server := newParallelCluster(t).server
 	for _, name := range []string{"killed", "silent"} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterOn(t, server)
@@ -86,16 +86,15 @@ func (o *outage) run(c *cluster) {
 	before := running.metrics(released, refused)
 	o.begin()
 	c.t.Run("meanwhile", func(t *testing.T) {
+		// With t.Parallel these subtests would queue behind other tests, and prolong the outage.
+		var wg sync.WaitGroup
 		for _, a := range o.nodes {
-			t.Run(a.name, func(t *testing.T) {
-				t.Parallel()
-				o.meanwhile(a.in(t), goes[a.name], comes[a.name])
+			wg.Go(func() {
+				t.Run(a.name, func(t *testing.T) { o.meanwhile(a.in(t), goes[a.name], comes[a.name]) })
 			})
 		}
-		t.Run("the agent answers a repeated ADD", func(t *testing.T) {
-			t.Parallel()
-			running.in(t).within("ADD", stays[running.name], 0)
-		})
+		t.Run("the agent answers a repeated ADD", func(t *testing.T) { running.in(t).within("ADD", stays[running.name], 0) })
+		wg.Wait()
 	})
 	if now := running.metrics(released, refused, "ipam_del_queue_length"); now[0] != before[0]+1 || now[1] != before[1]+2 || now[2] != 1 {
 		c.t.Errorf("the metrics count %v DELs and ADDs, %v before, and a queue of %v; want 1 and 2 more, and 1", now[:2], before, now[2])
@@ -186,7 +185,7 @@ func (a *agent) metrics(series ...string) []float64 {
 // agent undoes the write if it has time. In either case nothing is left after the DEL (INV-3,
 // INV-7).
 func TestAnswerLost(t *testing.T) {
-	c := newCluster(t)
+	c := newParallelCluster(t)
 	c.pools(dualPools)
 	a := c.node("node-a", nil).newAgent()
 	p := a.proxied()
@@ -244,7 +243,7 @@ spec: {policyName: frozen, validationActions: [Deny]}
 // If the API server refuses a queued DEL, other requests go on. The DEL is done as soon as the
 // server allows it.
 func TestForbiddenDel(t *testing.T) {
-	c := newCluster(t)
+	c := newParallelCluster(t)
 	c.pools(poolManifest("v4", "cidr: 10.0.0.0/29, blockSize: 30"))
 	a := c.node("node-a", nil).newAgent()
 	a.log.mayLack = true

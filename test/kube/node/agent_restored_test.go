@@ -118,8 +118,8 @@ func (c *cluster) runs(s fixture.Sandbox, addr string) {
 // sequence shows the restore. No pod starts. Each agent finds by itself that the addresses of
 // its pods are free in the store.
 func TestStoreRestoredAndWrittenUnderIdleNodes(t *testing.T) {
-	s := servers.Use(t)
-	c := clusterOn(t, s)
+	c := newParallelCluster(t)
+	s := c.server
 	c.pools(poolManifest("v4", "cidr: 10.0.0.0/24, blockSize: 28"))
 	const each = 4
 	var agents []*agent

@@ -50,6 +50,14 @@ func newCluster(t *testing.T) *cluster {
 	return c
 }
 
+// newParallelCluster runs the test in parallel with others, on an API server of its own. It is for
+// tests that mostly wait for timeouts. These run after all other tests of the package.
+func newParallelCluster(t *testing.T) *cluster {
+	t.Helper()
+	t.Parallel()
+	return clusterOn(t, servers.Use(t))
+}
+
 // clusterOn returns a cluster on a server with Allod installed. It does not change the server.
 func clusterOn(t *testing.T, s *apiserver.Server) *cluster {
 	t.Helper()

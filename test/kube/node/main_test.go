@@ -25,7 +25,7 @@ var (
 	shared     *apiserver.Server
 )
 
-// servers are for the tests that kill or restore their API server.
+// servers are for the tests that kill or restore their API server, or run in parallel.
 var servers = &apiserver.Pool{Prepare: install}
 
 func TestMain(m *testing.M) {

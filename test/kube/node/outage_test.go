@@ -21,8 +21,8 @@ import (
 // again, and DELs are queued (INV-10). If an ADD was interrupted by the kill and is repeated,
 // it gets one address, and nothing leaks.
 func TestAPIServerGone(t *testing.T) {
-	s := servers.Use(t)
-	c := clusterOn(t, s)
+	c := newParallelCluster(t)
+	s := c.server
 	c.pools(poolManifest("v4", "cidr: 10.0.0.0/26, blockSize: 29"))
 	const each = 6
 	var burst []line
@@ -118,7 +118,7 @@ func addAll(t *testing.T, told *fixture.Ledger, lines []line, cut func()) (faile
 // An API server accepts connections and does not answer. Every verb ends, and its error names
 // the server.
 func TestAPIServerSilent(t *testing.T) {
-	c := newCluster(t)
+	c := newParallelCluster(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts connections, but no process does
 	must(t, err)
 	defer l.Close()
