@@ -3,8 +3,12 @@
 # A test that needs root or another program has the build tag "integration", and its package is in one
 # of the lists below. `make verify` checks that.
 
-# What .ci/run runs after `make test`, and what `make test-all` adds. The public workflow has a job for each heavy suite.
-CI_SUITES    := verify lint licences test-long test-race test-fault test-enforcer ci-tools test-programs test-netns test-kube test-chart test-smoke
+# What .ci/run runs after `make test`. The suites that mostly wait for servers and timers run beside those that compute.
+CI_FIRST     := verify licences ci-tools
+CI_COMPUTING := lint test-source test-enforcer test-chart test-programs test-race test-fault
+CI_WAITING   := test-kube test-netns test-smoke
+CI_SUITES    := $(CI_FIRST) $(CI_COMPUTING) $(CI_WAITING)
+# What `make test-all` adds. The public workflow has a job for each.
 HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus test-kernel test-migrations test-announcers \
   test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
@@ -29,9 +33,11 @@ UNIT_PKGS = $$(go list -e -find ./... | grep -v /allod/test/)
 # A package of the product is concurrent if it starts a goroutine, or uses a lock or an atomic value.
 RACE_PKGS = $$(grep -rlE --include='*.go' --exclude='*_test.go' '^\s*go [a-z]|"sync(/atomic)?"$$|/errgroup"$$' . | \
   grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/|/testdata/' | xargs dirname | sort -u)
-# The packages whose tests do less with -test.short, and those that `make test` leaves out.
+# The packages whose tests do less with -test.short.
 LONG_PKGS = $$(grep -rlE --include='*_test.go' 'testing\.Short\(\)|pgregory.net/rapid' . | \
-  grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/' | xargs dirname | sort -u) ./test/...
+  grep -vE '^./(test|$(RELEASE_DIR)|$(ENFORCER_DIR))/' | xargs dirname | sort -u)
+# $(call tagged-tests,packages): a pattern for their tests that have the tag. `make test` and `make test-source` run the others.
+tagged-tests = "^($$(grep -lx '//go:build integration' $(addsuffix /*_test.go,$(1)) | xargs sed -nE 's/^func (Test\w+).*/\1/p' | paste -sd '|'))\$$"
 # $(call using-rapid,packages): those whose tests draw random cases.
 using-rapid = $$(go list -tags=integration -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' $(1) | awk '/pgregory.net\/rapid/ { print $$1 }')
 
@@ -57,20 +63,26 @@ OPT_IN_TEST = go test -tags=integration -count=1 -v -timeout 0
 # $(call suite,name,flags of the tier)
 suite = $(OPT_IN_TIER) -name $(1) $(2) $(SELECT) $($(1).packages)
 
-# $(call run-all,targets): runs all targets, also after a failure. It ends with the
-# minutes of each target. A target whose name begins with "test" writes its own row, which also counts its tests, unless
-# it fails before them. Packing a release takes a while, so the suites after ci-tools use the one that it has made.
+# $(call run-all,targets[,one lane,another lane]): runs the targets in turn, and then the two lanes side by side. It goes on
+# after a failure, and ends with the minutes of each target. A target whose name begins with "test" writes its own row, which also
+# counts its tests, unless it fails before them. Packing a release takes a while, so the suites after ci-tools use the one that it has made.
+# The lanes form a pipeline that carries nothing, because a job in the background would ignore Ctrl-C.
 define run-all
-@[ -n "$${SUMMARY-}" ] || { export SUMMARY=$$(mktemp); trap 'rm -f "$$SUMMARY"' EXIT; }; \
-failed=; reuse=; \
-for target in $(1); do \
-  start=$$(date +%s); rows=$$(cat "$$SUMMARY" 2>/dev/null | wc -l); \
-  $(MAKE) --no-print-directory $$reuse $$target || failed+=" $$target"; \
-  [[ $$target != ci-tools || $$failed == *ci-tools ]] || reuse=--assume-old=release-native; \
-  [[ $$target == test* && $$(cat "$$SUMMARY" 2>/dev/null | wc -l) -gt $$rows ]] || printf '{"name":"%s","seconds":%d}\n' $$target $$(( $$(date +%s) - start )) >> "$$SUMMARY"; \
-done; \
-go run ./test/tier -table "$$SUMMARY"; \
-[ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
+@results=$$(mktemp -d); trap 'rm -rf "$$results"' EXIT; reuse=; \
+run() { \
+  local rows=$$results/$$1; shift; touch "$$rows"; \
+  for target in "$$@"; do \
+    start=$$(date +%s); before=$$(wc -l < "$$rows"); \
+    if ! $(MAKE) --no-print-directory $$reuse $$target SUMMARY="$$rows" </dev/null; then echo $$target >> "$$results/failed"; \
+    elif [ $$target = ci-tools ]; then reuse=--assume-old=release-native; fi; \
+    [[ $$target == test* && $$(wc -l < "$$rows") -gt $$before ]] || printf '{"name":"%s","seconds":%d}\n' $$target $$(( $$(date +%s) - start )) >> "$$rows"; \
+  done; \
+}; \
+run 1 $(1); \
+{ run 2 $(2) >&3 | run 3 $(3); } 3>&1; \
+summary=$${SUMMARY:-$$results/all}; cat "$$results"/[123] >> "$$summary"; \
+go run ./test/tier -table "$$summary"; \
+[ ! -e "$$results/failed" ] || { echo failed: $$(cat "$$results/failed") >&2; exit 1; }
 endef
 
 # This comes first among the prerequisites, so that a user does not wait for builds before the refusal.
@@ -79,7 +91,7 @@ root:
 	@[ "$$(id -u)" = 0 ] || { echo "'make $(MAKECMDGOALS)' makes namespaces, which needs root: run it as root, or run 'make test'" >&2; exit 1; }
 
 # Compiler and tests spend less time on garbage. Suites that start Allod's daemons keep Go's default, as a cluster does.
-test test-long test-race test-fault: export GOGC ?= 400
+test test-source test-long test-race test-fault: export GOGC ?= 400
 RACE_FLAG := $(filter -race -race=true,$(GOFLAGS))
 test: export CGO_ENABLED := $(if $(RACE_FLAG),1,0)
 
@@ -90,8 +102,8 @@ test: ## the product's unit tests, with short forms of the random ones; needs on
 	@$(TIER) -name unit $(RACE_FLAG) $(SELECT) $(or $(PKG),$(UNIT_PKGS)) -test.short
 
 .PHONY: ci
-ci: root ## what .ci/run runs after `make test`: the static checks, and the suites up to test-smoke (root)
-	$(call run-all,$(CI_SUITES))
+ci: root ## what .ci/run runs after `make test`: the static checks, and the suites of CI (root)
+	$(call run-all,$(CI_FIRST),$(CI_COMPUTING),$(CI_WAITING))
 
 .PHONY: test-all
 test-all: root ## `make test`, `make ci` and every heavy suite, with the pinned Kubernetes (root)
@@ -146,12 +158,19 @@ vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the releas
 KUBE_TOOLS    := build cni-plugins etcd kube-apiserver kubectl
 KUBELET_TOOLS := $(KUBE_TOOLS) release-native helm kubelet containerd
 
+need-systemd = $(call need,hash systemd-analyze,systemd)
+
+# Two lanes cannot call apt at the same time, so this installs the packages of both.
 .PHONY: ci-tools
 ci-tools: $(KUBELET_TOOLS) kube-proxy promrules
+	$(need-cc)
+	$(need-systemd)
+	$(need-net)
+	$(need-containerd)
 
-.PHONY: test-long
-test-long: ## the full forms of the random unit tests, the promises to released versions, and the rules for the source; needs only Go
-	@$(TIER) -name long $(SELECT) $(LONG_PKGS)
+.PHONY: test-source
+test-source: ## the promises to released versions, the rules for the source, and the tools of the tests; needs only Go
+	@$(TIER) -name source $(SELECT) ./test/...
 
 # The fault tests choose the order of all store calls themselves, so the race detector has little to find
 # and makes them many times slower. The same goes for the seeds of the simulation. With -test.short, each of its scripts
@@ -162,7 +181,7 @@ test-race: ## the unit tests of the concurrent packages, with the race detector
 	@$(TIER) -name race -race -skip '^Test(Fault|Simulation$$)' $(SELECT) $(RACE_PKGS) -test.short
 
 .PHONY: test-fault
-test-fault: ## the library against every fault at every write, with more interleavings than in `make test-long`
+test-fault: ## the library against every fault at every write, where `make test` tries a sample
 	@$(TIER) -name fault $(or $(SELECT),-run '^TestFault') ./ipam -interleave.every=4
 
 .PHONY: test-enforcer
@@ -172,8 +191,8 @@ test-enforcer: ## the module of kube-network-policies: trimmed pods get the same
 .PHONY: test-programs
 test-programs: root promrules ## the tests beside the code that need root, make, a C compiler, systemd or Prometheus (root)
 	$(need-cc)
-	$(call need,hash systemd-analyze,systemd)
-	@$(call suite,programs)
+	$(need-systemd)
+	@$(call suite,programs,-run $(call tagged-tests,$(programs.packages)))
 
 .PHONY: test-netns
 test-netns: root build cni-plugins ## the built plugin under the reference plugins in network namespaces, and a real containerd (root)
@@ -186,7 +205,7 @@ test-netns: root build cni-plugins ## the built plugin under the reference plugi
 .PHONY: test-kube
 test-kube: root $(KUBE_TOOLS) kube-proxy ## CRDs, store, agents, collector, commands and the pod network on a real API server (root)
 	$(need-net)
-	@$(call suite,kube)
+	@$(call suite,kube) -test.parallel=6
 
 .PHONY: test-chart
 test-chart: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm
@@ -297,6 +316,10 @@ record-release: root $(KUBE_TOOLS) released helm ## write test/promises/testdata
 
 ##@ Long tests and measurements
 
+.PHONY: test-long
+test-long: ## the full forms of the random unit tests; needs only Go
+	@$(TIER) -name long $(SELECT) $(LONG_PKGS)
+
 .PHONY: conformance
 conformance: root release-native cni-plugins etcd kube-apiserver kubectl kubelet kube-proxy kube-controllers containerd metallb kube-e2e ## Kubernetes' own network specs on two nodes; GROUP=a,b and RUN=regexp select (root; docs/design/testing.md)
 	$(need-net)
@@ -393,7 +416,7 @@ hammer-dranet: root build cni-plugins etcd kube-apiserver dranet-client ## 10,00
 	@$(OPT_IN_TIER) -name claims ./test/kube/dranet -exhaustive
 
 # Together these take longer than one job of the public workflow may, so each has its own.
-NIGHTLY := nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation nightly-arm64 test-cilium hammer-recovery hammer-flannel conformance
+NIGHTLY := test-long nightly-repeat nightly-race nightly-random nightly-kernel nightly-cluster nightly-fuzz nightly-simulation nightly-arm64 test-cilium hammer-recovery hammer-flannel conformance
 
 .PHONY: nightly list-nightly
 nightly: root ## the long forms: COUNT (5) shuffled runs, CHECKS (10000) rapid checks, the hammers, fuzzing, conformance (root)

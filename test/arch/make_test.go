@@ -117,3 +117,18 @@ func TestBuildRefusesTheRaceDetector(t *testing.T) {
 		t.Errorf("%v\n%.500s", err, out)
 	}
 }
+
+// A failure that make loses would let CI pass.
+func TestFailureInAnyLaneFailsTheRun(t *testing.T) {
+	const rules = "include Makefile\nlanes: ; $(call run-all,one,two three,four)\none two three four: ; @echo ran $@; [ $@ != $(FAILING) ]\n"
+	file := filepath.Join(t.TempDir(), "lanes.mk")
+	if err := os.WriteFile(file, []byte(rules), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, failing := range []string{"none", "one", "two", "four"} {
+		out, err := tryMake(t, nil, "-f", file, "lanes", "MAKE=make -f "+file, "FAILING="+failing)
+		if (err == nil) != (failing == "none") || strings.Count(out, "ran ") != 4 {
+			t.Errorf("%s fails: %v\n%s", failing, err, out)
+		}
+	}
+}

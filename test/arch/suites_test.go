@@ -34,7 +34,7 @@ func (s source) needsHost() bool {
 }
 
 // judgeSuites returns the test files that nothing runs, or that lack their tag.
-// `make test` and `make test-long` run those of the main module that need
+// `make test` and `make test-source` run those of the main module that need
 // no tag. The suites run the packages that match the patterns, with the tag "integration".
 func judgeSuites(all []source, patterns []string, isInMainModule func(dir string) bool) (found []string) {
 	for _, s := range all {

@@ -20,7 +20,10 @@ import (
 	"strings"
 )
 
-const suitePackage = "github.com/allod/allod/test/fixture/suite"
+const (
+	suitePackage  = "github.com/allod/allod/test/fixture/suite"
+	ginkgoPackage = "github.com/onsi/ginkgo/v2"
+)
 
 // runAll runs the commands and adds up the results. It returns the first error of go test.
 func runAll(ctx context.Context, runs []invocation, out io.Writer) (total Tally, first error) {
@@ -135,7 +138,8 @@ func listPackages(ctx context.Context, patterns []string) (all []listed, err err
 
 // suiteTest returns the name of the test that calls suite.Run, "" if the package has no suite.
 func (p listed) suiteTest() (string, error) {
-	if !slices.Contains(slices.Concat(p.TestImports, p.XTestImports), suitePackage) {
+	imports := slices.Concat(p.TestImports, p.XTestImports)
+	if !slices.Contains(imports, suitePackage) || !slices.Contains(imports, ginkgoPackage) { // Plain tests use the helpers of suite too.
 		return "", nil
 	}
 	for _, name := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
