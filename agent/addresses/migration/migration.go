@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package migration has the marks that a migration from another allocator leaves in a store: its record, the names of
-// its pools, and locked ranges. Daemons and commands heed them. Package move carries migrations out.
+// its pools, and locked ranges. Daemons and commands heed them. Package migrations carries them out.
 package migration
 
 import (

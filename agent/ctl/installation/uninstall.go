@@ -80,7 +80,7 @@ func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o uninstallcluster
 	r := &release.Releaser{Store: st, Out: cmd.OutOrStdout(), Progress: output.NewProgress(cmd.ErrOrStderr())}
 	defer r.Progress.Clear()
 	o.Say = r.Say
-	// teardown calls Unused to check that no address is in use, and with release to release the leaked ones too.
+	// Run calls Unused to check that no address is in use, and with release to release the leaked ones too.
 	o.Unused = func(ctx context.Context, release bool) error {
 		leaked, err := checkNoAddressInUse(ctx, c, r)
 		if err != nil || !release {
