@@ -52,7 +52,7 @@ func TestEndpoints(t *testing.T) {
 		"metrics, one of which is broken": {path: "/metrics", status: 200, body: `ipam_build_info{version="v1"} 1`},
 		"no profiles":                     {path: "/debug/pprof/", status: 404},
 		"profiles":                        {pprof: true, path: "/debug/pprof/", status: 200, body: "goroutine"},
-		"a profile":                       {pprof: true, path: "/debug/pprof/goroutine?debug=1", status: 200, body: "obs.Server.Serve"},
+		"a profile":                       {pprof: true, path: "/debug/pprof/goroutine?debug=1", status: 200, body: "monitoring.Server.Serve"},
 		"nothing":                         {path: "/", status: 404},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package installation has the commands that run before and after Allod is on a cluster: preflight and
-// uninstall-cluster.
+// Package installation has the flags and the output of the commands preflight and uninstall-cluster. Their work is done
+// below agent/installation.
 package installation
