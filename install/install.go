@@ -12,8 +12,8 @@ import (
 	"regexp"
 	"syscall"
 
-	"github.com/allod/allod/internal/text/input"
 	"github.com/allod/allod/internal/host/tmpfs"
+	"github.com/allod/allod/internal/text/input"
 )
 
 // Options are the options of Install and Uninstall.
