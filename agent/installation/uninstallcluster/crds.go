@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -54,14 +55,14 @@ func (r *uninstaller) hasBlockCRD(ctx context.Context) (bool, error) {
 
 // listObjects returns the objects of a kind, and none if the kind does not exist.
 func (r *uninstaller) listObjects(ctx context.Context, kind string) ([]unstructured.Unstructured, error) {
-	list, err := r.api.Resource(v1alpha1.Resource(kind)).List(ctx, metav1.ListOptions{})
+	list, err := paging.ListAll[unstructured.Unstructured](ctx, r.api.Resource(v1alpha1.Resource(kind)).List, metav1.ListOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("list %s: %w", crdName(kind), err)
 	}
-	return list.Items, nil
+	return list, nil
 }
 
 func (r *uninstaller) pools() dynamic.ResourceInterface {

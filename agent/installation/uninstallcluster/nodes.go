@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/watch/paging"
 )
 
 const (
@@ -39,11 +40,11 @@ func (r *uninstaller) findInstallation(ctx context.Context) (installation, error
 	if err != nil {
 		return installation{}, err
 	}
-	nodes, err := r.core.Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := paging.ListAll[corev1.Node](ctx, r.core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return installation{}, fmt.Errorf("list nodes: %w", err)
 	}
-	return r.chooseNodes(sets, nodes.Items)
+	return r.chooseNodes(sets, nodes)
 }
 
 // chooseNodes returns the installation with the nodes to clean: all Linux nodes that are not skipped. That

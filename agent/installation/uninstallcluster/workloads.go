@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/watch/paging"
 )
 
 // stopLabel is a label that no node has. A DaemonSet that selects it has no pods.
@@ -45,11 +46,11 @@ func (r *uninstaller) sayIgnored(kind string, o metav1.Object, proof trust.Permi
 }
 
 func (r *uninstaller) listOwnPods(ctx context.Context, component string) ([]corev1.Pod, error) {
-	list, err := r.core.Pods("").List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(component)})
+	list, err := paging.ListAll[corev1.Pod](ctx, r.core.Pods("").List, metav1.ListOptions{LabelSelector: trust.Selector(component)})
 	if err != nil {
 		return nil, fmt.Errorf("list Allod's pods: %w", err)
 	}
-	return slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !trust.IsOwnPod(&p, component) }), nil
+	return slices.DeleteFunc(list, func(p corev1.Pod) bool { return !trust.IsOwnPod(&p, component) }), nil
 }
 
 // stopAgents ends the pods of the node agent with a node selector that matches no node. It does not delete
@@ -113,12 +114,12 @@ func (r *uninstaller) stopCollectors(ctx context.Context) error {
 			return err
 		}
 	}
-	nodes, err := r.core.Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := paging.ListAll[corev1.Node](ctx, r.core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
 	silent := map[string]bool{}
-	for _, n := range nodes.Items {
+	for _, n := range nodes {
 		silent[n.Name] = !nodestatus.Read(&n).IsReporting()
 	}
 	return r.waitForPodsToEnd(ctx, nodepod.OfCollector, func(node string) bool { return silent[node] })

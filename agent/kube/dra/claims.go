@@ -13,10 +13,13 @@ import (
 
 	resourcev1 "k8s.io/api/resource/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/internal/watch/paging"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -26,7 +29,7 @@ var ClaimResource = resourcev1.SchemeGroupVersion.WithResource("resourceclaims")
 
 const (
 	driver   = "dra.net"
-	pageSize = "200"
+	pageSize = 200
 )
 
 // ReadAddresses returns the records of the addresses that one ResourceClaim reports, without their node. It returns
@@ -41,18 +44,17 @@ func ReadAddresses(ctx context.Context, cfg *rest.Config, namespace, name string
 
 // ListAddresses is ReadAddresses for all ResourceClaims of the cluster.
 func ListAddresses(ctx context.Context, cfg *rest.Config) (all []ipam.Booking, err error) {
-	for next := ""; ; {
-		var page resourcev1.ResourceClaimList
-		if err := fetchClaims(ctx, cfg, &page, func(r *rest.Request) { r.Param("limit", pageSize).Param("continue", next) }); err != nil {
-			return nil, fmt.Errorf("list ResourceClaims: %w", err)
-		}
-		for i := range page.Items {
-			all = append(all, addressesOf(&page.Items[i])...)
-		}
-		if next = page.Continue; next == "" {
-			return all, nil
-		}
+	list := func(ctx context.Context, o metav1.ListOptions) (*resourcev1.ResourceClaimList, error) {
+		page := new(resourcev1.ResourceClaimList)
+		return page, fetchClaims(ctx, cfg, page, func(r *rest.Request) { r.VersionedParams(&o, scheme.ParameterCodec) })
 	}
+	err = paging.ForEach(ctx, list, metav1.ListOptions{Limit: pageSize}, func(claim *resourcev1.ResourceClaim) {
+		all = append(all, addressesOf(claim)...)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list ResourceClaims: %w", err)
+	}
+	return all, nil
 }
 
 // fetchClaims makes one GET and decodes the answer. It leaves into alone if the claim or the whole API is missing.
@@ -63,13 +65,14 @@ func fetchClaims(ctx context.Context, cfg *rest.Config, into any, narrow func(*r
 	}
 	request := client.Get().AbsPath("/apis", ClaimResource.Group, ClaimResource.Version).Resource(ClaimResource.Resource)
 	narrow(request)
-	data, err := request.Do(ctx).Raw()
-	if apierrors.IsNotFound(err) {
+	result := request.Do(ctx)
+	switch err := result.Error(); { // Only this has the server's status, which tells an expired token.
+	case apierrors.IsNotFound(err):
 		return nil
-	}
-	if err != nil {
+	case err != nil:
 		return err
 	}
+	data, _ := result.Raw() // the error is checked above
 	return json.Unmarshal(data, into)
 }
 

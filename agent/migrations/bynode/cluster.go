@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/watch/paging"
 )
 
 // moveComponent is the component of the pods that a move starts.
@@ -59,11 +60,11 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		return err
 	}
 	s.record = records[source]
-	nodes, err := c.core.Nodes().List(ctx, metav1.ListOptions{})
+	nodes, err := paging.ListAll[corev1.Node](ctx, c.core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
-	pods, err := c.core.Pods("").List(ctx, metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"})
+	pods, err := paging.ListAll[corev1.Pod](ctx, c.core.Pods("").List, metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"})
 	if err != nil {
 		return fmt.Errorf("list Allod's pods: %w", err)
 	}
@@ -76,7 +77,7 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		namespace = sets[0].Namespace
 	}
 	agents, lookalikes := map[string]*corev1.Pod{}, map[string]string{}
-	for i, p := range pods.Items {
+	for i, p := range pods {
 		// A probe is not on the host's network, so the namespace has to prove the pods of a migration.
 		isOfMove := p.Labels[nodepod.ComponentLabel] == moveComponent && p.Namespace == namespace
 		mayBeCopied := p.Namespace == namespace && (len(sets) == 0 || trust.IsControlledBy(&p, sets))
@@ -85,15 +86,15 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 			s.leftoverPods = append(s.leftoverPods, p)
 		case p.Status.Phase != corev1.PodRunning: // only running agents and collectors count
 		case trust.IsOwnPod(&p, nodepod.OfAgent) && mayBeCopied: // its image will run with the host's files
-			agents[p.Spec.NodeName] = &pods.Items[i]
+			agents[p.Spec.NodeName] = &pods[i]
 		case trust.IsOwnPod(&p, nodepod.OfAgent):
 			lookalikes[p.Spec.NodeName] = p.Namespace + "/" + p.Name
 		case trust.IsOwnPod(&p, nodepod.OfCollector):
 			s.collectors = append(s.collectors, p)
 		}
 	}
-	for i := range nodes.Items {
-		n := nodeOf(&nodes.Items[i])
+	for i := range nodes {
+		n := nodeOf(&nodes[i])
 		n.agent, n.lookalike = agents[n.name], lookalikes[n.name]
 		if source != migration.Flannel {
 			n.Flannel.Stage = ""
