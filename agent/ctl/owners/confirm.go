@@ -53,10 +53,7 @@ func ConfirmFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 	if o, err = WithServices(ctx, c, o, needsServices); err != nil {
 		return nil, err
 	}
-	second, err := markApart(ctx, c, o, found)
-	if err != nil {
-		return nil, err
-	}
+	second := markApart(ctx, c, o, found)
 	// The second look reads only some keepers and VMs, so the findings about all of them stay as they were.
 	isAboutAllKeepers := func(f audit.Finding) bool { return f.Code == audit.RetainedAddresses || f.Code == audit.UnknownKeepers }
 	confirmed := slices.DeleteFunc(audit.Lasting(audit.Owners(s, second), found), isAboutAllKeepers)

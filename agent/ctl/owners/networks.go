@@ -79,10 +79,10 @@ func (f apartFacts) Used() iter.Seq[kubefacts.Pod] { return slices.Values(f.pods
 
 // markApart returns o, which must come from Read, for an audit that leaves out the addresses of which IsApart is true. It
 // looks only at the addresses of the findings that name a user in a named address space.
-func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Finding) (audit.Facts, error) {
+func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Finding) audit.Facts {
 	some, arePodsKnown := o.Partial()
 	if !arePodsKnown {
-		return o, nil
+		return o
 	}
 	doubted := map[netip.Addr][]string{} // the address spaces
 	for _, f := range found {
@@ -101,5 +101,5 @@ func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Fin
 			}
 		}
 	}
-	return apartFacts{o, pods}, nil
+	return apartFacts{o, pods}
 }
