@@ -24,14 +24,8 @@ import (
 //
 // The test guards two rules: addresses are taken only from the block object that was acquired, and an
 // affinity is confirmed only if it is still the object that existed before the pool was read. Without
-// either rule two pods get one address. To see the test fail:
-//
-//	sed '/^func (w .blockWrite) apply/,/^}/s/e.UID != w.uid/false/' ipam/block_write.go > /tmp/b.go
-//	sed 's/case e.UID != pending.UID, /case /' ipam/acquire_block.go > /tmp/c.go
-//	echo '{"Replace": {"'$PWD'/ipam/block_write.go": "/tmp/b.go"}}' > /tmp/b.json
-//	echo '{"Replace": {"'$PWD'/ipam/acquire_block.go": "/tmp/c.go"}}' > /tmp/c.json
-//	go test -overlay /tmp/b.json ./ipam -run InterleavingsLate
-//	go test -overlay /tmp/c.json ./ipam -run InterleavingsLate
+// either rule two pods get one address. To see the test fail, remove the comparison of the UIDs from Made.apply in
+// ipam/internal/take, or that with the pending affinity from ipam/internal/home/affinity.go.
 func TestFaultInterleavingsLate(t *testing.T) {
 	var tally lateTally
 	t.Cleanup(func() { tally.report(t) })
