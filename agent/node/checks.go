@@ -75,7 +75,8 @@ func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 		folders = append(folders, hostcheck.Folder{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
 	}
 	checks := []report.Check{
-		{Name: "links", Reason: catalog.LinksBroken, Interval: 5 * time.Second, HasStableText: true, Run: networks.Check},
+		// The first report must not have the networks from before the agent knew its pods, or a full pool would seem to recover.
+		{Name: "links", Reason: catalog.LinksBroken, Interval: report.EveryPass, HasStableText: true, Run: networks.Check},
 		{
 			Name: "conntrack", Reason: "ConntrackFull", Interval: often,
 			Run: func(context.Context) error { return hostcheck.Conntrack(a.settings.Network.SysctlDir) },

@@ -64,6 +64,9 @@ type Check struct {
 	Interval time.Duration
 }
 
+// EveryPass is the Interval of a check whose result is as fresh as each report.
+const EveryPass = time.Nanosecond
+
 // outcome is the history of one check.
 type outcome struct {
 	dueAt     time.Time
