@@ -55,7 +55,9 @@ func judgeADDs(f Facts) Part {
 // isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
 // may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
 func (f Facts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
-	return slices.ContainsFunc(f.journal.value.Refusals, func(e journal.Entry) bool { return fullness.IsCalledFull(e.Error, part.pool, part.addressRange, u) })
+	isCalledFull := func(text string) bool { return fullness.IsCalledFull(text, part.pool, part.addressRange, u) }
+	return slices.ContainsFunc(f.journal.value.Refusals, func(e journal.Entry) bool { return isCalledFull(e.Error) }) ||
+		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return isCalledFull(p.event) })
 }
 
 // judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.

@@ -103,8 +103,8 @@ func judgePools(f Facts, earlier causes) Part {
 	return p
 }
 
-// countAddresses counts the addresses of the pools of one address space, and of their ranges. On one host, only the
-// journal tells that a network cannot use the rest.
+// countAddresses counts the addresses of the pools of one address space, and of their ranges. Where no node reports a
+// network, only a refused ADD tells that it cannot use the rest.
 func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	all := poolstate.CountAddresses(s, view.Surroundings{ListNetworks: f.ListNetworks}.FindNetworks).Pools
 	for i, u := range all {

@@ -13,6 +13,18 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+// While no pod of a network runs, no node reports that it cannot use the last IPs.
+func TestWaitingPodShowsThatAPoolIsFull(t *testing.T) {
+	var f Facts
+	f.pods.value = []pendingPod{{event: "pool lan is full: 1 of 1 IPs are in use"}}
+	for allocated, want := range map[int64]bool{1: true, 0: false} {
+		u := pool.Usage{Allocated: big.NewInt(allocated), Cooling: new(big.Int), Available: big.NewInt(4 - allocated)}
+		if got := f.isRefusedAsFull(poolPart{pool: "lan"}, u); got != want {
+			t.Errorf("with %d allocated: %t", allocated, got)
+		}
+	}
+}
+
 func TestUnnamedRangeWithSeveralEntries(t *testing.T) {
 	r := pool.AddressRange{Addresses: []pool.Interval{"10.0.0.0-10.0.0.3", "10.0.0.9"}}
 	none, five := new(big.Int), big.NewInt(5)
