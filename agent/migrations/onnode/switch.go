@@ -98,7 +98,7 @@ func (w *taskRun) moveBack(ctx context.Context) error {
 	if err := w.removeLeases(f, ended); err != nil {
 		return err
 	}
-	if err := w.endEntries(); err != nil {
+	if err := w.endEntries(func(e ledger.Entry) bool { return e.Space == "" && e.Network == w.network.Name }); err != nil {
 		return err
 	}
 	if err := w.releaseAddresses(ctx, f.Abandoned()); err != nil {
@@ -107,9 +107,9 @@ func (w *taskRun) moveBack(ctx context.Context) error {
 	return w.removeFile(w.oldPath + copySuffix)
 }
 
-// endEntries removes the network from the node's ledger. Its DELs go to host-local now, and the agent would record the
-// addresses again.
-func (w *taskRun) endEntries() error {
+// endEntries removes the entries of sandboxes whose DEL goes or went to host-local from the node's ledger. The agent would
+// record their addresses again.
+func (w *taskRun) endEntries(matches func(ledger.Entry) bool) error {
 	bootID, err := ledger.ReadBootID(w.Lock.Path)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (w *taskRun) endEntries() error {
 	if err := l.Load(); err != nil {
 		return err
 	}
-	return l.End(func(e ledger.Entry) bool { return e.Space == "" && e.Network == w.network.Name })
+	return l.End(matches)
 }
 
 // runSteps calls the steps in their order, up to the first error.
@@ -185,6 +185,12 @@ func (w *taskRun) recordAddresses(ctx context.Context, f hostlocal.Facts) error 
 func (w *taskRun) releaseAddresses(ctx context.Context, rs []ipam.Release) error {
 	if rs == nil {
 		return nil
+	}
+	isReleased := func(a ledger.Address) bool {
+		return slices.ContainsFunc(rs, func(r ipam.Release) bool { return a == ledger.Address{Addr: r.Addr, BlockUID: r.BlockUID, Seq: r.Seq} })
+	}
+	if err := w.endEntries(func(e ledger.Entry) bool { return slices.ContainsFunc(e.Addresses, isReleased) }); err != nil {
+		return err
 	}
 	if err := w.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
 		_, err := c.ReleaseIPs(ctx, rs)

@@ -87,6 +87,33 @@ func TestRollbackEndsTheEntriesOfItsNetwork(t *testing.T) {
 	}
 }
 
+// The agent makes entries from the records of a migration. If a DEL goes to host-local, it would record the address again (INV-3).
+func TestReleaseEndsTheEntryOfItsRecord(t *testing.T) {
+	m := newModel(t.Context(), t, t.TempDir())
+	m.Did = func(string) error { return nil }
+	m.add(nil)
+	m.add(nil)
+	m.listed["pod-1"], m.listed["pod-2"] = true, true
+	_, errMove := m.Run(t.Context(), Task{Action: Move})
+	held, errHeld := m.Holdings(t.Context())
+	bootID, err := ledger.ReadBootID(m.Lock.Path)
+	m.must(errors.Join(errMove, errHeld, err))
+	l := ledger.New(m.Lock.Path, t.TempDir(), bootID, slog.Default())
+	for _, h := range held {
+		e := ledger.EntryOf("", h.Active)
+		e.Addresses = []ledger.Address{{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq}}
+		m.must(l.Put(e))
+	}
+	m.must(os.Remove(m.path("pods", m.pods["pod-1"].String())))
+	delete(m.pods, "pod-1")
+
+	_, err = m.Run(t.Context(), Task{Action: Clean})
+	m.must(errors.Join(err, l.Load()))
+	if left := l.Select(func(ledger.Entry) bool { return true }); len(m.records()) != 1 || len(left) != 1 || left[0].ContainerID != "pod-2" {
+		t.Errorf("the records are %v, and the ledger has %+v", m.records(), left)
+	}
+}
+
 func TestConfDirInMemoryIsAnObstacleUntilTheMigrationBegins(t *testing.T) {
 	m := newModel(t.Context(), t, t.TempDir())
 	m.memoryDir, m.Did = m.ConfDir, func(string) error { return nil }
