@@ -205,7 +205,7 @@ test-netns: root build cni-plugins ## the built plugin under the reference plugi
 .PHONY: test-kube
 test-kube: root $(KUBE_TOOLS) kube-proxy ## CRDs, store, agents, collector, commands and the pod network on a real API server (root)
 	$(need-net)
-	@$(call suite,kube) -test.parallel=6
+	@$(call suite,kube)
 
 .PHONY: test-chart
 test-chart: release-native helm kubectl ## the release program, the files that it makes, and the chart with the real Helm

@@ -7,6 +7,7 @@ package node
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -29,6 +30,11 @@ var (
 var servers = &apiserver.Pool{Prepare: install}
 
 func TestMain(m *testing.M) {
+	// The parallel tests mostly wait, so more of them run than there are cores. The suite cannot pass this flag, because Ginkgo refuses it.
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
 	code, err := prepare(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "test/kube/node:", err)
