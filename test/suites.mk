@@ -238,7 +238,7 @@ test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## i
 	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|Cilium|The benchmark) '
 
 .PHONY: test-kubeadm
-test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus prometheus ## the quick start and the README on clusters of the real kubeadm, with a real Prometheus
+test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus whereabouts prometheus ## the quick start and the README on clusters of the real kubeadm, with a real Prometheus
 	$(call need,hash busybox,busybox-static)
 	$(call kubelet-specs,kubeadm,kubeadm)
 
