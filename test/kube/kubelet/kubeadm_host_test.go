@@ -164,7 +164,7 @@ func (h kubeadmHost) initCluster(ctx context.Context, worker kubeadmHost, flags 
 // importRelease gives the hosts Allod's image, as the quick start does without a registry.
 func importRelease(ctx context.Context, hosts ...kubeadmHost) {
 	GinkgoHelper()
-	importing := regexp.MustCompile("`(sudo ctr .*?)allod_[^`]*`").FindStringSubmatch(manualSection("quick-start.md", "1. Build a release"))
+	importing := regexp.MustCompile("`(sudo ctr .*?)allod_[^`]*`").FindStringSubmatch(manualSection("install.md", "Build a release"))
 	Expect(importing).To(HaveLen(2))
 	for _, h := range hosts {
 		h.run(ctx, importing[1]+filepath.Base(release.archive))

@@ -19,11 +19,6 @@ import (
 	"github.com/allod/allod/test/fixture/suite"
 )
 
-func listQuickStart(heading string) []string {
-	GinkgoHelper()
-	return listCommands("quick-start.md", heading)
-}
-
 // probedPods are a server with a hostPort and a Service on the worker, and a client on the control plane.
 const probedPods = `
 apiVersion: v1
@@ -68,16 +63,14 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 	const fetch = "timeout 3 /busybox wget -q -O - "
 	fetchInClient := func(host string) string { return "kubectl exec client -- /busybox " + fetch + "http://" + host }
 
-	const twoPods = "4. Let two pods talk"
-	followQuickStart := func(ctx context.Context) {
+	const tutorial, check, install, twoPods = "pod-network.md", "1. Check the cluster", "2. Install Allod", "3. Start two pods"
+	followTutorial := func(ctx context.Context) {
 		GinkgoHelper()
-		importRelease(ctx, admin, worker)
-		install := listQuickStart("3. Install") // The optional enforcer needs a module that the machine's kernel may lack.
-		Expect(admin.run(ctx, listQuickStart("2. Check the cluster")...)).To(And(ContainSubstring("kubeadm"), ContainSubstring(install[0][strings.Index(install[0], "podCIDR"):])))
-		admin.run(ctx, install...)
-		talk := listQuickStart(twoPods)
-		Expect(admin.run(ctx, talk[:len(talk)-1]...)).To(And(ContainSubstring("default/web"), ContainSubstring("default/shell")))
-		Expect(admin.await(ctx, talk[len(talk)-1])).To(ContainSubstring("hello"))
+		takeRelease(ctx, "install.md", "Build a release", admin, worker)
+		Expect(admin.follow(ctx, tutorial, check)).To(ContainSubstring("kubeadm"))
+		admin.follow(ctx, tutorial, install)
+		admin.follow(ctx, tutorial, twoPods)
+		Expect(admin.follow(ctx, tutorial, "4. Let the pods talk")).To(ContainSubstring("hello"))
 	}
 	startProbedPods := func(ctx context.Context) {
 		GinkgoHelper()
@@ -102,12 +95,12 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		underlay = suite.Must(workspace.NewUnderlay(ctx, "kubeadm"))
 		admin, worker = newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
-		followQuickStart(ctx)
+		followTutorial(ctx)
 		startProbedPods(ctx)
 		expectServed(ctx)
 	})
 
-	It("after the quick start serves DNS, a NodePort and a hostPort, and keeps the IP of a Service's client", func(ctx SpecContext) {
+	It("after the tutorial serves DNS, a NodePort and a hostPort, and keeps the IP of a Service's client", func(ctx SpecContext) {
 		clientIP := admin.run(ctx, "kubectl get pod client -o jsonpath={.status.podIP}")
 		Expect(admin.run(ctx, "kubectl logs server")).To(ContainSubstring(clientIP), "the server must see the client's own IP")
 		admin.run(ctx, "kubectl allod ping client svc/kube-system/kube-dns")
@@ -118,7 +111,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		admin.run(ctx, "kubectl apply -f /var/lib/pool.yaml", "kubectl wait --for=jsonpath={.status.loadBalancer.ingress} service/public")
 		p := startPrometheus(ctx, admin, underlay.Outside)
 		Eventually(ctx, p.query, patience, time.Second).WithArguments("up").Should(HaveLen(4))
-		admin.run(ctx, "kubectl delete pod web", listQuickStart(twoPods)[0]) // for the panels about ADDs
+		admin.run(ctx, "kubectl delete pod web", listCommands(tutorial, twoPods)[0]) // for the panels about ADDs
 		Eventually(ctx, p.query, patience, time.Second).WithArguments(`ALERTS{alertstate="firing"}`).
 			Should(ConsistOf(HaveField("Metric", And(HaveKeyWithValue("alertname", "AllodPoolExhausted"), HaveKeyWithValue("ippool", "one")))))
 		Expect(p.query(ctx, `ipam_build_info{node=~".+"}`)).To(HaveLen(2))
@@ -148,7 +141,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		followAdvice("rollout restart")
 
 		admin.run(ctx, "kubectl -n kube-system get serviceaccount allod-agent -o yaml | kubectl replace --force -f -", "kubectl delete nodereports.ipam.allod.io --all")
-		admin.run(ctx, "kubectl delete pod web", listQuickStart(twoPods)[0]) // so that an agent makes a call
+		admin.run(ctx, "kubectl delete pod web", listCommands(tutorial, twoPods)[0]) // so that an agent makes a call
 		followAdvice("delete pod -l")
 		expectServed(ctx)
 	})
@@ -187,10 +180,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		worker.run(ctx, "kubeadm reset --force", dropProxyRules)
 		admin.run(ctx, "kubeadm reset --force", dropProxyRules)
 		admin.initCluster(ctx, worker)
-		const section = "The whole pod network"
-		commands := listCommands(readme, section)
-		admin.run(ctx, commands...)
-		Eventually(ctx, admin.try, patience, time.Second).WithArguments(commands[len(commands)-1]).Should(resembleSample(readme, section))
+		admin.follow(ctx, readme, "The whole pod network")
 		startProbedPods(ctx)
 		expectServed(ctx)
 	})

@@ -10,13 +10,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	"github.com/onsi/gomega/types"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
@@ -26,35 +24,6 @@ const (
 	readme     = "../README.md"
 	lanSection = "Fixed IPs beside your CNI plugin"
 )
-
-var shellExample = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```")
-
-// listCommands returns the commands in the examples of a section of the manual, for the release and the images of the tests.
-func listCommands(page, heading string) (commands []string) {
-	GinkgoHelper()
-	ours := strings.NewReplacer("amd64", runtime.GOARCH, "--image ", "--image-pull-policy Never --image ")
-	for _, example := range shellExample.FindAllStringSubmatch(manualSection(page, heading), -1) {
-		for line := range strings.Lines(example[2]) {
-			if command, hasPrompt := strings.CutPrefix(strings.TrimSpace(line), "$ "); hasPrompt || example[1] == "sh" {
-				commands = append(commands, ours.Replace(command))
-			}
-		}
-	}
-	Expect(commands).NotTo(BeEmpty())
-	return commands
-}
-
-// resembleSample matches output that is the last sample of a section, apart from versions, nodes, IPs, ages and spacing.
-func resembleSample(page, heading string) types.GomegaMatcher {
-	GinkgoHelper()
-	varying := regexp.MustCompile(`v\d+\.\d+\.\d+\S*|node-\w|(\d+\.){3}\d+|\b(\d+[ms])+\b`)
-	normalize := func(text string) string {
-		return strings.Join(strings.Fields(varying.ReplaceAllString(text, "…")), " ")
-	}
-	sample := regexp.MustCompile("(?s).*\n\\$ [^\n]*\n(.+?)```").FindStringSubmatch(manualSection(page, heading))
-	Expect(sample).To(HaveLen(2))
-	return WithTransform(normalize, Equal(normalize(sample[1])))
-}
 
 func (h kubeadmHost) installPlugins(names ...string) {
 	GinkgoHelper()
@@ -71,8 +40,8 @@ func (h kubeadmHost) installOtherNetwork(ctx SpecContext, number int, peer kubea
 	h.run(ctx, fmt.Sprintf("ip route add 10.244.%d.0/24 via %s", 1-number, peer.net.IPs[0]))
 }
 
-// followReadme gives two hosts a LAN and Multus, and runs the README's first installation. It returns the LAN's router and the pod's IP.
-func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
+// connectLAN gives two hosts a LAN, macvlan and Multus. It returns the LAN's router.
+func connectLAN(ctx SpecContext, admin, worker kubeadmHost) *fixture.Netns {
 	hosts, router := []kubeadmHost{admin, worker}, newNetns(newSpecTB(), "lan")
 	for _, h := range hosts {
 		h.installPlugins("loopback", "macvlan")
@@ -84,15 +53,29 @@ func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, n
 	for _, h := range hosts {
 		h.awaitRuntimeNetwork(ctx, "multus-cni-network")
 	}
+	return router
+}
 
-	importRelease(ctx, hosts...)
-	build := listCommands(readme, "Build")
-	admin.write("/var/lib/release/lan.yaml", strings.Replace(manualExample(readme, lanSection), "image: nginx", "image: nginx, imagePullPolicy: Never", 1))
-	admin.run(ctx, build[len(build)-1]) // installs the kubectl plugin
-	Expect(admin.run(ctx, "kubectl allod preflight --pod-network=false")).To(ContainSubstring(listCommands(readme, lanSection)[0] + "\n"))
-	shown := admin.run(ctx, listCommands(readme, lanSection)...)
-	Expect(shown).To(resembleSample(readme, lanSection))
-	return router, findLANAddress(shown)
+// followReadme runs the README's example on a new LAN. It returns the LAN's router and the pod's IP.
+func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
+	router := connectLAN(ctx, admin, worker)
+	takeRelease(ctx, readme, "Build", admin, worker)
+	return router, findLANAddress(admin.follow(ctx, readme, lanSection))
+}
+
+// followLANTutorial runs the tutorial from its first command to its last.
+func (h kubeadmHost) followLANTutorial(ctx SpecContext, router *fixture.Netns) {
+	const page, install = "pod-lan.md", "1. Install Allod"
+	Expect(h.run(ctx, "kubectl allod preflight --pod-network=false")).To(ContainSubstring(listCommands(page, install)[0] + "\n"))
+	h.follow(ctx, page, install)
+	h.follow(ctx, page, "2. Create the pool and the network")
+	ip := findLANAddress(h.follow(ctx, page, "3. Start a pod"))
+	ping := listCommands(page, "4. Reach the pod from the LAN")[0]
+	ping = strings.Replace(ping, findLANAddress(ping).String(), ip.String(), 1)
+	Expect(router.Run(ctx, ping)).Error().To(Succeed())
+	Expect(findLANAddress(h.follow(ctx, page, "5. Replace the pod"))).To(Equal(ip))
+	Eventually(ctx, router.Run, patience).WithArguments(ping).Should(ContainSubstring(" 0% packet loss"))
+	h.follow(ctx, page, "Clean up")
 }
 
 func findLANAddress(text string) netip.Addr {
@@ -110,18 +93,21 @@ func (h kubeadmHost) deleteAndApplyAgain(ctx SpecContext) netip.Addr {
 }
 
 // `make test-kubeadm` selects this spec by the first word of its name.
-var _ = Describe("kubeadm makes a cluster with another CNI plugin, where the README's", func() {
-	It("pod keeps its IP on a second network, also on another node, and so does each replica", func(ctx SpecContext) {
+var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func() {
+	It("the tutorial works, and the README's pod keeps its IP on a secondary network, also on another node, and so does each replica", func(ctx SpecContext) {
 		underlay := suite.Must(workspace.NewUnderlay(ctx, "beside"))
 		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
 		admin.installOtherNetwork(ctx, 0, worker)
 		worker.installOtherNetwork(ctx, 1, admin)
-		router, ip := followReadme(ctx, admin, worker)
-		for range 2 {
-			ip = admin.deleteAndApplyAgain(ctx)
-		}
+		router := connectLAN(ctx, admin, worker)
+		takeRelease(ctx, "install.md", "Build a release", admin, worker)
+		admin.followLANTutorial(ctx, router)
+
+		admin.saveFile(readme, lanSection)
+		admin.run(ctx, listCommands(readme, lanSection)[1:]...) // Allod is installed already.
+		ip := admin.deleteAndApplyAgain(ctx)
 		Expect(admin.run(ctx, "kubectl get events --field-selector type=Warning,involvedObject.kind=Pod --ignore-not-found")).To(BeEmpty())
 		explanation := admin.run(ctx, "kubectl allod explain pod web-0")
 		Expect(strings.Count(explanation, "\n")).To(BeNumerically("<=", 8), explanation)
@@ -158,7 +144,7 @@ func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmH
 	annotate := func(annotations string) {
 		h.run(ctx, `kubectl patch statefulset web -p '{"spec": {"template": {"metadata": {"annotations": {`+annotations+`}}}}}'`)
 	}
-	h.write("/var/lib/release/replicas.yaml", manualExample("sticky.md", "Choose the IP of each replica"))
+	h.write("/var/lib/release/replicas.yaml", manualExample("static-ips.md", "Choose the IP of each replica"))
 	h.write("/var/lib/release/more.yaml", moreNetworks)
 	h.run(ctx, "kubectl apply --server-side -f more.yaml", "kubectl patch statefulset web --patch-file replicas.yaml")
 	expectListedIPsOn("net1")
