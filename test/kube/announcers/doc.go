@@ -2,5 +2,5 @@
 
 // Package announcers tests that the LoadBalancer addresses of Allod answer a client on the nodes'
 // segment, with a minimal announcer and with the real MetalLB. The specs take their settings from
-// docs/announcers.md. The package has only tests.
+// docs/load-balancer.md. The package has only tests.
 package announcers

@@ -16,22 +16,20 @@ import (
 	"github.com/allod/allod/test/fixture/suite"
 )
 
-var pages = []string{"../../../docs/announcers.md", "../../../docs/from-metallb.md"}
+const page = "../../../docs/load-balancer.md"
 
 var codeBlock = regexp.MustCompile("(?ms)^```\\w+\n(.*?)^```$")
 
-// example returns the only code block of the pages that contains the text.
+// example returns the only code block of the page that contains the text.
 func example(text string) string {
 	GinkgoHelper()
 	var found []string
-	for _, page := range pages {
-		for _, m := range codeBlock.FindAllStringSubmatch(string(suite.Must(os.ReadFile(page))), -1) {
-			if strings.Contains(m[1], text) {
-				found = append(found, m[1])
-			}
+	for _, m := range codeBlock.FindAllStringSubmatch(string(suite.Must(os.ReadFile(page))), -1) {
+		if strings.Contains(m[1], text) {
+			found = append(found, m[1])
 		}
 	}
-	Expect(found).To(HaveLen(1), "code blocks of %s with %q", pages, text)
+	Expect(found).To(HaveLen(1), "code blocks of %s with %q", page, text)
 	return found[0]
 }
 
