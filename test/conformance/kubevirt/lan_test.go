@@ -24,7 +24,7 @@ import (
 // The sections of docs/vm-lan.md.
 const (
 	stepBridge  = "1. Give each node a bridge"
-	stepNetwork = "2. Create the pool, the network and the host"
+	stepNetwork = "2. Create the pool and the network"
 	stepVM      = "3. Create the VM"
 	stepCheck   = "4. Check the VM"
 )
@@ -49,9 +49,9 @@ type site struct {
 	admin       apiserver.Workstation
 }
 
-func readStep(step, language string) string {
+func readStep(step string) string {
 	GinkgoHelper()
-	return suite.ManualBlock(suite.ManualSection(cluster.Root, "vm-lan.md", step), language)
+	return suite.ManualSection(cluster.Root, "vm-lan.md", step)
 }
 
 // buildSite wires the LAN, and follows the manual up to the VM.
@@ -66,9 +66,9 @@ func buildSite(ctx context.Context) *site {
 	s.admin = suite.Must(cluster.Server.Workstation(GinkgoT().TempDir(), map[string]string{"kubectl-allod": cluster.Operator.Binary}))
 
 	for _, node := range []*lab.Node{nodeA, nodeB} {
-		suite.Must(node.Run(ctx, readStep(stepBridge, "sh")))
+		suite.Must(node.Run(ctx, suite.ManualBlock(readStep(stepBridge), "sh")))
 	}
-	s.follow(ctx, stepNetwork, "lan.yaml")
+	s.follow(ctx, stepNetwork, "vm-lan.yaml")
 	s.run(ctx, "kubectl wait ippools.ipam.allod.io/lan --for condition=Allocatable --timeout 2m") // a kubelet would repeat the ADD
 	return s
 }
@@ -84,13 +84,18 @@ func (s *site) run(ctx context.Context, script string) string {
 // follow saves the file of a step, and runs its commands. edits are pairs of a text in the file and its replacement.
 func (s *site) follow(ctx context.Context, step, file string, edits ...string) {
 	GinkgoHelper()
-	manifest := readStep(step, "yaml")
+	manifest := suite.ManualBlock(readStep(step), "yaml")
 	for edit := range slices.Chunk(edits, 2) {
 		Expect(manifest).To(ContainSubstring(edit[0]))
 		manifest = strings.ReplaceAll(manifest, edit[0], edit[1])
 	}
 	Expect(os.WriteFile(filepath.Join(string(s.admin), file), []byte(manifest), 0o600)).To(Succeed())
-	s.run(ctx, readStep(step, "sh"))
+	for _, command := range suite.ManualCommands(readStep(step)) {
+		out := s.run(ctx, command.Line)
+		if len(edits) == 0 {
+			Expect(out).To(suite.ResembleSample(command.Sample))
+		}
+	}
 }
 
 // createVM follows the manual's step for the VM. usePodNetwork chooses the network of its launchers' eth0.
@@ -122,10 +127,8 @@ func (s *site) expectConfigured(ctx context.Context, g *realGuest) {
 	Expect(g.run(ctx, "ip address show eth0")).To(ContainSubstring(" " + hostIP + "/24 "))
 	Expect(g.run(ctx, "cat /options")).To(Equal("dns 192.168.10.2 192.168.10.3, search example.com, router 192.168.10.1\n"))
 	Expect(g.run(ctx, "ping -c 1 -W 30 "+farIP)).To(ContainSubstring("1 packets received"))
-	for line := range strings.Lines(readStep(stepCheck, "console")) {
-		if command, hasPrompt := strings.CutPrefix(line, "$ "); hasPrompt {
-			Expect(s.run(ctx, command)).To(ContainSubstring("db"))
-		}
+	for _, command := range suite.ManualCommands(readStep(stepCheck)) {
+		Expect(s.run(ctx, command.Line)).To(suite.ResembleSample(command.Sample))
 	}
 }
 
@@ -165,7 +168,7 @@ var _ = Describe("A real guest on the manual's LAN", Ordered, func() {
 	It("gets an IP of the range without a MAC address, and migrates on a network with IPv6", func(ctx SpecContext) {
 		Expect(cluster.Operator.Apply(ctx, lab.Pool("lan6", "fd00:70::/120", "assignmentMode: Manual"))).To(Succeed())
 		s.run(ctx, "kubectl wait ippools.ipam.allod.io/lan6 --for condition=Allocatable --timeout 2m")
-		s.follow(ctx, stepNetwork, "lan.yaml", `"ipv4Pools"`, `"families": ["IPv4", "IPv6"], "ipv6Pools": ["lan6"], "ipv4Pools"`)
+		s.follow(ctx, stepNetwork, "vm-lan.yaml", `"ipv4Pools"`, `"families": ["IPv4", "IPv6"], "ipv6Pools": ["lan6"], "ipv4Pools"`)
 		g := s.createVM(ctx, useOtherPlugin, `, macAddress: "02:00:00:00:10:21"`, "")
 		g.boot(ctx, g.schedule(ctx, nodeA))
 		Expect(g.source.Addrs(lanLink)).To(HaveLen(2))

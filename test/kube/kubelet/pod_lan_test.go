@@ -70,11 +70,11 @@ func (h kubeadmHost) followLANTutorial(ctx SpecContext, router *fixture.Netns) {
 	h.follow(ctx, page, install)
 	h.follow(ctx, page, "2. Create the pool and the network")
 	ip := findLANAddress(h.follow(ctx, page, "3. Start a pod"))
-	ping := listCommands(page, "4. Reach the pod from the LAN")[0]
-	ping = strings.Replace(ping, findLANAddress(ping).String(), ip.String(), 1)
-	Expect(router.Run(ctx, ping)).Error().To(Succeed())
+	ping := readCommands(page, "4. Reach the pod from the LAN")[0]
+	ping.Line = strings.Replace(ping.Line, findLANAddress(ping.Line).String(), ip.String(), 1)
+	Expect(router.Run(ctx, ping.Line)).To(suite.ResembleSample(ping.Sample))
 	Expect(findLANAddress(h.follow(ctx, page, "5. Replace the pod"))).To(Equal(ip))
-	Eventually(ctx, router.Run, patience).WithArguments(ping).Should(ContainSubstring(" 0% packet loss"))
+	Eventually(ctx, router.Run, patience).WithArguments(ping.Line).Should(suite.ResembleSample(ping.Sample))
 	h.follow(ctx, page, "Clean up")
 }
 
