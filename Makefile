@@ -133,6 +133,11 @@ generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, t
 	$(call crdgen,$(API_DIR),$(CRD_DIR))
 	go test ./test/arch -run '^TestDependencyLists$$' -update
 
+.PHONY: site
+site: ## the manual as a website in bin/site; fails on a broken link or anchor; REPOSITORY=OWNER/NAME links to the source
+	$(need-mkdocs)
+	ALLOD_HOMEPAGE='$(HOMEPAGE)' PYTHONDONTWRITEBYTECODE=1 mkdocs build --config-file install/site/mkdocs.yml --site-dir '$(abspath $(BIN))/site'
+
 .PHONY: fmt
 fmt: $(FUMPT) ## format the Go files
 	$(FUMPT) -w .

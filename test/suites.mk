@@ -4,7 +4,7 @@
 # of the lists below. `make verify` checks that.
 
 # What .ci/run runs after `make test`. The suites that mostly wait for servers and timers run beside those that compute.
-CI_FIRST     := verify licences ci-tools
+CI_FIRST     := verify licences site ci-tools
 CI_COMPUTING := lint test-source test-enforcer test-chart test-programs test-race test-fault
 CI_WAITING   := test-kube test-netns test-smoke
 CI_SUITES    := $(CI_FIRST) $(CI_COMPUTING) $(CI_WAITING)
@@ -189,7 +189,8 @@ test-enforcer: ## the module of kube-network-policies: trimmed pods get the same
 	@go run -exec 'env -C $(ENFORCER_DIR)' ./test/tier -summary '$(abspath $(SUMMARY))' -name enforcer $(SELECT) ./...
 
 .PHONY: test-programs
-test-programs: root promrules ## the tests beside the code that need root, make, a C compiler, systemd or Prometheus (root)
+test-programs: root promrules ## the tests beside the code that need root, make, a C compiler, systemd, MkDocs or Prometheus (root)
+	$(need-mkdocs)
 	$(need-cc)
 	$(need-systemd)
 	@$(call suite,programs,-run $(call tagged-tests,$(programs.packages)))
@@ -238,7 +239,7 @@ test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## i
 	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|Cilium|The benchmark) '
 
 .PHONY: test-kubeadm
-test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus whereabouts prometheus ## the quick start and the README on clusters of the real kubeadm, with a real Prometheus
+test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus whereabouts prometheus ## the tutorials and the README on clusters of the real kubeadm, with a real Prometheus
 	$(call need,hash busybox,busybox-static)
 	$(call kubelet-specs,kubeadm,kubeadm)
 

@@ -134,6 +134,37 @@ jobs:
         go-version-file: go.mod
     - run: make vulncheck
 
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - name: Build in Debian
+      run: |
+        docker run --rm --volume "$PWD:/src" --workdir /src \
+          "golang:$(sed -n 's/^go //p' go.mod)-bookworm" make site REPOSITORY="$GITHUB_REPOSITORY"
+    - uses: actions/upload-pages-artifact@v4
+      with:
+        path: bin/site
+
+  # The repository's settings must name GitHub Actions as the source of its pages.
+  publish-site:
+    if: github.event_name == 'push' && github.ref == 'refs/heads/main'
+    needs: site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+    - id: deploy
+      uses: actions/deploy-pages@v4
+
   # A tag publishes the files that two machines have built alike, once all suites have passed.
   publish:
     if: github.event_name == 'push' && github.ref_type == 'tag'

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Adapts the pages, which are written for GitHub, to MkDocs, and checks the result.
+
+MkDocs runs in strict mode, so each warning fails the build. It finds links to missing pages itself, but does not look at anchors.
+"""
+
+import html
+import logging
+import posixpath
+import re
+from urllib.parse import unquote, urlsplit
+
+log = logging.getLogger("mkdocs.hooks")
+
+LINK = re.compile(r"\[([^\]]*)\]\((\.\./[^)\s]+)\)")
+CODE = re.compile(r"<(pre|code)\b.*?</\1>", re.S)
+# A fence, a table's rule or a list item is left in a paragraph if a blank line or an indentation is missing. GitHub is more lenient.
+UNRENDERED = re.compile(r"```|\|---|^ *(- |\d+\. ).*", re.M)
+
+contents = {}  # the HTML of each page, by its URL
+
+
+def on_nav(nav, config, files):
+    for file in files.documentation_pages():
+        if file.page not in nav.pages:
+            log.warning(f"{file.src_uri} is not in the navigation: add it to mkdocs.yml")
+
+
+def on_page_markdown(markdown, page, config, files):
+    """Points the links that leave the manual to the repository. Without a repository, only their text stays."""
+
+    def relink(link):
+        path = posixpath.normpath(posixpath.join("docs", posixpath.dirname(page.file.src_uri), link[2]))
+        if path.startswith("docs/"):
+            return link[0]
+        return f"[{link[1]}]({config.repo_url}/blob/main/{path})" if config.repo_url else link[1]
+
+    if page.file.src_uri.startswith("design/") or page.file.src_uri == "source-builds.md":
+        page.meta["search"] = {"boost": 0.2}  # Most people who search want the manual.
+    return LINK.sub(relink, markdown)
+
+
+def on_page_content(content, page, config, files):
+    contents[page.file.dest_uri] = content
+    if left := UNRENDERED.search(CODE.sub("", content)):
+        log.warning(f"{page.file.src_uri} shows Markdown as text, at {left[0]!r}: put a blank line before it, and indent by four spaces in a list")
+
+
+def on_post_build(config):
+    for url, content in contents.items():
+        for href in re.findall(r'href="([^"]*#[^"]+)"', content):
+            link = urlsplit(html.unescape(href))
+            target = posixpath.normpath(posixpath.join(posixpath.dirname(url), link.path)) if link.path else url
+            if not link.scheme and f'id="{unquote(link.fragment)}"' not in contents.get(target, ""):
+                log.warning(f"{url} links to {href}, which is not a heading")
