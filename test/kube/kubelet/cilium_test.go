@@ -173,7 +173,7 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 
 	It("the advised commands end a blocked rollout, and the wait for a retained IP", func(ctx SpecContext) {
 		admin.write("/var/lib/release/dns.yaml", strings.NewReplacer("image: nginx", "image: nginx, imagePullPolicy: Never", "type: Recreate", "type: RollingUpdate").
-			Replace(manualExample("other-cni.md", "A Deployment with a fixed IP")))
+			Replace(manualExample("static-ips.md", "A Deployment with a static IP")))
 		admin.run(ctx, `sed 's/Deployment/StatefulSet/; /strategy/d; s,^\( *\)ipam.allod.io.*,&\n\1ipam.allod.io/sticky: Retain,' dns.yaml | kubectl apply -f -`,
 			"kubectl rollout status statefulset/dns --timeout 5m", "kubectl delete statefulset dns --cascade=foreground", "kubectl apply -f dns.yaml")
 		admin.followAdvice(ctx, "AddressKept", "deployment/dns")

@@ -12,7 +12,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -84,14 +83,11 @@ func adaptDRANET(pod *corev1.PodSpec) {
 func (c *cluster) applyDRAExample(ctx context.Context) *corev1.Pod {
 	GinkgoHelper()
 	var pod corev1.Pod
-	page := suite.Must(os.ReadFile(filepath.Join(programs.Root, "docs", "dra.md")))
-	for _, example := range regexp.MustCompile("(?s)```yaml\n(apiVersion:.*?)```").FindAllSubmatch(page, -1) {
-		for _, o := range suite.Must(apiserver.Decode(example[1])) {
-			if o.GetKind() == "Pod" {
-				Expect(runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, &pod, true)).To(Succeed())
-			} else {
-				Expect(c.server.Apply(ctx, suite.Must(o.MarshalJSON()))).To(Succeed())
-			}
+	for _, o := range suite.Must(apiserver.Decode([]byte(manualExample("secondary-networks.md", "Give a pod a device")))) {
+		if o.GetKind() == "Pod" {
+			Expect(runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(o.Object, &pod, true)).To(Succeed())
+		} else {
+			Expect(c.server.Apply(ctx, suite.Must(o.MarshalJSON()))).To(Succeed())
 		}
 	}
 	Expect(pod.Spec.ResourceClaims).To(HaveLen(1), "claims of the manual's pod")

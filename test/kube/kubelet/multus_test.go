@@ -118,7 +118,8 @@ func newMultusCluster(ctx SpecContext, form, manifest string) multusCluster {
 	Expect(c.server.ApplyFile(ctx, resources(c.t)...)).To(Succeed())
 	Expect(c.server.ApplyFile(ctx, filepath.Join(programs.Root, "manifests/default-pool.yaml"), multusPath(manifest),
 		filepath.Join(programs.Root, "test/kube/sticky/testdata/ipamclaims.yaml"))).To(Succeed())
-	m.camera = c.applyExample(ctx, "kubernetes.md", "A second network with Multus")[0]
+	c.applyExample(ctx, "pools.md", "Use parts of a subnet")
+	m.camera = c.applyExample(ctx, "secondary-networks.md", "Add a network with Multus")[0]
 	Expect(c.server.Apply(ctx, []byte(moreNetworks))).To(Succeed())
 	// The specs ask for the same static addresses one after the other.
 	c.kubectl("patch", "ipamconfigurations.ipam.allod.io", "default", "--type", "merge", "-p", `{"spec": {"ipCooldownSeconds": 0}}`)
@@ -212,7 +213,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 
 		It("applies each request to its own network (case C11)", func(ctx SpecContext) {
 			var example metav1.PartialObjectMetadata
-			Expect(yaml.UnmarshalStrict([]byte(manualExample("kubernetes.md", "Several networks")), &example)).To(Succeed())
+			Expect(yaml.UnmarshalStrict([]byte(manualExample("secondary-networks.md", "Several networks")), &example)).To(Succeed())
 			byPod := podOn("by-pod", "lan, lab, lab")
 			// An editor on Windows adds a byte order mark and carriage returns.
 			byPod.Annotations[allodNetworks] = "\ufeff" + strings.ReplaceAll(example.Annotations[allodNetworks], ", ", ",\r\n  ")
@@ -289,7 +290,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 		}
 
 		It("gives the address of the manual's IPAMClaim to the next pod", func(ctx SpecContext) {
-			meta := m.a.applyExample(ctx, "sticky.md", "IPAMClaims")[0]
+			meta := m.a.applyExample(ctx, "static-ips.md", "IPAMClaims")[0]
 			claimed := m.a.startPod(meta).addrs["net1"]
 			Expect(claimed).To(beIn(lanRange))
 			Expect(m.a.kubectl("get", "ipamclaims", "camera", "-n", meta.Namespace, "-o", "jsonpath={.status.ips}")).To(ContainSubstring(`"%s/24"`, claimed))

@@ -136,7 +136,7 @@ func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmH
 		GinkgoHelper()
 		h.run(ctx, "kubectl rollout status statefulset/web --timeout 5m")
 		for i := range 3 {
-			ip := fmt.Sprint("192.168.10.", 21+i)
+			ip := fmt.Sprint("192.168.10.", 61+i)
 			h.await(ctx, fmt.Sprintf("kubectl exec web-%d -- /busybox ip address show %s | grep -F ' %s/24 '", i, ifName, ip))
 			Eventually(ctx, router.Run, patience).WithArguments("timeout 3 busybox wget -q -O - http://" + ip).Should(ContainSubstring("hello"))
 		}
