@@ -43,7 +43,7 @@ var knownMissing = map[string]string{
 	"allod STATUS without a pool: .code is 50": "it was wrong: containerd evicts the pods of a node whose STATUS fails",
 	"allod STATUS without a pool: exit code 1": "the same",
 	"IPReservation /default-v4-broadcast":      "no pod gets that address unasked any more; a cluster that has the object keeps it",
-	"Role default/allod-gc":                    "other roles give its rights; CHANGELOG.md says how to delete it",
+	"Role default/allod-gc":                    "other roles give its rights; docs/source-builds.md says how to delete it",
 	"Role kube-system/allod-gc":                "the same",
 	"RoleBinding default/allod-gc":             "the same",
 	"RoleBinding kube-system/allod-gc":         "the same",

@@ -29,7 +29,7 @@ var _ = DescribeTable("The manual's commands remove what portmap leaves", func(c
 	leftovers := MatchRegexp("(?i)cni.hostport")
 	Expect(n.Run(ctx, listRules)).To(leftovers)
 
-	section := suite.ManualSection(cluster.Root, "uninstall.md", "The chains of portmap")
+	section := suite.ManualSection(cluster.Root, "upgrade.md", "The chains of portmap")
 	commands := regexp.MustCompile("```sh\n(" + program + " [^`]*)```").FindStringSubmatch(section)
 	Expect(commands).To(HaveLen(2), "the manual has no commands for %s", program)
 	must(n.Run(ctx, commands[1]))

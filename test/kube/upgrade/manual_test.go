@@ -20,16 +20,16 @@ import (
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
 // commands returns the lines with these words in the shell blocks of the upgrade instructions. The commands that
-// apply install.yaml are in docs/upgrade.md, and the steps for particular versions are in the changelog.
+// apply install.yaml are in docs/upgrade.md, and the steps for particular versions are in docs/source-builds.md.
 func commands(words string) string {
 	GinkgoHelper()
 	if strings.Contains(words, "install.yaml") {
 		return commandsIn("upgrade.md", words)
 	}
-	return commandsIn("../CHANGELOG.md", words)
+	return commandsIn("source-builds.md", words)
 }
 
-// commandsIn is commands for any page of the manual.
+// commandsIn is commands for one page of the manual.
 func commandsIn(name, words string) (script string) {
 	GinkgoHelper()
 	page := must(os.ReadFile(filepath.Join(today.Root, "docs", name)))

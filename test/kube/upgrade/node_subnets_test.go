@@ -57,7 +57,7 @@ var _ = fromBeforeNodeSubnets && !fromBeforeRanges && Describe("A pool with a su
 		c.restartCollector(today)
 		c.replaceNode(ctx, c.Nodes[0], today)
 		c.replaceNode(ctx, c.Nodes[1], today)
-		c.run(ctx, commandsIn("from-flannel.md", `"nodeSubnets":true`), "POOL=rail")
+		c.run(ctx, commands(`"nodeSubnets":true`), "POOL=rail")
 		Eventually(ctx, c.run).WithArguments(`kubectl get ippools.ipam.allod.io rail -o jsonpath='{.status.conditions[?(@.type=="EditPending")].message}'`).
 			Should(ContainSubstring(old.Name))
 		Eventually(ctx, c.exhaust).WithArguments(old, onRail).ShouldNot(BeEmpty()) // once its cache has the status
@@ -66,14 +66,14 @@ var _ = fromBeforeNodeSubnets && !fromBeforeRanges && Describe("A pool with a su
 
 	It("needs no cluster-wide setting after the last upgrade", func(ctx SpecContext) {
 		c.replaceNode(ctx, old, today)
-		c.run(ctx, commandsIn("from-flannel.md", "kubectl wait")+commandsIn("from-flannel.md", `"strictAffinity":false`), "POOL=rail")
+		c.run(ctx, commands("kubectl wait ippools")+commands(`"strictAffinity":false`), "POOL=rail")
 		startsPods(ctx)
 		Expect(c.faults(ctx).Err()).To(Succeed())
 	})
 
 	It("serves the released version again after the manual's steps", func(ctx SpecContext) {
 		Expect(c.follow(ctx, "spec.nodeSubnets")).To(Equal("rail"), "pools that the manual's command lists")
-		for _, step := range []string{`"strictAffinity":true`, `"nodeSubnets":null`, "requiredFeatures"} {
+		for _, step := range []string{`"strictAffinity":true`, `"nodeSubnets":null`, "grep -q NodeSubnets"} {
 			c.run(ctx, commands(step), "POOL=rail")
 			startsPods(ctx)
 		}
