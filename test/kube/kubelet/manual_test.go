@@ -40,12 +40,12 @@ func manualSection(page, heading string) string {
 func uninstallSteps(tool string) (commands []string) {
 	GinkgoHelper()
 	step := regexp.MustCompile("```sh\n +(.*)\n +```|\\| " + regexp.QuoteMeta(tool) + " \\| `(.*)` \\|")
-	for _, m := range step.FindAllStringSubmatch(manualSection("uninstall.md", "A cluster"), -1) {
+	for _, m := range step.FindAllStringSubmatch(manualSection("upgrade.md", "Uninstall"), -1) {
 		commands = append(commands, m[1]+m[2])
 	}
 	Expect(commands).To(HaveLen(4), "steps of the manual for %s", tool)
 	for _, s := range staying {
-		Expect(manualSection("uninstall.md", "What stays")).To(ContainSubstring(s.words))
+		Expect(manualSection("upgrade.md", "What stays")).To(ContainSubstring(s.words))
 	}
 	return commands
 }

@@ -108,11 +108,11 @@ func (m *member) awaitNewContainer(restored *corev1.Pod, meanwhile func()) {
 	))), m.events)
 }
 
-// The spec follows "Restore etcd" in docs/backup.md. Node a stands for a control-plane node, and b for a worker.
+// The spec follows "Restore etcd" in docs/recovery.md. Node a stands for a control-plane node, and b for a worker.
 var _ = Describe("A restore of etcd", func() {
 	It("starts the backup's pods, and gives them no address that a newer pod still has (INV-1, case D11)", func(ctx SpecContext) {
 		for _, words := range append([]string{blocksReadMetric, closedServer}, comparedChecks...) {
-			Expect(manualSection("backup.md", "Restore etcd")).To(ContainSubstring(words))
+			Expect(manualSection("recovery.md", "Restore etcd")).To(ContainSubstring(words))
 		}
 		c := newControlPlane(newSpecTB())
 		u := suite.Must(workspace.NewUnderlay(ctx, "restore"))
