@@ -73,7 +73,8 @@ spec:
                 maxLength: 20
                 type: string
                 x-kubernetes-validations:
-                - messageExpression: '''"'' + self + ''" is no number of 64 bits'''
+                - messageExpression: '''"'' + self + ''" is not an unsigned 64-bit
+                    integer'''
                   rule: self.matches('^([0-9]{1,20})?$') && (self.size() < 20 || self
                     <= '18446744073709551615')
               cidr:

@@ -66,21 +66,22 @@ spec:
               its default.
             properties:
               autoAllocateBlocks:
-                description: AutoAllocateBlocks lets nodes claim blocks. The default
-                  is true.
+                description: |-
+                  AutoAllocateBlocks lets nodes claim blocks by themselves. With false, your own program must claim them through
+                  the Go library, and strictAffinity must be true. The default is true.
                 type: boolean
               ipCooldownSeconds:
                 description: |-
-                  IPCooldownSeconds is the time before a released address can be assigned again, 0 to 1200
-                  seconds.
+                  IPCooldownSeconds is how long a released IP waits before another owner can get it, from 0 to 1200. The default
+                  is 0.
                 type: integer
                 x-kubernetes-validations:
                 - message: is outside 0 to 1200 seconds
                   rule: self >= 0 && self <= 1200
               kubeVirtVMAddressPersistence:
                 description: |-
-                  KubeVirtVMAddressPersistence says whether virtual machines keep their addresses over a
-                  restart and a live migration: Enabled, the default, or Disabled.
+                  KubeVirtVMAddressPersistence says whether VMs keep their IPs through restarts and live migrations. The default
+                  is Enabled.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -88,9 +89,9 @@ spec:
                   rule: self in ['', 'Enabled', 'Disabled']
               leakGracePeriod:
                 description: |-
-                  LeakGracePeriod is the time between the end of an owner and the collection of its
-                  address. The default is 15m. 0s turns the collection off for pods. For virtual machines
-                  the time is at least 5m.
+                  LeakGracePeriod is how long an owner must be gone before garbage collection releases its IP. For VMs, it is at
+                  least 5m. With 0s, the leaked IP of an ordinary pod is released only if its node is deleted or out of service,
+                  and VMs, sticky IPs and DRA devices get 5m. The default is 15m.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -102,16 +103,16 @@ spec:
                     && (self == '' || duration(self) >= duration('0s'))
               maxBlocksPerHost:
                 description: |-
-                  MaxBlocksPerHost is the largest number of blocks of a node in the pools that serve a
-                  request. Blocks in other pools do not count. 0, the default, means 20.
+                  MaxBlocksPerHost is the number of blocks that a node may claim, counted over the pools that a pod may use. At
+                  the limit, the node borrows IPs from other nodes' blocks. 0 selects the default. The default is 20.
                 type: integer
                 x-kubernetes-validations:
                 - message: is negative; 0 means 20
                   rule: self >= 0
               natExcept:
                 description: |-
-                  NATExcept lists destination CIDRs without NAT. They see the pod's own address, although its
-                  pool has natOutgoing, so they need a route back to the pods.
+                  NATExcept lists destination CIDRs that natOutgoing does not apply to. These destinations see the pod's own IP,
+                  so they need a route back to the pods.
                 items:
                   maxLength: 49
                   type: string
@@ -127,44 +128,42 @@ spec:
                 x-kubernetes-list-type: atomic
               networkPolicyEnforcer:
                 description: |-
-                  NetworkPolicyEnforcer is the name of another program that enforces NetworkPolicies, such as
-                  kube-router. Any text turns off Allod's warning that policies are not enforced. Allod does
-                  not check that the program runs.
+                  NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text turns
+                  off Allod's warning about unenforced policies. Allod does not check that the program runs.
                 maxLength: 64
                 type: string
               nodeNetwork:
                 description: |-
-                  NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for.
-                  Enabled builds them, and Disabled removes them. Without a value no node begins, and nothing
-                  is removed.
+                  NodeNetwork says whether the agents set up the tunnels and the NAT that pools ask for. Disabled removes them.
+                  If the field is unset, existing tunnels keep working, but no new ones are created.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
                 - messageExpression: '''"'' + self + ''" is neither Enabled nor Disabled'''
                   rule: self in ['', 'Enabled', 'Disabled']
               strictAffinity:
-                description: StrictAffinity forbids nodes to borrow addresses from
+                description: StrictAffinity keeps nodes from borrowing IPs from the
                   blocks of other nodes.
                 type: boolean
               vxlanPort:
-                description: VXLANPort is the UDP port of VXLAN packets. 0, the default,
-                  means 4789.
+                description: VXLANPort is the UDP port of VXLAN packets. 0 selects
+                  the default. The default is 4789.
                 type: integer
                 x-kubernetes-validations:
                 - message: is outside 1 to 65535; 0 means 4789
                   rule: self >= 0 && self <= 65535
               vxlanVNI:
                 description: VXLANVNI is the network identifier in VXLAN packets.
-                  0, the default, means 4097.
+                  0 selects the default. The default is 4097.
                 type: integer
                 x-kubernetes-validations:
                 - message: is outside 1 to 16777215; 0 means 4097
                   rule: self >= 0 && self <= 16777215
               wireguard:
                 description: |-
-                  WireGuard says whether nodes encrypt the packets of pools with a vxlanMode or an ipipMode.
-                  Disabled is the default. With Preferred a node without WireGuard gets clear text, and with
-                  Required such a node is cut off. A change to Required through Preferred loses no packets.
+                  WireGuard encrypts the traffic of pools that have a tunnel. With Preferred, traffic to a node without
+                  WireGuard is unencrypted. With Required, such a node is cut off. To lose no packets, set Preferred before
+                  Required. The default is Disabled.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -173,8 +172,8 @@ spec:
                   rule: self in ['', 'Disabled', 'Preferred', 'Required']
               wireguardPort:
                 description: |-
-                  WireGuardPort is the UDP port of WireGuard packets. 0, the default, means 51820. While
-                  WireGuard is on, the port must differ from vxlanPort.
+                  WireGuardPort is the UDP port of WireGuard packets. While WireGuard is on, it must differ from vxlanPort. 0
+                  selects the default. The default is 51820.
                 type: integer
                 x-kubernetes-validations:
                 - message: is outside 1 to 65535; 0 means 51820

@@ -124,8 +124,8 @@ spec:
             properties:
               addressSpace:
                 description: |-
-                  AddressSpace names the isolated network of the pool. Pools of different address spaces may
-                  overlap. Empty means the default space. It cannot change.
+                  AddressSpace names the isolated network that the pool belongs to. Pools in different address spaces may
+                  overlap. You cannot change this field.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:
@@ -137,8 +137,9 @@ spec:
                   rule: self != 'default'
               allowedUses:
                 description: |-
-                  AllowedUses are the uses of the addresses: Workload, Tunnel, LoadBalancer. The default is
-                  Workload and Tunnel, or Workload alone with a namespaceSelector.
+                  AllowedUses says who gets the IPs: Workload means pods and VMs, Tunnel means the tunnels of nodes, and
+                  LoadBalancer means Services. LoadBalancer cannot be combined with other uses. The default is Workload and
+                  Tunnel, or only Workload with a namespaceSelector.
                 items:
                   allOf:
                   - maxLength: 32
@@ -158,8 +159,8 @@ spec:
                   rule: self.all(u, self.filter(v, v == u).size() == 1)
               assignmentMode:
                 description: |-
-                  AssignmentMode is Automatic, the default, or Manual. A Manual pool serves only requests
-                  that name the pool.
+                  AssignmentMode says which requests use the pool. A Manual pool serves only requests that name the pool or one
+                  of its IPs. The default is Automatic.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -168,13 +169,13 @@ spec:
                   rule: self in ['', 'Automatic', 'Manual']
               blockSize:
                 description: |-
-                  BlockSize is the prefix length of a block: 24 to 32 for IPv4 (default 26), 120 to 128 for
-                  IPv6 (default 122). If the prefix of the pool is longer than the default, the pool is one
-                  block.
+                  BlockSize is the prefix length of the blocks that nodes claim: 24 to 32 for IPv4, 120 to 128 for IPv6. A pool
+                  that is smaller than the default block is one block. To change the size, retire the pool. The default is 26
+                  for IPv4 and 122 for IPv6.
                 type: integer
               cidr:
-                description: CIDR is the subnet of the pool. It can change only to
-                  a CIDR that contains it or lies in it.
+                description: CIDR is the subnet of the pool. You can widen or narrow
+                  it later, but not move it.
                 maxLength: 49
                 type: string
                 x-kubernetes-validations:
@@ -217,13 +218,13 @@ spec:
                     hosts cannot use; choose another range'
                   rule: '!isCIDR(self) || !(cidr(self).containsIP(''ff00::'') || cidr(''ff00::/8'').containsIP(cidr(self).ip()))'
               disabled:
-                description: Disabled stops new assignments from the pool. Assigned
-                  addresses stay.
+                description: Disabled stops new allocations from the pool. Existing
+                  IPs stay allocated.
                 type: boolean
               gateway:
                 description: |-
-                  Gateway is the gateway for addresses of the pool: an address of the pool, "first" or
-                  "second" for that address of each block, or empty for none. The gateway's address is reserved.
+                  Gateway is an IP address in the pool, or "first" or "second" for the first or second IP of each block. Allod
+                  reserves that IP. A pool for Allod's default pod network needs a gateway.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -231,7 +232,9 @@ spec:
                     "first" nor "second"'''
                   rule: self in ['', 'first', 'second'] || isIP(self)
               ipipMode:
-                description: IPIPMode is Never, the default, Always or CrossSubnet.
+                description: |-
+                  IPIPMode says when traffic between nodes goes through an IPIP tunnel. Either ipipMode or vxlanMode must be
+                  Never. The default is Never.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -239,9 +242,8 @@ spec:
                     Always or CrossSubnet'''
                   rule: self in ['', 'Never', 'Always', 'CrossSubnet']
               namespaceSelector:
-                description: |-
-                  NamespaceSelector selects the namespaces that may use the pool, as a label selector.
-                  Empty selects all namespaces.
+                description: NamespaceSelector is a label selector for the namespaces
+                  that may use the pool. The default is all namespaces.
                 maxLength: 4096
                 type: string
                 x-kubernetes-validations:
@@ -262,13 +264,12 @@ spec:
                     most 253 characters
                   rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
               natOutgoing:
-                description: |-
-                  NATOutgoing replaces the source address of packets to destinations outside all pools by
-                  the node's address.
+                description: NATOutgoing gives packets the node's IP as their source
+                  if their destination is outside all pools.
                 type: boolean
               nodeSelector:
                 description: |-
-                  NodeSelector selects the nodes that may use the pool, as a label selector. Empty selects
+                  NodeSelector is a label selector for the nodes that may use the pool, such as "zone in (a, b)". The default is
                   all nodes.
                 maxLength: 4096
                 type: string
@@ -291,21 +292,21 @@ spec:
                   rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
               nodeSubnets:
                 description: |-
-                  NodeSubnets gives each node one block of this pool, which it keeps while the Node exists.
-                  No node borrows an address from another node's block.
+                  NodeSubnets gives each node exactly one block of this pool, which the node keeps while it exists. No node
+                  borrows an IP from another node's block.
                 type: boolean
               ranges:
                 description: |-
-                  Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
-                  the CIDR is used. Ranges must not overlap, and have at most 128 entries of addresses together.
+                  Ranges are the parts of the CIDR from which Allod allocates IPs. They must not overlap, and their lists of
+                  addresses can have 128 entries in total. The default is the whole CIDR.
                 items:
                   description: IPRange is a part of a pool with its own rules for
                     who gets its addresses.
                   properties:
                     addresses:
                       description: |-
-                        Addresses are CIDRs, single addresses, and ranges such as 192.0.2.21-192.0.2.139, which
-                        include both ends.
+                        Addresses are CIDRs, single IPs, and ranges such as 192.0.2.21-192.0.2.139, which include both ends. They must
+                        lie inside the CIDR of the pool.
                       items:
                         maxLength: 96
                         type: string
@@ -346,8 +347,8 @@ spec:
                         rule: '!(''LoadBalancer'' in self) || self.all(u, u == ''LoadBalancer'')'
                     assignmentMode:
                       description: |-
-                        AssignmentMode is Manual if only requests that name the range may use it, else Automatic.
-                        The default is Manual for a range with a name.
+                        AssignmentMode says which requests use the range. A Manual range serves only requests that name it. The
+                        default is Manual if the range has a name, and otherwise Automatic.
                       maxLength: 64
                       type: string
                       x-kubernetes-validations:
@@ -364,8 +365,9 @@ spec:
                           most 63 lower-case letters, digits and inner hyphens'''
                         rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')
                     namespaceSelector:
-                      description: NamespaceSelector selects the namespaces that may
-                        use the range, as a label selector.
+                      description: |-
+                        NamespaceSelector is a label selector for the namespaces that may use the range. The pool's selectors apply
+                        too.
                       maxLength: 512
                       type: string
                       x-kubernetes-validations:
@@ -387,8 +389,8 @@ spec:
                           has at most 253 characters
                         rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
                     podSelector:
-                      description: PodSelector selects the pods that may use the range,
-                        as a label selector.
+                      description: PodSelector is a label selector for the pods that
+                        may use the range.
                       maxLength: 512
                       type: string
                       x-kubernetes-validations:
@@ -410,8 +412,8 @@ spec:
                           has at most 253 characters
                         rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
                     serviceSelector:
-                      description: ServiceSelector selects the Services that may use
-                        the range, as a label selector.
+                      description: ServiceSelector is a label selector for the Services
+                        that may use the range.
                       maxLength: 512
                       type: string
                       x-kubernetes-validations:
@@ -484,11 +486,13 @@ spec:
                     <= y[2] && y[2] <= x[size(x) - 1])))'
               rangesOnly:
                 description: |-
-                  RangesOnly refuses a new static address outside the ranges, where other machines may have it.
-                  Addresses that are assigned already stay.
+                  RangesOnly refuses new static IPs outside the ranges, where other machines may use them. Existing IPs stay
+                  allocated. The pool must have ranges.
                 type: boolean
               vxlanMode:
-                description: VXLANMode is Never, the default, Always or CrossSubnet.
+                description: |-
+                  VXLANMode says when traffic between nodes goes through a VXLAN tunnel. CrossSubnet uses the tunnel only
+                  between nodes in different subnets. The default is Never.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:

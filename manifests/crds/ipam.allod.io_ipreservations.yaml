@@ -58,8 +58,8 @@ spec:
             properties:
               addressSpace:
                 description: |-
-                  AddressSpace is the address space of the pools that the reservation applies to. Empty means
-                  the default space. It cannot change.
+                  AddressSpace names the address space of the pools that the reservation applies to. You cannot change this
+                  field.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:
@@ -70,15 +70,15 @@ spec:
                     out, or choose another name than "default"
                   rule: self != 'default'
               hosts:
-                description: Hosts give IP addresses to the interfaces of VMs and
-                  pods by their MAC addresses.
+                description: Hosts give static IPs to the interfaces of VMs and pods
+                  by their MAC addresses. They need Kubernetes.
                 items:
                   description: Host reserves IP addresses for the interface with one
                     MAC address. No other interface or Service gets them.
                   properties:
                     addresses:
-                      description: Addresses are the host's IP addresses. The interface
-                        gets those that lie in the pools of its network.
+                      description: Addresses are IPs without a prefix length. The
+                        interface gets those that lie in the pools of its network.
                       items:
                         maxLength: 45
                         type: string
@@ -92,8 +92,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     mac:
                       description: |-
-                        MAC is the macAddress of a VM's interface, or the mac in a pod's Multus annotation. It may have colons,
-                        hyphens, Cisco's dots or no separator, in either case.
+                        MAC is the macAddress of a VM's interface, or the mac in a pod's Multus annotation. Write it in upper or lower
+                        case, with colons, hyphens, Cisco's dots or no separator. In YAML, put it in quotes.
                       maxLength: 17
                       type: string
                       x-kubernetes-validations:
@@ -101,7 +101,7 @@ spec:
                           write it like 00:50:56:aa:bb:01'''
                         rule: self.matches('(?i)^([0-9a-f]{2}(:[0-9a-f]{2}){5}|[0-9a-f]{2}(-[0-9a-f]{2}){5}|[0-9a-f]{4}([.][0-9a-f]{4}){2}|[0-9a-f]{12})$')
                     name:
-                      description: Name is a note for people.
+                      description: Name is a note for people, of at most 253 characters.
                       maxLength: 253
                       type: string
                   required:
@@ -112,7 +112,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               reservedCIDRs:
-                description: ReservedCIDRs are the reserved CIDRs, of IPv4 and IPv6.
+                description: ReservedCIDRs are IPv4 and IPv6 CIDRs that Allod does
+                  not allocate automatically.
                 items:
                   maxLength: 49
                   type: string

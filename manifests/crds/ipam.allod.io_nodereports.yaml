@@ -181,10 +181,10 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               networks:
-                description: Networks are the second networks on which pods of the
-                  node have IP addresses from Allod.
+                description: Networks are the secondary networks on which pods of
+                  the node have IP addresses from Allod.
                 items:
-                  description: NetworkReport describes a second network on a node.
+                  description: NetworkReport describes a secondary network on a node.
                     A network is listed twice if its pods differ in one of these fields.
                   properties:
                     cutOff:

@@ -84,7 +84,7 @@ type IPPool struct {
 // +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another pool`,fieldPath=.addressSpace
 // +kubebuilder:validation:XValidation:rule=`!self.?rangesOnly.orValue(false) || has(self.ranges)`,message=`the pool has no ranges; list them in spec.ranges, or remove rangesOnly`,fieldPath=.rangesOnly
 type IPPoolSpec struct {
-	// CIDR is the subnet of the pool. It can change only to a CIDR that contains it or lies in it.
+	// CIDR is the subnet of the pool. You can widen or narrow it later, but not move it.
 	//
 	// +kubebuilder:validation:MaxLength=49
 	// +kubebuilder:validation:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
@@ -99,33 +99,33 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('fe80::') || cidr('fe80::/10').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps fe80::/10 (link-local), which hosts cannot use; choose another range'`
 	// +kubebuilder:validation:XValidation:rule=`!isCIDR(self) || !(cidr(self).containsIP('ff00::') || cidr('ff00::/8').containsIP(cidr(self).ip()))`,messageExpression=`self + ' overlaps ff00::/8 (multicast), which hosts cannot use; choose another range'`
 	CIDR string `json:"cidr"`
-	// BlockSize is the prefix length of a block: 24 to 32 for IPv4 (default 26), 120 to 128 for
-	// IPv6 (default 122). If the prefix of the pool is longer than the default, the pool is one
-	// block.
+	// BlockSize is the prefix length of the blocks that nodes claim: 24 to 32 for IPv4, 120 to 128 for IPv6. A pool
+	// that is smaller than the default block is one block. To change the size, retire the pool. The default is 26
+	// for IPv4 and 122 for IPv6.
 	//
 	// +optional
 	BlockSize int `json:"blockSize,omitempty"`
-	// Gateway is the gateway for addresses of the pool: an address of the pool, "first" or
-	// "second" for that address of each block, or empty for none. The gateway's address is reserved.
+	// Gateway is an IP address in the pool, or "first" or "second" for the first or second IP of each block. Allod
+	// reserves that IP. A pool for Allod's default pod network needs a gateway.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'first', 'second'] || isIP(self)`,messageExpression=`'"' + self + '" is neither an address nor "first" nor "second"'`
 	Gateway string `json:"gateway,omitempty"`
-	// NodeSelector selects the nodes that may use the pool, as a label selector. Empty selects
+	// NodeSelector is a label selector for the nodes that may use the pool, such as "zone in (a, b)". The default is
 	// all nodes.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	NodeSelector Selector `json:"nodeSelector,omitempty"`
-	// NamespaceSelector selects the namespaces that may use the pool, as a label selector.
-	// Empty selects all namespaces.
+	// NamespaceSelector is a label selector for the namespaces that may use the pool. The default is all namespaces.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	NamespaceSelector Selector `json:"namespaceSelector,omitempty"`
-	// AllowedUses are the uses of the addresses: Workload, Tunnel, LoadBalancer. The default is
-	// Workload and Tunnel, or Workload alone with a namespaceSelector.
+	// AllowedUses says who gets the IPs: Workload means pods and VMs, Tunnel means the tunnels of nodes, and
+	// LoadBalancer means Services. LoadBalancer cannot be combined with other uses. The default is Workload and
+	// Tunnel, or only Workload with a namespaceSelector.
 	//
 	// +optional
 	// +listType=atomic
@@ -134,39 +134,40 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self.all(u, u in ['Workload', 'Tunnel', 'LoadBalancer'])`,messageExpression=`'unknown use "' + self.filter(u, !(u in ['Workload', 'Tunnel', 'LoadBalancer']))[0] + '"; use Workload, Tunnel or LoadBalancer'`
 	// +kubebuilder:validation:XValidation:rule=`self.all(u, self.filter(v, v == u).size() == 1)`,messageExpression=`self.filter(u, self.filter(v, v == u).size() > 1)[0] + ' is listed twice; remove one'`
 	AllowedUses []Use `json:"allowedUses,omitempty"`
-	// AssignmentMode is Automatic, the default, or Manual. A Manual pool serves only requests
-	// that name the pool.
+	// AssignmentMode says which requests use the pool. A Manual pool serves only requests that name the pool or one
+	// of its IPs. The default is Automatic.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Automatic', 'Manual']`,messageExpression=`'unknown mode "' + self + '"; use Automatic or Manual'`
 	AssignmentMode pool.AssignmentMode `json:"assignmentMode,omitempty"`
-	// Disabled stops new assignments from the pool. Assigned addresses stay.
+	// Disabled stops new allocations from the pool. Existing IPs stay allocated.
 	//
 	// +optional
 	Disabled bool `json:"disabled,omitempty"`
-	// IPIPMode is Never, the default, Always or CrossSubnet.
+	// IPIPMode says when traffic between nodes goes through an IPIP tunnel. Either ipipMode or vxlanMode must be
+	// Never. The default is Never.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Never', 'Always', 'CrossSubnet']`,messageExpression=`'unknown mode "' + self + '"; use Never, Always or CrossSubnet'`
 	IPIPMode pool.TunnelMode `json:"ipipMode,omitempty"`
-	// VXLANMode is Never, the default, Always or CrossSubnet.
+	// VXLANMode says when traffic between nodes goes through a VXLAN tunnel. CrossSubnet uses the tunnel only
+	// between nodes in different subnets. The default is Never.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Never', 'Always', 'CrossSubnet']`,messageExpression=`'unknown mode "' + self + '"; use Never, Always or CrossSubnet'`
 	VXLANMode pool.TunnelMode `json:"vxlanMode,omitempty"`
-	// NATOutgoing replaces the source address of packets to destinations outside all pools by
-	// the node's address.
+	// NATOutgoing gives packets the node's IP as their source if their destination is outside all pools.
 	//
 	// +optional
 	NATOutgoing bool `json:"natOutgoing,omitempty"`
-	// Ranges are the parts of the CIDR from which addresses are assigned. Without ranges, all of
-	// the CIDR is used. Ranges must not overlap, and have at most 128 entries of addresses together.
+	// Ranges are the parts of the CIDR from which Allod allocates IPs. They must not overlap, and their lists of
+	// addresses can have 128 entries in total. The default is the whole CIDR.
 	//
 	// +optional
 	// +listType=atomic
@@ -176,21 +177,21 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`!self.exists(r, has(r.name) && r.name != '' && !self.exists_one(other, has(other.name) && other.name == r.name))`,messageExpression=`'%s is used twice; list all its addresses in one range'.format([self.filter(r, has(r.name) && r.name != '' && !self.exists_one(other, has(other.name) && other.name == r.name))[0].name])`
 	// +kubebuilder:validation:XValidation:rule=`[self.map(r, r.addresses.join(','))].map(lists, lists.join(',')).map(text, text.split(',', 128).filter(a, a.contains('/') ? isCIDR(a.trim()) : a.split('-', 2).all(end, isIP(end.trim()))).map(a, [a.trim(), a.split('/')[0].split('-', 2)[0].trim()] + a.split('/')[0].split('-', 2).map(end, [string(ip(end.trim()))].map(s, s.replace('::', ':0:0:0:0:0:0:0:0:'.substring(0, 17 - 2 * size(s.findAll('[0-9a-f]+'))))).map(s, s.findAll('[0-9a-f]+').map(n, '0000'.substring(size(n)) + n)).map(numbers, numbers.join())[0]))).all(entries, (entries + []).all(x, x[0].contains('/') ? (entries + []).exists_one(y, cidr(x[0]).containsIP(y[1])) : (entries + []).exists_one(y, x[2] <= y[2] && y[2] <= x[size(x) - 1])))`,message=`addresses overlap or run backwards; an address can be in one range only`,messageExpression=`[self.map(r, r.addresses.join(','))].map(lists, lists.join(',')).map(text, text.split(',', 128).filter(a, a.contains('/') ? isCIDR(a.trim()) : a.split('-', 2).all(end, isIP(end.trim()))).map(a, [a.trim(), a.split('/')[0].split('-', 2)[0].trim()] + a.split('/')[0].split('-', 2).map(end, [string(ip(end.trim()))].map(s, s.replace('::', ':0:0:0:0:0:0:0:0:'.substring(0, 17 - 2 * size(s.findAll('[0-9a-f]+'))))).map(s, s.findAll('[0-9a-f]+').map(n, '0000'.substring(size(n)) + n)).map(numbers, numbers.join())[0]))).map(entries, (entries + []).map(x, [x[0]] + (x[0].contains('/') ? (entries + []).map(y, cidr(x[0]).containsIP(y[1]), y[0]) : (entries + []).map(y, x[2] <= y[2] && y[2] <= x[size(x) - 1], y[0]))).filter(found, size(found) != 2)).map(faults, (faults.filter(found, size(found) == 1) + faults)[0]).map(found, size(found) == 1 ? '%s runs backwards; write the lower address first'.format([found[0]]) : '%s overlaps %s; an address can be in one range only'.format([found[0], found[1] == found[0] ? found[2] : found[1]]))[0]`
 	Ranges []IPRange `json:"ranges,omitempty"`
-	// AddressSpace names the isolated network of the pool. Pools of different address spaces may
-	// overlap. Empty means the default space. It cannot change.
+	// AddressSpace names the isolated network that the pool belongs to. Pools in different address spaces may
+	// overlap. You cannot change this field.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
 	// +kubebuilder:validation:XValidation:rule=`self != 'default'`,message=`the default address space has no name; leave the field out, or choose another name than "default"`
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// NodeSubnets gives each node one block of this pool, which it keeps while the Node exists.
-	// No node borrows an address from another node's block.
+	// NodeSubnets gives each node exactly one block of this pool, which the node keeps while it exists. No node
+	// borrows an IP from another node's block.
 	//
 	// +optional
 	NodeSubnets bool `json:"nodeSubnets,omitempty"`
-	// RangesOnly refuses a new static address outside the ranges, where other machines may have it.
-	// Addresses that are assigned already stay.
+	// RangesOnly refuses new static IPs outside the ranges, where other machines may use them. Existing IPs stay
+	// allocated. The pool must have ranges.
 	//
 	// +optional
 	RangesOnly bool `json:"rangesOnly,omitempty"`
@@ -313,7 +314,7 @@ type IPReservation struct {
 // +kubebuilder:validation:XValidation:rule=`(has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0) || (has(self.hosts) && size(self.hosts) > 0)`,message="spec.reservedCIDRs: empty; name at least one CIDR, or a host in spec.hosts"
 // +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another reservation`,fieldPath=.addressSpace
 type IPReservationSpec struct {
-	// ReservedCIDRs are the reserved CIDRs, of IPv4 and IPv6.
+	// ReservedCIDRs are IPv4 and IPv6 CIDRs that Allod does not allocate automatically.
 	//
 	// +optional
 	// +listType=atomic
@@ -322,15 +323,15 @@ type IPReservationSpec struct {
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16 or 10.0.0.7/32; only "kubectl allod apply" also reads addresses and ranges'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	ReservedCIDRs []string `json:"reservedCIDRs,omitempty"`
-	// AddressSpace is the address space of the pools that the reservation applies to. Empty means
-	// the default space. It cannot change.
+	// AddressSpace names the address space of the pools that the reservation applies to. You cannot change this
+	// field.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
 	// +kubebuilder:validation:XValidation:rule=`self != 'default'`,message=`the default address space has no name; leave the field out, or choose another name than "default"`
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// Hosts give IP addresses to the interfaces of VMs and pods by their MAC addresses.
+	// Hosts give static IPs to the interfaces of VMs and pods by their MAC addresses. They need Kubernetes.
 	//
 	// +optional
 	// +listType=atomic
@@ -340,18 +341,18 @@ type IPReservationSpec struct {
 
 // Host reserves IP addresses for the interface with one MAC address. No other interface or Service gets them.
 type Host struct {
-	// Name is a note for people.
+	// Name is a note for people, of at most 253 characters.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name,omitempty"`
-	// MAC is the macAddress of a VM's interface, or the mac in a pod's Multus annotation. It may have colons,
-	// hyphens, Cisco's dots or no separator, in either case.
+	// MAC is the macAddress of a VM's interface, or the mac in a pod's Multus annotation. Write it in upper or lower
+	// case, with colons, hyphens, Cisco's dots or no separator. In YAML, put it in quotes.
 	//
 	// +kubebuilder:validation:MaxLength=17
 	// +kubebuilder:validation:XValidation:rule=`self.matches('(?i)^([0-9a-f]{2}(:[0-9a-f]{2}){5}|[0-9a-f]{2}(-[0-9a-f]{2}){5}|[0-9a-f]{4}([.][0-9a-f]{4}){2}|[0-9a-f]{12})$')`,messageExpression=`'"' + self + '" is no MAC address; write it like 00:50:56:aa:bb:01'`
 	MAC string `json:"mac"`
-	// Addresses are the host's IP addresses. The interface gets those that lie in the pools of its network.
+	// Addresses are IPs without a prefix length. The interface gets those that lie in the pools of its network.
 	//
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -383,75 +384,75 @@ type IPAMConfiguration struct {
 // +kubebuilder:validation:XValidation:rule=`!has(self.autoAllocateBlocks) || self.autoAllocateBlocks || (has(self.strictAffinity) && self.strictAffinity)`,message=`false needs spec.strictAffinity true: every address would be borrowed`,fieldPath=.autoAllocateBlocks
 // +kubebuilder:validation:XValidation:rule=`!has(self.wireguard) || !(self.wireguard in ['Preferred', 'Required']) || (has(self.wireguardPort) && self.wireguardPort != 0 ? self.wireguardPort : 51820) != (has(self.vxlanPort) && self.vxlanPort != 0 ? self.vxlanPort : 4789)`,message=`is the port of VXLAN too; change spec.wireguardPort or spec.vxlanPort`,fieldPath=.wireguardPort
 type IPAMConfigurationSpec struct {
-	// StrictAffinity forbids nodes to borrow addresses from blocks of other nodes.
+	// StrictAffinity keeps nodes from borrowing IPs from the blocks of other nodes.
 	//
 	// +optional
 	StrictAffinity bool `json:"strictAffinity,omitempty"`
-	// AutoAllocateBlocks lets nodes claim blocks. The default is true.
+	// AutoAllocateBlocks lets nodes claim blocks by themselves. With false, your own program must claim them through
+	// the Go library, and strictAffinity must be true. The default is true.
 	//
 	// +optional
 	AutoAllocateBlocks *bool `json:"autoAllocateBlocks,omitempty"`
-	// MaxBlocksPerHost is the largest number of blocks of a node in the pools that serve a
-	// request. Blocks in other pools do not count. 0, the default, means 20.
+	// MaxBlocksPerHost is the number of blocks that a node may claim, counted over the pools that a pod may use. At
+	// the limit, the node borrows IPs from other nodes' blocks. 0 selects the default. The default is 20.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0`,message=`is negative; 0 means 20`
 	MaxBlocksPerHost int `json:"maxBlocksPerHost,omitempty"`
-	// KubeVirtVMAddressPersistence says whether virtual machines keep their addresses over a
-	// restart and a live migration: Enabled, the default, or Disabled.
+	// KubeVirtVMAddressPersistence says whether VMs keep their IPs through restarts and live migrations. The default
+	// is Enabled.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Enabled', 'Disabled']`,messageExpression=`'"' + self + '" is neither Enabled nor Disabled'`
 	KubeVirtVMAddressPersistence Persistence `json:"kubeVirtVMAddressPersistence,omitempty"`
-	// IPCooldownSeconds is the time before a released address can be assigned again, 0 to 1200
-	// seconds.
+	// IPCooldownSeconds is how long a released IP waits before another owner can get it, from 0 to 1200. The default
+	// is 0.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 1200`,message=`is outside 0 to 1200 seconds`
 	IPCooldownSeconds int `json:"ipCooldownSeconds,omitempty"`
-	// LeakGracePeriod is the time between the end of an owner and the collection of its
-	// address. The default is 15m. 0s turns the collection off for pods. For virtual machines
-	// the time is at least 5m.
+	// LeakGracePeriod is how long an owner must be gone before garbage collection releases its IP. For VMs, it is at
+	// least 5m. With 0s, the leaked IP of an ordinary pod is released only if its node is deleted or out of service,
+	// and VMs, sticky IPs and DRA devices get 5m. The default is 15m.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([-+]?0|[-+]?(([0-9]+([.][0-9]*)?|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)?$') && (self == '' || duration(self) >= duration('0s'))`,message=`is no duration such as 15m, or longer than 2562047h`,messageExpression=`self.matches('^-[0-9.]') ? self + ' is negative; 0s turns the collection of leaked addresses off' : '"' + self + '" is no duration such as 15m'`
 	LeakGracePeriod string `json:"leakGracePeriod,omitempty"`
-	// NodeNetwork says whether the node agents build the tunnels and the NAT that pools ask for.
-	// Enabled builds them, and Disabled removes them. Without a value no node begins, and nothing
-	// is removed.
+	// NodeNetwork says whether the agents set up the tunnels and the NAT that pools ask for. Disabled removes them.
+	// If the field is unset, existing tunnels keep working, but no new ones are created.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Enabled', 'Disabled']`,messageExpression=`'"' + self + '" is neither Enabled nor Disabled'`
 	NodeNetwork string `json:"nodeNetwork,omitempty"`
-	// VXLANVNI is the network identifier in VXLAN packets. 0, the default, means 4097.
+	// VXLANVNI is the network identifier in VXLAN packets. 0 selects the default. The default is 4097.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 16777215`,message=`is outside 1 to 16777215; 0 means 4097`
 	VXLANVNI int `json:"vxlanVNI,omitempty"`
-	// VXLANPort is the UDP port of VXLAN packets. 0, the default, means 4789.
+	// VXLANPort is the UDP port of VXLAN packets. 0 selects the default. The default is 4789.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 1 to 65535; 0 means 4789`
 	VXLANPort int `json:"vxlanPort,omitempty"`
-	// WireGuard says whether nodes encrypt the packets of pools with a vxlanMode or an ipipMode.
-	// Disabled is the default. With Preferred a node without WireGuard gets clear text, and with
-	// Required such a node is cut off. A change to Required through Preferred loses no packets.
+	// WireGuard encrypts the traffic of pools that have a tunnel. With Preferred, traffic to a node without
+	// WireGuard is unencrypted. With Required, such a node is cut off. To lose no packets, set Preferred before
+	// Required. The default is Disabled.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Disabled', 'Preferred', 'Required']`,messageExpression=`'"' + self + '" is not Disabled, Preferred or Required'`
 	WireGuard string `json:"wireguard,omitempty"`
-	// WireGuardPort is the UDP port of WireGuard packets. 0, the default, means 51820. While
-	// WireGuard is on, the port must differ from vxlanPort.
+	// WireGuardPort is the UDP port of WireGuard packets. While WireGuard is on, it must differ from vxlanPort. 0
+	// selects the default. The default is 51820.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self >= 0 && self <= 65535`,message=`is outside 1 to 65535; 0 means 51820`
 	WireGuardPort int `json:"wireguardPort,omitempty"`
-	// NATExcept lists destination CIDRs without NAT. They see the pod's own address, although its
-	// pool has natOutgoing, so they need a route back to the pods.
+	// NATExcept lists destination CIDRs that natOutgoing does not apply to. These destinations see the pod's own IP,
+	// so they need a route back to the pods.
 	// ---
 	// The pointer keeps this struct comparable, as it is in released versions.
 	//
@@ -462,9 +463,8 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	NATExcept *[]string `json:"natExcept,omitempty"`
-	// NetworkPolicyEnforcer is the name of another program that enforces NetworkPolicies, such as
-	// kube-router. Any text turns off Allod's warning that policies are not enforced. Allod does
-	// not check that the program runs.
+	// NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text turns
+	// off Allod's warning about unenforced policies. Allod does not check that the program runs.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64

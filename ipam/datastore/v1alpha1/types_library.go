@@ -145,7 +145,7 @@ type BlockAffinitySpec struct {
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=20
-	// +kubebuilder:validation:XValidation:rule=`self.matches('^([0-9]{1,20})?$') && (self.size() < 20 || self <= '18446744073709551615')`,messageExpression=`'"' + self + '" is no number of 64 bits'`
+	// +kubebuilder:validation:XValidation:rule=`self.matches('^([0-9]{1,20})?$') && (self.size() < 20 || self <= '18446744073709551615')`,messageExpression=`'"' + self + '" is not an unsigned 64-bit integer'`
 	BlockSequence string `json:"blockSequence,omitempty"`
 	// PendingSince is the start of the request that made the affinity pending. Any text that is
 	// no time reads as unknown.

@@ -31,8 +31,8 @@ type IPRange struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule=`self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$')`,messageExpression=`'"' + self + '" is no name; use at most 63 lower-case letters, digits and inner hyphens'`
 	Name string `json:"name,omitempty"`
-	// Addresses are CIDRs, single addresses, and ranges such as 192.0.2.21-192.0.2.139, which
-	// include both ends.
+	// Addresses are CIDRs, single IPs, and ranges such as 192.0.2.21-192.0.2.139, which include both ends. They must
+	// lie inside the CIDR of the pool.
 	//
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -41,17 +41,18 @@ type IPRange struct {
 	// +kubebuilder:validation:items:XValidation:rule=`self.contains('/') ? isCIDR(self.trim()) : self.split('-', 2).all(end, isIP(end.trim()))`,messageExpression=`'"' + self + '" is no CIDR, address or range; write it like 192.0.2.0/28, 192.0.2.7 or 192.0.2.21-192.0.2.139'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self.trim()) || cidr(self.trim()).masked() in [cidr(self.trim())]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	Addresses []string `json:"addresses"`
-	// NamespaceSelector selects the namespaces that may use the range, as a label selector.
+	// NamespaceSelector is a label selector for the namespaces that may use the range. The pool's selectors apply
+	// too.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	NamespaceSelector Selector `json:"namespaceSelector,omitempty"`
-	// PodSelector selects the pods that may use the range, as a label selector.
+	// PodSelector is a label selector for the pods that may use the range.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	PodSelector Selector `json:"podSelector,omitempty"`
-	// ServiceSelector selects the Services that may use the range, as a label selector.
+	// ServiceSelector is a label selector for the Services that may use the range.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
@@ -65,8 +66,8 @@ type IPRange struct {
 	// +kubebuilder:validation:XValidation:rule=`self.all(u, self.filter(v, v == u).size() == 1)`,messageExpression=`self.filter(u, self.filter(v, v == u).size() > 1)[0] + ' is listed twice; remove one'`
 	// +kubebuilder:validation:XValidation:rule=`!('LoadBalancer' in self) || self.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; give it a pool or a range of its own`
 	AllowedUses []Use `json:"allowedUses,omitempty"`
-	// AssignmentMode is Manual if only requests that name the range may use it, else Automatic.
-	// The default is Manual for a range with a name.
+	// AssignmentMode says which requests use the range. A Manual range serves only requests that name it. The
+	// default is Manual if the range has a name, and otherwise Automatic.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string

@@ -61,7 +61,7 @@ type NodeReportStatus struct {
 	//
 	// +optional
 	CNI CNIReport `json:"cni,omitzero"`
-	// Networks are the second networks on which pods of the node have IP addresses from Allod.
+	// Networks are the secondary networks on which pods of the node have IP addresses from Allod.
 	//
 	// +optional
 	// +listType=atomic
@@ -139,7 +139,7 @@ type CNIReport struct {
 	Multus string `json:"multus,omitempty"`
 }
 
-// NetworkReport describes a second network on a node. A network is listed twice if its pods differ in one of these fields.
+// NetworkReport describes a secondary network on a node. A network is listed twice if its pods differ in one of these fields.
 type NetworkReport struct {
 	// Name is the name in the network's CNI configuration.
 	Name string `json:"name"`
@@ -193,19 +193,14 @@ type NetworkReport struct {
 // PathResult says whether pod traffic reaches another node, or why not. Later versions may add values.
 type PathResult string
 
-// The results of a probe.
+// The results of a probe. Their comments are rows of docs/findings.md.
 const (
-	PathOK PathResult = "OK"
-	// PathUnknown means that the probe proves nothing, for example because a firewall drops ICMP.
-	PathUnknown PathResult = "Unknown"
-	// PathTunnelBlocked means that the peer answers outside the tunnel, but not inside it.
-	PathTunnelBlocked PathResult = "TunnelBlocked"
-	// PathMTUTooSmall means that small packets arrive and full-size packets do not.
-	PathMTUTooSmall PathResult = "MTUTooSmall"
-	// PathNoRoute means that this node has no route to the peer's pods.
-	PathNoRoute PathResult = "NoRoute"
-	// PathUnreachable means that the peer's machine cannot be reached at all.
-	PathUnreachable PathResult = "Unreachable"
+	PathOK            PathResult = "OK"            // The probe reached the other node.
+	PathUnknown       PathResult = "Unknown"       // The probe proves nothing, for example because a firewall drops ICMP.
+	PathTunnelBlocked PathResult = "TunnelBlocked" // The other node answers outside the tunnel, but not inside it.
+	PathMTUTooSmall   PathResult = "MTUTooSmall"   // Small packets reach the other node, but full-size packets do not.
+	PathNoRoute       PathResult = "NoRoute"       // The node has no route to the pods of the other node.
+	PathUnreachable   PathResult = "Unreachable"   // The other node cannot be reached at all.
 )
 
 // PathProbe is the result of probing one path to another node.

@@ -191,7 +191,7 @@ type HostRoute struct {
 	// Sequence is the sequence of the allocation, in decimal.
 	//
 	// +kubebuilder:validation:MaxLength=20
-	// +kubebuilder:validation:XValidation:rule=`self.matches('^([0-9]{1,20})$') && (self.size() < 20 || self <= '18446744073709551615')`,messageExpression=`'"' + self + '" is no number of 64 bits'`
+	// +kubebuilder:validation:XValidation:rule=`self.matches('^([0-9]{1,20})$') && (self.size() < 20 || self <= '18446744073709551615')`,messageExpression=`'"' + self + '" is not an unsigned 64-bit integer'`
 	Sequence string `json:"sequence"`
 }
 
@@ -289,7 +289,7 @@ func (s TunnelEndpointSpec) validateHostRoutes() []error {
 			errs = append(errs, fmt.Errorf("spec.hostRoutes[%d].addr: %q is no address", i, r.Addr))
 		}
 		if _, err := strconv.ParseUint(r.Sequence, 10, 64); err != nil || len(r.Sequence) > maxSequence {
-			errs = append(errs, fmt.Errorf("spec.hostRoutes[%d].sequence: %q is no number of 64 bits", i, r.Sequence))
+			errs = append(errs, fmt.Errorf("spec.hostRoutes[%d].sequence: %q is not an unsigned 64-bit integer", i, r.Sequence))
 		}
 		if seen[r.Addr] {
 			errs = append(errs, fmt.Errorf("spec.hostRoutes[%d]: Duplicate value: %q", i, r.Addr))

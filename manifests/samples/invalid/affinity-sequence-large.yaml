@@ -1,5 +1,5 @@
 # Rule: a sequence is a number of 64 bits
-# API server: "18446744073709551616" is no number of 64 bits
+# API server: "18446744073709551616" is not an unsigned 64-bit integer
 apiVersion: ipam.allod.io/v1alpha1
 kind: BlockAffinity
 metadata:

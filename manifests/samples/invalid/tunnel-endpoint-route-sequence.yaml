@@ -1,5 +1,5 @@
 # Rule: a sequence is a number of 64 bits
-# API server: "new" is no number of 64 bits
+# API server: "new" is not an unsigned 64-bit integer
 apiVersion: ipam.allod.io/v1alpha1
 kind: TunnelEndpoint
 metadata:

@@ -118,7 +118,7 @@ func (o *Affinity) Affinity() (datastore.AffinityKey, datastore.Affinity, error)
 	}
 	if s := o.Spec.BlockSequence; s != "" {
 		if a.BlockSeq, err = strconv.ParseUint(s, 10, 64); err != nil {
-			fail("spec.blockSequence: %q is no number of 64 bits", s)
+			fail("spec.blockSequence: %q is not an unsigned 64-bit integer", s)
 		}
 	}
 	if since, err := time.Parse(time.RFC3339Nano, o.Spec.PendingSince); err == nil {
