@@ -58,4 +58,4 @@ type (
 func DescribeRange(r pool.AddressRange) string { return search.DescribeRange(r) }
 
 // errCacheOutdated makes a request begin again. It never leaves the package.
-var errCacheOutdated = errors.New("the blocks are not as they were cached or listed")
+var errCacheOutdated = errors.New("the cached list of blocks is out of date")

@@ -1,4 +1,4 @@
-# Installs Allod only for second networks and Services, like the chart value podNetwork: false (docs/other-cni.md).
+# Installs Allod only for secondary networks and Services, like the chart value podNetwork: false (docs/install.md#install-beside-another-cni-plugin).
 # Add it to your overlay, before any other component:
 #
 #   resources: [../manifests]

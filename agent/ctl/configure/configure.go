@@ -216,7 +216,7 @@ that were released before.
 a cluster, and so on running pods (docs/networking.md). Without a cluster they have no effect.
 
 --wireguard Required cuts off nodes without WireGuard; --dry-run names them. To lose no
-packet, set Preferred first (docs/encryption.md).
+packet, set Preferred first (docs/networking.md#encryption).
 
 With --kubevirt-vm-address-persistence Disabled a VM gets new addresses at its next start or
 migration. With --strict-affinity a VM cannot take its addresses to another node
@@ -237,7 +237,7 @@ What the settings mean, and which go together, is in docs/resources.md.
 	fs.BoolVar(&want.AutoAllocateBlocks, "auto-allocate-blocks", false, "a host may claim blocks by itself")
 	fs.IntVar(&want.MaxBlocksPerHost, "max-blocks-per-host", 0, "how many blocks a host may claim, counted over the pools that a pod may use; 0 means the default, 20")
 	fs.DurationVar(&want.IPCooldown, "ip-cooldown", 0, "how long a released IP address waits before it is allocated again, 0s to 20m")
-	fs.DurationVar(&want.LeakGracePeriod, "leak-grace-period", 0, "how long an owner must be gone before its address is collected; 0s turns that off, except for VMs")
+	fs.DurationVar(&want.LeakGracePeriod, "leak-grace-period", 0, "how long an owner must be gone before its leaked IP address is released; with 0s, a pod's leaked IP stays until its node is deleted or out of service, and VMs, sticky IPs and DRA devices get 5m")
 	fs.Var((*persistence)(&want.KubeVirtVMAddressPersistence), "kubevirt-vm-address-persistence", "whether KubeVirt's VMs keep their addresses through restart and live migration: Enabled or Disabled")
 	fs.Lookup("kubevirt-vm-address-persistence").DefValue = "" // without the flag nothing changes, so the help must show no default; it shows no other zero value
 	fs.Func("node-network", "`state` of the tunnels and NAT that pools ask for: Enabled or Disabled",

@@ -22,10 +22,10 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// This file judges the second networks by their definitions, and by what the nodes report about them.
+// This file judges the secondary networks by their definitions, and by what the nodes report about them.
 
-// Unseen names the faults of a second network that no node can report.
-const Unseen = "Allod does not see a second network beyond the node's link: its VLANs, routes and filters for MAC addresses, or a machine that has taken the IP since. " +
+// Unseen names the faults of a secondary network that no node can report.
+const Unseen = "Allod does not see a secondary network beyond the node's link: its VLANs, routes and filters for MAC addresses, or a machine that has taken the IP since. " +
 	`docs/troubleshooting.md has these under "My LAN IP does not answer".`
 
 // addSecondNetworks returns a summary of the links.
@@ -63,7 +63,7 @@ func DescribeLink(n v1alpha1.NetworkReport) string {
 	return fmt.Sprintf("the link%s of network %s %s", output.Prefixed(" ", n.Link), n.Name, cmp.Or(state, n.LinkState, "was not checked"))
 }
 
-// servedNetwork is a second network on a node.
+// servedNetwork is a secondary network on a node.
 type servedNetwork struct {
 	node string
 	v1alpha1.NetworkReport
@@ -189,7 +189,7 @@ func (f Facts) addUnsearchedPlugins(p *Part) {
 	}
 }
 
-// ListNetworksOfPool returns the second networks that name a pool, or have pods with its IPs.
+// ListNetworksOfPool returns the secondary networks that name a pool, or have pods with its IPs.
 func (f Facts) ListNetworksOfPool(p pool.Pool) (names []string) {
 	for _, n := range f.definitions.value {
 		if named := slices.Concat(n.Request.Pools4, n.Request.Pools6); len(named) > 0 && p.Named(named) {

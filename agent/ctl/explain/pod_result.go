@@ -124,7 +124,7 @@ func (k podCase) setResult(e *Explanation) {
 	e.Findings.addAll(k.unread...)
 }
 
-// isAboutNetworksOf reports whether a finding names no pods, but a second network of the places.
+// isAboutNetworksOf reports whether a finding names no pods, but a secondary network of the places.
 func isAboutNetworksOf(f diagnose.Finding, places []snapshot.Place) bool {
 	return len(f.Pods) == 0 && slices.ContainsFunc(places, func(at snapshot.Place) bool { return slices.Contains(f.Networks, at.Slot.Active.Network) })
 }
@@ -212,7 +212,7 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 	e.setResult(has, Finding{})
 }
 
-// explainUnseen says what Allod cannot tell about the second networks of a running pod.
+// explainUnseen says what Allod cannot tell about the secondary networks of a running pod.
 func (k podCase) explainUnseen(own []snapshot.Place) (all findings) {
 	if !slices.ContainsFunc(own, func(at snapshot.Place) bool {
 		return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) != vmipam.FirstInterface
@@ -220,7 +220,7 @@ func (k podCase) explainUnseen(own []snapshot.Place) (all findings) {
 		return nil
 	}
 	if diagnose.ChoosesDefaultRoute(k.pod) {
-		all.add(`the pod asks Multus for a "default-route", so its packets to Services and the cluster's DNS leave by a second network, unless eth0 has routes for them`, "")
+		all.add(`the pod asks Multus for a "default-route", so its packets to Services and the cluster's DNS leave by a secondary network, unless eth0 has routes for them`, "")
 	}
 	all.addAll(Finding{What: diagnose.Unseen, isDetail: true})
 	return all

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// This file has the paths that Allod does not carry: those of second networks, and of another plugin's pod network.
+// This file has the paths that Allod does not carry: those of secondary networks, and of another plugin's pod network.
 
 // adviseOwnPing says how to test a path from inside a pod.
 func adviseOwnPing(from End, to netip.Addr) string {
@@ -57,7 +57,7 @@ func (f facts) addLinkSteps(p *Path, addrs []podstatus.Address) {
 	}
 }
 
-// judgeSecondNetwork is for an end that was named by its IP on a second network. No probe of a node takes the pod's path there.
+// judgeSecondNetwork is for an end that was named by its IP on a secondary network. No probe of a node takes the pod's path there.
 func (f facts) judgeSecondNetwork() Path {
 	from, to := f.from, f.to
 	if to.Network == "" {
@@ -72,7 +72,7 @@ func (f facts) judgeSecondNetwork() Path {
 	if len(f.listNetworks(to, to.second)) == 0 {
 		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("No agent reports on network %s of node %s.", to.Network, to.Node), adviseOwnPing(from, to.IPs[0]))
 	}
-	p.leaveUntested(fmt.Sprintf("The traffic was not tested, because Allod sends no packets on the second network %s.", to.Network), adviseOwnPing(from, to.IPs[0]))
+	p.leaveUntested(fmt.Sprintf("The traffic was not tested, because Allod sends no packets on the secondary network %s.", to.Network), adviseOwnPing(from, to.IPs[0]))
 	return p
 }
 

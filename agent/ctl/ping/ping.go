@@ -43,7 +43,7 @@ fails, ping says why and what to do.
 Name a pod as pod/NAME, NAMESPACE/NAME or by its IP, and a node as node/NAME. A bare name works
 if only a pod or only a node has it.
 
-On a second network, and beside another CNI plugin, ping may only be able to check the nodes'
+On a secondary network, and beside another CNI plugin, ping may only be able to check the nodes'
 links. It then says that it has not tested the traffic.
 
 TO can also be a Service, as svc/NAME, svc/NAMESPACE/NAME or by its ClusterIP. ping then starts a
@@ -230,7 +230,7 @@ func (r Report) describeSuccess() string {
 		return "Both pods answer their node. Forwarding between them was not tested."
 	}
 	if len(r.From.second)+len(r.To.second) > 0 {
-		return "The path of eth0 works. No packet was sent on a second network."
+		return "The path of eth0 works. No packet was sent on a secondary network."
 	}
 	return "The path works."
 }

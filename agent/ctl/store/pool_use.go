@@ -74,7 +74,7 @@ func countUsed(blocks []block.Block, now time.Time, cooldown time.Duration) (all
 		allocated += counts.Allocated
 		cooling += counts.Cooling
 		if !b.Empty() && counts.Allocated+counts.Cooling == 0 {
-			return 0, 0, fmt.Errorf("block %s has lines that cannot be read: see \"allod-agent check\"", b.CIDR)
+			return 0, 0, fmt.Errorf("block %s has damaged or unreadable IP address records: run \"allod-agent check\"", b.CIDR)
 		}
 	}
 	return allocated, cooling, nil

@@ -31,7 +31,7 @@ func (f Facts) HasSecondNetworks() bool {
 	return isInstalledBeside || (hasOtherPlugin && f.hasMultus())
 }
 
-// CheckBeside is Check for an installation that serves only second networks and Services.
+// CheckBeside is Check for an installation that serves only secondary networks and Services.
 func CheckBeside(f Facts) Report {
 	d := f.detectDistribution()
 	r := newReport(f, d, f.checkMultus(), f.checkCilium(), f.checkNodeVersions(), f.checkWebhooks(false))
@@ -48,7 +48,7 @@ func (f Facts) checkMultus() []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: "NoMultus", Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a second network only through it.",
+		Code: "NoMultus", Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a secondary network only through it.",
 		Action: "Install Multus, unless Allod is only for LoadBalancer Services or DRANET.",
 	}}
 }
@@ -60,7 +60,7 @@ func (f Facts) checkCilium() []Finding {
 		return nil
 	}
 	found := Finding{
-		Code: "CiliumExclusive", Severity: Warning, What: "Cilium has cni-exclusive: true, so it disables Multus, and pods run without their second networks.",
+		Code: "CiliumExclusive", Severity: Warning, What: "Cilium has cni-exclusive: true, so it disables Multus, and pods run without their secondary networks.",
 		Action: "Set Cilium's Helm value cni.exclusive=false. Then restart the pods of Cilium, and those of Multus.",
 	}
 	if f.hasMultus() {

@@ -18,7 +18,7 @@ import (
 
 const flannelName = "Flannel"
 
-const adviseKeeping = "To keep it, and use Allod only for second networks or Services, run preflight with --pod-network=false."
+const adviseKeeping = "To keep it, and use Allod only for secondary networks or Services, run preflight with --pod-network=false."
 
 // knownPlugins has the names by which a CNI plugin's DaemonSet, one of its containers or its image is known.
 // The first match counts: Canal contains both Calico and Flannel.
@@ -107,7 +107,7 @@ func adviseReplacement(plugin string, d distribution) string {
 		advice += fmt.Sprintf(" To keep %s from installing a CNI plugin, %s.", d.name, d.disableCNI)
 	}
 	if plugin == flannelName {
-		advice += ` To keep the running pods, use the values below and "allod-agent migrate"; see docs/from-flannel.md.`
+		advice += ` To keep the running pods, use the values below and "allod-agent migrate"; see docs/migrate.md#flannel.`
 	}
 	return advice
 }

@@ -152,12 +152,12 @@ const lacksNetwork = "it has joined after the finish began, and is not known to 
 func (s *survey) checkNodeObject(n *node) {
 	switch {
 	case n.agent == nil && n.lookalike != "":
-		n.addObstacle("install Allod with its chart or manifests (docs/other-cni.md), and delete the pod if it stays",
+		n.addObstacle("install Allod with its chart or manifests (docs/migrate.md), and delete the pod if it stays",
 			"pod %s has the labels of the node agent, but belongs to no DaemonSet of Allod whose service account may %s", n.lookalike, trust.WriteBlocks)
 	case n.agent == nil:
-		n.addObstacle("install Allod (docs/other-cni.md), and wait until its pods run", "no pod of the node agent runs on it")
+		n.addObstacle("install Allod (docs/migrate.md), and wait until its pods run", "no pod of the node agent runs on it")
 	case nodepod.IsWithoutPodNetwork(n.agent.Spec):
-		n.addObstacle("install Allod with agent.settings.ALLOD_CONFLIST=none in place of podNetwork=false", "its agent is installed only for second networks")
+		n.addObstacle("install Allod with agent.settings.ALLOD_CONFLIST=none in place of podNetwork=false", "its agent is installed only for secondary networks")
 	case !n.ready:
 		n.addObstacle("bring the node back, or delete its Node if the machine is gone for good; --node serves the other nodes", "it is not Ready")
 	}

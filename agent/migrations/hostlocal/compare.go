@@ -131,7 +131,7 @@ func (f Facts) Compare() (c Comparison) {
 	for _, u := range leased {
 		mayBeGivenTwice := f.Network.HandsOut(u.Addr) || hasAddress(c.Uses, u.Addr)
 		if mayBeGivenTwice && !hasAddress(recorded, u.Addr) {
-			differs(u.Addr, conflicting, "%s of network %s has it, and it belongs to this network; end that container", u, u.Owner.Network)
+			differs(u.Addr, conflicting, "%s of network %s has it, and it belongs to this network; stop and remove that container", u, u.Owner.Network)
 		}
 	}
 	known := slices.Concat(c.Uses, recorded, leased)
@@ -142,7 +142,7 @@ func (f Facts) Compare() (c Comparison) {
 		}
 		if r.Usable().Contains(a) {
 			c.Ownerless = append(c.Ownerless, a)
-			differs(a, conflicting, "an interface in %s has it, and neither side knows its owner; end that container", f.Interfaces[a])
+			differs(a, conflicting, "an interface in %s has it, and neither side knows its owner; stop and remove that container", f.Interfaces[a])
 		}
 	}
 	return c

@@ -229,9 +229,9 @@ func (w *taskRun) syncLeases(ctx context.Context) error {
 	}
 	switch c := f.Compare(); {
 	case c.Ownerless != nil:
-		return fmt.Errorf("%s has %s, and host-local would give that address again; end that container", f.Interfaces[c.Ownerless[0]], c.Ownerless[0])
+		return fmt.Errorf("%s has %s, and host-local would give that address again; stop and remove that container", f.Interfaces[c.Ownerless[0]], c.Ownerless[0])
 	case c.Lent != nil:
-		return fmt.Errorf("%s of network %s has %s, and host-local would give that address again; end that container", c.Lent[0], c.Lent[0].Owner.Network, c.Lent[0].Addr)
+		return fmt.Errorf("%s of network %s has %s, and host-local would give that address again; stop and remove that container", c.Lent[0], c.Lent[0].Owner.Network, c.Lent[0].Addr)
 	}
 	write, remove := f.ToHostLocal()
 	for _, l := range write {

@@ -21,7 +21,7 @@ func (s sources) parseFor(name string, pod kube.Meta) (annotationValues, error) 
 	}
 	ordinal, err := strconv.ParseInt(name[strings.LastIndex(name, "-")+1:], 10, 64)
 	if err != nil || !isInStatefulSet(name, pod) {
-		return values, fmt.Errorf("%s: the pod is no replica of a StatefulSet; use ipAddrs for a single pod or a VM", listed.by)
+		return values, fmt.Errorf("%s: the pod does not belong to a StatefulSet; use ipAddrs for a single pod or a VM", listed.by)
 	}
 	addrs, err := annotation.NthOfEachFamily(listed.list, ordinal)
 	if err != nil {
