@@ -19,34 +19,34 @@ type Problem struct {
 // Reason is the type of a Problem's condition. The texts never change.
 type Reason string
 
-// The reasons.
+// The reasons. Their comments are the rows of docs/findings.md.
 const (
-	KernelFeatureMissing Reason = "KernelFeatureMissing" // the kernel lacks a kind of link or a part of nftables
-	KernelRefused        Reason = "KernelRefused"        // any other error of the kernel
-	NoUnderlay           Reason = "NoUnderlay"           // the node has no underlay address, or no interface has it
-	UnderlayNotFound     Reason = "UnderlayNotFound"     // no address matches the Selector, or the Node's new InternalIP
-	UnderlayFamily       Reason = "UnderlayFamily"       // most other nodes have an underlay address of the other family
-	AnnotationInvalid    Reason = "AnnotationInvalid"    // of the Node
-	NoTunnelAddress      Reason = "NoTunnelAddress"      // no pool can give the node a tunnel address
-	PoolRefused          Reason = "PoolRefused"          // a pool does not get the tunnel that it asks for
-	NodeInPool           Reason = "NodeInPool"           // the node's own address lies in a routed pool
-	MTUTooSmall          Reason = "MTUTooSmall"          // for IPv6
-	MTUTooLarge          Reason = "MTUTooLarge"          // the setting exceeds the Bottleneck
-	MTUExceedsPath       Reason = "MTUExceedsPath"       // the MTU of an older node does not follow the path
-	EndpointRefused      Reason = "EndpointRefused"      // see Peers
-	AddressOutranked     Reason = "AddressOutranked"     // see Desired.Outranked
-	SubnetInPool         Reason = "SubnetInPool"         // routes to blocks can hide a network of the host
-	TooManyHostRoutes    Reason = "TooManyHostRoutes"
-	NotEnabled           Reason = "NotEnabled"        // the configuration has lost nodeNetwork or wireguard
-	ForwardingBlocked    Reason = "ForwardingBlocked" // a firewall that Allod does not write drops the pods' packets
-	HostFirewall         Reason = "HostFirewall"      // firewalld or ufw runs, or a rule may drop the pods' packets
-	ModeChanging         Reason = "ModeChanging"      // another node holds up a change of mode
-	NotEncrypted         Reason = "NotEncrypted"      // WireGuard is preferred, and does not work to some node
-	PeerCutOff           Reason = "PeerCutOff"        // WireGuard is required, and does not work to some node
-	PeerSilent           Reason = "PeerSilent"        // WireGuard has worked to some node, which no longer answers
-	PoolNotEncrypted     Reason = "PoolNotEncrypted"  // WireGuard is on, and a pool has no mode
-	KeyFile              Reason = "KeyFile"           // the private key cannot be read or saved
-	KeyShared            Reason = "KeyShared"         // another node has the same key
+	KernelFeatureMissing Reason = "KernelFeatureMissing" // The kernel lacks a type of link or a part of nftables.
+	KernelRefused        Reason = "KernelRefused"        // The kernel has refused a link, a route or a rule.
+	NoUnderlay           Reason = "NoUnderlay"           // The node has no IP at which its tunnel can end.
+	UnderlayNotFound     Reason = "UnderlayNotFound"     // No IP of the node matches ALLOD_UNDERLAY, or a changed InternalIP. The node uses another IP for its tunnel.
+	UnderlayFamily       Reason = "UnderlayFamily"       // The node's tunnel uses another IP family than the tunnels of most nodes.
+	AnnotationInvalid    Reason = "AnnotationInvalid"    // The Node's annotation underlay-address or public-address is invalid.
+	NoTunnelAddress      Reason = "NoTunnelAddress"      // No eligible pool has a free IP for the tunnel. The host itself may not reach pods on other nodes.
+	PoolRefused          Reason = "PoolRefused"          // A pool does not get the tunnel that it asks for, such as IPIP on a node without IPv4.
+	NodeInPool           Reason = "NodeInPool"           // A pool with a tunnel contains the node's own IP.
+	MTUTooSmall          Reason = "MTUTooSmall"          // The tunnel has room for less than the 1280 bytes that IPv6 needs.
+	MTUTooLarge          Reason = "MTUTooLarge"          // The setting ALLOD_MTU is too large for the path to other nodes.
+	MTUExceedsPath       Reason = "MTUExceedsPath"       // The node has kept an MTU from before an upgrade, and it is too large for the path to other nodes.
+	EndpointRefused      Reason = "EndpointRefused"      // Other nodes ignore this node, usually because another node has the same underlay address.
+	AddressOutranked     Reason = "AddressOutranked"     // The packets for one of this node's IPs are routed to another node.
+	SubnetInPool         Reason = "SubnetInPool"         // A pool overlaps one of the node's networks, so routes to its blocks can hide machines there.
+	TooManyHostRoutes    Reason = "TooManyHostRoutes"    // The node has borrowed more than 4,096 IPs from other nodes' blocks.
+	NotEnabled           Reason = "NotEnabled"           // The field nodeNetwork or wireguard was removed from the IPAMConfiguration.
+	ForwardingBlocked    Reason = "ForwardingBlocked"    // A firewall on the node drops the packets of pods.
+	HostFirewall         Reason = "HostFirewall"         // The node runs firewalld or ufw, or has a rule that may drop the packets of pods.
+	ModeChanging         Reason = "ModeChanging"         // Another node holds up a change of the tunnel mode.
+	NotEncrypted         Reason = "NotEncrypted"         // WireGuard is Preferred and fails to some node, so that traffic is unencrypted.
+	PeerCutOff           Reason = "PeerCutOff"           // WireGuard is Required and fails to some node, so that node is unreachable.
+	PeerSilent           Reason = "PeerSilent"           // A node that was reachable through WireGuard has stopped answering.
+	PoolNotEncrypted     Reason = "PoolNotEncrypted"     // WireGuard is on, but a pool has no tunnel, so its traffic is unencrypted.
+	KeyFile              Reason = "KeyFile"              // The node's private WireGuard key cannot be read or saved.
+	KeyShared            Reason = "KeyShared"            // Another node has the same WireGuard key.
 )
 
 // Problemf returns a Problem with a formatted message.

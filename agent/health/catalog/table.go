@@ -8,15 +8,15 @@ import (
 
 // machineChecks are the checks of a node's machine. Each fails with its own condition, whose message has the advice.
 var machineChecks = []MachineCheck{
-	{"ConntrackHasRoom", "Network", Cause{"ConntrackFull", PodNetwork, Failed, NewPods | Traffic | ClusterIPs, "The connection tracking table is full.", ""}},
-	{nodecheck.ServicesReachable, "kube-proxy", Cause{"ServicesUnreachable", PodNetwork, Failed, ClusterIPs, "No ClusterIP works on a node.", ""}},
-	{"PodsConnected", "Network", Cause{"PodRouteLost", All, Failed, 0, "The node's side of a pod's veth is damaged.", ""}},
-	{"PodIPsPreserved", "Network", Cause{"FlannelLeftovers", PodNetwork, Failed, 0, "Rules of a removed Flannel hide the IPs of pods.", ""}},
-	{"BridgesFitSubnets", "Network", Cause{"BridgeMismatch", All, Failed, NewPods, "A bridge has the gateway of another subnet.", ""}},
-	{"HostPortsForwarded", "Pods", Cause{"HostPortRulesLost", PodNetwork, Failed, 0, "The rules of hostPorts are gone.", ""}},
+	{"ConntrackHasRoom", "Network", Cause{"ConntrackFull", PodNetwork, Failed, NewPods | Traffic | ClusterIPs, "A node's connection tracking table is full.", ""}},
+	{nodecheck.ServicesReachable, "kube-proxy", Cause{"ServicesUnreachable", PodNetwork, Failed, ClusterIPs, "No Service can be reached from a node by its ClusterIP.", ""}},
+	{"PodsConnected", "Network", Cause{"PodRouteLost", All, Failed, 0, "A pod's veth on the node is down, or lacks its gateway address or its route.", ""}},
+	{"PodIPsPreserved", "Network", Cause{"FlannelLeftovers", PodNetwork, Failed, 0, "NAT rules that Flannel left behind change the source IPs of traffic between pods.", ""}},
+	{"BridgesFitSubnets", "Network", Cause{"BridgeMismatch", All, Failed, NewPods, "A bridge still has the gateway of a subnet that its node no longer owns.", ""}},
+	{"HostPortsForwarded", "Pods", Cause{"HostPortRulesLost", PodNetwork, Failed, 0, "The firewall rules for a pod's hostPorts are gone.", ""}},
 	{"DiskHasRoom", "Agents", Cause{"DiskFull", All, Warning, 0, "A disk to which the agent writes is full.", ""}},
 	{"ClockInSync", "Agents", Cause{"ClockSkew", All, Warning, 0, "A node's clock differs from the API server's.", ""}},
-	{"LinksWork", "", Cause{LinksBroken, SecondNetwork, Failed, 0, "A NodeReport's reason for LinkDown, LinkMissing and LinkRecreated.", ""}},
+	{"LinksWork", "", Cause{LinksBroken, SecondNetwork, Failed, 0, "A NodeReport has this reason in place of LinkDown, LinkMissing or LinkRecreated.", ""}},
 }
 
 const exemptAllod = "Exempt Allod's namespace and objects in the settings from which the webhook is installed (docs/security.md). For the objects, run now:"
@@ -25,32 +25,32 @@ const exemptAllod = "Exempt Allod's namespace and objects in the settings from w
 var causes = []Cause{
 	// The installation
 	{"NotInstalled", All, Failed, 0, "The cluster has neither Allod's CRDs nor its pods.", "Check that this is the right context. Before you install Allod, run:"},
-	{"SeveralInstallations", All, Unknown, 0, "Agents run in several namespaces.", "To see the pods:"},
+	{"SeveralInstallations", All, Unknown, 0, "Allod is installed more than once: its agents run in several namespaces.", "To see the pods:"},
 	{"APIServerUnreachable", All, Failed, 0, "The command cannot reach the API server.", "Check the connection and your credentials:"},
 	{
-		"PermissionMissing", All, Unknown, 0, "Your account may not read something.",
+		"PermissionMissing", All, Unknown, 0, "Your account lacks a permission that the command needs.",
 		"Bind the ClusterRole allod-viewer or allod-operator to it. After an upgrade, apply the new roles.",
 	},
 	{"OwnersUnknown", All, Unknown, 0, "Your account may not read pods or nodes.", "Bind the ClusterRole allod-viewer or allod-operator to it."},
 	{"CRDMissing", All, Unknown, 0, "A CRD is missing.", "Install Allod, or apply the manifests or the chart of this version."},
-	{"ReadFailed", All, Unknown, 0, "A read has failed.", ""},
+	{"ReadFailed", All, Unknown, 0, "The command failed to read some objects.", ""},
 	{"CollectorDown", All, Failed, NewPods, "No collector runs.", "Find out why its pods do not run:"},
 	{"NoLeader", All, Note, 0, "The collectors are choosing a leader.", "To wait for it:"},
-	{"RolloutUnfinished", All, Warning, 0, "Only some agents are replaced.", "See whether the rollout goes on:"},
+	{"RolloutUnfinished", All, Warning, 0, "A rollout has replaced only some of the agents.", "See whether the rollout goes on:"},
 	{"VersionSkew", All, Warning, 0, "The agents have different versions.", "See whether the rollout goes on:"},
-	{"WebhookCanDeadlock", All, Warning, 0, "An admission webhook needs Allod for its pods, and Allod's writes need the webhook.", exemptAllod},
+	{"WebhookCanDeadlock", All, Warning, 0, "The pods of an admission webhook need IPs from Allod, and Allod cannot allocate IPs while that webhook is down.", exemptAllod},
 
 	// Nodes and agents
 	{"NoNodes", All, Unknown, 0, "The cluster has no Linux node.", "Join a node, then look for it:"},
-	{"NodeUnreachable", All, Unknown, NewPods | Traffic, "A kubelet is silent.", "Repair the node. Only if the machine is switched off, release its IPs:"},
-	{"NodeNotReady", All, Warning, NewPods, "A kubelet runs, and is not Ready.", "See its conditions:"},
-	{"NodeLeaving", All, Note, NewPods | Traffic | ClusterIPs, "A drained node is off.", "If the machine does not come back, delete its Node:"},
-	{"NodeRenamed", All, Failed, Traffic, "Two Nodes have one address.", "Delete the stale Node."},
+	{"NodeUnreachable", All, Unknown, NewPods | Traffic, "A node's kubelet has stopped reporting.", "Repair the node. Only if the machine is switched off, release its IPs:"},
+	{"NodeNotReady", All, Warning, NewPods, "A node's kubelet runs, but the node is not Ready.", "See its conditions:"},
+	{"NodeLeaving", All, Note, NewPods | Traffic | ClusterIPs, "A drained node is switched off.", "If the machine does not come back, delete its Node:"},
+	{"NodeRenamed", All, Failed, Traffic, "Two Nodes have the same IP, usually because a machine was renamed.", "Delete the stale Node."},
 	{"NodeStillOutOfService", All, Warning, 0, "A Ready node has the out-of-service taint.", "Remove the taint:"},
 	{"AgentStarting", All, Note, NewPods | Traffic, "An agent is starting.", "To wait for it:"},
 	{"AgentMissing", All, Failed, NewPods | Traffic, "A node that needs an agent has no agent pod.", "Check the DaemonSet's node selector, affinity, tolerations and Events:"},
 	{"AgentNotRunning", All, Failed, NewPods | Traffic, "An agent's pod does not run.", "Read the pod's Events or its log."},
-	{"AgentNotReady", All, Failed, NewPods | Traffic, "An agent runs, and is not ready.", "Read the agent's log:"},
+	{"AgentNotReady", All, Failed, NewPods | Traffic, "An agent runs, but is not ready.", "Read the agent's log:"},
 	{
 		"ReportMissing", All, Unknown, 0, "An agent has written no NodeReport.",
 		"A deleted report returns within 4 minutes. Otherwise finish the upgrade, or read the agent's log:",
@@ -63,7 +63,7 @@ var causes = []Cause{
 		"PermissionDenied", All, Failed, NewPods | Traffic, "An agent lacks a permission or a CRD.",
 		"Apply the whole chart or install.yaml of the agent's version. A new image alone is not enough.",
 	},
-	{"NotReady", All, Failed, NewPods | Traffic, "An agent cannot read its records.", "Read the agent's log:"},
+	{"NotReady", All, Failed, NewPods | Traffic, "An agent cannot read Allod's records.", "Read the agent's log:"},
 	{"NetworkNotReady", All, Failed, NewPods | Traffic, "An agent has not set up its node since the boot.", "Read the agent's log:"},
 	{"NetworkOutdated", All, Failed, Traffic, "An agent cannot update routes and tunnels.", "Read the agent's log:"},
 	{
@@ -87,9 +87,9 @@ var causes = []Cause{
 	},
 	{"BroadcastInUse", All, Warning, 0, "A pod has its pool's broadcast address.", "For the remedy:"},
 	{"NoPoolForNode", PodNetwork, Warning, NewPods, "No pool is eligible on a node.", "Change a pool or the node's labels, or add a pool. For details:"},
-	{"NoPoolOfFamily", PodNetwork, Warning, NewPods, "Pods ask for a family that has no pool.", "Create a pool, or remove the family."},
-	{"PoolWithoutGateway", PodNetwork, OK, NewPods, "The main plugin needs a gateway, and the pool has none.", "Set spec.gateway:"},
-	{"PoolWithoutNAT", PodNetwork, Note, 0, "A private pool has no NAT.", "If its pods must reach other networks, set natOutgoing:"},
+	{"NoPoolOfFamily", PodNetwork, Warning, NewPods, "Pods ask for an IP family that has no pool.", "Create a pool, or remove the family."},
+	{"PoolWithoutGateway", PodNetwork, OK, NewPods, "The main CNI plugin needs a gateway, and a pool has none. It is a failure if no other pool is eligible.", "Set spec.gateway:"},
+	{"PoolWithoutNAT", PodNetwork, Note, 0, "A pool of private IPs has no NAT, so its pods may not reach other networks.", "If its pods must reach other networks, set natOutgoing:"},
 	{
 		"AutomaticPoolWithoutTunnel", PodNetwork, Warning, 0, "Ordinary pods can get IPs of a pool without a tunnel.",
 		"If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
@@ -101,20 +101,20 @@ var causes = []Cause{
 
 	// The pod network
 	{
-		"PodsOutsidePools", PodNetwork, Warning, 0, "Pods have the IP of another plugin.",
+		"PodsOutsidePools", PodNetwork, Warning, 0, "Some pods still have IPs from another CNI plugin.",
 		"Delete each pod. A pod without a controller must be created again. For the first:",
 	},
-	{"NotProbedYet", PodNetwork, Note, 0, "The first probes have no result yet.", "To wait for it:"},
-	{"ProbesOff", PodNetwork, Unknown, 0, "The probes are off.", "To switch them on, remove the agents' setting ALLOD_PROBE_INTERVAL."},
+	{"NotProbedYet", PodNetwork, Note, 0, "The first probes between the nodes have no result yet.", "To wait for it:"},
+	{"ProbesOff", PodNetwork, Unknown, 0, "The probes between the nodes are turned off.", "To switch them on, remove the agents' setting ALLOD_PROBE_INTERVAL."},
 	{"KubeProxyNotRunning", PodNetwork, Failed, ClusterIPs, "kube-proxy does not run on a node.", "Read the pod's Events or its log."},
 	{"KubeProxyMissing", PodNetwork, Warning, 0, "A node has neither kube-proxy nor working Services.", "Check its node selector and tolerations:"},
-	{"KubeProxyOutdated", PodNetwork, Note, 0, "kube-proxy is older than its settings.", "Restart it:"},
+	{"KubeProxyOutdated", PodNetwork, Note, 0, "kube-proxy has not been restarted since its settings changed.", "Restart it:"},
 	{
-		"NoAnnouncer", Services, Note, 0, "Nothing is known to announce the IPs of Services.",
-		"Unless your routers or a static pod bring these IPs to the nodes, install one, such as MetalLB (docs/announcers.md).",
+		"NoAnnouncer", Services, Note, 0, "Allod finds no program, such as MetalLB, that announces the IPs of Services.",
+		"Unless your routers or a static pod bring these IPs to the nodes, install one, such as MetalLB (docs/load-balancer.md).",
 	},
 
-	// Second networks
+	// Secondary networks
 	{
 		LinkDown, SecondNetwork, Failed, 0, "The node's link to the network is down, or has no carrier.",
 		"Check the cable and the switch's port, and that the link is set up on the node. The pods need no restart.",
@@ -124,7 +124,7 @@ var causes = []Cause{
 		"Give the node a link of that name, or keep such pods off the node. Change the name in the network only if it is wrong on every node. Then restart the pods that have lost the network.",
 	},
 	{
-		LinkRecreated, SecondNetwork, Failed, 0, "The link was created again, which has cut off its pods.",
+		LinkRecreated, SecondNetwork, Failed, 0, "The node's link to the network was recreated, which has disconnected its pods.",
 		"A pod without a controller must be created again. Restart the pods that are cut off, or their VMs, one by one:",
 	},
 	{
@@ -143,17 +143,17 @@ var causes = []Cause{
 		"PluginNotSearched", SecondNetwork, Warning, 0, "Allod's plugin is not in the container runtime's directory.",
 		"Unless Multus searches Allod's directory, set the chart values agent.cniBinDir and agent.cniConfDir. To find them:",
 	},
-	{"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port but its pods.", "If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge."},
+	{"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port to the LAN, so its pods reach only each other.", "If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge."},
 	{
 		"PoolHasNodeIP", SecondNetwork, Warning, 0, "A pod can get the IP that a node has on the network.",
 		"List only the free IPs of that network in the pool's ranges, and set rangesOnly. Then give each pod that has a node's IP another one.",
 	},
 	{
-		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway is only a part of its link's subnet.",
+		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway covers only a part of the subnet of the node's link.",
 		"If its pods must reach the whole subnet, widen the pool's cidr, list its present addresses in ranges, and restart its pods.",
 	},
 	{
-		"PoolOutsideLink", SecondNetwork, Note, 0, "A pool is in none of the subnets of its network's link.",
+		"PoolOutsideLink", SecondNetwork, Note, 0, "A network's pool lies outside all subnets of the node's link to that network.",
 		"Unless the link carries both subnets, the network names the wrong pool or the wrong link. Name a pool with the link's subnet, or the link with the pool's subnet. A running pod keeps its IP and its link until it restarts.",
 	},
 	{
@@ -163,31 +163,31 @@ var causes = []Cause{
 	{"NetworkInvalid", SecondNetwork, Warning, 0, "The configuration of a network is invalid.", "Correct it:"},
 	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", ""},
 	{
-		"NetworkIgnoresPools", SecondNetwork, Warning, 0, "A network names pools of a family that it does not ask for.",
+		"NetworkIgnoresPools", SecondNetwork, Warning, 0, "A network names pools of an IP family that is missing from its list of families.",
 		`List each wanted family in "families" of the network's ipam section, and restart its pods:`,
 	},
 	{
-		"SecondDefaultRoute", SecondNetwork, Warning, 0, "A network without routes gives pods a second default route.",
+		"SecondDefaultRoute", SecondNetwork, Warning, 0, "A network does not set ipam.routes, so its pods get a second default route.",
 		`Add "routes": [] to the network's ipam section, or list the routes that you want, and restart its pods:`,
 	},
 	{
-		"PoolSharedWithPlugin", SecondNetwork, Warning, 0, "Another plugin assigns IPs of a pool.",
+		"PoolSharedWithPlugin", SecondNetwork, Warning, 0, "Another IPAM plugin also allocates IPs from a pool.",
 		"If that network is meant to use Allod, set its ipam type to allod. Otherwise take the pool's addresses out of the other plugin's range. Then restart these pods.",
 	},
 
 	// Pods, and the reasons why they wait
-	{"AddressWithheld", All, Failed, 0, "Another pod reports the IP without a record.", "See that pod, and what ends the wait:"},
+	{"AddressWithheld", All, Failed, 0, "Allod withholds an IP, because another pod has it in its status although it is not recorded for that pod.", "See that pod, and what ends the wait:"},
 	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template. For details:"},
 	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the pod's template or its network. For details:"},
-	{"PodsStalled", All, Warning, 0, "Pods have neither a sandbox nor an error.", "Look for a hung CNI plugin."},
-	{"PodsWaiting", All, Failed, 0, "The ADD of some pods fails. The field reason has one of the codes, if the cause is known.", "For details:"},
+	{"PodsStalled", All, Warning, 0, "Pods wait for their sandbox without an error, so a CNI plugin may be hanging.", "Look for a hung CNI plugin."},
+	{"PodsWaiting", All, Failed, 0, "Some pods cannot get an IP. In JSON, the field reason has the code of the cause, if it is known.", "For details:"},
 	{
 		"BadAnnotation", All, Failed, 0, "An annotation is invalid.",
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
 	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "For details:"},
 	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Ask for another IP, and delete the waiting pod. To list the pools and their ranges:"},
-	{"AddressCooling", All, Warning, 0, "A static IP was just released.", "The pod starts by itself when the cooldown ends, at the time in the error."},
+	{"AddressCooling", All, Warning, 0, "A static IP was just released, and is still in cooldown.", "The pod starts by itself when the cooldown ends, at the time in the error."},
 	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Ask for another IP, and delete the waiting pod. To see the owner:"},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
@@ -198,13 +198,13 @@ var causes = []Cause{
 		"Run one replica, or use a StatefulSet with the annotation ipam.allod.io/replicaIPs. Then delete the waiting pod.",
 	},
 	{
-		"ReplicaIPsChanged", All, Failed, 0, "The list of the replicas' IPs gives a replica the IP of another.",
+		"ReplicaIPsChanged", All, Failed, 0, "After a change of replicaIPs, a replica asks for the IP of another replica.",
 		"Correct ipam.allod.io/replicaIPs in the template, and add new IPs only at its end. Then delete the waiting pod, and no other. To see the present IPs:",
 	},
 	{"RolloutBlocked", All, Failed, 0, "A rolling update waits for the IP of the old pod.", "Give the Deployment the strategy Recreate, which stops the old pod first:"},
 	{"WebhookDown", All, Failed, 0, "An admission webhook that intercepts Allod's writes does not answer.", exemptAllod},
-	{"OwnerEnding", All, Note, 0, "The previous pod with the IP is ending.", "The pod starts by itself when the previous one has stopped."},
-	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the IP is on a silent node.", "Repair that node, or take it out of service if its machine is off. For its state and the command:"},
+	{"OwnerEnding", All, Note, 0, "The previous pod with the requested IP is still terminating.", "The pod starts by itself when the previous one has stopped."},
+	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the requested IP is on an unreachable node.", "Repair that node, or take it out of service if its machine is off. For its state and the command:"},
 	{
 		"NetworkNotFound", SecondNetwork, Failed, 0, "A pod names a network that does not exist.",
 		"Create the network. Or correct its name in the pod's template, as NAMESPACE/NAME if it is in another namespace, and delete the pod.",
@@ -217,11 +217,11 @@ var causes = []Cause{
 	// One host without Kubernetes
 	{"StoreUnreadable", All, Failed, 0, "The embedded store cannot be read.", "If you meant a cluster, run:"},
 	{"NoActivePool", All, Failed, 0, "No pool is active.", "See the status of each pool:"},
-	{"RangeNeedsLabels", All, Warning, 0, "A range has selectors, which one host cannot match.", "Remove the selectors from the range:"},
-	{"ContainersUnseen", All, Unknown, 0, "The command cannot see all containers.", "Run the command as root on the host, after you have solved the other problems."},
-	{"ADDsRefused", All, Failed, 0, "The last ADD on a network was refused.", "Remove the cause, then start a container on that network. To list the pools:"},
-	{"DELsQueued", All, Warning, 0, "DELs wait for the store.", "The next container that starts or stops completes them."},
-	{"DELsGivenUp", All, Failed, 0, "The store has refused DELs for good.", "Release the IPs of stopped containers."},
-	{"JournalUnusable", All, Warning, 0, "The journal cannot be read or written.", "Run the command as root. Check that the path is a directory on a writable disk."},
-	{"JournalIncomplete", All, Warning, 0, "The journal has a gap.", "Check that the store's disk is writable and not full. This warning ends a day after the gap."},
+	{"RangeNeedsLabels", All, Warning, 0, "A range has selectors, which cannot match on a host without Kubernetes.", "Remove the selectors from the range:"},
+	{"ContainersUnseen", All, Unknown, 0, "The command cannot see all containers of the host, usually because it does not run as root.", "Run the command as root on the host, after you have solved the other problems."},
+	{"ADDsRefused", All, Failed, 0, "The last container that started on a network was refused an IP.", "Remove the cause, then start a container on that network. To list the pools:"},
+	{"DELsQueued", All, Warning, 0, "Releases of IPs are queued until the embedded store is available.", "The next container that starts or stops completes them."},
+	{"DELsGivenUp", All, Failed, 0, "The embedded store has refused to release some IPs, and Allod has stopped retrying.", "Release the IPs of stopped containers."},
+	{"JournalUnusable", All, Warning, 0, "The host's IP history cannot be read or written.", "Run the command as root. Check that the path is a directory on a writable disk."},
+	{"JournalIncomplete", All, Warning, 0, "The host's IP history has a gap.", "Check that the store's disk is writable and not full. This warning ends a day after the gap."},
 }

@@ -39,17 +39,17 @@ type Problem struct {
 	haveOtherMessages bool
 }
 
-// Code returns a name for the cause, on which scripts may rely.
+// Code returns a name for the cause, on which scripts may rely. The comments are rows of docs/findings.md.
 func (p Problem) Code() string {
 	switch p.Kind {
 	case NotInstalled:
-		return "PoliciesNotEnforced"
+		return "PoliciesNotEnforced" // No node runs Allod's policy enforcer, so NetworkPolicies have no effect.
 	case Missing:
-		return "EnforcerMissing"
+		return "EnforcerMissing" // The policy enforcer does not run on some nodes.
 	case Bypassed:
-		return "EnforcerBypassed"
+		return "EnforcerBypassed" // The packets of the main CNI plugin bypass the policy enforcer.
 	case Starting:
-		return "EnforcerStarting"
+		return "EnforcerStarting" // The policy enforcer is starting on a node.
 	case Broken, Caution:
 	}
 	return p.Reason

@@ -23,18 +23,18 @@ type Condition struct {
 // Reason is the reason of a Condition, and of the Event that reports it.
 type Reason string
 
-// The reasons. The condition is true only for Assigned.
+// The reasons. The condition is true only for Assigned. Their comments are rows of docs/findings.md.
 const (
-	Assigned        Reason = "Assigned"
-	InvalidRequest  Reason = "InvalidRequest"
-	NoPool          Reason = "NoPool"
-	PoolExhausted   Reason = "PoolExhausted"
-	AddressInUse    Reason = "AddressInUse"
-	AddressCooling  Reason = "AddressCooling"
-	Restoring       Reason = "Restoring"
-	SharingConflict Reason = "SharingConflict"
-	StatusConflict  Reason = "StatusConflict"
-	Terminating     Reason = "Terminating"
+	Assigned        Reason = "Assigned"        // The Service has its IPs.
+	InvalidRequest  Reason = "InvalidRequest"  // An annotation of the Service is wrong.
+	NoPool          Reason = "NoPool"          // No pool or range is eligible for the Service.
+	PoolExhausted   Reason = "PoolExhausted"   // All pools that are eligible for the Service are full.
+	AddressInUse    Reason = "AddressInUse"    // The IP that the Service asks for has another owner.
+	AddressCooling  Reason = "AddressCooling"  // The IP that the Service asks for was just released, and is still in cooldown.
+	Restoring       Reason = "Restoring"       // The Service was restored before Allod's records, and waits up to five minutes for them.
+	SharingConflict Reason = "SharingConflict" // The Service breaks a rule for sharing an IP.
+	StatusConflict  Reason = "StatusConflict"  // Another program has written the Service's IPs, and Allod does not overwrite them.
+	Terminating     Reason = "Terminating"     // The Service is being deleted.
 )
 
 // Pending counts the Services whose status has yet to be written. No condition has this reason.
