@@ -128,9 +128,14 @@ demo-cluster: root build $(CNI_BIN)/ptp etcd kube-apiserver ## pods on two nodes
 	$(need-net)
 	go run ./test/demo/cluster
 
+# The tests named TestReference... in these packages compare the manual's reference with the code, or rewrite it.
+REFERENCE_PKGS := ./test/reference ./agent/allod-agent ./agent/config ./agent/health/catalog ./agent/monitoring
+check-reference = go test -count=1 $(REFERENCE_PKGS) -run '^TestReference'
+
 .PHONY: generate
-generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, the dependency lists
+generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, the reference in docs, the dependency lists
 	$(call crdgen,$(API_DIR),$(CRD_DIR))
+	$(check-reference) -update
 	go test ./test/arch -run '^TestDependencyLists$$' -update
 
 .PHONY: site

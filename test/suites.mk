@@ -118,12 +118,13 @@ list-packages:
 ##@ Static checks
 
 .PHONY: verify
-verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, go.mod, and that every test has a suite; changes nothing
+verify: $(FUMPT) $(CRDGEN) ## formatting, generated files, the reference in docs, go.mod, and that every test has a suite; changes nothing
 	@bad=$$($(FUMPT) -l .); \
 	  [ -z "$$bad" ] || { printf 'not formatted (make fmt):\n%s\n' "$$bad" >&2; exit 1; }
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && $(call crdgen,$$tmp,$$tmp/crds) && \
 	  diff -u $(API_DIR)/zz_generated.deepcopy.go $$tmp/zz_generated.deepcopy.go && diff -ru $(CRD_DIR) $$tmp/crds || \
 	  { echo 'generated files are not up to date (make generate)' >&2; exit 1; }
+	$(check-reference)
 	go mod tidy -diff
 	go -C $(RELEASE_DIR) mod tidy -diff
 	go -C $(ENFORCER_DIR) mod tidy -diff

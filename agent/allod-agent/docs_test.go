@@ -4,14 +4,11 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -24,75 +21,74 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/installation/preflight"
-	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/test/reference"
 )
 
 const cliDoc = "../../docs/cli.md"
 
-// generated matches the text between "<!-- generated: NAME -->" and "<!-- end -->".
-var generated = regexp.MustCompile(`(?s)<!-- generated: ([^>]*) -->\n(.*?)<!-- end -->\n`)
-
-// docs/cli.md describes the commands. -update rewrites its generated parts.
-func TestCLIDocs(t *testing.T) {
-	want := map[string]string{"problems": problemTable(), "commands": commandSections(newRoot("allod-agent"))}
-
-	doc := string(readFile(t, cliDoc))
-	fresh := doc
-	for _, m := range generated.FindAllStringSubmatch(doc, -1) {
-		text, ok := want[m[1]]
-		if !ok {
-			t.Errorf("%s has the unknown part %q", cliDoc, m[1])
-			continue
-		}
-		delete(want, m[1])
-		fresh = strings.Replace(fresh, m[0], fmt.Sprintf("<!-- generated: %s -->\n%s<!-- end -->\n", m[1], text), 1)
-	}
-	for name := range want {
-		t.Errorf("%s lacks %q: add the lines\n<!-- generated: %s -->\n<!-- end -->\nand run the test with -update", cliDoc, name, name)
-	}
-	if *update {
-		if err := os.WriteFile(cliDoc, []byte(fresh), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if diff := cmp.Diff(fresh, doc); diff != "" {
-		t.Errorf("%s is out of date, run the test with -update (-want +got):\n%s", cliDoc, diff)
-	}
+// docs/cli.md describes the commands.
+func TestReferenceOfCommands(t *testing.T) {
+	plugin := ctl.NewRoot(ctl.Program{Name: ctl.PluginProgram, IsPlugin: true, Machine: ctl.Workstation{}})
+	reference.Check(t, cliDoc, map[string]string{"commands": commandSections(newRoot("allod-agent"), plugin)})
 }
 
-// commandSections has a section for each command below parent, sorted by name.
-func commandSections(parent *cobra.Command) string {
+// commandSections has a section for each command below parent, sorted by name. plugin is the root of kubectl-allod.
+func commandSections(parent, plugin *cobra.Command) string {
 	var b strings.Builder
 	for _, cmd := range parent.Commands() {
 		if cmd.Hidden {
 			continue
 		}
 		name := strings.TrimPrefix(cmd.CommandPath(), "allod-agent ")
-		fmt.Fprintf(&b, "## %s\n\n%s.\n\n", name, cmd.Short)
-		if usage := strings.TrimSuffix(cmd.UseLine(), " [flags]"); usage != cmd.CommandPath() {
-			fmt.Fprintf(&b, "```\n%s\n```\n\n", usage)
+		fmt.Fprintf(&b, "## %s\n\n%s.", name, cmd.Short)
+		inPlugin, _, err := plugin.Find(strings.Fields(name))
+		if err != nil || inPlugin.Name() != cmd.Name() {
+			inPlugin = nil
+			b.WriteString(" **Only `allod-agent` has this command.**")
 		}
-		if flags := flagList(cmd); flags != "" {
+		b.WriteString("\n\n")
+		if usage := strings.TrimSuffix(cmd.UseLine(), " [flags]"); usage != cmd.CommandPath() {
+			if inPlugin != nil {
+				usage = strings.Replace(usage, "allod-agent", config.PluginName, 1)
+			}
+			fmt.Fprintf(&b, "```text\n%s\n```\n\n", usage)
+		}
+		if flags := flagList(cmd, inPlugin); flags != "" {
 			b.WriteString(flags + "\n")
 		}
-		b.WriteString(commandSections(cmd))
+		b.WriteString(commandSections(cmd, plugin))
 	}
 	return b.String()
 }
 
-// flagList lists the flags of cmd that the manual does not describe elsewhere.
-func flagList(cmd *cobra.Command) string {
+// flagList lists the flags of cmd that the manual does not describe elsewhere. inPlugin is the same command of
+// kubectl-allod, or nil.
+func flagList(cmd, inPlugin *cobra.Command) string {
 	if cmd.Flags().Lookup("config") != nil {
 		return "The flags are listed under [settings](configuration.md).\n"
 	}
 	common := []string{"help", "kubeconfig", "context", config.FlagDatastore, config.FlagDatastorePath}
 	var b strings.Builder
+	var aliases, onlyAgent []string
 	cmd.NonInheritedFlags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && !slices.Contains(common, f.Name) {
-			b.WriteString(flagItem(f))
+		if f.Hidden || slices.Contains(common, f.Name) {
+			return
+		}
+		if strings.HasPrefix(f.Usage, "alias of ") {
+			aliases = append(aliases, "--"+f.Name)
+			return
+		}
+		b.WriteString(flagItem(f))
+		if inPlugin != nil && inPlugin.Flag(f.Name).Hidden {
+			onlyAgent = append(onlyAgent, "--"+f.Name)
 		}
 	})
+	if aliases != nil {
+		fmt.Fprintf(&b, "\nThese flags are aliases of the arguments: %s.\n", reference.Code(aliases...))
+	}
+	if onlyAgent != nil {
+		fmt.Fprintf(&b, "\nOnly `allod-agent` has %s.\n", reference.Code(onlyAgent...))
+	}
 	return b.String()
 }
 
@@ -108,17 +104,8 @@ func flagItem(f *pflag.Flag) string {
 	return fmt.Sprintf("- %s: %s\n", name, usage)
 }
 
-func problemTable() string {
-	var b strings.Builder
-	b.WriteString("| Code | Severity | Why it matters |\n|---|---|---|\n")
-	for _, p := range audit.Kinds() {
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", p.Code, p.Severity, p.Why)
-	}
-	return b.String()
-}
-
 // docs/output.md describes every field of the JSON and YAML output.
-func TestOutputDocsAreComplete(t *testing.T) {
+func TestReferenceHasAllOutputFields(t *testing.T) {
 	doc := string(readFile(t, "../../docs/output.md"))
 	for section, types := range map[string][]any{
 		"### Pools":            {show.PoolList{}, view.PoolRow{}, view.RangeRow{}, view.Usage{}},
@@ -150,7 +137,7 @@ func TestOutputDocsAreComplete(t *testing.T) {
 }
 
 // docs/cli.md describes every exit code and every environment variable.
-func TestCLIDocsAreComplete(t *testing.T) {
+func TestReferenceHasAllExitCodes(t *testing.T) {
 	doc := string(readFile(t, cliDoc))
 	for _, code := range []int{ctl.ExitOK, ctl.ExitError, ctl.ExitUsage, ctl.ExitProblems} {
 		if !strings.Contains(doc, fmt.Sprintf("\n| %d | ", code)) {

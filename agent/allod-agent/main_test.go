@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"os"
 	"os/exec"
 	"strconv"
@@ -24,9 +23,8 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/reference"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden output in testdata and docs")
 
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){
@@ -50,7 +48,7 @@ func runScripts(t *testing.T, dir string) {
 			env.Setenv("STATUS_IF_HEALTHY", statusIfHealthy)
 			return nil
 		},
-		UpdateScripts:       *update,
+		UpdateScripts:       *reference.Update,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

@@ -3,8 +3,6 @@
 package monitoring
 
 import (
-	"flag"
-	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -13,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/yaml"
 
@@ -23,9 +20,8 @@ import (
 	"github.com/allod/allod/agent/node/report"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/test/reference"
 )
-
-var update = flag.Bool("update", false, "rewrite the generated parts of docs/metrics.md")
 
 // modes returns the metrics of each mode. Every metric has been used.
 func modes(t *testing.T) map[string]*prometheus.Registry {
@@ -46,34 +42,14 @@ func modes(t *testing.T) map[string]*prometheus.Registry {
 	return map[string]*prometheus.Registry{"metrics": node, "collector": collector}
 }
 
-// docs/metrics.md lists all metrics. The manual and manifests/monitoring use no other
-// metric. -update rewrites the lists.
-func TestMetricsDocs(t *testing.T) {
-	const path = "../../docs/metrics.md"
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, fresh, tables := string(raw), string(raw), ""
+// docs/metrics.md lists all metrics. The manual and manifests/monitoring use no other metric.
+func TestReferenceOfMetrics(t *testing.T) {
+	parts, tables := map[string]string{}, ""
 	for mode, registry := range modes(t) {
-		start, end := "<!-- generated: "+mode+" -->\n", "<!-- end -->\n"
-		before, rest, found := strings.Cut(fresh, start)
-		_, after, closed := strings.Cut(rest, end)
-		if !found || !closed {
-			t.Fatalf("%s has no part between %s and %s", path, start, end)
-		}
-		tables += table(t, registry)
-		fresh = before + start + table(t, registry) + end + after
+		parts[mode] = table(t, registry)
+		tables += parts[mode]
 	}
-	if *update {
-		if err := os.WriteFile(path, []byte(fresh), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if diff := cmp.Diff(fresh, text); diff != "" {
-		t.Errorf("%s is out of date, run the test with -update (-want +got):\n%s", path, diff)
-	}
+	reference.Check(t, "../../docs/metrics.md", parts)
 	files, err := filepath.Glob("../../manifests/monitoring/*")
 	if err != nil || len(files) < 2 {
 		t.Fatalf("files of manifests/monitoring: %q, %v", files, err)
@@ -108,19 +84,18 @@ func table(t *testing.T, registry *prometheus.Registry) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var b strings.Builder
-	b.WriteString("| Name | Type | Labels | Meaning |\n|---|---|---|---|\n")
+	rows := [][]string{{"Name", "Type", "Labels", "Meaning"}}
 	for _, f := range families {
 		if !strings.HasPrefix(f.GetName(), "ipam_") {
 			continue
 		}
 		var labels []string
 		for _, l := range f.GetMetric()[0].GetLabel() {
-			labels = append(labels, "`"+l.GetName()+"`")
+			labels = append(labels, l.GetName())
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.GetName(), strings.ToLower(f.GetType().String()), strings.Join(labels, ", "), f.GetHelp())
+		rows = append(rows, []string{reference.Code(f.GetName()), strings.ToLower(f.GetType().String()), reference.Code(labels...), f.GetHelp()})
 	}
-	return b.String()
+	return reference.Table(rows)
 }
 
 // checkJobFilter fails if a metric in expr is not limited to Allod's jobs.
@@ -133,7 +108,7 @@ func checkJobFilter(t *testing.T, name, expr string) {
 	}
 }
 
-// Each alert has a summary, advice, and a link to its section of docs/runbooks.md. The dashboard is valid, and
+// Each alert has a summary, advice, and a link to its section of docs/alerts.md. The dashboard is valid, and
 // every panel has a query. All queries filter by job.
 func TestMonitoring(t *testing.T) {
 	read := func(path string, into any) string {
@@ -160,13 +135,13 @@ func TestMonitoring(t *testing.T) {
 		}
 	}
 	read("manifests/monitoring/rules.yaml", &rules)
-	docs, alerts := read("docs/runbooks.md", nil), map[string]bool{}
+	docs, alerts := read("docs/alerts.md", nil), map[string]bool{}
 	for _, g := range rules.Spec.Groups {
 		for _, r := range g.Rules {
 			if alerts[r.Alert] || r.Expr == "" || r.Labels["severity"] == "" || r.Annotations["summary"] == "" || r.Annotations["description"] == "" {
 				t.Errorf("alert %+v", r)
 			}
-			if link := r.Annotations["runbook_url"]; link != "docs/runbooks.md#"+strings.ToLower(r.Alert) {
+			if link := r.Annotations["runbook_url"]; link != "docs/alerts.md#"+strings.ToLower(r.Alert) {
 				t.Errorf("%s links to %q", r.Alert, link)
 			}
 			checkJobFilter(t, r.Alert, r.Expr)
@@ -175,12 +150,12 @@ func TestMonitoring(t *testing.T) {
 	}
 	for _, name := range regexp.MustCompile(`\b(Allod[A-Z][A-Za-z]+)`).FindAllStringSubmatch(docs, -1) {
 		if !alerts[name[1]] {
-			t.Errorf("docs/runbooks.md names the alert %s, which there is not", name[1])
+			t.Errorf("docs/alerts.md names the alert %s, which there is not", name[1])
 		}
 	}
 	for name := range alerts {
 		if !strings.Contains(docs, "\n### "+name+"\n") {
-			t.Errorf("docs/runbooks.md lacks the alert %s", name)
+			t.Errorf("docs/alerts.md lacks the alert %s", name)
 		}
 	}
 	var dashboard struct {

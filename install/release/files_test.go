@@ -152,7 +152,7 @@ func TestLinksFollowTheRepository(t *testing.T) {
 		"$1" bugreport --datastore bolt --datastore-path "$PWD/ipam.db"
 		cat "$2"; HOME=$PWD "$HELM" template allod "$3" --set monitoring.enabled=true --api-versions monitoring.coreos.com/v1`,
 		binary(t, "allod-agent"), released(t, "allod.yaml"), released(t, "allod-*.tgz"), must[string](t)(filepath.Abs(root+"/manifests/samples/podman/pools.yaml")))
-	for _, path := range []string{"/issues/new", "/security/advisories", "/releases/download/v0.0.0-test/", "/blob/v0.0.0-test/docs/runbooks.md#"} {
+	for _, path := range []string{"/issues/new", "/security/advisories", "/releases/download/v0.0.0-test/", "/blob/v0.0.0-test/docs/alerts.md#"} {
 		if !strings.Contains(out, homepage+path) {
 			t.Errorf("nothing links to %s", homepage+path)
 		}

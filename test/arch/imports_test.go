@@ -129,7 +129,7 @@ var core = []string{
 }
 
 // testOwn are the additional permitted imports of tests below cni and ipam.
-var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "test/fixture"}
+var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "test/fixture", "test/reference"}
 
 // soleImporter has the packages that only one other package may import. The commands for a cluster must not
 // come to depend on the parts that need a Linux host.

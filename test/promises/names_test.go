@@ -186,13 +186,17 @@ func metrics(t *testing.T, v version) []string {
 	return all
 }
 
-var problemRow = regexp.MustCompile("(?m)^\\| `([A-Z]\\w+)` \\| (problem|notice) \\|")
+var problemRow = regexp.MustCompile("(?m)^\\| `([A-Z]\\w+)` \\|(?: `check` \\|)? (problem|notice) \\|")
 
-// problems lists the codes of check from docs/cli.md. Another test compares this page with the
-// code.
+// problems lists the codes of check from docs/findings.md. A test of agent/health/catalog compares this page with the
+// code. Older versions have the table in docs/cli.md.
 func problems(t *testing.T, v version) []string {
+	page := string(read(t, v.dir+"/docs/cli.md"))
+	if !strings.Contains(page, "<!-- generated: problems -->") {
+		page = string(read(t, v.dir+"/docs/findings.md"))
+	}
 	var all []string
-	for _, row := range problemRow.FindAllStringSubmatch(string(read(t, v.dir+"/docs/cli.md")), -1) {
+	for _, row := range problemRow.FindAllStringSubmatch(page, -1) {
 		all = append(all, row[1])
 	}
 	return all

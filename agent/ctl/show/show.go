@@ -134,9 +134,9 @@ receives, during a change of mode. More: docs/networking.md.`,
 	}
 	fs := cmd.Flags()
 	for name := range subjects {
-		fs.Bool(name, false, `older form of "show `+name+`"`)
+		fs.Bool(name, false, `alias of "show `+name+`"`)
 	}
-	fs.StringVar(&o.ip, "ip", "", `older form of "show address IP"`)
+	fs.StringVar(&o.ip, "ip", "", `alias of "show address IP"`)
 	fs.StringVar(&o.pool, "pool", "", "list only what belongs to this pool; for addresses also POOL/RANGE")
 	fs.StringVar(&o.node, "node", "", "list only the addresses, blocks or tunnels of this node")
 	fs.StringVarP(&o.namespace, "namespace", "n", "", "list only the addresses of this namespace; default: that of the context")

@@ -3,18 +3,17 @@
 package catalog
 
 import (
-	"errors"
-	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "rewrite the table in docs/findings.md")
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/test/reference"
+	"github.com/allod/allod/tunnel"
+)
 
 // released are the codes of f017f246.
 const released = `ADDsRefused APIServerUnreachable AddressOutsideNetwork AgentMissing AgentNotReady AgentNotRunning AgentStarting
@@ -53,33 +52,69 @@ func TestReleasedCodesStay(t *testing.T) {
 	}
 }
 
-func TestManualHasTheTable(t *testing.T) {
-	const page, head = "../../../docs/findings.md", "| Code | Applies to | Usual state | Meaning | Remedy |\n|---|---|---|---|---|\n"
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
+// docs/findings.md has the codes of all commands in one table.
+func TestReferenceOfFindings(t *testing.T) {
+	var rows [][]string
+	add := func(code, command, severity, meaning string) {
+		rows = append(rows, []string{reference.Code(code), command, severity, meaning})
 	}
 	all := slices.Clone(causes)
 	for _, c := range machineChecks {
 		all = append(all, c.Cause)
 	}
-	slices.SortFunc(all, func(x, y Cause) int { return strings.Compare(x.Code, y.Code) })
-	introduction, _, _ := strings.Cut(string(text), head)
-	want := []byte(introduction + head)
-	leadsToCommand := regexp.MustCompile(`(^| )((For|To) [^.]*|[A-Z][^.]*, run):$`)
 	for _, c := range all {
-		remedy := leadsToCommand.ReplaceAllString(c.Remedy, "")
-		if sentence, hasColon := strings.CutSuffix(remedy, ":"); hasColon {
-			remedy = sentence + "."
+		command, state := "`status`", c.State
+		if c.AppliesTo != All {
+			command += " (" + string(c.AppliesTo) + ")"
 		}
-		want = fmt.Appendf(want, "| `%s` | %s | %s | %s | %s |\n", c.Code, c.AppliesTo, c.State, c.Meaning, remedy)
+		if state == OK { // Such a cause is shown only if it affects pods.
+			state = Warning
+		}
+		add(c.Code, command, string(state), c.Meaning)
 	}
-	if *update {
-		err = os.WriteFile(page, want, 0o600)
-	} else if string(text) != string(want) {
-		err = errors.New("the page is outdated: run go test ./agent/health/catalog -update")
+	for _, kind := range audit.Kinds() {
+		add(string(kind.Code), "`check`", string(kind.Severity), strings.ToUpper(kind.Why[:1])+kind.Why[1:]+".")
 	}
-	if err != nil {
-		t.Error(err)
+	for code, meaning := range readCodes(t, "tunnel/problem.go") {
+		severity := "warning"
+		if (tunnel.Problem{Reason: tunnel.Reason(code)}).IsFault() {
+			severity = "problem"
+		}
+		add(code, "`show tunnels`", severity, meaning)
 	}
+	isSuccess := func(code string) bool { return code == "OK" || code == "Assigned" }
+	for file, command := range map[string]string{
+		"agent/ctl/tunnels/view.go":                      "`show tunnels`",
+		"ipam/datastore/v1alpha1/types_report.go":        "`show tunnels` (probe)",
+		"agent/health/enforcement/problem.go":            "`status`",
+		"agent/collector/loadbalancer/plan/condition.go": "`explain service`",
+	} {
+		for code, meaning := range readCodes(t, file) {
+			if !isSuccess(code) {
+				add(code, command, "", meaning)
+			}
+		}
+	}
+	slices.SortFunc(rows, slices.Compare)
+	rows = slices.Insert(rows, 0, []string{"Code", "Reported by", "Severity", "Meaning"})
+	reference.Check(t, "../../../docs/findings.md", map[string]string{"codes": reference.Table(rows)})
+}
+
+// codeLine matches an indented line that defines a code, with its comment.
+var codeLine = regexp.MustCompile(`(?m)^\t.*(?:Reason =|PathResult =|return) "([A-Z]\w+)"(?: +// (.*))?$`)
+
+// readCodes returns the codes that a Go file defines, each with the comment on its line.
+func readCodes(t *testing.T, file string) map[string]string {
+	t.Helper()
+	meanings := map[string]string{}
+	for _, m := range codeLine.FindAllStringSubmatch(reference.Read(t, "../../../"+file), -1) {
+		if !strings.HasSuffix(m[2], ".") {
+			t.Errorf("%s: the code %s needs a sentence for the manual as the comment on its line", file, m[1])
+		}
+		meanings[m[1]] = m[2]
+	}
+	if len(meanings) == 0 {
+		t.Errorf("%s defines no code", file)
+	}
+	return meanings
 }

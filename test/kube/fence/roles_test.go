@@ -56,10 +56,10 @@ var _ = It("The manual's table of permissions is what kubectl auth can-i says", 
 		}
 	}
 	var table strings.Builder
-	table.WriteString("| resource | agent | direct mode | collector | operator |\n|---|---|---|---|---|\n")
+	table.WriteString("| Resource | Agent | Direct mode | Collector | Operator |\n|---|---|---|---|---|\n")
 	for _, what := range slices.Sorted(maps.Keys(rows)) {
 		fmt.Fprintf(&table, "| %s | %s |\n", what, strings.Join(rows[what], " | "))
 	}
-	page := string(must(os.ReadFile(filepath.Join(c.Root, "docs", "security.md"))))
-	Expect(strings.Contains(page, "\n\n"+table.String()+"\n")).To(BeTrue(), "docs/security.md lacks this table:\n%s", &table)
+	page := string(must(os.ReadFile(filepath.Join(c.Root, "docs", "permissions.md"))))
+	Expect(strings.Contains(page, "\n\n"+table.String()+"\n")).To(BeTrue(), "docs/permissions.md lacks this table:\n%s", &table)
 })
