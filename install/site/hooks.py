@@ -35,8 +35,6 @@ def on_page_markdown(markdown, page, config, files):
             return link[0]
         return f"[{link[1]}]({config.repo_url}/blob/main/{path})" if config.repo_url else link[1]
 
-    if page.file.src_uri.startswith("design/") or page.file.src_uri == "source-builds.md":
-        page.meta["search"] = {"boost": 0.2}  # Most people who search want the manual.
     return LINK.sub(relink, markdown)
 
 

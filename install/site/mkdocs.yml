@@ -12,7 +12,7 @@ theme:
   name: material
   custom_dir: theme
   font: false # so that readers' browsers ask no other server
-  palette: { primary: blue grey, accent: indigo }
+  palette: { primary: indigo, accent: blue }
   features: [navigation.top, search.highlight]
 extra_css: [allod.css]
 
@@ -23,7 +23,7 @@ markdown_extensions:
   - toc:
       permalink: true
       toc_depth: 3
-      slugify: !!python/name:pymdownx.slugs.gfm # the same anchors as on GitHub
+      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # the same anchors as on GitHub
 
 nav:
   - Start: README.md

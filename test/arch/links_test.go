@@ -73,8 +73,8 @@ func resolves(repository fs.FS, target string) bool {
 
 // findBrokenLinks checks the links of all files, and returns the broken ones and the number of all.
 func findBrokenLinks(repository fs.FS) (broken []string, count int, err error) {
-	// This file has broken links as examples, and test/promises has records of older versions.
-	skipped := []string{".git", "bin", "test/arch/links_test.go", "test/promises/testdata"}
+	// Two tests have broken links as examples, and test/promises has records of older versions.
+	skipped := []string{".git", "bin", "test/arch/links_test.go", "test/arch/site_test.go", "test/promises/testdata"}
 	err = fs.WalkDir(repository, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err

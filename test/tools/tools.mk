@@ -154,7 +154,7 @@ define need
 endef
 # The race detector needs a C compiler and libc's headers.
 need-cc = $(call need,gcc -E -include stdlib.h -x c /dev/null,gcc libc6-dev)
-need-mkdocs = $(call need,/usr/bin/python3 -c "import mkdocs; import material",mkdocs mkdocs-material)
+need-mkdocs = $(call need,test -d /usr/share/mkdocs/themes/material,mkdocs mkdocs-material)
 # Tests build networks with these programs. Allod itself needs none of them.
 need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack ping,iproute2 nftables iptables ethtool conntrack iputils-ping)
 
