@@ -7,7 +7,7 @@ apiVersion: ipam.allod.io/v1alpha1
 kind: IPAMConfiguration
 metadata:
   name: default
-  # Argo CD and Flux must not delete these objects while pods use them (docs/gitops.md).
+  # Argo CD and Flux must not delete these objects while pods use them (docs/distributions.md#argo-cd-and-flux).
   annotations: { argocd.argoproj.io/sync-options: "Prune=false,Delete=false", kustomize.toolkit.fluxcd.io/prune: disabled }
 spec: { nodeNetwork: Enabled }
 ---

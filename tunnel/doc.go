@@ -8,5 +8,5 @@
 //	                                      ├─ Diff ─► Changes ─► Kernel.Write
 //	          Kernel.Read ─► present State ┘
 //
-// A [Reconciler] does the second half. docs/design/tunnel.md has the reasons.
+// A [Reconciler] does the second half. docs/design/network.md has the reasons.
 package tunnel

@@ -8,5 +8,5 @@
 // result by compare-and-swap.
 //
 // The package does not call Kubernetes, see [Cluster], and does not judge whether a VM is gone: the
-// collector does. docs/design/kubevirt.md has the order of writes.
+// collector does. docs/design/owners.md#virtual-machines has the order of writes.
 package vmipam

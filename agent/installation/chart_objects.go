@@ -31,7 +31,7 @@ import (
 const objectsTimeout = 2 * time.Minute
 
 // objectsCommand returns "allod-agent install objects", which the chart runs as a hook
-// (docs/design/installation.md). Unlike "allod-agent apply", it changes only the fields that the files name.
+// (docs/design/release.md#the-helm-chart). Unlike "allod-agent apply", it changes only the fields that the files name.
 func objectsCommand(version string) *cobra.Command {
 	var s config.Install
 	var isBeforeUpgrade bool

@@ -91,7 +91,7 @@ file that stays the command prints the reason, and the command that removes the 
 On one host, first remove the containers that have addresses; uninstall warns if some exist.
 On one node of a cluster, first drain the node and end its agent: without the binaries the
 node's pods cannot end. For all nodes use "allod-agent uninstall-cluster".
-More: docs/uninstall.md.`,
+More: docs/upgrade.md#uninstall and docs/one-host.md#uninstall.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.Load(cmd); err != nil {

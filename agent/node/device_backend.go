@@ -30,7 +30,7 @@ import (
 )
 
 // deviceBackend allocates and releases the addresses of DRANET's devices. The requests of one ResourceClaim are
-// served one after the other. docs/design/dra.md has the reasons.
+// served one after the other. docs/design/owners.md#dra-devices has the reasons.
 type deviceBackend struct {
 	backend *backend
 	facts   podrequest.Facts

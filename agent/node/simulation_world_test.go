@@ -4,7 +4,7 @@
 
 package node_test
 
-// This file has the modelled world: its networks, pods and nodes. docs/design/simulation.md describes the whole.
+// This file has the modelled world: its networks, pods and nodes. docs/design/testing.md#the-simulation describes the whole.
 
 import (
 	"context"

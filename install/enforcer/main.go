@@ -2,7 +2,7 @@
 
 // Command kube-network-policies enforces NetworkPolicies with the unchanged packages of the project of that name.
 // It differs from that project's own program in keeping only those fields of a pod that a policy can refer to.
-// `allod-agent network-policy` starts it; see docs/design/network-policy.md.
+// `allod-agent network-policy` starts it; see docs/design/network.md#networkpolicy.
 //
 // Libraries that allod-agent also uses have the same versions in this module, so that Go compiles them only once.
 package main

@@ -1,4 +1,4 @@
-# Makes the node agent serve the profile webhook of DRANET (docs/dra.md). It is optional. Add it to your overlay:
+# Makes the node agent serve the profile webhook of DRANET (docs/secondary-networks.md#dranet). It is optional. Add it to your overlay:
 #
 #   resources: [../manifests]
 #   components: [../manifests/dranet]

@@ -152,7 +152,7 @@ var _ = Describe("a host with podman and without systemctl", Ordered, func() {
 		h.sh(ctx, "allod-agent install; cmp /opt/cni/bin/allod /usr/lib/cni/allod; test -s /etc/cni/net.d/10-allod.conflist")
 	})
 
-	It("has nothing of Allod after the removal that docs/uninstall.md describes", func(ctx context.Context) {
+	It("has nothing of Allod after the removal that docs/one-host.md describes", func(ctx context.Context) {
 		h.sh(ctx, "podman rm -f -t 0 web")
 		Expect(h.sh(ctx, "allod-agent show --addresses")).NotTo(ContainSubstring("web"))
 		h.sh(ctx, `allod-agent uninstall

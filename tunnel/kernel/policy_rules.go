@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PolicyTable is the content of the table "inet allod-policy". docs/design/network-policy.md explains its rules.
+// PolicyTable is the content of the table "inet allod-policy". docs/design/network.md#networkpolicy explains its rules.
 type PolicyTable struct {
 	Links []PolicyLink
 	Other OtherLinks

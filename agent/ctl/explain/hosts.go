@@ -58,7 +58,7 @@ func (k requestCase) explainHosts(places []snapshot.Place, vmi vmipam.Instance) 
 		case by != "":
 			all.add(what+", because "+by+" names the IP, and that wins", "To use the host's IP, remove that request, and restart the pod or the VM.")
 		case len(inPool) > 0 && len(holders) > 0 && holders[0].Slot.State == block.Allocated && !holders[0].Slot.IsForeign():
-			all.add(what+", which "+snapshot.OwnerOf(holders[0].Slot)+" has", "Do not restart before that owner has given the IP up, or the start will wait for it (docs/pools.md).")
+			all.add(what+", which "+snapshot.OwnerOf(holders[0].Slot)+" has", "Do not restart before that owner has given the IP up, or the start will wait for it (docs/static-ips.md).")
 			afterRestart = survivesNot
 		case len(inPool) > 0:
 			all.add(what, "A new or changed host takes effect at the next start of the pod or the VM.")

@@ -64,7 +64,7 @@ func (a author) explainNearMisses(keys []string) (all findings) {
 
 // adviseInstead says what to write in place of a near miss. A VM gets no annotation with an IP, because its clones would inherit it.
 func (a author) adviseInstead(meant string, namesIPs bool) string {
-	const ifSeveral = " If Allod serves several of its networks, see " + annotation.NetworksKey + " in docs/kubernetes.md."
+	const ifSeveral = " If Allod serves several of its networks, see " + annotation.NetworksKey + " in docs/secondary-networks.md."
 	switch {
 	case a.isVM && (namesIPs || meant == annotation.AddrsKey):
 		return "make sure that spec.hosts of an IPReservation lists the IP with the interface's macAddress. The VM gets it at its next start. " +

@@ -188,7 +188,7 @@ func explainAnnouncers(names []string, areKnown bool) []Finding {
 	}
 	return []Finding{{
 		What:   lead + strings.Join(names, " and ") + " " + output.IsOrAre(len(names)) + " installed",
-		Action: "If the IP is unreachable, check that the announcer accepts the Service's class, and that its ranges cover the IP (docs/announcers.md).",
+		Action: "If the IP is unreachable, check that the announcer accepts the Service's class, and that its ranges cover the IP (docs/load-balancer.md).",
 	}}
 }
 

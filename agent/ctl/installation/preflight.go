@@ -45,7 +45,7 @@ Without --pod-cidr it proposes the cluster's own pod CIDR. If the cluster has IP
 pods already, it checks these.
 
 Exit code 3 when there is a problem, 0 when there is none or there are only warnings.
-More: docs/quick-start.md.`,
+More: docs/pod-network.md.`,
 		Example: `  allod-agent preflight
   allod-agent preflight --pod-cidr 10.64.0.0/16,fd00:64::/64`,
 		Args: cobra.NoArgs,

@@ -51,7 +51,7 @@ manifests with the tool that has installed them: kubectl or Helm.
 
 The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
 administrator's account. After any interruption run the same command again.
-More: docs/uninstall.md.`,
+More: docs/upgrade.md#uninstall.`,
 		Example: `  allod-agent uninstall-cluster --dry-run
   allod-agent uninstall-cluster
   allod-agent uninstall-cluster --skip-node worker-7`,
@@ -198,6 +198,6 @@ func joinInUseErrors(reasons []error) error {
 		return nil
 	}
 	const most = 10
-	return fmt.Errorf("%s %s in use; end the owners first (docs/uninstall.md; \"allod-agent show --addresses\" lists all):\n%w",
+	return fmt.Errorf("%s %s in use; end the owners first (docs/upgrade.md#uninstall; \"allod-agent show --addresses\" lists all):\n%w",
 		output.CountIrregular(len(reasons), "address", "addresses"), output.IsOrAre(len(reasons)), errors.Join(reasons[:min(len(reasons), most)]...))
 }

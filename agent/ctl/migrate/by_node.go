@@ -31,7 +31,7 @@ back. --finish stops flanneld, and lets the node agents route on its link.
 
 The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
 administrator's account. After any interruption run the same command again.
-More: docs/from-flannel.md.`,
+More: docs/migrate.md#flannel.`,
 		Example: `  allod-agent migrate flannel --dry-run
   allod-agent migrate flannel --node worker-1
   allod-agent migrate flannel
@@ -48,7 +48,7 @@ No pod or container restarts, and every address stays. --rollback leads back unt
 
 On a cluster the command starts short-lived pods on the nodes, also with --dry-run, so it
 needs an administrator's account. On one host, with the embedded store, run it as root.
-After any interruption run the same command again. More: docs/from-host-local.md.`,
+After any interruption run the same command again. More: docs/migrate.md#host-local.`,
 		Example: `  allod-agent migrate host-local --dry-run
   allod-agent migrate host-local
   allod-agent migrate host-local --datastore bolt --network podman`,

@@ -71,7 +71,7 @@ releases what a deleted node had. OLD and NEW must be the same machine (by the s
 UUID that their kubelets report), and OLD must not be Ready. --force skips these checks. An
 embedded store knows no Node objects: there nothing is compared.
 
-If the command is interrupted, run it again. More: docs/operations.md.`,
+If the command is interrupted, run it again. More: docs/recovery.md.`,
 		Example: `  allod-agent migrate rename-node ip-10-0-3-7 worker-7 --dry-run
   allod-agent migrate rename-node ip-10-0-3-7 worker-7`,
 		Args: cobra.ExactArgs(2),

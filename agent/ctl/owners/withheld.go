@@ -79,7 +79,7 @@ func (o Facts) ExplainWithheld(ctx context.Context, c *store.Cluster, s snapshot
 	advice = "The IP is withheld " + withheld.DescribeEnd(pods[0].Node) + "."
 	if isOnOtherNetwork(ctx, c, at.AddressSpace, pods[0], at.Addr) {
 		advice = "The IP is withheld until that pod ends, which has it from another plugin. Keep that plugin out of the pool's IPs; " +
-			"or, if its network is isolated from Allod's, use a pool in an address space (docs/ranges.md)."
+			"or, if its network is isolated from Allod's, use a pool in an address space (docs/pools.md#use-one-subnet-on-separate-networks)."
 	}
 	return pods, fmt.Sprintf("%s is withheld, because it is reported without a record by %s", at.Addr, strings.Join(names, " and by ")), advice
 }

@@ -31,7 +31,7 @@ var nodeChecks = []struct {
 	{hasUnsupportedRuntime, Finding{
 		Code: "RuntimeUnsupported", Severity: Warning,
 		What:   "The container runtime is neither containerd nor CRI-O, so the IPs of deleted pods may be released late on: %s.",
-		Action: "Use containerd or CRI-O; see docs/requirements.md.",
+		Action: "Use containerd or CRI-O; see docs/install.md#requirements.",
 	}},
 	{func(n corev1.Node) bool { return isVersionBefore(n.Status.NodeInfo.KubeletVersion, oldestKubernetes) }, Finding{
 		Code: "KubeletTooOld", Severity: Warning,

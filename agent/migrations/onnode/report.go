@@ -168,7 +168,7 @@ func (w *taskRun) findObstacles(state migrations.State) (found []obstacle, err e
 	}
 	// A migration that has begun can go on, because repeating it is what repairs a node after a reboot.
 	if state == migrations.Waiting && w.isInMemory(w.ConfDir) && !w.isInMemory(w.leaseDir()) {
-		found = append(found, w.newObstacle("replace the plugin instead, which restarts the pods (docs/other-cni.md)",
+		found = append(found, w.newObstacle("replace the plugin instead, which restarts the pods (docs/install.md#replace-another-cni-plugin)",
 			"%s is in memory, so a reboot would delete the migrated network and leave host-local closed", w.ConfDir))
 	}
 	found = append(found, w.checkNeighbours()...)

@@ -2,7 +2,7 @@
 
 // Package networkpolicy runs kube-network-policies on a node, and adds what that program lacks: a filter against
 // forged source addresses, protection for new pods, repair of lost rules, and a report of its state.
-// docs/design/network-policy.md has the reasons.
+// docs/design/network.md#networkpolicy has the reasons.
 package networkpolicy
 
 import (

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package kept has the rule for the addresses that outlive their pods: those of sticky pods, IPAMClaims and VMs. It says
-// which interface of the next pod gets such an address, and when its owner has given it up. docs/design/sticky.md has
+// which interface of the next pod gets such an address, and when its owner has given it up. docs/design/owners.md#sticky-ips has
 // the rule as a table.
 package kept
 

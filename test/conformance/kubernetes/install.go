@@ -120,7 +120,7 @@ func (c *cluster) installDNS(ctx context.Context) error {
 	return c.runSteps(ctx, newApplyStep(coreDNSManifest), newRolloutStep("kube-system", "deployment/coredns"))
 }
 
-// installLoadBalancer runs MetalLB's speakers without its controller, as docs/announcers.md describes.
+// installLoadBalancer runs MetalLB's speakers without its controller, as docs/load-balancer.md describes.
 func (c *cluster) installLoadBalancer(ctx context.Context) error {
 	manifest, err := c.programs.readMetalLBManifest()
 	if err != nil {

@@ -91,7 +91,7 @@ func overlay(manifests string) string {
 	return folder
 }
 
-// The specs follow docs/install.md and docs/uninstall.md from the first command to the last.
+// The specs follow docs/install.md and docs/upgrade.md#uninstall from the first command to the last.
 var _ = Describe("The default installation on two nodes", Ordered, func() {
 	var (
 		a, b      *member

@@ -102,7 +102,7 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 		admin.installOtherNetwork(ctx, 0, worker)
 		worker.installOtherNetwork(ctx, 1, admin)
 		router := connectLAN(ctx, admin, worker)
-		takeRelease(ctx, "install.md", "Build a release", admin, worker)
+		takeRelease(ctx, "pod-lan.md", "Before you begin", admin, worker)
 		admin.followLANTutorial(ctx, router)
 
 		admin.saveFile(readme, lanSection)

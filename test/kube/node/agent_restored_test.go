@@ -158,7 +158,7 @@ func TestStoreRestoredAndWrittenUnderIdleNodes(t *testing.T) {
 	for _, a := range agents {
 		must(t, syscall.Kill(a.process().PID(), syscall.SIGCONT))
 	}
-	// An operator waits for this, as docs/backup.md says.
+	// An operator waits for this, as docs/recovery.md says.
 	for _, a := range agents {
 		fixture.Await(t, a.name+" has compared", func() bool { return !a.compared().Before(goesOn) }, a.logged)
 		a.awaitReady()
