@@ -14,6 +14,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/suite"
@@ -68,9 +69,21 @@ func buildSite(ctx context.Context) *site {
 	for _, node := range []*lab.Node{nodeA, nodeB} {
 		suite.Must(node.Run(ctx, suite.ManualBlock(readStep(stepBridge), "sh")))
 	}
+	removeVMNamespace(ctx)
 	s.follow(ctx, stepNetwork, "vm-lan.yaml")
 	s.run(ctx, "kubectl wait ippools.ipam.allod.io/lan --for condition=Allocatable --timeout 2m") // a kubelet would repeat the ADD
 	return s
+}
+
+// removeVMNamespace lets the manual create the namespace that all specs share. No namespace controller runs, so the objects
+// in it stay.
+func removeVMNamespace(ctx context.Context) {
+	GinkgoHelper()
+	namespaces := cluster.Core.CoreV1().Namespaces()
+	Expect(namespaces.Delete(ctx, vmNamespace, metav1.DeleteOptions{})).To(Succeed())
+	ending := suite.Must(namespaces.Get(ctx, vmNamespace, metav1.GetOptions{}))
+	ending.Spec.Finalizers = nil
+	Expect(namespaces.Finalize(ctx, ending, metav1.UpdateOptions{})).Error().To(Succeed())
 }
 
 func (s *site) run(ctx context.Context, script string) string {
