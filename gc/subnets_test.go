@@ -38,7 +38,7 @@ func (c *cluster) editPool(name string, change func(*pool.Spec)) pool.Pool {
 	return e.Value
 }
 
-// attachTo gives a running pod a further address, on a second network.
+// attachTo gives a running pod a further address, on a secondary network.
 func (c *cluster) attachTo(o block.Owner, addr string) block.Owner {
 	c.t.Helper()
 	o.Network, o.IfName = addr, "net1"

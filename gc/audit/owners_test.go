@@ -145,7 +145,7 @@ var ownerCases = []struct {
 		want: []finding{{UsedTwice, "address 192.0.2.1", "used by pod shop/web-1 on node node-a and by pod shop/web-2 on node node-a"}},
 	},
 	{
-		name: "INV-1 two pods report an unrecorded address, one of them on a second network",
+		name: "INV-1 two pods report an unrecorded address, one of them on a secondary network",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
 			second := snapshottest.Running("web-2", "78", "10.64.0.66")
 			second.Annotated = 1
@@ -166,7 +166,7 @@ var ownerCases = []struct {
 		want: []finding{{UsedTwice, "address 10.64.0.65", "used by pod shop/web-0 on node node-a and by pod shop/web-1 on node node-a"}},
 	},
 	{
-		name: "a terminating pod, the launchers of one VM and foreign second networks may share addresses",
+		name: "a terminating pod, the launchers of one VM and foreign secondary networks may share addresses",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
 			left, right := snapshottest.Running("left", "70", "192.0.2.3"), snapshottest.Running("right", "71", "192.0.2.3")
 			left.Annotated, right.Annotated = 1, 1

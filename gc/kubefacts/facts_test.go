@@ -133,7 +133,7 @@ func TestOwner(t *testing.T) {
 		{"it never reports the address of a device", web(uidA, reports("10.0.0.6")), holder(uidA, kind(block.DRA)), gc.Present},
 		{"the pod of a device has succeeded", web(uidA, in(corev1.PodSucceeded)), holder(uidA, kind(block.DRA)), gc.Absent},
 		{"it reports both families", web(uidA, reports("10.0.0.6", "fd00::5")), holder(uidA, addr("fd00::5")), gc.Present},
-		{"on a second network", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.6"]},{"name":"b","ips":["10.1.0.1","10.0.0.5"]}]`)), holder(uidA), gc.Present},
+		{"on a secondary network", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.6"]},{"name":"b","ips":["10.1.0.1","10.0.0.5"]}]`)), holder(uidA), gc.Present},
 		{"on none of its networks", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.7"]}]`)), holder(uidA), gc.Unreported},
 		{"it reports what nobody can read", web(uidA, reports("10.0.0.6"), status(`[{"ips":`)), holder(uidA), gc.Present},
 		{"it reports no address", web(uidA, reports("10.0.0.6", "010.0.0.5")), holder(uidA), gc.Present},

@@ -2,7 +2,7 @@
 
 package diagnose
 
-// This file compares the second networks and their pools with what the nodes have on their links.
+// This file compares the secondary networks and their pools with what the nodes have on their links.
 
 import (
 	"fmt"

@@ -30,7 +30,7 @@ func (f Facts) completeNetwork(p *Part, earlier causes) {
 	if !f.IsBeside() || f.hasNetwork {
 		f.addTunnelProblems(p, earlier)
 	}
-	links := f.addSecondNetworks(p, earlier)
+	links := f.addSecondaryNetworks(p, earlier)
 	failure := summarizeFailures(p.findings)
 	kinds := f.listTunnelKinds()
 	paths := f.listPaths()

@@ -120,7 +120,7 @@ func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	return all
 }
 
-// ListNetworks returns the second networks that the nodes report.
+// ListNetworks returns the secondary networks that the nodes report.
 func (f Facts) ListNetworks() []v1alpha1.NetworkReport {
 	return nodecheck.ListNetworks(f.reports.value)
 }

@@ -25,9 +25,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// This file reads the facts about second networks.
+// This file reads the facts about secondary networks.
 
-// runningPod has what the rules for second networks need of a pod.
+// runningPod has what the rules for secondary networks need of a pod.
 type runningPod struct {
 	name, uid, node string // name is NAMESPACE/NAME
 	networks        []selection.Network
@@ -113,7 +113,7 @@ func (f *Facts) readDefinitions(ctx context.Context, c *store.Cluster) {
 	}
 }
 
-// readStatefulSets looks for Allod's annotations on the StatefulSets themselves, if one has a pod on a second network.
+// readStatefulSets looks for Allod's annotations on the StatefulSets themselves, if one has a pod on a secondary network.
 func (f *Facts) readStatefulSets(ctx context.Context, c *store.Cluster) {
 	if !slices.ContainsFunc(f.runningPods, func(p runningPod) bool { return p.statefulSet != "" && len(p.networks) > 0 }) {
 		return

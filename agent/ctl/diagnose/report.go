@@ -116,7 +116,7 @@ type Finding struct {
 	Command   advice.Command // the command that Next introduces
 	Nodes     []string       // all affected nodes
 	Pools     []string       // all affected pools
-	Networks  []string       // the affected second networks, by the names in their CNI configurations
+	Networks  []string       // the affected secondary networks, by the names in their CNI configurations
 	Pods      []string       // the running pods that it names, as NAMESPACE/NAME
 
 	// effects says what the cause stops on its Nodes, and with NewPods also that its Pools serve no pod. A finding

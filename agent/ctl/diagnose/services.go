@@ -28,7 +28,7 @@ func judgeServices(f Facts, earlier causes) Part {
 	}
 	var byReason groups[plan.Reason, *owners.Service]
 	assigned, pending := 0, 0
-	// An installation that serves only second networks has nothing to do with a Service that does not ask for it.
+	// An installation that serves only secondary networks has nothing to do with a Service that does not ask for it.
 	isForServices := !f.IsBeside() || slices.ContainsFunc(f.snapshot.value.Pools, func(p pool.Pool) bool { return p.Spec.Allows(pool.UseLoadBalancer) })
 	for _, s := range f.services.value {
 		if reason := whyPending(s); reason != "" && (reason != noClass || isForServices) {

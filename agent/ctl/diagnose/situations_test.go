@@ -256,7 +256,7 @@ func TestEvidenceOfTheNodes(t *testing.T) {
 			},
 			healthy: true,
 		},
-		"a second network names a missing link": {
+		"a secondary network names a missing link": {
 			change: func(_ *testing.T, f *Facts) {
 				f.addPod("a", "n1", `[shop/a/u1:lan]: error adding container to network "lan": Link not found`)
 			},

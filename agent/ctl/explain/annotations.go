@@ -37,7 +37,7 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 	maps.Copy(e.Annotations, ns.Annotations)
 	maps.Copy(e.Annotations, p.Annotations)
 	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
-	// KubeVirt copies the MAC addresses of second networks to a launcher.
+	// KubeVirt copies the MAC addresses of secondary networks to a launcher.
 	ofHosts, _ := requests.explainHosts(requests.listPlaces(), vmipam.Instance{})
 	e.Findings.addAll(ofHosts...)
 	if len(e.Annotations) > 0 {

@@ -35,7 +35,7 @@ type PoolExplanation struct {
 	Settings *PoolSettings `json:"settings,omitempty"`
 	// Nodes is nil on a single host, and if the nodes cannot be listed.
 	Nodes        *NodeCount `json:"nodes,omitempty"`
-	Networks     []string   `json:"networks,omitempty"` // the second networks that use it
+	Networks     []string   `json:"networks,omitempty"` // the secondary networks that use it
 	Reservations []string   `json:"reservations,omitempty"`
 	// Overlaps are the other pools, nodes and Service ranges in the pool's CIDR.
 	Overlaps     []string     `json:"overlaps,omitempty"`

@@ -208,7 +208,7 @@ func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 // explainMissingRoute adds a finding if no route of Allod follows the address to another node.
 func explainMissingRoute(v tunnels.View, e *VMExplanation, at snapshot.Place) {
 	if cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) != vmipam.FirstInterface {
-		return // A second network carries its packets itself.
+		return // A secondary network carries its packets itself.
 	}
 	var change []string
 	if !v.IsRunning {

@@ -68,7 +68,7 @@ More: docs/pod-network.md.`,
 				return err
 			}
 			if !isChosen {
-				isPodNetwork = len(wanted) > 0 || !facts.HasSecondNetworks()
+				isPodNetwork = len(wanted) > 0 || !facts.HasSecondaryNetworks()
 			}
 			r := preflight.CheckBeside(facts)
 			if isPodNetwork {

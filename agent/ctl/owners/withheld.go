@@ -57,7 +57,7 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, at snapsho
 }
 
 // ExplainWithheld returns the pods because of which an address is withheld, a clause that names them, and what ends the
-// wait. o must come from ReadAll, because no selector finds an address of a second network.
+// wait. o must come from ReadAll, because no selector finds an address of a secondary network.
 func (o Facts) ExplainWithheld(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place) (pods []block.Owner, why, advice string) {
 	const unknown = "%s is withheld, and the pod that reports it is unknown: %s"
 	if o.Unknown != "" {

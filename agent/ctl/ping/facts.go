@@ -39,10 +39,10 @@ type End struct {
 	IPs     []netip.Addr `json:"ips,omitempty"`     // of the pod or the Service
 	Service string       `json:"service,omitempty"` // NAMESPACE/NAME
 	Port    uint16       `json:"port,omitempty"`    // of the Service
-	// Network is set if the pod was named by its IP on a second network.
+	// Network is set if the pod was named by its IP on a secondary network.
 	Network string `json:"network,omitempty"`
 
-	second []podstatus.Address // the pod's IPs on second networks
+	second []podstatus.Address // the pod's IPs on secondary networks
 }
 
 // String returns the end for people.

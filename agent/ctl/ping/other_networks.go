@@ -57,8 +57,8 @@ func (f facts) addLinkSteps(p *Path, addrs []podstatus.Address) {
 	}
 }
 
-// judgeSecondNetwork is for an end that was named by its IP on a secondary network. No probe of a node takes the pod's path there.
-func (f facts) judgeSecondNetwork() Path {
+// judgeSecondaryNetwork is for an end that was named by its IP on a secondary network. No probe of a node takes the pod's path there.
+func (f facts) judgeSecondaryNetwork() Path {
 	from, to := f.from, f.to
 	if to.Network == "" {
 		from, to = to, from

@@ -114,7 +114,7 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		return report, context.Cause(ctx)
 	}
 	if f.from.Network != "" || f.to.Network != "" {
-		report.Paths = []Path{f.judgeSecondNetwork()}
+		report.Paths = []Path{f.judgeSecondaryNetwork()}
 		return report, nil
 	}
 	judge := judgePath

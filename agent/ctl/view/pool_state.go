@@ -30,7 +30,7 @@ import (
 // Surroundings are the facts about pools that the records lack. The zero value knows none.
 type Surroundings struct {
 	Occupied []pool.Occupied // the addresses of nodes and Services
-	// ListNetworks returns the second networks that the nodes report. It may be nil.
+	// ListNetworks returns the secondary networks that the nodes report. It may be nil.
 	ListNetworks func() []v1alpha1.NetworkReport
 }
 

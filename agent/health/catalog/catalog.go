@@ -26,7 +26,7 @@ type MachineCheck struct {
 	Cause
 }
 
-// The codes that the agents report about the links of second networks.
+// The codes that the agents report about the links of secondary networks.
 const (
 	LinksBroken   = "LinksBroken"
 	LinkDown      = "LinkDown"

@@ -103,7 +103,7 @@ func TestWhoseNetwork(t *testing.T) {
 		"bridge":                   {config: `{"plugins": [{"type": "bridge", "ipam": {"type": "allod"}}]}`, with: true, without: true},
 		"the IPAM of Calico":       {config: `{"plugins": [{"type": "calico", "ipam": {"type": "allod"}}]}`},
 		"another IPAM":             {config: `{"plugins": [{"type": "ptp", "ipam": {"type": "host-local"}}]}`},
-		"second networks":          {config: multus, reason: "OtherPodNetwork"},
+		"secondary networks":       {config: multus, reason: "OtherPodNetwork"},
 		"Multus hides the network": {config: multus, reason: "MultusNetworkUnknown", with: true},
 		"no file":                  {reason: "NoConfiguration", with: true},
 	} {

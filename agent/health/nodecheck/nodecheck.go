@@ -80,7 +80,7 @@ func DescribeNetworks(poolName string, networks []v1alpha1.NetworkReport) (found
 	return found
 }
 
-// ListNetworks returns the second networks of all nodes.
+// ListNetworks returns the secondary networks of all nodes.
 func ListNetworks(reports map[string]*v1alpha1.NodeReport) (all []v1alpha1.NetworkReport) {
 	for _, report := range reports {
 		all = append(all, report.Status.Networks...)

@@ -22,8 +22,8 @@ func (f Facts) hasMultus() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
 }
 
-// HasSecondNetworks reports whether the cluster has both another CNI plugin and Multus, or Allod is installed for that.
-func (f Facts) HasSecondNetworks() bool {
+// HasSecondaryNetworks reports whether the cluster has both another CNI plugin and Multus, or Allod is installed for that.
+func (f Facts) HasSecondaryNetworks() bool {
 	isInstalledBeside := slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
 		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
 	})

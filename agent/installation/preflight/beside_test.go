@@ -14,10 +14,10 @@ import (
 
 func TestTheOtherPluginStays(t *testing.T) {
 	f := Facts{Nodes: make([]corev1.Node, 1)}
-	expect := func(hasSecondNetworks bool, problems, warnings int) {
+	expect := func(hasSecondaryNetworks bool, problems, warnings int) {
 		t.Helper()
 		r := CheckBeside(f)
-		if f.HasSecondNetworks() != hasSecondNetworks || r.Count(Problem) != problems || r.Count(Warning) != warnings || !maps.Equal(r.Values, map[string]string{"podNetwork": "false"}) {
+		if f.HasSecondaryNetworks() != hasSecondaryNetworks || r.Count(Problem) != problems || r.Count(Warning) != warnings || !maps.Equal(r.Values, map[string]string{"podNetwork": "false"}) {
 			t.Errorf("got %+v", r)
 		}
 	}
@@ -37,7 +37,7 @@ func TestTheOtherPluginStays(t *testing.T) {
 
 func TestMultusAloneIsNoPodNetwork(t *testing.T) {
 	f := Facts{Nodes: make([]corev1.Node, 1)}
-	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasSecondNetworks() {
+	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasSecondaryNetworks() {
 		t.Error("the cluster would stay without a pod network")
 	}
 }
@@ -47,7 +47,7 @@ func TestAnInstallationWithoutPodNetworkIsCheckedAsOne(t *testing.T) {
 		var set appsv1.DaemonSet
 		set.Namespace, set.Labels = namespace, map[string]string{nodepod.NameLabel: "allod"}
 		set.Spec.Template.Spec.Containers = []corev1.Container{{Env: []corev1.EnvVar{{Name: "ALLOD_WITHOUT_POD_NETWORK", Value: "true"}}}}
-		if got := (Facts{DaemonSets: []appsv1.DaemonSet{set}}).HasSecondNetworks(); got != want {
+		if got := (Facts{DaemonSets: []appsv1.DaemonSet{set}}).HasSecondaryNetworks(); got != want {
 			t.Errorf("in %s: got %v", namespace, got)
 		}
 	}

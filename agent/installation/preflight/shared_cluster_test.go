@@ -47,7 +47,7 @@ func TestWebhookCountsOnlyOnAllodsPodNetwork(t *testing.T) {
 	}
 }
 
-func TestWebhookCountsOnASecondNetworkOfAllod(t *testing.T) {
+func TestWebhookCountsOnASecondaryNetworkOfAllod(t *testing.T) {
 	w := webhooks.Webhook{Pods: make([]corev1.Pod, 1)}
 	w.ClientConfig.Service, w.Pods[0].Annotations = &admissionv1.ServiceReference{}, map[string]string{multus.NetworksKey: "shop/lan"}
 	for ipam, want := range map[podnetwork.IPAM]int{podnetwork.Allod: 1, podnetwork.Other: 0} {

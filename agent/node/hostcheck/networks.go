@@ -24,7 +24,7 @@ import (
 // The limits of a NodeReport.
 const maxNetworks, maxSubnets, maxRouters, maxName = 64, 8, 8, 253
 
-// Networks describes the node's second networks, and checks their links. It is not safe for concurrent use.
+// Networks describes the node's secondary networks, and checks their links. It is not safe for concurrent use.
 type Networks struct {
 	Entries     func(matches func(ledger.Entry) bool) []ledger.Entry
 	Pods        func() []kube.PodState
@@ -40,14 +40,14 @@ type Networks struct {
 // List returns the networks as of the last Check, those with a problem first.
 func (c *Networks) List() []v1alpha1.NetworkReport { return c.last }
 
-// isOnSecondNetwork also counts a first interface that is attached to a card of the host.
-func isOnSecondNetwork(e ledger.Entry) bool {
+// isOnSecondaryNetwork also counts a first interface that is attached to a card of the host.
+func isOnSecondaryNetwork(e ledger.Entry) bool {
 	return !e.IsGuess && (e.IfName != podstatus.FirstInterface || (e.Wiring.Link != "" && e.Wiring.Plugin != "bridge"))
 }
 
 // Check returns an error if the link of a running pod does not work.
 func (c *Networks) Check(ctx context.Context) error {
-	entries := c.Entries(isOnSecondNetwork)
+	entries := c.Entries(isOnSecondaryNetwork)
 	if len(entries) == 0 {
 		c.last = nil
 		return nil

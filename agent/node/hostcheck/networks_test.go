@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-func TestLinksOfSecondNetworks(t *testing.T) {
+func TestLinksOfSecondaryNetworks(t *testing.T) {
 	var entries []ledger.Entry
 	for _, o := range []block.Owner{{Pod: "web", IfName: "net1"}, {Pod: "deleted", IfName: "net1"}, {Pod: "web", IfName: "eth0"}} {
 		o.Network, o.Namespace, o.PodUID = "on-"+o.IfName, "shop", o.Pod

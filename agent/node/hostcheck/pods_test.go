@@ -112,7 +112,7 @@ func TestPodLinks(t *testing.T) {
 		"link down":             {change: func(s *scene) { s.refusal = errors.New("down") }, err: "shop/web (10.64.0.5: down)"},
 		"bridge":                {isAgentNew: true, change: func(s *scene) { s.network.Plugin = "bridge" }},
 		"an earlier network":    {change: func(s *scene) { s.record.Active.Network = "old" }, err: "route"},
-		"a second network": {change: func(s *scene) {
+		"a secondary network": {change: func(s *scene) {
 			s.pod.IPs, s.pod.Secondary = nil, []kubefacts.ReportedAddress{{Addr: podIP, Interface: "net1"}}
 		}, err: "route"},
 		"another pod's IP":     {change: func(s *scene) { s.record.Active.PodUID = "u2" }},

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hostlink reads the links of the host to which second networks are attached. It needs no capability.
+// Package hostlink reads the links of the host to which secondary networks are attached. It needs no capability.
 package hostlink
 
 import (

@@ -106,7 +106,7 @@ func (e Entry) WithLeases(leases []Lease) Entry {
 // Whether the sandbox has had a guest at all shows only later, in the pod's next ADD or in the instance.
 func (e Entry) asParted() Entry {
 	e.IsParted = true
-	if isOnSecondNetwork := e.IfName != guest.FirstLink || e.Wiring.Link != ""; e.VM != "" && !e.IsGuess && isOnSecondNetwork {
+	if isOnSecondaryNetwork := e.IfName != guest.FirstLink || e.Wiring.Link != ""; e.VM != "" && !e.IsGuess && isOnSecondaryNetwork {
 		for _, a := range e.Addresses {
 			e.Leases = append(slices.Clip(e.Leases), Lease{Addr: a.Addr, Space: e.Space, Network: e.Network, Seq: a.Seq})
 		}

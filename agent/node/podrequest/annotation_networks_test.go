@@ -115,7 +115,7 @@ func TestPrecedence(t *testing.T) {
 
 // If Allod serves the pod's main network, plain annotations do not give their static addresses to
 // another interface, and do not fail it.
-func TestSecondNetwork(t *testing.T) {
+func TestSecondaryNetwork(t *testing.T) {
 	pod := kv{annotation.IPv4PoolsKey: `["p4"]`, annotation.IPv6PoolsKey: `["p6"]`, annotation.AddrsKey: `["10.0.0.5", "fd00::5"]`}
 	got, by, err := annotated(on("lan", "net1", "lan"), nil, pod, true)
 	if err != nil || by != "pod annotation "+annotation.IPv6PoolsKey || !slices.Equal(got.Pools4, []string{"lan"}) || got.Addrs != nil || got.Num6 != 0 {

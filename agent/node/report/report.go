@@ -49,7 +49,7 @@ type Agent struct {
 	// Checks make AgentHealthy, the conditions of package catalog, and /readyz.
 	Checks []Check
 	CNI    CNI
-	// Networks returns what the checks have found about the second networks. It may be nil.
+	// Networks returns what the checks have found about the secondary networks. It may be nil.
 	Networks func() []v1alpha1.NetworkReport
 	// IgnoredSettings has one warning for each setting that has no effect.
 	IgnoredSettings []string
@@ -75,7 +75,7 @@ type Reporter struct {
 	publisher *publisher
 	gauge     *prometheus.GaugeVec
 	runtime   *sweep.Network // the last answer of the container runtime; nil before the first
-	wasCalled bool           // for a second network, which proves that Multus finds the plugin
+	wasCalled bool           // for a secondary network, which proves that Multus finds the plugin
 	// network is the parsed config of the last report.
 	config  string
 	network podnetwork.Network

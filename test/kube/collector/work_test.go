@@ -156,7 +156,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 	c.awaitOneEndpoint(t)
 	c.leaveNetworkUnavailable(t)
 	used := c.repair(t)
-	c.reportOnSecondNetwork(t, r)
+	c.reportOnSecondaryNetwork(t, r)
 	maps.Copy(used, rightsOf(t, r))
 	needed := slices.DeleteFunc(granted(t), func(right string) bool {
 		isForDevices := strings.Contains(right, " resourceclaims") // TestDevicesAfterLostRecords in test/kube/node needs it
@@ -168,8 +168,8 @@ func TestPoolsAndLeaks(t *testing.T) {
 	}
 }
 
-// reportOnSecondNetwork has a pod that reports the address of another one. Whether that counts depends on its network.
-func (c *cluster) reportOnSecondNetwork(t *testing.T, r *replica) {
+// reportOnSecondaryNetwork has a pod that reports the address of another one. Whether that counts depends on its network.
+func (c *cluster) reportOnSecondaryNetwork(t *testing.T, r *replica) {
 	t.Helper()
 	c.apply(t, v1alpha1.KindPool, "second", "cidr: 10.77.0.0/29, blockSize: 30")
 	c.awaitConditions(t, "second", "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")

@@ -121,7 +121,7 @@ func TestBesideThenInstead(t *testing.T) {
 	s := n.workload("camera")
 	res, err := n.cniOf("ADD", s, lan).Result()
 	if err != nil || len(res.IPs) != 1 || !strings.HasPrefix(res.IPs[0].Address.String(), "10.78.0.") {
-		t.Errorf("ADD on a second network: %v, %v", res, err)
+		t.Errorf("ADD on a secondary network: %v, %v", res, err)
 	}
 	must(t, n.cniOf("DEL", s, lan).Err())
 

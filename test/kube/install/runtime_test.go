@@ -54,7 +54,7 @@ func TestCNIVersionFollowsTheRuntime(t *testing.T) {
 
 // A NetworkAttachmentDefinition names no kubeconfig. Direct mode finds the credential wherever the last
 // installation has put it, and takes neither an older credential nor an embedded store instead.
-func TestSecondNetworkFindsTheCredential(t *testing.T) {
+func TestSecondaryNetworkFindsTheCredential(t *testing.T) {
 	n := unpacked(t, "node-directories")
 	n.folder(etcNetD)
 	n.folder(k3sNetD)

@@ -74,7 +74,7 @@ metadata: { name: default, namespace: tenant }
 `
 
 // wireLAN connects the bridge of the LAN's router to the ports that are its arguments. The router has an
-// address in each pool of the second networks.
+// address in each pool of the secondary networks.
 const wireLAN = `ip link add lan up type bridge
 for port; do ip link set "$port" master lan; done
 for address in 192.168.10.1/24 10.80.0.254/24 10.81.0.254/24; do ip address add $address dev lan; done`
@@ -137,7 +137,7 @@ func newMultusCluster(ctx SpecContext, form, manifest string) multusCluster {
 
 func (m multusCluster) nodes() []*member { return []*member{m.a, m.b} }
 
-// expectOnLAN pings the pod's addresses on all second networks from the LAN's router.
+// expectOnLAN pings the pod's addresses on all secondary networks from the LAN's router.
 func (m multusCluster) expectOnLAN(ctx SpecContext, pod attachedPod) {
 	GinkgoHelper()
 	for ifName, addr := range pod.addrs {
@@ -239,7 +239,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 	Context("with the node agents", func() {
 		servesPods()
 
-		It("releases the address of eth0 if the second network refuses the pod", func() {
+		It("releases the address of eth0 if the secondary network refuses the pod", func() {
 			m.a.startPod(podOn("holder", `[{"name": "lan", "ips": ["192.168.10.60/24"]}]`))
 			rival := podOn("rival", `[{"name": "lan", "ips": ["192.168.10.60/24"]}]`)
 			m.b.create(rival.Name, metav1.NamespaceDefault, corev1.PodTemplateSpec{ObjectMeta: rival, Spec: workload()})
@@ -329,7 +329,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 		Expect(m.compareWithStore()).To(Succeed())
 	})
 
-	It("serves the second network beside another CNI plugin", func(ctx SpecContext) {
+	It("serves the secondary network beside another CNI plugin", func(ctx SpecContext) {
 		m.a.stopMultus(ctx)
 		Expect(os.Remove(m.a.path(confDir, "10-allod.conflist"))).To(Succeed())
 		Expect(os.WriteFile(m.a.path(confDir, "10-other.conflist"), []byte(otherNetwork), 0o600)).To(Succeed())

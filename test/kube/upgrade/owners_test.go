@@ -62,9 +62,9 @@ spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports:
 		c.keep(block.LoadBalancer, services[name])
 	}
 	Eventually(ctx, b.Endpoint).Should(HaveField("Spec.HostRoutes", Not(BeEmpty())))
-	var second *secondNetworks
+	var second *secondaryNetworks
 	if !fromBeforeRanges {
-		second = c.startSecondNetworks(ctx, kubevirt)
+		second = c.startSecondaryNetworks(ctx, kubevirt)
 	}
 	c.judge(ctx)
 	c.load.paused(func() {

@@ -119,7 +119,7 @@ func (s *Server) Withhold(addresses ...string) {
 	})
 }
 
-// PutPodOn stores a running pod of node n1 that has address on a second network. For "" that is its first interface.
+// PutPodOn stores a running pod of node n1 that has address on a secondary network. For "" that is its first interface.
 func (s *Server) PutPodOn(network, name, address string) {
 	if network == "" {
 		s.putPod(name, "n1", address, nil)

@@ -22,9 +22,9 @@ import (
 	"github.com/allod/allod/test/kube/virt"
 )
 
-// secondNetworks has the owners that releases from 6287438 on can store: pods in a range, in a widened pool and in
+// secondaryNetworks has the owners that releases from 6287438 on can store: pods in a range, in a widened pool and in
 // address spaces, a VM in an address space, a stranger, and devices. All are on one node.
-type secondNetworks struct {
+type secondaryNetworks struct {
 	c    *cluster
 	node *lab.Node
 
@@ -39,11 +39,11 @@ const strangerMAC = "02:00:00:00:00:01"
 
 var strangerIP = netip.MustParseAddr("10.76.0.2")
 
-// startSecondNetworks has the released version give addresses to all these owners.
-func (c *cluster) startSecondNetworks(ctx context.Context, kubevirt *virt.KubeVirt) *secondNetworks {
+// startSecondaryNetworks has the released version give addresses to all these owners.
+func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.KubeVirt) *secondaryNetworks {
 	GinkgoHelper()
 	n := c.Nodes[2]
-	s := &secondNetworks{c: c, node: n}
+	s := &secondaryNetworks{c: c, node: n}
 	c.agentArgs[n] = append(c.agentArgs[n], "--dranet-socket", webhookSocket(n))
 	Expect(n.Agent.Stop()).To(Succeed())
 	c.startAgent(ctx, n, released)
@@ -128,7 +128,7 @@ func launchVM(ctx context.Context, n *lab.Node, machine *virt.VM, network lab.Ne
 	return p
 }
 
-func (s *secondNetworks) listQueuedReleases() ([]string, error) {
+func (s *secondaryNetworks) listQueuedReleases() ([]string, error) {
 	return filepath.Glob(filepath.Join(s.node.StateDir(), "dranet-releases", "*.json"))
 }
 
@@ -136,7 +136,7 @@ func lockFileOf(n *lab.Node) string { return n.Agent.Args[slices.Index(n.Agent.A
 
 // queueReleaseAndCrash leaves the node without an agent, and with the release of a device in its queue. The load must
 // be paused. The agent cannot get the host lock, so no write is on its way when the agent is killed.
-func (s *secondNetworks) queueReleaseAndCrash(ctx context.Context) {
+func (s *secondaryNetworks) queueReleaseAndCrash(ctx context.Context) {
 	GinkgoHelper()
 	unlock := must(direct.HostLock{Path: lockFileOf(s.node)}.Exclusive(ctx))
 	defer unlock()
@@ -146,7 +146,7 @@ func (s *secondNetworks) queueReleaseAndCrash(ctx context.Context) {
 }
 
 // completeQueuedRelease starts today's agent. The device's pod still exists, so only the queue can release its address.
-func (s *secondNetworks) completeQueuedRelease(ctx context.Context) {
+func (s *secondaryNetworks) completeQueuedRelease(ctx context.Context) {
 	GinkgoHelper()
 	s.c.judge(ctx)
 	s.c.drop(block.DRA, s.queued.prefix.Addr())
@@ -156,7 +156,7 @@ func (s *secondNetworks) completeQueuedRelease(ctx context.Context) {
 }
 
 // findAndRelease has each owner find its address under today's version, and release it.
-func (s *secondNetworks) findAndRelease(ctx context.Context) {
+func (s *secondaryNetworks) findAndRelease(ctx context.Context) {
 	GinkgoHelper()
 	c := s.c
 	Expect(s.kept.prepare(ctx)).To(Equal(s.kept.prefix), "address of the device")

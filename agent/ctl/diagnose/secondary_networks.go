@@ -28,8 +28,8 @@ import (
 const Unseen = "Allod does not see a secondary network beyond the node's link: its VLANs, routes and filters for MAC addresses, or a machine that has taken the IP since. " +
 	`docs/troubleshooting.md has these under "My LAN IP does not answer".`
 
-// addSecondNetworks returns a summary of the links.
-func (f Facts) addSecondNetworks(p *Part, earlier causes) (summary string) {
+// addSecondaryNetworks returns a summary of the links.
+func (f Facts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
 	if err := cmp.Or(f.definitions.err, f.misplaced.err); err != nil {
 		unread := unreadFinding("NetworkAttachmentDefinitions or StatefulSets", err)
 		unread.Tolerated = apierrors.IsForbidden(err) // the roles of an older version lack the permission
