@@ -160,9 +160,10 @@ func (a *allod) initialize(n *node, pod *corev1.Pod) (*exec.Cmd, string, error) 
 	install := exec.Command(a.agent(), append([]string{"install", "--node-addresses", n.IPs[0].String()}, common...)...)
 	agent := exec.Command(a.agent(), append([]string{
 		"node", "--pod-uid", string(pod.UID), "--direct-kubeconfig", n.path("net.d/allod.d/kubeconfig"), "--cri-socket", "off",
-		"--socket", n.path("agent.sock"), "--lock-file", n.path("host.lock"), "--state-dir", n.path("state"),
 	}, common...)...)
-	install.Env, agent.Env = []string{}, []string{}
+	// The plugin accepts only the paths that the installation knows.
+	paths := []string{"ALLOD_SOCKET=" + n.path("agent.sock"), "ALLOD_LOCK_FILE=" + n.path("host.lock"), "ALLOD_STATE_DIR=" + n.path("state")}
+	install.Env, agent.Env = paths, paths
 	return agent, readyFile, n.Do(func() error {
 		if out, err := install.CombinedOutput(); err != nil {
 			return fmt.Errorf("install on %s: %w: %s", n.Name, err, out)

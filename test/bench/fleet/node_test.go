@@ -5,10 +5,10 @@
 package fleet
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -92,16 +92,21 @@ func (n *node) attach(pod *corev1.Pod) error {
 	if err != nil {
 		return err
 	}
-	runtime := fixture.NewRuntime(n.Netns, append(pluginDirs, programs.Plugins), n.path("results"), io.Discard)
+	var warnings bytes.Buffer
+	runtime := fixture.NewRuntime(n.Netns, append(pluginDirs, programs.Plugins), n.path("results"), &warnings)
 	sandbox := fixture.Sandbox{ContainerID: fixture.Digest(pod.Name), Netns: n.pod.Path, Namespace: pod.Namespace, Pod: pod.Name, UID: string(pod.UID)}
 	// While all nodes start on one machine, an ADD can run out of time.
 	if err := fixture.Retry(n.c.Context(), func(ctx context.Context) error {
+		warnings.Reset()
 		if _, err := runtime.Add(ctx, list, sandbox); err != nil {
 			return errors.Join(err, runtime.Del(ctx, list, sandbox))
 		}
 		return nil
 	}); err != nil {
 		return err
+	}
+	if warnings.Len() > 0 {
+		return fmt.Errorf("the plugins of %s have warned, so this may not be the ADD of a healthy node: %s", n.Name, &warnings)
 	}
 	prefixes, err := n.pod.Addrs("eth0")
 	if err != nil {
