@@ -40,7 +40,9 @@ func (found *budgets) scarce(t *testing.T, a *allod, pods []fixture.Sandbox) {
 	for i := range *rounds {
 		claiming.pods = pods[i:]
 		claim.add(claiming.at(t, "ADD", 1))
-		end.add(last.at(t, "ADD", 1))
+		lastADD := last.at(t, "ADD", 1)
+		t.Logf("the last address, round %d: %v", i+1, lastADD.cost.byKind)
+		end.add(lastADD)
 		full.add(none.refused(t))
 		last.at(t, "DEL", 1)
 	}
