@@ -5,9 +5,11 @@ MkDocs runs in strict mode, so each warning fails the build. It finds links to m
 """
 
 import html
+import json
 import logging
 import posixpath
 import re
+from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 log = logging.getLogger("mkdocs.hooks")
@@ -45,6 +47,18 @@ def on_page_content(content, page, config, files):
 
 
 def on_post_build(config):
+    check_anchors()
+    rank_design_lower(Path(config.site_dir, "search/search_index.json"))
+
+
+def rank_design_lower(index_file):
+    """A match in a heading outranks all others, so the search gets only the whole design pages, and not their sections."""
+    index = json.loads(index_file.read_text())
+    index["docs"] = [entry for entry in index["docs"] if not re.match(r"design/.*#", entry["location"])]
+    index_file.write_text(json.dumps(index))
+
+
+def check_anchors():
     for url, content in contents.items():
         for href in re.findall(r'href="([^"]*#[^"]+)"', content):
             link = urlsplit(html.unescape(href))
