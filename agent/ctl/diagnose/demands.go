@@ -282,7 +282,7 @@ func (f Facts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
 	}
 	for _, onNodes := range preflight.ListPoolsOnNodes(f.snapshot.value.Pools, len(demands) > 0) {
 		for _, found := range f.cluster.CheckPodSubnets([]netip.Prefix{onNodes.Spec.CIDR}) {
-			p.add(Finding{Code: found.Code, State: Warning, Pools: []string{onNodes.Name}, Cause: "Pool " + onNodes.Name + ": " + found.What, Next: found.Action})
+			p.add(Finding{Code: string(found.Code), State: Warning, Pools: []string{onNodes.Name}, Cause: "Pool " + onNodes.Name + ": " + found.What, Next: found.Action})
 		}
 	}
 }

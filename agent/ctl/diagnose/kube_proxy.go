@@ -136,7 +136,7 @@ func (f Facts) compareProxySettings(p *Part) (summary string) {
 			continue
 		}
 		for _, problem := range f.kubeProxy.value.CheckKubeProxy(cidrs) {
-			found := Finding{Code: problem.Code, State: []State{Failed, Warning}[i], Cause: problem.What, Next: problem.Action}
+			found := Finding{Code: string(problem.Code), State: []State{Failed, Warning}[i], Cause: problem.What, Next: problem.Action}
 			if problem.Severity == preflight.Warning { // its configuration file is on the nodes
 				found.State, found.Tolerated = Unknown, true
 			}

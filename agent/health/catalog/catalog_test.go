@@ -88,6 +88,7 @@ func TestReferenceOfFindings(t *testing.T) {
 		"ipam/datastore/v1alpha1/types_report.go":        "`show tunnels` (probe)",
 		"agent/health/enforcement/problem.go":            "`status`",
 		"agent/collector/loadbalancer/plan/condition.go": "`explain service`",
+		"agent/installation/preflight/codes.go":          "`preflight`",
 	} {
 		for code, meaning := range readCodes(t, file) {
 			if !isSuccess(code) {
@@ -95,13 +96,16 @@ func TestReferenceOfFindings(t *testing.T) {
 			}
 		}
 	}
+	for reason, meaning := range readCodes(t, "agent/ctl/diagnose/services.go") {
+		add("Service"+reason, "`status`", "", meaning)
+	}
 	slices.SortFunc(rows, slices.Compare)
 	rows = slices.Insert(rows, 0, []string{"Code", "Reported by", "Severity", "Meaning"})
 	reference.Check(t, "../../../docs/findings.md", map[string]string{"codes": reference.Table(rows)})
 }
 
 // codeLine matches an indented line that defines a code, with its comment.
-var codeLine = regexp.MustCompile(`(?m)^\t.*(?:Reason =|PathResult =|return) "([A-Z]\w+)"(?: +// (.*))?$`)
+var codeLine = regexp.MustCompile(`(?m)^\t.*(?:Reason =|Code =|PathResult =|return) "([A-Z]\w+)"(?: +// (.*))?$`)
 
 // readCodes returns the codes that a Go file defines, each with the comment on its line.
 func readCodes(t *testing.T, file string) map[string]string {

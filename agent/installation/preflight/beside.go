@@ -40,7 +40,9 @@ func CheckBeside(f Facts) Report {
 }
 
 func (f Facts) checkNodeVersions() []Finding {
-	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool { return found.Code != "KubeletTooOld" && found.Code != "RuntimeUnsupported" })
+	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool {
+		return found.Code != codeKubeletTooOld && found.Code != codeRuntimeUnsupported
+	})
 }
 
 func (f Facts) checkMultus() []Finding {
@@ -48,7 +50,7 @@ func (f Facts) checkMultus() []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: "NoMultus", Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a secondary network only through it.",
+		Code: codeNoMultus, Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a secondary network only through it.",
 		Action: "Install Multus, unless Allod is only for LoadBalancer Services or DRANET.",
 	}}
 }
@@ -60,7 +62,7 @@ func (f Facts) checkCilium() []Finding {
 		return nil
 	}
 	found := Finding{
-		Code: "CiliumExclusive", Severity: Warning, What: "Cilium has cni-exclusive: true, so it disables Multus, and pods run without their secondary networks.",
+		Code: codeCiliumExclusive, Severity: Warning, What: "Cilium has cni-exclusive: true, so it disables Multus, and pods run without their secondary networks.",
 		Action: "Set Cilium's Helm value cni.exclusive=false. Then restart the pods of Cilium, and those of Multus.",
 	}
 	if f.hasMultus() {

@@ -80,13 +80,13 @@ func (p *kubeProxy) check(pods []netip.Prefix) []Finding {
 	switch {
 	case p == nil:
 		return []Finding{{
-			Code: "NoKubeProxy", Severity: Warning,
+			Code: codeNoKubeProxy, Severity: Warning,
 			What:   `No kube-proxy was found. Without it Services do not work, and Allod cannot reach the API server through the Service "kubernetes".`,
 			Action: "Install kube-proxy or a replacement, or set the values apiServer.host and apiServer.port. If kube-proxy runs outside a pod, leave these values out, and check that its clusterCIDR covers the pod CIDR.",
 		}}
 	case p.unreadFile != "":
 		return []Finding{{
-			Code: "KubeProxyUnread", Severity: Warning,
+			Code: codeKubeProxyUnread, Severity: Warning,
 			What:   fmt.Sprintf("kube-proxy's configuration file %s cannot be read through the API server.", p.unreadFile),
 			Action: "Check that its clusterCIDR is empty or covers the pod CIDR. Otherwise pods lose their source IP when they connect to a Service.",
 		}}
@@ -96,7 +96,7 @@ func (p *kubeProxy) check(pods []netip.Prefix) []Finding {
 		return nil // ptp gives the node's end of each link such a name
 	}
 	return []Finding{{
-		Code: "KubeProxyDetectLocalMode", Severity: Problem,
+		Code: codeKubeProxyDetectLocalMode, Severity: Problem,
 		What:   fmt.Sprintf("kube-proxy's detectLocalMode %s does not recognize Allod's pods, which use neither the Node's podCIDR nor a bridge. %s", p.DetectLocalMode, lostSourceIP),
 		Action: "Set kube-proxy's detectLocalMode to ClusterCIDR and its clusterCIDR to the pod CIDR, and restart kube-proxy.",
 	}}
@@ -112,7 +112,7 @@ func (p *kubeProxy) checkClusterCIDR(pods []netip.Prefix) (found []Finding) {
 			continue
 		}
 		found = append(found, Finding{
-			Code: "KubeProxyClusterCIDR", Severity: Problem,
+			Code: codeKubeProxyClusterCIDR, Severity: Problem,
 			What:   fmt.Sprintf("kube-proxy's clusterCIDR %s does not cover the pod CIDR %s. %s", clusterCIDRs[i], cidr, lostSourceIP),
 			Action: fmt.Sprintf("Use a pod CIDR inside %s, or set kube-proxy's clusterCIDR to a range that covers %s and restart kube-proxy.", clusterCIDRs[i], cidr),
 		})

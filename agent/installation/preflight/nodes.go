@@ -24,27 +24,27 @@ var nodeChecks = []struct {
 	Finding
 }{
 	{hasOldContainerd, Finding{
-		Code: "RuntimeTooOld", Severity: Problem,
+		Code: codeRuntimeTooOld, Severity: Problem,
 		What:   "containerd is too old for CNI 1.0.0, so no pod would start on: %s.",
 		Action: fmt.Sprintf("Upgrade containerd to %s or later.", oldestContainerd),
 	}},
 	{hasUnsupportedRuntime, Finding{
-		Code: "RuntimeUnsupported", Severity: Warning,
+		Code: codeRuntimeUnsupported, Severity: Warning,
 		What:   "The container runtime is neither containerd nor CRI-O, so the IPs of deleted pods may be released late on: %s.",
 		Action: "Use containerd or CRI-O; see docs/install.md#requirements.",
 	}},
 	{func(n corev1.Node) bool { return isVersionBefore(n.Status.NodeInfo.KubeletVersion, oldestKubernetes) }, Finding{
-		Code: "KubeletTooOld", Severity: Warning,
+		Code: codeKubeletTooOld, Severity: Warning,
 		What:   "The kubelet is older than Allod supports on: %s.",
 		Action: fmt.Sprintf("Upgrade the kubelet to %s or later.", oldestKubernetes),
 	}},
 	{lacksAddress, Finding{
-		Code: "NoNodeAddress", Severity: Warning,
+		Code: codeNoNodeAddress, Severity: Warning,
 		What:   "The Node has neither an InternalIP nor an ExternalIP, so other nodes could not reach the pods on: %s.",
 		Action: "Start the kubelet with --node-ip, or choose the tunnel's address yourself; see docs/networking.md.",
 	}},
 	{func(n corev1.Node) bool { return hasCondition(n, corev1.NodeNetworkUnavailable) }, Finding{
-		Code: "NetworkUnavailable", Severity: Warning,
+		Code: codeNetworkUnavailable, Severity: Warning,
 		What:   "The condition NetworkUnavailable is true, so Kubernetes schedules no pods on: %s.",
 		Action: "Allod clears the condition when the node's TunnelEndpoint is Ready. If your own network routes the pods, you must clear it; see docs/distributions.md.",
 	}},
@@ -60,7 +60,7 @@ func (f Facts) checkNodes() (found []Finding) {
 	}
 	if names := formatNodeNames(linux, newSharesAddressFunc(linux)); names != "" && f.ConfigMaps["allod"]["ALLOD_UNDERLAY"] == "" {
 		found = append(found, Finding{
-			Code: "SharedNodeAddress", Severity: Problem,
+			Code: codeSharedNodeAddress, Severity: Problem,
 			What: fmt.Sprintf("Several nodes have the same address, as behind the NAT of Vagrant, so they could not reach each other's pods: %s.", names),
 			Action: "Give each kubelet its own --node-ip, or name the interface between the nodes in the chart value agent.settings.ALLOD_UNDERLAY. " +
 				"If a Node is left from an earlier machine, delete it.",
@@ -68,7 +68,7 @@ func (f Facts) checkNodes() (found []Finding) {
 	}
 	if names := formatNodeNames(f.Nodes, isNotLinux); names != "" {
 		found = append(found, Finding{
-			Code: "NotLinux", Severity: Warning,
+			Code: codeNotLinux, Severity: Warning,
 			What:   fmt.Sprintf("Allod runs only on Linux, so it gives no network to the pods on: %s.", names),
 			Action: "Use another CNI plugin for a cluster that needs these nodes.",
 		})
@@ -122,7 +122,7 @@ func (f Facts) checkCollectorTaints() []Finding {
 	}
 	slices.Sort(keys)
 	return []Finding{{
-		Code: "NoNodeForCollector", Severity: Problem,
+		Code: codeNoNodeForCollector, Severity: Problem,
 		What:   fmt.Sprintf("Every node has a taint that the collector does not tolerate (%s), so no pool would become active.", listing.FirstFew(slices.Compact(keys))),
 		Action: "Remove the taint from a node, or add it to the chart value collector.tolerations.",
 	}}

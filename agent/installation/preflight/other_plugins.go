@@ -48,7 +48,7 @@ var auxiliaryPlugins = []string{"multus", "whereabouts", "istio", "linkerd", "sr
 func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 	if d.hasBuiltInFlannel {
 		found = append(found, Finding{
-			Code: "OtherCNIPlugin", Severity: Problem,
+			Code: codeOtherCNIPlugin, Severity: Problem,
 			What:   "The Flannel that is built into k3s is on, and pods would keep its network.",
 			Action: adviseKeeping + fmt.Sprintf(" To replace it, %s and run preflight again: k3s then uses other CNI directories.", d.disableCNI),
 		})
@@ -63,7 +63,7 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 			isInstalled = isInstalled || set.Namespace == Namespace || len(f.Pools) > 0
 		case plugin != "":
 			found = append(found, Finding{
-				Code: "OtherCNIPlugin", Severity: Problem,
+				Code: codeOtherCNIPlugin, Severity: Problem,
 				What:   fmt.Sprintf("The CNI plugin %s is installed (DaemonSet %s), and pods would keep its network.", plugin, name),
 				Action: adviseReplacement(plugin, d),
 			})
@@ -84,7 +84,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 		adviseKeeping
 	if len(suspects) > 0 {
 		return []Finding{{
-			Code: "OtherCNIPlugin", Severity: Warning,
+			Code: codeOtherCNIPlugin, Severity: Warning,
 			What:   fmt.Sprintf("The directory of the CNI configurations is mounted by DaemonSet %s, which may be another CNI plugin.", listing.FirstFew(suspects)),
 			Action: "If it is the pod network, remove it, " + replace,
 		}}
@@ -93,7 +93,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 	ready := formatNodeNames(f.listLinuxNodes(), func(n corev1.Node) bool { return nodestatus.Read(&n) == nodestatus.Ready })
 	if ready != "" {
 		return []Finding{{
-			Code: "LeftoverCNIConfiguration", Severity: Warning,
+			Code: codeLeftoverCNIConfiguration, Severity: Warning,
 			What:   fmt.Sprintf("These nodes are Ready, so they have a CNI configuration already: %s. If it is that of another CNI plugin, pods would keep using it.", ready),
 			Action: "To replace it, " + replace,
 		}}

@@ -190,7 +190,7 @@ func listOverlaps(cidr netip.Prefix, occupied []pool.Occupied) (texts []string) 
 func (f Facts) checkPodRanges(pods podRanges, occupied []pool.Occupied) (found []Finding) {
 	if !hasServiceRanges(occupied) {
 		found = append(found, Finding{
-			Code: "ServiceCIDRUnknown", Severity: Warning,
+			Code: codeServiceCIDRUnknown, Severity: Warning,
 			What:   "The range of the Services cannot be read, so it was not compared with the pod CIDR.",
 			Action: "Check that the API server's --service-cluster-ip-range does not overlap the pod CIDR.",
 		})
@@ -204,7 +204,7 @@ func (f Facts) checkPodRanges(pods podRanges, occupied []pool.Occupied) (found [
 	for _, cidr := range pods.cidrs {
 		if overlaps := listOverlaps(cidr, occupied); len(overlaps) > 0 {
 			found = append(found, Finding{
-				Code: "PodCIDROverlap", Severity: Problem,
+				Code: codePodCIDROverlap, Severity: Problem,
 				What:   fmt.Sprintf("The pod CIDR %s overlaps %s.", cidr, listing.FirstFew(overlaps)),
 				Action: "Choose a range that your nodes, your Services and the rest of your network do not use, and check it with --pod-cidr.",
 			})
@@ -225,7 +225,7 @@ func checkBlockCount(cidr netip.Prefix, nodes int) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: "PodCIDRTooSmall", Severity: Warning,
+		Code: codePodCIDRTooSmall, Severity: Warning,
 		What:   fmt.Sprintf("The pod CIDR %s has a block of /%d for only %d of the %d nodes. The other nodes must borrow single IP addresses.", cidr, blockSize, blocks, nodes),
 		Action: "Choose a larger range, or a pool with smaller blocks; see docs/pools.md.",
 	}}

@@ -26,9 +26,9 @@ const (
 	Warning Severity = "warning"
 )
 
-// Finding is one obstacle. Its code is stable, so scripts may rely on it.
+// Finding is one obstacle.
 type Finding struct {
-	Code     string   `json:"code"`
+	Code     Code     `json:"code"`
 	Severity Severity `json:"severity"`
 	What     string   `json:"what"`
 	Action   string   `json:"action"`
@@ -110,7 +110,7 @@ func (f Facts) checkKubernetesVersion() []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: "KubernetesTooOld", Severity: Problem,
+		Code: codeKubernetesTooOld, Severity: Problem,
 		What:   fmt.Sprintf("The API server has version %s, which refuses Allod's CRDs.", f.Version),
 		Action: fmt.Sprintf("Upgrade Kubernetes to %s or later.", oldestKubernetes),
 	}}
@@ -124,7 +124,7 @@ func (f Facts) checkPodSecurity() []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: "PodSecurity", Severity: Problem,
+		Code: codePodSecurity, Severity: Problem,
 		What:   fmt.Sprintf("The namespace %s enforces the Pod Security level %s, which refuses pods that use the node's network and directories.", Namespace, level),
 		Action: fmt.Sprintf("Run: kubectl label --overwrite namespace %s %s=privileged", Namespace, podSecurityLabel),
 	}}

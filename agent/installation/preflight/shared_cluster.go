@@ -46,9 +46,9 @@ func (f Facts) checkNetworkPaths(d distribution) (found []Finding) {
 	for _, name := range slices.Sorted(maps.Keys(f.Networks)) {
 		for _, s := range f.Networks[name].Paths {
 			for _, p := range slices.DeleteFunc(slices.Clone(s.Paths), node.Allows) {
-				code, effect := "NetworkPathReplaced", "Allod uses its own path instead"
+				code, effect := codeNetworkPathReplaced, "Allod uses its own path instead"
 				if s.IsEmbedded && p.Key == hostpaths.Store {
-					code, effect = "NetworkStoreRefused", "its pods get no IP"
+					code, effect = codeNetworkStoreRefused, "its pods get no IP"
 				}
 				found = append(found, Finding{
 					Code: code, Severity: Warning,

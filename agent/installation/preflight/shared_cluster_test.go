@@ -29,7 +29,7 @@ func TestPathsOfNetworks(t *testing.T) {
 		f.Networks = map[string]podnetwork.Network{"shop/lan": podnetwork.ParseDefinition(`{"ipam": {"type": "allod", `+fields+`}}`, "lan")}
 		var got string
 		for _, found := range Check(f, nil).Findings {
-			got += found.Code
+			got += string(found.Code)
 		}
 		if got != want {
 			t.Errorf("%s: got %q, want %q", fields, got, want)

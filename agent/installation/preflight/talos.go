@@ -54,7 +54,7 @@ func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
 	subnets, isKnown := f.findPodSubnets()
 	if !isKnown {
 		return []Finding{{
-			Code: "PodSubnetsUnknown", Severity: Warning,
+			Code: codePodSubnetsUnknown, Severity: Warning,
 			What:   "The podSubnets of Talos cannot be read from the pod of kube-controller-manager. If they do not cover the pod network, " + harm,
 			Action: fmt.Sprintf("Check that podSubnets in the machine configuration covers %s.", listing.FirstFew(formatCIDRs(cidrs))),
 		}}
@@ -62,7 +62,7 @@ func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
 	for _, cidr := range cidrs {
 		if !subnets.ContainsPrefix(cidr) {
 			found = append(found, Finding{
-				Code: "OutsidePodSubnets", Severity: Problem,
+				Code: codeOutsidePodSubnets, Severity: Problem,
 				What:   fmt.Sprintf("The range %s is outside the podSubnets of Talos (%s). %s", cidr, strings.Join(formatCIDRs(subnets.Prefixes()), ", "), harm),
 				Action: "Use a range inside podSubnets, or first make podSubnets cover this one in the configuration of every machine.",
 			})
