@@ -30,7 +30,15 @@ const cliDoc = "../../docs/cli.md"
 func TestReferenceOfCommands(t *testing.T) {
 	plugin := ctl.NewRoot(ctl.Program{Name: ctl.PluginProgram, IsPlugin: true, Machine: ctl.Workstation{}})
 	reference.Check(t, cliDoc, map[string]string{"commands": commandSections(newRoot("allod-agent"), plugin)})
+	for _, name := range commonFlags {
+		if !strings.Contains(reference.Read(t, cliDoc), "`--"+name+"`") {
+			t.Errorf("docs/cli.md lacks the common flag --%s", name)
+		}
+	}
 }
+
+// commonFlags are described once, at the top of the page.
+var commonFlags = []string{"kubeconfig", "context", config.FlagDatastore, config.FlagDatastorePath}
 
 // commandSections has a section for each command below parent, sorted by name. plugin is the root of kubectl-allod.
 func commandSections(parent, plugin *cobra.Command) string {
@@ -67,11 +75,10 @@ func flagList(cmd, inPlugin *cobra.Command) string {
 	if cmd.Flags().Lookup("config") != nil {
 		return "The flags are listed under [settings](configuration.md).\n"
 	}
-	common := []string{"help", "kubeconfig", "context", config.FlagDatastore, config.FlagDatastorePath}
 	var b strings.Builder
 	var aliases, onlyAgent []string
 	cmd.NonInheritedFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden || slices.Contains(common, f.Name) {
+		if f.Hidden || f.Name == "help" || slices.Contains(commonFlags, f.Name) {
 			return
 		}
 		if strings.HasPrefix(f.Usage, "alias of ") {

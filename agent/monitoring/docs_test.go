@@ -95,7 +95,28 @@ func table(t *testing.T, registry *prometheus.Registry) string {
 		}
 		rows = append(rows, []string{reference.Code(f.GetName()), strings.ToLower(f.GetType().String()), reference.Code(labels...), f.GetHelp()})
 	}
-	return reference.Table(rows)
+	text := reference.Table(rows)
+	for _, name := range listRegistered(registry) {
+		if !strings.Contains(text, reference.Code(name)) {
+			t.Errorf("the metric %s has no value, so the reference would lack it: give it one in modes", name)
+		}
+	}
+	return text
+}
+
+// listRegistered returns the names of Allod's metrics. Unlike Gather, it includes the vectors that have no value yet.
+func listRegistered(registry *prometheus.Registry) (names []string) {
+	descriptions, name := make(chan *prometheus.Desc), regexp.MustCompile(`fqName: "(ipam_\w+)"`)
+	go func() {
+		defer close(descriptions)
+		registry.Describe(descriptions)
+	}()
+	for d := range descriptions {
+		if m := name.FindStringSubmatch(d.String()); m != nil {
+			names = append(names, m[1])
+		}
+	}
+	return names
 }
 
 // checkJobFilter fails if a metric in expr is not limited to Allod's jobs.
