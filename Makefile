@@ -141,7 +141,8 @@ generate: $(CRDGEN) ## rewrite what is generated: deep copies, manifests/crds, t
 .PHONY: site
 site: ## the manual as a website in bin/site; fails on a broken link or anchor; REPOSITORY=OWNER/NAME links to the source
 	$(need-mkdocs)
-	ALLOD_HOMEPAGE='$(HOMEPAGE)' PYTHONDONTWRITEBYTECODE=1 mkdocs build --config-file install/site/mkdocs.yml --site-dir '$(abspath $(BIN))/site'
+	ALLOD_HOMEPAGE='$(HOMEPAGE)' ALLOD_SITE_URL='$(if $(REPOSITORY),https://$(subst /,.github.io/,$(OWNER_AND_NAME))/)' \
+	  PYTHONDONTWRITEBYTECODE=1 mkdocs build --config-file install/site/mkdocs.yml --site-dir '$(abspath $(BIN))/site'
 
 .PHONY: fmt
 fmt: $(FUMPT) ## format the Go files

@@ -17,7 +17,10 @@ log = logging.getLogger("mkdocs.hooks")
 LINK = re.compile(r"\[([^\]]*)\]\((\.\./[^)\s]+)\)")
 CODE = re.compile(r"<(pre|code)\b.*?</\1>", re.S)
 # A fence, a table's rule or a list item is left in a paragraph if a blank line or an indentation is missing. GitHub is more lenient.
-UNRENDERED = re.compile(r"```|\|---|^ *(- |\d+\. ).*", re.M)
+UNRENDERED = re.compile(r"```|\| ?:?---|\[![A-Z]+\]|^ *([-*+] |\d+\. ).*", re.M)
+FENCED = re.compile(r"```.*?```", re.S)
+# GitHub nests a list, a fence or a paragraph that is indented by two or three spaces. MkDocs needs four.
+SHALLOW = re.compile(r"^ {1,3}([-*+] |\d+\. |```).*|(?<=\n\n) {1,3}\S.*", re.M)
 
 contents = {}  # the HTML of each page, by its URL
 
@@ -37,6 +40,8 @@ def on_page_markdown(markdown, page, config, files):
             return link[0]
         return f"[{link[1]}]({config.repo_url}/blob/main/{path})" if config.repo_url else link[1]
 
+    if shallow := SHALLOW.search(FENCED.sub("```", markdown)):
+        log.warning(f"{page.file.src_uri} would lose its nesting at {shallow[0]!r}: indent it by four spaces")
     return LINK.sub(relink, markdown)
 
 

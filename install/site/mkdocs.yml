@@ -1,6 +1,7 @@
 # The manual as a website. `make site` builds it into bin/site.
 site_name: Allod
 site_description: IP address management for Kubernetes
+site_url: !ENV [ALLOD_SITE_URL, ""] # the page for a wrong URL cannot use relative links
 repo_url: !ENV [ALLOD_HOMEPAGE, ""]
 edit_uri: ""
 docs_dir: ../../docs

@@ -21,7 +21,7 @@ var (
 	codeSpan     = regexp.MustCompile("`[^`\n]*`")
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchor  = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-	markdownLink = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	markdownLink = regexp.MustCompile(`(?m)(?:\]\(|^\[[^]]+\]: +|\bsrc=")([^)\s"]+)`)
 	// pageInText matches a page that a message, a comment or an alert names, from the root of the repository.
 	pageInText = regexp.MustCompile(`\bdocs/[\w/-]+\.md(#[\w-]+)?`)
 )
@@ -47,11 +47,11 @@ func linkTargets(file, text string) []string {
 	if path.Ext(file) != ".md" {
 		return pageInText.FindAllString(text, -1)
 	}
-	var targets []string
+	targets := pageInText.FindAllString(strings.Join(codeSpan.FindAllString(text, -1), " "), -1)
 	prose := codeSpan.ReplaceAllString(codeBlock.ReplaceAllString(text, ""), "")
 	for _, m := range markdownLink.FindAllStringSubmatch(prose, -1) {
 		switch link := m[1]; {
-		case strings.HasPrefix(link, "https://"):
+		case strings.Contains(link, "://"):
 		case strings.HasPrefix(link, "#"):
 			targets = append(targets, file+link)
 		default:
@@ -119,6 +119,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	repository := fstest.MapFS{
 		"README.md": {Data: []byte("[a](docs/a.md#1-who-has-it) [b](docs/b.md) ![c](c.svg) [d](#top) `[e](e.md)` [f](https://example.com/f)")},
 		"docs/a.md": {Data: []byte("# 1. Who has `it`?\n```sh\n# comment\n```\n## X\n## X\n[a](../README.md) [b](#x-1) [c](#comment)")},
+		"docs/c.md": {Data: []byte("[a](d.md \"title\") <img src=\"e.svg\"> `docs/f.md` [g](http://example.com)\n[h]: h.md")},
 		"help.go":   {Data: []byte(`"see docs/a.md#x, or docs/a.md#y and docs/gone.md."`)},
 	}
 	broken, _, err := findBrokenLinks(repository)
@@ -128,6 +129,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	want := []string{
 		"README.md: docs/b.md", "README.md: c.svg", "README.md: README.md#top",
 		"docs/a.md: docs/a.md#comment",
+		"docs/c.md: docs/f.md", "docs/c.md: docs/d.md", "docs/c.md: docs/e.svg", "docs/c.md: docs/h.md",
 		"help.go: docs/a.md#y", "help.go: docs/gone.md",
 	}
 	if diff := cmp.Diff(want, broken); diff != "" {

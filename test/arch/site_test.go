@@ -50,6 +50,11 @@ func TestSiteIsChecked(t *testing.T) {
 		"a missing page":                {"[a](gone.md)", allPages, "gone.md", true},
 		"a missing anchor":              {"[a](other.md#gone)", allPages, "other.html#gone", true},
 		"a list without a blank line":   {"Do this:\n- first", allPages, "- first", true},
+		"a list nested by two spaces":   {"- a\n  - b", allPages, "  - b", true},
+		"a paragraph in a step":         {"1. a\n\n   b", allPages, "   b", true},
+		"a list between fences":         {"```\na\n```\n\n- a\n  - b\n\n```\nc\n```", allPages, "  - b", true},
+		"indented code":                 {"```yaml\na:\n  - b\n```", allPages, "<code>", false},
+		"a warning of GitHub":           {"> [!WARNING]\n> a", allPages, "[!WARNING]", true},
 		"a page outside the navigation": {"", "[README.md]", "other.md is not in the navigation", true},
 	} {
 		t.Run(name, func(t *testing.T) {
