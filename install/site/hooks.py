@@ -17,10 +17,10 @@ log = logging.getLogger("mkdocs.hooks")
 LINK = re.compile(r"\[([^\]]*)\]\((\.\./[^)\s]+)\)")
 CODE = re.compile(r"<(pre|code)\b.*?</\1>", re.S)
 # A fence, a table's rule or a list item is left in a paragraph if a blank line or an indentation is missing. GitHub is more lenient.
-UNRENDERED = re.compile(r"```|\| ?:?---|\[![A-Z]+\]|^ *([-*+] |\d+\. ).*", re.M)
-FENCED = re.compile(r"```.*?```", re.S)
+UNRENDERED = re.compile(r"```|\| ?:?-+:? ?\||\[![A-Za-z]+\]|^ *([-*+] |\d+\. ).*", re.M)
+FENCED = re.compile(r"(```|~~~).*?\1", re.S)
 # GitHub nests a list, a fence or a paragraph that is indented by two or three spaces. MkDocs needs four.
-SHALLOW = re.compile(r"^ {1,3}([-*+] |\d+\. |```).*|(?<=\n\n) {1,3}\S.*", re.M)
+SHALLOW = re.compile(r"^( {4})* {1,3}([-*+] |\d+\. |```).*|(?<=\n\n) {1,3}\S.*", re.M)
 
 contents = {}  # the HTML of each page, by its URL
 
@@ -47,7 +47,7 @@ def on_page_markdown(markdown, page, config, files):
 
 def on_page_content(content, page, config, files):
     contents[page.file.dest_uri] = content
-    if left := UNRENDERED.search(CODE.sub("", content)):
+    if left := UNRENDERED.search(CODE.sub("code", content)):
         log.warning(f"{page.file.src_uri} shows Markdown as text, at {left[0]!r}: put a blank line before it, and indent by four spaces in a list")
 
 

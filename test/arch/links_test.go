@@ -21,7 +21,7 @@ var (
 	codeSpan     = regexp.MustCompile("`[^`\n]*`")
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchor  = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-	markdownLink = regexp.MustCompile(`(?m)(?:\]\(|^\[[^]]+\]: +|\bsrc=")([^)\s"]+)`)
+	markdownLink = regexp.MustCompile(`(?m)(?:\]\(|^\[[^]^]+\]: +|\b(?:src|href)=")([^)\s"]+)`)
 	// pageInText matches a page that a message, a comment or an alert names, from the root of the repository.
 	pageInText = regexp.MustCompile(`\bdocs/[\w/-]+\.md(#[\w-]+)?`)
 )
@@ -51,7 +51,7 @@ func linkTargets(file, text string) []string {
 	prose := codeSpan.ReplaceAllString(codeBlock.ReplaceAllString(text, ""), "")
 	for _, m := range markdownLink.FindAllStringSubmatch(prose, -1) {
 		switch link := m[1]; {
-		case strings.Contains(link, "://"):
+		case strings.Contains(link, ":"): // a URL
 		case strings.HasPrefix(link, "#"):
 			targets = append(targets, file+link)
 		default:
@@ -119,7 +119,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	repository := fstest.MapFS{
 		"README.md": {Data: []byte("[a](docs/a.md#1-who-has-it) [b](docs/b.md) ![c](c.svg) [d](#top) `[e](e.md)` [f](https://example.com/f)")},
 		"docs/a.md": {Data: []byte("# 1. Who has `it`?\n```sh\n# comment\n```\n## X\n## X\n[a](../README.md) [b](#x-1) [c](#comment)")},
-		"docs/c.md": {Data: []byte("[a](d.md \"title\") <img src=\"e.svg\"> `docs/f.md` [g](http://example.com)\n[h]: h.md")},
+		"docs/c.md": {Data: []byte("[a](d.md \"title\") <img src=\"e.svg\"> `docs/f.md` [g](mailto:g@example.com)\n[h]: h.md\n[^1]: Note")},
 		"help.go":   {Data: []byte(`"see docs/a.md#x, or docs/a.md#y and docs/gone.md."`)},
 	}
 	broken, _, err := findBrokenLinks(repository)
