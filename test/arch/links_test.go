@@ -119,7 +119,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	repository := fstest.MapFS{
 		"README.md": {Data: []byte("[a](docs/a.md#1-who-has-it) [b](docs/b.md) ![c](c.svg) [d](#top) `[e](e.md)` [f](https://example.com/f)")},
 		"docs/a.md": {Data: []byte("# 1. Who has `it`?\n```sh\n# comment\n```\n## X\n## X\n[a](../README.md) [b](#x-1) [c](#comment)")},
-		"docs/c.md": {Data: []byte("[a](d.md \"title\") <img src=\"e.svg\"> `docs/f.md` [g](mailto:g@example.com)\n[h]: h.md\n[^1]: Note")},
+		"docs/c.md": {Data: []byte("[a](d.md \"title\") <img src=\"e.svg\"> <a href=\"i.md\"> `docs/f.md` [g](mailto:g@example.com)\n[h]: h.md\n[^1]: Note")},
 		"help.go":   {Data: []byte(`"see docs/a.md#x, or docs/a.md#y and docs/gone.md."`)},
 	}
 	broken, _, err := findBrokenLinks(repository)
@@ -129,7 +129,7 @@ func TestBrokenLinksAreFound(t *testing.T) {
 	want := []string{
 		"README.md: docs/b.md", "README.md: c.svg", "README.md: README.md#top",
 		"docs/a.md: docs/a.md#comment",
-		"docs/c.md: docs/f.md", "docs/c.md: docs/d.md", "docs/c.md: docs/e.svg", "docs/c.md: docs/h.md",
+		"docs/c.md: docs/f.md", "docs/c.md: docs/d.md", "docs/c.md: docs/e.svg", "docs/c.md: docs/i.md", "docs/c.md: docs/h.md",
 		"help.go: docs/a.md#y", "help.go: docs/gone.md",
 	}
 	if diff := cmp.Diff(want, broken); diff != "" {

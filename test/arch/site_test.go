@@ -30,7 +30,7 @@ func buildSite(t *testing.T, startPage, navigation, file string) (string, error)
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "mkdocs", "build", "--config-file", "install/site/test.yml", "--site-dir", filepath.Join(dir, "site"))
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "ALLOD_HOMEPAGE=https://example.com/allod")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "ALLOD_HOMEPAGE=https://example.com/allod", "ALLOD_SITE_URL=https://example.com/manual/")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return string(out), err
 	}
@@ -57,6 +57,7 @@ func TestSiteIsChecked(t *testing.T) {
 		"a table without a blank line":  {"Text\n| a | b |\n|:-:|--|", allPages, "|:-:|", true},
 		"a dash after code":             {"Text\n`a` - b", allPages, "</code> - b", false},
 		"indented code":                 {"```yaml\na:\n  - b\n```", allPages, "<code>", false},
+		"indented code between tildes":  {"~~~yaml\na:\n  - b\n~~~", allPages, "<code>", false},
 		"a warning of GitHub":           {"> [!WARNING]\n> a", allPages, "[!WARNING]", true},
 		"a page outside the navigation": {"", "[README.md]", "other.md is not in the navigation", true},
 	} {
@@ -65,6 +66,13 @@ func TestSiteIsChecked(t *testing.T) {
 				t.Errorf("got error %v, want %q in:\n%s", err, c.want, got)
 			}
 		})
+	}
+}
+
+func TestPageForAWrongURLLinksBelowTheSitesPath(t *testing.T) {
+	page, err := buildSite(t, "", allPages, "404.html")
+	if err != nil || !strings.Contains(page, `href="/manual/other.html"`) {
+		t.Errorf("got error %v, want a link to /manual/other.html in:\n%s", err, page)
 	}
 }
 

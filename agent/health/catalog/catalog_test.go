@@ -30,8 +30,9 @@ RuntimeHasNoNetwork SecondDefaultRoute ServicesUnreachable SeveralInstallations 
 // Scripts rely on a released code, so it keeps its row and its rule.
 func TestReleasedCodesStay(t *testing.T) {
 	rules, _ := filepath.Glob("../../ctl/diagnose/*.go")
+	checks, _ := filepath.Glob("../../installation/preflight/*.go")
 	var source []byte
-	for _, file := range append(rules, "../../node/checks.go", "../../../gc/audit/kinds.go") {
+	for _, file := range append(slices.Concat(rules, checks), "../../node/checks.go", "../../../gc/audit/kinds.go") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
