@@ -63,8 +63,8 @@ func assemble(in input) ([]archive.File, error) {
 	return append(files, buildChecksumFile(files)), nil
 }
 
-// kubernetesFiles returns install.yaml, network-policy.yaml, the default pool and the chart. They are made one
-// after the other, because kustomize has global state.
+// kubernetesFiles returns install.yaml, network-policy.yaml, the standalone manifests and the chart. They are made
+// one after the other, because kustomize has global state.
 func (in input) kubernetesFiles() ([]archive.File, error) {
 	objects, err := in.manifests.Render(manifests.Overlay{Edition: in.edition})
 	if err != nil {
@@ -82,7 +82,7 @@ func (in input) kubernetesFiles() ([]archive.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make network-policy.yaml: %w", err)
 	}
-	pool, err := in.manifests.File("default-pool.yaml")
+	standalone, err := in.manifests.ListStandalone()
 	if err != nil {
 		return nil, err
 	}
@@ -91,12 +91,11 @@ func (in input) kubernetesFiles() ([]archive.File, error) {
 		return nil, fmt.Errorf("make the chart: %w", err)
 	}
 	packed, err := archive.TarGz(archive.Below("allod", chartFiles...), in.created)
-	return []archive.File{
+	return append(standalone, []archive.File{
 		{Path: "install.yaml", Data: install},
 		{Path: "network-policy.yaml", Data: networkPolicy},
-		pool,
 		{Path: "allod-" + in.edition.Number() + ".tgz", Data: packed},
-	}, err
+	}...), err
 }
 
 // fileName returns a name like allod_0.1.0_linux_amd64.

@@ -81,7 +81,9 @@ func TestInstallYAMLIsTheKustomization(t *testing.T) {
 			t.Errorf("-kubectl kustomize +%s:\n%s", file, diff)
 		}
 	}
-	sh(t, root, `cmp manifests/default-pool.yaml "$1"`, released(t, "default-pool.yaml"))
+	for _, file := range []string{"default-pool.yaml", "vm-endpoints.yaml"} {
+		sh(t, root, `cmp "manifests/$1" "$2"`, file, released(t, file))
+	}
 	sh(t, root, `HOME=$2 "$HELM" template allod "$1" | grep -F "image: $ALLOD_RELEASE_IMAGE"`, released(t, "allod-*.tgz"), t.TempDir())
 }
 

@@ -90,7 +90,11 @@ func listValues(t *testing.T, prefix string, mapping *yaml.Node, valid schema) (
 			t.Errorf("values.yaml.in has no comment for %s", name)
 		}
 		if field.Enum != nil {
-			text += " Allowed: " + Code(field.Enum...) + "."
+			var allowed []string
+			for _, choice := range field.Enum {
+				allowed = append(allowed, fmt.Sprint(choice))
+			}
+			text += " Allowed: " + Code(allowed...) + "."
 		}
 		rows = append(rows, []string{Code(name), Code(formatDefault(t, value)), text})
 	}

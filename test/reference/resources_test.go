@@ -16,7 +16,7 @@ import (
 type schema struct {
 	Type        any // a name, or a list of names
 	Description string
-	Enum        []string
+	Enum        []any
 	Required    []string
 	Properties  map[string]schema
 	Items       *schema

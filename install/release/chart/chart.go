@@ -63,8 +63,8 @@ func Files(e edition.Edition, folder manifests.Folder) ([]archive.File, error) {
 			files = append(files, archive.File{Path: "objects/" + dir + "/" + fileName(r), Data: text})
 		}
 	}
-	pool, err := folder.File("default-pool.yaml")
-	return archive.Sorted(append(files, pool)), err
+	standalone, err := folder.ListStandalone()
+	return archive.Sorted(append(files, standalone...)), err
 }
 
 func isCRD(r *resource.Resource) bool { return r.GetKind() == "CustomResourceDefinition" }

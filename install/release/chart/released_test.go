@@ -40,6 +40,7 @@ var probes = map[string]string{
 	"configuration":               "{vxlanVNI: 7}",
 	"natExcept":                   "[10.7.0.0/16]",
 	"underlay":                    "[probe0]",
+	"vmEndpointsPolicy":           "true",
 	"tunnelMode":                  "IPIP",
 	"natOutgoing":                 "false",
 	"apiServer":                   "{host: probe, port: 7}",

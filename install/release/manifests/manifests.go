@@ -40,6 +40,18 @@ func (f Folder) File(name string) (archive.File, error) {
 	return archive.File{}, fmt.Errorf("manifests/%s does not exist, but a release needs it", name)
 }
 
+// ListStandalone returns the optional manifests that belong to no kustomization. A release and its chart have them as they are.
+func (f Folder) ListStandalone() (files []archive.File, _ error) {
+	for _, name := range []string{"default-pool.yaml", "vm-endpoints.yaml"} {
+		file, err := f.File(name)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}
+
 // LinkRunbooks returns the folder with the alerts' runbooks, which are paths in the repository, as URLs below base.
 func (f Folder) LinkRunbooks(base string) Folder {
 	const key = "runbook_url: "

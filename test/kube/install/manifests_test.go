@@ -55,7 +55,7 @@ func kustomization() (k kustomized, err error) {
 }
 
 // kustomization.yaml lists every manifest, and TestMain has applied them strictly. The
-// manifests for monitoring are not in it, because many clusters lack their kinds. Nor is the
+// manifests for monitoring and VMs are not in it, because many clusters lack their kinds. Nor is the
 // default pool or the enforcer, because an upgrade must start no tunnel and enforce no policy.
 func TestKustomizationIsComplete(t *testing.T) {
 	var want []string
@@ -63,7 +63,7 @@ func TestKustomizationIsComplete(t *testing.T) {
 		if err == nil && d.IsDir() && slices.Contains([]string{"samples", "monitoring", "network-policy"}, d.Name()) {
 			return filepath.SkipDir
 		}
-		if err == nil && !d.IsDir() && d.Name() != "kustomization.yaml" && d.Name() != "default-pool.yaml" {
+		if err == nil && !d.IsDir() && !slices.Contains([]string{"kustomization.yaml", "default-pool.yaml", "vm-endpoints.yaml"}, d.Name()) {
 			want = append(want, path)
 		}
 		return err
