@@ -15,7 +15,7 @@ const launcherPrefix = "virt-launcher-"
 
 // isLauncher reports whether the pod may run a KubeVirt VM. The name is known with every datastore and
 // with an agent of any version. A false match is harmless, because guestRoutes only repeat a route
-// that the pod has anyway.
+// that the pod has anyway, and deleteGuestLink finds no link.
 func isLauncher(pod agentapi.Pod) bool { return strings.HasPrefix(pod.Name, launcherPrefix) }
 
 // guestRoutes returns the extra routes that the guest of a VM needs to reach the other pods of its

@@ -189,6 +189,7 @@ func (p Plugin) serveDel(ctx context.Context, call call) error {
 	if err != nil {
 		return err
 	}
+	c.deleteGuestLink(a.pod, call.ifName)
 	return p.withBackend(ctx, c, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var errs []error
 		for _, name := range c.names {

@@ -157,6 +157,22 @@ func (l *Link) ipv6Sysctl(name string) string {
 	return "/proc/sys/net/ipv6/conf/" + l.name + "/" + name
 }
 
+// runOnLink is runInPod for a function that needs a socket in that namespace, and the index of the link.
+func (l *Link) runOnLink(fn func(pod routeSocket, index int) error) error {
+	return l.runInPod(func() error {
+		pod, err := openRouteSocket()
+		if err != nil {
+			return err
+		}
+		defer pod.Close()
+		index, err := pod.findIndex(l.name)
+		if err != nil {
+			return fmt.Errorf("the main plugin has not created it: %w", err)
+		}
+		return fn(pod, index)
+	})
+}
+
 // runInPod runs fn on a thread in the pod's network namespace.
 func (l *Link) runInPod(fn func() error) error {
 	done := make(chan error, 1)

@@ -26,3 +26,6 @@ func (*Link) Close() error { return nil }
 
 // Silence fails.
 func (*Link) Silence() error { return errors.ErrUnsupported }
+
+// DeleteVeth fails.
+func (*Link) DeleteVeth() error { return errors.ErrUnsupported }

@@ -2,7 +2,7 @@
 
 // Package probe asks a layer-2 segment whether IP addresses are in use, by ARP (RFC 5227) and by neighbour
 // discovery (RFC 4862). A probe has the unspecified address as its sender, so it changes no neighbour's cache.
-// The package can also keep a link from answering others; see [Link.Silence].
+// The package can also keep a link from answering others; see [Link.Silence]. [Link.DeleteVeth] removes a link.
 package probe
 
 import (

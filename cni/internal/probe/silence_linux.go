@@ -14,16 +14,7 @@ import (
 // Silence keeps the pod's kernel from announcing the link's addresses, and from answering requests for them. Nothing
 // has to undo that, because it does not affect the frames that the link forwards as the port of a bridge.
 func (l *Link) Silence() error {
-	return l.runInPod(func() error {
-		pod, err := openRouteSocket()
-		if err != nil {
-			return err
-		}
-		defer pod.Close()
-		index, err := pod.findIndex(l.name)
-		if err != nil {
-			return fmt.Errorf("the main plugin has not created it: %w", err)
-		}
+	return l.runOnLink(func(pod routeSocket, index int) error {
 		// The flag also stops neighbour discovery, and the reports of its multicast groups.
 		if err := pod.setFlag(index, unix.IFF_NOARP, true); err != nil {
 			return fmt.Errorf("turn ARP off: %w", err)
