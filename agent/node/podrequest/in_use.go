@@ -22,7 +22,7 @@ import (
 // This file finds out what ends the wait of a pod whose address has another owner.
 
 // explainInUse wraps the ADD of a pod with static addresses. If a read fails, the error stays without advice.
-func (s Surroundings) explainInUse(pod kube.Meta, hasReplicaIPs bool, serve attach) attach {
+func (s Surroundings) explainInUse(pod kube.Meta, keeper block.Keeper, hasReplicaIPs bool, serve attach) attach {
 	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		got, err := serve(ctx, r)
 		if !errors.Is(err, ipam.ErrAddressInUse) {
@@ -35,7 +35,10 @@ func (s Surroundings) explainInUse(pod kube.Meta, hasReplicaIPs bool, serve atta
 			if record.State != block.Allocated || record.IsForeign() || isOwn {
 				continue
 			}
-			c := contest{addr: addr, record: record.Slot, hasReplicaIPs: hasReplicaIPs, pod: kube.PodState{Namespace: r.Owner.Namespace, Name: r.Owner.Pod, Meta: pod}}
+			c := contest{
+				addr: addr, record: record.Slot, keeper: keeper, hasReplicaIPs: hasReplicaIPs,
+				pod: kube.PodState{Namespace: r.Owner.Namespace, Name: r.Owner.Pod, Meta: pod},
+			}
 			if s.readHolder(ctx, &c) == nil {
 				return got, c.explain(err)
 			}
@@ -50,7 +53,21 @@ type contest struct {
 	record        block.Slot
 	pod, holder   kube.PodState // holder is zero unless a pod has the address, and exists
 	fate          vmipam.Fate   // of the holder
+	keeper        block.Keeper  // of the address that the pod asks for, or ""
 	hasReplicaIPs bool          // for this network
+}
+
+// canFollowHolder reports whether the pod can get the address once its holder has ended. An address that outlives its
+// pod passes only to the next pod of the same VM, name or claim.
+func (c contest) canFollowHolder() bool {
+	next := block.Owner{Namespace: c.pod.Namespace, Pod: c.pod.Name, Keeper: c.keeper}
+	switch {
+	case c.record.OfVM():
+		return c.pod.Launcher != nil && c.pod.Launcher.VMI == c.record.Active.VM && c.pod.Namespace == c.record.Active.Namespace
+	case c.record.IsSticky():
+		return next.StickyHandle() == c.record.StickyHandle()
+	}
+	return true
 }
 
 func (s Surroundings) readHolder(ctx context.Context, c *contest) error {
@@ -72,6 +89,7 @@ func (s Surroundings) readHolder(ctx context.Context, c *contest) error {
 }
 
 func (c contest) explain(err error) error {
+	const ofAnotherReplica = "that is another replica; only a StatefulSet with " + annotation.ReplicaIPsKey + " gives each its own IP"
 	advise := func(code refusal.Code, subject, advice string) error {
 		return refusal.Wrap(fmt.Errorf("%w; %s", err, advice), code, subject)
 	}
@@ -85,6 +103,10 @@ func (c contest) explain(err error) error {
 		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
 	case isKept:
 		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`", which refuses the IP of a VM that exists`)
+	case !c.canFollowHolder() && !isReplica:
+		return advise(refusal.AddressInUse, addr, "it stays with its owner when that pod ends; ask for another address")
+	case !c.canFollowHolder():
+		return advise(refusal.ReplicasShareIP, addr, ofAnotherReplica)
 	case c.fate == vmipam.Ended:
 		return advise(refusal.OwnerEnding, o.Node, "that pod's node is gone or out of service, so the collector is about to release it")
 	case c.fate != vmipam.Alive:
@@ -92,7 +114,7 @@ func (c contest) explain(err error) error {
 	case c.holder.Deleting:
 		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
 	case isReplica:
-		return advise(refusal.ReplicasShareIP, addr, "that is another replica; only a StatefulSet with "+annotation.ReplicaIPsKey+" gives each its own IP")
+		return advise(refusal.ReplicasShareIP, addr, ofAnotherReplica)
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:
 		return advise(refusal.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
+var dnsClaim = block.NewKeeper(block.ClaimKind, "dns")
+
 func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 	podOf := func(deployment, hash string) kube.PodState {
 		return kube.PodState{Namespace: "shop", Meta: kube.Meta{
@@ -43,7 +45,13 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		{func(c *contest) { c.holder.Namespace, c.holder.Meta = "other", c.pod.Meta }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder.Controller = "ReplicaSet.apps/dns" }, refusal.AddressInUse, "10.0.0.1"},
 		{func(c *contest) { c.holder.Controller = "Job.batch/dns-old" }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.record.Type, c.record.Active.Keeper = block.Sticky, c.holder.Controller }, refusal.RolloutBlocked, "dns"},
+		{func(c *contest) { c.record.Type, c.record.Active.Keeper, c.keeper = block.Sticky, dnsClaim, dnsClaim }, refusal.RolloutBlocked, "dns"},
+		{func(c *contest) { c.record.Type, c.record.Active.Keeper = block.Sticky, dnsClaim }, refusal.AddressInUse, "10.0.0.1"},
+		{func(c *contest) {
+			c.record.Type, c.record.Active.Keeper, c.keeper = block.Sticky, c.pod.Controller, c.pod.Controller
+			c.holder = c.pod
+			c.holder.Deleting = true
+		}, refusal.ReplicasShareIP, "10.0.0.1"},
 		{func(c *contest) { c.fate = vmipam.Ended }, refusal.OwnerEnding, "n1"},
 		{func(c *contest) { c.fate = vmipam.Silent }, refusal.OwnerUnreachable, "n1"},
 		{func(c *contest) { c.fate = vmipam.Ending }, refusal.OwnerEnding, "n1"},
@@ -55,6 +63,53 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		err := c.explain(ipam.ErrAddressInUse)
 		if got, _ := refusal.Find(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("got %v for %v, want %s %s", got, err, tt.code, tt.subject)
+		}
+	}
+}
+
+func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
+	const set = block.StatefulSetKind + "/db"
+	ofVM := block.Slot{Type: block.VM, Active: block.Owner{VM: "web", VMUID: "u1"}}
+	ofSet := block.Slot{Type: block.Sticky, Active: block.Owner{Keeper: set}}
+	ofClaim := block.Slot{Type: block.Sticky, Active: block.Owner{Keeper: dnsClaim}}
+	for name, tt := range map[string]struct {
+		record             block.Slot
+		namespace, pod, vm string
+		keeper             block.Keeper
+		mayWait            bool
+	}{
+		"the same VM":               {ofVM, "shop", "next", "web", "", true},
+		"another VM":                {ofVM, "shop", "next", "mail", "", false},
+		"a VM of another namespace": {ofVM, "other", "next", "web", "", false},
+		"a pod after a VM":          {ofVM, "shop", "next", "", "", false},
+		"a sticky pod of that name": {ofSet, "shop", "db-0", "", set, true},
+		"another sticky pod":        {ofSet, "shop", "db-1", "", set, false},
+		"a pod with the same claim": {ofClaim, "shop", "next", "", dnsClaim, true},
+		"a pod without that claim":  {ofClaim, "shop", "db-0", "", "", false},
+	} {
+		a := takenAddress{Slot: tt.record}
+		a.State, a.Handle = block.Allocated, "h"
+		a.Active.Namespace, a.Active.Pod, a.Active.PodUID, a.Active.Node = "shop", "db-0", "old", "n1"
+		pod := kube.Meta{UID: "new"}
+		if tt.vm != "" {
+			pod.Launcher = &vmipam.Launcher{VMI: tt.vm}
+		}
+		r := ipam.AttachRequest{Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
+		r.Owner = block.Owner{Namespace: tt.namespace, Pod: tt.pod}
+		for promise, holder := range map[refusal.Code]kube.PodState{
+			refusal.OwnerEnding: {Meta: kube.Meta{UID: "old"}, Deleting: true}, refusal.OwnerUnreachable: {},
+		} {
+			a.holder = holder
+			_, err := Surroundings{IPAM: a, Live: a}.explainInUse(pod, tt.keeper, false, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
+				return ipam.Assigned{}, ipam.ErrAddressInUse
+			})(t.Context(), r)
+			want := refusal.AddressInUse
+			if tt.mayWait {
+				want = promise
+			}
+			if got, _ := refusal.Find(err); got.Code != want {
+				t.Errorf("%s: got %v for %v, want %s", name, got, err, want)
+			}
 		}
 	}
 }
@@ -106,7 +161,7 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		tt.change(&a)
 		r := ipam.AttachRequest{Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
 		r.Owner = block.Owner{Namespace: "shop", Pod: "db-0"}
-		_, err := Surroundings{IPAM: a, Live: a}.explainInUse(kube.Meta{UID: "new"}, false, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
+		_, err := Surroundings{IPAM: a, Live: a}.explainInUse(kube.Meta{UID: "new"}, "", false, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
 			return ipam.Assigned{}, ipam.ErrAddressInUse
 		})(t.Context(), r)
 		if got, _ := refusal.Find(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {

@@ -156,7 +156,7 @@ func (s Surroundings) Inform(ctx context.Context, r agentapi.AddRequest) (direct
 		informed.Attach = s.explainReserved(informed.Attach)
 	}
 	if len(informed.Addrs) > 0 {
-		informed.Attach = s.explainInUse(pod, values.replicaIPs.list != nil, informed.Attach)
+		informed.Attach = s.explainInUse(pod, keeping.Keeper, values.replicaIPs.list != nil, informed.Attach)
 	}
 	return informed, nil
 }
