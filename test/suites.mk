@@ -459,7 +459,7 @@ nightly-cluster: $(KUBE_TOOLS)
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
 	@$(MAKE) --no-print-directory bench-starts bench-steady bench-fleet FLEET='-nodes=10 -joins=2 -idle=30s'
-	@for commit in 791aff3 186699b 6287438 2dff8c2; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
+	@for commit in 791aff3 186699b 6287438 2dff8c2 f017f246; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
 
 .PHONY: nightly-simulation
 nightly-simulation:

@@ -130,7 +130,7 @@ ACTIONLINT := $(TOOLS)/actionlint-$(ACTIONLINT_VER)/bin/actionlint
 CRDGEN    := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
 
 # test/kube/upgrade starts from the released version: its manifests, and its programs in bin.
-RELEASED := f017f246
+RELEASED := d36cc775
 ifneq ($(shell [[ '$(RELEASED)' =~ ^[0-9a-f]{7,40}$$ ]] || echo no),)
 $(error RELEASED=$(RELEASED) is not the hash of a commit, so the cache could not tell its versions apart: give the hash)
 endif

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// released are the codes of f017f246.
+// released are the codes of d36cc775.
 const released = `ADDsRefused APIServerUnreachable AddressOutsideNetwork AgentMissing AgentNotReady AgentNotRunning AgentStarting
 AnnotationIgnored AutomaticPoolWithoutTunnel BridgeIsolated BridgeMismatch BroadcastInUse CRDMissing ClockSkew CollectorDown ConntrackFull
 ContainersUnseen CredentialRefused DELsGivenUp DELsQueued DiskFull FlannelLeftovers HostPortRulesLost JournalIncomplete JournalUnusable
@@ -23,9 +23,10 @@ KubeProxyMissing KubeProxyNotRunning KubeProxyOutdated MultusBypassed MultusDisa
 NetworkNotFound NetworkNotReady NetworkOutdated NoActivePool NoAnnouncer NoLeader NoNodes NoPoolForNetwork NoPoolForNode NoPoolOfFamily
 NoPools NodeLeaving NodeNotReady NodeRenamed NodeStillOutOfService NodeUnreachable NotInstalled NotProbedYet NotReady OwnersUnknown
 PermissionDenied PermissionMissing PluginNotFound PodLacksNetwork PodRouteLost PodsOutsidePools PodsStalled PodsWaiting PoolEditPending
-PoolFull PoolHasNodeIP PoolNarrowerThanLink PoolNearlyFull PoolNotActive PoolOverlapsNodes PoolReserved PoolSelectsNoNode PoolSharedWithPlugin
-PoolWithoutGateway PoolWithoutNAT ProbesOff RangeFull RangeNearlyFull RangeNeedsLabels RangesLost ReadFailed ReportMissing RolloutUnfinished
-RuntimeHasNoNetwork SecondDefaultRoute ServicesUnreachable SeveralInstallations StoreUnreadable VersionSkew`
+PoolFull PoolHasNodeIP PoolNarrowerThanLink PoolNearlyFull PoolNotActive PoolOutsideLink PoolOverlapsNodes PoolReserved PoolSelectsNoNode
+PoolSharedWithPlugin PoolWithoutGateway PoolWithoutNAT ProbesOff RangeFull RangeNearlyFull RangeNeedsLabels RangesLost ReadFailed
+ReportMissing RolloutUnfinished RouterIPInUse RuntimeHasNoNetwork SecondDefaultRoute ServicesUnreachable SeveralInstallations
+StoreUnreadable VersionSkew`
 
 // Scripts rely on a released code, so it keeps its row and its rule.
 func TestReleasedCodesStay(t *testing.T) {

@@ -41,6 +41,9 @@ var fromBeforeNodeSubnets = fromBeforeRanges || filepath.Base(os.Getenv("ALLOD_R
 // fromBeforeLedger says that the released version is 2dff8c2 or older. Its nodes keep no ledger, and it does not know rangesOnly.
 var fromBeforeLedger = fromBeforeNodeSubnets || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-2dff8c2"
 
+// fromBeforeHosts says that the released version is f017f246 or older, and does not know the hosts of a reservation.
+var fromBeforeHosts = fromBeforeLedger || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-f017f246"
+
 func (v *version) isFirstRelease() bool { return v == released && fromFirstRelease }
 
 // BeforeSuite finds the programs.

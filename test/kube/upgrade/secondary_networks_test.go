@@ -108,9 +108,15 @@ func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.Kub
 		c.apply(ctx, lab.Pool("office", "10.79.0.0/24", "assignmentMode: Manual, rangesOnly: true, ranges: [{addresses: [10.79.0.100-10.79.0.199]}]"))
 		Eventually(ctx, c.reasonOf).WithArguments("office").Should(Equal("OK"))
 		join(networkWith("office", fixture.Object{"ipv4Pools": []string{"office"}}))
-		onLink := networkWith("red-link", fixture.Object{"addressSpace": "red"})
+		viaRouter := []fixture.Object{{"dst": "198.51.100.0/24", "gw": "10.73.0.254"}}
+		onLink := networkWith("red-link", fixture.Object{"addressSpace": "red", "routes": viaRouter})
 		onLink.Main = probed.Main
 		launchVM(ctx, n, must(kubevirt.CreateVM(ctx, lab.Namespace, "on-link")), onLink)
+	}
+
+	if !fromBeforeHosts {
+		By("reserving an address for a MAC address")
+		c.apply(ctx, apiserver.Manifest(v1alpha1.KindReservation, "vms", `hosts: [{name: db, mac: "02:00:00:00:10:21", addresses: [10.79.0.199]}]`))
 	}
 
 	By("preparing two devices, and leaving a refusal in the journal")

@@ -157,7 +157,11 @@ func (r Release) CheckOwners(t *testing.T, store datastore.Store, listings ...[]
 		t.Fatal(err)
 	}
 	names := listPoolNames(pools)
-	r.checkComplete(t, owners, names)
+	reservations, err := store.Reservations.List(t.Context(), datastore.Query{Strict: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.checkComplete(t, owners, names, reservations)
 
 	want := map[place]block.HandleID{}
 	for _, o := range owners {
@@ -190,8 +194,12 @@ func (r Release) CheckOwners(t *testing.T, store datastore.Store, listings ...[]
 }
 
 // checkComplete fails the test if the records lack something that the release is said to have.
-func (r Release) checkComplete(t *testing.T, owners []owner, names []poolName) {
+func (r Release) checkComplete(t *testing.T, owners []owner, names []poolName, reservations []datastore.Entry[string, pool.Reservation]) {
 	t.Helper()
+	hasHosts := func(e datastore.Entry[string, pool.Reservation]) bool { return len(e.Value.Hosts) > 0 }
+	if r.Has(Hosts) && !slices.ContainsFunc(reservations, hasHosts) {
+		t.Errorf("none of the records of %s is recognized as %s", r.Commit, Hosts)
+	}
 	for _, kind := range r.Owners {
 		if !slices.ContainsFunc(owners, func(o owner) bool { return o.kind == kind }) {
 			t.Errorf("no address in the records of %s is recognized as that of a %s", r.Commit, kind)

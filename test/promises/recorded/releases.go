@@ -36,6 +36,7 @@ const (
 	QueuedNetns   Feature = "a queued DEL with a network namespace"
 	RangesOnly    Feature = "a pool that gives no address outside its ranges"
 	Ledger        Feature = "the ledger of a node"
+	Hosts         Feature = "a reservation for a MAC address"
 )
 
 // Has reports whether the recorded data of r has a feature.
@@ -60,6 +61,11 @@ func Releases() []Release {
 			Commit:   "f017f246",
 			Owners:   []OwnerKind{Pod, StickyPod, Claim, VM, MigratingVM, Service, SharingGroup, Tunnel, Device, Stranger},
 			Features: []Feature{Ranges, WidenedPool, AddressSpaces, Journal, DeviceQueue, NodeReports, NodeSubnets, QueuedNetns, RangesOnly, Ledger},
+		},
+		{
+			Commit:   "d36cc775",
+			Owners:   []OwnerKind{Pod, StickyPod, Claim, VM, MigratingVM, Service, SharingGroup, Tunnel, Device, Stranger},
+			Features: []Feature{Ranges, WidenedPool, AddressSpaces, Journal, DeviceQueue, NodeReports, NodeSubnets, QueuedNetns, RangesOnly, Ledger, Hosts},
 		},
 	}
 }

@@ -69,6 +69,7 @@ func main() {
 	addWidenedPool(lib, store, history)
 	addNodeSubnets(lib, store)
 	addRangesOnly(lib, store)
+	addHosts(store)
 	for _, space := range []string{"blue", "red"} {
 		s := store.Spaces.Open(space)
 		addSpace(ipam.New(s, ipam.Options{Clock: yesterday{}, Changed: history.ChangedIn(space)}), s, space)
@@ -314,6 +315,16 @@ func addRangesOnly(lib *ipam.Client, store datastore.Store) {
 		Ranges: []pool.AddressRange{{Addresses: []pool.Interval{"10.79.0.100-10.79.0.199"}}},
 	})
 	attach(lib, newLANRequest(newPod("in-office", 38), "office", "office"))
+}
+
+// addHosts reserves addresses for MAC addresses, with and without a name.
+func addHosts(store datastore.Store) {
+	addr := netip.MustParseAddr
+	_, err := store.Reservations.Create(ctx, "vms", pool.Reservation{Name: "vms", Hosts: []pool.Host{
+		{Name: "db", MAC: "02:00:00:00:10:21", Addrs: []netip.Addr{addr("10.64.200.21"), addr("fd00:64::21")}},
+		{MAC: "02:00:00:00:10:22", Addrs: []netip.Addr{addr("10.64.200.22")}},
+	}})
+	check(err)
 }
 
 // addSpace fills an address space. Every space gets the same addresses. A VM is the owner that has a handle record.
