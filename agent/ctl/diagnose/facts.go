@@ -70,6 +70,8 @@ type Facts struct {
 	pods          source[[]pendingPod]
 	foreignPods   []foreignPod
 	runningPods   []runningPod
+	launchers     map[podName]launcher
+	instances     source[map[string]instance]           // by UID; see readVMs
 	added         map[string][]string                   // see findAddedInterfaces; Judge sets it
 	definitions   source[map[string]podnetwork.Network] // the NetworkAttachmentDefinitions, by NAMESPACE/NAME
 	misplaced     source[map[string][]string]           // the keys of Allod's annotations on each StatefulSet itself

@@ -30,6 +30,8 @@ const (
 	// removalPatience is for the deletion of a drained Node whose machine is off, and then for the collector to release
 	// its blocks.
 	removalPatience = 10 * time.Minute
+	// hotPlugPatience is for KubeVirt to begin the migration that adds an interface. It may wait for other migrations.
+	hotPlugPatience = 10 * time.Minute
 )
 
 func (f Facts) isWithin(patience time.Duration, since time.Time) bool {

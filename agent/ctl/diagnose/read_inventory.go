@@ -37,6 +37,7 @@ type inventory struct {
 	pending            map[podName]pendingPod
 	foreign            map[podName]foreignPod
 	running            []runningPod
+	launchers          map[podName]launcher
 	announcers         map[string]bool
 }
 
@@ -47,7 +48,7 @@ func newInventory(pools []pool.Pool) *inventory {
 	return &inventory{
 		pools: pools, nodes: map[string]node{}, tellingNodes: map[string]corev1.Node{}, tellingPods: map[string]corev1.Pod{},
 		agents: map[podName]agents.Agent{}, collectors: map[podName]agents.Agent{}, proxies: map[string]agents.Agent{}, enforcerSince: map[string]time.Time{},
-		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, announcers: map[string]bool{},
+		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, launchers: map[podName]launcher{}, announcers: map[string]bool{},
 	}
 }
 
@@ -129,6 +130,9 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	if running, matters := describeRunning(pod, in.pools); matters {
 		in.running = append(in.running, running)
 	}
+	if l, isLauncher := describeLauncher(pod); isLauncher {
+		in.launchers[name()] = l
+	}
 	switch {
 	case pod.Status.Phase == corev1.PodRunning && hasForeignIP(pod, in.pools):
 		in.foreign[name()] = foreignPod{pod.Namespace, pod.Name, pod.Spec.NodeName, pod.Status.PodIP}
@@ -158,7 +162,7 @@ func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
 	f.agents = sourceOf(agents.Choose(sortedValues(in.agents)))
 	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
 	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
-	f.runningPods = in.running
+	f.runningPods, f.launchers = in.running, in.launchers
 	f.cluster = preflight.Facts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
 	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
 }

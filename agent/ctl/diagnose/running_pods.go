@@ -148,7 +148,7 @@ func (f Facts) listLacking(pod runningPod) (names []string) {
 func (f Facts) addMissingNetworks(p *Part) {
 	var byNode groups[string, runningPod]
 	for _, pod := range f.runningPods {
-		if len(f.listLacking(pod)) > 0 {
+		if len(f.listLacking(pod)) > 0 && !f.isHotPlugging(pod) {
 			byNode.add(pod.node, pod)
 		}
 	}
