@@ -20,6 +20,11 @@ import (
 // runOn runs a command against a server, and returns its JSON.
 func runOn(t *testing.T, s *clustertest.Server, command string) string {
 	t.Helper()
+	return runWithFormat(t, s, command, "json")
+}
+
+func runWithFormat(t *testing.T, s *clustertest.Server, command, format string) string {
+	t.Helper()
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	text := fmt.Sprintf(`{apiVersion: v1, kind: Config, current-context: c, contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: %q}}]}`, s.Cluster.Config.Host)
 	if err := os.WriteFile(kubeconfig, []byte(text), 0o600); err != nil {
@@ -29,7 +34,7 @@ func runOn(t *testing.T, s *clustertest.Server, command string) string {
 	root := NewRoot(Program{Name: PluginProgram, Machine: Workstation{}})
 	root.SetOut(&out)
 	root.SetErr(io.Discard)
-	root.SetArgs(append(strings.Fields(command), "--datastore", "kubernetes", "--kubeconfig", kubeconfig, "-o", "json"))
+	root.SetArgs(append(strings.Fields(command), "--datastore", "kubernetes", "--kubeconfig", kubeconfig, "-o", format))
 	if err := root.ExecuteContext(t.Context()); err != nil {
 		t.Fatalf("%s: %v\n%s", command, err, &out)
 	}

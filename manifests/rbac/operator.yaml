@@ -53,6 +53,10 @@ rules:
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
   verbs: [list]                                       # status: can one keep pods from their IPs?
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingadmissionpolicies, mutatingadmissionpolicybindings]
+  resourceNames: [allod-vm-endpoints]
+  verbs: [list]                                       # status, explain: does a VM's Service survive a migration?
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list]                                       # status: does any exist?

@@ -134,7 +134,7 @@ func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, e
 // meanwhile, so a contradiction between objects counts only if a second look shows it too.
 func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, around Surroundings) (view.Report, error) {
 	facts, occupied := around.Owners, around.listOccupied()
-	rivals, err := findRivals(a.Host, s, around.services, occupied)
+	rivals, err := findRivals(a.Host, s, around.Services, occupied)
 	if err != nil {
 		return view.Report{}, err
 	}

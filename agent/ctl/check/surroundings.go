@@ -24,9 +24,9 @@ type Surroundings struct {
 	EndpointsErr  error // a permission or the CRD is missing
 	ServiceRanges []pool.Occupied
 	Collector     owners.Collector
+	Services      []*owners.Service // of all types
 
-	services []*owners.Service // of all types
-	bridges  []audit.Finding   // only check has them here; status finds them in the NodeReports that it reads anyway
+	bridges []audit.Finding // only check has them here; status finds them in the NodeReports that it reads anyway
 }
 
 // ReadSurroundings lists each kind once, and shows the Nodes and pods to visit, unless that is nil. s must have been read
@@ -40,7 +40,7 @@ func ReadSurroundings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot
 	if around.Owners, err = owners.ReadAll(ctx, c, s, p, visit); err != nil {
 		return around, err
 	}
-	if around.Owners, around.services, err = owners.WithAllServices(ctx, c, around.Owners); err != nil {
+	if around.Owners, around.Services, err = owners.WithAllServices(ctx, c, around.Owners); err != nil {
 		return around, err
 	}
 	around.Collector = owners.ReadCollector(ctx, c)

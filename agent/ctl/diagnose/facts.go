@@ -85,6 +85,10 @@ type Facts struct {
 	webhooks      source[[]webhooks.Webhook]
 	hasPolicies   source[bool] // a NetworkPolicy exists
 
+	// These are read only if a Service selects a launcher.
+	endpointsPolicy policyState
+	vmServices      source[[]vmService] // empty if that policy is installed
+
 	// These are read only while something is amiss. They add evidence, and are empty if they cannot be read.
 	agentStops   map[string]time.Time // by the UID of the agent's pod
 	nodeRemovals map[string]time.Time

@@ -67,15 +67,27 @@ type instance struct {
 	conditions []metav1.Condition
 }
 
-// readVMs reads what the facts so far leave open about the VMs. A cluster without launchers gets no request.
-func (f *Facts) readVMs(ctx context.Context, c *store.Cluster) {
+// readVMs reads what the facts so far leave open about the VMs and these Services. A cluster without launchers gets no request.
+func (f *Facts) readVMs(ctx context.Context, c *store.Cluster, services []*owners.Service) {
+	if found := f.listVMServices(services); len(found) > 0 {
+		f.endpointsPolicy, f.vmServices.err = readEndpointsPolicy(ctx, c)
+		if f.vmServices.err == nil && f.endpointsPolicy != policyInstalled {
+			f.vmServices.value = found
+		}
+	}
 	var wanted []owners.VMName
+	for _, s := range f.vmServices.value {
+		wanted = append(wanted, s.launcher.vm)
+	}
 	for _, l := range f.launchers {
 		if l.hasLateNetwork {
 			wanted = append(wanted, l.vm)
 		}
 	}
 	f.instances = sourceOf(readInstances(ctx, c, wanted))
+	if len(f.vmServices.value) > 0 {
+		f.vmServices.err = f.instances.err
+	}
 }
 
 // readInstances returns at least the instances of the wanted VMs, by UID. One list is cheaper than a request for each VM.

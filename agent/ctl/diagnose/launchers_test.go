@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/multus"
 )
 
@@ -27,6 +28,15 @@ func (workstation) Addresses() ([]netip.Addr, error) { return nil, nil }
 func readReport(t *testing.T, s *clustertest.Server) Report {
 	t.Helper()
 	return Judge(Reader{Store: s.Cluster, Host: workstation{}, Progress: output.NewProgress(io.Discard)}.Read(t.Context()))
+}
+
+func readRecords(t *testing.T, s *clustertest.Server) snapshot.Snapshot {
+	t.Helper()
+	records, err := store.ReadCompact(t.Context(), s.Cluster, output.NewProgress(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return records
 }
 
 func putDefinition(s *clustertest.Server, poolName string) {
@@ -73,11 +83,7 @@ func TestHotPlug(t *testing.T) {
 			}
 			s.Put(pod)
 
-			records, err := store.ReadCompact(t.Context(), s.Cluster, output.NewProgress(io.Discard))
-			if err != nil {
-				t.Fatal(err)
-			}
-			ofNode, err := ReadNode(t.Context(), s.Cluster, records, "n0", false)
+			ofNode, err := ReadNode(t.Context(), s.Cluster, readRecords(t, s), "n0", false)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -102,7 +102,7 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	f.readEvidence(ctx, core)
 	f.readDefinitions(ctx, c)
 	f.readStatefulSets(ctx, c)
-	f.readVMs(ctx, c)
+	f.readVMs(ctx, c, around.Services)
 	f.webhooks = sourceOf(webhooks.List(ctx, core))
 	isMigrating := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool { return p.Code == audit.MoveUnderWay })
 	f.isMigrating = sourceOf(isMigrating, f.audit.err)

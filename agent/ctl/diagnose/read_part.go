@@ -80,7 +80,7 @@ func (r *partReader) finish(ctx context.Context) Facts {
 	r.now = r.cluster.Records.Now()
 	r.readEvidence(ctx, r.cluster.API.Core)
 	r.readDefinitions(ctx, r.cluster)
-	r.readVMs(ctx, r.cluster)
+	r.readVMs(ctx, r.cluster, nil)
 	if slices.ContainsFunc(r.pods.value, func(p pendingPod) bool { return ParseSandboxError(p.event).Refusal.Code == refusal.WebhookDown }) {
 		r.webhooks = sourceOf(webhooks.List(ctx, r.cluster.API.Core))
 	}

@@ -21,7 +21,8 @@ const (
 	noClass   plan.Reason = "WithoutClass" // A LoadBalancer Service has no IP and no loadBalancerClass.
 )
 
-// judgeServices reports the LoadBalancer Services that wait for an IP, unless they ask for another controller.
+// judgeServices reports the LoadBalancer Services that wait for an IP, unless they ask for another controller, and the
+// Services that a VM's migration would interrupt.
 func judgeServices(f Facts, earlier causes) Part {
 	if f.services.err != nil {
 		return unreadPart(Services, "Services", f.services.err)
@@ -39,9 +40,12 @@ func judgeServices(f Facts, earlier causes) Part {
 		}
 	}
 	p := Part{Name: Services, State: OK, Summary: "none is pending"}
+	atRisk := f.addVMServices(&p)
 	switch {
 	case pending > 0:
 		p.Summary = fmt.Sprintf("%d pending", pending)
+	case atRisk > 0:
+		p.Summary = fmt.Sprintf("%d at risk in a migration", atRisk)
 	case assigned > 0:
 		p.Summary = fmt.Sprintf("%d with an IP", assigned)
 	}

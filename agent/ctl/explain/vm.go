@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -94,6 +95,9 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 		}
 	}
 	e := v.buildExplanation()
+	if v.launcher != nil {
+		e.Findings.addAll(fromDiagnosis(diagnose.ReadServicesOfVM(ctx, c, v.s, v.launcher, v.nodes), advice.Command{}, nil)...)
+	}
 	return e, explainVMRequests(ctx, c, part, v, e)
 }
 

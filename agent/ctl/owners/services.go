@@ -33,6 +33,15 @@ import (
 type Service struct {
 	plan.Service
 	Type corev1.ServiceType
+	// IsProxied says that kube-proxy forwards the Service's connections.
+	IsProxied         bool
+	PublishesNotReady bool
+}
+
+func trimService(s *corev1.Service) *Service {
+	_, hasOtherProxy := s.Labels["service.kubernetes.io/service-proxy-name"]
+	hasClusterIP := s.Spec.Type != corev1.ServiceTypeExternalName && s.Spec.ClusterIP != corev1.ClusterIPNone
+	return &Service{Service: kubeservices.Trim(s), Type: s.Spec.Type, IsProxied: hasClusterIP && !hasOtherProxy, PublishesNotReady: s.Spec.PublishNotReadyAddresses}
 }
 
 // ForAudit returns the Service as package audit needs it, with the reason why it waits for an address.
@@ -63,7 +72,7 @@ func ListServices(ctx context.Context, c *store.Cluster, which fields.Set) ([]*S
 			if !ok {
 				return "", nil, false
 			}
-			return string(s.UID), &Service{kubeservices.Trim(s), s.Spec.Type}, true
+			return string(s.UID), trimService(s), true
 		},
 	})
 	if err := list.Fill(ctx, func(int) {}); err != nil {

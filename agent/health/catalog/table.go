@@ -113,6 +113,10 @@ var causes = []Cause{
 		"NoAnnouncer", Services, Note, 0, "Allod finds no program, such as MetalLB, that announces the IPs of Services.",
 		"Unless your routers or a static pod bring these IPs to the nodes, install one, such as MetalLB (docs/load-balancer.md).",
 	},
+	{
+		"MigrationBreaksService", Services, Warning, 0, "A Service can refuse connections during and after a live migration of its VM.",
+		`Set publishNotReadyAddresses, if you accept that connections then also go to VMs and pods that are starting, paused or not ready (docs/kubevirt.md, "Services of a VM"):`,
+	},
 
 	// Secondary networks
 	{

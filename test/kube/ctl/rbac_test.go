@@ -5,6 +5,7 @@
 package ctl
 
 import (
+	"context"
 	"crypto/rand"
 	"net/netip"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/allod/allod/ipam"
@@ -74,6 +76,8 @@ func TestRoleOfOperators(t *testing.T) {
 	got := attach(t, "node-a", "web", 1).V4[0]
 	vm := newGuest(t, kubeVirt(t), "golden")
 	ofVM := vm.start("node-a")
+	exposeLaunchers(t) // before strictAffinity ties the VM to its node
+	o.run("", "status").ends(3).lacks("no permission")
 	lib, _ := library(t)
 	for _, kind := range []string{block.StatefulSetKind, block.ClaimKind} { // the server lacks the kind of claims
 		r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Owner: owner("node-a", "db-0")}, Sticky: &ipam.Sticky{Pinned: true}}
@@ -122,6 +126,17 @@ func TestRoleOfOperators(t *testing.T) {
 			t.Errorf("%s: granted against used (-granted +used):\n%s", file, d)
 		}
 	}
+}
+
+// exposeLaunchers adds a Service for all VMs, and a node to which they could migrate.
+func exposeLaunchers(t *testing.T) {
+	t.Helper()
+	node(t, "node-y", "machine-2", true)
+	services := server.Core().CoreV1().Services(namespace)
+	spec := corev1.ServiceSpec{Selector: map[string]string{"kubevirt.io": "virt-launcher"}, Ports: []corev1.ServicePort{{Port: 7}}}
+	_, err := services.Create(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "vms"}, Spec: spec}, metav1.CreateOptions{})
+	must(t, err)
+	t.Cleanup(func() { must(t, services.Delete(context.Background(), "vms", metav1.DeleteOptions{})) })
 }
 
 // withCallsInSpaces adds the calls that the same commands make for the records of an address space.

@@ -20,6 +20,7 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
@@ -35,6 +36,8 @@ import (
 // Server answers GET and LIST, with selectors and pages.
 type Server struct {
 	Cluster *store.Cluster
+	// Intercept, unless it is nil, sees each request first. It returns false for an API that the server is to lack.
+	Intercept func(*http.Request) bool
 
 	t       testing.TB
 	mu      sync.Mutex
@@ -70,7 +73,8 @@ func (s *Server) Put(object any) {
 	s.must(err)
 	var o unstructured.Unstructured
 	s.must(o.UnmarshalJSON(text))
-	resource := cmp.Or(v1alpha1.Resource(o.GetKind()).Resource, strings.ToLower(o.GetKind())+"s")
+	plural, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
+	resource := cmp.Or(v1alpha1.Resource(o.GetKind()).Resource, plural.Resource)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := s.objects[resource]
@@ -119,6 +123,10 @@ func (s *Server) Refuse(resource string) {
 var listKinds = map[string]string{"pods": "PodList", "nodes": "NodeList", "services": "ServiceList", "events": "EventList", "leases": "LeaseList", "networkpolicies": "NetworkPolicyList"}
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
+	if s.Intercept != nil && !s.Intercept(r) {
+		http.NotFound(w, r)
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	path := strings.Split(strings.Trim(r.URL.Path, "/"), "/")[1:]
