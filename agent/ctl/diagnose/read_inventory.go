@@ -136,7 +136,7 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	switch {
 	case pod.Status.Phase == corev1.PodRunning && hasForeignIP(pod, in.pools):
 		in.foreign[name()] = foreignPod{pod.Namespace, pod.Name, pod.Spec.NodeName, pod.Status.PodIP}
-	case lacksSandbox(pod):
+	case LacksSandbox(pod):
 		in.pending[name()] = pendingPod{
 			namespace: pod.Namespace, name: pod.Name, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod),
 			uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID), networks: listNetworks(pod),
@@ -144,8 +144,8 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	}
 }
 
-// lacksSandbox reports whether a scheduled pod has yet to get its IP.
-func lacksSandbox(pod *corev1.Pod) bool {
+// LacksSandbox reports whether a scheduled pod has yet to get its IP.
+func LacksSandbox(pod *corev1.Pod) bool {
 	isStarting := pod.Status.Phase == corev1.PodPending && pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil
 	return isStarting && !pod.Spec.HostNetwork && pod.Status.PodIP == "" && !podstatus.HasSandbox(pod)
 }

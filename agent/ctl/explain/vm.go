@@ -10,6 +10,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -71,7 +72,8 @@ type vmCase struct {
 	nodes    []pool.Node
 	network  tunnels.Facts
 
-	ofLauncher Finding // the result of "explain pod" for a launcher without addresses, or zero
+	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
+	ofTargets  []Finding // why the targets of migrations do not start
 }
 
 // explainVM explains the addresses of a VM.
@@ -88,8 +90,11 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 	if v.unknown != "" {
 		return v.buildExplanation(), nil
 	}
-	if v.vmi.UID != "" && v.launcher == nil {
-		var err error
+	var err error
+	if v.ofTargets, err = explainFailingTargets(ctx, c, v.vmi, v.s.At); err != nil {
+		return nil, err
+	}
+	if v.vmi.UID != "" && v.launcher == nil && len(v.ofTargets) == 0 {
 		if v.ofLauncher, err = explainNewestLauncher(ctx, st, part, v.vmi); err != nil {
 			return nil, err
 		}
@@ -119,6 +124,37 @@ func explainNewestLauncher(ctx context.Context, st store.Store, part *store.Part
 		return Finding{}, err
 	}
 	return e.Findings[0], nil
+}
+
+// explainFailingTargets returns a finding for each target of a migration whose sandbox fails. Neither the instance nor the
+// records show such a pod. Only its Event has the cause, because a rehearsal cannot see the node's links and the LAN.
+func explainFailingTargets(ctx context.Context, c *store.Cluster, vmi vmipam.Instance, now time.Time) (found []Finding, _ error) {
+	if vmi.Node == "" {
+		return nil, nil
+	}
+	pods, err := c.API.Core.Pods(vmi.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selectLaunchers(vmi)})
+	if store.IsForbidden(err) {
+		return []Finding{cannotTell("whether a migration is waiting for its target pod", err)}, nil
+	}
+	if err != nil {
+		return nil, c.Diagnose(err)
+	}
+	for _, pod := range pods.Items {
+		if pod.Spec.NodeName == vmi.Node || !diagnose.LacksSandbox(&pod) {
+			continue
+		}
+		name := pod.Namespace + "/" + pod.Name
+		warnings, err := readWarnings(ctx, c, &pod)
+		if err != nil {
+			found = append(found, cannotTell("why the migration's target pod "+name+" has not started", err))
+		} else if event := lastSandboxEvent(warnings, now); event != nil {
+			found = append(found, Finding{
+				What:   fmt.Sprintf("the migration to node %s is waiting for its target pod %s, because %s", pod.Spec.NodeName, name, event.explain().What),
+				Action: "For details:", Command: advice.Own("explain pod %s", name),
+			})
+		}
+	}
+	return found, nil
 }
 
 func selectLaunchers(vmi vmipam.Instance) string { return "kubevirt.io/created-by=" + vmi.UID }
@@ -165,6 +201,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 		e.Findings.addAll(Finding{What: "the VM does not exist", Action: "List the VMs:", Command: advice.Kubectl("get vm,vmi -n %s", v.Namespace)})
 		v.explainIPAMClaims(e, earlier)
 	default:
+		e.Findings.addAll(v.ofTargets...)
 		v.explainPresentState(e, own)
 		v.explainSurvival(e, own)
 	}

@@ -8,8 +8,10 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/agent/ctl/owners"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
@@ -80,6 +82,28 @@ func TestVMRows(t *testing.T) {
 		r := view.NewHolderRow(v.s, v.findAddresses()[0], v.Judgement)
 		if r.VMDetails != tc.details || r.Why != tc.why || r.OwnerName() != "VM shop/db" {
 			t.Errorf("%s: %s; %s\nwant %s; %s", r.OwnerName(), r.VMDetails, r.Why, tc.details, tc.why)
+		}
+	}
+}
+
+func TestTargetWhoseADDFails(t *testing.T) {
+	const cause = "this node still routes 10.64.99.2"
+	for name, tt := range map[string]struct {
+		node, address, reason string
+		isShown               bool
+	}{
+		"it fails":            {"n1", "", sandboxFailed, true},
+		"it has started":      {"n1", "10.64.99.2", sandboxFailed, false},
+		"it waits for a disk": {"n1", "", "FailedMount", false},
+		"it is no target":     {"n0", "", sandboxFailed, false},
+	} {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		s.PutNodes(nodes)
+		s.PutVM()
+		s.PutWaitingPod("target", tt.node, time.Minute, tt.reason, cause)
+		s.Put(clustertest.NewLauncher("target", tt.node, tt.address))
+		if text, _ := explainObject(t, s, "vm/db", false); strings.Contains(text, cause) != tt.isShown {
+			t.Errorf("%s: %s", name, text)
 		}
 	}
 }
