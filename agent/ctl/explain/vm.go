@@ -204,6 +204,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 		e.Findings.addAll(v.ofTargets...)
 		v.explainPresentState(e, own)
 		v.explainSurvival(e, own)
+		v.explainMissingMACs(e, own)
 	}
 	e.Findings.addFaults(audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace))
 	if v.Collector.Note != "" {

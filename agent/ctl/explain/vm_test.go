@@ -150,6 +150,10 @@ func TestExplainVM(t *testing.T) {
 		}, "running/on some nodes/on some nodes", "cannot move to node-c, because"},
 		{"no node network", running, "src", func(v *vmStage) { v.config.NodeNetwork = "" }, "running/yes/yes", "--node-network Enabled"},
 		{"no tunnel", running, "src", func(v *vmStage) { v.s.Pools[0].Spec.VXLANMode = pool.Never }, "running/yes/yes", "Otherwise set the pool's vxlanMode"},
+		{"a bridge", running, "src", func(v *vmStage) { v.VMI.BridgedLinks = []string{"eth0"} }, "running/yes/yes", "macAddress"},
+		{"a bridge with a MAC address", running, "src", func(v *vmStage) {
+			v.VMI.BridgedLinks, v.VMI.MACs = []string{"eth0"}, map[string]string{"eth0": "02:00:00:00:00:01"}
+		}, "running/yes/yes", ""},
 		{"decentralized", running, "src", func(v *vmStage) { v.VMI.Decentralized = true }, "running/yes/no", "without sendTo"},
 		{"silent node", running, "", func(v *vmStage) { v.NodesAre = gc.Silent }, "stopped/yes/yes", "out-of-service"},
 		{"old launcher", running, "src", func(v *vmStage) { v.VMI.UID = "i2" }, "running/yes/yes", "src of an earlier run is still running"},
