@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // source is a fact, or the reason why it could not be read.
@@ -74,6 +75,7 @@ type Facts struct {
 	instances     source[map[string]instance]           // by UID; see readVMs
 	added         map[string][]string                   // see findAddedInterfaces; Judge sets it
 	definitions   source[map[string]podnetwork.Network] // the NetworkAttachmentDefinitions, by NAMESPACE/NAME
+	newerPools    []pool.Pool                           // created or edited since the snapshot; see readNewerPools
 	misplaced     source[map[string][]string]           // the keys of Allod's annotations on each StatefulSet itself
 	isMigrating   source[bool]
 	services      source[[]*owners.Service]

@@ -101,6 +101,7 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	}
 	f.readEvidence(ctx, core)
 	f.readDefinitions(ctx, c)
+	f.readNewerPools(ctx, c)
 	f.readStatefulSets(ctx, c)
 	f.readVMs(ctx, c, around.Services)
 	f.webhooks = sourceOf(webhooks.List(ctx, core))

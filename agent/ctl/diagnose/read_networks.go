@@ -5,6 +5,7 @@ package diagnose
 import (
 	"cmp"
 	"context"
+	"io"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/annotation"
@@ -110,6 +112,28 @@ func (f Facts) hasSignsOfMultus() bool {
 func (f *Facts) readDefinitions(ctx context.Context, c *store.Cluster) {
 	if f.hasSignsOfMultus() {
 		f.definitions = sourceOf(podnetwork.ListDefinitions(ctx, c.API.Dynamic))
+	}
+}
+
+// readNewerPools reads the pools again if a network seems to have none. The definitions are read long after the pools, so a
+// file with a pool and its network may have been applied in between.
+func (f *Facts) readNewerPools(ctx context.Context, c *store.Cluster) {
+	lacksPool := func(name string) bool {
+		_, isUnserved := f.findUnserved(f.definitions.value[name])
+		return isUnserved
+	}
+	if !slices.ContainsFunc(f.listOwnDefinitions(), lacksPool) {
+		return
+	}
+	later, err := store.ReadPart(ctx, c, output.NewProgress(io.Discard))
+	if err != nil { // The first look stands.
+		return
+	}
+	known := f.snapshot.value.AllPools()
+	for _, p := range later.Stored().AllPools() {
+		if !slices.ContainsFunc(known, func(old pool.Pool) bool { return old.UID == p.UID && old.Generation == p.Generation }) {
+			f.newerPools = append(f.newerPools, p)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ package diagnose
 
 import (
 	"log/slog"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/ctl/agents"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
@@ -68,6 +70,24 @@ func TestOnlyEventsOfAllodsNamespaceStopAnAgent(t *testing.T) {
 		f.readEvidence(t.Context(), trusttest.NewCluster(t, eventIn(namespace, "uid", "Killing")).Core)
 		if len(f.agentStops) != want {
 			t.Errorf("an Event in namespace %s: got %v", namespace, f.agentStops)
+		}
+	}
+}
+
+func TestPoolThatAppearsWhileStatusReads(t *testing.T) {
+	for created, wantsWarning := range map[string]bool{"back": false, "other": true} {
+		s, nodes := clustertest.NewHealthyCluster(t, 2)
+		nodes[0].Report.Status.CNI.Multus = nodecheck.MultusCalled
+		s.PutNodes(nodes)
+		s.Intercept = func(r *http.Request) bool {
+			if strings.HasSuffix(r.URL.Path, "/network-attachment-definitions") {
+				s.PutYAML("apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {uid: new, name: " + created + "}, spec: {cidr: 192.168.20.0/24, blockSize: 28}")
+				putDefinition(s, "back")
+			}
+			return true
+		}
+		if found := readReport(t, s).Findings; (len(found) > 0) != wantsWarning {
+			t.Errorf("with the new pool %s: %+v", created, found)
 		}
 	}
 }

@@ -152,7 +152,9 @@ func (f Facts) addDefinition(p *Part, earlier causes, name string) {
 			Cause: fmt.Sprintf("Network %s names the %s %s, but asks for no %[2]s address.", name, family, nameAll("pool", ignored)),
 		})
 	}
-	if d, lacksPool := f.findUnserved(network); lacksPool && earlier.ofSkipped(d.selection) == nil {
+	d, lacksPool := f.findUnserved(network)
+	mayHaveNewerPool := slices.ContainsFunc(f.newerPools, func(newer pool.Pool) bool { return newer.Named(d.request.Requested) })
+	if lacksPool && !mayHaveNewerPool && earlier.ofSkipped(d.selection) == nil {
 		found := Finding{Code: "NoPoolForNetwork", definition: name, Cause: fmt.Sprintf("No %s pool is eligible for network %s.", d.request.Family, name)}
 		for _, s := range d.selection.Skipped[:min(len(d.selection.Skipped), 3)] {
 			found.Pools, found.Evidence = append(found.Pools, s.Pool), append(found.Evidence, fmt.Sprintf("Pool %s: %s", s.Pool, withFullStop(s.Reason)))
