@@ -27,6 +27,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/containerd"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
 )
@@ -53,7 +54,7 @@ func (m *member) installDRANET(ctx context.Context) {
 	Expect(fixture.NeedFiles(dir, "make dranet", "dranet", "install.yaml")).To(Succeed())
 	files := map[string][]byte{"dranet": suite.Must(os.ReadFile(filepath.Join(dir, "dranet"))), "tmp/.keep": nil}
 	Expect(m.runtime.LoadImage(ctx, dranetImage, files)).To(Succeed())
-	Expect(os.MkdirAll(m.path(sandboxNetns), 0o755)).To(Succeed())
+	Expect(os.MkdirAll(m.path(containerd.NetnsDir), 0o755)).To(Succeed())
 
 	for _, o := range suite.Must(apiserver.Decode(suite.Must(os.ReadFile(filepath.Join(dir, "install.yaml"))))) {
 		if o.GetKind() != "DaemonSet" {
@@ -75,8 +76,8 @@ func adaptDRANET(pod *corev1.PodSpec) {
 	isShared := func(name string) bool { return name == "infiniband" || name == "bpf-programs" }
 	c.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(v corev1.VolumeMount) bool { return isShared(v.Name) })
 	pod.Volumes = slices.DeleteFunc(pod.Volumes, func(v corev1.Volume) bool { return isShared(v.Name) })
-	c.VolumeMounts[slices.IndexFunc(c.VolumeMounts, func(v corev1.VolumeMount) bool { return v.Name == "netns" })].MountPath = sandboxNetns
-	pod.Volumes[slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == "netns" })].HostPath.Path = sandboxNetns
+	c.VolumeMounts[slices.IndexFunc(c.VolumeMounts, func(v corev1.VolumeMount) bool { return v.Name == "netns" })].MountPath = containerd.NetnsDir
+	pod.Volumes[slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == "netns" })].HostPath.Path = containerd.NetnsDir
 }
 
 // applyDRAExample applies the objects of the manual, and returns its pod with an image that the node has.

@@ -26,13 +26,10 @@ import (
 const (
 	nodeName  = "node-a"
 	staticDir = "/var/lib/kubelet/manifests"
-	confDir   = "/etc/cni/net.d"
-	binDir    = "/opt/cni/bin"
+	confDir   = containerd.CNIConfDir
+	binDir    = containerd.CNIBinDir
 	readyFile = "/run/allod/network-ready"
 )
-
-// ownFolders are the folders that a host does not share with the machine.
-var ownFolders = []string{confDir, binDir, "/run", "/var/lib", "/var/log"}
 
 //go:embed kubelet.yaml
 var kubeletConfig []byte
@@ -66,23 +63,14 @@ func alone(t testing.TB) fixture.Station {
 	return s
 }
 
-// bootHost starts a machine with a container runtime, and removes it after the test. It completes the folders of c.
-func bootHost(t testing.TB, net fixture.Station, c containerd.Config) *host {
-	t.Helper()
-	_, err := net.Run(t.Context(), "ip link set lo up") // containerd listens there
-	must(t, err)
-	c.Node, c.CNIConf, c.CNIBin, c.Own, c.Shared = net.Netns, confDir, binDir, slices.Concat(ownFolders, c.Own), []string{programs.Root}
-	h := &host{t: t, net: net, runtime: containerd.New(t, workspace, c)}
-	must(t, h.runtime.MakeCgroup())
-	must(t, h.runtime.MaskSysctls(t.Context()))
-	return h
-}
-
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
 // is the folder of the runtime's socket, and bin and nri are those of [containerd.Config].
 func newHost(t testing.TB, s *apiserver.Server, e *egress, net fixture.Station, run, bin string, nri bool) *host {
 	t.Helper()
-	h := bootHost(t, net, containerd.Config{Bin: bin, Run: run, NRI: nri})
+	runtime, err := containerd.StartHost(t.Context(), workspace, containerd.Config{Node: net.Netns, Shared: []string{programs.Root}, Bin: bin, Run: run, NRI: nri})
+	must(t, err)
+	t.Cleanup(func() { must(t, runtime.Stop()) })
+	h := &host{t: t, net: net, runtime: runtime}
 	h.connect(s)
 	for _, name := range mainPlugins {
 		text, err := os.ReadFile(filepath.Join(programs.Plugins, name))

@@ -20,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/containerd"
 	"github.com/allod/allod/test/fixture/suite"
 )
 
@@ -49,7 +50,7 @@ func takeInventory(ctx context.Context, nodes []*member) (inventory, error) {
 		return nil, err
 	}
 	for _, n := range nodes {
-		out, err := n.runtime.Command(ctx, append([]string{"sh", "-ec", listHost, "sh"}, ownFolders...)...).CombinedOutput()
+		out, err := n.runtime.Command(ctx, append([]string{"sh", "-ec", listHost, "sh"}, containerd.HostFolders...)...).CombinedOutput()
 		if err != nil {
 			return nil, fmt.Errorf("inventory of %s: %w\n%s", n.net.Name, err, out)
 		}

@@ -23,42 +23,17 @@ import (
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/containerd"
+	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kube/apiserver"
 )
-
-const (
-	multusImage = "allod.test/multus:1"
-	// sandboxNetns is where the containerd of these tests keeps the network namespaces of pods.
-	sandboxNetns = "/run/containerd/io.containerd.grpc.v1.cri/netns"
-)
-
-// multusFiles has the files of Multus's image, each with the name under which `make multus` builds it.
-var multusFiles = map[string]string{
-	"thin_entrypoint":                       "thin_entrypoint",
-	"install_multus":                        "install_multus",
-	"usr/src/multus-cni/bin/install_multus": "install_multus",
-	"usr/src/multus-cni/bin/multus":         "multus",
-	"usr/src/multus-cni/bin/multus-shim":    "multus-shim",
-	"usr/src/multus-cni/bin/multus-daemon":  "multus-daemon",
-	"usr/src/multus-cni/bin/passthru":       "passthru-cni",
-}
 
 // multusPath returns the path of a program or manifest of Multus.
 func multusPath(name string) string {
 	GinkgoHelper()
 	Expect(fixture.NeedFiles(os.Getenv("MULTUS_BIN"), "make multus", name)).To(Succeed())
 	return filepath.Join(os.Getenv("MULTUS_BIN"), name)
-}
-
-// loadMultusImage gives the node an image of Multus.
-func (h *host) loadMultusImage(ctx SpecContext) {
-	GinkgoHelper()
-	files := map[string][]byte{"etc/passwd": []byte("root:x:0:0::/:\n")} // the daemon looks up its user
-	for path, name := range multusFiles {
-		files[path] = suite.Must(os.ReadFile(multusPath(name)))
-	}
-	Expect(h.runtime.LoadImage(ctx, multusImage, files)).To(Succeed())
 }
 
 func (m *member) multusPod() string { return "multus-" + m.net.Name }
@@ -69,19 +44,19 @@ func (m *member) startMultus(ctx SpecContext) {
 	GinkgoHelper()
 	template := suite.Must(m.core.AppsV1().DaemonSets(metav1.NamespaceSystem).Get(ctx, "kube-multus-ds", metav1.GetOptions{})).Spec.Template
 	for _, c := range []*corev1.Container{&template.Spec.InitContainers[0], &template.Spec.Containers[0]} {
-		c.Image, c.ImagePullPolicy = multusImage, corev1.PullNever
+		c.Image, c.ImagePullPolicy = kubeadm.MultusImage, corev1.PullNever
 		for i, mount := range c.VolumeMounts {
 			if mount.Name == "host-run-netns" {
-				c.VolumeMounts[i].MountPath = sandboxNetns
+				c.VolumeMounts[i].MountPath = containerd.NetnsDir
 			}
 		}
 	}
 	for _, v := range template.Spec.Volumes {
 		if v.Name == "host-run-netns" {
-			v.HostPath.Path = sandboxNetns
+			v.HostPath.Path = containerd.NetnsDir
 		}
 	}
-	Expect(os.MkdirAll(m.path(sandboxNetns), 0o755)).To(Succeed())
+	Expect(os.MkdirAll(m.path(containerd.NetnsDir), 0o755)).To(Succeed())
 	m.create(m.multusPod(), metav1.NamespaceSystem, template)
 	m.awaitRunning(metav1.NamespaceSystem, m.multusPod())
 	m.awaitRuntimeNetwork(ctx, "multus-cni-network")
@@ -93,7 +68,7 @@ func (m *member) stopMultus(ctx SpecContext) {
 	Expect(m.core.CoreV1().Pods(metav1.NamespaceSystem).Delete(ctx, m.multusPod(), metav1.DeleteOptions{})).To(Succeed())
 	m.awaitGoneIn(metav1.NamespaceSystem, m.multusPod())
 	Expect(m.shell("rm -f " + confDir + "/00-multus.conf*")).Error().To(Succeed())
-	Eventually(m.runtimeNetworks, patience).WithContext(ctx).ShouldNot(ContainSubstring("multus-cni-network"))
+	Eventually(m.runtime.DescribeNetworks, patience).WithContext(ctx).ShouldNot(ContainSubstring("multus-cni-network"))
 }
 
 // crashMultus leaves the node as a crash of thick Multus does: the daemon is down, and the runtime still calls its plugin.
@@ -117,13 +92,7 @@ func (h *host) listSandboxesOf(ctx context.Context, pod string) ([]*runtimeapi.P
 // awaitRuntimeNetwork waits until containerd has loaded the network configuration with this name.
 func (h *host) awaitRuntimeNetwork(ctx SpecContext, name string) {
 	GinkgoHelper()
-	Eventually(h.runtimeNetworks, patience).WithContext(ctx).Should(ContainSubstring(name))
-}
-
-// runtimeNetworks returns containerd's description of the network configurations that it uses.
-func (h *host) runtimeNetworks(ctx context.Context) (string, error) {
-	status, err := h.runtime.CRI.Status(ctx, &runtimeapi.StatusRequest{Verbose: true})
-	return status.GetInfo()["cniconfig"], err
+	Eventually(h.runtime.DescribeNetworks, patience).WithContext(ctx).Should(ContainSubstring(name))
 }
 
 // applyExample applies the first YAML example of a section of the manual, and returns its pods.

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
 )
 
@@ -79,10 +80,6 @@ const wireLAN = `ip link add lan up type bridge
 for port; do ip link set "$port" master lan; done
 for address in 192.168.10.1/24 10.80.0.254/24 10.81.0.254/24; do ip address add $address dev lan; done`
 
-// otherNetwork is the pod network of another CNI plugin.
-const otherNetwork = `{"cniVersion": "1.0.0", "name": "other-cni",
-	"plugins": [{"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.244.0.0/24", "routes": [{"dst": "0.0.0.0/0"}]}}]}`
-
 func beIn(prefix string) types.GomegaMatcher { return Satisfy(netip.MustParsePrefix(prefix).Contains) }
 
 func beAddress(address string) types.GomegaMatcher { return Equal(netip.MustParseAddr(address)) }
@@ -128,7 +125,7 @@ func newMultusCluster(ctx SpecContext, form, manifest string) multusCluster {
 	for _, n := range m.nodes() {
 		Expect(fixture.Cable(n.net.Netns, "eth1", m.router, n.net.Name)).To(Succeed())
 		Eventually(n.path(readyFile), patience).Should(BeAnExistingFile())
-		n.loadMultusImage(ctx)
+		Expect(kubeadm.LoadMultusImage(ctx, n.runtime)).To(Succeed())
 		n.startMultus(ctx)
 	}
 	Expect(m.router.Run(ctx, wireLAN, m.a.net.Name, m.b.net.Name)).Error().To(Succeed())
@@ -332,7 +329,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 	It("serves the secondary network beside another CNI plugin", func(ctx SpecContext) {
 		m.a.stopMultus(ctx)
 		Expect(os.Remove(m.a.path(confDir, "10-allod.conflist"))).To(Succeed())
-		Expect(os.WriteFile(m.a.path(confDir, "10-other.conflist"), []byte(otherNetwork), 0o600)).To(Succeed())
+		Expect(os.WriteFile(m.a.path(confDir, "10-other.conflist"), []byte(kubeadm.OtherNetwork(0)), 0o600)).To(Succeed())
 		m.a.kubectl("patch", "configmap", "allod", "-n", metav1.NamespaceSystem, "-p", `{"data": {"ALLOD_CONFLIST": "none"}}`)
 		m.a.startAgent()
 		m.a.awaitRunning(metav1.NamespaceSystem, m.a.agentPod())

@@ -7,8 +7,6 @@ package kubelet
 import (
 	"fmt"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"time"
@@ -17,6 +15,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
 )
 
@@ -25,34 +24,18 @@ const (
 	lanSection = "Fixed IPs beside your CNI plugin"
 )
 
-func (h kubeadmHost) installPlugins(names ...string) {
+// installOtherNetwork makes ptp with host-local the pod network of two hosts.
+func installOtherNetwork(ctx SpecContext, admin, worker kubeadmHost) {
 	GinkgoHelper()
-	for _, plugin := range names {
-		h.write(filepath.Join(binDir, plugin), string(suite.Must(os.ReadFile(filepath.Join(programs.Plugins, plugin)))))
-	}
-}
-
-// installOtherNetwork makes ptp with host-local the pod network of a host.
-func (h kubeadmHost) installOtherNetwork(ctx SpecContext, number int, peer kubeadmHost) {
-	GinkgoHelper()
-	h.installPlugins("ptp", "host-local")
-	h.write(filepath.Join(confDir, "10-other.conflist"), strings.Replace(otherNetwork, "10.244.0.", fmt.Sprintf("10.244.%d.", number), 1))
-	h.run(ctx, fmt.Sprintf("ip route add 10.244.%d.0/24 via %s", 1-number, peer.net.IPs[0]))
+	Expect(kubeadm.InstallOtherNetwork(ctx, [2]*kubeadm.Host{admin.machine, worker.machine})).To(Succeed())
 }
 
 // connectLAN gives two hosts a LAN, macvlan and Multus. It returns the LAN's router.
 func connectLAN(ctx SpecContext, admin, worker kubeadmHost) *fixture.Netns {
-	hosts, router := []kubeadmHost{admin, worker}, newNetns(newSpecTB(), "lan")
-	for _, h := range hosts {
-		h.installPlugins("loopback", "macvlan")
-		Expect(fixture.Cable(h.net.Netns, "eth1", router, h.net.Name)).To(Succeed())
-		h.loadMultusImage(ctx)
-	}
-	Expect(router.Run(ctx, wireLAN, admin.net.Name, worker.net.Name)).Error().To(Succeed())
-	admin.run(ctx, "sed 's,image: .*,image: "+multusImage+",' "+multusPath("multus-daemonset.yml")+" | kubectl apply -f -")
-	for _, h := range hosts {
-		h.awaitRuntimeNetwork(ctx, "multus-cni-network")
-	}
+	router := newNetns(newSpecTB(), "lan")
+	Expect(kubeadm.ConnectLAN(ctx, router, admin.machine, worker.machine)).To(Succeed())
+	Expect(kubeadm.InstallMultus(ctx, kubeadm.ThinMultus, admin.machine, worker.machine)).To(Succeed())
+	Expect(kubeadm.AwaitMultus(ctx, admin.machine, worker.machine)).To(Succeed())
 	return router
 }
 
@@ -99,8 +82,7 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
-		admin.installOtherNetwork(ctx, 0, worker)
-		worker.installOtherNetwork(ctx, 1, admin)
+		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
 		takeRelease(ctx, "pod-lan.md", "Before you begin", admin, worker)
 		admin.followLANTutorial(ctx, router)

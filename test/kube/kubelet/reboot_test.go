@@ -10,12 +10,9 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-)
 
-// afterBoot leaves only the part of the machine that is on its disk.
-const afterBoot = `set -eu
-rm -rf /run/allod/*
-cut -d ' ' -f 5 /proc/self/mountinfo | grep '^/var/lib/kubelet/pods/' | sort -r | xargs -r -n 1 umount`
+	"github.com/allod/allod/test/fixture/kubeadm"
+)
 
 // Case R1: a reboot. No DEL was sent, and the kubelet starts all pods at once. Their ADDs fail until
 // the agent has created the ready file. In the end each pod has the addresses in its status, and no
@@ -32,7 +29,7 @@ func TestReboot(t *testing.T) {
 	must(t, c.runtime.PowerCut(t.Context()))
 	c.kubelet.Kill()
 	must(t, c.runtime.MakeCgroup())
-	if out, err := c.runtime.Command(t.Context(), "sh", "-c", afterBoot).CombinedOutput(); err != nil {
+	if out, err := c.runtime.Command(t.Context(), "sh", "-c", kubeadm.AfterBoot).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	must(t, c.look())

@@ -102,8 +102,7 @@ var _ = Describe("kubeadm makes a cluster with whereabouts, where", func() {
 		Expect(underlay.CarryPods(ctx, true)).To(Succeed()) // The other plugin has no tunnel.
 		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
-		admin.installOtherNetwork(ctx, 0, worker)
-		worker.installOtherNetwork(ctx, 1, admin)
+		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
 		takeRelease(ctx, whereaboutsPage, "Before you begin", admin, worker)
 		installWhereabouts(ctx, admin, worker)
