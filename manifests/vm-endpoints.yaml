@@ -5,7 +5,8 @@
 # admissionregistration.k8s.io/v1beta1, and put that version into both objects.
 #
 # Both launcher pods of a migration have the VM's IP, and kube-proxy keeps only one entry of an EndpointSlice for each IP.
-# This policy gives a launcher that is not ready the state of the launcher that serves the same IP.
+# This policy gives a launcher that is not ready the state of the launcher that serves the same IP. The source can
+# stop being ready before the target is. For that time, the IP serves only if the Service has no ready endpoint.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -23,9 +24,9 @@ spec:
       operations: [CREATE, UPDATE]
       resources: [endpointslices]
   matchConditions:
-  - name: has-launcher-and-another-endpoint
+  - name: has-launcher
     expression: >-
-      has(object.endpoints) && object.endpoints != null && size(object.endpoints) > 1 &&
+      has(object.endpoints) && object.endpoints != null &&
       object.endpoints.exists(e, e.?targetRef.?name.orValue('').startsWith('virt-launcher-'))
   # The first four variables are lists of indexes into the endpoints. An absent condition has the value that kube-proxy assumes.
   variables:
@@ -53,17 +54,38 @@ spec:
   - name: servingIPs
     expression: variables.serving.map(i, string(object.endpoints[i].addresses[0]))
   # Only launchers that are not ready are looked up. Comparing all pairs would exceed CEL's cost limit in a large slice.
+  - name: lookups
+    expression: >-
+      variables.notReady.map(i, {'to': int(i), 'found': variables.servingIPs.lastIndexOf(string(object.endpoints[i].addresses[0]))})
   - name: copies
     expression: >-
-      variables.notReady
-        .map(i, {'to': int(i), 'found': variables.servingIPs.lastIndexOf(string(object.endpoints[i].addresses[0]))})
+      variables.lookups
         .map(c, c.found >= 0, {'to': c.to, 'from': int(variables.serving[c.found])})
         .filter(c, c.from != c.to)
+  - name: unserved
+    expression: variables.lookups.map(c, c.found < 0, c.to)
+  # This has the node of each pod that served before this write, or "" if it served as a fallback.
+  - name: servedOn
+    expression: >-
+      oldObject == null || !has(oldObject.endpoints) || oldObject.endpoints == null ? {} :
+      oldObject.endpoints.transformMapEntry(i, e, e.?conditions.?serving.orValue(true) && has(e.nodeName) && has(e.targetRef),
+        {string(e.targetRef.name): e.?conditions.?terminating.orValue(false) ? '' : string(e.nodeName)})
+  # A launcher that served with a state that was not its own is the target of a migration, and is about to be ready.
+  - name: arrivingIPs
+    expression: >-
+      variables.unserved.map(i, object.endpoints[i]).map(e,
+        !e.?conditions.?terminating.orValue(false) &&
+        variables.servedOn[?string(e.targetRef.name)].orValue(string(e.nodeName)) != e.nodeName,
+        string(e.addresses[0]))
+  - name: fallbacks
+    expression: variables.unserved.filter(i, string(object.endpoints[i].addresses[0]) in variables.arrivingIPs)
   # The zone and the hints follow the node, because kube-proxy ignores all hints if one ready entry has none.
   mutations:
   - patchType: JSONPatch
     jsonPatch:
       expression: >-
+        variables.fallbacks.map(i,
+          JSONPatch{op: 'add', path: '/endpoints/%d/conditions'.format([i]), value: {'ready': false, 'serving': true, 'terminating': true}}) +
         variables.copies.map(c,
           JSONPatch{op: 'copy', from: '/endpoints/%d/conditions'.format([c.from]), path: '/endpoints/%d/conditions'.format([c.to])}) +
         variables.copies.map(c,

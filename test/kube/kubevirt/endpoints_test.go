@@ -125,6 +125,41 @@ var _ = Describe("The policy for the endpoints of VMs", Ordered, ContinueOnFailu
 		Entry("in an empty slice", endpoints(nil), []int{}),
 	)
 
+	// A step is what the controller writes, and the conditions that are then stored.
+	type step struct {
+		written endpoints
+		want    []conditions
+	}
+	fallback := draining
+	migrating := step{endpoints{launcherOn("a", ready), launcherOn("b", notReady)}, []conditions{ready, ready}}
+	between := step{endpoints{launcherOn("a", notReady), launcherOn("b", notReady)}, []conditions{fallback, fallback}}
+	withoutSource := step{endpoints{launcherOn("b", notReady)}, []conditions{fallback}}
+	arrived := step{endpoints{launcherOn("b", ready)}, []conditions{ready}}
+	paused := step{endpoints{launcherOn("b", notReady)}, []conditions{notReady}}
+
+	DescribeTable("bridges the time in which neither launcher is ready", func(ctx SpecContext, steps ...step) {
+		stored := create(ctx, controller, nil)
+		for i, s := range steps {
+			stored.Endpoints = s.written
+			stored = suite.Must(server.Core().DiscoveryV1().EndpointSlices("default").Update(ctx, stored, metav1.UpdateOptions{}))
+			var got []conditions
+			for _, e := range stored.Endpoints {
+				got = append(got, e.Conditions)
+			}
+			Expect(got).To(BeComparableTo(s.want), "step %d", i)
+		}
+	},
+		Entry("until the target is ready", migrating, between, between, withoutSource, withoutSource, arrived, paused),
+		Entry("if the source ends at once", migrating, withoutSource, arrived),
+		Entry("until the VM stops", migrating, between, step{endpoints{launcherOn("b", stopped)}, []conditions{stopped}}),
+		Entry("but not for a VM that was not ready", step{between.written, []conditions{notReady, notReady}}, paused),
+		Entry("nor for a VM that is paused without a migration", arrived, paused, paused),
+		Entry("nor after a cancellation", migrating, step{endpoints{launcherOn("a", notReady), launcherOn("b", stopped)}, []conditions{notReady, stopped}}),
+		Entry("nor for another VM", migrating, step{
+			endpoints{launcherOn("b", notReady), withIP("fd00:64::2", launcherOn("c", notReady))}, []conditions{fallback, notReady},
+		}),
+	)
+
 	It("leaves the slices of other controllers alone", func(ctx SpecContext) {
 		written := endpoints{launcherOn("a", ready), launcherOn("b", notReady)}
 		Expect(create(ctx, "mesh.example.com", written).Endpoints).To(Equal(written))
