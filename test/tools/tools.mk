@@ -62,7 +62,7 @@ ACTIONLINT_VER := $(call modver,test/tools/actionlint/go.mod,github.com/rhysd/ac
 VULN_VER := $(call modver,test/tools/vulncheck/go.mod,golang.org/x/vuln)
 
 # The directories in the cache. Where a program has a main file of ours, the text of that file is part of its version.
-sum = $(firstword $(shell cksum $(1)))
+sum = $(firstword $(shell cat $(1) | cksum))
 CONDA_KUBE     := $(TOOLS)/conda-kubernetes-$(CONDA_KUBE_VER)/bin
 CONDA_HELM     := $(TOOLS)/conda-helm-$(CONDA_HELM_VER)/bin
 CONDA_LINT     := $(TOOLS)/conda-golangci-lint-$(CONDA_LINT_VER)/bin
@@ -77,7 +77,8 @@ FLANNEL_DIR    := $(TOOLS)/flannel-$(FLANNEL_VER)/bin
 HELM_DIR       := $(TOOLS)/helm-$(HELM_VER)/bin
 KERNEL_DIR     := $(TOOLS)/kernel-$(call sum,test/kernel/fetch.sh)
 KUBE_DIR       := $(TOOLS)/kubernetes-$(KUBE_VER)/bin
-KUBEVIRT_DIR   := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)/bin
+KUBEVIRT_DIR   := $(TOOLS)/kubevirt-$(KUBEVIRT_VER)-$(call sum,test/tools/kubevirt/programs.sh)
+VIRT_LAYER_DIR := $(KUBEVIRT_DIR)-layers-$(call sum,test/tools/kubevirt/layers.sh test/tools/kubevirt/guest/*)
 LINT_DIR       := $(TOOLS)/golangci-lint-$(LINT_VER)/bin
 METALLB_DIR    := $(TOOLS)/metallb-$(METALLB_VER)/bin
 MULTUS_DIR     := $(TOOLS)/multus-$(MULTUS_VER)/bin
@@ -110,15 +111,13 @@ $(call program,DRANET_BIN,$(DRANET_DIR))
 $(call program,DRANET_CLIENT,$(DRANET_DIR)/dranet-client-$(call sum,test/tools/dranet/main.go))
 $(call program,ETCD,$(ETCD_DIR)/etcd)
 $(call program,FLANNEL_BIN,$(FLANNEL_DIR))
+$(call program,KUBEVIRT,$(KUBEVIRT_DIR))
+$(call program,KUBEVIRT_LAYERS,$(VIRT_LAYER_DIR))
 $(call program,METALLB_BIN,$(METALLB_DIR))
 $(call program,MULTUS_BIN,$(MULTUS_DIR))
 $(call program,OCICNI,$(OCICNI_DIR)/ocicni)
 $(call program,PROMETHEUS,$(CONDA_PROM)/prometheus)
 $(call program,PROMRULES,$(PROMRULES_DIR)/promrules)
-$(call program,VIRT_API,$(KUBEVIRT_DIR)/virt-api)
-$(call program,VIRT_CONTROLLER,$(KUBEVIRT_DIR)/virt-controller)
-$(call program,VIRT_DHCP,$(KUBEVIRT_DIR)/virt-dhcp-$(call sum,test/tools/kubevirt/dhcp/main.go))
-$(call program,VIRT_MANIFESTS,$(KUBEVIRT_DIR)/virt-manifests-$(call sum,test/tools/kubevirt/main.go))
 $(call program,WHEREABOUTS,$(WHERE_DIR)/whereabouts)
 # The tests read CNI_PATH. A user's own CNI_PATH is not taken, because it is a list, and meant for other programs.
 export CNI_PATH := $(CNI_BIN)
@@ -145,15 +144,20 @@ CNI_PKGS := $(shell sed -n 's/^\t_ "\(.*\)"$$/\1/p' test/tools/cniplugins/tools.
 # One lost download must not end a run.
 APT := apt-get -o Acquire::Retries=3
 
+# $(call announce-install,Debian packages): says that they will be installed, or fails if they cannot be.
+announce-install = \
+  hash apt-get 2>/dev/null || { echo "missing programs: install what Debian calls $(1), then run this again" >&2; exit 1; }; \
+  [ "$$(id -u)" = 0 ] || { echo "missing Debian packages: run 'sudo apt-get install -y $(1)', then this again" >&2; exit 1; }; \
+  echo "installing Debian packages on this machine, where they stay: $(1)"; export DEBIAN_FRONTEND=noninteractive
+
 # $(call need,command that proves it is there,Debian packages)
 define need
-@$(1) >/dev/null 2>&1 || { \
-  if [ "$$(id -u)" != 0 ]; then echo "missing Debian packages: run 'sudo apt-get install -y $(2)', then this again" >&2; exit 1; fi; \
-  export DEBIAN_FRONTEND=noninteractive; \
+@$(1) >/dev/null 2>&1 || { $(call announce-install,$(2)); \
   $(APT) update -q </dev/null && $(APT) install -q -y --no-install-recommends $(2) </dev/null; }
 endef
 # The race detector needs a C compiler and libc's headers.
 need-cc = $(call need,gcc -E -include stdlib.h -x c /dev/null,gcc libc6-dev)
+need-debootstrap = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash debootstrap,debootstrap debian-archive-keyring)
 need-mkdocs = $(call need,test -d /usr/share/mkdocs/themes/material,mkdocs mkdocs-material)
 # Tests build networks with these programs. Allod itself needs none of them.
 need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft ethtool conntrack ping,iproute2 nftables iptables ethtool conntrack iputils-ping)
@@ -161,11 +165,9 @@ need-net = $(call need,PATH=$$PATH:/usr/sbin:/sbin hash ip nft iptables-nft etht
 # $(call need-daemon,command that proves it is there,Debian packages,units to disable): like need, for daemons that the
 # tests start themselves. The package must not.
 define need-daemon
-@{ $(1); } >/dev/null 2>&1 || { \
-  [ "$$(id -u)" = 0 ] || { echo "missing Debian packages: run 'sudo apt-get install -y $(2)', then this again" >&2; exit 1; }; \
+@{ $(1); } >/dev/null 2>&1 || { $(call announce-install,$(2)); \
   policy=/usr/sbin/policy-rc.d; \
   if [ ! -e $$policy ]; then trap 'rm -f $$policy' EXIT; printf '#!/bin/sh\nexit 101\n' >$$policy; chmod +x $$policy; fi; \
-  export DEBIAN_FRONTEND=noninteractive; \
   $(APT) update -q </dev/null && $(APT) install -q -y --no-install-recommends $(2) </dev/null $(if $(3),&& systemctl disable $(3)); }
 endef
 need-containerd = $(call need-daemon,containerd --version && runc --version,containerd runc)
@@ -239,7 +241,7 @@ cilium: $(addprefix $(CILIUM_BIN)/,cilium-agent cilium-cni files.tar) ## Cilium'
 	$(taken)
 
 .PHONY: kubevirt
-kubevirt: $(VIRT_CONTROLLER) $(VIRT_API) $(VIRT_DHCP) $(VIRT_MANIFESTS) ## KubeVirt's virt-controller, virt-api, DHCP server and manifests, 4 min
+kubevirt: $(KUBEVIRT)/bin/virtctl $(KUBEVIRT_LAYERS)/guest.tar ## all of KubeVirt, its images with libvirt and QEMU, and a small guest, 7 min (root)
 	$(taken)
 
 .PHONY: dranet
@@ -361,14 +363,15 @@ $(MULTUS_DIR)/%.yml:
 $(MULTUS_DIR)/%:
 	$(call build-once,-C test/tools/multus,$(MULTUS_MOD)/cmd/$*)
 
-$(KUBEVIRT_DIR)/virt-api $(KUBEVIRT_DIR)/virt-controller:
-	$(call build-once,-C test/tools/kubevirt,$(KUBEVIRT_MOD)/cmd/$(@F))
+$(KUBEVIRT_DIR)/bin/virtctl:
+	$(need-cc)
+	@echo "building KubeVirt (once; kept in $(KUBEVIRT_DIR))"
+	@$(FOR_HOST) test/tools/kubevirt/programs.sh $(KUBEVIRT_DIR)
 
-$(KUBEVIRT_DIR)/virt-dhcp-%:
-	$(call build-once,-C test/tools/kubevirt,./dhcp)
-
-$(KUBEVIRT_DIR)/virt-manifests-%:
-	$(call build-once,-C test/tools/kubevirt,.)
+$(VIRT_LAYER_DIR)/guest.tar: | root $(KUBEVIRT)/bin/virtctl
+	$(need-debootstrap)
+	@echo "building KubeVirt's images (once; kept in $(@D))"
+	@test/tools/kubevirt/layers.sh $(KUBEVIRT) $(@D)
 
 $(DRANET_DIR)/install.yaml:
 	@dir=$$(cd test/tools/dranet && go mod download $(DRANET_MOD) && go list -m -f '{{.Dir}}' $(DRANET_MOD)) && \

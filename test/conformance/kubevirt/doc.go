@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kubevirt tests Allod with KubeVirt's real virt-controller and virt-api, on a lab of three
-// nodes. Run it with `make test-kubevirt`.
+// Package kubevirt tests Allod with a whole KubeVirt, from virt-operator to libvirt and QEMU, on the site of
+// test/fixture/testbed. Run it with `make test-kubevirt`.
 //
-// virt-controller creates and deletes every VM instance (VMI) and launcher pod, and drives the
-// migrations. virt-api defaults and validates the objects. The specs act as the user, and play the
-// programs that need a real machine: virt-handler (handler_test.go), and the scheduler and the
-// kubelet (launcher_test.go). The guest is a network namespace (vm_test.go), or Linux under QEMU with
-// KubeVirt's DHCP server (guest_test.go).
+// The specs play only the administrator and the clients of the VMs. One site has another CNI plugin and thin Multus,
+// and the other has Allod as its pod network and thick Multus. Throughout, `status` and `check` must stay calm.
 package kubevirt

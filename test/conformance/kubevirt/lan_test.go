@@ -7,186 +7,213 @@ package kubevirt
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
+	"net/netip"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
-	"github.com/allod/allod/test/kube/apiserver"
-	"github.com/allod/allod/test/kube/lab"
 )
 
-// The sections of docs/vm-lan.md.
-const (
-	stepBridge  = "1. Give each node a bridge"
-	stepNetwork = "2. Create the pool and the network"
-	stepVM      = "3. Create the VM"
-	stepCheck   = "4. Check the VM"
-)
+// leakGracePeriod is the shortest time that the collector accepts for the IPs of VMs.
+const leakGracePeriod = 5 * time.Minute
 
-const (
-	lanLink   = "pod094a367b026" // KubeVirt's name for the link of the network "lan"
-	hostIP    = "192.168.10.21"
-	farIP     = "172.16.0.2" // of a machine behind the router
-	sourceMAC = "00:50:56:aa:bb:01"
-)
+// backNetwork is a second, dual-stack subnet on the LAN, with a reservation.
+const backNetwork = `
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: { name: back }
+spec: { cidr: 192.168.20.0/24, assignmentMode: Manual }
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: { name: back6 }
+spec: { cidr: "fd00:20::/120", assignmentMode: Manual }
+---
+apiVersion: k8s.cni.cncf.io/v1
+kind: NetworkAttachmentDefinition
+metadata: { name: back, namespace: shop }
+spec:
+  config: |
+    { "cniVersion": "1.0.0", "name": "back", "type": "bridge", "bridge": "br0",
+      "ipam": { "type": "allod", "families": ["IPv4", "IPv6"], "ipv4Pools": ["back"], "ipv6Pools": ["back6"], "routes": [] } }
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPReservation
+metadata: { name: back }
+spec:
+  hosts: [{ name: db-back, mac: "02:00:00:00:20:21", addresses: [192.168.20.21] }]
+`
 
-// wireRouter makes the LAN's switch, with the arguments as its ports, and the router between it and the link "far".
-const wireRouter = `echo 1 >/proc/sys/net/ipv4/ip_forward
-	ip link add switch address 02:00:00:00:10:01 up type bridge; ip address add 192.168.10.1/24 dev switch
-	for port; do ip link set "$port" up master switch; done
-	ip address add 172.16.0.1/24 dev far`
+const plugBack = `{"op": "add", "path": "/spec/template/spec/networks/-", "value": {"name": "back", "multus": {"networkName": "back"}}},
+	{"op": "add", "path": "/spec/template/spec/domain/devices/interfaces/-", "value": {"name": "back", "bridge": {}, "macAddress": "02:00:00:00:20:21"}}`
 
-// site is the manual's LAN between the first two nodes.
-type site struct {
-	router, far *fixture.Netns
-	source      *fixture.Netns // a machine on the LAN, so far without an IP
-	admin       apiserver.Workstation
-}
+const cloneDB = `
+apiVersion: clone.kubevirt.io/v1beta1
+kind: VirtualMachineClone
+metadata: { name: copy, namespace: shop }
+spec:
+  source: { apiGroup: kubevirt.io, kind: VirtualMachine, name: db }
+  target: { apiGroup: kubevirt.io, kind: VirtualMachine, name: copy }
+`
 
-func readStep(step string) string {
+const snapshotDB = `
+apiVersion: snapshot.kubevirt.io/v1beta1
+kind: VirtualMachineSnapshot
+metadata: { name: db, namespace: shop }
+spec:
+  source: { apiGroup: kubevirt.io, kind: VirtualMachine, name: db }
+`
+
+const restoreDB = `
+apiVersion: snapshot.kubevirt.io/v1beta1
+kind: VirtualMachineRestore
+metadata: { name: db, namespace: shop }
+spec:
+  target: { apiGroup: kubevirt.io, kind: VirtualMachine, name: db }
+  virtualMachineSnapshotName: db
+`
+
+// createLikeTutorial starts a VM that differs from the tutorial's by its name and MAC address.
+func (s *site) createLikeTutorial(ctx context.Context, name, mac string) {
 	GinkgoHelper()
-	return suite.ManualSection(cluster.Root, "vm-lan.md", step)
+	s.apply(ctx, strings.NewReplacer("name: db", "name: "+name, reservedMAC, mac).Replace(suite.ManualBlock(s.readSection(tutorial, stepVM), "yaml")))
 }
 
-// buildSite wires the LAN, and follows the manual up to the VM.
-func buildSite(ctx context.Context) *site {
-	s := &site{router: suite.Must(cluster.NewNetns("router")), far: suite.Must(cluster.NewNetns("far")), source: suite.Must(cluster.NewNetns("source"))}
-	for port, ns := range map[string]*fixture.Netns{"port-a": nodeA.Netns, "port-b": nodeB.Netns, "port-source": s.source, "far": s.far} {
-		Expect(fixture.Cable(s.router, port, ns, "eth1")).To(Succeed())
-	}
-	suite.Must(s.router.Run(ctx, wireRouter, "port-a", "port-b", "port-source"))
-	suite.Must(s.far.Run(ctx, `ip address add "$1/24" dev eth1; ip route add default via 172.16.0.1`, farIP))
-	Expect(cluster.InstallMultus(ctx, suite.Must(apiserver.Program("MULTUS_BIN", "Multus")), GinkgoT().TempDir())).To(Succeed())
-	s.admin = suite.Must(cluster.Server.Workstation(GinkgoT().TempDir(), map[string]string{"kubectl-allod": cluster.Operator.Binary}))
-
-	for _, node := range []*lab.Node{nodeA, nodeB} {
-		suite.Must(node.Run(ctx, suite.ManualBlock(readStep(stepBridge), "sh")))
-	}
-	removeVMNamespace(ctx)
-	s.follow(ctx, stepNetwork, "vm-lan.yaml")
-	s.run(ctx, "kubectl wait ippools.ipam.allod.io/lan --for condition=Allocatable --timeout 2m") // a kubelet would repeat the ADD
-	return s
-}
-
-// removeVMNamespace lets the manual create the namespace that all specs share. No namespace controller runs, so the objects
-// in it stay.
-func removeVMNamespace(ctx context.Context) {
+func (s *site) listAllocated(ctx context.Context) string {
 	GinkgoHelper()
-	namespaces := cluster.Core.CoreV1().Namespaces()
-	Expect(namespaces.Delete(ctx, vmNamespace, metav1.DeleteOptions{})).To(Succeed())
-	ending := suite.Must(namespaces.Get(ctx, vmNamespace, metav1.GetOptions{}))
-	ending.Spec.Finalizers = nil
-	Expect(namespaces.Finalize(ctx, ending, metav1.UpdateOptions{})).Error().To(Succeed())
+	return suite.Must(s.read(ctx, "kubectl allod show addresses"))
 }
 
-func (s *site) run(ctx context.Context, script string) string {
-	GinkgoHelper()
-	out, err := s.admin.Command(ctx, script).CombinedOutput()
-	Expect(err).NotTo(HaveOccurred(), "%s\n%s", script, out)
-	GinkgoWriter.Printf("$ %s\n%s", script, out)
-	return string(out)
-}
-
-// follow saves the file of a step, and runs its commands. edits are pairs of a text in the file and its replacement.
-func (s *site) follow(ctx context.Context, step, file string, edits ...string) {
-	GinkgoHelper()
-	manifest := suite.ManualBlock(readStep(step), "yaml")
-	for edit := range slices.Chunk(edits, 2) {
-		Expect(manifest).To(ContainSubstring(edit[0]))
-		manifest = strings.ReplaceAll(manifest, edit[0], edit[1])
-	}
-	Expect(os.WriteFile(filepath.Join(string(s.admin), file), []byte(manifest), 0o600)).To(Succeed())
-	for _, command := range suite.ManualCommands(readStep(step)) {
-		out := s.run(ctx, command.Line)
-		if len(edits) == 0 {
-			Expect(out).To(suite.ResembleSample(command.Sample))
-		}
-	}
-}
-
-// createVM follows the manual's step for the VM. usePodNetwork chooses the network of its launchers' eth0.
-func (s *site) createVM(ctx context.Context, usePodNetwork func(*lab.Pod), edits ...string) *realGuest {
-	GinkgoHelper()
-	s.follow(ctx, stepVM, "db.yaml", edits...)
-	prepare := func(p *lab.Pod) {
-		usePodNetwork(p)
-		Expect(p.UseMultus()).To(Succeed())
-	}
-	return &realGuest{vm: vm{name: "db", handler: handler{vmi: "db"}}, link: lanLink, prepare: prepare, client: s.far, router: s.router}
-}
-
-// useAllod keeps the lab's pod network.
-func useAllod(*lab.Pod) {}
-
-// useOtherPlugin makes ptp with host-local the pod network.
-func useOtherPlugin(p *lab.Pod) {
-	Expect(p.Use(lab.Network{Name: "other", Main: fields{"type": "ptp", "ipam": fields{
-		"type": "host-local", "dataDir": filepath.Join(p.Node.Dir(), "host-local"), "routes": []fields{{"dst": "0.0.0.0/0"}},
-		"subnet": fmt.Sprintf("10.244.%d.0/24", slices.Index(cluster.Nodes, p.Node)),
-	}}}, "eth0")).To(Succeed())
-}
-
-// expectConfigured asks the guest itself what it has learned, and runs the manual's check.
-func (s *site) expectConfigured(ctx context.Context, g *realGuest) {
-	GinkgoHelper()
-	Expect(g.ip.String()).To(Equal(hostIP))
-	Expect(g.run(ctx, "ip address show eth0")).To(ContainSubstring(" " + hostIP + "/24 "))
-	Expect(g.run(ctx, "cat /options")).To(Equal("dns 192.168.10.2 192.168.10.3, search example.com, router 192.168.10.1\n"))
-	Expect(g.run(ctx, "ping -c 1 -W 30 "+farIP)).To(ContainSubstring("1 packets received"))
-	for _, command := range suite.ManualCommands(readStep(stepCheck)) {
-		Expect(s.run(ctx, command.Line)).To(suite.ResembleSample(command.Sample))
-	}
-}
-
-var _ = Describe("A real guest on the manual's LAN", Ordered, func() {
-	var s *site
-	BeforeAll(func(ctx SpecContext) { s = buildSite(ctx) })
-
-	DescribeTable("has its host's IP, its gateway and its DNS servers, also after live migrations and a restart,",
-		func(ctx SpecContext, usePodNetwork func(*lab.Pod), migrations int) {
-			g := s.createVM(ctx, usePodNetwork)
-			g.boot(ctx, g.schedule(ctx, nodeA))
-			s.expectConfigured(ctx, g)
-			g.migrateRepeatedly(ctx, migrations)
-			s.expectConfigured(ctx, g)
-			g.restart(ctx, cluster.Nodes[(migrations+1)%2])
-			s.expectConfigured(ctx, g)
-			g.deleteAndRelease(ctx)
-		},
-		Entry("beside another CNI plugin", useOtherPlugin, measuredMigrations),
-		Entry("with Allod as the pod network", useAllod, 1),
+var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, ContinueOnFailure, func() {
+	var (
+		s                    *site
+		db, deleted, stopped *vm
 	)
+	BeforeAll(func(ctx SpecContext) {
+		s = startSite(ctx, true)
+		s.installKubeVirt(ctx, kubeadm.ThinMultus, "Snapshot")
+		commands := suite.ManualCommands(s.readSection(tutorial, stepBegin))
+		s.run(ctx, commands[len(commands)-1].Line, "kubectl allod configure --leak-grace-period "+leakGracePeriod.String())
+		s.followUntilVM(ctx)
+		db = s.followFromVM(ctx)
+	})
+	BeforeEach(func(ctx SpecContext) { s.watchAlarms(ctx) })
+	JustAfterEach(func(ctx SpecContext) { s.describeFailure(ctx) })
+	AfterEach(func() { s.stopAlarms() })
 
-	It("waits while a machine with another MAC address has its host's IP", func(ctx SpecContext) {
-		suite.Must(s.source.Run(ctx, `ip link set eth1 address "$1"; ip address add "$2/24" dev eth1`, sourceMAC, hostIP))
-		g := s.createVM(ctx, useOtherPlugin)
-		l := g.schedule(ctx, nodeA)
-		Expect(l.TryAdd(ctx)).To(MatchError(ContainSubstring(sourceMAC)))
-		Expect(l.Del(ctx)).To(Succeed())
+	It("gets an IP of the automatic range if it has no reservation", func(ctx SpecContext) {
+		s.createLikeTutorial(ctx, "deleted", "02:00:00:00:10:98")
+		s.createLikeTutorial(ctx, "stopped", "02:00:00:00:10:99")
+		deleted, stopped = s.findVM(ctx, "deleted", db.client), s.findVM(ctx, "stopped", db.client)
+		Expect([]string{deleted.ip.String(), stopped.ip.String()}).To(HaveEach(MatchRegexp(`^192\.168\.10\.1\d\d$`)))
 
-		suite.Must(s.source.Run(ctx, "ip link set eth1 down"))
-		g.boot(ctx, l)
-		s.expectConfigured(ctx, g)
-		g.deleteAndRelease(ctx)
+		// Their grace period passes during the next specs.
+		stopped.stop(ctx)
+		defer deleted.beginSlowMigration(ctx)()
+		deleted.delete(ctx)
 	})
 
-	// A clone has no MAC address, so each of its launchers has another one. A target with an IPv6 address has more reasons to send frames.
-	It("gets an IP of the range without a MAC address, and migrates on a network with IPv6", func(ctx SpecContext) {
-		Expect(cluster.Operator.Apply(ctx, lab.Pool("lan6", "fd00:70::/120", "assignmentMode: Manual"))).To(Succeed())
-		s.run(ctx, "kubectl wait ippools.ipam.allod.io/lan6 --for condition=Allocatable --timeout 2m")
-		s.follow(ctx, stepNetwork, "vm-lan.yaml", `"ipv4Pools"`, `"families": ["IPv4", "IPv6"], "ipv6Pools": ["lan6"], "ipv4Pools"`)
-		g := s.createVM(ctx, useOtherPlugin, `, macAddress: "02:00:00:00:10:21"`, "")
-		g.boot(ctx, g.schedule(ctx, nodeA))
-		Expect(g.source.Addrs(lanLink)).To(HaveLen(2))
-		Expect(g.ip.String()).To(MatchRegexp(`^192\.168\.10\.1\d\d$`))
-		g.migrateRepeatedly(ctx, 2)
-		g.deleteAndRelease(ctx)
+	It("keeps a connection through migrations back and forth", func(ctx SpecContext) {
+		db.migrateRepeatedly(ctx, measuredMigrations, func() {})
+		db.expectConfigured(ctx)
+	})
+
+	It("loses no packet in migrations that are cancelled", func(ctx SpecContext) { db.cancelMigrations(ctx) })
+
+	It("keeps its IP through a forced restart, a restart during a migration, and a start on the other node", func(ctx SpecContext) {
+		db.restart(ctx, func() { db.virtctl(ctx, "restart --force --grace-period=0") })
+		db.restart(ctx, func() {
+			defer db.beginSlowMigration(ctx)()
+			db.virtctl(ctx, "restart")
+		})
+		own, other := db.findNodes(ctx)
+		db.restart(ctx, func() {
+			db.stop(ctx)
+			s.run(ctx, "kubectl cordon "+own.Station.Name)
+			db.virtctl(ctx, "start")
+		})
+		s.run(ctx, "kubectl uncordon "+own.Station.Name)
+		Expect(db.readInstance(ctx, "{.status.nodeName}")).To(Equal(other.Station.Name))
+	})
+
+	It("keeps a connection while its node is drained", func(ctx SpecContext) {
+		db.patch(ctx, `{"op": "add", "path": "/spec/template/spec/evictionStrategy", "value": "LiveMigrate"}`)
+		db.restart(ctx, func() { db.virtctl(ctx, "restart") })
+		db.moveTo(ctx, s.Nodes[1])
+		expectOpen := openConnection(ctx, db.client, db.ip)
+		db.expectMigration(ctx, func() { s.run(ctx, "kubectl drain node-b --ignore-daemonsets --delete-emptydir-data --timeout 5m") })
+		s.run(ctx, "kubectl uncordon node-b")
+		expectOpen()
+	})
+
+	It("gets the reserved IP on a hot-plugged interface, keeps it in a migration, and runs on without it", func(ctx SpecContext) {
+		s.addPools(ctx, func() { s.apply(ctx, backNetwork) })
+		suite.Must(s.Router.Run(ctx, "ip address add 192.168.20.1/24 dev lan"))
+		expectOpen := openConnection(ctx, db.client, db.ip)
+		db.expectMigration(ctx, func() { db.patch(ctx, plugBack) })
+		expectBackOpen := openConnection(ctx, db.client, netip.MustParseAddr("192.168.20.21"))
+		db.migrate(ctx)
+		expectBackOpen()
+		db.expectMigration(ctx, func() {
+			db.patch(ctx, `{"op": "add", "path": "/spec/template/spec/domain/devices/interfaces/1/state", "value": "absent"}`)
+		})
+		expectOpen()
+	})
+
+	It("has a clone with an IP of the automatic range, which migrates without a MAC address", func(ctx SpecContext) {
+		db.stop(ctx)
+		s.apply(ctx, cloneDB)
+		s.run(ctx, "kubectl -n shop wait vmclone/copy --for condition=Ready --timeout 5m", "virtctl -n shop start copy")
+		clone := s.findVM(ctx, "copy", db.client)
+		Expect(clone.ip.String()).To(MatchRegexp(`^192\.168\.10\.1\d\d$`))
+		expectOpen := openConnection(ctx, clone.client, clone.ip)
+		clone.migrate(ctx)
+		expectOpen()
+		clone.delete(ctx)
+	})
+
+	It("has its IP after a restore", func(ctx SpecContext) {
+		s.apply(ctx, snapshotDB)
+		s.run(ctx, "kubectl -n shop wait vmsnapshot/db --for condition=Ready --timeout 5m")
+		s.apply(ctx, restoreDB)
+		s.run(ctx, "kubectl -n shop wait vmrestore/db --for condition=Ready --timeout 5m")
+		db.virtctl(ctx, "start")
+		db.expectConfigured(ctx)
+	})
+
+	It("waits while another machine has its reserved IP", func(ctx SpecContext) {
+		const mac, ip, otherMAC = "02:00:00:00:10:22", "192.168.10.22", "00:50:56:aa:bb:01"
+		s.stopAlarms()
+		s.run(ctx, fmt.Sprintf(`kubectl patch ipreservation servers --type json -p '[{"op": "add", "path": "/spec/hosts/-", "value": {"mac": %q, "addresses": [%q]}}]'`, mac, ip))
+		suite.Must(s.Router.Run(ctx, `ip link add other address "$1" link lan up type macvlan; ip address add "$2/32" dev other
+			echo 1 >/proc/sys/net/ipv4/conf/lan/arp_ignore`, otherMAC, ip))
+		s.createLikeTutorial(ctx, "imported", mac)
+		s.await(ctx, "kubectl allod explain vm shop/imported || true", ContainSubstring(otherMAC))
+		suite.Must(s.Router.Run(ctx, "ip link delete other"))
+		imported := s.findVM(ctx, "imported", db.client)
+		Expect(imported.ip.String()).To(Equal(ip))
+		imported.delete(ctx)
+	})
+
+	It("comes back with its IP after the death of its node", func(ctx SpecContext) {
+		db.surviveDeathOfNode(ctx)
+	})
+
+	It("loses its IP to the collector when it is deleted, but not while it is stopped", func(ctx SpecContext) {
+		// The collector looks every half grace period, so it may notice the deletion that much later.
+		Eventually(ctx, s.listAllocated).WithTimeout(2*leakGracePeriod+fixture.Patience).WithPolling(5*time.Second).
+			ShouldNot(ContainSubstring("shop/"+deleted.name), "breaks INV-3")
+		stopped.virtctl(ctx, "start")
+		stopped.expectRunning(ctx)
+	})
+
+	It("ends with the tutorial's last commands", func(ctx SpecContext) {
+		s.follow(ctx, "Clean up")
+		s.run(ctx, "kubectl wait --for delete --timeout 5m namespace/shop")
 	})
 })

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -22,11 +23,14 @@ import (
 
 const pingInterval = 10 * time.Millisecond
 
+var pingers atomic.Int32
+
 // pinger pings the guest steadily. A launcher's kernel can answer in the guest's place, so only an answer with the
 // guest's TTL counts.
 type pinger struct {
 	mu       sync.Mutex
 	answered []time.Time // by the number of the ping; zero without an answer
+	others   int         // answers with another TTL
 	stop     func()
 }
 
@@ -39,6 +43,7 @@ func startPinger(from *fixture.Netns, to netip.Addr) *pinger {
 	})).To(Succeed())
 	Expect(conn.IPv4PacketConn().SetControlMessage(ipv4.FlagTTL, true)).To(Succeed())
 	ctx, cancel := context.WithCancel(context.Background())
+	id := int(pingers.Add(1)) // A late answer must not count for the next pinger.
 	var running sync.WaitGroup
 	p := &pinger{stop: func() {
 		cancel()
@@ -50,7 +55,7 @@ func startPinger(from *fixture.Netns, to netip.Addr) *pinger {
 		for tick := time.Tick(pingInterval); ctx.Err() == nil; <-tick {
 			p.mu.Lock()
 			p.answered = append(p.answered, time.Time{})
-			request := icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.Echo{ID: 1, Seq: len(p.answered) - 1}}
+			request := icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.Echo{ID: id, Seq: len(p.answered) - 1}}
 			p.mu.Unlock()
 			packet, _ := request.Marshal(nil)
 			_, _ = conn.WriteTo(packet, &net.IPAddr{IP: to.AsSlice()}) // a refused ping counts as lost
@@ -60,11 +65,16 @@ func startPinger(from *fixture.Netns, to netip.Addr) *pinger {
 		for packet := make([]byte, 1500); ctx.Err() == nil; {
 			n, control, _, err := conn.IPv4PacketConn().ReadFrom(packet)
 			reply, errParse := icmp.ParseMessage(ipv4.ICMPTypeEcho.Protocol(), packet[:max(n, 0)])
-			if err == nil && errParse == nil && reply.Type == ipv4.ICMPTypeEchoReply && control.TTL > 100 {
-				p.mu.Lock()
-				p.answered[reply.Body.(*icmp.Echo).Seq] = time.Now()
-				p.mu.Unlock()
+			if err != nil || errParse != nil || reply.Type != ipv4.ICMPTypeEchoReply || reply.Body.(*icmp.Echo).ID != id {
+				continue
 			}
+			p.mu.Lock()
+			if control.TTL > 100 {
+				p.answered[reply.Body.(*icmp.Echo).Seq] = time.Now()
+			} else {
+				p.others++
+			}
+			p.mu.Unlock()
 		}
 	})
 	return p
@@ -84,26 +94,31 @@ func (p *pinger) awaitAnswers(ctx context.Context, n int, when string) {
 	Eventually(ctx, count).Should(BeNumerically(">=", n), "answers of the guest %s", when)
 }
 
-// listLostBefore returns the pings without an answer, although a later one was answered before a time. The pings after
-// that last answer may have waited in a queue of QEMU.
-func (p *pinger) listLostBefore(t time.Time) (lost []int) {
+func (p *pinger) countOtherAnswers() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.others
+}
+
+// listLost returns the pings without an answer, although a later one was answered.
+func (p *pinger) listLost() (lost []int) {
 	var open []int
 	for number, answered := range p.listAnswers() {
 		if answered.IsZero() {
 			open = append(open, number)
-		} else if answered.Before(t) {
+		} else {
 			lost, open = append(lost, open...), nil
 		}
 	}
 	return lost
 }
 
-// findLongestGap returns the longest time between two answers, and their number.
-func (p *pinger) findLongestGap() (gap time.Duration, answers int) {
+// findLongestGap returns the longest time between two answers.
+func (p *pinger) findLongestGap() (gap time.Duration) {
 	times := slices.DeleteFunc(p.listAnswers(), time.Time.IsZero)
 	slices.SortFunc(times, time.Time.Compare)
 	for i := 1; i < len(times); i++ {
 		gap = max(gap, times[i].Sub(times[i-1]))
 	}
-	return gap, len(times)
+	return gap
 }

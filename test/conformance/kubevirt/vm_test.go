@@ -6,192 +6,166 @@ package kubevirt
 
 import (
 	"context"
-	"os"
-	"path/filepath"
-	"regexp"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
-	"github.com/allod/allod/test/fixture/traffic"
-	"github.com/allod/allod/test/kube/apiserver"
-	"github.com/allod/allod/test/kube/lab"
-	"github.com/allod/allod/test/kube/virt"
 )
 
-// vm is a VirtualMachine. Its methods act as the user, and then play the nodes' part.
+// The small guest serves these ports.
+const (
+	echoPort    = 7
+	commandPort = 8
+)
+
+// vm is a VirtualMachine in the namespace shop.
 type vm struct {
-	name    string
-	ips     fixture.IPs // of the first launcher; every later launcher must get the same
-	handler handler
-
-	guest     fixture.Station
-	source    *launcher // runs the guest; nil while the VM is stopped
-	target    *launcher // nil outside a migration
-	migration string    // the name of the latest migration
+	site   *site
+	name   string
+	ip     netip.Addr
+	client *fixture.Netns // reaches the guest at that IP
 }
 
-var manualVM = regexp.MustCompile("(?s)```yaml\n(apiVersion: kubevirt.io/v1\nkind: VirtualMachine\n.*?)```")
-
-// readManualVM returns the example of the manual, so that KubeVirt itself validates it.
-func readManualVM() *unstructured.Unstructured {
+func (v *vm) virtctl(ctx context.Context, command string) {
 	GinkgoHelper()
-	example := manualVM.FindSubmatch(suite.Must(os.ReadFile(filepath.Join(cluster.Root, "docs", "kubevirt.md"))))
-	Expect(example).NotTo(BeNil(), "docs/kubevirt.md has no VirtualMachine")
-	return suite.Must(apiserver.Decode(example[1]))[0]
+	v.site.run(ctx, "virtctl -n shop "+command+" "+v.name)
 }
 
-// createVM creates the VM of the manual under another name, and runs it on a node.
-func createVM(ctx context.Context, name string, node *lab.Node) *vm {
+func (v *vm) patch(ctx context.Context, operations string) {
 	GinkgoHelper()
-	object := readManualVM()
-	object.SetName(name)
-	suite.Must(userClient(virt.VMs).Create(ctx, object, metav1.CreateOptions{}))
-	v := &vm{name: name, handler: handler{vmi: name}}
-	v.boot(ctx, node)
+	v.site.run(ctx, "kubectl -n shop patch vm "+v.name+" --type json -p '["+operations+"]'")
+}
+
+// queryInstance returns the command line that prints fields of the VM's instance, or nothing if it has none.
+func (v *vm) queryInstance(jsonPath string) string {
+	return "kubectl -n shop get vmi " + v.name + " --ignore-not-found -o 'jsonpath=" + jsonPath + "'"
+}
+
+func (v *vm) readInstance(ctx context.Context, jsonPath string) string {
+	GinkgoHelper()
+	return suite.Must(v.site.read(ctx, v.queryInstance(jsonPath)))
+}
+
+// findNodes returns the node on which the guest runs, and the other one.
+func (v *vm) findNodes(ctx context.Context) (own, other *kubeadm.Host) {
+	GinkgoHelper()
+	own = v.site.findNode(v.readInstance(ctx, "{.status.nodeName}"))
+	if own == v.site.Nodes[0] {
+		return own, v.site.Nodes[1]
+	}
+	return own, v.site.Nodes[0]
+}
+
+// findVM waits until a new VM runs, and returns it with the IP of its first interface.
+func (s *site) findVM(ctx context.Context, name string, client *fixture.Netns) *vm {
+	GinkgoHelper()
+	v := &vm{site: s, name: name, client: client}
+	v.ip = netip.MustParseAddr(s.await(ctx, v.queryInstance("{.status.interfaces[0].ipAddress}"), Not(BeEmpty())))
+	v.expectRunning(ctx)
 	return v
 }
 
-// boot runs the launcher that virt-controller creates for a new VMI.
-func (v *vm) boot(ctx context.Context, node *lab.Node) {
+// expectRunning waits until the guest answers at its IP, and Allod has that IP for it on its node.
+func (v *vm) expectRunning(ctx context.Context) {
 	GinkgoHelper()
-	v.source = scheduleLauncher(ctx, v.name, node)
-	if v.ips == nil {
-		v.ips = v.source.IPs
-	}
-	Expect(v.source.IPs).To(Equal(v.ips), "the addresses after a restart")
-	v.source.startContainers(ctx)
-	v.bootGuest(ctx)
-	v.handler.reportRunning(ctx)
-	awaitField(ctx, virt.VMs, v.name, "status.printableStatus", "Running")
-	v.awaitReachable(ctx)
+	v.site.await(ctx, v.queryInstance("{.status.phase}"), Equal("Running"))
+	Expect(v.run(ctx, "echo guest")).To(Equal("guest"))
+	node, _ := v.findNodes(ctx)
+	v.site.await(ctx, "kubectl allod who-has "+v.ip.String(), And(ContainSubstring("shop/"+v.name+" "), ContainSubstring(node.Station.Name)))
 }
 
-// bootGuest connects a new guest to the source. The binding bridge gives it the IPv4 address only.
-func (v *vm) bootGuest(ctx context.Context) {
+// restart does something that replaces the VM's instance, and waits for the new guest at the old IP.
+func (v *vm) restart(ctx context.Context, do func()) {
 	GinkgoHelper()
-	v.guest = fixture.Station{Netns: suite.Must(cluster.NewNetns("guest-" + v.source.Name))}
-	v.guest.IPs = fixture.IPs{suite.Must(virt.BootGuest(ctx, v.source.Netns, v.guest.Netns))}
-	DeferCleanup(suite.Must(v.guest.Echo(v.guest.IPs...)))
-}
-
-// shutDown ends the guest and its launchers, as soon as virt-controller deletes them.
-func (v *vm) shutDown(ctx context.Context) {
-	GinkgoHelper()
-	v.source.awaitDeletionRequest(ctx)
-	v.handler.reportShutdown(ctx)
-	v.source.remove(ctx)
-	if v.target != nil {
-		v.target.awaitDeletionRequest(ctx)
-		v.target.remove(ctx)
-	}
-	v.source, v.target = nil, nil
-}
-
-func (v *vm) restart(ctx context.Context, node *lab.Node) {
-	GinkgoHelper()
-	deleteObject(ctx, virt.Instances, v.name)
-	v.shutDown(ctx)
-	v.boot(ctx, node)
+	old := v.readInstance(ctx, "{.metadata.uid}")
+	do()
+	v.site.await(ctx, v.queryInstance("{.metadata.uid}"), Not(BeElementOf("", old)))
+	v.expectRunning(ctx)
 }
 
 func (v *vm) stop(ctx context.Context) {
 	GinkgoHelper()
-	patchObject(ctx, userClient(virt.VMs), v.name, fields{"spec": fields{"runStrategy": "Halted"}})
-	v.shutDown(ctx)
-	awaitRemoval(ctx, virt.Instances, v.name)
+	v.virtctl(ctx, "stop")
+	v.site.await(ctx, v.queryInstance("{.metadata.uid}"), BeEmpty())
 }
 
-func (v *vm) start(ctx context.Context, node *lab.Node) {
-	GinkgoHelper()
-	patchObject(ctx, userClient(virt.VMs), v.name, fields{"spec": fields{"runStrategy": "Always"}})
-	v.boot(ctx, node)
-}
-
+// delete waits until the VM's pods have ended.
 func (v *vm) delete(ctx context.Context) {
 	GinkgoHelper()
-	deleteObject(ctx, virt.VMs, v.name)
-	v.shutDown(ctx)
-	awaitRemoval(ctx, virt.VMs, v.name)
+	v.site.run(ctx, "kubectl -n shop delete --cascade=foreground --timeout 5m vm "+v.name)
 }
 
-// requestMigration creates a VirtualMachineInstanceMigration, with further fields in its spec.
-func (v *vm) requestMigration(ctx context.Context, spec fields) {
+// dial opens one connection.
+func dial(from *fixture.Netns, to netip.AddrPort, timeout time.Duration) (conn net.Conn, err error) {
+	err = from.Do(func() (err error) {
+		conn, err = net.DialTimeout("tcp", to.String(), timeout)
+		return err
+	})
+	return conn, err
+}
+
+// connect waits until a port accepts a connection.
+func connect(ctx context.Context, from *fixture.Netns, to netip.AddrPort) (conn net.Conn) {
 	GinkgoHelper()
-	spec["vmiName"] = v.name
-	object := &unstructured.Unstructured{Object: fields{
-		"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachineInstanceMigration",
-		"metadata": fields{"generateName": v.name + "-"}, "spec": spec,
-	}}
-	v.migration = suite.Must(userClient(virt.Migrations).Create(ctx, object, metav1.CreateOptions{})).GetName()
+	Eventually(ctx, func() (err error) {
+		conn, err = dial(from, to, time.Second)
+		return err
+	}).Should(Succeed())
+	return conn
 }
 
-// beginMigration returns when the target has its network. Its containers have not started yet.
-func (v *vm) beginMigration(ctx context.Context, node *lab.Node) {
+// run runs a line of shell in the guest, and returns its output.
+func (v *vm) run(ctx context.Context, line string) string {
 	GinkgoHelper()
-	v.requestMigration(ctx, fields{})
-	v.target = scheduleLauncher(ctx, v.name, node)
-	Expect(v.target.IPs).To(Equal(v.ips), "the addresses of the migration's target")
-	awaitField(ctx, virt.Migrations, v.migration, "status.phase", "Scheduling")
+	conn := connect(ctx, v.client, netip.AddrPortFrom(v.ip, commandPort))
+	defer conn.Close()
+	Expect(conn.SetDeadline(time.Now().Add(fixture.Patience))).To(Succeed())
+	suite.Must(fmt.Fprintln(conn, line))
+	return strings.TrimSpace(string(suite.Must(io.ReadAll(conn))))
 }
 
-// copyMemory returns when the migration is Running. The guest is still in the source.
-func (v *vm) copyMemory(ctx context.Context) {
+// openConnection connects to an echo. The function that it returns fails if that connection has broken.
+func openConnection(ctx context.Context, from *fixture.Netns, ip netip.Addr) (expectOpen func()) {
 	GinkgoHelper()
-	v.target.startContainers(ctx)
-	v.handler.reportCopying(ctx, v.migration, v.target.Node)
-	awaitField(ctx, virt.Migrations, v.migration, "status.phase", "Running")
-}
-
-// switchOver moves the guest to the target, and ends the source. Packets must follow the guest
-// before the migration is reported as complete, which can take much longer with post-copy. From
-// then on none may be lost.
-func (v *vm) switchOver(ctx context.Context) {
-	GinkgoHelper()
-	Expect(virt.MoveGuest(ctx, v.source.Netns, v.target.Netns)).To(Succeed())
-	v.handler.reportTargetReady(ctx)
-	streams := traffic.Start(ctx, v.listPaths()...)
-	v.handler.reportMigrated(ctx, v.target.Node)
-	v.source.exit(ctx)
-	v.source, v.target = v.target, nil
-	streams.LostNothing(ctx)
-}
-
-// migrate runs a whole migration. Packets may be lost only at the switch.
-func (v *vm) migrate(ctx context.Context, node *lab.Node) {
-	GinkgoHelper()
-	streams := traffic.Start(ctx, v.listPaths()...)
-	v.beginMigration(ctx, node)
-	v.copyMemory(ctx)
-	streams.LostNothing(ctx)
-	v.switchOver(ctx)
-	awaitField(ctx, virt.Migrations, v.migration, "status.phase", "Succeeded")
-}
-
-// requestAbort cancels a Running migration, and waits until virt-controller tells virt-handler.
-func (v *vm) requestAbort(ctx context.Context) {
-	GinkgoHelper()
-	deleteObject(ctx, virt.Migrations, v.migration)
-	awaitField(ctx, virt.Instances, v.name, "status.migrationState.abortRequested", "true")
-}
-
-// listPaths returns the paths to the guest from a pod on each node. Only the guest answers, so a
-// packet that goes to the wrong launcher is lost.
-func (v *vm) listPaths() []traffic.Path {
-	var paths []traffic.Path
-	for _, client := range clients {
-		paths = append(paths, traffic.Between(client.Netns, v.guest.IPs))
+	conn := connect(ctx, from, netip.AddrPortFrom(ip, echoPort))
+	DeferCleanup(conn.Close)
+	expectOpen = func() {
+		GinkgoHelper()
+		const text = "still there?"
+		Expect(conn.SetDeadline(time.Now().Add(fixture.Patience))).To(Succeed())
+		echo := make([]byte, suite.Must(fmt.Fprint(conn, text)))
+		suite.Must(io.ReadFull(conn, echo))
+		Expect(string(echo)).To(Equal(text))
 	}
-	return paths
+	expectOpen()
+	return expectOpen
 }
 
-func (v *vm) awaitReachable(ctx context.Context) {
+// surviveDeathOfNode cuts the power of node-b while it runs the guest, and follows the manual. Then node-b comes back.
+func (v *vm) surviveDeathOfNode(ctx context.Context) {
 	GinkgoHelper()
-	for _, path := range v.listPaths() {
-		path.Works(ctx)
-	}
+	s, dying := v.site, v.site.Nodes[1]
+	v.moveTo(ctx, dying)
+	s.stopAlarms()
+	taint := strings.Replace(suite.ManualCommands(s.readSection("recovery.md", "When a node dies"))[0].Line, "NAME", dying.Station.Name, 1)
+	v.restart(ctx, func() {
+		Expect(dying.PowerOff(ctx)).To(Succeed())
+		s.run(ctx, "kubectl wait --for condition=Ready=Unknown --timeout 5m node/"+dying.Station.Name, taint)
+	})
+
+	Expect(dying.PowerOn(ctx)).To(Succeed())
+	s.run(ctx, "kubectl wait --for condition=Ready --timeout 5m node/"+dying.Station.Name, taint+"-")
+	s.await(ctx, "kubectl -n kubevirt get daemonset virt-handler -o jsonpath={.status.numberReady}", Equal("2"))
+	Expect(s.AwaitKubeVirt(ctx)).To(Succeed())
+	s.watchAlarms(ctx)
+	v.migrate(ctx)
 }
