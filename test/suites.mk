@@ -158,6 +158,7 @@ vulncheck: $(VULNCHECK) ## known vulnerabilities that the binaries or the releas
 
 KUBE_TOOLS    := build cni-plugins etcd kube-apiserver kubectl
 KUBELET_TOOLS := $(KUBE_TOOLS) release-native helm kubelet containerd
+BED_TOOLS     := $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus
 
 need-systemd = $(call need,hash systemd-analyze,systemd)
 
@@ -240,7 +241,7 @@ test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## i
 	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|Cilium|The benchmark) '
 
 .PHONY: test-kubeadm
-test-kubeadm: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus whereabouts prometheus ## the tutorials and the README on clusters of the real kubeadm, with a real Prometheus
+test-kubeadm: root $(BED_TOOLS) whereabouts prometheus ## the tutorials and the README on clusters of the real kubeadm, with a real Prometheus
 	$(call need,hash busybox,busybox-static)
 	$(call kubelet-specs,kubeadm,kubeadm)
 
@@ -281,10 +282,15 @@ test-dranet-client: root $(KUBE_TOOLS) dranet-client ## claims through DRANET's 
 	$(need-net)
 	@$(call suite,dranet-client)
 
-.PHONY: test-kubevirt
-test-kubevirt: root $(KUBE_TOOLS) kubevirt multus kernel ## recorded timelines of VMs; KubeVirt's real virt-controller; live migrations of a guest under QEMU
+.PHONY: bed-packages
+bed-packages:
 	$(need-net)
-	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash qemu-system-x86_64 busybox modprobe,qemu-system-x86 busybox-static kmod)
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash runc busybox,runc busybox-static)
+
+.PHONY: test-kubevirt
+test-kubevirt: root bed-packages $(BED_TOOLS) kubevirt ## a whole KubeVirt without KVM, and recorded timelines of VMs
+	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash dnsmasq,dnsmasq-base)
+	@$(MAKE) --no-print-directory released-chart CHART_RELEASED=$(RELEASED)
 	@$(call suite,kubevirt)
 
 .PHONY: test-upgrade
@@ -316,6 +322,17 @@ record-release: root $(KUBE_TOOLS) released helm ## write test/promises/testdata
 	go test -count=1 ./test/promises -run '^TestRecord$$' -record $(RELEASED)
 	go test -C $(RELEASE_DIR) -tags=integration -count=1 ./chart -run '^TestReleasedValues$$' -record $(RELEASED)
 
+##@ Try Allod
+
+# The program replaces the shell, so that make waits until it has cleaned up.
+.PHONY: playground
+playground: ## a shell beside two real nodes with Multus and a LAN; VMS=1 adds KubeVirt, CNI=none leaves the pod network to Allod (root)
+	@VMS=$(call quote,$(VMS)) CNI=$(call quote,$(CNI)) test/playground/check.sh
+	@echo "The playground changes only $(BIN), $(TOOLS) and Go's caches, and says so before it installs a package."
+	@$(MAKE) --no-print-directory --silent bed-packages $(BED_TOOLS) $(if $(filter 1,$(VMS)),kubevirt) </dev/null
+	@go build -o $(BIN)/playground ./test/playground
+	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/playground -vms=$(or $(VMS),0) -pod-network=$(if $(CNI),false,true)
+
 ##@ Long tests and measurements
 
 .PHONY: test-long
@@ -331,7 +348,7 @@ conformance: root release-native cni-plugins etcd kube-apiserver kubectl kubelet
 	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/conformance/kubernetes -logs $(BIN)/conformance/kubernetes-logs -group $(call quote,$(GROUP)) -run $(call quote,$(value RUN))
 
 .PHONY: test-cilium
-test-cilium: root $(KUBELET_TOOLS) kube-controllers kube-proxy kubeadm multus cilium ## the README's first installation beside the real Cilium, without kube-proxy (root)
+test-cilium: root $(BED_TOOLS) cilium ## the README's first installation beside the real Cilium, without kube-proxy (root)
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash busybox clang-19 ipset,busybox-static clang-19 ipset)
 	$(call kubelet-specs,cilium,Cilium)
 

@@ -28,7 +28,7 @@ markdown_extensions:
 
 nav:
   - Start: README.md
-  - Tutorials: [pod-lan.md, vm-lan.md, from-whereabouts.md, pod-network.md]
+  - Tutorials: [pod-lan.md, vm-lan.md, from-whereabouts.md, pod-network.md, playground.md]
   - About: [how-it-works.md, comparison.md, limits.md, performance.md]
   - Install: [install.md, distributions.md, one-host.md, migrate.md]
   - Use: [pools.md, static-ips.md, secondary-networks.md, kubevirt.md, vm-import.md, load-balancer.md, networking.md, network-policy.md]
