@@ -6,12 +6,9 @@ package kubevirt
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -71,22 +68,11 @@ func (d *dialer) countAttempts() int {
 	return d.attempts
 }
 
-// finish ends the dialer after some more connections, because an outage can begin when a migration has ended.
-func (d *dialer) finish(ctx context.Context) {
+// expectNoFailure ends the dialer after some more connections, because an outage can begin when a migration has ended.
+func (d *dialer) expectNoFailure(ctx context.Context) {
 	GinkgoHelper()
 	Eventually(ctx, d.countAttempts).Should(BeNumerically(">", d.countAttempts()+50))
 	d.stop()
 	AddReportEntry("figures", fmt.Sprintf("%d of %d new connections failed", len(d.failures), d.attempts))
-}
-
-func (d *dialer) expectNoFailure(ctx context.Context) {
-	GinkgoHelper()
-	d.finish(ctx)
 	Expect(d.failures).To(BeEmpty())
-}
-
-func (d *dialer) expectNoRefusal(ctx context.Context) {
-	GinkgoHelper()
-	d.finish(ctx)
-	Expect(slices.DeleteFunc(d.failures, func(err error) bool { return !errors.Is(err, syscall.ECONNREFUSED) })).To(BeEmpty())
 }

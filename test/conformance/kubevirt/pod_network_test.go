@@ -159,7 +159,7 @@ var _ = Describe("With Allod as the pod network, a VM", Ordered, ContinueOnFailu
 		dialer := startDialer(ctx, nat.expose(ctx), clients...)
 		nat.migrate(ctx)
 		nat.migrate(ctx)
-		dialer.expectNoRefusal(ctx)
+		dialer.expectNoFailure(ctx)
 		nat.delete(ctx)
 	})
 
