@@ -329,7 +329,12 @@ record-release: root $(KUBE_TOOLS) released helm ## write test/promises/testdata
 playground: ## a shell beside two real nodes with Multus and a LAN; VMS=1 adds KubeVirt, CNI=none leaves the pod network to Allod (root)
 	@VMS=$(call quote,$(VMS)) CNI=$(call quote,$(CNI)) test/playground/check.sh
 	@echo "The playground changes only $(BIN), $(TOOLS) and Go's caches, and says so before it installs a package."
-	@$(MAKE) --no-print-directory --silent bed-packages $(BED_TOOLS) $(if $(filter 1,$(VMS)),kubevirt) </dev/null
+	@$(MAKE) --no-print-directory --silent bed-packages </dev/null
+	@echo "Building Allod's release, which takes minutes the first time."
+	@$(MAKE) --no-print-directory --silent release-native </dev/null
+	@echo "Finding the programs of Kubernetes and others. Each missing one is built once."
+	@$(MAKE) --no-print-directory --silent $(filter-out build release-native,$(BED_TOOLS)) $(if $(filter 1,$(VMS)),kubevirt) </dev/null
+	@echo "Starting the cluster."
 	@go build -o $(BIN)/playground ./test/playground
 	@PATH=$$PATH:/usr/sbin:/sbin exec $(BIN)/playground -vms=$(or $(VMS),0) -pod-network=$(if $(CNI),false,true)
 

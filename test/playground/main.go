@@ -40,6 +40,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "playground:", err)
 		os.Exit(1)
 	}
+	fmt.Println("The playground is removed.")
 }
 
 func run(ctx context.Context, o options) (err error) {
@@ -51,23 +52,20 @@ func run(ctx context.Context, o options) (err error) {
 
 	bed, err := testbed.Start(starting, testbed.Options{OtherCNI: o.hasPodNetwork, Log: io.Discard, Progress: progress})
 	if err != nil {
-		return explainFailure(starting, err)
+		return ignoreIfStopped(starting, err)
 	}
-	defer func() {
-		fmt.Println("Removing the playground.")
-		err = errors.Join(err, bed.Stop())
-	}()
+	defer func() { err = errors.Join(err, bed.Stop()) }()
 	if err := install(starting, bed, o, progress); err != nil {
-		return explainFailure(starting, err)
+		return ignoreIfStopped(starting, err)
 	}
 	progress("ready")
 	return openShell(ctx, bed, o)
 }
 
-// explainFailure hides the errors of the commands that a signal has ended.
-func explainFailure(ctx context.Context, err error) error {
+// ignoreIfStopped drops the error of a command that the visitor's signal has ended.
+func ignoreIfStopped(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return context.Cause(ctx)
+		return nil
 	}
 	return err
 }

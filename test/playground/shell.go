@@ -43,5 +43,5 @@ func openShell(ctx context.Context, bed *testbed.Bed, o options) error {
 	if _, hasRun := errors.AsType[*exec.ExitError](err); hasRun {
 		return nil // The status is that of the visitor's last command.
 	}
-	return explainFailure(ctx, err)
+	return ignoreIfStopped(ctx, err)
 }

@@ -12,7 +12,7 @@ export -f on
 PS1='playground $ '
 [ -n "${WELCOMED-}" ] || cat <<'END'
 
-The cluster has the nodes node-a and node-b, with Multus{{if .VMs}} and KubeVirt{{end}}. Their eth1 is on the LAN 192.168.10.0/24.
+The cluster has the nodes node-a and node-b, with Multus{{if .VMs}} and KubeVirt{{end}}. Their eth1 is on the LAN 192.168.10.0/24, without an IP.
 This shell is on the LAN's router, 192.168.10.1, and has kubectl, helm{{if .VMs}}, virtctl{{end}} and "kubectl allod".
 Allod is built and loaded, but not installed. Start with:
 
