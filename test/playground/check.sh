@@ -10,7 +10,7 @@ in_namespaces() { unshare --net --mount --pid --uts --fork sh -ec "$1" >/dev/nul
 [[ ${VMS:-0} = [01] ]] || refuse "VMS=$VMS is unknown: set it to 1, or leave it out"
 [[ ${CNI:-none} = none ]] || refuse "CNI=$CNI is unknown: set it to none, or leave it out"
 [ "$(uname -s)" = Linux ] || { refuse "it needs Linux: run it in a Linux VM"; exit 1; }
-[ "$(id -u)" = 0 ] || { refuse "it makes namespaces, which needs root: run 'sudo env PATH=\"\$PATH\" make playground'"; exit 1; }
+[ "$(id -u)" = 0 ] || { refuse "it makes namespaces, which needs root: run 'sudo env PATH=\"\$PATH\" make playground${VMS:+ VMS=$VMS}${CNI:+ CNI=$CNI}'"; exit 1; }
 hash go 2>/dev/null || refuse "go is not in PATH: install Go from https://go.dev/dl/"
 ! hash go 2>/dev/null || problem=$(go list -m 2>&1) || refuse "this Go cannot build Allod: $problem"
 hash unshare nsenter 2>/dev/null || { refuse "unshare or nsenter is missing: install util-linux"; exit 1; }
