@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -87,9 +88,12 @@ func (v *vm) beginSlowMigration(ctx context.Context) (speedUp func()) {
 	route := strings.Fields(suite.Must(target.Run(ctx, "ip route get "+handler)))
 	link := route[slices.Index(route, "dev")+1]
 	suite.Must(target.Run(ctx, "tc qdisc add dev "+link+" root tbf rate 4mbit burst 64kb latency 200ms"))
+	// A spec that fails must not leave the later ones with a slow link.
+	speedUp = sync.OnceFunc(func() { suite.Must(target.Run(context.WithoutCancel(ctx), "tc qdisc del dev "+link+" root")) })
+	DeferCleanup(speedUp)
 	v.virtctl(ctx, "migrate")
 	v.site.await(ctx, v.queryMigration(".status.phase"), Equal("Running"))
-	return func() { suite.Must(target.Run(ctx, "tc qdisc del dev "+link+" root")) }
+	return speedUp
 }
 
 // expectGuestStays runs a migration that fails. The guest must stay on its node, and answer every ping.
