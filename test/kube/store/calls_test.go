@@ -75,6 +75,7 @@ func TestListPages(t *testing.T) {
 	for _, h := range []block.HandleID{"a", "b", "c", "d", "e"} {
 		create(t, s.Store().Handles, h, datastore.Handle{})
 	}
+	cached(t)
 	for calls, stale := range map[int]bool{3: false, 1: true} {
 		c.take()
 		es, err := s.Store().Handles.List(t.Context(), datastore.Query{MayBeStale: stale})

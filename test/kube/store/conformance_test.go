@@ -5,16 +5,46 @@
 package store
 
 import (
+	"net/http"
+	"sync/atomic"
 	"testing"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/storetest"
 )
 
+// openWithCurrentCaches returns an empty store whose stale lists contain its own writes, as the suite expects.
+func openWithCurrentCaches(t *testing.T) datastore.Store {
+	t.Helper()
+	empty(t)
+	cfg := server.Config()
+	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return &cacheAwaiter{t: t, next: next} })
+	s, _ := client(t, cfg, kubestore.Options{})
+	return s.Store()
+}
+
+// cacheAwaiter delays the first stale list after a write, until the API server's caches have that write.
+type cacheAwaiter struct {
+	t         *testing.T
+	next      http.RoundTripper
+	isCurrent atomic.Bool
+}
+
+func (a *cacheAwaiter) RoundTrip(r *http.Request) (*http.Response, error) {
+	query := r.URL.Query()
+	switch isStaleList := query.Get("resourceVersion") == "0" && !query.Has("watch"); {
+	case r.Method != http.MethodGet:
+		defer a.isCurrent.Store(false)
+	case isStaleList && !a.isCurrent.Swap(true):
+		cached(a.t)
+	}
+	return a.next.RoundTrip(r)
+}
+
 func TestConformance(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) datastore.Store {
-		s, _ := open(t)
-		return s.Store()
+		return openWithCurrentCaches(t)
 	}, storetest.WithoutAdmission(), storetest.Reencoding())
 }
 
@@ -22,8 +52,7 @@ func TestConformance(t *testing.T) {
 // reservations name no space, so they stay in the default one.
 func TestConformanceInAddressSpace(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) datastore.Store {
-		s, _ := open(t)
-		tables := s.Store()
+		tables := openWithCurrentCaches(t)
 		blue := tables.Spaces.Open("blue")
 		tables.Blocks, tables.Affinities, tables.Handles = blue.Blocks, blue.Affinities, blue.Handles
 		tables.Spaces = nil // TestConformance checks that spaces are separate.

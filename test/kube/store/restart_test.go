@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/apiserver"
 )
@@ -216,6 +217,9 @@ func TestServerIsKilledAndComesBack(t *testing.T) {
 		written: map[block.HandleID]string{}, changes: map[datastore.ChangeKind]int{},
 	}
 	before := create(t, o.table, kept, datastore.Handle{})
+	if err := srv.AwaitCaches(t.Context(), v1alpha1.Resource(v1alpha1.KindHandle)); err != nil { // the stale lists must have it too
+		t.Fatal(err)
+	}
 	watching, stopWatch := context.WithCancel(t.Context())
 	defer stopWatch()
 	o.follow(watching)
