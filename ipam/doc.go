@@ -27,7 +27,7 @@
 // writes do not conflict, but do not run two calls for the same owner at once.
 //
 // Some types are aliases of internal ones. To see their fields, ask go doc for the right side of the alias, as in
-// "go doc search.ExhaustedError". The types of cni/agentapi are in cni/internal/agentapi.
+// "go doc search.ExhaustedError". The types of cni/agentapi are in internal/cni/agentapi.
 //
 // To build against a clone of the repository, run
 //

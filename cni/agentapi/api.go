@@ -5,7 +5,7 @@
 // unix socket (Client, Handler). The package does not know network configurations,
 // masks or stores, and knows pools only by name. It depends on the standard library
 // only. Its types are aliases: for the fields and methods of one, run for example
-// "go doc cni/internal/agentapi.AddRequest".
+// "go doc internal/cni/agentapi.AddRequest".
 //
 // Version skew: plugin and agent are replaced one after the other, so either may
 // be one minor version older. Both sides ignore unknown JSON fields. The zero value
@@ -15,7 +15,7 @@
 // each version, in testdata.
 package agentapi
 
-import protocol "github.com/allod/allod/cni/internal/agentapi"
+import protocol "github.com/allod/allod/internal/cni/agentapi"
 
 // The types are declared in an internal package, so that the plugin can use them without linking the server.
 type (

@@ -21,7 +21,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	protocol "github.com/allod/allod/cni/internal/agentapi"
+	protocol "github.com/allod/allod/internal/cni/agentapi"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

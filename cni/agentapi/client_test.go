@@ -18,7 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	protocol "github.com/allod/allod/cni/internal/agentapi"
+	protocol "github.com/allod/allod/internal/cni/agentapi"
 )
 
 // recorder is a Backend that records the last request and returns a fixed reply.

@@ -9,7 +9,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	protocol "github.com/allod/allod/cni/internal/agentapi"
+	protocol "github.com/allod/allod/internal/cni/agentapi"
 )
 
 // FuzzRequest: for any body, the backend gets valid requests only.

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	protocol "github.com/allod/allod/cni/internal/agentapi"
+	protocol "github.com/allod/allod/internal/cni/agentapi"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	protocol "github.com/allod/allod/cni/internal/agentapi"
+	protocol "github.com/allod/allod/internal/cni/agentapi"
 )
 
 // exchange is a recorded request with its response.

@@ -12,8 +12,8 @@ import (
 	"os"
 
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 var version string // set by -ldflags "-X main.version=…"

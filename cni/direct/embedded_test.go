@@ -15,8 +15,8 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"

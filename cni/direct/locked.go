@@ -11,8 +11,8 @@ import (
 
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // drainTimeout limits the time that a request spends on queued DELs.

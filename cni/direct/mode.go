@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 
 	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

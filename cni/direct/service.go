@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

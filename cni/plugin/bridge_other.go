@@ -7,7 +7,7 @@ package plugin
 import (
 	"context"
 
-	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // addAndResizeGateway only calls add, because the plugin runs only on Linux.

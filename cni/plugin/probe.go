@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/cni/internal/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
+	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 const (

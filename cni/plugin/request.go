@@ -10,7 +10,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/cni/internal/agentapi"
+	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // buildAddRequest returns the request of an ADD: one address of each configured family, or
