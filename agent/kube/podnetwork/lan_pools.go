@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podnetwork
+
+import (
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// This file recognizes LAN pools. The gateway of such a pool is a router, so no node may take it, and a tunnel for the pool
+// would cut the nodes off from the LAN.
+
+// MayBeLANPool reports whether p is a Manual pool without a tunnel and without NAT. Only for such a pool does
+// [IsLANPool] depend on the networks.
+func MayBeLANPool(p pool.Pool) bool {
+	return p.Spec.AssignmentMode == pool.Manual && !p.Spec.HasTunnel() && !p.Spec.NATOutgoing
+}
+
+// IsLANPool reports whether p may be a LAN pool, and one of the definitions names it for a shared segment. definitions is
+// the result of [ListDefinitions].
+func IsLANPool(p pool.Pool, definitions map[string]Network) bool {
+	if !MayBeLANPool(p) {
+		return false
+	}
+	for _, n := range definitions {
+		if n.IsServed() && IsOnSharedSegment(n.Request) && NamesPool(n.Request, p) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsOnSharedSegment reports whether the interface of r is on a segment whose gateway is not the node, such as macvlan or a
+// plain bridge.
+func IsOnSharedSegment(r agentapi.AddRequest) bool { return r.Segment && !r.NeedGateway }
+
+// NamesPool reports whether r names p, or one of its ranges.
+func NamesPool(r agentapi.AddRequest, p pool.Pool) bool {
+	named := r.Pools6
+	if p.Family() == pool.V4 {
+		named = r.Pools4
+	}
+	return r.AddressSpace == p.Spec.AddressSpace && len(named) > 0 && p.Named(named)
+}
