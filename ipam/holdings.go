@@ -17,8 +17,9 @@ import (
 // holding is an address that the attachment has, or that its pod had before.
 type holding struct {
 	Assignment
-	slot  block.Slot
-	isOwn bool // the owner has it, and not an older sandbox of its pod
+	slot    block.Slot
+	isOwn   bool // the owner has it, and not an older sandbox of its pod
+	isSpare bool // the owner has had it on another interface
 }
 
 func (h holding) asHolding() Holding {

@@ -46,59 +46,72 @@ func (s surplus) all() []Release { return slices.Concat(s.own, s.stale, s.disput
 // use, or errCacheOutdated if an address has changed and the request must start again. listed is the
 // result of prepareSticky.
 func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused surplus, err error) {
-	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
-	for _, h := range a.listHoldings() {
-		p, reusable, err := a.isReusableLive(ctx, h)
-		if err != nil {
-			return unused, err
-		}
-		if a.hasUncheckedPod(h, listed) {
-			return unused, errCacheOutdated
-		}
-		switch isDisputed, err := a.isDisputed(ctx, h); {
-		case err != nil:
-			return unused, err
-		case isDisputed && a.needs(h):
-			return unused, fmt.Errorf("%s: %w", h.Addr, errDisputed)
-		case isDisputed && rebuilt.Is(h.slot):
-			continue // the agent or the collector releases it
-		case isDisputed:
-			unused.disputed = append(unused.disputed, h.asRelease())
-			continue
-		}
-		family := pool.FamilyOf(h.Addr)
-		if !reusable || need[family] == 0 {
-			switch {
-			case a.isHeldByOtherPod(h):
-				// That pod may still run, so only the collector may release the address (INV-2).
-			case a.maySiblingGet(ctx, h):
-				// If none takes it, the collector finds that the pod has given it up.
-			case h.isOwn:
-				unused.own = append(unused.own, h.asRelease())
-			default:
-				unused.stale = append(unused.stale, h.asRelease())
-			}
-			continue
-		}
-		h.Pool = p
-		if h.isOwn && h.slot.Active == a.req.Owner { // it is the owner's, and no field of the record needs a change
-			a.kept = append(a.kept, h.Assignment)
-			need[family]--
-			continue
-		}
-		took, err := a.takeOver(ctx, h)
+	holdings, disputed, err := a.listUndisputed(ctx, listed)
+	if err != nil {
+		return unused, err
+	}
+	unused.disputed = disputed
+	decision, err := a.chooseAmong(ctx, holdings)
+	if err != nil {
+		return unused, err
+	}
+	for _, h := range holdings {
 		switch {
-		case err != nil:
-			return unused, err
-		case took:
-			need[family]--
-		case a.from == records.FromCache || a.req.isSticky():
-			// The record has changed since it was read. The owner may still have the address, and must not get a
-			// new one in its place.
-			return unused, errCacheOutdated
+		case decision.Keeps(h.Addr):
+			if err := a.reuse(ctx, h); err != nil {
+				return unused, err
+			}
+		case !slices.Contains(decision.GivenUp, h.Addr):
+		case a.isHeldByOtherPod(h):
+			// That pod may still run, so only the collector may release the address (INV-2).
+		case a.maySiblingGet(ctx, h):
+			// If none takes it, the collector finds that the pod has given it up.
+		case h.isOwn:
+			unused.own = append(unused.own, h.asRelease())
+		default:
+			unused.stale = append(unused.stale, h.asRelease())
 		}
 	}
 	return unused, a.verifyKept(ctx)
+}
+
+// listUndisputed returns the holdings that no other pod may be using, and the releases of the others.
+func (a *assigner) listUndisputed(ctx context.Context, listed []Holding) (holdings []holding, disputed []Release, _ error) {
+	for _, h := range a.listHoldings() {
+		if a.hasUncheckedPod(h, listed) {
+			return nil, nil, errCacheOutdated
+		}
+		switch isDisputed, err := a.isDisputed(ctx, h); {
+		case err != nil:
+			return nil, nil, err
+		case !isDisputed:
+			holdings = append(holdings, h)
+		case a.needs(h):
+			return nil, nil, fmt.Errorf("%s: %w", h.Addr, errDisputed)
+		case !rebuilt.Is(h.slot): // the agent or the collector releases a rebuilt record
+			disputed = append(disputed, h.asRelease())
+		}
+	}
+	return holdings, disputed, nil
+}
+
+// reuse makes h an address of the request.
+func (a *assigner) reuse(ctx context.Context, h holding) error {
+	var hasPool bool
+	if h.Pool, hasPool = a.poolOf(h); !hasPool {
+		return errCacheOutdated
+	}
+	if h.isOwn && h.slot.Active == a.req.Owner { // it is the owner's, and no field of the record needs a change
+		a.kept = append(a.kept, h.Assignment)
+		return nil
+	}
+	took, err := a.takeOver(ctx, h)
+	if err == nil && !took && (a.from == records.FromCache || a.req.isSticky()) {
+		// The record has changed since it was read. The owner may still have the address, and must not get a
+		// new one in its place.
+		return errCacheOutdated
+	}
+	return err
 }
 
 // verifyKept reads the blocks of kept addresses from the store, if they were only seen in the cache.
@@ -129,32 +142,31 @@ func (a *assigner) verifyKept(ctx context.Context) error {
 
 // isReusableLive is isReusable, but reads the pools from the store before it gives up an address. A cached
 // list may lack a pool that exists (INV-10).
-func (a *assigner) isReusableLive(ctx context.Context, h holding) (p pool.Pool, ok bool, err error) {
-	p, ok, err = a.isReusable(ctx, h)
+func (a *assigner) isReusableLive(ctx context.Context, h holding) (bool, error) {
+	ok, err := a.isReusable(ctx, h)
 	if err != nil || ok || a.home.View.IsLive {
-		return p, ok, err
+		return ok, err
 	}
 	if err := a.home.RefreshView(ctx); err != nil {
-		return p, false, err
+		return false, err
 	}
 	return a.isReusable(ctx, h)
 }
 
-// isReusable reports whether h can serve the request, and returns its pool.
-func (a *assigner) isReusable(ctx context.Context, h holding) (p pool.Pool, ok bool, err error) {
-	// The pool is found by the block's range, because the name in a cached block may be another pool's by now.
-	p, ok = a.home.View.PoolOf("", h.Block)
-	asksForOthers := a.req.isStatic(pool.FamilyOf(h.Addr)) && !slices.Contains(a.req.Addrs, h.Addr)
-	if !ok || asksForOthers {
-		return pool.Pool{}, false, nil
+// isReusable reports whether the pools of the request and the node allow h.
+func (a *assigner) isReusable(ctx context.Context, h holding) (bool, error) {
+	switch p, hasPool := a.poolOf(h); {
+	case !hasPool:
+		return false, nil
+	case h.isOwn:
+		return a.canKeep(ctx, h, p)
+	default:
+		return a.canTakeOver(ctx, h, p)
 	}
-	if h.isOwn {
-		ok, err = a.canKeep(ctx, h, p)
-	} else {
-		ok, err = a.canTakeOver(ctx, h, p)
-	}
-	return p, ok, err
 }
+
+// poolOf finds the pool by the block's range, because the name in a cached block may be another pool's by now.
+func (a *assigner) poolOf(h holding) (pool.Pool, bool) { return a.home.View.PoolOf("", h.Block) }
 
 // judgeHolding decides whether the request may have h again in this way.
 func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.Verdict {

@@ -197,31 +197,24 @@ func (a *assigner) checkClaimIsFree(listed []Holding) error {
 // measureCoverage predicts which of the owner's sticky addresses reuseHoldings will use. It returns the
 // families that need new addresses, and the addresses that these replace.
 func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage, err error) {
-	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
+	holdings := slices.DeleteFunc(a.listHoldings(), func(h holding) bool { return !h.slot.IsSticky() })
+	decision, err := a.chooseAmong(ctx, holdings)
+	if err != nil {
+		return coverage, err
+	}
 	var replaced []string
-	for _, h := range a.listHoldings() {
-		if !h.slot.IsSticky() {
-			continue
-		}
-		_, isReusable, err := a.isReusableLive(ctx, h)
-		if err != nil {
-			return coverage, err
-		}
-		family := pool.FamilyOf(h.Addr)
-		switch {
-		case !isReusable:
+	for _, h := range holdings {
+		switch isKept := decision.Keeps(h.Addr); {
+		case !isKept && a.req.count(pool.FamilyOf(h.Addr)) > 0:
 			replaced = append(replaced, h.Addr.String())
-		case need[family] > 0:
-			need[family]--
-			if h.slot.Active.PodUID == a.req.Owner.PodUID { // a repeated ADD keeps what the first one recorded as replaced
-				coverage.replaces = cmp.Or(coverage.replaces, h.slot.Active.Replaces)
-			}
+		case isKept && h.slot.Active.PodUID == a.req.Owner.PodUID: // a repeated ADD keeps what the first one recorded as replaced
+			coverage.replaces = cmp.Or(coverage.replaces, h.slot.Active.Replaces)
 		}
 	}
 	const maxReplaced = 2 // enough for one address of each family; the recorded text has a limited length
 	coverage.replaces = cmp.Or(coverage.replaces, strings.Join(replaced[:min(len(replaced), maxReplaced)], ","))
 	for _, f := range families {
-		if need[f] > 0 {
+		if decision.Lacks(f) {
 			coverage.missing = append(coverage.missing, f)
 		}
 	}

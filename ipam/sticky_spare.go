@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/allod/allod/internal/rules/kept"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // This file gives a sticky pod its addresses although its interface has another name now.
@@ -18,25 +17,9 @@ func (a *assigner) chooseSpare(ctx context.Context) error {
 	if len(spare) == 0 {
 		return err
 	}
-	own := a.req.findHoldings(a.home)
-	need := map[pool.Family]int{pool.V4: a.req.Num4, pool.V6: a.req.Num6}
-	for i, h := range slices.Concat(own, spare) {
-		family := pool.FamilyOf(h.Addr)
-		if need[family] == 0 {
-			continue
-		}
-		_, isReusable, err := a.isReusableLive(ctx, h)
-		if err != nil {
-			return err
-		}
-		if isReusable {
-			need[family]--
-		}
-		if isReusable && i >= len(own) {
-			a.spare = append(a.spare, h)
-		}
-	}
-	return nil
+	decision, err := a.chooseAmong(ctx, append(a.req.findHoldings(a.home), spare...))
+	a.spare = slices.DeleteFunc(spare, func(h holding) bool { return !decision.Keeps(h.Addr) })
+	return err
 }
 
 func (a *assigner) listSpare(ctx context.Context) (spare []holding, err error) {
@@ -49,7 +32,8 @@ func (a *assigner) listSpare(ctx context.Context) (spare []holding, err error) {
 			return nil, err
 		}
 		if me.FindTie(h.Addr, h.Active) == kept.Spare {
-			spare = append(spare, holding{Assignment{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Seq: h.Seq}, h.Slot, true})
+			assignment := Assignment{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Seq: h.Seq}
+			spare = append(spare, holding{Assignment: assignment, slot: h.Slot, isOwn: true, isSpare: true})
 		}
 	}
 	slices.SortFunc(spare, func(x, y holding) int { return kept.CompareSpare(x.slot, y.slot) })

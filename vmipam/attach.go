@@ -154,7 +154,7 @@ func (c *Client) attachOnce(ctx context.Context, k Cluster, a arrival) (none ipa
 // intent, the IPAMHandle that lists them. If those do not cover the request, it also lists the blocks with the
 // VM's label and chooses again, because after a restore the intent may be missing, or be named after an earlier
 // UID.
-func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, chosen choice, err error) {
+func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, chosen selection, err error) {
 	known, err := c.findAddrsInUse(ctx, *a)
 	if err != nil {
 		return rec, chosen, err
@@ -194,16 +194,16 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 // chooseAndAcquire chooses among slots. If a chosen address works only on the node of its block, and the
 // block has no node, the pod's node acquires the block. If it may not, the choice is made again without the
 // addresses of that block. The Home of each slot is kept up to date.
-func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.Located) (choice, error) {
+func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.Located) (selection, error) {
 	for _, s := range slots {
 		if err := a.LookUpLabelsFor(ctx, s.Pool); err != nil {
-			return choice{}, err
+			return selection{}, err
 		}
 	}
 	for { // each round settles one block
 		chosen, err := a.chooseAddrs(slots)
 		if err != nil {
-			return choice{}, err
+			return selection{}, err
 		}
 		i := slices.IndexFunc(chosen.keep, func(s ipam.Located) bool { return a.checkFit(s).NeedsBlock })
 		if i < 0 {
@@ -212,7 +212,7 @@ func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.
 		cidr := chosen.keep[i].Block
 		acquired, err := c.ipam.AcquireBlockOf(ctx, a.AutoAssignRequest, chosen.keep[i])
 		if err != nil {
-			return choice{}, err
+			return selection{}, err
 		}
 		if !acquired {
 			a.deniedBlocks = append(a.deniedBlocks, cidr)

@@ -4,11 +4,12 @@ package vmipam
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
@@ -43,12 +44,6 @@ type arrival struct {
 
 // isTarget reports whether the pod waits for the guest of a migration.
 func (a arrival) isTarget() bool { return a.launcher.isTarget(a.vmi, a.Host.Name) }
-
-// isStatic reports whether the pod must have the addresses that the request names for a family. A running guest cannot
-// change its address, so a host only says what the target of a migration gets if its guest has none.
-func (a arrival) isStatic(f pool.Family) bool {
-	return hosts.IsStatic(f, a.Addrs, a.AddrsOfHost) && (!a.AddrsOfHost || !a.isTarget())
-}
 
 // isSource reports whether o is the pod from which the guest will come.
 func (a arrival) isSource(o block.Owner) bool {
@@ -140,52 +135,59 @@ func (a arrival) ownersAfterAdd(s block.Slot) owners {
 	return owners{active: me}
 }
 
-// choice says which of the VM's addresses an ADD gets.
-type choice struct {
+// selection says which of the VM's addresses an ADD gets.
+type selection struct {
 	keep    []ipam.Located
 	surplus []ipam.Located // of this interface; they do not suit the request or the node
 }
 
-// chooseAddrs decides which of the addresses that were read the pod gets, and which ones the interface
-// gives up. It returns ErrCannotMigrate if the running guest uses an address that the target cannot have.
-func (a arrival) chooseAddrs(slots []ipam.Located) (c choice, err error) {
-	own, others := a.findCandidates(slots)
-	need := map[pool.Family]int{pool.V4: a.Num4, pool.V6: a.Num6}
-	all := slices.Concat(own, others)
-	slices.SortStableFunc(all, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
-	for _, s := range all {
-		family := pool.FamilyOf(s.Addr)
-		isUsedBySource := ownersOf(s.Slot).has(a.isSource)
-		isStatic := a.isStatic(family)
-		wanted := (isStatic && slices.Contains(a.Addrs, s.Addr)) || (!isStatic && need[family] > 0)
-		verdict := a.judge(s)
-		wanted = wanted && verdict.Outcome != permit.Another
-		obstacle := a.checkFit(s).Obstacle
-		switch {
-		case wanted && obstacle == "" && verdict.Outcome == permit.Refused:
-			return c, fmt.Errorf("%w: %s is kept for this VM, but %s", ipam.ErrCannotMove, s.Addr, verdict.Reason)
-		case wanted && obstacle == "":
-			c.keep = append(c.keep, s)
-			need[family]--
-		case wanted && isUsedBySource && (isStatic || !a.vmi.MayLeaveBehind(s)):
-			return c, fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
-				ErrCannotMigrate, s.Addr, a.Host.Name, obstacle)
-		case !slices.Contains(addrsOf(own), s.Addr):
-			// It stays with the VM, until the collector finds that the VM has given it up.
-		case isUsedBySource && isStatic:
-			return c, fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, s.Addr, a.Addrs)
-		default:
-			c.surplus = append(c.surplus, s)
-		}
+// chooseAddrs asks [choice.Decide] which of the addresses that were read the pod gets, and which ones the interface
+// gives up. Any other address stays with the VM, until the collector finds that the VM has given it up.
+func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error) {
+	candidates := slices.Concat(a.findCandidates(slots))
+	slices.SortStableFunc(candidates, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
+	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, IsOfRunningGuest: a.isTarget()}.WithRequest(a.Addrs, a.AddrsOfHost)
+	for _, s := range candidates {
+		facts.Held = append(facts.Held, a.describe(s))
 	}
-	return c, nil
+	decision, err := choice.Decide(facts)
+	if err != nil {
+		return chosen, a.explainRefusal(err)
+	}
+	chosen.keep = filter(candidates, func(s ipam.Located) bool { return decision.Keeps(s.Addr) })
+	chosen.surplus = filter(candidates, func(s ipam.Located) bool { return slices.Contains(decision.GivenUp, s.Addr) })
+	return chosen, nil
+}
+
+// describe returns the facts about an address that the interface may get.
+func (a arrival) describe(s ipam.Located) choice.Held {
+	tie := a.findTie(s.Addr, s.Slot)
+	return choice.Held{
+		Addr: s.Addr, IsOfInterface: tie != kept.Spare, IsExact: tie == kept.Own, IsInGuest: ownersOf(s.Slot).has(a.isSource),
+		Verdict: a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),
+	}
+}
+
+// explainRefusal words an error of [choice.Decide].
+func (a arrival) explainRefusal(err error) error {
+	switch r, isRefusal := errors.AsType[*choice.Refusal](err); {
+	case !isRefusal:
+		return err
+	case r.Cause == choice.CannotFollow:
+		return fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
+			ErrCannotMigrate, r.Addr, a.Host.Name, r.Obstacle)
+	case r.Cause == choice.RequestIsChanged:
+		return fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, r.Addr, a.Addrs)
+	default:
+		return fmt.Errorf("%w: %s is kept for this VM, but %s", ipam.ErrCannotMove, r.Addr, r.Verdict.Reason)
+	}
 }
 
 // judge decides whether the pod may have the VM's address s. A running guest cannot change its address, so no rule
 // applies to the target of a migration, unless the interface has moved to another network.
 func (a arrival) judge(s ipam.Located) permit.Verdict {
 	way, hasMoved := permit.Kept, a.findTie(s.Addr, s.Slot) == kept.Moved
-	switch o, isStatic := ownersOf(s.Slot), a.isStatic(pool.FamilyOf(s.Addr)); {
+	switch o, isStatic := ownersOf(s.Slot), slices.Contains(a.Addrs, s.Addr); {
 	case o.has(a.isSource) && !hasMoved, isStatic && o.has(isPod(a.Owner)):
 		return permit.Verdict{}
 	case o.has(isPod(a.Owner)):
@@ -285,9 +287,9 @@ func (a arrival) toAssigned(slots []ipam.Located) (out ipam.Assigned) {
 	return out
 }
 
-// displacedPods returns the pods that lose an address by the choice c, each once. These are the pods that the ADD
+// displacedPods returns the pods that lose an address by the selection c, each once. These are the pods that the ADD
 // takes off a kept address, and the pods of an earlier run of the VM that have a surplus address.
-func (a arrival) displacedPods(c choice) (pods []block.Owner) {
+func (a arrival) displacedPods(c selection) (pods []block.Owner) {
 	add := func(s ipam.Located, loses func(block.Owner) bool) {
 		for _, o := range ownersOf(s.Slot).pods() {
 			if loses(o) && !slices.ContainsFunc(pods, isPod(o)) {
@@ -306,7 +308,7 @@ func (a arrival) displacedPods(c choice) (pods []block.Owner) {
 
 // releasableSurplus returns the surplus addresses that may be released. An address stays if another pod of the
 // VM's current run still has it, or if the running guest may have it.
-func (a arrival) releasableSurplus(c choice) []ipam.Located {
+func (a arrival) releasableSurplus(c selection) []ipam.Located {
 	isOtherCurrentPod := func(o block.Owner) bool { return !isPod(a.Owner)(o) && !a.isEarlier(o) }
 	run := kept.Run{VMIUID: a.vmi.UID, GuestLinks: []string{a.Owner.IfName}}
 	return filter(c.surplus, func(s ipam.Located) bool {

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package choice decides which IPs an interface gets. It does no I/O.
+//
+// An ADD calls [Decide] twice. The first call comes before any record is read, and says what to ask the library for. The
+// library makes the second call with the owner's IPs, which it has read for its compare-and-swap.
+package choice
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Decide returns the IPs of an interface. For each family the first of these rows that applies wins:
+//
+//  1. Guest: what the running guest has on this interface, in a migration.
+//  2. Named: the IP that the interface names. It decides both families.
+//  3. Reserved: the IP that is reserved for its MAC address.
+//  4. Kept: the IP that is kept for this interface.
+//  5. Spare: an IP that is left over from another interface of the same owner.
+//  6. Automatic: any free IP of the network's pools.
+//
+// The error is a *Refusal, or the Conflict of a Reservation.
+func Decide(f Facts) (Decision, error) {
+	d := Decision{MayProbe: true}
+	for _, family := range []pool.Family{pool.V4, pool.V6} {
+		ips, err := f.decideFamily(family)
+		if err != nil {
+			return Decision{}, err
+		}
+		d.IPs = append(d.IPs, ips...)
+	}
+	for _, h := range f.Held {
+		if h.IsExact && !d.Keeps(h.Addr) {
+			d.GivenUp = append(d.GivenUp, h.Addr)
+		}
+	}
+	return d, nil
+}
+
+// CouldKeep reports whether the interface would get h if its owner had no other IP.
+func (f Facts) CouldKeep(h Held) bool {
+	f.Held = []Held{h}
+	d, _ := Decide(f) // after a refusal it keeps nothing
+	return d.Keeps(h.Addr)
+}
+
+// decideFamily goes through the rows for one family.
+func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
+	of := f.selectFamily(family)
+	p := picker{family: family, count: of.count, held: of.held, hasNamed: len(f.Named) > 0}
+
+	// Row 1. A running guest cannot change its IP. So the migration fails if the interface names another one by now.
+	for _, h := range of.held {
+		switch {
+		case !h.IsInGuest:
+		case !p.hasNamed || slices.Contains(of.named, h.Addr):
+			p.keep(h, Guest)
+		case h.IsExact:
+			return nil, &Refusal{RequestIsChanged, h}
+		}
+	}
+
+	// Row 2. The interface gets exactly the IPs that it names, and so none of a family that it leaves out.
+	if p.hasNamed {
+		for _, addr := range of.named {
+			p.demand(addr, Named)
+		}
+		return p.ips, p.err
+	}
+
+	if f.IsOfRunningGuest {
+		p.keepAll(Kept, func(h Held) bool { return h.IsOfInterface })
+		p.keepAll(Spare, func(h Held) bool { return !h.IsOfInterface })
+	}
+
+	// Row 3. If the reserved IP is in use or its pool cannot serve, the ADD fails, because the guest may have that IP in its
+	// own configuration.
+	if len(p.ips) == 0 && len(of.reserved) > 0 {
+		switch conflict := of.reserved[0].Conflict; {
+		case conflict == nil:
+			for _, r := range of.reserved {
+				p.demand(r.Addr, Reserved)
+			}
+			return p.ips, p.err
+		case !f.IsOfRunningGuest:
+			return nil, conflict
+		}
+	}
+
+	// Row 4.
+	p.keepAll(Kept, func(h Held) bool { return h.IsOfInterface })
+
+	// Row 5.
+	p.keepAll(Spare, func(h Held) bool { return !h.IsOfInterface })
+
+	// Row 6.
+	for len(p.ips) < p.count {
+		p.ips = append(p.ips, IP{Family: family, Source: Automatic})
+	}
+	return p.ips, p.err
+}
+
+// picker collects the IPs of one family, until it has enough or meets a refusal.
+type picker struct {
+	family   pool.Family
+	count    int
+	held     []Held
+	hasNamed bool
+
+	ips []IP
+	err error
+}
+
+// wants reports whether there is room for addr.
+func (p *picker) wants(addr netip.Addr) bool {
+	return p.err == nil && len(p.ips) < p.count && !slices.ContainsFunc(p.ips, func(ip IP) bool { return ip.Addr == addr })
+}
+
+// keep picks a held IP, if it can serve the request on this node.
+func (p *picker) keep(h Held, source Source) {
+	switch {
+	case !p.wants(h.Addr), h.Verdict.Outcome == permit.Another:
+	case h.Obstacle != "" && h.IsInGuest && (p.hasNamed || !h.MayStayBehind):
+		p.err = &Refusal{CannotFollow, h}
+	case h.Obstacle != "":
+	case h.Verdict.Outcome == permit.Refused:
+		p.err = &Refusal{Forbidden, h}
+	default:
+		p.ips = append(p.ips, IP{Family: p.family, Source: source, Addr: h.Addr, IsHeld: true})
+	}
+}
+
+// keepAll calls keep for the held IPs that match.
+func (p *picker) keepAll(source Source, matches func(Held) bool) {
+	for _, h := range p.held {
+		if matches(h) {
+			p.keep(h, source)
+		}
+	}
+}
+
+// demand picks addr, whether or not the owner has it already.
+func (p *picker) demand(addr netip.Addr, source Source) {
+	p.keepAll(source, func(h Held) bool { return h.Addr == addr })
+	if p.wants(addr) {
+		p.ips = append(p.ips, IP{Family: p.family, Source: source, Addr: addr})
+	}
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package choice
+
+import (
+	"net/netip"
+
+	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Facts describe one interface of a pod.
+type Facts struct {
+	// Num4 and Num6 say how many IPs of each family its network gives to an interface.
+	Num4, Num6 int
+	// Named are the IPs that it asks for, by ipAddrs, replicaIPs or the ips of Multus.
+	Named []netip.Addr
+	// Reserved are the IPs in its network's pools that are reserved for its MAC address, as the reservations list them.
+	Reserved []Reservation
+	// IsOfRunningGuest says that the pod is the target of a migration, and that the running guest has this interface. It is
+	// false for an interface that the migration adds.
+	IsOfRunningGuest bool
+	// Held are the IPs that its owner has already, and that no other interface of the pod has kept. The best comes first.
+	Held []Held
+}
+
+// Reservation is one IP of a MAC reservation.
+type Reservation struct {
+	Addr netip.Addr
+	// Conflict is not nil if the IP is reserved for another MAC address too.
+	Conflict error
+}
+
+// Held is an IP that is recorded for the pod, for its VM, or for its sticky name or IPAMClaim.
+type Held struct {
+	Addr netip.Addr
+	// IsOfInterface says that this same interface has had it last, perhaps under another name or on another network.
+	// Otherwise it is a spare IP: the pod has no interface any more that has had it.
+	IsOfInterface bool
+	// IsExact says that the record names this interface and this network. Only such an IP can the interface give up.
+	IsExact bool
+	// IsInGuest says that the source of the migration has it.
+	IsInGuest bool
+
+	// Verdict says whether the request's pools and ranges allow it.
+	Verdict permit.Verdict
+	// Obstacle says why it does not work on this node, or is "".
+	Obstacle string
+	// MayStayBehind says that a migration may replace it, because the guest is behind NAT and does not see it.
+	MayStayBehind bool
+}
+
+// WithRequest returns f with the IPs in a request to the library, which has either named IPs or reserved ones.
+func (f Facts) WithRequest(addrs []netip.Addr, areReserved bool) Facts {
+	if !areReserved {
+		f.Named = addrs
+		return f
+	}
+	for _, addr := range addrs {
+		f.Reserved = append(f.Reserved, Reservation{Addr: addr})
+	}
+	return f
+}
+
+// ofFamily has the facts about one IP family.
+type ofFamily struct {
+	count    int // how many IPs the interface gets
+	named    []netip.Addr
+	reserved []Reservation
+	held     []Held
+}
+
+// selectFamily returns the facts about one family. Named IPs decide the count of both families.
+func (f Facts) selectFamily(family pool.Family) (of ofFamily) {
+	for _, addr := range f.Named {
+		if pool.FamilyOf(addr) == family {
+			of.named = append(of.named, addr)
+		}
+	}
+	for _, r := range f.Reserved {
+		if pool.FamilyOf(r.Addr) == family {
+			of.reserved = append(of.reserved, r)
+		}
+	}
+	for _, h := range f.Held {
+		if pool.FamilyOf(h.Addr) == family {
+			of.held = append(of.held, h)
+		}
+	}
+	switch {
+	case len(f.Named) > 0:
+		of.count = len(of.named)
+	case family == pool.V4:
+		of.count = f.Num4
+	default:
+		of.count = f.Num6
+	}
+	return of
+}
