@@ -27,6 +27,7 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/networkpolicy"
+	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
@@ -279,22 +280,21 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.recovery = a.backend.nodeRecovery.OpenSpace(store, o)
 	s.vms = vmipam.New(s.recovery.IPAM, s.recovery.Cache.Store(), s.log)
 	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
-	around := podrequest.Surroundings{
-		Facts: a.cluster, IPAM: s.recovery.IPAM, AllSpaces: a.spaces.router, Pools: store.Spaces.Pools, Node: node.Name, VMs: s.vms, Live: a.cluster.live,
-		Store: s.recovery.Cache.Store(), Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
-		FindServices: (&kube.ExternalIPs{API: a.cfg}).Find,
-	}
 	s.Service = &direct.Service{
-		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
-		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) }, IsDelQueued: a.queue.Has,
+		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Checker: s.recovery.Books,
+		Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
+		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 	}
+	s.adder = newAdder(podattach.Attacher{
+		Pods: podrequest.Reader{Node: node.Name, Facts: a.cluster, Reservations: s.recovery.Cache.Store().Reservations, Live: a.cluster.live, Log: s.log},
+		IPAM: s.recovery.IPAM, VMs: s.vms, Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
+		FindServices: (&kube.ExternalIPs{API: a.cfg}).Find,
+	}, a.spaces.router, s.recovery.Books, a.pace.WithTimeout)
+	s.adder.agent, s.adder.space, s.adder.node.IsDelQueued = a.backend, s, a.queue.Has
 	if name == "" { // So do the host's addresses.
-		around.PodLink = a.machine.podLink
-		s.HostAddrs = a.machine.addrs
-		s.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
+		s.adder.podLink, s.adder.node.HostAddrs = a.machine.podLink, a.machine.addrs
+		s.adder.node.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
 	}
-	s.Cluster = recovery.Cluster{Surroundings: around, Bookkeeper: s.recovery.Books}
-	s.Checker = s.recovery.Books
 	s.parts = []func(context.Context) error{
 		s.recovery.Run, withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -35,12 +34,6 @@ const (
 	delTimeout     = 3 * time.Second
 	ledgerTimeout  = 100 * time.Millisecond // a DEL waits so long for the host lock to look up its network
 	turnTimeout    = 20 * time.Second       // a DEL waits so long for another request of its attachment
-)
-
-// An ADD tries again while its pool is about to become active. The pause doubles, so it waits for less than four seconds in all.
-const (
-	firstPoolPause = 250 * time.Millisecond
-	lastPoolPause  = 2 * time.Second
 )
 
 // backend answers the requests on the agent's socket. It has a Service on a cache for each address space, and
@@ -127,23 +120,17 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	if err != nil {
 		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
 	}
-	reply, err = s.addOnce(ctx, space, r)
-	if err != nil && ctx.Err() == nil && !kube.IsOutage(err) && space.recovery.SettleEntries(ctx) {
-		reply, err = s.addOnce(ctx, space, r)
-	}
-	// A pool and its first pods often come in one file. After a failed ADD the kubelet would warn, and wait for ten seconds.
-	for pause := firstPoolPause; pause <= lastPoolPause && errors.Is(err, refusal.ErrPoolIsNew); pause *= 2 {
-		select {
-		case <-ctx.Done():
-			return reply, err
-		case <-time.After(pause):
-			reply, err = s.addOnce(ctx, space, r)
+	return space.adder.add(ctx, r, func() error {
+		if space.recovery.Ready.IsShut() {
+			return recovery.ErrRestored
 		}
-	}
-	return reply, err
+		return context.Cause(ctx)
+	})
 }
 
-func (s *backend) addOnce(ctx context.Context, space *space, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
+// attemptInTurn makes one attempt at an ADD, with the locks that the agent needs for it.
+func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addState) (reply agentapi.AddReply, err error) {
+	r := state.request
 	// Wait for the gate before taking the turn, because recovery may need the turn to open the gate.
 	if err := space.recovery.Ready.Wait(ctx, recovery.ReadyTimeout); err != nil {
 		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", err, r.Attachment)}
@@ -162,12 +149,7 @@ func (s *backend) addOnce(ctx context.Context, space *space, r agentapi.AddReque
 	}
 	defer unlock()
 	defer space.recovery.WatchAdd()()
-	reply, err = s.AddUnless(ctx, r, func() error {
-		if space.recovery.Ready.IsShut() {
-			return recovery.ErrRestored
-		}
-		return context.Cause(ctx)
-	})
+	reply, err = space.adder.attempt(ctx, state)
 	if err != nil {
 		// The address may have been taken over from an older sandbox of the pod, and is given back
 		// to it. That sandbox may have had its DEL meanwhile, and then needs another one (case S1).

@@ -49,21 +49,12 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 	out.nodeRecovery = new(lossyNode).newRecovery(out, unused)
 	out.recovery = out.nodeRecovery.OpenSpace(unused, recovery.Options{Log: log})
 	out.spaces = &spaces{opened: []*space{out.space}}
+	out.recovery.Books.NewGuard = func(recovery.Applicant) *ipam.Guard { return nil }
+	s.Checker = out.recovery.Books
+	out.adder = newPlainAdder(out, out.space, s.IPAM.(*ipam.Client))
 	out.recovery.Ready.OpenUnless(nil)
 	out.recovery.Compared.OpenUnless(nil)
 	return out
-}
-
-// callerLeaves cancels the caller's context when an ADD has its address and is not answered yet.
-type callerLeaves struct {
-	direct.Library
-	hangUp context.CancelFunc
-}
-
-func (l callerLeaves) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-	abandoned := r.Abandoned
-	r.Abandoned = func() error { l.hangUp(); return abandoned() }
-	return l.Library.Attach(ctx, r)
 }
 
 // A runtime repeats an ADD and gives up waiting. The address from the first ADD stays (INV-2, case
@@ -75,12 +66,11 @@ func TestAbandonedAddKeepsWhatWasThere(t *testing.T) {
 func testAbandonedAddKeepsWhatWasThere(t *testing.T) {
 	s, mem, _ := service(t)
 	add(t, s, "c1")
-	lib := s.IPAM
 	b := newBackend(s, t.TempDir(), func() {})
 	for _, id := range []string{"c1", "c2"} {
 		ctx, hangUp := context.WithCancel(t.Context())
-		s.IPAM = callerLeaves{lib, hangUp}
-		_, err := b.Add(ctx, agentapi.AddRequest{Attachment: attachment(id), Num4: 1})
+		whileAdding(b, hangUp)
+		_, err := b.Add(ctx, agentapi.AddRequest{Attachment: attachment(id), Pod: podOf(id), Num4: 1})
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v, though nobody hears the answer", id, err)
 		}
@@ -106,16 +96,9 @@ func testGCWithoutAnyValid(t *testing.T) {
 	}
 }
 
-// whileAdding calls do when an ADD has its address and is not answered yet.
-type whileAdding struct {
-	direct.Library
-	do func()
-}
-
-func (l whileAdding) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-	abandoned := r.Abandoned
-	r.Abandoned = func() error { l.do(); return abandoned() }
-	return l.Library.Attach(ctx, r)
+// whileAdding makes b call do when an ADD has its address and is not answered yet.
+func whileAdding(b *backend, do func()) {
+	b.adder.node.Permits = func(context.Context, ipam.Assignment) error { do(); return nil }
 }
 
 // Both callers of two ADDs for one attachment leave. No address stays (INV-3).
@@ -123,17 +106,16 @@ func TestBothCallersGone(t *testing.T) { synctest.Test(t, testBothCallersGone) }
 
 func testBothCallersGone(t *testing.T) {
 	s, mem, _ := service(t)
-	lib := s.IPAM
 	b := newBackend(s, t.TempDir(), func() {})
 	first, endFirst := context.WithCancel(t.Context())
 	second, endSecond := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	r := agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}
-	s.IPAM = whileAdding{lib, sync.OnceFunc(func() {
+	r := agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1}
+	whileAdding(b, sync.OnceFunc(func() {
 		go func() { _, err := b.Add(second, r); done <- err }()
 		endFirst()
 		endSecond()
-	})}
+	}))
 	_, err := b.Add(first, r)
 	if errs := []error{err, <-done}; errs[0] == nil || errs[1] == nil {
 		t.Errorf("%v, though nobody hears the answers", errs)
@@ -149,10 +131,9 @@ func TestAddOnAStoreThatForgot(t *testing.T) { synctest.Test(t, testAddOnAStoreT
 
 func testAddOnAStoreThatForgot(t *testing.T) {
 	s, mem, _ := service(t)
-	lib := s.IPAM
 	b := newBackend(s, t.TempDir(), func() {})
-	s.IPAM = whileAdding{lib, b.recovery.Ready.Shut}
-	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}); !errors.Is(err, recovery.ErrRestored) {
+	whileAdding(b, b.recovery.Ready.Shut)
+	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1}); !errors.Is(err, recovery.ErrRestored) {
 		t.Errorf("%v, want recovery.ErrRestored", err)
 	}
 	if got := held(t, mem); len(got) != 0 {
@@ -254,9 +235,9 @@ func TestDelAgain(t *testing.T) { synctest.Test(t, testDelAgain) }
 
 func testDelAgain(t *testing.T) {
 	s, mem, _ := service(t)
+	b := newBackend(s, t.TempDir(), func() {})
 	lib := &counting{Library: s.IPAM}
 	s.IPAM = lib
-	b := newBackend(s, t.TempDir(), func() {})
 	pod := agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}
 	add := func(id string) {
 		if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Pod: pod, Num4: 1}); err != nil {
@@ -271,7 +252,7 @@ func testDelAgain(t *testing.T) {
 		{"the first", func() { add("c1") }, 1},
 		{"again", func() {}, 0},
 		{"after an ADD that failed", func() {
-			if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1000}); err == nil {
+			if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1000}); err == nil {
 				t.Error("an ADD of 1000 addresses has succeeded")
 			}
 		}, 1},
@@ -318,7 +299,7 @@ func testDelAheadOfALostWrite(t *testing.T) {
 			away = o.Write == lost
 			return nil
 		})
-		if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}); err == nil {
+		if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1}); err == nil {
 			t.Errorf("write %d: an ADD without a store has succeeded", lost)
 		}
 		faults.Hook(nil)
@@ -334,17 +315,6 @@ func testDelAheadOfALostWrite(t *testing.T) {
 	}
 }
 
-// whileFailing calls do while an ADD is served, and then cancels the ADD.
-type whileFailing struct {
-	direct.Library
-	do func()
-}
-
-func (l whileFailing) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-	r.Abandoned = func() error { l.do(); return context.Canceled }
-	return l.Library.Attach(ctx, r)
-}
-
 // Case S1: a pod's new sandbox takes over the address of the old one, and the old one has its DEL
 // meanwhile. Then the new sandbox's ADD fails, and the address belongs to the old sandbox again.
 // The next DEL of the old sandbox releases it (INV-3).
@@ -356,7 +326,7 @@ func testDelBesideTakeover(t *testing.T) {
 	if _, err := mem.Store().Pools.Create(t.Context(), "v6", pool.Pool{Name: "v6", Spec: six.WithDefaults()}); err != nil {
 		t.Fatal(err)
 	}
-	b, lib := newBackend(s, t.TempDir(), func() {}), s.IPAM
+	b := newBackend(s, t.TempDir(), func() {})
 	old, next := attachment("c1"), attachment("c2")
 	pod := agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}
 	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: old, Pod: pod, Num4: 1, Num6: 1}); err != nil {
@@ -367,8 +337,9 @@ func testDelBesideTakeover(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	s.IPAM = whileFailing{lib, func() { s.IPAM = lib; end() }} // this DEL releases the IPv6 address
-	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: next, Pod: pod, Num4: 1}); err == nil {
+	ctx, hangUp := context.WithCancel(t.Context())
+	whileAdding(b, func() { end(); hangUp() }) // this DEL releases the IPv6 address
+	if _, err := b.Add(ctx, agentapi.AddRequest{Attachment: next, Pod: pod, Num4: 1}); err == nil {
 		t.Error("an ADD that nobody waits for has succeeded")
 	}
 	if end(); len(held(t, mem)) != 0 {
@@ -413,7 +384,7 @@ func TestSilentStore(t *testing.T) {
 				return context.Cause(ctx)
 			})
 			began := time.Now()
-			_, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: one, Num4: 1})
+			_, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: one, Pod: podOf("c1"), Num4: 1})
 			if e := agentapi.AsError(err); e == nil || e.Code != agentapi.CodeTryAgain || time.Since(began) >= 10*time.Second {
 				t.Errorf("silent from call %d: ADD after %v: %v", silentFrom, time.Since(began), err)
 			}

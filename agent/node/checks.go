@@ -199,7 +199,7 @@ func (a *Agent) checkPools(ctx context.Context) error {
 		return err
 	}
 	return a.backend.recovery.IPAM.Ready(ctx, ipam.AutoAssignRequest{
-		Host: a.backend.Node, HostLabels: a.backend.Cluster.NodeLabels, Use: pool.UseWorkload, HostAddrs: own,
+		Host: a.backend.Node, HostLabels: a.backend.adder.node.ReadLabels, Use: pool.UseWorkload, HostAddrs: own,
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 )
@@ -19,7 +20,7 @@ import (
 type cluster struct {
 	nodeFacts
 	live   clusterReader
-	claims podrequest.Claims
+	claims podattach.Claims
 	clock  clock.PassiveClock // of the API server
 }
 

@@ -159,7 +159,7 @@ func (d *deviceBackend) buildRequest(ctx context.Context, a dranet.Allocation, s
 	r.AutoAssignRequest = ipam.AutoAssignRequest{
 		Type: block.DRA, Handle: dra.Handle(a.ClaimUID, owner.PodUID), Owner: owner,
 		Num4: min(1, len(selection.Names4)), Num6: min(1, len(selection.Names6)), Pools4: selection.Names4, Pools6: selection.Names6,
-		Host: node, HostLabels: d.backend.Cluster.NodeLabels, OwnerLabels: pod.Labels,
+		Host: node, HostLabels: d.backend.adder.node.ReadLabels, OwnerLabels: pod.Labels,
 		Namespace: pool.Namespace{Name: owner.Namespace, Labels: namespace.Labels}, Use: pool.UseWorkload, Segment: true,
 	}
 	return r, nil
@@ -185,8 +185,8 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 		return nil, err
 	}
 	defer unlock()
-	if s.HostAddrs != nil {
-		if r.HostAddrs, err = s.HostAddrs(); err != nil {
+	if hostAddrs := s.adder.node.HostAddrs; hostAddrs != nil {
+		if r.HostAddrs, err = hostAddrs(); err != nil {
 			return nil, err
 		}
 	}
@@ -195,16 +195,17 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 			return recovery.ErrRestored
 		}
 		var refused error
-		if s.Permits != nil {
+		if permits := s.adder.node.Permits; permits != nil {
 			for _, a := range got.All() {
-				refused = errors.Join(refused, s.Permits(ctx, a))
+				refused = errors.Join(refused, permits(ctx, a))
 			}
 		}
 		return errors.Join(refused, context.Cause(ctx))
 	}
-	got, err := s.recovery.Books.RetryWithoutEnded(ctx, r.Addrs, func() (ipam.Assigned, error) {
-		got, err := s.recovery.IPAM.Assign(ctx, r)
-		return got.Assigned, err
-	})
+	began := time.Now()
+	got, err := s.recovery.IPAM.Assign(ctx, r)
+	if err != nil && s.recovery.Books.DropEnded(ctx, recovery.Failure{Applicant: recovery.ApplicantFor(r.Addrs), Began: began, Err: err}) {
+		got, err = s.recovery.IPAM.Assign(ctx, r)
+	}
 	return got.All(), err
 }

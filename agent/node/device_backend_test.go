@@ -276,16 +276,16 @@ func TestRefusedDeviceKeepsNoAddress(t *testing.T) {
 			n.locked(func() { n.ownAddrs = []netip.Addr{r.Static[0].Addr()} })
 		},
 		"the host's addresses are unknown": func(n *wiredNode, _ *request) {
-			n.agent.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported }
+			n.agent.adder.node.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported }
 		},
 		"the address is not permitted": func(n *wiredNode, _ *request) {
-			n.agent.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
+			n.agent.adder.node.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		},
 		"no host lock":              func(n *wiredNode, _ *request) { n.replaceByFile(n.agent.lock.Path) },
 		"a comparison is due":       func(n *wiredNode, _ *request) { n.agent.recovery.Ready.Shut() },
 		"a loss shows at the write": func(n *wiredNode, _ *request) { n.onceBeforeWrite(n.agent.recovery.Ready.Shut) },
 		"DRANET hangs up": func(n *wiredNode, r *request) {
-			n.agent.Permits = func(context.Context, ipam.Assignment) error { r.hangUp(); return nil }
+			n.agent.adder.node.Permits = func(context.Context, ipam.Assignment) error { r.hangUp(); return nil }
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

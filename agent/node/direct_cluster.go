@@ -13,7 +13,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"time"
 
 	"k8s.io/utils/clock"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
@@ -32,7 +32,6 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
-	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/vmipam"
 )
@@ -98,11 +97,11 @@ type directNode struct {
 	facts       podrequest.Facts
 	live        podrequest.LiveReader
 	readPod     func(ctx context.Context, namespace, name string) (kube.PodState, error)
-	claims      podrequest.Claims
+	claims      podattach.Claims
 	machine     machine
 	permits     func(context.Context, ipam.Assignment) error
 	history     *journal.Recorder
-	withTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+	withTimeout timeLimiter
 	log         *slog.Logger
 }
 
@@ -113,30 +112,14 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	}
 	entries := ledger.New(lock.Path, n.stateDir, n.machine.bootID, n.log)
 	var router *direct.Router
+	adders := map[string]*adder{} // by address space
 	open := func(tables datastore.Store) direct.Space {
-		space := tables.Spaces.Name
-		books := &recovery.Bookkeeper{
-			Node: n.name, Space: space, Ledger: entries, Load: entries.Load, Store: tables,
-			ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
-			Leases: recovery.LeaseFinder{Store: n.store, ListAllPools: inuse.Cluster{Spaces: n.store}.ListAllPools},
-		}
-		books.Recheck = func(ctx context.Context, _ recovery.Failure) bool { return n.endReleasedEntries(ctx, books) }
-		books.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(router, books, who) }
-		guard := books.NewGuard(recovery.Applicant{})
-		lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
-		books.IPAM = lib
-		around := podrequest.Surroundings{
-			Facts: n.facts, IPAM: lib, AllSpaces: router, Pools: tables.Spaces.Pools, Node: n.name, VMs: vmipam.New(lib, tables, n.log), Live: n.live,
-			Store: tables, Claims: n.claims, Clock: n.clock, Log: n.log,
-		}
-		s := &direct.Service{
-			IPAM: lib, Node: pool.Node{Name: n.name}, Checker: books, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
-		}
-		if space == "" { // The host's addresses and routes belong to the default space.
-			around.PodLink, s.HostAddrs, s.Permits = n.machine.podLink, n.machine.addrs, n.permits
-		}
-		s.Cluster = recovery.Cluster{Surroundings: around, Bookkeeper: books}
-		return direct.Space{Service: s, Client: lib}
+		a := n.newAdder(tables, router, entries)
+		a.node.IsDelQueued, adders[tables.Spaces.Name] = dels.Has, a
+		lib := a.attacher.IPAM
+		return direct.Space{Client: lib, Service: &direct.Service{
+			IPAM: lib, Node: a.node.Self, Checker: a.ledger, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
+		}}
 	}
 	router = direct.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
 		if n.space == "" && !hasUsedSpaces(n.stateDir) {
@@ -144,7 +127,34 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		}
 		return listSpacesWithBlocks(ctx, n.store, n.name)
 	})
-	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service}
+	add := func(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
+		router.Open(r.AddressSpace)
+		return adders[r.AddressSpace].add(ctx, r, abandoned)
+	}
+	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service, AddUnderLock: add}
+}
+
+// newAdder returns the adder of the address space of tables.
+func (n directNode) newAdder(tables datastore.Store, router *direct.Router, entries *ledger.Ledger) *adder {
+	space := tables.Spaces.Name
+	books := &recovery.Bookkeeper{
+		Node: n.name, Space: space, Ledger: entries, Load: entries.Load, Store: tables,
+		ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
+		Leases: recovery.LeaseFinder{Store: n.store, ListAllPools: inuse.Cluster{Spaces: n.store}.ListAllPools},
+	}
+	books.Recheck = func(ctx context.Context, _ recovery.Failure) bool { return n.endReleasedEntries(ctx, books) }
+	books.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(router, books, who) }
+	guard := books.NewGuard(recovery.Applicant{})
+	lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
+	books.IPAM = lib
+	a := newAdder(podattach.Attacher{
+		Pods: podrequest.Reader{Node: n.name, Facts: n.facts, Reservations: tables.Reservations, Live: n.live, Log: n.log},
+		IPAM: lib, VMs: vmipam.New(lib, tables, n.log), Claims: n.claims, Clock: n.clock, Log: n.log,
+	}, router, books, n.withTimeout)
+	if space == "" { // The host's addresses and routes belong to the default space.
+		a.podLink, a.node.HostAddrs, a.node.Permits = n.machine.podLink, n.machine.addrs, n.permits
+	}
+	return a
 }
 
 // isCurrent is a recovery.Bookkeeper.IsCurrent. The runtime removes the network namespace of a sandbox that it has given up.

@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/tunnel/kernel"
 )
 
 // refusingCluster writes the kubeconfig of a server that refuses every call, and returns its path.
@@ -65,7 +66,7 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	d := b.(*direct.Locked)
 	node := directNode{name: "node-a", machine: machine{look: func(context.Context, []string) (containers.Signs, error) { return containers.Signs{}, nil }}}
-	books := d.Cluster.(recovery.Cluster).Bookkeeper
+	books := d.Checker.(*recovery.Bookkeeper)
 	books.Store = memstore.New(memstore.Options{}).Store()
 	named := heldBy("u1", "c1", "192.0.2.7")
 	for _, text := range []string{"192.0.2.7", "damaged"} {
@@ -78,15 +79,20 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 			t.Errorf("%s: it is disputed: %t, %v", text, got, err)
 		}
 		// A sticky pod would be told to release an address of the node.
-		if got, _ := d.HostAddrs(); slices.Contains(got, named.Addr) {
+		if got, _ := direct.HostAddrs(); slices.Contains(got, named.Addr) {
 			t.Errorf("%s: it counts as the node's", text)
 		}
 	}
-	if d.Checker != books {
-		t.Error("a DEL would leave its entry, and could release the address of another sandbox")
-	}
-	if d.Permits == nil || d.Cluster.(recovery.Cluster).PodLink == nil {
-		t.Error("the pod CIDRs of a migration, or the routes to earlier sandboxes, are not checked")
+}
+
+func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
+	spaces := memstore.New(memstore.Options{}).Store().Spaces
+	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: direct.HostAddrs}, permits: new(rangeGuard).checkAddress}
+	for space, want := range map[string]bool{"": true, "blue": false} {
+		a := n.newAdder(spaces.Open(space), &direct.Router{Store: spaces}, nil)
+		if got := []bool{a.podLink != nil, a.node.HostAddrs != nil, a.node.Permits != nil}; slices.Contains(got, !want) {
+			t.Errorf("space %q checks routes, the node's addresses and pod CIDRs: %v", space, got)
+		}
 	}
 }
 
@@ -94,7 +100,7 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 func TestDirectModeDisputesWhatItsBookkeeperWithholds(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	d := b.(*direct.Locked)
-	books, kept := d.Cluster.(recovery.Cluster).Bookkeeper, heldBy("u1", "c1", "192.0.2.7")
+	books, kept := d.Checker.(*recovery.Bookkeeper), heldBy("u1", "c1", "192.0.2.7")
 	books.Store = memstore.New(memstore.Options{}).Store()
 	answerWith(&books.ListReports, withheld.Report{Addr: kept.Addr, Pod: sandboxOwner("u2")})
 	if got, err := (directNode{name: "node-a"}).newGuard(d.Router, books, recovery.Applicant{}).IsDisputed(t.Context(), kept, false); !got || err != nil {
@@ -129,7 +135,7 @@ func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	d := b.(*direct.Locked)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Cluster.(recovery.Cluster).Bookkeeper, recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
+	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Checker.(*recovery.Bookkeeper), recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
 		t.Errorf("got %v", got)
 	}
 }
@@ -169,7 +175,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if a.backend.Checker != a.backend.recovery.Books {
 		t.Error("a DEL would leave its entry, and could release the address of another sandbox")
 	}
-	if s, around := a.backend.space, a.backend.Cluster.(recovery.Cluster); s.IsDelQueued == nil || around.VMs == nil || around.AllSpaces == nil {
+	if s := a.backend.adder; s.node.IsDelQueued == nil || s.podLink == nil || s.attacher.VMs == nil || s.attacher.Pods.Sandboxes != a.spaces.router {
 		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
 	}
 	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){recoveryHost{a}.ListSandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {

@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
-	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
@@ -43,7 +43,7 @@ type SimulatedNode struct {
 	Clock     clock.PassiveClock
 	Facts     nodeFacts
 	Live      clusterReader
-	Claims    podrequest.Claims
+	Claims    podattach.Claims
 	Runtimes  []sweep.Source
 	Arrivals  vms.Arrivals
 	// Look and NamespaceAt are nil for an agent in a pod.
@@ -110,7 +110,7 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 func (n SimulatedNode) NewDirectMode(space, netns string) agentapi.Backend {
 	return directNode{
 		name: n.Name, stateDir: n.Dir, space: space, netns: netns, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
-		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), log: n.Log,
+		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), withTimeout: context.WithTimeout, log: n.Log,
 	}.newBackend(direct.HostLock{Path: n.lockFile()}, delqueue.New(direct.QueueDir(n.Dir), n.Name, n.Log))
 }
 

@@ -100,11 +100,11 @@ func TestHandoverWithoutPodUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
 		h := newHandoverBackend(a.backend, refusedAccount{})
-		first := a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1})
-		a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1})
+		first := a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1})
+		a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c2"), Pod: podOf("c2"), Num4: 1})
 		a.dels.add(del("c2"), time.Now(), false)
 		a.failWith(datastore.Refused(errToken))
-		_, err := h.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1})
+		_, err := h.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Pod: podOf("c2"), Num4: 1})
 		if got := agentapi.HandoverOf(err); got == nil || !slices.Equal(got.InUse, []netip.Addr{first}) {
 			t.Errorf("handover %v, want one with %s: %v", got, first, err)
 		}

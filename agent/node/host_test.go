@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -153,6 +154,8 @@ func (h *host) start() {
 		IPAM: ipam.New(memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: memory.Known, Gather: time.Millisecond}}),
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,
 	}, h.dir, memory.Invalidate)
+	// This host's direct mode keeps no ledger, and no recovery runs that would end the entries which that outdates.
+	m.Checker, m.recovery.Books.Load = nil, func() error { return m.ledger.End(func(ledger.Entry) bool { return true }) }
 	queue := killableQueue{h.queue(), &m.dead}
 	m.queue, m.recovery.Ready = queue, recovery.NewGate()
 	ctx, cancel := context.WithCancel(h.t.Context())

@@ -3,7 +3,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -19,12 +18,14 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/monitoring"
+	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/rules/kept"
@@ -98,7 +99,7 @@ func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefi
 func (n *lossyNode) start() {
 	store := n.store
 	store.Blocks = hangingBlocks{store.Blocks, n}
-	b := newBackend(&direct.Service{Node: pool.Node{Name: "node-a"}}, n.dir, nil)
+	b := newBackend(&direct.Service{IPAM: new(ipam.Client), Node: pool.Node{Name: "node-a"}}, n.dir, nil)
 	b.spaces = newSpaces(store, "node-a", n.dir, b.ledger, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
 	b.nodeRecovery = n.newRecovery(b, store)
 	b.space, b.invalidateCache = b.spaces.open(""), b.spaces.invalidate
@@ -119,24 +120,25 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	s := &space{node: "node-a", log: b.log, recovery: b.nodeRecovery.OpenSpace(store, recovery.Options{Log: b.log})}
 	s.Service = &direct.Service{
 		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
-		Timeout: addTimeout, WithTimeout: context.WithTimeout, Cluster: newPlainCluster(s.recovery.Books), Checker: s.recovery.Books,
+		Timeout: addTimeout, WithTimeout: context.WithTimeout, Checker: s.recovery.Books,
 	}
+	attacher := podattach.Attacher{Pods: podrequest.Reader{Node: s.node, Facts: plainFacts{}}, IPAM: s.recovery.IPAM}
+	s.adder = newAdder(attacher, b.spaces.router, s.recovery.Books, s.WithTimeout)
+	s.adder.agent, s.adder.space = b, s
 	s.parts = []func(context.Context) error{s.recovery.Run}
 	return s
 }
 
-// plainCluster keeps the ledger for pods that all exist, and ask for nothing. A request need not name its pod.
-type plainCluster struct{ recovery.Cluster }
-
-func newPlainCluster(b *recovery.Bookkeeper) plainCluster {
-	return plainCluster{recovery.Cluster{Surroundings: podrequest.Surroundings{Facts: plainFacts{}, IPAM: b.IPAM, Node: b.Node}, Bookkeeper: b}}
+// newPlainAdder returns the adder of an agent that has only one address space.
+func newPlainAdder(b *backend, s *space, lib *ipam.Client) *adder {
+	pods := podrequest.Reader{Node: s.node, Facts: plainFacts{}, Log: s.log}
+	return &adder{
+		node: addsteps.Node{Self: s.Node, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
+		ledger: s.recovery.Books, withTimeout: s.WithTimeout, agent: b, space: s,
+	}
 }
 
-func (c plainCluster) Inform(ctx context.Context, r agentapi.AddRequest) (direct.Informed, error) {
-	r.Pod.Namespace, r.Pod.Name = cmp.Or(r.Pod.Namespace, "shop"), cmp.Or(r.Pod.Name, "pod-"+r.ContainerID)
-	return c.Cluster.Inform(ctx, r)
-}
-
+// plainFacts have pods that all exist, and ask for nothing.
 type plainFacts struct{}
 
 func (plainFacts) Pod(_ context.Context, _, _, uid string) (kube.Meta, error) {
@@ -437,7 +439,7 @@ func TestLostBlockOfAnotherNodeIsNotClaimed(t *testing.T) {
 				}
 				settle()
 				for _, named := range [][]netip.Addr{nil, {theirs.V4[0].Addr}} {
-					if reply, err := n.agent.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Addrs: named}); err == nil {
+					if reply, err := n.agent.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1, Addrs: named}); err == nil {
 						t.Errorf("got %v of the lost block, which breaks INV-1", reply.Addresses)
 					}
 				}
@@ -484,7 +486,7 @@ func TestUnrecordedAddressOfAnotherNodeIsWithheld(t *testing.T) {
 					}
 					<-time.After(10 * time.Minute)
 
-					named := agentapi.AddRequest{Attachment: attachment("named"), Num4: 1, Addrs: []netip.Addr{theirs}}
+					named := agentapi.AddRequest{Attachment: attachment("named"), Pod: podOf("named"), Num4: 1, Addrs: []netip.Addr{theirs}}
 					if _, err := n.agent.Add(t.Context(), named); err == nil {
 						t.Fatalf("a pod that asks for %s gets it, which breaks INV-1", theirs)
 					}

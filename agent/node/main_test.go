@@ -31,9 +31,12 @@ func attachment(id string) agentapi.Attachment {
 	return agentapi.Attachment{Network: "net", ContainerID: id, IfName: "eth0"}
 }
 
+// podOf returns a pod of its own for a container, as a runtime without UIDs names it.
+func podOf(id string) agentapi.Pod { return agentapi.Pod{Namespace: "shop", Name: "pod-" + id} }
+
 func add(t *testing.T, s *direct.Service, id string) {
 	t.Helper()
-	if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Num4: 1}); err != nil {
+	if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Pod: podOf(id), Num4: 1}); err != nil {
 		t.Fatalf("ADD %s: %v", id, err)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -46,8 +45,6 @@ func startCachingAgent(t *testing.T) cachingAgent {
 	s.Timeout, s.WithTimeout = addTimeout, a.pace.WithTimeout
 	a.backend = newBackend(s, t.TempDir(), a.memory.Invalidate)
 	a.recovery.Cache, a.recovery.Books.IPAM = a.memory, s.IPAM.(*ipam.Client)
-	a.recovery.Books.NewGuard = func(recovery.Applicant) *ipam.Guard { return nil } // its recovery never runs
-	s.Cluster, s.Checker = newPlainCluster(a.recovery.Books), a.recovery.Books
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = a.memory.Run(t.Context()) })
 	parts.Go(func() { _ = a.finishAcquisitions(t.Context(), claims) })
@@ -82,7 +79,7 @@ func TestSlowStore(t *testing.T) {
 				a := startCachingAgent(t)
 				a.answerAfter(latency)
 				for i := range pods {
-					if _, err := a.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(fmt.Sprint(i)), Num4: 1, Num6: 1}); err != nil {
+					if _, err := a.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(fmt.Sprint(i)), Pod: podOf(fmt.Sprint(i)), Num4: 1, Num6: 1}); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -108,7 +105,7 @@ func TestSlowStoreWithoutAnAgent(t *testing.T) {
 		a.faults = faults
 		a.answerAfter(4 * time.Second)
 		s := direct.Service{IPAM: ipam.New(store, ipam.Options{}), Node: a.Node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout}
-		if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Num6: 1}); err != nil {
+		if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1, Num6: 1}); err != nil {
 			t.Error(err)
 		}
 	})
@@ -122,7 +119,7 @@ func TestClaimGoesOnWithoutItsCaller(t *testing.T) {
 		a.answerAfter(2 * time.Second)
 		for attempt, wantHeld := range []int{0, 1} {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-			_, err := a.Add(ctx, agentapi.AddRequest{Attachment: attachment(fmt.Sprint(attempt)), Num4: 1})
+			_, err := a.Add(ctx, agentapi.AddRequest{Attachment: attachment(fmt.Sprint(attempt)), Pod: podOf(fmt.Sprint(attempt)), Num4: 1})
 			cancel()
 			<-time.After(time.Minute)
 			if got := held(t, a.mem); len(got) != wantHeld {

@@ -40,6 +40,7 @@ type space struct {
 	node     string
 	log      *slog.Logger
 	vms      *vmipam.Client
+	adder    *adder          // serves the ADDs, and the Service the other verbs
 	recovery *recovery.Space // has the cache and the client
 	// cachedAddresses, unless nil, returns the reply to a repeated ADD without the store, or nil.
 	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply

@@ -17,7 +17,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
@@ -56,12 +55,10 @@ func TestStickyAddressWaitsForItsLastUser(t *testing.T) {
 		}, false},
 		"this node still routes it to a sandbox": {func(n *wiredNode) { n.routedTo = "veth0" }, false},
 		"a check of the ADD refuses it": {func(n *wiredNode) {
-			n.agent.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
+			n.agent.adder.node.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		}, false},
 		"the routes cannot be read": {func(n *wiredNode) {
-			n.agent.Cluster = with(n.agent.Cluster.(recovery.Cluster), func(s *recovery.Cluster) {
-				s.PodLink = func(netip.Addr) (string, error) { return "", errors.ErrUnsupported }
-			})
+			n.agent.adder.podLink = func(netip.Addr) (string, error) { return "", errors.ErrUnsupported }
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {

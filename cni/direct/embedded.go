@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -113,7 +114,7 @@ func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelReq
 		return b.releaseUnusedRecovered(ctx)
 	}
 	handle := ipam.SandboxHandle(r.Network, r.ContainerID)
-	container := toBlockOwner(r.Attachment, r.Pod)
+	container := addsteps.OwnerOf(r.Attachment, r.Pod)
 	container.Node = b.Node.Name
 	err = b.Router.ForEach(ctx, func(s Space) error {
 		held, err := s.Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)

@@ -27,6 +27,8 @@ type Locked struct {
 	Lock  HostLock
 	Queue *delqueue.Queue
 	Service
+	// AddUnderLock, unless nil, serves each ADD in place of Service.AddUnless.
+	AddUnderLock func(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error)
 
 	// beforeDel, unless nil, runs under the host lock before the runtime's own DEL, and not before a queued one.
 	beforeDel func(context.Context, agentapi.DelRequest) error
@@ -70,6 +72,10 @@ func (d *Locked) addUnderLock(ctx context.Context, r agentapi.AddRequest) (reply
 			return context.Cause(ctx)
 		}
 		if err := abandoned(); err != nil {
+			return err
+		}
+		if d.AddUnderLock != nil {
+			reply, err = d.AddUnderLock(ctx, r, abandoned)
 			return err
 		}
 		service := d.Service

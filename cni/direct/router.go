@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -25,7 +26,7 @@ type Space struct {
 type Router struct {
 	// Store reads the records of other nodes.
 	Store *datastore.Spaces
-	// ListPools lists the pools of all spaces. Each ADD calls it once with MayBeStale, which must not add a call to
+	// ListPools lists the pools of all spaces. Each ADD calls it with MayBeStale, which must not add a call to
 	// the API server.
 	ListPools func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error)
 	// Open returns a space; "" is the default space. It does no I/O.
@@ -61,6 +62,9 @@ type sharedPools struct {
 }
 
 func (t *sharedPools) listAndKeep(ctx context.Context, q datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+	if kept := t.kept.Load(); kept != nil && q.MayBeStale {
+		return *kept, nil
+	}
 	entries, err := t.Table.List(ctx, q)
 	if err == nil {
 		t.kept.Store(&entries)
@@ -109,6 +113,11 @@ func (r *Router) SandboxHas(ctx context.Context, node, containerID, ifName strin
 		return true, nil
 	}
 	return false, err
+}
+
+// CheckHasPool returns the error of an ADD in an address space without a pool, or nil.
+func (r *Router) CheckHasPool(ctx context.Context, space string) error {
+	return addsteps.Spaces{ListPools: r.ListPools}.CheckHasPool(ctx, space)
 }
 
 // serviceOf returns the Service of an address space.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -76,6 +77,12 @@ type Informed struct {
 	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 }
 
+func (r Informed) toRequest() addsteps.Request {
+	return addsteps.Request{
+		AddRequest: r.AddRequest, Namespace: r.Namespace, PodLabels: r.PodLabels, By: r.By, AwaitsGuest: r.AwaitsGuest, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost,
+	}
+}
+
 // Service serves the CNI verbs of one node with the ipam library. It implements
 // agentapi.Backend. Requests of one attachment must not overlap: the caller sees to that.
 type Service struct {
@@ -85,7 +92,8 @@ type Service struct {
 	AddressSpace string
 	// Router leads to the other address spaces. Without one the Service serves every request from its own space.
 	Router *Router
-	// Cluster is nil on a host without Kubernetes. Then the network configuration alone counts.
+	// Cluster, unless nil, changes each ADD by what Kubernetes knows about its pod. Otherwise the network configuration
+	// alone counts. Allod's own node agent does not use it, because it runs the steps of an ADD itself.
 	Cluster Cluster
 	// Checker keeps a DEL and a GC from releasing an address that another sandbox has. It is nil on a host without
 	// Kubernetes, where the store alone knows the containers.
@@ -135,77 +143,48 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	s = s.serviceOf(r.AddressSpace)
 	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByADD))
 	defer cancel()
-	original := r
+	node := s.describeNode()
+	node.IsDelQueued = isDelQueued
 	informed := Informed{AddRequest: r, Namespace: pool.Namespace{Name: r.Pod.Namespace}}
 	if s.Cluster != nil {
 		var err error
-		if informed, err = s.Cluster.Inform(ctx, original); err != nil {
-			if _, isAboutPod := errors.AsType[*agentapi.Error](err); isAboutPod {
-				return agentapi.AddReply{}, Coded(err) // The fault is in the pod, whichever interface is added.
-			}
-			return agentapi.AddReply{}, s.explainAddError(informed, err)
+		if informed, err = s.Cluster.Inform(ctx, r); err != nil {
+			return agentapi.AddReply{}, node.WordReadError(informed.toRequest(), err)
 		}
-	}
-	r = informed.AddRequest // From here on, r includes what the annotations ask for.
-	hostAddrs, err := s.hostAddrs()
-	if err != nil {
-		return agentapi.AddReply{}, s.explainAddError(informed, err)
 	}
 	if informed.Attach == nil {
 		informed.Attach = s.IPAM.Attach
 	}
-	request := ipam.AttachRequest{
-		AutoAssignRequest: ipam.AutoAssignRequest{
-			Num4: r.Num4, Num6: r.Num6,
-			Owner: toBlockOwner(r.Attachment, r.Pod), Host: s.Node, HostLabels: s.hostLabels(),
-			Namespace: informed.Namespace, OwnerLabels: informed.PodLabels, Use: pool.UseWorkload,
-			Pools4: r.Pools4, Pools6: r.Pools6, MAC: informed.MAC, AddrsOfHost: informed.AddrsOfHost,
-			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask,
-			Segment: r.Segment, HostAddrs: hostAddrs, Routers: r.Routers,
-			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
-		},
-		Addrs: r.Addrs, Abandoned: abandoned,
-		Accept: func(got ipam.Assigned) error {
-			return errors.Join(r.CheckGateways(toReplyAddresses(got)), s.checkPermitted(ctx, got))
-		},
-	}
-	got, order, err := s.attachForProbe(ctx, informed, request, isDelQueued)
+	request := informed.toRequest()
+	attempt, err := node.Begin(ctx, request)
 	if err != nil {
-		return agentapi.AddReply{}, s.explainAddError(informed, err)
+		return agentapi.AddReply{}, node.WordError(request, err)
 	}
-	if informed.AddrsOfHost {
-		r.Addrs = nil // The plugin would require exactly these, and a migrating guest or the other family can have others.
+	attempt.ToLibrary.Abandoned = abandoned
+	attempt.ToLibrary.Accept = func(got ipam.Assigned) error { return attempt.Verify(ctx, got) }
+	got, err := informed.Attach(ctx, attempt.ToLibrary)
+	if err != nil {
+		return agentapi.AddReply{}, node.WordError(request, attempt.Fail(ctx, err))
 	}
-	reply := agentapi.AddReply{
-		Addresses: toReplyAddresses(got), Asked: r.Differs(original), AddressSpace: s.AddressSpace, Probe: order, AwaitsGuest: informed.AwaitsGuest,
-	}
-	for _, a := range got.All() {
-		reply.SetFormerCIDRs(a.Pool.Spec.CIDR, a.Pool.FormerCIDRs)
+	reply, err := attempt.Reply(ctx, r, got)
+	if err != nil {
+		return agentapi.AddReply{}, node.WordError(request, err)
 	}
 	return reply, nil
 }
 
-func (s *Service) checkPermitted(ctx context.Context, got ipam.Assigned) error {
-	if s.Permits == nil {
-		return nil
+// describeNode returns what the steps of an ADD need of s.
+func (s *Service) describeNode() *addsteps.Node {
+	n := &addsteps.Node{Self: s.Node, AddressSpace: s.AddressSpace, HostAddrs: s.HostAddrs, Permits: s.Permits}
+	n.Records, _ = s.IPAM.(addsteps.ProbeRecords) // Library is released, so it cannot get these methods.
+	if s.Router != nil {
+		openOwn := func() *ipam.Client { return s.Router.Open(s.AddressSpace).Client }
+		n.Spaces = &addsteps.Spaces{Store: s.Router.Store, ListPools: s.Router.ListPools, OpenOwn: openOwn}
 	}
-	for _, a := range got.All() {
-		if err := s.Permits(ctx, a); err != nil {
-			return err
-		}
+	if s.Cluster != nil {
+		n.ReadLabels = s.Cluster.NodeLabels
 	}
-	return nil
-}
-
-// toReplyAddresses converts the library's result to addresses for the plugin.
-func toReplyAddresses(got ipam.Assigned) []agentapi.Address {
-	var out []agentapi.Address
-	for _, a := range got.All() {
-		out = append(out, agentapi.Address{
-			Addr: a.Addr, Block: a.Block, Pool: a.Pool.Spec.CIDR, Gateway: a.Pool.GatewayOf(a.Block),
-		})
-	}
-	return out
+	return n
 }
 
 // Check implements agentapi.Backend. It never allocates (case R11).
@@ -335,61 +314,8 @@ func (s *Service) Status(ctx context.Context, _ agentapi.StatusRequest) error {
 	return statusError(s.Lacks(ctx))
 }
 
-func (s *Service) hostAddrs() ([]netip.Addr, error) {
-	if s.HostAddrs == nil {
-		return nil, nil
-	}
-	return s.HostAddrs()
-}
-
-// hostLabels returns the function that reads the labels of the node, or nil without a cluster.
-func (s *Service) hostLabels() func(context.Context) (map[string]string, error) {
-	if s.Cluster == nil {
-		return nil
-	}
-	return s.Cluster.NodeLabels
-}
-
 func toBlockAttachment(a agentapi.Attachment) block.Attachment { return block.Attachment(a) }
-
-func toBlockOwner(a agentapi.Attachment, p agentapi.Pod) block.Owner {
-	return block.Owner{
-		Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName,
-		Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID,
-	}
-}
 
 // Coded adds the CNI code to an error of the library: 7 (CodeBadConfig) if an operator must change
 // a setting, else 11 (CodeTryAgain).
-func Coded(err error) error {
-	if _, ok := errors.AsType[*agentapi.Error](err); ok {
-		return agentapi.AsError(err)
-	}
-	code := agentapi.CodeTryAgain
-	if isConfigurationError(err) {
-		code = agentapi.CodeBadConfig
-	}
-	return codedError{as: &agentapi.Error{Code: code, Msg: err.Error()}, cause: err}
-}
-
-// isConfigurationError reports whether a request will fail with err until an operator changes a setting.
-func isConfigurationError(err error) bool {
-	if errors.Is(err, ipam.ErrExhausted) {
-		return false // A later ADD may find a free address, whatever else err wraps.
-	}
-	causes := []error{
-		ipam.ErrNoPool, ipam.ErrNotInPool, ipam.ErrReserved, ipam.ErrInvalid, ipam.ErrBlockLimit, ipam.ErrStrictAffinity,
-		ipam.ErrConfiguration, ipam.ErrCannotStay, ipam.ErrCannotMove,
-	}
-	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
-}
-
-// codedError is an error with a CNI code. errors.Is also finds the cause.
-type codedError struct {
-	as    *agentapi.Error
-	cause error
-}
-
-func (e codedError) Error() string { return e.as.Error() }
-
-func (e codedError) Unwrap() []error { return []error{e.as, e.cause} }
+func Coded(err error) error { return addsteps.Coded(err) }

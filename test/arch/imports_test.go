@@ -94,6 +94,7 @@ var layers = []layer{
 	{pkg: "gc/kubefacts", own: append([]string{"internal/kubeobjects/guest", "internal/rules/kept", "internal/kubeobjects/nodestatus", "internal/kubeobjects/podstatus", "internal/records/rebuilt", "gc", "gc/internal/owner", "gc/kubewatch", "internal/kubeobjects/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "internal/cni/agentapi"},
+	{pkg: "internal/cni/addsteps", own: append([]string{"internal/cni/agentapi", "internal/records/rebuilt", "internal/text/refusal", "ipam"}, domain...)},
 	{pkg: "cni/agentapi", own: []string{"internal/cni/agentapi"}},
 	{pkg: "cni/internal/rtnl", libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
 	{pkg: "cni/linkaddr", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "go4.org/netipx", "golang.org/x/sys/unix"}},
@@ -102,7 +103,7 @@ var layers = []layer{
 	{pkg: "cni/direct/delqueue", own: []string{"internal/cni/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/direct/journal", own: []string{"internal/cni/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
 	{pkg: "cni/direct/containers", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"internal/text/refusal", "internal/records/usage", "internal/cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "internal/records/rebuilt", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
+	{pkg: "cni/direct", own: append([]string{"internal/cni/addsteps", "internal/records/usage", "internal/cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "internal/records/rebuilt", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
 	{pkg: "cni/allod", own: []string{"internal/cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},

@@ -17,7 +17,9 @@ import (
 
 // intendedAdditions has the exported names that the next release adds, each with the reason why users
 // of the library need it. A key has the form "ipam/pool.Spec.CIDR".
-var intendedAdditions = map[string]string{}
+var intendedAdditions = map[string]string{
+	"cni/direct.Locked.AddUnderLock": "a program that runs the steps of an ADD itself still needs the host lock and the queue of DELs",
+}
 
 // The Go API does not grow by accident, because a released name can never be removed.
 func TestGoAPIDoesNotGrow(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -175,7 +175,7 @@ func (h nodeHealth) selectPools(s snapshot.Snapshot, n podNetwork) (selections [
 	for i, p := range pools {
 		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
 	}
-	for _, r := range poolRequests(s, direct.Informed{AddRequest: n.request}, pool.Node{Name: h.Name, Labels: h.Labels}) {
+	for _, r := range poolRequests(s, addsteps.Request{AddRequest: n.request}, pool.Node{Name: h.Name, Labels: h.Labels}) {
 		selections = append(selections, pool.Select(pools, r))
 	}
 	return selections

@@ -164,7 +164,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 			continue
 		}
 		request := requestOfPod(networkOf(s, w.Node, node.Report, ""), w.PodRow)
-		informed, err := podrequest.Surroundings{Facts: c.Reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Inform(ctx, request)
+		asked, err := podrequest.Reader{Facts: c.Reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Read(ctx, request)
 		if store.IsForbidden(err) {
 			return err
 		}
@@ -172,7 +172,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 			continue // The pod was deleted, or has an invalid annotation and waits for no pool.
 		}
 		host := pool.Node{Name: w.Node, Labels: node.Labels}
-		if slices.ContainsFunc(poolRequests(k.s, informed, host), k.isWantedBy) {
+		if slices.ContainsFunc(poolRequests(k.s, asked.Request, host), k.isWantedBy) {
 			k.waiting = append(k.waiting, w)
 		}
 	}

@@ -3,7 +3,6 @@
 package explain
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,24 +13,16 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
-
-// rehearsal serves an ADD as the node agent does, from a copy of the store in memory. The store
-// itself does not change (INV-12).
-type rehearsal struct {
-	direct.Cluster
-	s      snapshot.Snapshot
-	client *ipam.Client
-	addResult
-}
 
 // addResult is the result of a rehearsed ADD.
 type addResult struct {
@@ -41,30 +32,8 @@ type addResult struct {
 	err      error // why the ADD fails
 }
 
-// Inform implements direct.Cluster. It saves the request in r, and wraps the function Attach, so that its result
-// is saved too.
-func (r *rehearsal) Inform(ctx context.Context, req agentapi.AddRequest) (direct.Informed, error) {
-	in, err := r.Cluster.Inform(ctx, req)
-	if err != nil {
-		r.err = err
-		return in, err
-	}
-	attach := in.Attach
-	if attach == nil { // an ordinary pod
-		attach = r.client.Attach
-	}
-	in.Attach = func(ctx context.Context, a ipam.AttachRequest) (ipam.Assigned, error) {
-		host := a.Host
-		host.Labels, _ = r.NodeLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
-		r.requests = poolRequests(r.s, in, host)
-		r.assigned, r.err = attach(ctx, a)
-		return r.assigned, r.err
-	}
-	return in, nil
-}
-
-// rehearseAdd rehearses the ADD for the eth0 of a pod, as the agent of its node would serve it. The error says
-// why the rehearsal was impossible.
+// rehearseAdd serves the ADD for the eth0 of a pod as the agent of its node would, from a copy of the store in memory. The
+// store itself does not change (INV-12). The error says why the rehearsal was impossible.
 func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod view.PodRow, n podNetwork) (addResult, error) {
 	if err := s.Settings().Validate(); err != nil { // the copy of the store would hide the fault
 		return addResult{err: fmt.Errorf("%w: %w", ipam.ErrConfiguration, err)}, nil
@@ -74,23 +43,34 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 		return addResult{}, err
 	}
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
-	r := &rehearsal{s: s, client: lib, Cluster: podrequest.Surroundings{
-		Facts: c.Reader, IPAM: lib, Store: copied, Pools: copied.Pools, Node: pod.Node, VMs: vmipam.New(lib, copied, nil), Live: c.Reader,
-		Claims: c.Reader.Claims, Clock: c.Records, Log: slog.New(slog.DiscardHandler), DryRun: true,
+	log := slog.New(slog.DiscardHandler)
+	attacher := podattach.Attacher{
+		Pods: podrequest.Reader{Node: pod.Node, Facts: c.Reader, Reservations: copied.Reservations, ListPools: copied.Pools.List, Live: c.Reader, Log: log},
+		IPAM: lib, VMs: vmipam.New(lib, copied, nil), Claims: c.Reader.Claims, Clock: c.Records, Log: log, DryRun: true,
 		FindServices: (&kube.ExternalIPs{API: c.Config}).Find,
-	}}
-	agent := direct.Service{IPAM: lib, AddressSpace: n.request.AddressSpace, Node: pool.Node{Name: pod.Node}, Cluster: r}
-	_, err = agent.Add(ctx, requestOfPod(n, pod))
-
-	// A failure of Attach is a result, and so is an invalid annotation. A missing permission is the operator's, and
-	// says nothing about the agent.
-	coded, isCoded := errors.AsType[*agentapi.Error](r.err)
-	isBadAnnotation := isCoded && coded.Code == agentapi.CodeBadConfig
-	isResult := r.requests != nil || isBadAnnotation
-	if !isResult || store.IsForbidden(r.err) {
-		return addResult{}, cmp.Or(r.err, err)
 	}
-	return r.addResult, nil
+
+	// An invalid annotation is a result, and so is a failure of Attach. A missing permission is the operator's, and
+	// says nothing about the agent.
+	request, err := attacher.Pods.Read(ctx, requestOfPod(n, pod))
+	if coded, isCoded := errors.AsType[*agentapi.Error](err); isCoded && coded.Code == agentapi.CodeBadConfig {
+		return addResult{err: err}, nil
+	}
+	if err != nil {
+		return addResult{}, err
+	}
+	node := addsteps.Node{Self: pool.Node{Name: pod.Node}, AddressSpace: n.request.AddressSpace, ReadLabels: attacher.Pods.NodeLabels}
+	attempt, err := node.Begin(ctx, request.Request)
+	if err != nil {
+		return addResult{}, err
+	}
+	attempt.ToLibrary.Accept = func(got ipam.Assigned) error { return attempt.Verify(ctx, got) }
+	labels, _ := node.ReadLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
+	result := addResult{requests: poolRequests(s, request.Request, pool.Node{Name: pod.Node, Labels: labels})}
+	if result.assigned, result.err = attacher.Attach(ctx, request, attempt.ToLibrary); store.IsForbidden(result.err) {
+		return addResult{}, result.err
+	}
+	return result, nil
 }
 
 // requestOfPod returns the request that the plugin would send for the eth0 of a pod.
@@ -103,7 +83,7 @@ func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {
 
 // poolRequests returns the input of pool.Select for each family of an ADD (INV-13). A static address can only
 // come from a pool that contains it. The result is never nil.
-func poolRequests(s snapshot.Snapshot, add direct.Informed, host pool.Node) []pool.Request {
+func poolRequests(s snapshot.Snapshot, add addsteps.Request, host pool.Node) []pool.Request {
 	requests := []pool.Request{}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
 		count, requested := add.Num4, add.Pools4

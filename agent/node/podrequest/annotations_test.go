@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 )
 
-// annotated returns r as Surroundings.Inform changes it. second: Allod also serves the pod's eth0.
+// annotated returns r as Reader.Read changes it. second: Allod also serves the pod's eth0.
 func annotated(r agentapi.AddRequest, namespace, pod map[string]string, second bool) (agentapi.AddRequest, string, error) {
 	s, err := sourcesOf(r.Attachment, kube.Meta{Annotations: namespace}, kube.Meta{Annotations: pod})
 	if err != nil {

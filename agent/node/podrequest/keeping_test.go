@@ -3,20 +3,13 @@
 package podrequest
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
-
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -60,76 +53,6 @@ func TestKeeping(t *testing.T) {
 		k, err := KeepingOf(agentapi.Attachment{Network: "lan", IfName: "eth0"}, "web-0", kube.Meta{Annotations: tt.namespace}, tt.pod)
 		if got := fmt.Sprint(k.Keeper, " ", k.Retention); err == nil && got != tt.want || err != nil && (tt.want == " " || !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("%s: got %q, %v; want %q", tt.name, got, err, tt.want)
-		}
-	}
-}
-
-// earlierPod is a cluster with a pod that has had no DEL.
-type earlierPod struct {
-	LiveReader
-	pod, node gc.Presence
-}
-
-func (p earlierPod) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
-	return gc.FateOf(p.node, p.pod), nil
-}
-
-func TestWhoMayBeDisplaced(t *testing.T) {
-	for _, tt := range []struct {
-		pod, node gc.Presence
-		wayOut    string // "" if the successor does not wait
-	}{
-		{gc.Present, gc.Present, "delete it without --force"},
-		{gc.Terminating, gc.Silent, "out-of-service"}, // case K8
-		{gc.Terminating, gc.OutOfService, "has not ended"},
-		{gc.Unknown, gc.Absent, "has not ended"},
-		{gc.Absent, gc.Present, "leakGracePeriod"}, // case K11
-		{gc.Absent, gc.Unknown, "leakGracePeriod"},
-		{gc.Absent, gc.Silent, "out-of-service"},
-		{gc.Absent, gc.OutOfService, ""},
-		{gc.Absent, gc.Absent, ""},
-	} {
-		err := Surroundings{Live: earlierPod{pod: tt.pod, node: tt.node}}.mayDisplace(t.Context(), block.Owner{})
-		switch {
-		case tt.wayOut == "" && err == nil:
-		case err == nil:
-			t.Errorf("%+v: the successor does not wait: breaks INV-1", tt)
-		case tt.wayOut == "", !errors.Is(err, errStillUsed), !strings.Contains(err.Error(), tt.wayOut):
-			t.Errorf("%+v: %v", tt, err)
-		}
-	}
-}
-
-// recorded is a store with these sticky addresses.
-type recorded struct {
-	sandboxIPAM
-	addrs []ipam.Holding
-}
-
-func (r recorded) StickyAddrs(context.Context, block.HandleID) ([]ipam.Holding, error) {
-	return r.addrs, nil
-}
-
-func TestRestoredPodWaitsForItsRecord(t *testing.T) {
-	const set, claim = "StatefulSet.apps/web", block.ClaimKind + "/camera"
-	now := time.Now()
-	for _, tt := range []struct {
-		name               string
-		keeper, controller block.Keeper
-		age                time.Duration
-		addrs              []ipam.Holding
-		waits              bool
-	}{
-		{"neither the block nor the set is back", set, "", adoptionWait - time.Second, nil, true},
-		{"the block is back", set, "", 0, []ipam.Holding{{}}, false},
-		{"the set is back", set, set, 0, nil, false},
-		{"nothing comes back", set, "", adoptionWait, nil, false},
-		{"a pod with a claim needs no controller", claim, "", 0, nil, false},
-	} {
-		s := Surroundings{IPAM: recorded{addrs: tt.addrs}, Clock: clocktesting.NewFakePassiveClock(now)}
-		err := s.checkRecordsRestored(t.Context(), block.Owner{Keeper: tt.keeper}, kube.Meta{Controller: tt.controller, Created: now.Add(-tt.age)})
-		if (err != nil) != tt.waits {
-			t.Errorf("%s: %v", tt.name, err)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -42,10 +42,11 @@ func TestOnlyATargetOnASegmentAsksForItsGuest(t *testing.T) {
 		"an ordinary pod":   {nil, true, nil, false, 0},
 	} {
 		live := &oneInstance{err: tt.err}
-		s := Surroundings{Node: "target", Live: live, VMs: &vmipam.Client{}, Log: slog.New(slog.DiscardHandler)}
-		r := agentapi.AddRequest{Attachment: agentapi.Attachment{IfName: "net1"}, Segment: tt.isSegment}
-		if got := s.awaitsGuest(t.Context(), r, tt.launcher); got != tt.want || live.reads != tt.wantReads {
-			t.Errorf("%s: got %t after %d reads", name, got, live.reads)
+		rd := Reader{Node: "target", Facts: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
+		r := requestOn("net1")
+		r.Segment = tt.isSegment
+		if got, err := rd.Read(t.Context(), r); err != nil || got.AwaitsGuest != tt.want || live.reads != tt.wantReads {
+			t.Errorf("%s: got %t after %d reads, %v", name, got.AwaitsGuest, live.reads, err)
 		}
 	}
 }

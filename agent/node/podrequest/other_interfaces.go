@@ -55,10 +55,10 @@ type podInterface struct {
 }
 
 // readOthers returns the requests of the other interfaces that are Allod's, and the pools if there are any such.
-func (s Surroundings) readOthers(ctx context.Context, i podInterface) (others []agentapi.AddRequest, pools []pool.Pool, err error) {
-	others, err = ReadNetworks(ctx, s.Live, i.pod)
+func (rd Reader) readOthers(ctx context.Context, i podInterface) (others []agentapi.AddRequest, pools []pool.Pool, err error) {
+	others, err = ReadNetworks(ctx, rd.Live, i.pod)
 	if apierrors.IsForbidden(err) { // the role is older than the program
-		s.Log.WarnContext(ctx, "an interface is served as if it were the pod's only one", "namespace", i.Pod.Namespace, "pod", i.Pod.Name, "err", err)
+		rd.Log.WarnContext(ctx, "an interface is served as if it were the pod's only one", "namespace", i.Pod.Namespace, "pod", i.Pod.Name, "err", err)
 		return nil, nil, nil
 	}
 	self := slices.IndexFunc(others, func(n agentapi.AddRequest) bool { return n.Network == i.Network && n.IfName == i.IfName })
@@ -74,12 +74,8 @@ func (s Surroundings) readOthers(ctx context.Context, i podInterface) (others []
 	for n := range others {
 		others[n] = i.applyEntry(others[n])
 	}
-	entries, err := s.Pools.List(ctx, datastore.Query{})
-	if err != nil {
-		return nil, nil, fmt.Errorf("list IP pools: %w", err)
-	}
-	for _, e := range entries {
-		pools = append(pools, e.Value)
+	if pools, err = rd.readPools(ctx, datastore.Query{}); err != nil {
+		return nil, nil, err
 	}
 	return others, pools, nil
 }
@@ -92,28 +88,27 @@ func (i podInterface) applyEntry(r agentapi.AddRequest) agentapi.AddRequest {
 	return r
 }
 
-// siblingsOf returns the ipam.Sticky.ListSiblings of i. Several NetworkAttachmentDefinitions can have one network's name.
-func (s Surroundings) siblingsOf(i podInterface) func(context.Context, netip.Addr) ([]string, error) {
-	return func(ctx context.Context, addr netip.Addr) (siblings []string, _ error) {
-		if !slices.ContainsFunc(i.pod.Networks, func(n selection.Network) bool { return n.Interface != i.IfName }) {
-			return nil, nil
-		}
-		others, pools, err := s.readOthers(ctx, i)
-		for _, name := range i.listOnSameDefinition() { // its configuration may be unknown
-			if !slices.ContainsFunc(others, func(other agentapi.AddRequest) bool { return other.IfName == name }) {
-				siblings = append(siblings, name)
-			}
-		}
-		for _, other := range others {
-			asks, _ := sourcesOf(other.Attachment, i.ns, i.pod)
-			fit := measureFit(addr, other, pools)
-			couldGet := (fit != outsidePools && fit != inOtherRange) || asks.hasPlainRequest() // that may override its pools
-			if other.Network == i.Network && other.AddressSpace == i.AddressSpace && couldGet {
-				siblings = append(siblings, other.IfName)
-			}
-		}
-		return siblings, err
+// ListSiblings is the ipam.Sticky.ListSiblings of r. Several NetworkAttachmentDefinitions can have one network's name.
+func (rd Reader) ListSiblings(ctx context.Context, r Request, addr netip.Addr) (siblings []string, _ error) {
+	i := r.asSent
+	if !slices.ContainsFunc(i.pod.Networks, func(n selection.Network) bool { return n.Interface != i.IfName }) {
+		return nil, nil
 	}
+	others, pools, err := rd.readOthers(ctx, i)
+	for _, name := range i.listOnSameDefinition() { // its configuration may be unknown
+		if !slices.ContainsFunc(others, func(other agentapi.AddRequest) bool { return other.IfName == name }) {
+			siblings = append(siblings, name)
+		}
+	}
+	for _, other := range others {
+		asks, _ := sourcesOf(other.Attachment, i.ns, i.pod)
+		fit := measureFit(addr, other, pools)
+		couldGet := (fit != outsidePools && fit != inOtherRange) || asks.hasPlainRequest() // that may override its pools
+		if other.Network == i.Network && other.AddressSpace == i.AddressSpace && couldGet {
+			siblings = append(siblings, other.IfName)
+		}
+	}
+	return siblings, err
 }
 
 // listOnSameDefinition returns the other interfaces with the NetworkAttachmentDefinition of i.

@@ -17,11 +17,11 @@ import (
 // This file divides the static addresses of a pod among its secondary networks.
 
 // selectStatic returns those addresses of a plain annotation that are for the secondary interface i.
-func (s Surroundings) selectStatic(ctx context.Context, i podInterface, all asked[netip.Addr]) (own asked[netip.Addr], _ error) {
+func (rd Reader) selectStatic(ctx context.Context, i podInterface, all asked[netip.Addr]) (own asked[netip.Addr], _ error) {
 	if all.list == nil || len(i.pod.Networks) < 2 {
 		return all, nil
 	}
-	others, pools, err := s.readOthers(ctx, i)
+	others, pools, err := rd.readOthers(ctx, i)
 	entries, _ := parseNetworkEntries("pod", i.pod.Annotations) // sourcesOf has reported the errors
 	others = slices.DeleteFunc(others, func(r agentapi.AddRequest) bool {
 		_, hasEntry := entries.find(r.Attachment)

@@ -61,7 +61,7 @@ func (besideCluster) NetworkConfig(_ context.Context, n selection.Network) (stri
 	return `{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "allod", ` + section + `}}`, nil
 }
 
-func newSurroundings(t *testing.T, pod kube.Meta) Surroundings {
+func newReader(t *testing.T, pod kube.Meta) Reader {
 	store, c := memstore.New(memstore.Options{}).Store(), besideCluster{pod: pod}
 	ranges := []pool.AddressRange{{Name: "low", Addresses: []pool.Interval{"10.2.0.0/25"}}, {Name: "high", Addresses: []pool.Interval{"10.2.0.128/25"}}}
 	for name, spec := range map[string]pool.Spec{
@@ -73,19 +73,19 @@ func newSurroundings(t *testing.T, pod kube.Meta) Surroundings {
 			t.Fatal(err)
 		}
 	}
-	return Surroundings{Facts: c, Live: c, Node: "n1", IPAM: ipam.New(store, ipam.Options{}), Pools: store.Spaces.Pools, Log: slog.New(slog.DiscardHandler)}
+	return Reader{Facts: c, Live: c, Node: "n1", Sandboxes: ipam.New(store, ipam.Options{}), ListPools: store.Spaces.Pools.List, Log: slog.New(slog.DiscardHandler)}
 }
 
 // describeStatic returns the static addresses of each interface that is Allod's, or "refused".
 func describeStatic(t *testing.T, name string, pod kube.Meta) (text string) {
-	s := newSurroundings(t, pod)
+	s := newReader(t, pod)
 	for _, n := range pod.Networks {
 		config, _ := s.Live.NetworkConfig(t.Context(), n)
 		if parsed := podnetwork.ParseDefinition(config, n.Name); parsed.IsServed() {
 			r := parsed.Request
 			r.ContainerID, r.IfName, r.Pod = "c1", n.Interface, agentapi.Pod{Namespace: "shop", Name: name}
 			r.Addrs, _ = annotation.Addrs("ips", strings.Join(n.IPs, ","))
-			got, err := s.Inform(t.Context(), r)
+			got, err := s.Read(t.Context(), r)
 			if err != nil {
 				t.Log(err)
 				return "refused"
@@ -154,26 +154,11 @@ func TestEachReplicaAsksForItsOwnAddresses(t *testing.T) {
 	}
 }
 
-func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
-	s := newSurroundings(t, kube.Meta{Controller: block.StatefulSetKind + "/db", Annotations: map[string]string{annotation.AddrsKey: "10.1.0.5, 10.1.0.6"}})
-	for i, name := range []string{"db-0", "db-1"} {
-		got, err := s.Inform(t.Context(), agentapi.AddRequest{Attachment: agentapi.Attachment{IfName: "eth0"}, Pod: agentapi.Pod{Namespace: "shop", Name: name}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := ipam.AttachRequest{Addrs: got.Addrs}
-		r.Host.Name, r.Owner = "n1", block.Owner{Network: "a", ContainerID: name, IfName: "eth0", Namespace: "shop", Pod: name, PodUID: name}
-		if _, err := got.Attach(t.Context(), r); strings.Contains(fmt.Sprint(err), annotation.ReplicaIPsKey) != (i == 1) {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
 func TestSiblingsHaveTheNetworksNameAndCouldGetTheAddress(t *testing.T) {
 	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "a,sriov": "[]", "secret,secret": "[net2]"} {
 		i := podInterface{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}
 		i.Network, i.IfName, i.Pools4 = "a", "net1", []string{"a"}
-		if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err != nil || fmt.Sprint(got) != want {
+		if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err != nil || fmt.Sprint(got) != want {
 			t.Errorf("%s: %v, %v", networks, got, err)
 		}
 	}
@@ -184,7 +169,7 @@ func TestEntryOfTheNamespaceDecidesWhereAStaticAddressGoes(t *testing.T) {
 	i.ns.Annotations = map[string]string{annotation.NetworksKey: `{"a": {"ipv4pools": "b"}, "b": {"ipv4pools": "a"}}`}
 	i.Network, i.IfName, i.Num4, i.Pools4 = "a", "net1", 1, []string{"a"}
 	both := []netip.Addr{netip.MustParseAddr("10.1.0.5"), netip.MustParseAddr("10.2.0.5")}
-	if got, err := newSurroundings(t, i.pod).selectStatic(t.Context(), i, asked[netip.Addr]{list: both}); err != nil || !slices.Equal(got.list, both[1:]) {
+	if got, err := newReader(t, i.pod).selectStatic(t.Context(), i, asked[netip.Addr]{list: both}); err != nil || !slices.Equal(got.list, both[1:]) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }
@@ -192,7 +177,7 @@ func TestEntryOfTheNamespaceDecidesWhereAStaticAddressGoes(t *testing.T) {
 func TestPlainPoolsMakeASibling(t *testing.T) {
 	i := podInterface{pod: kube.Meta{Networks: selection.Parse("a,alias", "shop"), Annotations: map[string]string{annotation.IPv4PoolsKey: "a"}}}
 	i.Network, i.IfName = "a", "net1"
-	if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err != nil || len(got) != 1 {
+	if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err != nil || len(got) != 1 {
 		t.Errorf("got %v, %v", got, err)
 	}
 }
@@ -216,15 +201,13 @@ func TestSiblingsOfOtherInterfaces(t *testing.T) {
 	} {
 		i := podInterface{pod: kube.Meta{Networks: selection.Parse(tt.networks, "shop")}}
 		i.Network, i.IfName, i.AddressSpace = tt.network, tt.ifName, tt.space
-		if got, err := newSurroundings(t, i.pod).siblingsOf(i)(t.Context(), netip.MustParseAddr("10.2.0.5")); err != nil || fmt.Sprint(got) != tt.want {
+		if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.2.0.5")); err != nil || fmt.Sprint(got) != tt.want {
 			t.Errorf("%+v: %v, %v", tt, got, err)
 		}
 	}
 }
 
-type unreadablePools struct {
-	datastore.Table[string, pool.Pool]
-}
+type unreadablePools struct{}
 
 func (unreadablePools) List(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
 	return nil, errors.New("timeout")
@@ -235,9 +218,9 @@ func TestSiblingsAreUnknownAfterAFailedRead(t *testing.T) {
 	for _, networks := range []string{"a,flaky", "a,a"} {
 		i := podInterface{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}
 		i.Network, i.IfName = "a", "net1"
-		s := newSurroundings(t, i.pod)
-		s.Pools = unreadablePools{}
-		if got, err := s.siblingsOf(i)(t.Context(), netip.MustParseAddr("10.1.0.5")); err == nil {
+		s := newReader(t, i.pod)
+		s.ListPools = unreadablePools{}.List
+		if got, err := s.ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err == nil {
 			t.Errorf("%s: got %v", networks, got)
 		}
 	}

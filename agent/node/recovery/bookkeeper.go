@@ -9,20 +9,18 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/hostlink"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -57,35 +55,44 @@ func withheldError(addr netip.Addr) error {
 	return refusal.Wrap(fmt.Errorf("%s: %w", addr, errWithheld), refusal.AddressWithheld, addr.String())
 }
 
-type attachFunc = func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
-
 // Applicant is who asks for addresses. The zero value stands for a tunnel or a device, which all entries exclude.
 type Applicant struct {
-	entry  ledger.Entry // still without addresses
-	static []netip.Addr
+	entry    ledger.Entry // still without addresses
+	static   []netip.Addr
+	launcher *vmipam.Launcher
+	leases   []ledger.Lease
 }
 
-// Cluster is the direct.Cluster of a node with a ledger.
-type Cluster struct {
-	podrequest.Surroundings
-	*Bookkeeper
-}
-
-// Inform implements direct.Cluster.
-func (c Cluster) Inform(ctx context.Context, r agentapi.AddRequest) (direct.Informed, error) {
-	if err := c.Load(); err != nil {
-		return direct.Informed{AddRequest: r}, err
+// BeginAdd brings the ledger up to date for an ADD.
+func (b *Bookkeeper) BeginAdd(r agentapi.AddRequest) error {
+	if err := b.Load(); err != nil {
+		return err
 	}
 	if len(r.Probe.NewStrangers()) > 0 { // the sandbox will never have the addresses of the last answer
-		if err := c.endEntries(r.Attachment); err != nil {
-			return direct.Informed{AddRequest: r}, err
-		}
+		return b.endEntries(r.Attachment)
 	}
-	w := findWiring(r, hostlink.FindDefault)
-	c.Supervise = func(pod kube.Meta, keeper block.Keeper, serve attachFunc) attachFunc {
-		return c.supervise(pod, keeper, w, serve)
+	return nil
+}
+
+// Admit returns the applicant of an ADD, or an error if the runtime has given its sandbox up.
+func (b *Bookkeeper) Admit(ctx context.Context, p podrequest.Request) (who Applicant, err error) {
+	who = Applicant{static: p.Addrs, launcher: p.Meta.Launcher}
+	who.entry = newEntry(b.Space, addsteps.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
+	who.entry.Wiring, who.entry.Routers = findWiring(p.AddRequest, hostlink.FindDefault), p.Routers
+	if err := b.checkNotLate(ctx, who.entry); err != nil {
+		return who, err
 	}
-	return c.Surroundings.Inform(ctx, r)
+	who.leases, err = b.Leases.find(ctx, who.entry, p.Meta)
+	return who, err
+}
+
+// Record writes the entry of an ADD that has got its addresses.
+func (b *Bookkeeper) Record(who Applicant, got ipam.Assigned) error {
+	e := who.entry
+	for _, a := range got.All() {
+		e.Addresses = append(e.Addresses, ledger.Address{Addr: a.Addr, BlockUID: a.BlockUID, Seq: a.Seq})
+	}
+	return b.Ledger.Put(e.WithLeases(who.leases))
 }
 
 // findWiring returns how the main plugin of an ADD connects its interface.
@@ -98,83 +105,6 @@ func findWiring(r agentapi.AddRequest, findDefaultLink func() string) ledger.Wir
 		w.LinkIndex = hostlink.FindIndex(w.Link)
 	}
 	return w
-}
-
-// supervise wraps serve, so that an ADD returns only addresses that its entry has, and nobody else's. If the entry
-// cannot be written, the ADD fails, and the runtime's DEL releases the addresses.
-func (b *Bookkeeper) supervise(pod kube.Meta, keeper block.Keeper, w ledger.Wiring, serve attachFunc) attachFunc {
-	return func(ctx context.Context, r ipam.AttachRequest) (none ipam.Assigned, _ error) {
-		e := newEntry(b.Space, r.Owner, keeper, pod.Launcher)
-		e.Wiring, e.Routers = w, r.Routers
-		r.Guard = b.NewGuard(Applicant{entry: e, static: r.Addrs})
-		if err := b.checkNotLate(ctx, e); err != nil {
-			return none, err
-		}
-		leases, err := b.Leases.find(ctx, e, pod)
-		if err != nil {
-			return none, err
-		}
-		accept := r.Accept
-		r.Accept = func(got ipam.Assigned) error {
-			return errors.Join(accept(got), b.checkResult(ctx, e, pod.Launcher, got))
-		}
-		got, err := b.serveWithRetries(ctx, e, r, serve)
-		if err != nil {
-			return none, err
-		}
-		for _, a := range got.All() {
-			e.Addresses = append(e.Addresses, ledger.Address{Addr: a.Addr, BlockUID: a.BlockUID, Seq: a.Seq})
-		}
-		return got, b.Ledger.Put(e.WithLeases(leases))
-	}
-}
-
-// serveWithRetries repeats an ADD that may have failed only because of this package: once without what has ended, and
-// once with the addresses that are withheld for the pod's own report. So an ADD that succeeds pays for neither.
-func (b *Bookkeeper) serveWithRetries(ctx context.Context, e ledger.Entry, r ipam.AttachRequest, serve attachFunc) (ipam.Assigned, error) {
-	got, err := b.RetryWithoutEnded(ctx, r.Addrs, func() (ipam.Assigned, error) { return serve(ctx, r) })
-	if !errors.Is(err, ipam.ErrExhausted) || isAllAllocated(err) {
-		return got, err
-	}
-	reserved, _ := b.listReserved(ctx) // after a failed read nothing is exempt
-	exempt := b.listWithheldForPod(ctx, e, reserved)
-	if len(exempt) == 0 {
-		return got, err
-	}
-	r.EditReservation = func(stored pool.Reservation) pool.Reservation { return withheld.Without(stored, exempt) }
-	return serve(ctx, r)
-}
-
-// isAllAllocated reports whether err says that every address of the pools has an owner. Then no retry can help.
-func isAllAllocated(err error) bool {
-	full, isExhausted := errors.AsType[*ipam.ExhaustedError](err)
-	if !isExhausted || full.Strict || full.Limit > 0 {
-		return false
-	}
-	return !slices.ContainsFunc(full.Pools, func(p ipam.PoolReport) bool { return p.Blocks > 0 || p.Reserved != "0" || p.Barred != "" })
-}
-
-// Failure describes a request for addresses that has failed.
-type Failure struct {
-	began  time.Time
-	static []netip.Addr
-	err    error
-}
-
-// mayBeDueTo is false if the request has failed on a static address other than that of r.
-func (f Failure) mayBeDueTo(r withheld.Report) bool {
-	isAboutAnyAddress := errors.Is(f.err, ipam.ErrExhausted) || errors.Is(f.err, ipam.ErrBlockLimit) || errors.Is(f.err, errWithheld)
-	return isAboutAnyAddress || len(f.static) == 0 || slices.Contains(f.static, r.Addr)
-}
-
-// RetryWithoutEnded calls assign, and calls it again if it has failed and Recheck has dropped something.
-func (b *Bookkeeper) RetryWithoutEnded(ctx context.Context, static []netip.Addr, assign func() (ipam.Assigned, error)) (ipam.Assigned, error) {
-	began := time.Now()
-	got, err := assign()
-	if err != nil && !kube.IsOutage(err) && !isAllAllocated(err) && b.Recheck(ctx, Failure{began, static, err}) {
-		return assign()
-	}
-	return got, err
 }
 
 func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launcher) ledger.Entry {
@@ -199,9 +129,10 @@ func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry, recorded 
 	return nil
 }
 
-// checkResult is the last check of an ADD. The library does not ask its Guard about the addresses that a VM keeps, so
+// CheckResult is the last check of an ADD. The library does not ask its Guard about the addresses that a VM keeps, so
 // they are checked here. The source of a migration is right to report those of the target.
-func (b *Bookkeeper) checkResult(ctx context.Context, e ledger.Entry, l *vmipam.Launcher, got ipam.Assigned) error {
+func (b *Bookkeeper) CheckResult(ctx context.Context, who Applicant, got ipam.Assigned) error {
+	e, l := who.entry, who.launcher
 	for _, a := range got.All() {
 		if err := b.Ledger.CheckFree(e, a.Addr); err != nil {
 			return err

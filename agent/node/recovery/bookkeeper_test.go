@@ -171,7 +171,7 @@ func TestKeptAddressThatAnotherPodHas(t *testing.T) {
 		}
 		got := ipam.Assigned{V4: []ipam.Assignment{{Addr: addr2, Block: testBlock}}}
 		for migration, want := range map[string]error{"": tt.want, "m": tt.wantOfTarget} {
-			if err := s.Books.checkResult(ctx, who.entry, &vmipam.Launcher{MigrationUID: migration}, got); !errors.Is(err, want) {
+			if err := s.Books.CheckResult(ctx, Applicant{entry: who.entry, launcher: &vmipam.Launcher{MigrationUID: migration}}, got); !errors.Is(err, want) {
 				t.Errorf("%s, a launcher with the migration %q: %v", tt.name, migration, err)
 			}
 		}
@@ -211,7 +211,7 @@ func TestDelAndGCKeepTheAddressOfAnotherEntry(t *testing.T) {
 
 func TestUnreadableLedgerFailsEachRequest(t *testing.T) {
 	b := &Bookkeeper{Load: func() error { return os.ErrPermission }}
-	_, errAdd := Cluster{Bookkeeper: b}.Inform(t.Context(), agentapi.AddRequest{})
+	errAdd := b.BeginAdd(agentapi.AddRequest{})
 	_, errGC := b.BeginGC(t.Context(), agentapi.GCRequest{})
 	for verb, err := range map[string]error{"ADD": errAdd, "DEL": b.BeginDel(delOf("u1")), "GC": errGC} {
 		if !errors.Is(err, os.ErrPermission) {
@@ -225,7 +225,7 @@ func TestAnsweredProbeEndsTheEntry(t *testing.T) {
 		s := newSpace(t)
 		must(t, s.add(sandboxOwner("u1"), addr2))
 		r := agentapi.AddRequest{Attachment: delOf("u1").Attachment, Probe: probe}
-		_, _ = Cluster{Bookkeeper: s.Books}.Inform(t.Context(), r) // the request names no pod, so it goes no further
+		must(t, s.Books.BeginAdd(r))
 		s.wantHolders(addr2, "u1", want)
 	}
 }
@@ -259,11 +259,9 @@ func TestWiringWithoutAMasterHasTheDefaultLink(t *testing.T) {
 // The node's report takes them from the entry, and the counts of a pool from the report.
 func TestEntryHasTheRoutersOfItsAdd(t *testing.T) {
 	s := newSpace(t)
-	r := ipam.AttachRequest{Accept: func(ipam.Assigned) error { return nil }}
-	r.AutoAssignRequest = ipam.AutoAssignRequest{Host: pool.Node{Name: "node-a"}, Owner: sandboxOwner("u1"), Use: pool.UseWorkload, Num4: 1}
+	r := requestOf(sandboxOwner("u1"))
 	r.Routers = []netip.Addr{netip.MustParseAddr("10.0.0.1")}
-	_, err := s.Books.supervise(kube.Meta{}, "", ledger.Wiring{}, s.IPAM.Attach)(t.Context(), r)
-	must(t, err)
+	must(t, s.serve(r))
 	if found := s.Books.Ledger.Select(func(e ledger.Entry) bool { return slices.Equal(e.Routers, r.Routers) }); len(found) != 1 {
 		t.Errorf("got %+v", found)
 	}

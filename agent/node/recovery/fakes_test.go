@@ -18,9 +18,11 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
@@ -294,13 +296,41 @@ func (s testSpace) compare() error {
 
 // add serves the ADD of a sandbox, which may ask for certain addresses.
 func (s testSpace) add(o block.Owner, addrs ...netip.Addr) error {
-	r := ipam.AttachRequest{Addrs: addrs, Accept: func(ipam.Assigned) error { return nil }}
-	r.AutoAssignRequest = ipam.AutoAssignRequest{Host: pool.Node{Name: "node-a"}, Owner: o, Use: pool.UseWorkload}
-	if len(addrs) == 0 {
+	return s.serve(requestOf(o, addrs...))
+}
+
+func requestOf(o block.Owner, addrs ...netip.Addr) (p podrequest.Request) {
+	p.Attachment, p.Pod, p.Addrs = agentapi.Attachment(o.Attachment()), agentapi.Pod{Namespace: o.Namespace, Name: o.Pod, UID: o.PodUID}, addrs
+	return p
+}
+
+// serve makes the calls of the Bookkeeper that an ADD makes, with an ordinary pod's call of the library between them.
+func (s testSpace) serve(p podrequest.Request) error {
+	ctx := s.t.Context()
+	who, err := s.Books.Admit(ctx, p)
+	if err != nil {
+		return err
+	}
+	r := ipam.AttachRequest{Addrs: p.Addrs, Accept: func(got ipam.Assigned) error { return s.Books.CheckResult(ctx, who, got) }}
+	r.AutoAssignRequest = ipam.AutoAssignRequest{
+		Host: pool.Node{Name: "node-a"}, Owner: addsteps.OwnerOf(p.Attachment, p.Pod), Use: pool.UseWorkload, Guard: s.Books.NewGuard(who),
+	}
+	if len(p.Addrs) == 0 {
 		r.Num4 = 1
 	}
-	_, err := s.Books.supervise(kube.Meta{}, "", ledger.Wiring{}, s.IPAM.Attach)(s.t.Context(), r)
-	return err
+	began := time.Now()
+	got, err := s.IPAM.Attach(ctx, r)
+	if err != nil && s.Books.DropEnded(ctx, Failure{who, began, err}) {
+		got, err = s.IPAM.Attach(ctx, r)
+	}
+	if exempt := s.Books.FindExempt(ctx, Failure{Applicant: who, Err: err}); len(exempt) > 0 {
+		r.EditReservation = exempt.RemoveFrom
+		got, err = s.IPAM.Attach(ctx, r)
+	}
+	if err != nil {
+		return err
+	}
+	return s.Books.Record(who, got)
 }
 
 // book writes a record without an entry.

@@ -85,12 +85,10 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 			s := newSpace(t)
 			s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"pod1"}}
 			keepFor(s, vm)
-			r := ipam.AttachRequest{Accept: func(ipam.Assigned) error { return nil }}
-			r.Host.Name, r.Use, r.Num4, r.Owner = "node-a", pool.UseWorkload, 1, with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "pod1" })
-			target := kube.Meta{Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
+			target := requestOf(with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "pod1" }))
+			target.Meta = kube.Meta{Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
 			must(t, s.compare())
-			_, err := s.Books.supervise(target, "", ledger.Wiring{}, s.IPAM.Attach)(t.Context(), r)
-			must(t, err, s.deleteBlock())
+			must(t, s.serve(target), s.deleteBlock())
 			tt.change(s)
 			must(t, s.compare())
 			if got := s.readRecord(addr2); (got.Active == vm) != tt.isBack {
@@ -229,10 +227,9 @@ func TestTargetFailsWithoutItsLeasesUnlessTheirSpaceServesNoAdd(t *testing.T) {
 		store, faults := s.mem.Client("blue")
 		faults.Hook(func(context.Context, memstore.Op) error { return fault })
 		s.Books.Leases.Store = &datastore.Spaces{Open: func(string) datastore.Store { return store }}
-		target := kube.Meta{FirstNetwork: selection.Parse("lan", "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
-		r := ipam.AttachRequest{Accept: func(ipam.Assigned) error { return nil }}
-		r.Host.Name, r.Use, r.Num4, r.Owner = "node-a", pool.UseWorkload, 1, sandboxOwner("u1")
-		if _, err := s.Books.supervise(target, "", ledger.Wiring{}, s.IPAM.Attach)(t.Context(), r); !errors.Is(err, want) {
+		target := requestOf(sandboxOwner("u1"))
+		target.Meta = kube.Meta{FirstNetwork: selection.Parse("lan", "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
+		if err := s.serve(target); !errors.Is(err, want) {
 			t.Errorf("after %v: got %v", fault, err)
 		}
 	}

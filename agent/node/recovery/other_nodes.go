@@ -154,13 +154,13 @@ func (o *otherNodes) recheck(ctx context.Context, f Failure) bool {
 		return false
 	}
 	defer o.reading.Release(1)
-	if slices.ContainsFunc(o.reports, f.mayBeDueTo) && !o.recheckedAt.After(f.began) {
+	if slices.ContainsFunc(o.reports, f.mayBeDueTo) && !o.recheckedAt.After(f.Began) {
 		o.recheckedAt = time.Now()
 		if err := o.dropEndedReports(ctx); err != nil {
 			o.log.DebugContext(ctx, "the pods that report unrecorded IP addresses are not read again", "err", err)
 		}
 	}
-	return !o.shrunkAt.Before(f.began)
+	return !o.shrunkAt.Before(f.Began)
 }
 
 func (o *otherNodes) dropEndedReports(ctx context.Context) error {

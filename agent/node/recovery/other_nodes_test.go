@@ -234,7 +234,7 @@ func TestOnlyAFailureThatAReportCanCauseReadsThePodsAgain(t *testing.T) {
 		c.startPod()
 		c.compareFirst()
 		c.otherPods = nil
-		if got := c.others.recheck(t.Context(), Failure{time.Now(), []netip.Addr{tt.static}, tt.err}); got != tt.want {
+		if got := c.others.recheck(t.Context(), Failure{ApplicantFor([]netip.Addr{tt.static}), time.Now(), tt.err}); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
@@ -252,7 +252,7 @@ func TestNothingIsCheckedAgainIfEveryAddressHasAnOwner(t *testing.T) {
 	} {
 		wasChecked := false
 		b := Bookkeeper{Recheck: func(context.Context, Failure) bool { wasChecked = true; return false }}
-		_, _ = b.RetryWithoutEnded(t.Context(), nil, func() (ipam.Assigned, error) { return ipam.Assigned{}, err })
+		b.DropEnded(t.Context(), Failure{Err: err})
 		if wasChecked == (name == "full") {
 			t.Errorf("%s: checked again: %t", name, wasChecked)
 		}
@@ -267,12 +267,12 @@ func TestFailedAddsShareARecheck(t *testing.T) {
 		<-time.After(time.Second)
 		c.compareFirst()
 		c.otherPods = nil
-		if c.others.recheck(t.Context(), Failure{began: began}) {
+		if c.others.recheck(t.Context(), Failure{Began: began}) {
 			t.Error("the pod was read again, although the list is younger than the ADD")
 		}
 		began = time.Now()
 		<-time.After(time.Second)
-		if first, second := c.others.recheck(t.Context(), Failure{began: began}), c.others.recheck(t.Context(), Failure{began: began}); !first || !second {
+		if first, second := c.others.recheck(t.Context(), Failure{Began: began}), c.others.recheck(t.Context(), Failure{Began: began}); !first || !second {
 			t.Errorf("the ADDs are repeated: %t, %t", first, second)
 		}
 	})

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package podrequest
+package podattach
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -94,15 +95,13 @@ func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
 		if tt.vm != "" {
 			pod.Launcher = &vmipam.Launcher{VMI: tt.vm}
 		}
-		r := ipam.AttachRequest{Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
-		r.Owner = block.Owner{Namespace: tt.namespace, Pod: tt.pod}
+		r := podrequest.Request{Meta: pod, Keeping: podrequest.Keeping{Keeper: tt.keeper}}
+		r.Pod.Namespace, r.Pod.Name = tt.namespace, tt.pod
 		for promise, holder := range map[refusal.Code]kube.PodState{
 			refusal.OwnerEnding: {Meta: kube.Meta{UID: "old"}, Deleting: true}, refusal.OwnerUnreachable: {},
 		} {
 			a.holder = holder
-			_, err := Surroundings{IPAM: a, Live: a}.explainInUse(pod, tt.keeper, false, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
-				return ipam.Assigned{}, ipam.ErrAddressInUse
-			})(t.Context(), r)
+			err := a.refuse(t, r)
 			want := refusal.AddressInUse
 			if tt.mayWait {
 				want = promise
@@ -116,15 +115,19 @@ func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
 
 // takenAddress is the record of every address, and its pod on a silent node.
 type takenAddress struct {
-	sandboxIPAM
-	LiveReader
+	podrequest.LiveReader
 	block.Slot
 	holder          kube.PodState
 	errPod, errFate error
 }
 
-func (a takenAddress) AssignmentAttributes(context.Context, netip.Addr) (ipam.Attributes, error) {
-	return ipam.Attributes{Slot: a.Slot}, nil
+// refuse returns the error for a pod that asks for the address.
+func (a takenAddress) refuse(t *testing.T, r podrequest.Request) error {
+	c, isKnown := Attacher{Pods: podrequest.Reader{Live: a}}.readContest(t.Context(), r, netip.MustParseAddr("10.0.0.1"), a.Slot)
+	if !isKnown {
+		return ipam.ErrAddressInUse
+	}
+	return c.explain(ipam.ErrAddressInUse)
 }
 
 func (a takenAddress) ReadPod(context.Context, string, string) (kube.PodState, error) {
@@ -159,11 +162,9 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		a := takenAddress{holder: kube.PodState{Meta: kube.Meta{UID: "old"}}}
 		a.Slot = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "db-1", PodUID: "old", Node: "n1"}}
 		tt.change(&a)
-		r := ipam.AttachRequest{Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
-		r.Owner = block.Owner{Namespace: "shop", Pod: "db-0"}
-		_, err := Surroundings{IPAM: a, Live: a}.explainInUse(kube.Meta{UID: "new"}, "", false, func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) {
-			return ipam.Assigned{}, ipam.ErrAddressInUse
-		})(t.Context(), r)
+		r := podrequest.Request{Meta: kube.Meta{UID: "new"}}
+		r.Pod.Namespace, r.Pod.Name = "shop", "db-0"
+		err := a.refuse(t, r)
 		if got, _ := refusal.Find(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("%s: got %v for %v", name, got, err)
 		}

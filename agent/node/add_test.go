@@ -13,7 +13,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -42,11 +41,19 @@ func (k *known) Node(_ context.Context, name string) (kube.Meta, error) {
 	return k.node, k.noNode
 }
 
+// backendKnowing returns the agent's backend for s, in the cluster k.
+func backendKnowing(t *testing.T, s *direct.Service, k *known) *backend {
+	b := newBackend(s, t.TempDir(), func() {})
+	b.adder.attacher.Pods.Facts = k
+	b.adder.node.ReadLabels = b.adder.attacher.Pods.NodeLabels
+	return b
+}
+
 func podRequest(uid string) agentapi.AddRequest {
 	return agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Pod: agentapi.Pod{Namespace: "shop", Name: "web", UID: uid}}
 }
 
-func TestInformed(t *testing.T) {
+func TestAddReadsItsPod(t *testing.T) {
 	down := errors.New("connection refused")
 	tests := []struct {
 		name  string
@@ -78,8 +85,8 @@ func TestInformed(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			s, _, faults := service(t)
-			s.Cluster = podrequest.Surroundings{Facts: &tt.known, Node: s.Node.Name}
-			_, err := s.Add(t.Context(), podRequest(tt.uid))
+			b := backendKnowing(t, s, &tt.known)
+			_, err := b.Add(t.Context(), podRequest(tt.uid))
 			if tt.code == 0 {
 				if err != nil {
 					t.Fatal(err)
@@ -95,8 +102,8 @@ func TestInformed(t *testing.T) {
 		})
 	}
 	s, _, _ := service(t)
-	s.Cluster = podrequest.Surroundings{Facts: &known{}, Node: s.Node.Name}
-	_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1})
+	b := backendKnowing(t, s, &known{})
+	_, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1})
 	if e := agentapi.AsError(err); e == nil || e.Code != agentapi.CodeBadEnvironment || !strings.Contains(e.Error(), "K8S_POD_NAME") {
 		t.Errorf("no pod at all: %v; want code 4", err)
 	}
@@ -105,16 +112,16 @@ func TestInformed(t *testing.T) {
 // The reply has the changed request if the annotations changed it, and only then.
 func TestAsked(t *testing.T) {
 	s, _, _ := service(t)
-	s.Cluster = podrequest.Surroundings{Facts: &known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.AddrsKey: `["10.0.0.5","10.0.0.6"]`}}}, Node: s.Node.Name}
-	reply, err := s.Add(t.Context(), podRequest("u1"))
+	b := backendKnowing(t, s, &known{pod: kube.Meta{UID: "u1", Annotations: map[string]string{annotation.AddrsKey: `["10.0.0.5","10.0.0.6"]`}}})
+	reply, err := b.Add(t.Context(), podRequest("u1"))
 	if err != nil || len(reply.Addresses) != 2 || reply.Asked == nil || reply.Asked.Num4 != 2 || len(reply.Asked.Addrs) != 2 {
 		t.Fatalf("got %+v, %v", reply, err)
 	}
-	s.Cluster = podrequest.Surroundings{Facts: &known{pod: kube.Meta{UID: "u1"}}, Node: s.Node.Name}
+	b.adder.attacher.Pods.Facts = &known{pod: kube.Meta{UID: "u1"}}
 	other := podRequest("u1")
 	other.ContainerID = "c2"
 	other.IfName = "net1"
-	if reply, err := s.Add(t.Context(), other); err != nil || reply.Asked != nil {
+	if reply, err := b.Add(t.Context(), other); err != nil || reply.Asked != nil {
 		t.Errorf("without annotations: %+v, %v", reply, err)
 	}
 }
@@ -123,8 +130,8 @@ func TestAsked(t *testing.T) {
 func TestNodeIsReadForASelector(t *testing.T) {
 	s, mem, _ := service(t)
 	k := &known{pod: kube.Meta{UID: "u1"}, node: kube.Meta{Labels: map[string]string{"zone": "b"}}}
-	s.Cluster = podrequest.Surroundings{Facts: k, Node: s.Node.Name}
-	if _, err := s.Add(t.Context(), podRequest("u1")); err != nil {
+	b := backendKnowing(t, s, k)
+	if _, err := b.Add(t.Context(), podRequest("u1")); err != nil {
 		t.Fatal(err)
 	}
 	if got := strings.Join(k.asked, ", "); got != "pod shop/web, namespace shop" {
@@ -142,7 +149,7 @@ func TestNodeIsReadForASelector(t *testing.T) {
 	k.asked = nil
 	r := podRequest("u1")
 	r.ContainerID, r.IfName = "c2", "net1"
-	_, err = s.Add(t.Context(), r)
+	_, err = b.Add(t.Context(), r)
 	if e := agentapi.AsError(err); e == nil || !strings.Contains(e.Error(), "does not select node node-a") {
 		t.Errorf("got %v", err)
 	}
@@ -150,7 +157,7 @@ func TestNodeIsReadForASelector(t *testing.T) {
 		t.Errorf("with a selector it asked %s", got)
 	}
 	k.node.Labels["zone"] = "a"
-	if _, err := s.Add(t.Context(), r); err != nil {
+	if _, err := b.Add(t.Context(), r); err != nil {
 		t.Error(err)
 	}
 }
@@ -209,11 +216,12 @@ func TestUnusableKubeconfig(t *testing.T) {
 func TestANearMissIsLoggedAndThePodStarts(t *testing.T) {
 	var log strings.Builder
 	s, _, _ := service(t)
-	s.Cluster = podrequest.Surroundings{Node: s.Node.Name, Log: slog.New(slog.NewTextHandler(&log, nil)), Facts: &known{
+	b := backendKnowing(t, s, &known{
 		pod:       kube.Meta{UID: "u1", NearMisses: []string{"allod.io/ipv4pools"}},
 		namespace: kube.Meta{NearMisses: []string{"cni.projectcalico.org/ipv6pools"}},
-	}}
-	if _, err := s.Add(t.Context(), podRequest("u1")); err != nil {
+	})
+	b.adder.attacher.Pods.Log = slog.New(slog.NewTextHandler(&log, nil))
+	if _, err := b.Add(t.Context(), podRequest("u1")); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"WARN", "pod=web", "on=pod annotations=allod.io/ipv4pools", "on=namespace annotations=cni.projectcalico.org/ipv6pools", annotation.Prefix} {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package podrequest
+package podattach
 
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/ipamclaim"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -51,13 +49,16 @@ func TestVMGoesOnWithoutAnUnusableClaim(t *testing.T) {
 		"missing":                   {missing, strings.Repeat("v", 63), nil},
 		"unreadable":                {storedClaim{err: apierrors.NewServiceUnavailable("down")}, "vm", nil},
 	} {
+		a := newAttacher(t, kube.Meta{
+			Launcher: &vmipam.Launcher{VMI: tt.vm, VMIUID: "vmi"}, Annotations: map[string]string{"v1.multus-cni.io/default-network": `[{"ipam-claim-reference": "db"}]`},
+		})
+		a.Claims = tt.claim
+		reply, err := attach(t, a, requestOn("eth0"))
 		var got []block.Keeper
-		serve := Surroundings{Claims: tt.claim, Log: slog.New(slog.DiscardHandler)}.attachClaim(keeper, kube.Meta{Launcher: &vmipam.Launcher{VMI: tt.vm}},
-			func(_ context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-				got = append(got, r.Owner.Keeper)
-				return ipam.Assigned{}, nil
-			})
-		_, err := serve(t.Context(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Owner: block.Owner{Network: "net"}}})
+		for _, assigned := range reply.Addresses {
+			record, _ := a.IPAM.AssignmentAttributes(t.Context(), assigned.Addr)
+			got = append(got, record.Active.Keeper)
+		}
 		if !slices.Equal(got, tt.want) || (err == nil) != (tt.want != nil) {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package addsteps
 
 import (
 	"context"
@@ -16,13 +16,23 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+// Spaces lets an ADD look at the other address spaces.
+type Spaces struct {
+	// Store reads the records of other nodes.
+	Store *datastore.Spaces
+	// ListPools lists the pools of all spaces. Each ADD calls it with MayBeStale.
+	ListPools func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error)
+	// OpenOwn returns the library of the ADD's space.
+	OpenOwn func() *ipam.Client
+}
+
 // spacePools are the pools of a store, as one address space sees them.
 type spacePools struct{ own, others []pool.Pool }
 
 // readPools reads the pools. It returns an error if space is not the default space and has none.
-func (r *Router) readPools(ctx context.Context, space string) (spacePools, error) {
+func (s Spaces) readPools(ctx context.Context, space string) (spacePools, error) {
 	for _, mayBeStale := range []bool{true, false} { // a stale list may lack a new pool
-		entries, err := r.ListPools(ctx, datastore.Query{MayBeStale: mayBeStale})
+		entries, err := s.ListPools(ctx, datastore.Query{MayBeStale: mayBeStale})
 		if err != nil {
 			return spacePools{}, fmt.Errorf("list IP pools: %w", err)
 		}
@@ -43,43 +53,36 @@ func (r *Router) readPools(ctx context.Context, space string) (spacePools, error
 }
 
 // CheckHasPool returns the error of an ADD in an address space without a pool, or nil.
-func (r *Router) CheckHasPool(ctx context.Context, space string) error {
-	_, err := r.readPools(ctx, space)
+func (s Spaces) CheckHasPool(ctx context.Context, space string) error {
+	_, err := s.readPools(ctx, space)
 	return err
 }
 
-// attachInSpace calls r.Attach, unless the request's network is in the wrong address space. If that finds no pool
-// and one of another space may have been meant, the error says so.
-func (s *Service) attachInSpace(ctx context.Context, r Informed, request ipam.AttachRequest) (ipam.Assigned, error) {
-	if s.Router == nil {
-		return r.Attach(ctx, request)
+// checkAddressSpace returns an error if the request's network is in the wrong address space.
+func (a *Attempt) checkAddressSpace(ctx context.Context) (err error) {
+	if a.node.Spaces == nil {
+		return nil
 	}
-	pools, err := s.Router.readPools(ctx, s.AddressSpace)
-	if err != nil {
-		return ipam.Assigned{}, err
+	if a.pools, err = a.node.Spaces.readPools(ctx, a.node.AddressSpace); err != nil {
+		return err
 	}
-	unchecked, err := s.findUncheckedPools(ctx, r.Network, pools)
-	if err == nil {
-		err = s.checkNetworkHasNotMoved(ctx, r.Network, unchecked)
+	if a.uncheckedPools, err = a.node.findUncheckedPools(ctx, a.request.Network, a.pools); err != nil {
+		return err
 	}
-	if err != nil {
-		return ipam.Assigned{}, err
-	}
-	// Check again after the write. If two nodes start the network in different spaces, one of them sees the other.
-	accept := request.Accept
-	request.Accept = func(got ipam.Assigned) error {
-		return errors.Join(accept(got), s.checkNetworkHasNotMoved(ctx, r.Network, unchecked))
-	}
-	got, err := r.Attach(ctx, request)
+	return a.checkNetworkHasNotMoved(ctx)
+}
+
+// explainWrongSpace replaces the error of a request that has found no pool, if one of another space may have been meant.
+func (a *Attempt) explainWrongSpace(err error) error {
 	for _, cause := range []error{ipam.ErrNoPool, ipam.ErrNotInPool} {
 		if !errors.Is(err, cause) {
 			continue
 		}
-		if reason := pools.explainWrongSpace(r.AddRequest); reason != "" {
-			return got, fmt.Errorf("%w: %s", cause, reason)
+		if reason := a.pools.describeMeantPool(a.request.AddRequest); reason != "" {
+			return fmt.Errorf("%w: %s", cause, reason)
 		}
 	}
-	return got, err
+	return err
 }
 
 // isOnNetwork reports whether an ADD of the network has allocated the slot.
@@ -89,7 +92,7 @@ func isOnNetwork(slot block.Slot, network string) bool {
 
 // findUncheckedPools returns the pools of other spaces that overlap a pool of this one. It returns none if this node
 // has an address of the network here, because that ADD has passed checkNetworkHasNotMoved.
-func (s *Service) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
+func (n *Node) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
 	overlapping := slices.DeleteFunc(slices.Clone(pools.others), func(other pool.Pool) bool {
 		hasBeenActive := other.Status.Finalizer
 		return !hasBeenActive || !slices.ContainsFunc(pools.own, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(other.Spec.CIDR) })
@@ -97,20 +100,20 @@ func (s *Service) findUncheckedPools(ctx context.Context, network string, pools 
 	if len(overlapping) == 0 {
 		return nil, nil
 	}
-	client := s.Router.Open(s.AddressSpace).Client
-	hasAddress, err := client.HasOwnHolding(ctx, s.Node.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
+	hasAddress, err := n.Spaces.OpenOwn().HasOwnHolding(ctx, n.Self.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
 	if err != nil || hasAddress {
 		return nil, err
 	}
 	return overlapping, nil
 }
 
-// checkNetworkHasNotMoved returns an error if sandboxes of the network have addresses in one of these pools of other
+// checkNetworkHasNotMoved returns an error if sandboxes of the network have addresses in one of the unchecked pools of other
 // spaces. The network's addressSpace was then changed while it was in use, and this space would give the same
 // addresses out again on the same segment.
-func (s *Service) checkNetworkHasNotMoved(ctx context.Context, network string, overlapping []pool.Pool) error {
-	for _, p := range overlapping {
-		blocks, err := s.Router.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
+func (a *Attempt) checkNetworkHasNotMoved(ctx context.Context) error {
+	network := a.request.Network
+	for _, p := range a.uncheckedPools {
+		blocks, err := a.node.Spaces.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
 		if err != nil {
 			return fmt.Errorf("list the blocks of pool %s: %w", p.Name, err)
 		}
@@ -122,7 +125,7 @@ func (s *Service) checkNetworkHasNotMoved(ctx context.Context, network string, o
 				return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf(
 					"network %s still has IP addresses in %s, and %s would assign them again: %s of pool %s belongs to %s; "+
 						"restore ipam.addressSpace, or first stop all pods and containers of the network; separate networks need different names",
-					network, describeSpace(p.Spec.AddressSpace), describeSpace(s.AddressSpace), addr, p.Name, slot.DescribeOwner())}
+					network, describeSpace(p.Spec.AddressSpace), describeSpace(a.node.AddressSpace), addr, p.Name, slot.DescribeOwner())}
 			}
 		}
 	}
@@ -136,9 +139,9 @@ func describeSpace(name string) string {
 	return "address space " + name
 }
 
-// explainWrongSpace returns why a pool of another space does not serve r, if r can only have meant that pool.
+// describeMeantPool returns why a pool of another space does not serve r, if r can only have meant that pool.
 // Otherwise it returns "".
-func (p spacePools) explainWrongSpace(r agentapi.AddRequest) string {
+func (p spacePools) describeMeantPool(r agentapi.AddRequest) string {
 	var meant []func(pool.Pool) bool
 	for _, want := range slices.Concat(r.Pools4, r.Pools6) {
 		meant = append(meant, func(candidate pool.Pool) bool { return candidate.Named([]string{want}) })

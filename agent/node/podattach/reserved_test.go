@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package podrequest
+package podattach
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -22,8 +21,8 @@ func TestFullRangeNamesOnlyWhatIsInItsWay(t *testing.T) {
 		{Name: "router", CIDRs: []netip.Prefix{outside}},
 		{Name: "elsewhere", CIDRs: []netip.Prefix{inside}, AddressSpace: "blue"},
 	})
-	s := Surroundings{FindServices: func(_ context.Context, a netip.Addr) ([]string, error) { return []string{"b/" + a.String()}, nil }}
-	_, err := s.explainReserved(func(context.Context, ipam.AttachRequest) (ipam.Assigned, error) { return ipam.Assigned{}, full })(t.Context(), ipam.AttachRequest{})
+	a := Attacher{FindServices: func(_ context.Context, addr netip.Addr) ([]string, error) { return []string{"b/" + addr.String()}, nil }}
+	err := a.explainReserved(t.Context(), full)
 	for name, want := range map[string]bool{"b/10.0.0.10": true, "printer": true, "b/10.0.0.99": false, "router": false, "elsewhere": false} {
 		if strings.Contains(err.Error(), name) != want {
 			t.Errorf("%s: %v", name, err)

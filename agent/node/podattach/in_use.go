@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package podrequest
+package podattach
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -13,38 +12,35 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/text/refusal"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
 // This file finds out what ends the wait of a pod whose address has another owner.
 
-// explainInUse wraps the ADD of a pod with static addresses. If a read fails, the error stays without advice.
-func (s Surroundings) explainInUse(pod kube.Meta, keeper block.Keeper, hasReplicaIPs bool, serve attach) attach {
-	return func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-		got, err := serve(ctx, r)
-		if !errors.Is(err, ipam.ErrAddressInUse) {
-			return got, err
+// explainInUse adds advice to the error of a pod whose static address is in use. If a read fails, the error stays as it is.
+func (a Attacher) explainInUse(ctx context.Context, p podrequest.Request, err error) error {
+	for _, addr := range p.Addrs {
+		record, _ := a.IPAM.AssignmentAttributes(ctx, addr)
+		if c, isKnown := a.readContest(ctx, p, addr, record.Slot); isKnown {
+			return c.explain(err)
 		}
-		for _, addr := range r.Addrs {
-			record, _ := s.IPAM.AssignmentAttributes(ctx, addr)
-			o := record.Active
-			isOwn := pod.Is(o.PodUID) || (record.Retained() && o.PodName() == r.Owner.PodName())
-			if record.State != block.Allocated || record.IsForeign() || isOwn {
-				continue
-			}
-			c := contest{
-				addr: addr, record: record.Slot, keeper: keeper, hasReplicaIPs: hasReplicaIPs,
-				pod: kube.PodState{Namespace: r.Owner.Namespace, Name: r.Owner.Pod, Meta: pod},
-			}
-			if s.readHolder(ctx, &c) == nil {
-				return got, c.explain(err)
-			}
-		}
-		return got, err
 	}
+	return err
+}
+
+// readContest returns who keeps addr from p, if its record names another owner that can be read.
+func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr netip.Addr, record block.Slot) (_ contest, isKnown bool) {
+	pod, o := kube.PodState{Namespace: p.Pod.Namespace, Name: p.Pod.Name, Meta: p.Meta}, record.Active
+	isOwn := pod.Is(o.PodUID) || (record.Retained() && o.Namespace == pod.Namespace && o.Pod == pod.Name)
+	if record.State != block.Allocated || record.IsForeign() || isOwn {
+		return contest{}, false
+	}
+	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, pod: pod}
+	err := a.readHolder(ctx, &c)
+	return c, err == nil
 }
 
 // contest is a request for an address that is allocated.
@@ -70,12 +66,12 @@ func (c contest) canFollowHolder() bool {
 	return true
 }
 
-func (s Surroundings) readHolder(ctx context.Context, c *contest) error {
+func (a Attacher) readHolder(ctx context.Context, c *contest) error {
 	o := c.record.Active
 	if o.Pod == "" || o.Node == "" {
 		return nil
 	}
-	holder, err := s.Live.ReadPod(ctx, o.Namespace, o.Pod)
+	holder, err := a.Pods.Live.ReadPod(ctx, o.Namespace, o.Pod)
 	if err != nil {
 		return err
 	}
@@ -83,7 +79,7 @@ func (s Surroundings) readHolder(ctx context.Context, c *contest) error {
 		c.holder = holder
 	}
 	if c.holder.UID == "" || c.holder.Terminal {
-		c.fate, err = s.Live.Fate(ctx, o)
+		c.fate, err = a.Pods.Live.Fate(ctx, o)
 	}
 	return err
 }

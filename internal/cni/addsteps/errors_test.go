@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package addsteps
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -12,14 +13,14 @@ import (
 )
 
 func TestFailedAddNamesItsCause(t *testing.T) {
-	var r Informed
+	var r Request
 	r.Num4, r.Pools4 = 1, []string{"lan"}
-	s := Service{Cluster: struct{ Cluster }{}}
+	n := Node{ReadLabels: func(context.Context) (map[string]string, error) { return nil, nil }}
 	for want, err := range map[string]error{
 		"{NoEligiblePool [lan]}": ipam.ErrNoPool, "{AddressCooling []}": ipam.ErrAddressCooling, "{AddressNotAllowed []}": ipam.ErrReserved,
 		"{RolloutBlocked [dns]}": refusal.Wrap(ipam.ErrAddressInUse, refusal.RolloutBlocked, "dns"), "{Other []}": errors.New("x [allod:AddressKept ::1]"),
 	} {
-		if got, _ := refusal.Cut(s.explainAddError(r, err).Error()); fmt.Sprint(got) != want {
+		if got, _ := refusal.Cut(n.WordError(r, err).Error()); fmt.Sprint(got) != want {
 			t.Errorf("%v: got %v, want %s", err, got, want)
 		}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package addsteps
 
 import (
 	"errors"
@@ -11,18 +11,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 )
 
-// explainAddError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
+// WordError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
 // last, because an Event may be cut off, and a container's ID alone has 64 characters.
-func (s *Service) explainAddError(r Informed, err error) error {
+func (n *Node) WordError(r Request, err error) error {
 	if ignoresPools := (r.Num4 == 0 && len(r.Pools4) > 0) || (r.Num6 == 0 && len(r.Pools6) > 0); ignoresPools && len(r.Addrs) == 0 && errors.Is(err, ipam.ErrNoPool) {
 		err = fmt.Errorf(`%w; the named pools of the other IP family count only if "families" lists it`, err)
 	}
 	var tag string
-	if s.Cluster != nil {
+	if isOnCluster := n.ReadLabels != nil; isOnCluster {
 		tag, err = findCause(r, err).Tag(), clusterError{err}
 	}
 	if r.By == "" {
@@ -31,8 +32,17 @@ func (s *Service) explainAddError(r Informed, err error) error {
 	return Coded(fmt.Errorf("%w (requested by %s; ADD %s)%s", err, r.By, r.Attachment, tag))
 }
 
+// WordReadError is WordError for an ADD whose pod cannot be read or understood. A fault in the pod names no interface, because
+// it is the same for all.
+func (n *Node) WordReadError(r Request, err error) error {
+	if _, isAboutPod := errors.AsType[*agentapi.Error](err); isAboutPod {
+		return Coded(err)
+	}
+	return n.WordError(r, err)
+}
+
 // findCause returns the cause of a failed ADD, for the operator's commands.
-func findCause(r Informed, err error) refusal.Cause {
+func findCause(r Request, err error) refusal.Cause {
 	if known, ok := refusal.Find(err); ok {
 		return known
 	}
@@ -112,3 +122,38 @@ func describeOutage(err error) string {
 	}
 	return ""
 }
+
+// Coded adds the CNI code to an error of the library: 7 (CodeBadConfig) if an operator must change
+// a setting, else 11 (CodeTryAgain).
+func Coded(err error) error {
+	if _, ok := errors.AsType[*agentapi.Error](err); ok {
+		return agentapi.AsError(err)
+	}
+	code := agentapi.CodeTryAgain
+	if isConfigurationError(err) {
+		code = agentapi.CodeBadConfig
+	}
+	return codedError{as: &agentapi.Error{Code: code, Msg: err.Error()}, cause: err}
+}
+
+// isConfigurationError reports whether a request will fail with err until an operator changes a setting.
+func isConfigurationError(err error) bool {
+	if errors.Is(err, ipam.ErrExhausted) {
+		return false // A later ADD may find a free address, whatever else err wraps.
+	}
+	causes := []error{
+		ipam.ErrNoPool, ipam.ErrNotInPool, ipam.ErrReserved, ipam.ErrInvalid, ipam.ErrBlockLimit, ipam.ErrStrictAffinity,
+		ipam.ErrConfiguration, ipam.ErrCannotStay, ipam.ErrCannotMove,
+	}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
+// codedError is an error with a CNI code. errors.Is also finds the cause.
+type codedError struct {
+	as    *agentapi.Error
+	cause error
+}
+
+func (e codedError) Error() string { return e.as.Error() }
+
+func (e codedError) Unwrap() []error { return []error{e.as, e.cause} }

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package podattach calls the library for the ADD of an ordinary pod, a sticky pod or a VM, and explains its refusals. The
+// node agent and direct mode serve ADDs with it, and "explain" rehearses them.
+package podattach
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net/netip"
+
+	"k8s.io/utils/clock"
+
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/vmipam"
+)
+
+// Attacher gives addresses to the pods of one node, in one address space.
+type Attacher struct {
+	Pods podrequest.Reader
+	IPAM *ipam.Client
+	VMs  *vmipam.Client
+	// Claims, Clock and Log serve sticky addresses. Clock has the time of the API server. With DryRun no
+	// status of a claim is written.
+	Claims Claims
+	Clock  clock.PassiveClock
+	Log    *slog.Logger
+	DryRun bool
+	// FindServices, unless nil, is kube.ExternalIPs.Find.
+	FindServices func(context.Context, netip.Addr) ([]string, error)
+}
+
+// Attach gives the interface of p the addresses that r asks for.
+func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.AttachRequest) (got ipam.Assigned, err error) {
+	claim, hasClaim, err := a.readClaim(ctx, p)
+	if err != nil {
+		return got, err
+	}
+	if hasClaim {
+		r.Owner.Keeper = p.Keeping.Keeper
+	}
+
+	switch {
+	case p.Meta.Launcher != nil:
+		got, err = a.attachVM(ctx, p, r)
+	case p.Keeping.Keeper != "":
+		got, err = a.attachSticky(ctx, p, r)
+	default:
+		got, err = a.IPAM.Attach(ctx, r)
+	}
+
+	if hasClaim && !a.DryRun && !isWaitingForOtherPod(err) {
+		a.writeClaimStatus(ctx, claim, r.Owner, got, err)
+	}
+	if errors.Is(err, ipam.ErrAddressInUse) {
+		return got, a.explainInUse(ctx, p, err)
+	}
+	return got, a.explainReserved(ctx, err)
+}
+
+// attachVM serves the ADD of a launcher.
+func (a Attacher) attachVM(ctx context.Context, p podrequest.Request, r ipam.AttachRequest) (ipam.Assigned, error) {
+	got, err := a.VMs.Attach(ctx, knownInstance{a.Pods.Live, p.VMI}, *p.Meta.Launcher, r)
+	if errors.Is(err, vmipam.ErrCannotMigrate) {
+		err = &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}
+	}
+	return got, err
+}
+
+// knownInstance answers with the instance that this ADD has read already, if there is one.
+type knownInstance struct {
+	vmipam.Cluster
+	vmi vmipam.Instance
+}
+
+// Instance implements vmipam.Cluster.
+func (k knownInstance) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	if k.vmi.UID != "" && k.vmi.Name == name {
+		return k.vmi, nil
+	}
+	return k.Cluster.Instance(ctx, namespace, name)
+}

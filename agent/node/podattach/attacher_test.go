@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podattach
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// oneCluster has one pod under every name, and an instance whose eth0 has reservedMAC.
+type oneCluster struct {
+	podrequest.LiveReader
+	pod           kube.Meta
+	instanceReads int
+}
+
+func (c *oneCluster) Pod(_ context.Context, _, _, uid string) (kube.Meta, error) {
+	pod := c.pod
+	pod.UID = cmp.Or(uid, pod.UID)
+	return pod, nil
+}
+
+func (c *oneCluster) ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error) {
+	pod, err := c.Pod(ctx, namespace, name, name)
+	return kube.PodState{Namespace: namespace, Name: name, Meta: pod}, err
+}
+
+func (*oneCluster) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+
+func (*oneCluster) Node(context.Context, string) (kube.Meta, error) {
+	return kube.Meta{Labels: map[string]string{"zone": "own"}}, nil
+}
+
+func (c *oneCluster) Instance(_ context.Context, namespace, name string) (vmipam.Instance, error) {
+	c.instanceReads++
+	return vmipam.Instance{Namespace: namespace, Name: name, UID: "vmi", VMUID: "vm", Node: "n0", MACs: map[string]string{"eth0": "0050.56AA.BB01"}}, nil
+}
+
+func (c *oneCluster) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	return c.Instance(ctx, namespace, name)
+}
+
+// newAttacher returns the Attacher of node n1, on a store with some pools and these MAC reservations.
+func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.Host) Attacher {
+	store := memstore.New(memstore.Options{}).Store()
+	for name, spec := range map[string]pool.Spec{
+		"pods":   {CIDR: netip.MustParsePrefix("10.0.0.8/32"), BlockSize: 32},
+		"six":    {CIDR: netip.MustParsePrefix("fd00::8/128"), BlockSize: 128},
+		"zone":   {CIDR: netip.MustParsePrefix("10.3.0.0/24"), NodeSelector: "zone=other"},
+		"here":   {CIDR: netip.MustParsePrefix("10.4.0.0/24"), NodeSelector: "zone=own", AssignmentMode: pool.Manual},
+		"closed": {CIDR: netip.MustParsePrefix("10.2.0.0/24"), AssignmentMode: pool.Manual, Ranges: []pool.AddressRange{{Name: "x", Addresses: []pool.Interval{"10.2.0.9"}}}},
+		"lan": {CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual, RangesOnly: true, Ranges: []pool.AddressRange{
+			{Addresses: []pool.Interval{"10.1.0.100-10.1.0.101"}}, {Addresses: []pool.Interval{"10.1.0.200"}, NamespaceSelector: "team=other"},
+		}},
+	} {
+		if _, err := store.Pools.Create(t.Context(), name, pool.Pool{Name: name, Spec: spec.WithDefaults()}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := store.Reservations.Create(t.Context(), "vms", pool.Reservation{Hosts: append(reserved, hostWith("02:00:00:00:00:00", "10.1.0.100"))}); err != nil {
+		t.Fatal(err)
+	}
+	c, lib, log := &oneCluster{pod: pod}, ipam.New(store, ipam.Options{}), slog.New(slog.DiscardHandler)
+	return Attacher{
+		Pods: podrequest.Reader{Node: "n1", Facts: c, Live: c, Sandboxes: lib, ListPools: store.Pools.List, Reservations: store.Reservations, Log: log},
+		IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: log,
+	}
+}
+
+func requestOn(ifName string) agentapi.AddRequest {
+	return agentapi.AddRequest{
+		Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: ifName}, Pod: agentapi.Pod{Namespace: "shop", Name: "db-0", UID: "u1"},
+		Num4: 1, HostMask: true,
+	}
+}
+
+// attach serves r as a node without a ledger would.
+func attach(t *testing.T, a Attacher, r agentapi.AddRequest) (none agentapi.AddReply, _ error) {
+	p, err := a.Pods.Read(t.Context(), r)
+	if err != nil {
+		return none, err
+	}
+	attempt, err := (&addsteps.Node{Self: pool.Node{Name: "n1"}, ReadLabels: a.Pods.NodeLabels}).Begin(t.Context(), p.Request)
+	if err != nil {
+		return none, err
+	}
+	got, err := a.Attach(t.Context(), p, attempt.ToLibrary)
+	if err != nil {
+		return none, err
+	}
+	return attempt.Reply(t.Context(), r, got)
+}
+
+func TestRecordOfAKeptAddressNamesItsKeeper(t *testing.T) {
+	const set = block.StatefulSetKind + "/db"
+	const claim = `[{"name": "a", "interface": "net1", "ipam-claim-reference": "db"}]`
+	for _, tt := range []struct {
+		key, value string
+		errClaim   error
+		want       block.Keeper
+	}{
+		{annotation.StickyKey, "Retain", nil, set},
+		{multus.NetworksKey, claim, nil, block.ClaimKind + "/db"},
+		{multus.NetworksKey, claim, context.Canceled, ""},
+	} {
+		a := newAttacher(t, kube.Meta{Controller: set, Annotations: map[string]string{tt.key: tt.value}})
+		a.Claims = storedClaim{network: "net", err: tt.errClaim}
+		_, err := attach(t, a, requestOn("net1"))
+		record, _ := a.IPAM.AssignmentAttributes(t.Context(), netip.MustParseAddr("10.0.0.8"))
+		if record.Active.Keeper != tt.want || !errors.Is(err, tt.errClaim) {
+			t.Errorf("%+v: got %+v, %v", tt, record, err)
+		}
+	}
+}
+
+func TestStickyAddressFollowsItsNetworkToAnotherInterface(t *testing.T) {
+	a := newAttacher(t, kube.Meta{Controller: block.StatefulSetKind + "/db", Annotations: map[string]string{annotation.StickyKey: "Retain"}})
+	for _, ifName := range []string{"net1", "net2"} { // the pool has one address
+		r := requestOn(ifName)
+		_, errAdd := attach(t, a, r)
+		_, errDel := a.IPAM.Detach(t.Context(), ipam.DetachRequest{Attachment: block.Attachment(r.Attachment), Node: "n1"})
+		if err := errors.Join(errAdd, errDel); err != nil {
+			t.Errorf("%s: %v", ifName, err)
+		}
+	}
+}
+
+func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
+	a := newAttacher(t, kube.Meta{Controller: block.StatefulSetKind + "/db", Annotations: map[string]string{annotation.AddrsKey: "10.0.0.8"}})
+	for i, name := range []string{"db-0", "db-1"} {
+		r := requestOn("eth0")
+		r.ContainerID, r.Pod.Name, r.Pod.UID = name, name, name
+		if _, err := attach(t, a, r); strings.Contains(fmt.Sprint(err), annotation.ReplicaIPsKey) != (i == 1) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

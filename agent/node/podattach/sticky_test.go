@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podattach
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/vmipam"
+	clocktesting "k8s.io/utils/clock/testing"
+)
+
+// earlierPod is a cluster with a pod that has had no DEL.
+type earlierPod struct {
+	podrequest.LiveReader
+	pod, node gc.Presence
+}
+
+func (p earlierPod) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+	return gc.FateOf(p.node, p.pod), nil
+}
+
+func TestWhoMayBeDisplaced(t *testing.T) {
+	for _, tt := range []struct {
+		pod, node gc.Presence
+		wayOut    string // "" if the successor does not wait
+	}{
+		{gc.Present, gc.Present, "delete it without --force"},
+		{gc.Terminating, gc.Silent, "out-of-service"}, // case K8
+		{gc.Terminating, gc.OutOfService, "has not ended"},
+		{gc.Unknown, gc.Absent, "has not ended"},
+		{gc.Absent, gc.Present, "leakGracePeriod"}, // case K11
+		{gc.Absent, gc.Unknown, "leakGracePeriod"},
+		{gc.Absent, gc.Silent, "out-of-service"},
+		{gc.Absent, gc.OutOfService, ""},
+		{gc.Absent, gc.Absent, ""},
+	} {
+		err := Attacher{Pods: podrequest.Reader{Live: earlierPod{pod: tt.pod, node: tt.node}}}.mayDisplace(t.Context(), block.Owner{})
+		switch {
+		case tt.wayOut == "" && err == nil:
+		case err == nil:
+			t.Errorf("%+v: the successor does not wait: breaks INV-1", tt)
+		case tt.wayOut == "", !errors.Is(err, ErrStillUsed), !strings.Contains(err.Error(), tt.wayOut):
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}
+
+func TestRestoredPodWaitsForItsRecord(t *testing.T) {
+	const set, claim = "StatefulSet.apps/web", block.ClaimKind + "/camera"
+	now := time.Now()
+	for _, tt := range []struct {
+		name               string
+		keeper, controller block.Keeper
+		age                time.Duration
+		hasRecord, waits   bool
+	}{
+		{"neither the block nor the set is back", set, "", adoptionWait - time.Second, false, true},
+		{"the block is back", set, "", 0, true, false},
+		{"the set is back", set, set, 0, false, false},
+		{"nothing comes back", set, "", adoptionWait, false, false},
+		{"a pod with a claim needs no controller", claim, "", 0, false, false},
+	} {
+		a := newAttacher(t, kube.Meta{UID: "u1", Controller: set, Annotations: map[string]string{annotation.StickyKey: "Retain"}})
+		a.Clock = clocktesting.NewFakePassiveClock(now)
+		if tt.hasRecord {
+			if _, err := attach(t, a, requestOn("eth0")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := a.checkRecordsRestored(t.Context(), block.Owner{Namespace: "shop", Pod: "db-0", Keeper: tt.keeper}, kube.Meta{Controller: tt.controller, Created: now.Add(-tt.age)})
+		if (err != nil) != tt.waits {
+			t.Errorf("%s: %v", tt.name, err)
+		}
+	}
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podrequest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// This file finds the addresses that are reserved for the MAC address of an interface.
+
+// FindMAC returns the MAC address by which an interface finds its reservation, or "". vmi is zero unless the pod is a launcher.
+func FindMAC(ifName string, pod kube.Meta, vmi vmipam.Instance) string {
+	var text string
+	switch i := slices.IndexFunc(pod.Networks, func(n selection.Network) bool { return n.Interface == ifName }); {
+	case vmi.UID != "":
+		text = vmi.MACs[ifName]
+	case ifName == vmipam.FirstInterface && len(pod.FirstNetwork) > 0:
+		text = pod.FirstNetwork[0].MAC
+	case i >= 0:
+		text = pod.Networks[i].MAC
+	}
+	mac, _ := macaddr.Parse(text) // KubeVirt and Multus refuse a malformed one
+	return mac
+}
+
+// listMACReservations returns the reservations, or nil if none can be for the MAC address of r.
+func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Reservation, error) {
+	mayHaveMAC := r.Meta.Launcher != nil || FindMAC(r.IfName, r.Meta, vmipam.Instance{}) != ""
+	if rd.Reservations == nil || !mayHaveMAC {
+		return nil, nil
+	}
+	entries, err := rd.Reservations.List(ctx, datastore.Query{MayBeStale: true})
+	if err != nil {
+		return nil, fmt.Errorf("list IP reservations: %w", err)
+	}
+	if reservations := valuesOf(entries); hosts.Exist(reservations) {
+		return reservations, nil
+	}
+	return nil, nil
+}
+
+// DescribeReserved returns choice.Facts.Reserved for the entries of a MAC address in the pools of one network.
+func DescribeReserved(reservations []pool.Reservation, entries []hosts.Entry) (reserved []choice.Reservation) {
+	_, conflict := hosts.Choose(reservations, entries)
+	for _, e := range entries {
+		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: conflict})
+	}
+	return reserved
+}
+
+// warnOfUnusedReservation logs that r asks for no address of its MAC reservation, unless it names its addresses itself.
+func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reservations []pool.Reservation, onNetwork []hosts.Entry) {
+	entries := hosts.WithMAC(reservations, r.MAC)
+	if len(entries) == 0 || len(r.Addrs) > 0 {
+		return
+	}
+	why := errors.New("none is in a pool of the interface's network")
+	for _, reserved := range DescribeReserved(reservations, onNetwork) {
+		why = cmp.Or(reserved.Conflict, why)
+	}
+	rd.Log.WarnContext(ctx, "an interface gets no IP address of its MAC reservation", "namespace", r.Pod.Namespace, "pod", r.Pod.Name,
+		"interface", r.IfName, "reservation", entries[0].String(), "err", why)
+}
+
+// selectOnNetwork returns the entries that lie in the pools of r. A pool counts if it would serve an automatic address,
+// or just that of the entry. Whatever else stands in the way then fails the ADD, as for any static address, because a
+// guest that has its reserved IP must not get another one in silence.
+func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []hosts.Entry) ([]hosts.Entry, error) {
+	if len(entries) == 0 || len(r.Addrs) > 0 { // named addresses win, so the pools need not be read
+		return nil, nil
+	}
+	pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
+	if err != nil {
+		return nil, err
+	}
+	node := pool.Node{Name: rd.Node, Labels: map[string]string{}}
+	if slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.NodeSelector != "" }) {
+		labels, err := rd.NodeLabels(ctx)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(node.Labels, labels)
+	}
+	for i, p := range pools {
+		pools[i] = AsActive(p) // the ADD may find it active a moment later
+	}
+	return slices.DeleteFunc(entries, func(e hosts.Entry) bool {
+		request := pool.Request{
+			Family: pool.FamilyOf(e.Addr), Requested: r.Pools6, Network: r.Network, AddressSpace: r.AddressSpace, Use: pool.UseWorkload,
+			Node: node, Namespace: r.Namespace, Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},
+		}
+		count := r.Num6
+		if e.Addr.Is4() {
+			request.Requested, count = r.Pools4, r.Num4
+		}
+		serving := pool.Select(pools, request).Pools
+		request.Addr = e.Addr
+		serving = append(serving, pool.Select(pools, request).Pools...)
+		return count == 0 || !slices.ContainsFunc(serving, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) })
+	}), nil
+}
+
+// AsActive returns p as it will be once the collector has activated it.
+func AsActive(p pool.Pool) pool.Pool {
+	p.Status = pool.Status{Finalizer: true, Allocatable: true, Reason: pool.ReasonOK, ObservedGeneration: p.Generation}
+	return p
+}

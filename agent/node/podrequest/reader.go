@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package podrequest reads what a pod asks for: its pools, addresses and keeper, from its annotations and those of its
+// namespace. The node agent and direct mode serve ADDs with it, and "explain" rehearses them.
+package podrequest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
+)
+
+// Facts reads pods, namespaces and nodes; kube.Facts and kube.Reader implement it.
+type Facts interface {
+	// Pod returns the pod with this name. uid is the UID that the runtime knows. A cached pod is
+	// returned only if it has this UID.
+	Pod(ctx context.Context, namespace, name, uid string) (kube.Meta, error)
+	Namespace(ctx context.Context, name string) (kube.Meta, error)
+	Node(ctx context.Context, name string) (kube.Meta, error)
+}
+
+// LiveReader reads objects that no cache may answer for; kube.Reader implements it.
+type LiveReader interface {
+	vmipam.Cluster
+	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
+	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
+	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
+	NetworkConfig(context.Context, selection.Network) (string, error)
+}
+
+// Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and direct.Router implement it.
+type Sandboxes interface {
+	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
+}
+
+// Reader reads the requests of the pods of one node, in one address space. It changes nothing.
+type Reader struct {
+	Node  string
+	Facts Facts
+	// Sandboxes covers all address spaces. Only a secondary interface needs it.
+	Sandboxes Sandboxes
+	// ListPools lists those of all address spaces.
+	ListPools func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error)
+	// Reservations are those of the address space. Without them no interface has a MAC reservation.
+	Reservations datastore.Table[string, pool.Reservation]
+	// Live reads VMs and NetworkAttachmentDefinitions.
+	Live LiveReader
+	Log  *slog.Logger
+}
+
+// Request is all that an ADD knows about one interface of a pod before it reads the owner's addresses.
+type Request struct {
+	// Request says what to ask the library for.
+	addsteps.Request
+	Meta    kube.Meta // of the pod
+	Keeping Keeping
+	// VMI is the instance of a launcher, if the Reader has needed it.
+	VMI           vmipam.Instance
+	HasReplicaIPs bool // for this network
+
+	asSent podInterface
+}
+
+// OutlivesPod reports whether the interface's addresses may pass to another pod.
+func (r Request) OutlivesPod() bool { return r.Meta.Launcher != nil || r.Keeping.Keeper != "" }
+
+// NodeLabels returns the labels of the node.
+func (rd Reader) NodeLabels(ctx context.Context) (map[string]string, error) {
+	m, err := rd.Facts.Node(ctx, rd.Node)
+	return m.Labels, err
+}
+
+// Read gathers the facts about the interface of an ADD, and lets [choice.Decide] say what it asks for. If the pod cannot be
+// read, the ADD fails: the pod might ask for another pool, and the address would have no known owner.
+func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, error) {
+	none := Request{Request: addsteps.Request{AddRequest: sent}}
+	i, err := rd.readPod(ctx, sent)
+	if err != nil {
+		return none, err
+	}
+	asks, values, err := rd.readAnnotations(ctx, i)
+	if err != nil {
+		return none, err
+	}
+	r := Request{Meta: i.pod, HasReplicaIPs: values.replicaIPs.list != nil, asSent: i}
+	r.Namespace, r.PodLabels = pool.Namespace{Name: sent.Pod.Namespace, Labels: i.ns.Labels}, i.pod.Labels
+	if r.AddRequest, r.By, err = values.applyTo(sent); err != nil {
+		return none, badAnnotationError(sent.Pod, err)
+	}
+	if r.Keeping, err = asks.decideKeeping(sent.IfName, sent.Pod.Name, i.pod); err != nil {
+		return none, badAnnotationError(sent.Pod, err)
+	}
+	if r.OutlivesPod() {
+		r.Pod.UID = cmp.Or(r.Pod.UID, i.pod.UID) // an old runtime passes no UID
+	}
+
+	reservations, err := rd.listMACReservations(ctx, r)
+	if err != nil {
+		return none, err
+	}
+	if r.VMI, err = rd.readInstance(ctx, r, len(reservations) > 0); err != nil {
+		return none, err
+	}
+	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
+	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
+	reserved, err := rd.selectOnNetwork(ctx, r, hosts.WithMAC(reservations, r.MAC))
+	if err != nil {
+		return none, err
+	}
+
+	decision, err := choice.Decide(choice.Facts{
+		Num4: r.Num4, Num6: r.Num6, Named: r.Addrs, Reserved: DescribeReserved(reservations, reserved),
+		IsOfRunningGuest: i.pod.Launcher != nil && i.pod.Launcher.MigrationUID != "",
+	})
+	if err != nil {
+		return none, &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error() + refusal.Cause{Code: refusal.Other}.Tag()}
+	}
+	r.askFor(decision, reserved)
+	rd.warnOfUnusedReservation(ctx, r, reservations, reserved)
+	return r, nil
+}
+
+// askFor adds the reserved addresses of a decision to r. It has the named ones already.
+func (r *Request) askFor(d choice.Decision, reserved []hosts.Entry) {
+	for _, e := range reserved {
+		isChosen := slices.ContainsFunc(d.IPs, func(ip choice.IP) bool { return ip.Source == choice.Reserved && ip.Addr == e.Addr })
+		if !isChosen || slices.Contains(r.Addrs, e.Addr) {
+			continue
+		}
+		if !r.AddrsOfHost {
+			r.AddrsOfHost, r.By = true, e.String()
+		}
+		r.Addrs = append(r.Addrs, e.Addr)
+	}
+}
+
+// readPools returns the pools of all address spaces.
+func (rd Reader) readPools(ctx context.Context, q datastore.Query) ([]pool.Pool, error) {
+	entries, err := rd.ListPools(ctx, q)
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	return valuesOf(entries), nil
+}
+
+func valuesOf[V any](entries []datastore.Entry[string, V]) (values []V) {
+	for _, e := range entries {
+		values = append(values, e.Value)
+	}
+	return values
+}
+
+// readPod reads the pod of r and its namespace. The pod must belong to a sandbox on this node.
+func (rd Reader) readPod(ctx context.Context, r agentapi.AddRequest) (i podInterface, err error) {
+	if r.Pod.Namespace == "" || r.Pod.Name == "" {
+		return i, &agentapi.Error{
+			Code:    agentapi.CodeBadEnvironment,
+			Msg:     "CNI_ARGS: K8S_POD_NAMESPACE or K8S_POD_NAME is missing",
+			Details: "with the Kubernetes datastore every address belongs to a pod of the cluster, which the runtime names",
+		}
+	}
+	pod, err := rd.Facts.Pod(ctx, r.Pod.Namespace, r.Pod.Name, r.Pod.UID)
+	if err != nil {
+		return i, err
+	}
+	if err := checkSamePod(r.Pod, pod); err != nil {
+		return i, err
+	}
+	if err := checkSameNode(r.Pod, pod, rd.Node); err != nil {
+		return i, err
+	}
+	ns, err := rd.Facts.Namespace(ctx, r.Pod.Namespace)
+	if err != nil {
+		return i, err
+	}
+	rd.warnOfNearMisses(ctx, r.Pod, "pod", pod)
+	rd.warnOfNearMisses(ctx, r.Pod, "namespace", ns)
+	return podInterface{r, ns, pod}, nil
+}
+
+// readAnnotations returns the sources that apply to the interface, and what they ask for there.
+func (rd Reader) readAnnotations(ctx context.Context, i podInterface) (asks sources, values annotationValues, err error) {
+	r, ns, pod := i.AddRequest, i.ns, i.pod
+	if asks, err = sourcesOf(r.Attachment, ns, pod); err != nil {
+		return nil, values, badAnnotationError(r.Pod, err)
+	}
+	isPlainOnSecondary := r.IfName != vmipam.FirstInterface && asks.hasPlainRequest()
+	if isPlainOnSecondary {
+		servesFirst, err := rd.Sandboxes.SandboxHas(ctx, rd.Node, r.ContainerID, vmipam.FirstInterface)
+		if err != nil {
+			return nil, values, err
+		}
+		if servesFirst {
+			asks = asks.forSecondaryInterface(r)
+		}
+	}
+	if values, err = asks.parseFor(r.Pod.Name, pod); err != nil {
+		return nil, values, badAnnotationError(r.Pod, err)
+	}
+	if isPlainOnSecondary {
+		values.addrs, err = rd.selectStatic(ctx, i, values.addrs)
+	}
+	return asks, values, err
+}
+
+func badAnnotationError(p agentapi.Pod, err error) error {
+	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err) + refusal.Cause{Code: refusal.BadAnnotation}.Tag()}
+}
+
+// ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Reader.Read] would.
+// It makes no call, and so does not divide them among several networks. servesFirst says that the sandbox has its first interface from Allod.
+func ListStatic(r agentapi.AddRequest, pod kube.Meta, servesFirst bool) ([]netip.Addr, error) {
+	asks, err := sourcesOf(r.Attachment, kube.Meta{}, pod) // A namespace cannot name an address.
+	if err != nil {
+		return nil, err
+	}
+	if r.IfName != vmipam.FirstInterface && asks.hasPlainRequest() && servesFirst {
+		asks = asks.forSecondaryInterface(r)
+	}
+	values, err := asks.parseFor(r.Pod.Name, pod)
+	if err != nil {
+		return nil, err
+	}
+	request, _, err := values.applyTo(r)
+	return request.Addrs, err
+}
+
+// warnOfNearMisses logs the annotations of a pod or its namespace that look like requests and have no effect. They
+// do not fail the ADD, because they may belong to another product.
+func (rd Reader) warnOfNearMisses(ctx context.Context, p agentapi.Pod, whose string, m kube.Meta) {
+	if len(m.NearMisses) == 0 {
+		return
+	}
+	rd.Log.WarnContext(ctx, "an annotation is ignored, because Allod reads only those that begin with "+annotation.Prefix,
+		"namespace", p.Namespace, "pod", p.Name, "on", whose, "annotations", strings.Join(m.NearMisses, ", "))
+}
+
+// checkSameNode returns an error for a pod of another node. It means that this node has the name or the
+// credential of that other node (case D4). The address would count as leaked when that node is deleted.
+func checkSameNode(p agentapi.Pod, m kube.Meta, node string) error {
+	if m.Node == "" || m.Node == node {
+		return nil
+	}
+	return &agentapi.Error{
+		Code:    agentapi.CodeBadConfig,
+		Msg:     fmt.Sprintf("pod %s/%s is on node %s, but this is node %s according to its credential, ipam.nodeName or the agent's node-name", p.Namespace, p.Name, m.Node, node),
+		Details: "give this node a token that is bound to its own Node object, and remove ipam.nodeName",
+	}
+}
+
+// checkSamePod returns an error if the sandbox's pod was deleted and another pod has its name now. The
+// new pod may ask for another address (case D2). If the runtime passes no UID, checkSamePod cannot
+// compare and returns nil.
+func checkSamePod(p agentapi.Pod, m kube.Meta) error {
+	if p.UID == "" || p.UID == m.UID || p.UID == m.Annotations[staticpod.HashKey] { // a pod that forges this harms only itself
+		return nil
+	}
+	return fmt.Errorf("pod %s/%s has UID %s by now, and the sandbox is for UID %s: the pod was replaced; the runtime tries again if it still wants one",
+		p.Namespace, p.Name, m.UID, p.UID)
+}

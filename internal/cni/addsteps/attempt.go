@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package addsteps has the steps of a CNI ADD that are the same with and without Kubernetes. The caller begins an
+// [Attempt], passes its request to the library, and turns the result into a reply or an error.
+package addsteps
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+
+	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Node has what an ADD needs of its node, in one address space.
+type Node struct {
+	Self         pool.Node
+	AddressSpace string
+	// Records is nil if the library cannot serve probes.
+	Records ProbeRecords
+	// Spaces is nil if there is only one address space.
+	Spaces *Spaces
+	// ReadLabels returns the labels of the node. It is nil on a host without Kubernetes.
+	ReadLabels func(context.Context) (map[string]string, error)
+	// HostAddrs, unless nil, returns the addresses of the node's interfaces. No container gets one of them.
+	HostAddrs func() ([]netip.Addr, error)
+	// Permits, unless nil, checks each address of an ADD.
+	Permits func(context.Context, ipam.Assignment) error
+	// IsDelQueued, unless nil, reports whether the DEL of an attachment waits for the store.
+	IsDelQueued func(agentapi.Attachment) (bool, error)
+}
+
+// Request is an ADD with what the cluster knows about its pod. Without Kubernetes it has only the request and the
+// namespace's name.
+type Request struct {
+	agentapi.AddRequest
+	Namespace   pool.Namespace    // of the pod; with labels if they are known
+	PodLabels   map[string]string // for the podSelector of ranges; nil if they are unknown
+	By          string            // what chose the pools or addresses, for messages; "" for the network's configuration
+	AwaitsGuest bool              // see agentapi.AddReply
+	MAC         string            // as in ipam.AutoAssignRequest
+	AddrsOfHost bool              // as in ipam.AutoAssignRequest
+}
+
+// Attempt is one try to serve a Request.
+type Attempt struct {
+	// ToLibrary is the request for the library. The caller sets its Abandoned, and an Accept that calls Verify.
+	ToLibrary ipam.AttachRequest
+
+	node    *Node
+	request Request
+
+	pools          spacePools
+	uncheckedPools []pool.Pool  // see findUncheckedPools
+	hadBefore      []netip.Addr // of the interface, in this or an earlier sandbox; only read for a probe
+	allocated      []netip.Addr // the addresses that are new to the owner; only noted for a probe
+}
+
+// Begin records what the plugin's probe has found, checks the address space, and builds the request for the library.
+func (n *Node) Begin(ctx context.Context, r Request) (*Attempt, error) {
+	a := &Attempt{node: n, request: r}
+	a.ToLibrary = ipam.AttachRequest{
+		AutoAssignRequest: ipam.AutoAssignRequest{
+			Num4: r.Num4, Num6: r.Num6,
+			Owner: OwnerOf(r.Attachment, r.Pod), Host: n.Self, HostLabels: n.ReadLabels,
+			Namespace: r.Namespace, OwnerLabels: r.PodLabels, Use: pool.UseWorkload,
+			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost,
+			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, Routers: r.Routers,
+			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
+		},
+		Addrs: r.Addrs,
+	}
+	if n.HostAddrs != nil {
+		var err error
+		if a.ToLibrary.HostAddrs, err = n.HostAddrs(); err != nil {
+			return nil, err
+		}
+	}
+	if err := a.prepareProbe(ctx); err != nil {
+		return nil, err
+	}
+	return a, a.checkAddressSpace(ctx)
+}
+
+// Verify judges the addresses that the library has written. With an error the library releases the new ones.
+func (a *Attempt) Verify(ctx context.Context, got ipam.Assigned) error {
+	// The address space is checked again after the write. If two nodes start the network in different spaces, one of them
+	// sees the other.
+	return errors.Join(a.request.CheckGateways(toReplyAddresses(got)), a.checkPermitted(ctx, got), a.checkNetworkHasNotMoved(ctx))
+}
+
+func (a *Attempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
+	if a.node.Permits == nil {
+		return nil
+	}
+	for _, assigned := range got.All() {
+		if err := a.node.Permits(ctx, assigned); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Fail ends an attempt that the library has refused with err. It returns err with what the attempt knows about the cause.
+func (a *Attempt) Fail(ctx context.Context, err error) error {
+	return a.checkForProxyOnExhaustion(ctx, a.explainWrongSpace(err))
+}
+
+// Reply ends an attempt that has got its addresses. asSent is the request as the plugin has sent it.
+func (a *Attempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got ipam.Assigned) (agentapi.AddReply, error) {
+	order, err := a.orderProbes(ctx, got)
+	if err != nil {
+		return agentapi.AddReply{}, err
+	}
+	r := a.request
+	if r.AddrsOfHost {
+		r.Addrs = nil // The plugin would require exactly these, and a migrating guest or the other family can have others.
+	}
+	reply := agentapi.AddReply{
+		Addresses: toReplyAddresses(got), Asked: r.Differs(asSent), AddressSpace: a.node.AddressSpace, Probe: order, AwaitsGuest: r.AwaitsGuest,
+	}
+	for _, assigned := range got.All() {
+		reply.SetFormerCIDRs(assigned.Pool.Spec.CIDR, assigned.Pool.FormerCIDRs)
+	}
+	return reply, nil
+}
+
+// toReplyAddresses converts the library's result to addresses for the plugin.
+func toReplyAddresses(got ipam.Assigned) []agentapi.Address {
+	var out []agentapi.Address
+	for _, a := range got.All() {
+		out = append(out, agentapi.Address{
+			Addr: a.Addr, Block: a.Block, Pool: a.Pool.Spec.CIDR, Gateway: a.Pool.GatewayOf(a.Block),
+		})
+	}
+	return out
+}
+
+// OwnerOf returns the owner that the store records for an interface of a pod.
+func OwnerOf(a agentapi.Attachment, p agentapi.Pod) block.Owner {
+	return block.Owner{
+		Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName,
+		Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID,
+	}
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package addsteps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// ProbeRecords has the methods of ipam.Client that an ADD with a probe needs.
+type ProbeRecords interface {
+	AssignmentAttributes(ctx context.Context, a netip.Addr) (ipam.Attributes, error)
+	OwnHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
+	RecordStrangers(ctx context.Context, r ipam.StrangerReport) error
+}
+
+// hasProbe reports whether the plugin probes, and the library can serve that.
+func (a *Attempt) hasProbe() bool { return a.request.Probe != nil && a.node.Records != nil }
+
+// prepareProbe records the strangers that the plugin has found, and notes what orderProbes needs.
+func (a *Attempt) prepareProbe(ctx context.Context) (err error) {
+	if !a.hasProbe() {
+		return nil
+	}
+	if err := a.recordStrangers(ctx); err != nil {
+		return err
+	}
+	a.ToLibrary.WillProbe = func(addr netip.Addr) { a.allocated = append(a.allocated, addr) }
+	a.hadBefore, err = a.node.listAddressesOfPod(ctx, a.ToLibrary.Owner)
+	return err
+}
+
+// orderProbes returns the addresses that the plugin is to probe next, or nil without a probe.
+func (a *Attempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi.ProbeOrder, error) {
+	if !a.hasProbe() {
+		return nil, nil
+	}
+	report := a.request.Probe
+	order := &agentapi.ProbeOrder{}
+	for _, assigned := range got.All() {
+		addr := assigned.Addr
+		if slices.Contains(a.allocated, addr) || slices.Contains(report.Unprobed, addr) {
+			order.New = append(order.New, addr)
+			continue
+		}
+		if slices.Contains(a.hadBefore, addr) && !report.WasInterrupted {
+			continue
+		}
+		record, err := a.node.Records.AssignmentAttributes(ctx, addr)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(record.Sandboxes()) > 1: // the source of the migration has it
+		case record.Outlives():
+			order.Kept = append(order.Kept, addr)
+		default:
+			order.New = append(order.New, addr)
+		}
+	}
+	return order, nil
+}
+
+// listAddressesOfPod returns the addresses that the interface has in this or an earlier sandbox of its pod. A sandbox
+// with a queued DEL does not count: its ADD may have failed because a stranger has answered for the address.
+func (n *Node) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs []netip.Addr, _ error) {
+	held, err := n.Records.OwnHoldings(ctx, n.Self.Name)
+	if err != nil {
+		return nil, err
+	}
+	pod.Node = n.Self.Name
+	for _, h := range held {
+		for _, sandbox := range h.Sandboxes() {
+			if sandbox.Attachment() != pod.Attachment() && !sandbox.SamePod(pod) {
+				continue
+			}
+			hasEnded := false
+			if n.IsDelQueued != nil {
+				if hasEnded, err = n.IsDelQueued(agentapi.Attachment(sandbox.Attachment())); err != nil {
+					return nil, err
+				}
+			}
+			if !hasEnded {
+				addrs = append(addrs, h.Addr)
+			}
+		}
+	}
+	return addrs, nil
+}
+
+// recordStrangers records the strangers of the request. It returns an error if the request asks for the address of one of them.
+func (a *Attempt) recordStrangers(ctx context.Context) error {
+	r := a.request
+	if len(r.Probe.Found) == 0 {
+		return nil
+	}
+	if err := a.node.Records.RecordStrangers(ctx, a.reportStrangers()); err != nil {
+		return err
+	}
+	for _, stranger := range r.Probe.Found {
+		if slices.Contains(r.Addrs, stranger.Addr) {
+			return fmt.Errorf("%s; request another address, or switch that machine off if this VM or pod replaces it", stranger)
+		}
+	}
+	return nil
+}
+
+// checkForProxyOnExhaustion returns the error for an ADD whose allocation has failed with err. If the ADD's strangers
+// have exhausted the pools, it reports them again, because a proxy must not keep the last addresses.
+func (a *Attempt) checkForProxyOnExhaustion(ctx context.Context, err error) error {
+	exhausted, isExhausted := errors.AsType[*ipam.ExhaustedError](err)
+	if !isExhausted || !a.hasProbe() {
+		return err
+	}
+	if found := a.request.Probe.Found; len(found) > 0 {
+		report := a.reportStrangers()
+		report.Exhausted = exhausted.Family
+		if err := a.node.Records.RecordStrangers(ctx, report); err != nil {
+			return err
+		}
+		err = fmt.Errorf("%w; %s", err, found[0])
+	}
+	return fmt.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "allod-agent check" lists them`, err)
+}
+
+// reportStrangers returns all that the probes of the ADD have found so far.
+func (a *Attempt) reportStrangers() ipam.StrangerReport {
+	r := a.request
+	report := ipam.StrangerReport{
+		Attachment: block.Attachment(r.Attachment), Node: a.node.Self.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,
+	}
+	for _, stranger := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
+		report.MACs[stranger.Addr] = stranger.MAC
+	}
+	return report
+}
