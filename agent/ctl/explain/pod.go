@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -65,6 +66,7 @@ type podCase struct {
 
 	health             nodeHealth
 	network            podNetwork
+	lans               lanpools.Networks
 	add                addResult
 	collector          owners.Collector
 	failure            []Finding // the last failed ADD, if its cause is known
@@ -198,6 +200,12 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		return err
 	}
 	e.CNI = &k.network.CNIRow
+	k.lans = facts.Networks()
+	for _, at := range k.places {
+		if k.isRoutedByNode() && at.Slot.Active.IfName == vmipam.FirstInterface && len(e.Reports) > 0 {
+			k.lans.ReadFor(ctx, c.API.Dynamic, at.Pool)
+		}
+	}
 	k.unread = append(k.unread, k.health.unknowns()...)
 
 	err = explainAnnotations(ctx, c, *k, e)

@@ -183,18 +183,26 @@ func (k podCase) concludeAllocated(e *Explanation, own []snapshot.Place) {
 		Finding{Action: "If this lasts, see its Events:", Command: describePodCommand(k.pod)})
 }
 
+// isRoutedByNode reports whether the packets of the pod's eth0 take the routes of its node.
+func (k podCase) isRoutedByNode() bool {
+	return !k.health.IsBeside && k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
+}
+
 // concludeRunning sets the result for a pod that reports its address, and says what may keep it from reaching
 // others.
 func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
-	isRoutedByNode := !k.health.IsBeside && k.network.Plugin != "macvlan" && k.network.Plugin != "ipvlan"
+	isRoutedByNode := k.isRoutedByNode()
 	var problems []Finding
 	for _, at := range own {
 		if at.Slot.Active.IfName != vmipam.FirstInterface || at.Pool.Name == "" {
 			continue
 		}
 		problems = append(problems, k.explainBroadcast(at)...)
+		if cause, remedy := k.lans.ExplainEth0(k.pod, at.Addr, at.Pool, k.network.request); cause != "" {
+			problems = append(problems, Finding{What: cause, Action: remedy})
+		}
 		if isRoutedByNode {
-			e.Findings.addAll(explainRouting(at.Pool, k.health.HasNetwork)...)
+			e.Findings.addAll(explainRouting(at.Pool, k.lans, k.health.HasNetwork)...)
 		}
 	}
 	isHarmful := func(f diagnose.Finding) bool { return k.health.harmsPod(f, e.name(), isRoutedByNode) }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
@@ -79,6 +80,7 @@ type poolCase struct {
 	nodes    []pool.Node      // nil if unknown
 	occupied []pool.Occupied
 	facts    diagnose.Facts
+	lans     lanpools.Networks
 	waiting  []WaitingPod
 	unread   []Finding
 }
@@ -115,6 +117,10 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 func readPoolCase(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) (err error) {
 	if k.facts, err = diagnose.ReadPools(ctx, c, part.Snapshot()); err != nil {
 		return err
+	}
+	k.lans = k.facts.Networks()
+	if k.isForPodNetwork() && k.pool.Spec.AddressSpace == "" {
+		k.lans.ReadFor(ctx, c.API.Dynamic, k.pool)
 	}
 	if nodes, err := k.facts.Nodes(); err == nil { // the diagnosis reports the error
 		k.nodes = append([]pool.Node{}, nodes...)
@@ -188,6 +194,12 @@ func (k poolCase) isWantedBy(r pool.Request) bool {
 	return isEligibleIfActive(k.pool, r)
 }
 
+// isForPodNetwork reports whether the pool seems to be meant for the eth0 of pods.
+func (k poolCase) isForPodNetwork() bool {
+	isOfOtherNetwork := k.pool.Spec.AssignmentMode == pool.Manual && len(k.facts.ListNetworksOfPool(k.pool)) > 0
+	return !k.facts.IsBeside() && !isOfOtherNetwork && k.pool.Spec.Allows(pool.UseWorkload)
+}
+
 func (k poolCase) findRow() view.PoolRow {
 	rows := view.PoolRows(k.s, view.Surroundings{Occupied: k.occupied, ListNetworks: k.facts.ListNetworks})
 	return rows[slices.IndexFunc(rows, func(r view.PoolRow) bool { return r.Name == k.pool.Name })]
@@ -214,13 +226,13 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 	problems := fromDiagnosis(found, own, diagnose.Finding.IsProblem)
 	e.Findings.addAll(fromDiagnosis(found, own, func(f diagnose.Finding) bool { return isNoProblem(f) && f.Code != "PoolWithoutNAT" })...) // see explainRouting
 	e.Findings.addAll(explainWaiting(k.waiting)...)
-	if isForPodNetwork := !k.facts.IsBeside() && (len(e.Networks) == 0 || spec.AssignmentMode != pool.Manual); isForPodNetwork && spec.Allows(pool.UseWorkload) {
+	if k.isForPodNetwork() {
 		if !p.HasGateway() && !hasFinding("PoolWithoutGateway") {
 			e.Findings.add("the pool has no gateway, so networks that need one cannot use it, such as the default network with ptp",
 				"Set spec.gateway to an unused IP of the pool.")
 		}
 		if !k.s.Embedded {
-			e.Findings.addAll(explainRouting(p, k.s.Settings().NodeNetwork == datastore.NetworkEnabled)...)
+			e.Findings.addAll(explainRouting(p, k.lans, k.s.Settings().NodeNetwork == datastore.NetworkEnabled)...)
 		}
 	}
 	e.Findings.addAll(slices.Concat(fromDiagnosis(report.Unread(), own, nil), k.unread)...)
@@ -257,9 +269,12 @@ func explainMissingCollector(what string) Finding {
 
 // explainRouting says where the pods of a pool may not be able to connect. hasNetwork is whether the agents
 // maintain tunnels and NAT.
-func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
+func explainRouting(p pool.Pool, lans lanpools.Networks, hasNetwork bool) (all []Finding) {
 	if p.Spec.AddressSpace != "" {
 		return nil // Such a pool is for an isolated network, and can have neither a tunnel nor NAT.
+	}
+	if !lans.CanAdviseTunnel(p) {
+		return explainUnknownLAN(p, lans) // A LAN pool needs no NAT either.
 	}
 	if !p.Spec.NATOutgoing {
 		all = append(all, Finding{
@@ -284,6 +299,14 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 		})
 	}
 	return all
+}
+
+// explainUnknownLAN returns a finding if advice is left out because p may be a LAN pool.
+func explainUnknownLAN(p pool.Pool, lans lanpools.Networks) []Finding {
+	if !lans.IsUnknown(p) {
+		return nil
+	}
+	return []Finding{cannotTell("Allod does not route pool "+p.Name+" between nodes, and whether it is a LAN pool", lans.Err)}
 }
 
 func (k poolCase) countNodes() *NodeCount {

@@ -16,7 +16,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -24,6 +26,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
@@ -71,6 +74,8 @@ type vmCase struct {
 	faults   []audit.Finding // of check, about the VM's addresses
 	nodes    []pool.Node
 	network  tunnels.Facts
+	lans     lanpools.Networks
+	eth0     podNetwork // of the launcher's node; read only if an eth0 has an IP of a LAN pool
 
 	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
 	ofTargets  []Finding // why the targets of migrations do not start
@@ -319,12 +324,33 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 		v.Collector = owners.ReadCollector(ctx, c)
 	}
 
+	readLANs(ctx, c, v, places)
 	err = readNodesAndTunnels(ctx, c, v, places)
 	if store.IsForbidden(err) {
 		v.unknown = output.OneLine(err)
 		return nil
 	}
 	return err
+}
+
+// readLANs sets v.lans and v.eth0, as far as explainMissingRoute needs them.
+func readLANs(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) {
+	hasLANPool := false
+	for _, at := range places {
+		if isOfEth0(at) {
+			v.lans.ReadFor(ctx, c.API.Dynamic, at.Pool)
+			hasLANPool = hasLANPool || podnetwork.IsLANPool(at.Pool, v.lans.Definitions)
+		}
+	}
+	if hasLANPool && v.launcher != nil {
+		node := v.launcher.Spec.NodeName
+		report, _ := agents.Report(ctx, c, node) // Without a report, networkOf assumes the default configuration.
+		v.eth0 = networkOf(v.s, node, report, "")
+	}
+}
+
+func isOfEth0(at snapshot.Place) bool {
+	return cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) == vmipam.FirstInterface
 }
 
 // readNodesAndTunnels sets v.nodes and v.network.

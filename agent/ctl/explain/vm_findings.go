@@ -144,7 +144,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 			})
 		}
 		v.explainPinning(e, at)
-		explainMissingRoute(network, e, at)
+		v.explainMissingRoute(network, e, at)
 	}
 }
 
@@ -218,12 +218,21 @@ func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 }
 
 // explainMissingRoute adds a finding if no route of Allod follows the address to another node.
-func explainMissingRoute(v tunnels.View, e *VMExplanation, at snapshot.Place) {
-	if cmp.Or(at.Slot.Active.IfName, vmipam.FirstInterface) != vmipam.FirstInterface {
+func (v vmCase) explainMissingRoute(network tunnels.View, e *VMExplanation, at snapshot.Place) {
+	if !isOfEth0(at) {
 		return // A secondary network carries its packets itself.
 	}
+	if v.launcher != nil {
+		if cause, remedy := v.lans.ExplainEth0(v.launcher, at.Addr, at.Pool, v.eth0.request); cause != "" {
+			e.Findings.add(cause, remedy)
+		}
+	}
+	if !v.lans.CanAdviseTunnel(at.Pool) {
+		e.Findings.addAll(explainUnknownLAN(at.Pool, v.lans)...)
+		return
+	}
 	var change []string
-	if !v.IsRunning {
+	if !network.IsRunning {
 		change = append(change, `run "allod-agent configure --node-network Enabled"`)
 	}
 	if !at.Pool.Spec.HasTunnel() {

@@ -143,6 +143,12 @@ func (s *Server) PutVLANs() {
 	}
 }
 
+// PutNetwork stores the NetworkAttachmentDefinition shop/NAME, which names a pool for a main plugin.
+func (s *Server) PutNetwork(name, plugin, poolName string) {
+	s.PutYAML(fmt.Sprintf(`apiVersion: k8s.cni.cncf.io/v1, kind: NetworkAttachmentDefinition, metadata: {namespace: shop, name: %s},
+		spec: {config: '{"cniVersion":"1.0.0","type":%q,"ipam":{"type":"allod","ipv4Pools":[%q],"routes":[]}}'}`, name, plugin, poolName))
+}
+
 // PutCollector stores the Lease of a collector outside the cluster.
 func (s *Server) PutCollector(renewed time.Time) {
 	s.Put(&coordinationv1.Lease{
