@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
@@ -43,6 +44,7 @@ type End struct {
 	Network string `json:"network,omitempty"`
 
 	second []podstatus.Address // the pod's IPs on secondary networks
+	object *corev1.Pod
 }
 
 // String returns the end for people.
@@ -66,11 +68,25 @@ type facts struct {
 	endpoints  map[string]tunnel.Endpoint
 	topology   probe.Topology          // with the affinities of the two nodes, and without Self
 	cidrOfPool map[string]netip.Prefix // of all pools, also those that the topology lacks
+	pools      []pool.Pool             // the same pools
+	// readLANs returns the networks, if the pool may be a LAN pool. It lists them at most once.
+	readLANs func(context.Context, pool.Pool) lanpools.Networks
 }
 
 // isForeign reports whether ip is a pod's IP that no pool contains.
 func (f facts) isForeign(ip netip.Addr) bool {
 	return ip.IsValid() && !slices.ContainsFunc(slices.Collect(maps.Values(f.cidrOfPool)), func(cidr netip.Prefix) bool { return cidr.Contains(ip) })
+}
+
+// findPool returns the pool of a pod's IP. Pools of other address spaces may overlap, so the default space comes first.
+func (f facts) findPool(ip netip.Addr) (p pool.Pool, ok bool) {
+	ofDefaultSpace := slices.DeleteFunc(slices.Clone(f.pools), func(p pool.Pool) bool { return p.Spec.AddressSpace != "" })
+	for _, pools := range [][]pool.Pool{ofDefaultSpace, f.pools} {
+		if i := pool.OfBlock(pools, "", netip.PrefixFrom(ip, ip.BitLen())); i >= 0 {
+			return pools[i], true
+		}
+	}
+	return p, false
 }
 
 // isInRoutedPool reports whether ip is in a pool with a tunnel mode.
@@ -128,6 +144,12 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 	for _, p := range pools {
 		cluster.Pools = append(cluster.Pools, p.Value)
 		f.cidrOfPool[p.Key] = p.Value.Spec.CIDR
+	}
+	f.pools = cluster.Pools
+	var lans lanpools.Networks
+	f.readLANs = func(ctx context.Context, p pool.Pool) lanpools.Networks {
+		lans.ReadFor(ctx, c.API.Dynamic, p)
+		return lans
 	}
 	needs, _ := cluster.Needs(tunnel.Node{})
 	f.topology.Pools = needs.Pools
@@ -262,5 +284,5 @@ func endOfPod(pod *corev1.Pod) (End, error) {
 	case pod.Spec.HostNetwork:
 		return End{Node: pod.Spec.NodeName}, nil
 	}
-	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadIPs(pod), second: podstatus.Read(pod).Annotated}, nil
+	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadIPs(pod), second: podstatus.Read(pod).Annotated, object: pod}, nil
 }

@@ -3,6 +3,7 @@
 package ping
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -74,6 +76,35 @@ func (f facts) judgeSecondaryNetwork() Path {
 	}
 	p.leaveUntested(fmt.Sprintf("The traffic was not tested, because Allod sends no packets on the secondary network %s.", to.Network), adviseOwnPing(from, to.IPs[0]))
 	return p
+}
+
+// adviseOnLANPool returns the remedy if the other node does not reach the pod of s, whose IP may be of a LAN pool. Otherwise
+// it returns "".
+func (f facts) adviseOnLANPool(ctx context.Context, s, other *side) string {
+	ip := s.question.LocalPod
+	isUnreached := other.reply != nil && other.question.RemotePod.IsValid() && !other.reachesRemotePod()
+	if !isUnreached {
+		return ""
+	}
+	p, exists := f.findPool(ip)
+	if !exists {
+		return ""
+	}
+	lans := f.readLANs(ctx, p)
+	if lans.CanAdviseTunnel(p) {
+		return ""
+	}
+	if lans.IsUnknown(p) {
+		return fmt.Sprintf("%s Whether %s is a LAN pool is unknown: %s.", unroutedIP, p.Name, output.OneLine(lans.Err))
+	}
+	var ofNode podnetwork.Network
+	if report := f.reports[s.Node]; report != nil {
+		ofNode = podnetwork.Parse(report.Status.CNI.Config)
+	}
+	if cause, remedy := lans.ExplainEth0(s.object, ip, p, ofNode.Request); cause != "" {
+		return fmt.Sprintf("In pod %s, %s. %s", s.Pod, cause, remedy)
+	}
+	return unroutedIP
 }
 
 // findIsolatingPlugin returns the main plugin for the IP of an end, if that keeps it from its own node.

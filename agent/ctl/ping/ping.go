@@ -117,10 +117,7 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		report.Paths = []Path{f.judgeSecondaryNetwork()}
 		return report, nil
 	}
-	judge := judgePath
-	if len(f.endpoints) == 0 && f.isBeside(f.from) && f.isBeside(f.to) {
-		judge = judgeOtherPlugin
-	}
+	isOfOtherPlugin := len(f.endpoints) == 0 && f.isBeside(f.from) && f.isBeside(f.to)
 	for _, family := range tunnel.Families() {
 		if !f.hasFamily(f.from, family) || !f.hasFamily(f.to, family) {
 			continue
@@ -130,7 +127,13 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		asking.Go(func() { there.ask(ctx, ask) })
 		back.ask(ctx, ask)
 		asking.Wait()
-		path := judge(family, there, back)
+		var path Path
+		if isOfOtherPlugin {
+			path = judgeOtherPlugin(family, there, back)
+		} else {
+			there.lanRemedy, back.lanRemedy = f.adviseOnLANPool(ctx, there, back), f.adviseOnLANPool(ctx, back, there)
+			path = judgePath(family, there, back)
+		}
 		f.addLinkSteps(&path, slices.Concat(f.from.second, f.to.second))
 		report.Paths = append(report.Paths, path)
 	}
@@ -180,6 +183,8 @@ type side struct {
 	isRouted bool
 	// isForeign is true if the IP of this end's pod is in no pool.
 	isForeign bool
+	// lanRemedy replaces the advice of a tunnel for this end's pod, unless it is "".
+	lanRemedy string
 	reply     *probe.Reply // nil if the agent was not asked, or err is set
 	err       error
 }

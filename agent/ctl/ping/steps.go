@@ -135,13 +135,18 @@ func (s *side) describeForeignIP() string {
 	return fmt.Sprintf("The IP %s of pod %s is in no pool: it comes from another CNI plugin, so Allod does not route it.", s.question.LocalPod, s.Pod)
 }
 
+const unroutedIP = "Allod writes no routes for this IP, so your own network must carry it."
+
 // adviseUnrouted returns the remedy if other nodes do not reach the pod of s, and Allod writes no routes to it.
 func (s *side) adviseUnrouted() string {
 	if s.isForeign {
 		return fmt.Sprintf(`If that plugin is your pod network, check it, and whether the network between the nodes drops its packets. `+
 			`Otherwise run "allod-agent explain pod %s" to see why the pod does not use Allod.`, s.Pod)
 	}
-	return "Allod writes no routes for this IP, so your own network must carry it. If its pool is meant for another network, such as a LAN, " +
+	if s.lanRemedy != "" {
+		return s.lanRemedy
+	}
+	return unroutedIP + " If its pool is meant for another network, such as a LAN, " +
 		"set the pool's assignmentMode to Manual, and delete the pod. To use a tunnel, set nodeNetwork to Enabled and the pool's vxlanMode to Always."
 }
 
