@@ -40,7 +40,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 	}
 	AnnounceResizes(p, rehearsed)
 	done, err := c.writeAll(ctx, objects)
-	warnOfLostNetwork(done, before, objects)
+	c.warnOfLostNetwork(ctx, done, before, objects)
 	if err != nil {
 		return done, err
 	}
@@ -340,7 +340,7 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 		return nil, err
 	}
 	AnnounceResizes(p, done)
-	warnOfLostNetwork(done, before, objects)
+	c.warnOfLostNetwork(ctx, done, before, objects)
 	c.warnOfOverlaps(ctx, done, objects)
 	return done, nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/poolstate"
+	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -41,7 +42,8 @@ func reservationsAfter(before snapshot.Snapshot, objects []v1alpha1.Object) []po
 }
 
 // warnOfLostNetwork warns about pools that lose their tunnel or NAT while they have allocated addresses.
-func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
+func (c *Cluster) warnOfLostNetwork(ctx context.Context, done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
+	var lans lanpools.Networks
 	for _, p := range poolsAmong(objects) {
 		a := resultOfPool(done, p.Name)
 		old, existed := before.Pool(p.Name) // A pool in another address space has neither.
@@ -58,8 +60,12 @@ func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alp
 			if old.Spec.IPIPMode == pool.Always || old.Spec.IPIPMode == pool.CrossSubnet {
 				setting = "ipipMode: " + string(old.Spec.IPIPMode)
 			}
-			a.Risks = append(a.Risks, fmt.Sprintf("loses its tunnel with %s: its pods cannot reach other nodes unless your network routes the pool. "+
-				"To keep the tunnel, apply the manifest with %q", inUse, setting))
+			risk := fmt.Sprintf("loses its tunnel with %s: its pods cannot reach other nodes unless your network routes the pool", inUse)
+			lans.ReadFor(ctx, c.API.Dynamic, p)
+			if lans.CanAdviseTunnel(p) {
+				risk += fmt.Sprintf(". To keep the tunnel, apply the manifest with %q", setting)
+			}
+			a.Risks = append(a.Risks, risk)
 		}
 		if old.Spec.NATOutgoing && !p.Spec.NATOutgoing {
 			a.Risks = append(a.Risks, fmt.Sprintf("loses its NAT with %s: its pods cannot reach the outside unless your routers have a route back. "+

@@ -172,7 +172,7 @@ func (v View) clusterProblems() []Problem {
 	case v.Config.NodeNetwork == "": // a fault only if the nodes have tunnels from before
 		p = newProblem(NetworkOff, v.IsRunning, "nodeNetwork is not set, so no node sets up a tunnel or NAT"+enable)
 	case v.wanted == 0:
-		p = newProblem(noTunnelledPool, notice, `no pool gets a tunnel; a pool needs vxlanMode or ipipMode, and must be active: "allod-agent check" says why a pool is not active`)
+		p = newProblem(noTunnelledPool, notice, `no pool gets a tunnel; a pool of the pod network needs vxlanMode or ipipMode, and must be active: "allod-agent check" says why a pool is not active`)
 	default:
 		return []Problem{}
 	}

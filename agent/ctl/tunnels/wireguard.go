@@ -21,7 +21,7 @@ func (v View) whyWireGuardIsIdle() string {
 	case !v.IsRunning:
 		return idle + `nodeNetwork is not Enabled; run "allod-agent configure --node-network Enabled", or set --wireguard Disabled`
 	case v.wanted == 0:
-		return idle + "no pool gets a tunnel; set vxlanMode or ipipMode of the pods' pools"
+		return idle + "no pool gets a tunnel; set vxlanMode or ipipMode of the pod network's pools, but never of a LAN pool"
 	}
 	return ""
 }

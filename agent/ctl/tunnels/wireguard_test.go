@@ -21,7 +21,7 @@ func TestWireGuardWarnings(t *testing.T) {
 		"Preferred cuts nothing":   {func(f *Facts) { f.set(datastore.WireGuardPreferred, vxlan) }, nil},
 		"blocks of a deleted Node": {func(f *Facts) { f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:] }, nil},
 		"no nodeNetwork":           {func(f *Facts) { f.Config.NodeNetwork = datastore.NetworkDisabled }, []string{"nodeNetwork is not Enabled"}},
-		"no pool with a mode":      {func(f *Facts) { f.Pools[0].Spec.VXLANMode = pool.Never }, []string{"no pool gets a tunnel"}},
+		"no pool with a mode":      {func(f *Facts) { f.Pools[0].Spec.VXLANMode = pool.Never }, []string{"no pool gets a tunnel; set vxlanMode or ipipMode of the pod network's pools, but never of a LAN pool"}},
 		"no WireGuard, and no endpoint": {
 			func(f *Facts) { f.Endpoints[0].Active, f.Endpoints = vxlan, f.Endpoints[:2] },
 			[]string{"without WireGuard now: nodes a, c\n", note},
