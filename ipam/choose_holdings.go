@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/internal/rules/permit"
 )
 
@@ -13,7 +14,7 @@ import (
 func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.Decision, error) {
 	facts := choice.Facts{Num4: a.req.Num4, Num6: a.req.Num6}.WithRequest(a.req.Addrs, a.req.AddrsOfHost)
 	for _, h := range holdings {
-		held := choice.Held{Addr: h.Addr, IsOfInterface: !h.isSpare, IsExact: !h.isSpare}
+		held := a.describe(h)
 		// isReusableLive can acquire a block or fail the request. So it is asked only about an address that can be chosen.
 		if facts.CouldKeep(held) {
 			isReusable, err := a.isReusableLive(ctx, h)
@@ -27,4 +28,14 @@ func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.
 		facts.Held = append(facts.Held, held)
 	}
 	return choice.Decide(facts)
+}
+
+// describe returns the facts about h that cost no call.
+func (a *assigner) describe(h holding) choice.Held {
+	_, isReservedForOther := hosts.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
+	isFromEarlierSandbox := h.slot.IsSticky() && h.slot.Active.ContainerID != a.req.Owner.ContainerID
+	return choice.Held{
+		Addr: h.Addr, IsOfInterface: !h.isSpare || h.isReordered, IsExact: !h.isSpare, IsReservedForOtherMAC: isReservedForOther,
+		IsForOtherInterface: isFromEarlierSandbox && choice.Covers(a.req.ForOtherInterfaces, h.Addr),
+	}
 }

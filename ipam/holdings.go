@@ -17,9 +17,10 @@ import (
 // holding is an address that the attachment has, or that its pod had before.
 type holding struct {
 	Assignment
-	slot    block.Slot
-	isOwn   bool // the owner has it, and not an older sandbox of its pod
-	isSpare bool // the owner has had it on another interface
+	slot        block.Slot
+	isOwn       bool // the owner has it, and not an older sandbox of its pod
+	isSpare     bool // the owner has had it on an interface with another name or network
+	isReordered bool // that is this same interface, at another position
 }
 
 func (h holding) asHolding() Holding {

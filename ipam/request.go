@@ -69,6 +69,9 @@ type AutoAssignRequest struct {
 	// AddrsOfHost says that the given addresses of the request come from a [pool.Host]. They then replace only the counts
 	// of their own families, and a guest that migrates keeps what it has.
 	AddrsOfHost bool
+	// ForOtherInterfaces covers the addresses that other interfaces of the pod are to get. If such an address is kept for this
+	// interface from an earlier sandbox, the request neither takes nor releases it.
+	ForOtherInterfaces []netip.Prefix
 	// Guard, unless nil, replaces [Options.Guard] for this request.
 	Guard *Guard
 	// EditReservation, unless nil, returns the reservation that this request obeys in place of a stored one. It must

@@ -33,7 +33,7 @@ func (a *assigner) listSpare(ctx context.Context) (spare []holding, err error) {
 		}
 		if me.FindTie(h.Addr, h.Active) == kept.Spare {
 			assignment := Assignment{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Seq: h.Seq}
-			spare = append(spare, holding{Assignment: assignment, slot: h.Slot, isOwn: true, isSpare: true})
+			spare = append(spare, holding{Assignment: assignment, slot: h.Slot, isOwn: true, isSpare: true, isReordered: me.IsReordered(h.Active)})
 		}
 	}
 	slices.SortFunc(spare, func(x, y holding) int { return kept.CompareSpare(x.slot, y.slot) })

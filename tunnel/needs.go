@@ -45,7 +45,7 @@ func (c Cluster) Needs(n Node) (needs Needs, problems []Problem) {
 		case isRouted(p):
 			needs.Wanted |= SetOf(typeOf(&p))
 		case needs.WireGuard.On():
-			problems = append(problems, Problemf(PoolNotEncrypted, "pool %s has neither vxlanMode nor ipipMode, so packets to its pods are not encrypted; set vxlanMode if Allod should route them", p.Name))
+			problems = append(problems, Problemf(PoolNotEncrypted, "pool %s has neither vxlanMode nor ipipMode, so packets to its pods are not encrypted; if it is a pool of the pod network, set vxlanMode; a LAN pool must have no tunnel", p.Name))
 		}
 		if isOn(p.Spec.IPIPMode) && n.Host.Addrs.First().Is6() && !needs.isEncryptionRequired() {
 			problems = append(problems, Problemf(PoolRefused, "pool %s asks for IPIP, which needs an IPv4 underlay address, and the node has none; set ipipMode to Never, and use vxlanMode", p.Name))

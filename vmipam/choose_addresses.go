@@ -9,7 +9,9 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
@@ -44,6 +46,10 @@ type arrival struct {
 
 // isTarget reports whether the pod waits for the guest of a migration.
 func (a arrival) isTarget() bool { return a.launcher.isTarget(a.vmi, a.Host.Name) }
+
+func (a arrival) isOfRunningGuest() bool {
+	return a.launcher.AwaitsGuestWith(a.Owner.IfName, a.vmi, a.Host.Name)
+}
 
 // isSource reports whether o is the pod from which the guest will come.
 func (a arrival) isSource(o block.Owner) bool {
@@ -146,7 +152,7 @@ type selection struct {
 func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error) {
 	candidates := slices.Concat(a.findCandidates(slots))
 	slices.SortStableFunc(candidates, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
-	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, IsOfRunningGuest: a.isTarget()}.WithRequest(a.Addrs, a.AddrsOfHost)
+	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, IsOfRunningGuest: a.isOfRunningGuest()}.WithRequest(a.Addrs, a.AddrsOfHost)
 	for _, s := range candidates {
 		facts.Held = append(facts.Held, a.describe(s))
 	}
@@ -161,10 +167,15 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error)
 
 // describe returns the facts about an address that the interface may get.
 func (a arrival) describe(s ipam.Located) choice.Held {
-	tie := a.findTie(s.Addr, s.Slot)
+	tie, o := a.findTie(s.Addr, s.Slot), ownersOf(s.Slot)
+	source, isInGuest := o.find(a.isSource)
+	isRenamed := isInGuest && a.isOfRunningGuest() && guest.MayBeSameLink(source.IfName, a.Owner.IfName)
+	_, isReservedForOther := hosts.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
-		Addr: s.Addr, IsOfInterface: tie != kept.Spare, IsExact: tie == kept.Own, IsInGuest: ownersOf(s.Slot).has(a.isSource),
-		Verdict: a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),
+		Addr: s.Addr, IsExact: tie == kept.Own, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther,
+		IsOfInterface:       tie != kept.Spare || isRenamed || a.isOfClaim(s.Slot), // a claim stands for one interface
+		IsForOtherInterface: !o.has(isSandbox(a.Owner)) && choice.Covers(a.ForOtherInterfaces, s.Addr),
+		Verdict:             a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),
 	}
 }
 

@@ -66,6 +66,9 @@ type Instance struct {
 	BridgedLinks         []string          // the links of a launcher that the guest takes over
 	LacksPodIP           bool              // the guest does not have the address of the launcher's first link
 	MACs                 map[string]string // the macAddress of the guest's interfaces as it is written, by the link of a launcher
+	// GuestLinks are the links whose interfaces the status lists, so that the running guest has them. It is nil if the status
+	// lists none, and then every link counts.
+	GuestLinks []string
 	// Migration is the last migration that was handed to the nodes. At the ADD of a target it is
 	// still the migration before.
 	Migration Migration

@@ -19,6 +19,12 @@ func (l Launcher) isTarget(vmi Instance, node string) bool {
 	return l.MigrationUID != "" && !l.Arrived && vmi.Node != node
 }
 
+// AwaitsGuestWith reports whether the launcher, which is on this node, waits for a guest that has the interface of this
+// link already. It is false for an interface that the migration adds.
+func (l Launcher) AwaitsGuestWith(link string, vmi Instance, node string) bool {
+	return l.isTarget(vmi, node) && (vmi.GuestLinks == nil || slices.Contains(vmi.GuestLinks, link))
+}
+
 // AwaitsGuestOn reports whether the launcher, which is on this node, waits for a guest that will take its link over.
 // With any other binding the pod's kernel keeps the link and its addresses.
 func (l Launcher) AwaitsGuestOn(link string, vmi Instance, node string) bool {

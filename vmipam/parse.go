@@ -92,6 +92,9 @@ func (m migrationState) parse() Migration {
 	return parsed
 }
 
+// guestInterface is an entry of status.interfaces.
+type guestInterface struct{ Name string }
+
 // ParseInstance reads a VirtualMachineInstance from JSON.
 func ParseInstance(text []byte) (Instance, error) {
 	var o struct {
@@ -105,6 +108,7 @@ func ParseInstance(text []byte) (Instance, error) {
 			Phase, NodeName string
 			ActivePods      map[string]string
 			MigrationState  migrationState
+			Interfaces      []guestInterface
 		}
 	}
 	if err := json.Unmarshal(text, &o); err != nil {
@@ -119,6 +123,7 @@ func ParseInstance(text []byte) (Instance, error) {
 		Decentralized: phase == "WaitingForSync" || awaitsGuest || m.isReceiving(meta.UID),
 		Finished:      phase == "Succeeded" || phase == "Failed",
 		BridgedLinks:  o.Spec.ListLinks(guest.Interface.IsBridged),
+		GuestLinks:    o.Spec.ListLinks(func(i guest.Interface) bool { return slices.Contains(o.Status.Interfaces, guestInterface{i.Name}) }),
 		MACs:          o.Spec.MapMACs(),
 		LacksPodIP:    o.Spec.LacksPodIP(),
 		Migration:     m.parse(),

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -58,6 +59,19 @@ func (r *Reader) InstanceWithTaps(ctx context.Context, namespace, name string) (
 	}
 	vmi.BridgedLinks = append(vmi.BridgedLinks, spec.ListLinks(isTap)...)
 	return vmi, err
+}
+
+// ListLaunchers returns the pods of an instance.
+func (r *Reader) ListLaunchers(ctx context.Context, namespace, vmiUID string) (launchers []PodState, _ error) {
+	var list corev1.PodList
+	ofInstance := labels.Set{guest.InstanceLabel: vmiUID}.String()
+	if err := r.core.Get().Namespace(namespace).Resource("pods").Param("labelSelector", ofInstance).Do(ctx).Into(&list); err != nil {
+		return nil, fmt.Errorf("list the pods of a VM: %w", kubewatch.Advised(err, "the verb list on pods"))
+	}
+	for i := range list.Items {
+		launchers = append(launchers, PodStateOf(&list.Items[i]))
+	}
+	return launchers, nil
 }
 
 // ReadGuest is Instance, and also tells the links whose addresses the guest may have.

@@ -205,6 +205,10 @@ func (h lossyHost) PodsOfSmallCluster(context.Context, int) (pods []kube.PodStat
 	return pods, !h.n.isLarge, nil
 }
 
+func (lossyHost) ListLaunchers(context.Context, string, string) ([]kube.PodState, error) {
+	return nil, nil
+}
+
 func (h lossyHost) ReadPod(_ context.Context, _, name string) (pod kube.PodState, _ error) {
 	h.n.locked(func() {
 		if i := slices.IndexFunc(h.n.elsewhere, func(p kube.PodState) bool { return p.Name == name }); i >= 0 {

@@ -366,6 +366,16 @@ func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.P
 	return pods, true, err
 }
 
+func (f nodeFacts) ListLaunchers(ctx context.Context, _, vmiUID string) (launchers []kube.PodState, _ error) {
+	o, err := f.readLive(ctx)
+	for _, p := range o.pods {
+		if state := p.state(); state.Launcher != nil && state.Launcher.VMIUID == vmiUID {
+			launchers = append(launchers, state)
+		}
+	}
+	return launchers, err
+}
+
 func (p *process) ReadPod(ctx context.Context, _, name string) (kube.PodState, error) {
 	o, err := p.readLive(ctx)
 	return o.pods[name].state(), err

@@ -30,9 +30,6 @@ var (
 	VMIResource = VMResource.GroupVersion().WithResource("virtualmachineinstances")
 )
 
-// createdBy is the label of a launcher pod with the UID of its instance.
-const createdBy = "kubevirt.io/created-by"
-
 // vmName is the name of a VirtualMachine and of its instance.
 type vmName struct{ namespace, name string }
 
@@ -142,7 +139,7 @@ func (s *server) listRunningLaunchers(ctx context.Context, namespace string, i i
 		return nil, err
 	}
 	var list corev1.PodList
-	if err := s.core.Get().Namespace(namespace).Resource(pods).Param("labelSelector", createdBy+"="+i.UID).Do(ctx).Into(&list); err != nil {
+	if err := s.core.Get().Namespace(namespace).Resource(pods).Param("labelSelector", guest.InstanceLabel+"="+i.UID).Do(ctx).Into(&list); err != nil {
 		return nil, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on "+pods))
 	}
 	for _, p := range list.Items {

@@ -25,12 +25,16 @@ func ListReports(p kube.PodState) (reports []withheld.Report) {
 		return nil
 	}
 	o := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID), Node: p.Node, IfName: podstatus.FirstInterface}
+	var vmiUID string
+	if p.Launcher != nil {
+		vmiUID = p.Launcher.VMIUID
+	}
 	for _, addr := range p.IPs {
-		reports = append(reports, withheld.Report{Addr: addr, Pod: o})
+		reports = append(reports, withheld.Report{Addr: addr, Pod: o, VMIUID: vmiUID})
 	}
 	for _, r := range p.Secondary {
 		o.IfName = cmp.Or(r.Interface, podstatus.FirstInterface)
-		reports = append(reports, withheld.Report{Addr: r.Addr, Pod: o})
+		reports = append(reports, withheld.Report{Addr: r.Addr, Pod: o, VMIUID: vmiUID})
 	}
 	return reports
 }

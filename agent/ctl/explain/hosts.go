@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/text/macaddr"
@@ -39,9 +40,9 @@ func (k requestCase) explainHosts(places []snapshot.Place, vmi vmipam.Instance) 
 		entries = slices.DeleteFunc(entries, func(e hosts.Entry) bool { return e.Addr.Is4() != at.Addr.Is4() })
 		inPool := slices.DeleteFunc(slices.Clone(entries), func(e hosts.Entry) bool { return !at.Pool.Spec.CIDR.Contains(e.Addr) })
 		by := k.findRequestFor(at.Addr)
-		chosen, obstacle := hosts.Choose(reservations, inPool)
-		if len(chosen) > 0 && chosen[0].Addr != at.Addr {
-			obstacle = permit.CheckFitsLAN(chosen[0], at.Pool, reservations)
+		_, obstacle := choice.Decide(choice.Facts{Num4: 1, Num6: 1, Reserved: podrequest.DescribeReserved(reservations, inPool)})
+		if obstacle == nil && len(inPool) > 0 && inPool[0].Addr != at.Addr {
+			obstacle = permit.CheckFitsLAN(inPool[0], at.Pool, reservations)
 		}
 		if obstacle != nil && by == "" {
 			all.add("the next start will fail: "+obstacle.Error(), "")
@@ -65,7 +66,7 @@ func (k requestCase) explainHosts(places []snapshot.Place, vmi vmipam.Instance) 
 			afterRestart = survivesNot
 		default:
 			all.add(what, "A host's IP counts only if it lies in a pool that the interface may use, such as "+at.Pool.Name+
-				". That pool must belong to the network, be enabled, and select the namespace and the node.")
+				". That pool must belong to the network, and select the namespace and the node.")
 		}
 	}
 	return all, afterRestart

@@ -31,6 +31,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -162,7 +163,7 @@ func explainFailingTargets(ctx context.Context, c *store.Cluster, vmi vmipam.Ins
 	return found, nil
 }
 
-func selectLaunchers(vmi vmipam.Instance) string { return "kubevirt.io/created-by=" + vmi.UID }
+func selectLaunchers(vmi vmipam.Instance) string { return guest.InstanceLabel + "=" + vmi.UID }
 
 // findAddresses returns the addresses under the VM's name, and the addresses that its launchers have as
 // ordinary pods, by network and interface.

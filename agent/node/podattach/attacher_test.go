@@ -62,11 +62,14 @@ func (c *oneCluster) InstanceWithTaps(ctx context.Context, namespace, name strin
 func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.Host) Attacher {
 	store := memstore.New(memstore.Options{}).Store()
 	for name, spec := range map[string]pool.Spec{
-		"pods":   {CIDR: netip.MustParsePrefix("10.0.0.8/32"), BlockSize: 32},
-		"six":    {CIDR: netip.MustParsePrefix("fd00::8/128"), BlockSize: 128},
-		"zone":   {CIDR: netip.MustParsePrefix("10.3.0.0/24"), NodeSelector: "zone=other"},
-		"here":   {CIDR: netip.MustParsePrefix("10.4.0.0/24"), NodeSelector: "zone=own", AssignmentMode: pool.Manual},
-		"closed": {CIDR: netip.MustParsePrefix("10.2.0.0/24"), AssignmentMode: pool.Manual, Ranges: []pool.AddressRange{{Name: "x", Addresses: []pool.Interval{"10.2.0.9"}}}},
+		"pods": {CIDR: netip.MustParsePrefix("10.0.0.8/32"), BlockSize: 32},
+		"six":  {CIDR: netip.MustParsePrefix("fd00::8/128"), BlockSize: 128},
+		"zone": {CIDR: netip.MustParsePrefix("10.3.0.0/24"), NodeSelector: "zone=other"},
+		"here": {CIDR: netip.MustParsePrefix("10.4.0.0/24"), NodeSelector: "zone=own", AssignmentMode: pool.Manual},
+		"off":  {CIDR: netip.MustParsePrefix("10.5.0.0/24"), AssignmentMode: pool.Manual, Disabled: true},
+		"closed": {CIDR: netip.MustParsePrefix("10.2.0.0/24"), AssignmentMode: pool.Manual, Ranges: []pool.AddressRange{
+			{Name: "x", Addresses: []pool.Interval{"10.2.0.9"}}, {Name: "y", Addresses: []pool.Interval{"10.2.0.20"}},
+		}},
 		"lan": {CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual, RangesOnly: true, Ranges: []pool.AddressRange{
 			{Addresses: []pool.Interval{"10.1.0.100-10.1.0.101"}}, {Addresses: []pool.Interval{"10.1.0.200"}, NamespaceSelector: "team=other"},
 		}},

@@ -97,8 +97,10 @@ func (c contest) explain(err error) error {
 	switch deployment := findDeployment(c.pod.Meta); {
 	case c.hasReplicaIPs && (isReplica || isKeptForReplica):
 		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
+	case isKept && (c.record.OfVM() || c.record.Keeper().IsClaim()):
+		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release --force `+addr+`", and that owner gets another IP at its next start`)
 	case isKept:
-		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`", which refuses the IP of a VM that exists`)
+		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`"`)
 	case !c.canFollowHolder() && !isReplica:
 		return advise(refusal.AddressInUse, addr, "it stays with its owner when that pod ends; ask for another address")
 	case !c.canFollowHolder():
@@ -109,6 +111,8 @@ func (c contest) explain(err error) error {
 		return withFate(err, c.fate, o)
 	case c.holder.Deleting:
 		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
+	case isReplica && c.pod.Launcher != nil: // the launchers of one instance
+		return advise(refusal.AddressInUse, addr, "another interface of this VM has it; unplug that interface first, and add this one after that migration")
 	case isReplica:
 		return advise(refusal.ReplicasShareIP, addr, ofAnotherReplica)
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:

@@ -50,22 +50,25 @@ func TestInterfaceAsksForTheAddressesOfItsHost(t *testing.T) {
 		num6              int
 		want              string
 	}{
-		"outside the ranges":        {listed: own("10.1.0.21"), mac: "00-50-56-AA-BB-01", pool: "lan", want: "<10.1.0.21>"},
-		"a clone":                   {listed: own("10.1.0.21"), mac: "00:50:56:aa:bb:02", pool: "lan", want: "<10.1.0.101>"},
-		"no MAC address":            {listed: own("10.1.0.21"), pool: "lan", want: "<10.1.0.101>"},
-		"only IPs of its network":   {listed: own("10.2.0.5", "10.1.0.21", "fd00::8"), mac: reservedMAC, pool: "lan", want: "<10.1.0.21>"},
-		"the other family":          {listed: own("10.1.0.21"), mac: reservedMAC, pool: "lan", num6: 1, want: "<10.1.0.21><fd00::8>"},
-		"a Manual pool is unnamed":  {listed: own("10.1.0.21"), mac: reservedMAC, want: "<10.0.0.8>"},
-		"a pool for other nodes":    {listed: own("10.3.0.21"), mac: reservedMAC, want: "<10.0.0.8>"},
-		"a pool for this node":      {listed: own("10.4.0.21"), mac: reservedMAC, pool: "here", want: "<10.4.0.21>"},
-		"no automatic range":        {listed: own("10.2.0.21"), mac: reservedMAC, pool: "closed", want: "<10.2.0.21>"},
-		"another tenant's range":    {listed: own("10.1.0.200"), mac: reservedMAC, pool: "lan", want: "namespaceSelector"},
-		"its own request wins":      {listed: own("10.1.0.21"), mac: reservedMAC, pool: "lan", static: "10.1.0.101", want: "<10.1.0.101>"},
-		"it names its host's IP":    {listed: own("10.1.0.21"), mac: reservedMAC, pool: "lan", static: "10.1.0.21", want: "<10.1.0.21>"},
-		"it names another's IP":     {listed: own("10.1.0.21"), pool: "lan", static: "10.1.0.21", want: reservedMAC},
-		"its IP has two hosts":      {listed: own("10.1.0.100"), mac: reservedMAC, pool: "lan", want: "02:00:00:00:00:00"},
-		"it has two IPs":            {listed: own("10.1.0.21", "10.1.0.22"), mac: reservedMAC, pool: "lan", want: "10.1.0.22"},
-		"the conflict is another's": {listed: own("10.1.0.100"), mac: "00:50:56:aa:bb:02", pool: "lan", want: "<10.1.0.101>"},
+		"outside the ranges":           {listed: own("10.1.0.21"), mac: "00-50-56-AA-BB-01", pool: "lan", want: "<10.1.0.21>"},
+		"a clone":                      {listed: own("10.1.0.21"), mac: "00:50:56:aa:bb:02", pool: "lan", want: "<10.1.0.101>"},
+		"no MAC address":               {listed: own("10.1.0.21"), pool: "lan", want: "<10.1.0.101>"},
+		"only IPs of its network":      {listed: own("10.2.0.5", "10.1.0.21", "fd00::8"), mac: reservedMAC, pool: "lan", want: "<10.1.0.21>"},
+		"the other family":             {listed: own("10.1.0.21"), mac: reservedMAC, pool: "lan", num6: 1, want: "<10.1.0.21><fd00::8>"},
+		"a Manual pool is unnamed":     {listed: own("10.1.0.21"), mac: reservedMAC, want: "<10.0.0.8>"},
+		"a pool for other nodes":       {listed: own("10.3.0.21"), mac: reservedMAC, want: "<10.0.0.8>"},
+		"a pool for this node":         {listed: own("10.4.0.21"), mac: reservedMAC, pool: "here", want: "<10.4.0.21>"},
+		"no automatic range":           {listed: own("10.2.0.21"), mac: reservedMAC, pool: "closed", want: "<10.2.0.21>"},
+		"another tenant's range":       {listed: own("10.1.0.200"), mac: reservedMAC, pool: "lan", want: "namespaceSelector"},
+		"its own request wins":         {listed: own("10.1.0.21"), mac: reservedMAC, pool: "lan", static: "10.1.0.101", want: "<10.1.0.101>"},
+		"it names its host's IP":       {listed: own("10.1.0.21"), mac: reservedMAC, pool: "lan", static: "10.1.0.21", want: "<10.1.0.21>"},
+		"it names another's IP":        {listed: own("10.1.0.21"), pool: "lan", static: "10.1.0.21", want: reservedMAC},
+		"its IP has two hosts":         {listed: own("10.1.0.100"), mac: reservedMAC, pool: "lan", want: "02:00:00:00:00:00"},
+		"it has two IPs":               {listed: own("10.1.0.21", "10.1.0.22"), mac: reservedMAC, pool: "lan", want: "<10.1.0.21>"},
+		"only its second IP conflicts": {listed: own("10.1.0.21", "10.1.0.100"), mac: reservedMAC, pool: "lan", want: "<10.1.0.21>"},
+		"another range is named":       {listed: own("10.2.0.20"), mac: reservedMAC, pool: "closed/x", want: "<10.2.0.20>"},
+		"its pool is disabled":         {listed: own("10.5.0.21"), mac: reservedMAC, pool: "off lan", want: "disabled"},
+		"the conflict is another's":    {listed: own("10.1.0.100"), mac: "00:50:56:aa:bb:02", pool: "lan", want: "<10.1.0.101>"},
 	} {
 		r := agentapi.AddRequest{Attachment: agentapi.Attachment{IfName: "net2"}, Num4: 1, Num6: tt.num6, Pools4: strings.Fields(tt.pool)}
 		if tt.static != "" {
@@ -86,7 +89,7 @@ func TestLauncherFindsItsHostWithoutAnotherRead(t *testing.T) {
 		t.Errorf("got %s after %d reads", got, reads)
 	}
 	pod.Launcher.MigrationUID = "m"
-	if got, _ := addBesideReservations(t, r, pod, hostWith(reservedMAC, "10.1.0.21", "10.1.0.22")); !strings.HasPrefix(got, "<") {
+	if got, _ := addBesideReservations(t, r, pod, hostWith(reservedMAC, "10.1.0.100")); !strings.HasPrefix(got, "<") {
 		t.Errorf("a conflict stops a migration: %s", got)
 	}
 }

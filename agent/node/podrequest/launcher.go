@@ -9,14 +9,14 @@ import (
 )
 
 // readInstance returns the instance of a launcher, if the decision needs it: for the MAC addresses, or because the pod is
-// the target of a migration on a shared segment. Otherwise it returns the zero value.
+// the target of a migration on a shared segment or with a probe. Otherwise it returns the zero value.
 //
 // Only the MAC addresses are indispensable. A target that is not silenced merely disturbs its guest for a while.
 func (rd Reader) readInstance(ctx context.Context, r Request, needsMACs bool) (vmipam.Instance, error) {
 	switch l := r.Meta.Launcher; {
 	case l == nil || rd.Live == nil:
 		return vmipam.Instance{}, nil
-	case l.MigrationUID != "" && r.Segment:
+	case l.MigrationUID != "" && (r.Segment || r.Probe != nil):
 		vmi, err := rd.Live.InstanceWithTaps(ctx, r.Pod.Namespace, l.VMI)
 		if err != nil && vmi.UID == "" && needsMACs {
 			return vmi, err

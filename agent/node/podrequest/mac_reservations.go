@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/kube"
@@ -55,11 +56,32 @@ func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Res
 
 // DescribeReserved returns choice.Facts.Reserved for the entries of a MAC address in the pools of one network.
 func DescribeReserved(reservations []pool.Reservation, entries []hosts.Entry) (reserved []choice.Reservation) {
-	_, conflict := hosts.Choose(reservations, entries)
 	for _, e := range entries {
-		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: conflict})
+		other, _ := hosts.FindOtherMAC(reservations, e.Addr, e.MAC)
+		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: hosts.CheckNoConflict(e, other)})
 	}
 	return reserved
+}
+
+// listReservedForSiblings returns the addresses that are reserved for the pod's other interfaces on the network of r.
+func listReservedForSiblings(r Request, reservations []pool.Reservation) (addrs []netip.Prefix) {
+	for _, name := range r.asSent.listOnSameDefinition() {
+		for _, e := range hosts.WithMAC(reservations, FindMAC(name, r.Meta, r.VMI)) {
+			addrs = append(addrs, netip.PrefixFrom(e.Addr, e.Addr.BitLen()))
+		}
+	}
+	return addrs
+}
+
+// withoutRanges returns the pools that the references name. A range is named for automatic addresses, and does not
+// limit a reserved one.
+func withoutRanges(references []string) (pools []string) {
+	for _, reference := range references {
+		if name, _ := pool.SplitReference(reference); !slices.Contains(pools, name) {
+			pools = append(pools, name)
+		}
+	}
+	return pools
 }
 
 // warnOfUnusedReservation logs that r asks for no address of its MAC reservation, unless it names its addresses itself.
@@ -76,9 +98,9 @@ func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reserva
 		"interface", r.IfName, "reservation", entries[0].String(), "err", why)
 }
 
-// selectOnNetwork returns the entries that lie in the pools of r. A pool counts if it would serve an automatic address,
-// or just that of the entry. Whatever else stands in the way then fails the ADD, as for any static address, because a
-// guest that has its reserved IP must not get another one in silence.
+// selectOnNetwork returns the entries that lie in the pools of r. A pool counts if its selectors admit the pod, also
+// while it cannot serve. Whatever stands in the way then fails the ADD, as for any static address, because a guest that
+// has its reserved IP must not get another one in silence.
 func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []hosts.Entry) ([]hosts.Entry, error) {
 	if len(entries) == 0 || len(r.Addrs) > 0 { // named addresses win, so the pools need not be read
 		return nil, nil
@@ -95,8 +117,9 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []hosts
 		}
 		maps.Copy(node.Labels, labels)
 	}
-	for i, p := range pools {
-		pools[i] = AsActive(p) // the ADD may find it active a moment later
+	var asTheyAre, asServing []pool.Pool
+	for _, p := range pools {
+		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
 	}
 	return slices.DeleteFunc(entries, func(e hosts.Entry) bool {
 		request := pool.Request{
@@ -107,11 +130,25 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []hosts
 		if e.Addr.Is4() {
 			request.Requested, count = r.Pools4, r.Num4
 		}
-		serving := pool.Select(pools, request).Pools
-		request.Addr = e.Addr
-		serving = append(serving, pool.Select(pools, request).Pools...)
-		return count == 0 || !slices.ContainsFunc(serving, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) })
+		return count == 0 || (!hasPoolFor(e.Addr, asTheyAre, request) && !hasPoolFor(e.Addr, asServing, request))
 	}), nil
+}
+
+// hasPoolFor reports whether addr lies in a pool that would serve the request with an automatic address, or with addr.
+func hasPoolFor(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
+	serving := pool.Select(pools, request).Pools
+	request.Addr, request.Requested = addr, withoutRanges(request.Requested)
+	serving = append(serving, pool.Select(pools, request).Pools...)
+	return slices.ContainsFunc(serving, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
+}
+
+// withoutObstacles returns p as if it were enabled and not being deleted, and the collector had activated its last edit.
+func withoutObstacles(p pool.Pool) pool.Pool {
+	if p.Edit != nil {
+		p = p.WithSpec(p.Edit.Spec)
+	}
+	p.Spec.Disabled, p.Deleting = false, false
+	return AsActive(p)
 }
 
 // AsActive returns p as it will be once the collector has activated it.

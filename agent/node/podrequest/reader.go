@@ -120,6 +120,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	}
 	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
 	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
+	r.ForOtherInterfaces = append(r.ForOtherInterfaces, listReservedForSiblings(r, reservations)...)
 	reserved, err := rd.selectOnNetwork(ctx, r, hosts.WithMAC(reservations, r.MAC))
 	if err != nil {
 		return none, err
@@ -127,7 +128,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 
 	decision, err := choice.Decide(choice.Facts{
 		Num4: r.Num4, Num6: r.Num6, Named: r.Addrs, Reserved: DescribeReserved(reservations, reserved),
-		IsOfRunningGuest: i.pod.Launcher != nil && i.pod.Launcher.MigrationUID != "",
+		IsOfRunningGuest: i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestWith(r.IfName, r.VMI, rd.Node),
 	})
 	if err != nil {
 		return none, &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error() + refusal.Cause{Code: refusal.Other}.Tag()}
@@ -137,17 +138,23 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	return r, nil
 }
 
-// askFor adds the reserved addresses of a decision to r. It has the named ones already.
+// askFor puts a decision into r, which has the named addresses already.
 func (r *Request) askFor(d choice.Decision, reserved []hosts.Entry) {
-	for _, e := range reserved {
-		isChosen := slices.ContainsFunc(d.IPs, func(ip choice.IP) bool { return ip.Source == choice.Reserved && ip.Addr == e.Addr })
-		if !isChosen || slices.Contains(r.Addrs, e.Addr) {
+	r.SkipsProbe = !d.MayProbe
+	for _, ip := range d.IPs {
+		if ip.Source != choice.Reserved {
 			continue
 		}
 		if !r.AddrsOfHost {
-			r.AddrsOfHost, r.By = true, e.String()
+			entry := reserved[slices.IndexFunc(reserved, func(e hosts.Entry) bool { return e.Addr == ip.Addr })]
+			r.AddrsOfHost, r.By = true, entry.String()
 		}
-		r.Addrs = append(r.Addrs, e.Addr)
+		r.Addrs = append(r.Addrs, ip.Addr)
+		if ip.Family == pool.V4 {
+			r.Pools4 = withoutRanges(r.Pools4)
+		} else {
+			r.Pools6 = withoutRanges(r.Pools6)
+		}
 	}
 }
 

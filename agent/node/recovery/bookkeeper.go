@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
@@ -39,6 +40,8 @@ type Bookkeeper struct {
 	// whether there were any.
 	Recheck func(context.Context, Failure) bool
 	ReadPod func(ctx context.Context, namespace, name string) (kube.PodState, error)
+	// ListLaunchers is kube.Reader.ListLaunchers. It is nil in direct mode, which may not list pods.
+	ListLaunchers func(ctx context.Context, namespace, vmiUID string) ([]kube.PodState, error)
 	// ListReports, unless nil, returns the reports that withhold addresses of a block.
 	ListReports func(context.Context, blockQuery) ([]withheld.Report, error)
 	// IsCurrent reports whether the node shows that the pod of an ADD runs in the sandbox of other, and not in that of the ADD.
@@ -61,6 +64,17 @@ type Applicant struct {
 	static   []netip.Addr
 	launcher *vmipam.Launcher
 	leases   []ledger.Lease
+}
+
+// awaitsGuest reports whether the applicant is the target of a migration.
+func (who Applicant) awaitsGuest() bool {
+	return who.launcher != nil && who.launcher.MigrationUID != "" && !who.launcher.Arrived
+}
+
+// hasMade reports whether r is a report of the applicant's own pod, or of the source of its migration about the same interface.
+func (who Applicant) hasMade(r withheld.Report) bool {
+	isOfSource := who.awaitsGuest() && r.VMIUID == who.entry.VMIUID && r.Pod.Namespace == who.entry.Namespace
+	return r.Pod.PodUID == who.entry.PodUID || (isOfSource && guest.MayBeSameLink(r.Pod.IfName, who.entry.IfName))
 }
 
 // BeginAdd brings the ledger up to date for an ADD.
@@ -140,7 +154,7 @@ func (b *Bookkeeper) CheckResult(ctx context.Context, who Applicant, got ipam.As
 		if l == nil || l.MigrationUID != "" || b.hasAlready(e, a.Addr) {
 			continue
 		}
-		if err := cmp.Or(b.checkNotReported(ctx, e, a.Addr, a.Block, a.BlockUID), b.checkNotReserved(ctx, e, a.Addr)); err != nil {
+		if err := cmp.Or(b.checkNotReported(ctx, who, a.Addr, a.Block, a.BlockUID), b.checkNotReserved(ctx, who, a.Addr)); err != nil {
 			return err
 		}
 	}
@@ -154,17 +168,17 @@ func (b *Bookkeeper) hasAlready(e ledger.Entry, addr netip.Addr) bool {
 	})
 }
 
-func (b *Bookkeeper) listReportsOfOthers(ctx context.Context, e ledger.Entry, q blockQuery) ([]withheld.Report, error) {
+func (b *Bookkeeper) listReportsOfOthers(ctx context.Context, who Applicant, q blockQuery) ([]withheld.Report, error) {
 	if b.ListReports == nil {
 		return nil, nil
 	}
 	reports, err := b.ListReports(ctx, q)
-	return slices.DeleteFunc(reports, func(r withheld.Report) bool { return r.Pod.PodUID == e.PodUID }), err
+	return slices.DeleteFunc(reports, who.hasMade), err
 }
 
-// checkNotReported returns errWithheld if a report withholds an address that is kept for the pod of e.
-func (b *Bookkeeper) checkNotReported(ctx context.Context, e ledger.Entry, addr netip.Addr, cidr netip.Prefix, uid string) error {
-	reports, err := b.listReportsOfOthers(ctx, e, blockQuery{cidr: cidr, uid: uid, kept: addr})
+// checkNotReported returns errWithheld if a report withholds an address that is kept for the applicant.
+func (b *Bookkeeper) checkNotReported(ctx context.Context, who Applicant, addr netip.Addr, cidr netip.Prefix, uid string) error {
+	reports, err := b.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid, kept: addr})
 	if i := slices.IndexFunc(reports, func(r withheld.Report) bool { return r.Addr == addr }); i >= 0 {
 		return fmt.Errorf("%w: %s on node %s", withheldError(addr), reports[i].Pod.PodName(), reports[i].Pod.Node)
 	}
@@ -173,12 +187,12 @@ func (b *Bookkeeper) checkNotReported(ctx context.Context, e ledger.Entry, addr 
 
 // ListWithheld is the ipam.Guard.Withheld of an applicant.
 func (b *Bookkeeper) ListWithheld(ctx context.Context, who Applicant, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
-	who.entry.Space = b.Space                                                 // the zero Applicant has none
-	if err := b.checkNotReserved(ctx, who.entry, who.static...); err != nil { // the library gives a reserved address to whoever names it
+	who.entry.Space = b.Space                                           // the zero Applicant has none
+	if err := b.checkNotReserved(ctx, who, who.static...); err != nil { // the library gives a reserved address to whoever names it
 		return nil, err
 	}
 	addrs := b.Ledger.ListTaken(who.entry, cidr)
-	reports, err := b.listReportsOfOthers(ctx, who.entry, blockQuery{cidr: cidr, uid: uid})
+	reports, err := b.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid})
 	for _, r := range reports {
 		addrs = append(addrs, r.Addr)
 	}
@@ -193,7 +207,7 @@ func (b *Bookkeeper) IsKeptFrom(ctx context.Context, who Applicant, h ipam.Holdi
 	if err := cmp.Or(errLate, b.Ledger.CheckFree(e, h.Addr)); err != nil || b.hasAlready(e, h.Addr) {
 		return false, err
 	}
-	err := cmp.Or(b.checkNotReported(ctx, e, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, e, h.Addr))
+	err := cmp.Or(b.checkNotReported(ctx, who, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, who, h.Addr))
 	if errors.Is(err, errWithheld) && !isNeeded {
 		return true, nil
 	}

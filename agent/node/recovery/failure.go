@@ -64,5 +64,5 @@ func (b *Bookkeeper) FindExempt(ctx context.Context, f Failure) Exempt {
 		return nil
 	}
 	reserved, _ := b.listReserved(ctx) // after a failed read nothing is exempt
-	return b.listWithheldForPod(ctx, f.Applicant.entry, reserved)
+	return b.listWithheldForPod(ctx, f.Applicant, reserved)
 }

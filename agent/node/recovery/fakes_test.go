@@ -190,6 +190,11 @@ func (f fake) ReadPod(_ context.Context, _, name string) (kube.PodState, error) 
 	return findPod(slices.Concat(f.to.livePods, f.to.pods, f.to.otherPods), func(p kube.PodState) bool { return p.Name == name }), f.to.errs["ReadPod"]
 }
 
+func (f fake) ListLaunchers(_ context.Context, _, vmiUID string) ([]kube.PodState, error) {
+	isOfOther := func(p kube.PodState) bool { return p.Launcher == nil || p.Launcher.VMIUID != vmiUID }
+	return slices.DeleteFunc(slices.Concat(f.to.livePods, f.to.pods, f.to.otherPods), isOfOther), nil
+}
+
 func (f fake) Instance(context.Context, string, string) (vmipam.Instance, error) {
 	return f.to.vmi, f.to.errs["Instance"]
 }

@@ -75,6 +75,7 @@ type Reader interface {
 	// PodsOfSmallCluster returns all pods of the cluster. If there are more than limit it returns none, and false.
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
+	ListLaunchers(ctx context.Context, namespace, vmiUID string) ([]kube.PodState, error)
 	ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error)
 	ReadNode(ctx context.Context, name string) gc.Presence
 }

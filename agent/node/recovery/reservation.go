@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -31,32 +30,30 @@ func (b *Bookkeeper) listReserved(ctx context.Context) (addrs []netip.Addr, _ er
 	return addrs, nil
 }
 
-// checkNotReserved returns errWithheld if the collector withholds one of the addresses from the pod of e.
-func (b *Bookkeeper) checkNotReserved(ctx context.Context, e ledger.Entry, addrs ...netip.Addr) error {
+// checkNotReserved returns errWithheld if the collector withholds one of the addresses from the applicant.
+func (b *Bookkeeper) checkNotReserved(ctx context.Context, who Applicant, addrs ...netip.Addr) error {
 	if len(addrs) == 0 {
 		return nil
 	}
 	reserved, err := b.listReserved(ctx)
 	for _, addr := range addrs {
-		if slices.Contains(reserved, addr) && !b.hasAlready(e, addr) && !slices.Contains(b.listWithheldForPod(ctx, e, reserved), addr) {
+		if slices.Contains(reserved, addr) && !b.hasAlready(who.entry, addr) && !slices.Contains(b.listWithheldForPod(ctx, who, reserved), addr) {
 			return fmt.Errorf(`%w; "kubectl allod who-has %s" names that pod`, withheldError(addr), addr)
 		}
 	}
 	return err
 }
 
-// listWithheldForPod returns those of the reserved addresses that the pod of e reports itself. If an earlier sandbox of the pod has
-// the record, the reason is another pod's report. After a failed read nothing is exempt.
-func (b *Bookkeeper) listWithheldForPod(ctx context.Context, e ledger.Entry, reserved []netip.Addr) (own []netip.Addr) {
+// listWithheldForPod returns those of the reserved addresses that the applicant's pod reports itself, or the source of its
+// migration. If an earlier sandbox of the pod has the record, the reason is another pod's report. After a failed read nothing
+// is exempt.
+func (b *Bookkeeper) listWithheldForPod(ctx context.Context, who Applicant, reserved []netip.Addr) (own []netip.Addr) {
 	if len(reserved) == 0 {
 		return nil
 	}
-	pod, err := b.ReadPod(ctx, e.Namespace, e.Pod)
-	if err != nil {
-		return nil
-	}
+	e := who.entry
 	isEarlierSandbox := func(o block.Owner) bool { return o.PodUID == e.PodUID && o.ContainerID != e.ContainerID }
-	for _, r := range inuse.ListReports(pod) {
+	for _, r := range b.readReportsOf(ctx, who) {
 		if !slices.Contains(reserved, r.Addr) {
 			continue
 		}
@@ -65,4 +62,21 @@ func (b *Bookkeeper) listWithheldForPod(ctx context.Context, e ledger.Entry, res
 		}
 	}
 	return own
+}
+
+// readReportsOf returns the reports that the applicant has made, as far as they can be read.
+func (b *Bookkeeper) readReportsOf(ctx context.Context, who Applicant) []withheld.Report {
+	pod, err := b.ReadPod(ctx, who.entry.Namespace, who.entry.Pod)
+	if err != nil {
+		return nil
+	}
+	reports := inuse.ListReports(pod)
+	if !who.awaitsGuest() || b.ListLaunchers == nil {
+		return reports
+	}
+	launchers, _ := b.ListLaunchers(ctx, who.entry.Namespace, who.entry.VMIUID)
+	for _, l := range launchers {
+		reports = append(reports, slices.DeleteFunc(inuse.ListReports(l), func(r withheld.Report) bool { return !who.hasMade(r) })...)
+	}
+	return reports
 }

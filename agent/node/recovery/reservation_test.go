@@ -11,8 +11,10 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 func (s testSpace) reserve(name string, addrs ...netip.Addr) {
@@ -90,7 +92,7 @@ func TestWhenAPodIsExemptFromTheReservation(t *testing.T) {
 		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 		s.reserve(withheld.ReservationName(""), addr2)
 		tt.change(s)
-		if err := s.Books.checkNotReserved(t.Context(), entryOf("u1", "10.0.0.2"), addr2); !errors.Is(err, tt.want) {
+		if err := s.Books.checkNotReserved(t.Context(), Applicant{entry: entryOf("u1", "10.0.0.2")}, addr2); !errors.Is(err, tt.want) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
@@ -104,4 +106,34 @@ func TestExemptionHidesNoOtherAddress(t *testing.T) {
 	s.pods = []kube.PodState{adoptPod("u1", addr3.String(), nil)}
 	must(t, s.add(sandboxOwner("u1")))
 	s.wantHolders(addr3, "u1", "u1")
+}
+
+// The network of a running VM has gained Allod, so its address has no record.
+func TestReportOfAMigrationsSourceWithholdsNothingFromItsTarget(t *testing.T) {
+	for name, tt := range map[string]struct {
+		target     vmipam.Launcher
+		ifName     string
+		isWithheld bool
+	}{
+		"the target":                   {vmipam.Launcher{VMIUID: "vmi", MigrationUID: "m"}, "eth0", false},
+		"another interface":            {vmipam.Launcher{VMIUID: "vmi", MigrationUID: "m"}, "pod1", true},
+		"the target of another VM":     {vmipam.Launcher{VMIUID: "other", MigrationUID: "m"}, "eth0", true},
+		"a launcher that is no target": {vmipam.Launcher{VMIUID: "vmi"}, "eth0", true},
+	} {
+		for _, isByCollector := range []bool{false, true} {
+			s := newSpace(t)
+			source := adoptPod("source", addr2.String(), func(p *kube.PodState) { p.Node, p.Launcher = "node-b", &vmipam.Launcher{VMIUID: "vmi"} })
+			if isByCollector {
+				s.reserve(withheld.ReservationName(""), addr2)
+				s.livePods = []kube.PodState{source}
+			} else {
+				s.otherPods = []kube.PodState{source}
+			}
+			r := requestOf(with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = tt.ifName }), addr2)
+			r.Meta.Launcher = &tt.target
+			if err := s.serve(r); (err != nil) != tt.isWithheld {
+				t.Errorf("%s, withheld by the collector %t: %v", name, isByCollector, err)
+			}
+		}
+	}
 }

@@ -63,7 +63,8 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.Books = &Bookkeeper{
 		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger, Leases: n.agent.leaseFinder(),
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
-		ReadPod: n.agent.Cluster.ReadPod, ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
+		ReadPod: n.agent.Cluster.ReadPod, ListLaunchers: n.agent.Cluster.ListLaunchers,
+		ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
 		Store: s.Cache.Store(), Recheck: s.others.recheck, NewGuard: func(who Applicant) *ipam.Guard { return s.newGuard(who, o.IsUsedByPeer) },
 	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.Books.NewGuard(Applicant{})

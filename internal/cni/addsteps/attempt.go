@@ -43,6 +43,10 @@ type Request struct {
 	AwaitsGuest bool              // see agentapi.AddReply
 	MAC         string            // as in ipam.AutoAssignRequest
 	AddrsOfHost bool              // as in ipam.AutoAssignRequest
+	// ForOtherInterfaces is as in ipam.AutoAssignRequest.
+	ForOtherInterfaces []netip.Prefix
+	// SkipsProbe says that whoever answers for the addresses is the pod's own guest.
+	SkipsProbe bool
 }
 
 // Attempt is one try to serve a Request.
@@ -67,7 +71,7 @@ func (n *Node) Begin(ctx context.Context, r Request) (*Attempt, error) {
 			Num4: r.Num4, Num6: r.Num6,
 			Owner: OwnerOf(r.Attachment, r.Pod), Host: n.Self, HostLabels: n.ReadLabels,
 			Namespace: r.Namespace, OwnerLabels: r.PodLabels, Use: pool.UseWorkload,
-			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost,
+			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost, ForOtherInterfaces: r.ForOtherInterfaces,
 			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, Routers: r.Routers,
 			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
 		},

@@ -26,6 +26,10 @@ func (a *Attempt) hasProbe() bool { return a.request.Probe != nil && a.node.Reco
 
 // prepareProbe records the strangers that the plugin has found, and notes what orderProbes needs.
 func (a *Attempt) prepareProbe(ctx context.Context) (err error) {
+	if a.request.SkipsProbe {
+		a.ToLibrary.WillProbe = func(netip.Addr) {} // An earlier probe may have recorded the guest as a stranger.
+		return nil
+	}
 	if !a.hasProbe() {
 		return nil
 	}
@@ -42,8 +46,10 @@ func (a *Attempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi
 	if !a.hasProbe() {
 		return nil, nil
 	}
-	report := a.request.Probe
-	order := &agentapi.ProbeOrder{}
+	report, order := a.request.Probe, &agentapi.ProbeOrder{}
+	if a.request.SkipsProbe {
+		return order, nil
+	}
 	for _, assigned := range got.All() {
 		addr := assigned.Addr
 		if slices.Contains(a.allocated, addr) || slices.Contains(report.Unprobed, addr) {

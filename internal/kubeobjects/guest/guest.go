@@ -14,6 +14,9 @@ import (
 // FirstLink is the launcher's link on the pod network.
 const FirstLink = "eth0"
 
+// InstanceLabel is the label of a launcher that has the UID of its instance.
+const InstanceLabel = "kubevirt.io/created-by"
+
 // Spec is a part of the spec of an instance, for encoding/json.
 type Spec struct {
 	Networks []Network
@@ -85,6 +88,12 @@ const ordinalPrefix = "net"
 
 // IsOrdinal reports whether a link is named after its position, which another interface may have after a restart.
 func IsOrdinal(link string) bool { return strings.HasPrefix(link, ordinalPrefix) }
+
+// MayBeSameLink reports whether a link of a migration's source and one of its target may carry the same interface. KubeVirt
+// renames only links that are named after their position.
+func MayBeSameLink(ofSource, ofTarget string) bool {
+	return ofSource == ofTarget || IsOrdinal(ofSource)
+}
 
 // LacksPodIP reports whether the guest does not have the address of the launcher's first link: it is not on that
 // network, or behind NAT. An instance without any network gets that one by default.

@@ -38,6 +38,8 @@ func Without(r pool.Reservation, addrs []netip.Addr) pool.Reservation {
 type Report struct {
 	Addr netip.Addr
 	Pod  block.Owner // with the interface and the node, and without a network or a sandbox
+	// VMIUID names the instance of a VM, if the pod is its launcher.
+	VMIUID string
 	// HasOtherAddress says that another address of that family is recorded for the interface.
 	HasOtherAddress bool
 	// HasRecord says that Addr is recorded for another owner.

@@ -23,9 +23,11 @@ import (
 //  5. Spare: an IP that is left over from another interface of the same owner.
 //  6. Automatic: any free IP of the network's pools.
 //
+// Pools and selectors limit rows 2 to 6, and picker.keep has the conditions for every IP that the owner has already.
 // The error is a *Refusal, or the Conflict of a Reservation.
 func Decide(f Facts) (Decision, error) {
-	d := Decision{MayProbe: true}
+	// A probe would find the running guest, and take it for another machine.
+	d := Decision{MayProbe: !f.IsOfRunningGuest}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
 		ips, err := f.decideFamily(family)
 		if err != nil {
@@ -34,7 +36,7 @@ func Decide(f Facts) (Decision, error) {
 		d.IPs = append(d.IPs, ips...)
 	}
 	for _, h := range f.Held {
-		if h.IsExact && !d.Keeps(h.Addr) {
+		if h.IsExact && !d.Keeps(h.Addr) && !h.IsForOtherInterface {
 			d.GivenUp = append(d.GivenUp, h.Addr)
 		}
 	}
@@ -56,7 +58,7 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 	// Row 1. A running guest cannot change its IP. So the migration fails if the interface names another one by now.
 	for _, h := range of.held {
 		switch {
-		case !h.IsInGuest:
+		case !h.IsInGuest || !h.IsOfInterface:
 		case !p.hasNamed || slices.Contains(of.named, h.Addr):
 			p.keep(h, Guest)
 		case h.IsExact:
@@ -72,13 +74,9 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 		return p.ips, p.err
 	}
 
-	if f.IsOfRunningGuest {
-		p.keepAll(Kept, func(h Held) bool { return h.IsOfInterface })
-		p.keepAll(Spare, func(h Held) bool { return !h.IsOfInterface })
-	}
-
-	// Row 3. If the reserved IP is in use or its pool cannot serve, the ADD fails, because the guest may have that IP in its
-	// own configuration.
+	// Row 3. The interface gets the first reserved IP, in whichever range it lies. If that is in use or its pool cannot serve,
+	// the ADD fails, because the guest may have the IP in its own configuration. An IP that is reserved for two MAC addresses
+	// fails the ADD too, but stops no running guest: that one goes on to row 4.
 	if len(p.ips) == 0 && len(of.reserved) > 0 {
 		switch conflict := of.reserved[0].Conflict; {
 		case conflict == nil:
@@ -91,11 +89,11 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 		}
 	}
 
-	// Row 4.
-	p.keepAll(Kept, func(h Held) bool { return h.IsOfInterface })
+	// Row 4. The IP stays also if it has since been reserved for another MAC address, unless the pod's other interface is to get it.
+	p.keepAll(Kept, func(h Held) bool { return h.IsOfInterface && !h.IsForOtherInterface })
 
-	// Row 5.
-	p.keepAll(Spare, func(h Held) bool { return !h.IsOfInterface })
+	// Row 5. A running guest may go on using the IP of an interface that is being unplugged.
+	p.keepAll(Spare, func(h Held) bool { return !h.IsOfInterface && !h.IsForOtherInterface && !h.IsInGuest })
 
 	// Row 6.
 	for len(p.ips) < p.count {
@@ -123,10 +121,12 @@ func (p *picker) wants(addr netip.Addr) bool {
 // keep picks a held IP, if it can serve the request on this node.
 func (p *picker) keep(h Held, source Source) {
 	switch {
-	case !p.wants(h.Addr), h.Verdict.Outcome == permit.Another:
+	case !p.wants(h.Addr):
+	case !h.IsOfInterface && h.IsReservedForOtherMAC: // no interface newly takes such an IP
+	case h.Verdict.Outcome == permit.Another: // the request names other pools or ranges by now
 	case h.Obstacle != "" && h.IsInGuest && (p.hasNamed || !h.MayStayBehind):
 		p.err = &Refusal{CannotFollow, h}
-	case h.Obstacle != "":
+	case h.Obstacle != "": // the owner gets an IP that works on this node
 	case h.Verdict.Outcome == permit.Refused:
 		p.err = &Refusal{Forbidden, h}
 	default:
@@ -143,7 +143,8 @@ func (p *picker) keepAll(source Source, matches func(Held) bool) {
 	}
 }
 
-// demand picks addr, whether or not the owner has it already.
+// demand picks addr. Unless keep accepts it, the library must allocate it, which fails while it has an owner, and if it is
+// reserved for another MAC address.
 func (p *picker) demand(addr netip.Addr, source Source) {
 	p.keepAll(source, func(h Held) bool { return h.Addr == addr })
 	if p.wants(addr) {

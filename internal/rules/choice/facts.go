@@ -4,6 +4,7 @@ package choice
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
@@ -20,7 +21,8 @@ type Facts struct {
 	// IsOfRunningGuest says that the pod is the target of a migration, and that the running guest has this interface. It is
 	// false for an interface that the migration adds.
 	IsOfRunningGuest bool
-	// Held are the IPs that its owner has already, and that no other interface of the pod has kept. The best comes first.
+	// Held are the IPs that its owner has already, except those that stay with another interface of the pod. The best
+	// comes first.
 	Held []Held
 }
 
@@ -41,6 +43,11 @@ type Held struct {
 	IsExact bool
 	// IsInGuest says that the source of the migration has it.
 	IsInGuest bool
+	// IsReservedForOtherMAC says that a reservation lists it for another MAC address than that of the interface.
+	IsReservedForOtherMAC bool
+	// IsForOtherInterface says that another interface of the pod is to get it: it is reserved for that interface's MAC
+	// address, or it belongs on that interface's LAN.
+	IsForOtherInterface bool
 
 	// Verdict says whether the request's pools and ranges allow it.
 	Verdict permit.Verdict
@@ -60,6 +67,11 @@ func (f Facts) WithRequest(addrs []netip.Addr, areReserved bool) Facts {
 		f.Reserved = append(f.Reserved, Reservation{Addr: addr})
 	}
 	return f
+}
+
+// Covers reports whether one of the prefixes contains addr.
+func Covers(prefixes []netip.Prefix, addr netip.Addr) bool {
+	return slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
 // ofFamily has the facts about one IP family.

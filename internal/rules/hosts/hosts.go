@@ -60,32 +60,21 @@ func selectEntries(reservations []pool.Reservation, matches func(*pool.Host, net
 	return entries
 }
 
-// Choose returns the entries that an interface asks for, at most one of each family. candidates are those entries of its
-// MAC address that lie in the pools of its network. The error names two entries that conflict.
-func Choose(reservations []pool.Reservation, candidates []Entry) (chosen []Entry, _ error) {
-	for _, e := range candidates {
-		for _, other := range slices.Concat(chosen, WithAddr(reservations, e.Addr)) {
-			if err := CheckNoConflict(e, other); err != nil {
-				return nil, err
-			}
-		}
-		if !slices.ContainsFunc(chosen, func(other Entry) bool { return other.Addr == e.Addr }) {
-			chosen = append(chosen, e)
-		}
+// FindOtherMAC returns an entry that reserves addr for another MAC address than mac.
+func FindOtherMAC(reservations []pool.Reservation, addr netip.Addr, mac string) (_ Entry, exists bool) {
+	others := selectEntries(reservations, func(h *pool.Host, listed netip.Addr) bool { return listed == addr && h.MAC != mac })
+	if len(others) == 0 {
+		return Entry{}, false
 	}
-	return chosen, nil
+	return others[0], true
 }
 
-// CheckNoConflict compares two entries of one network. An entry that is merely repeated is no conflict.
+// CheckNoConflict returns an error if the entries reserve one IP for two MAC addresses.
 func CheckNoConflict(e, other Entry) error {
-	switch {
-	case e.Addr == other.Addr && e.MAC != other.MAC:
-		return fmt.Errorf("%s has two MAC addresses: it is listed for %s and for %s; remove one of them", e.Addr, other, e)
-	case e.MAC == other.MAC && e.Addr != other.Addr && e.Addr.Is4() == other.Addr.Is4():
-		return fmt.Errorf("%s has two %s addresses on one network: %s as %s, and %s as %s; remove one of them",
-			e.MAC, pool.FamilyOf(e.Addr), other.Addr, other, e.Addr, e)
+	if e.Addr != other.Addr || e.MAC == other.MAC {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%s has two MAC addresses: it is listed for %s and for %s; remove one of them", e.Addr, other, e)
 }
 
 // IsStatic reports whether the addresses that a request names decide about this family. Those of a host leave the other

@@ -25,24 +25,18 @@ func reservationOf(name string, hosts ...string) pool.Reservation {
 }
 
 func TestConflicts(t *testing.T) {
-	for name, tt := range map[string]struct {
-		second string // beside "a 10.1.0.1"
-		chosen int    // for the MAC address a, on a network with all pools; 0 for a conflict
-	}{
-		"another host":        {"b 10.1.0.2", 1},
-		"a repeated row":      {"a 10.1.0.1", 1},
-		"the other family":    {"a fd00::1", 2},
-		"one IP twice":        {"b 10.1.0.1", 0},
-		"two IPs of a family": {"a 10.1.0.2", 0},
-		"others conflict":     {"b 10.1.0.2 10.1.0.3", 1},
+	for second, isConflict := range map[string]bool{ // beside "a 10.1.0.1"
+		"b 10.1.0.2": false, "a 10.1.0.1": false, "a fd00::1": false, "a 10.1.0.2": false, "b 10.1.0.1": true, "b 10.1.0.2 10.1.0.1": true,
 	} {
-		all := []pool.Reservation{reservationOf("first", "a 10.1.0.1"), reservationOf("second", tt.second)}
-		chosen, err := Choose(all, WithMAC(all, "a"))
-		if len(chosen) != tt.chosen || (err != nil) != (tt.chosen == 0) {
-			t.Errorf("%s: chose %v, %v", name, chosen, err)
+		all := []pool.Reservation{reservationOf("first", "a 10.1.0.1"), reservationOf("second", second)}
+		own := WithMAC(all, "a")[0]
+		other, exists := FindOtherMAC(all, own.Addr, own.MAC)
+		err := CheckNoConflict(own, other)
+		if exists != isConflict || (err != nil) != isConflict {
+			t.Errorf("%s: found %v, %v", second, other, err)
 		}
 		if err != nil && (!strings.Contains(err.Error(), "first") || !strings.Contains(err.Error(), "second")) {
-			t.Errorf("%s: want both reservations in %q", name, err)
+			t.Errorf("%s: want both reservations in %q", second, err)
 		}
 	}
 }

@@ -58,6 +58,12 @@ func (i Interface) FindTie(addr netip.Addr, last block.Owner) Tie {
 	return None
 }
 
+// IsReordered reports whether i is the same interface as last, although FindTie calls its address Spare. A name such as
+// net1 tells only the position, and i is the pod's only interface on that network.
+func (i Interface) IsReordered(last block.Owner) bool {
+	return last.Network == i.Network && guest.IsOrdinal(last.IfName) && len(i.Siblings) == 0
+}
+
 // CompareSpare orders spare addresses as Multus has added their interfaces: net1, net2 … net10.
 func CompareSpare(x, y block.Slot) int {
 	m, n := x.Active.IfName, y.Active.IfName

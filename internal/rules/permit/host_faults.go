@@ -22,8 +22,7 @@ type HostFault struct {
 // FindHostFaults returns the faults that show without a look at the networks: each conflict, each IP that no
 // machine on a LAN may have, and one for each reservation with IPs outside the pools.
 func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []HostFault) {
-	type macInPool struct{ mac, pool string }
-	firstOfAddr, firstOfMAC := map[netip.Addr]hosts.Entry{}, map[macInPool]hosts.Entry{}
+	firstOfAddr := map[netip.Addr]hosts.Entry{}
 	for _, r := range reservations {
 		var outside []hosts.Entry
 		for _, e := range hosts.ListAll(r) {
@@ -32,10 +31,8 @@ func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults 
 				outside = append(outside, e)
 				continue
 			}
-			key := macInPool{e.MAC, pools[i].Name}
-			firstOfAddr[e.Addr], firstOfMAC[key] = cmp.Or(firstOfAddr[e.Addr], e), cmp.Or(firstOfMAC[key], e)
-			conflict := cmp.Or(hosts.CheckNoConflict(e, firstOfAddr[e.Addr]), hosts.CheckNoConflict(e, firstOfMAC[key]))
-			if err := cmp.Or(conflict, CheckFitsLAN(e, pools[i], reservations)); err != nil {
+			firstOfAddr[e.Addr] = cmp.Or(firstOfAddr[e.Addr], e)
+			if err := cmp.Or(hosts.CheckNoConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
 				faults = append(faults, HostFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
 			}
 		}

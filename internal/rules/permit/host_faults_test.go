@@ -27,7 +27,7 @@ func TestWhichHostsCannotGetTheirIPs(t *testing.T) {
 		"the other family":      {mac: "a", addrs: "fd00::1"},
 		"two IPs in two pools":  {mac: "a", addrs: "10.2.0.1"},
 		"one IP twice":          {"b", "10.1.0.1", "two MAC addresses", true},
-		"two IPs in one pool":   {"a", "10.1.0.2", "two IPv4 addresses", true},
+		"two IPs in one pool":   {mac: "a", addrs: "10.1.0.2"},
 		"the gateway":           {"b", "10.1.0.254", "gateway", true},
 		"the broadcast address": {"b", "10.1.0.255", "broadcast", true},
 		"the IP of a node":      {"b", "10.1.0.9", "a node", true},

@@ -183,10 +183,8 @@ func skipHost(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
 }
 
 func checkHosts(r Request, _ pool.Pool, addr netip.Addr) string {
-	for _, host := range hosts.WithAddr(r.Reservations, addr) {
-		if host.MAC != r.MAC {
-			return fmt.Sprintf("it is reserved for %s", host)
-		}
+	if other, exists := hosts.FindOtherMAC(r.Reservations, addr, r.MAC); exists {
+		return fmt.Sprintf("it is reserved for %s", other)
 	}
 	return ""
 }
