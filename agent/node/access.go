@@ -27,8 +27,8 @@ var agentAccess = []kube.Access{
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	{Group: vmipam.Group, Resource: vmipam.Instances, Verbs: []string{"get", "list", "watch"}, Optional: true},
 	{Group: vmipam.Group, Resource: "kubevirts", Verbs: []string{"list"}, Optional: true},
-	// Only pods with fixed addresses and several networks, and reports without a record, need the next one.
-	{Group: kubefacts.ClaimResource.Group, Resource: "network-attachment-definitions", Verbs: []string{"get"}, Optional: true},
+	// Only pods that name a Manual pool, or fixed addresses on several networks, and reports without a record need the next one.
+	{Group: kubefacts.ClaimResource.Group, Resource: "network-attachment-definitions", Verbs: []string{"get", "list"}, Optional: true},
 	// Only networks in an address space need the next three.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceBlock).Resource, Verbs: []string{"get", "list", "create", "update"}, Optional: true},
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceAffinity).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},

@@ -21,6 +21,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/ipamclaim"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
@@ -424,6 +425,18 @@ func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network
 	var name string
 	f.w.locked(func() { name = f.w.nameOf(n) })
 	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "type": "macvlan", "ipam": {"type": "allod", "addressSpace": %q, "ipv4Pools": [%q]}}`, name, n.space, n.pools[0]), err
+}
+
+func (f nodeFacts) ListDefinitions(ctx context.Context) (map[string]podnetwork.Network, error) {
+	definitions := map[string]podnetwork.Network{}
+	for _, n := range []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork} {
+		config, err := f.NetworkConfig(ctx, selection.Network{Name: n.definition})
+		if err != nil {
+			return nil, err
+		}
+		definitions["shop/"+n.definition] = podnetwork.ParseDefinition(config, n.definition)
+	}
+	return definitions, nil
 }
 
 func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {

@@ -38,8 +38,11 @@ rules:
   resources: [kubevirts]                              # the types of binding plugins
   verbs: [list]
 - apiGroups: [k8s.cni.cncf.io]
-  resources: [ipamclaims, network-attachment-definitions]
+  resources: [ipamclaims]
   verbs: [get]
+- apiGroups: [k8s.cni.cncf.io]
+  resources: [network-attachment-definitions]         # a list tells whether a Manual pool is that of a LAN
+  verbs: [get, list]
 - apiGroups: [k8s.cni.cncf.io]
   resources: [ipamclaims/status]
   verbs: [update]

@@ -34,11 +34,11 @@ func IsLANPool(p pool.Pool, definitions map[string]Network) bool {
 // plain bridge.
 func IsOnSharedSegment(r agentapi.AddRequest) bool { return r.Segment && !r.NeedGateway }
 
-// NamesPool reports whether r names p, or one of its ranges.
+// NamesPool reports whether r names p, or one of its ranges. A network in an address space needs not name the pools there.
 func NamesPool(r agentapi.AddRequest, p pool.Pool) bool {
 	named := r.Pools6
 	if p.Family() == pool.V4 {
 		named = r.Pools4
 	}
-	return r.AddressSpace == p.Spec.AddressSpace && len(named) > 0 && p.Named(named)
+	return r.AddressSpace == p.Spec.AddressSpace && (len(named) > 0 || r.AddressSpace != "") && p.Named(named)
 }

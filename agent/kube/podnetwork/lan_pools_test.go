@@ -25,6 +25,7 @@ func TestIsLANPool(t *testing.T) {
 		"no pool named":           {nil, macvlan, "", false},
 		"another pool named":      {nil, macvlan, `, "ipv4Pools": ["other"]`, false},
 		"another address space":   {nil, macvlan, namesLAN + `, "addressSpace": "blue"`, false},
+		"its address space":       {func(s *pool.Spec) { s.AddressSpace = "blue" }, macvlan, `, "addressSpace": "blue"`, true},
 		"an automatic pool":       {func(s *pool.Spec) { s.AssignmentMode = pool.Automatic }, macvlan, namesLAN, false},
 		"a tunnel":                {func(s *pool.Spec) { s.VXLANMode = pool.Always }, macvlan, namesLAN, false},
 		"NAT":                     {func(s *pool.Spec) { s.NATOutgoing = true }, macvlan, namesLAN, false},

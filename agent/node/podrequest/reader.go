@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/kubeobjects/selection"
@@ -43,6 +44,7 @@ type LiveReader interface {
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
 	NetworkConfig(context.Context, selection.Network) (string, error)
+	ListDefinitions(context.Context) (map[string]podnetwork.Network, error)
 }
 
 // Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and direct.Router implement it.
@@ -74,6 +76,8 @@ type Request struct {
 	// VMI is the instance of a launcher, if the Reader has needed it.
 	VMI           vmipam.Instance
 	HasReplicaIPs bool // for this network
+	// LeftToLANs are the LAN pools that annotations name, and that do not apply to this interface.
+	LeftToLANs []pool.Pool
 
 	asSent podInterface
 }
@@ -95,16 +99,16 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	if err != nil {
 		return none, err
 	}
-	asks, values, err := rd.readAnnotations(ctx, i)
+	wanted, err := rd.readAnnotations(ctx, i)
 	if err != nil {
 		return none, err
 	}
-	r := Request{Meta: i.pod, HasReplicaIPs: values.replicaIPs.list != nil, asSent: i}
+	r := Request{Meta: i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i}
 	r.Namespace, r.PodLabels = pool.Namespace{Name: sent.Pod.Namespace, Labels: i.ns.Labels}, i.pod.Labels
-	if r.AddRequest, r.By, err = values.applyTo(sent); err != nil {
+	if r.AddRequest, r.By, err = wanted.values.applyTo(sent); err != nil {
 		return none, badAnnotationError(sent.Pod, err)
 	}
-	if r.Keeping, err = asks.decideKeeping(sent.IfName, sent.Pod.Name, i.pod); err != nil {
+	if r.Keeping, err = wanted.asks.decideKeeping(sent.IfName, sent.Pod.Name, i.pod); err != nil {
 		return none, badAnnotationError(sent.Pod, err)
 	}
 	if r.OutlivesPod() {
@@ -120,7 +124,10 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	}
 	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
 	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
-	r.ForOtherInterfaces = append(r.ForOtherInterfaces, listReservedForSiblings(r, reservations)...)
+	r.ForOtherInterfaces = listReservedForSiblings(r, reservations)
+	for _, p := range r.LeftToLANs {
+		r.ForOtherInterfaces = append(r.ForOtherInterfaces, p.Spec.CIDR)
+	}
 	reserved, err := rd.selectOnNetwork(ctx, r, hosts.WithMAC(reservations, r.MAC))
 	if err != nil {
 		return none, err
@@ -202,29 +209,56 @@ func (rd Reader) readPod(ctx context.Context, r agentapi.AddRequest) (i podInter
 	return podInterface{r, ns, pod}, nil
 }
 
-// readAnnotations returns the sources that apply to the interface, and what they ask for there.
-func (rd Reader) readAnnotations(ctx context.Context, i podInterface) (asks sources, values annotationValues, err error) {
-	r, ns, pod := i.AddRequest, i.ns, i.pod
-	if asks, err = sourcesOf(r.Attachment, ns, pod); err != nil {
-		return nil, values, badAnnotationError(r.Pod, err)
+// annotatedRequest is what the annotations of a pod and its namespace ask for on one interface.
+type annotatedRequest struct {
+	asks       sources
+	values     annotationValues
+	leftToLANs []pool.Pool // see Request.LeftToLANs
+}
+
+// readAnnotations decides which requests are for the interface. An entry for its network is for it alone. A plain
+// request is for the first interface if Allod serves that, except for the part that names a LAN pool. The secondary
+// interfaces divide the other plain addresses among them.
+func (rd Reader) readAnnotations(ctx context.Context, i podInterface) (own annotatedRequest, err error) {
+	var all annotatedRequest
+	if all.asks, err = sourcesOf(i.Attachment, i.ns, i.pod); err != nil {
+		return own, badAnnotationError(i.Pod, err)
 	}
-	isPlainOnSecondary := r.IfName != vmipam.FirstInterface && asks.hasPlainRequest()
-	if isPlainOnSecondary {
-		servesFirst, err := rd.Sandboxes.SandboxHas(ctx, rd.Node, r.ContainerID, vmipam.FirstInterface)
-		if err != nil {
-			return nil, values, err
+	if all.values, err = all.asks.parseFor(i.Pod.Name, i.pod); err != nil {
+		return own, badAnnotationError(i.Pod, err)
+	}
+	own = all
+	if i.IfName != vmipam.FirstInterface && all.asks.hasPlainRequest() {
+		if own, err = rd.selectForSecondary(ctx, i, all); err != nil {
+			return own, err
 		}
-		if servesFirst {
-			asks = asks.forSecondaryInterface(r)
+	}
+	if isRoutedByNode(i.AddRequest) {
+		return rd.keepOffLANs(ctx, i, own)
+	}
+	return own, nil
+}
+
+// selectForSecondary returns the part of the plain requests that is for the secondary interface i.
+func (rd Reader) selectForSecondary(ctx context.Context, i podInterface, all annotatedRequest) (own annotatedRequest, err error) {
+	servesFirst, err := rd.Sandboxes.SandboxHas(ctx, rd.Node, i.ContainerID, vmipam.FirstInterface)
+	if err != nil {
+		return own, err
+	}
+	own = all
+	if servesFirst {
+		own.asks = all.asks.forSecondaryInterface(i.AddRequest)
+		if own.values, err = own.asks.parseFor(i.Pod.Name, i.pod); err != nil {
+			return own, badAnnotationError(i.Pod, err)
 		}
 	}
-	if values, err = asks.parseFor(r.Pod.Name, pod); err != nil {
-		return nil, values, badAnnotationError(r.Pod, err)
+	if servesFirst && podnetwork.IsOnSharedSegment(i.AddRequest) {
+		if own, err = rd.takeLANPart(ctx, i, all, own); err != nil {
+			return own, err
+		}
 	}
-	if isPlainOnSecondary {
-		values.addrs, err = rd.selectStatic(ctx, i, values.addrs)
-	}
-	return asks, values, err
+	own.values.addrs, err = rd.selectStatic(ctx, i, own.values.addrs)
+	return own, err
 }
 
 func badAnnotationError(p agentapi.Pod, err error) error {

@@ -53,9 +53,10 @@ func listPrivileges(all objects) (lines []string) {
 
 // docs/security.md gives the reason for each line.
 const privilegesWithoutPodNetwork = `
-ClusterRole/allod-agent [ipamclaims network-attachment-definitions] [] [get]
 ClusterRole/allod-agent [ipamclaims/status] [] [update]
+ClusterRole/allod-agent [ipamclaims] [] [get]
 ClusterRole/allod-agent [kubevirts] [] [list]
+ClusterRole/allod-agent [network-attachment-definitions] [] [get list]
 ClusterRole/allod-agent [pods namespaces nodes] [] [get list watch]
 ClusterRole/allod-agent [resourceclaims] [] [get list]
 ClusterRole/allod-agent [services] [] [list]
@@ -74,9 +75,10 @@ ClusterRole/allod-gc [statefulsets] [] [get list watch]
 ClusterRole/allod-gc [virtualmachines virtualmachineinstances] [] [get list watch]
 ClusterRole/allod-gc-lease [leases] [] [create]
 ClusterRole/allod-gc-lease [leases] [allod-gc] [get update]
-ClusterRole/allod-node [ipamclaims network-attachment-definitions] [] [get]
 ClusterRole/allod-node [ipamclaims/status] [] [update]
+ClusterRole/allod-node [ipamclaims] [] [get]
 ClusterRole/allod-node [kubevirts] [] [list]
+ClusterRole/allod-node [network-attachment-definitions] [] [get list]
 ClusterRole/allod-node [pods namespaces nodes] [] [get]
 ClusterRole/allod-node [virtualmachineinstances] [] [get]
 DaemonSet/allod-agent hostNetwork true
