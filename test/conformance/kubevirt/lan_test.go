@@ -22,7 +22,7 @@ import (
 // leakGracePeriod is the shortest time that the collector accepts for the IPs of VMs.
 const leakGracePeriod = 5 * time.Minute
 
-// backNetwork is a second, dual-stack subnet on the LAN, with a reservation.
+// backNetwork is a second, dual-stack subnet on the LAN, with reservations.
 const backNetwork = `
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
@@ -46,11 +46,72 @@ apiVersion: ipam.allod.io/v1alpha1
 kind: IPReservation
 metadata: { name: back }
 spec:
-  hosts: [{ name: db-back, mac: "02:00:00:00:20:21", addresses: [192.168.20.21] }]
+  hosts:
+    - { name: db-back, mac: "02:00:00:00:20:21", addresses: [192.168.20.21] }
+    - { name: db-late, mac: "02:00:00:00:20:22", addresses: [192.168.20.22] }
 `
 
-const plugBack = `{"op": "add", "path": "/spec/template/spec/networks/-", "value": {"name": "back", "multus": {"networkName": "back"}}},
-	{"op": "add", "path": "/spec/template/spec/domain/devices/interfaces/-", "value": {"name": "back", "bridge": {}, "macAddress": "02:00:00:00:20:21"}}`
+// plainNetwork has no IPAM, until servedNetwork replaces it.
+const plainNetwork = `
+apiVersion: k8s.cni.cncf.io/v1
+kind: NetworkAttachmentDefinition
+metadata: { name: plain, namespace: shop }
+spec:
+  config: '{ "cniVersion": "1.0.0", "name": "plain", "type": "bridge", "bridge": "br0", "ipam": {} }'
+`
+
+const servedNetwork = `
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPPool
+metadata: { name: plain }
+spec: { cidr: 192.168.30.0/24, assignmentMode: Manual }
+---
+apiVersion: ipam.allod.io/v1alpha1
+kind: IPReservation
+metadata: { name: plain }
+spec:
+  hosts: [{ mac: "02:00:00:00:30:41", addresses: [192.168.30.41] }]
+---
+apiVersion: k8s.cni.cncf.io/v1
+kind: NetworkAttachmentDefinition
+metadata: { name: plain, namespace: shop }
+spec:
+  config: |
+    { "cniVersion": "1.0.0", "name": "plain", "type": "bridge", "bridge": "br0",
+      "ipam": { "type": "allod", "ipv4Pools": ["plain"], "routes": [], "probe": true } }
+`
+
+// plug returns the patch that adds an interface to a VM.
+func plug(name, network, mac string) string {
+	return fmt.Sprintf(`{"op": "add", "path": "/spec/template/spec/networks/-", "value": {"name": %q, "multus": {"networkName": %q}}},
+		{"op": "add", "path": "/spec/template/spec/domain/devices/interfaces/-", "value": {"name": %[1]q, "bridge": {}, "macAddress": %[3]q}}`, name, network, mac)
+}
+
+const unplugSecond = `{"op": "add", "path": "/spec/template/spec/domain/devices/interfaces/1/state", "value": "absent"}`
+
+// hotPlug patches the interfaces of a running VM, and waits until it has only these, after the migration.
+func (v *vm) hotPlug(ctx context.Context, patch string, want ...string) {
+	GinkgoHelper()
+	v.expectMigration(ctx, func() { v.patch(ctx, patch) })
+	v.site.await(ctx, "kubectl -n shop get vm "+v.name+" -o 'jsonpath={.spec.template.spec.networks[*].name}'", Equal(strings.Join(want, " ")))
+}
+
+// awaitLink returns the guest's name for the interface with this MAC address.
+func (v *vm) awaitLink(ctx context.Context, mac string) (link string) {
+	GinkgoHelper()
+	Eventually(ctx, func() string {
+		link = v.run(ctx, "grep -l "+mac+" /sys/class/net/*/address | cut -d/ -f5")
+		return link
+	}).Should(HavePrefix("eth"))
+	return link
+}
+
+// expectAddress waits until the guest has an IPv4 address on the interface with this MAC address.
+func (v *vm) expectAddress(ctx context.Context, mac string, matcher OmegaMatcher) {
+	GinkgoHelper()
+	link := v.awaitLink(ctx, mac)
+	Eventually(ctx, func() string { return v.run(ctx, "ip -4 -o address show dev "+link) }).Should(And(ContainSubstring(" inet "), matcher))
+}
 
 const cloneDB = `
 apiVersion: clone.kubevirt.io/v1beta1
@@ -155,14 +216,34 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 		s.addPools(ctx, func() { s.apply(ctx, backNetwork) })
 		suite.Must(s.Router.Run(ctx, "ip address add 192.168.20.1/24 dev lan"))
 		expectOpen := openConnection(ctx, db.client, db.ip)
-		db.expectMigration(ctx, func() { db.patch(ctx, plugBack) })
+		db.hotPlug(ctx, plug("back", "back", "02:00:00:00:20:21"), "lan", "back")
 		expectBackOpen := openConnection(ctx, db.client, netip.MustParseAddr("192.168.20.21"))
 		db.migrate(ctx)
 		expectBackOpen()
-		db.expectMigration(ctx, func() {
-			db.patch(ctx, `{"op": "add", "path": "/spec/template/spec/domain/devices/interfaces/1/state", "value": "absent"}`)
-		})
+		db.hotPlug(ctx, unplugSecond, "lan")
 		expectOpen()
+	})
+
+	It("heeds the reservations when a hot-plugged interface follows an unplugged one", func(ctx SpecContext) {
+		const unreserved, reserved = "02:00:00:00:99:99", "02:00:00:00:20:22"
+		db.hotPlug(ctx, plug("other", "back", unreserved), "lan", "other")
+		db.expectAddress(ctx, unreserved, Not(ContainSubstring(" 192.168.20.21/")))
+		db.hotPlug(ctx, unplugSecond+", "+plug("late", "back", reserved), "lan", "late")
+		db.expectAddress(ctx, reserved, ContainSubstring(" 192.168.20.22/"))
+		db.hotPlug(ctx, unplugSecond, "lan")
+	})
+
+	It("migrates with its connections after a network has gained Allod, with a reservation and a probe", func(ctx SpecContext) {
+		const mac, ip = "02:00:00:00:30:41", "192.168.30.41"
+		s.apply(ctx, plainNetwork)
+		suite.Must(s.Router.Run(ctx, "ip address add 192.168.30.1/24 dev lan"))
+		db.hotPlug(ctx, plug("plain", "plain", mac), "lan", "plain")
+		Expect(db.run(ctx, "ip address add "+ip+"/24 dev "+db.awaitLink(ctx, mac))).To(BeEmpty())
+		expectOpen := openConnection(ctx, db.client, netip.MustParseAddr(ip))
+		s.addPools(ctx, func() { s.apply(ctx, servedNetwork) })
+		db.migrate(ctx)
+		expectOpen()
+		s.await(ctx, "kubectl allod who-has "+ip, ContainSubstring("shop/db "))
 	})
 
 	It("has a clone with an IP of the automatic range, which migrates without a MAC address", func(ctx SpecContext) {
