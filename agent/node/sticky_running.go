@@ -102,10 +102,6 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 			return nil // nothing has changed, or the address would have to move to another handle
 		}
 	} else {
-		isGuess := rebuilt.Is(h.Slot) && o.ContainerID == "" && o.IfName == vmipam.FirstInterface && !o.Keeper.IsClaim()
-		if isGuess && a.isDefaultNetworkOfOtherSpace(o.Network, s.AddressSpace) {
-			return nil // the pod has the address in another space, and this record must end with the pod
-		}
 		tied, err := s.mayBeTiedToNodes(ctx, h)
 		if err != nil {
 			return err
@@ -145,14 +141,6 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 	}
 	s.log.InfoContext(ctx, "an address in use is sticky from now on", "addr", h.Addr, "namespace", o.Namespace, "pod", o.Pod, "retention", o.Retention)
 	return nil
-}
-
-// isDefaultNetworkOfOtherSpace reports whether network is a name that the agent guesses for a pod's first interface, and
-// the node's default network is not in this address space. Without a readable
-// configuration the default network is in the default space.
-func (a *Agent) isDefaultNetworkOfOtherSpace(network, space string) bool {
-	ofPods := a.readPodNetwork()
-	return (network == ofPods.Name || network == ipam.DefaultNetwork) && space != ofPods.Request.AddressSpace
 }
 
 // listStickyOfInterface returns the sticky addresses of o on its interface and in the family of addr.

@@ -338,6 +338,12 @@ func TestRebuiltRecordInAnotherSpace(t *testing.T) {
 				}))
 				p := stickyPod("u1")
 				p.Status.PodIPs = []corev1.PodIP{{IP: twinAddress.String()}}
+				if tt.network == "netblue" {
+					p.Annotations[multus.DefaultNetworkKey] = "shop/netblue"
+					n.api.set("/apis/k8s.cni.cncf.io/v1/namespaces/shop/network-attachment-definitions/netblue", map[string]any{
+						"spec": map[string]any{"config": `{"cniVersion":"1.0.0","type":"ptp","ipam":{"type":"allod","addressSpace":"blue"}}`},
+					})
+				}
 				n.putPod(p)
 				n.start()
 				settle()

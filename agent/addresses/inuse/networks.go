@@ -3,13 +3,17 @@
 package inuse
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 )
 
@@ -31,6 +35,7 @@ type Networks struct {
 type knownNetwork struct {
 	podnetwork.Network
 	readAt time.Time
+	err    error // of the read
 }
 
 // AssumePodNetwork returns the pod network as far as the settings of the installation tell it.
@@ -44,39 +49,69 @@ func AssumePodNetwork(isWithoutPodNetwork bool) podnetwork.Network {
 // MayServe reports whether Allod serves one of these networks of a pod in an address space, or its configuration cannot
 // be read. An empty list stands for the pod network.
 func (n *Networks) MayServe(ctx context.Context, space string, networks []selection.Network) bool {
-	if len(networks) == 0 {
-		networks = []selection.Network{{}}
-	}
-	return slices.ContainsFunc(networks, func(selected selection.Network) bool {
-		network := n.find(ctx, selected)
-		isInOtherSpace := network.IsServed() && network.Request.AddressSpace != space
-		return network.IPAM != podnetwork.Other && !isInOtherSpace
-	})
+	isApart, _ := n.areAllApart(ctx, space, orPodNetwork(networks))
+	return !isApart
 }
 
-func (n *Networks) find(ctx context.Context, selected selection.Network) podnetwork.Network {
+// IsApart reports whether a pod reports addr, and only on networks that Allod does not serve in an address space. Unlike
+// the Judge, it looks at every address of an interface, and at no selector. If a configuration cannot be read, the
+// result is false, and err is the error of that read, if any.
+func (n *Networks) IsApart(ctx context.Context, space string, pod kube.PodState, addr netip.Addr) (_ bool, err error) {
+	networks := slices.DeleteFunc(slices.Clone(pod.Networks), func(network selection.Network) bool {
+		return !slices.ContainsFunc(pod.Secondary, func(a kubefacts.ReportedAddress) bool {
+			return a.Addr == addr && cmp.Or(a.Interface, network.Interface) == network.Interface
+		})
+	})
+	if slices.Contains(pod.IPs, addr) {
+		networks = append(networks, orPodNetwork(pod.FirstNetwork)...)
+	}
+	if len(networks) == 0 {
+		return false, nil
+	}
+	return n.areAllApart(ctx, space, networks)
+}
+
+func orPodNetwork(networks []selection.Network) []selection.Network {
+	if len(networks) == 0 {
+		return []selection.Network{{}}
+	}
+	return networks
+}
+
+func (n *Networks) areAllApart(ctx context.Context, space string, networks []selection.Network) (bool, error) {
+	for _, selected := range networks {
+		network := n.find(ctx, selected)
+		isInOtherSpace := network.IsServed() && network.Request.AddressSpace != space
+		if network.IPAM != podnetwork.Other && !isInOtherSpace {
+			return false, network.err
+		}
+	}
+	return true, nil
+}
+
+func (n *Networks) find(ctx context.Context, selected selection.Network) knownNetwork {
 	n.mu.Lock()
 	last, isKnown := n.known[selected.Definition()]
 	n.mu.Unlock()
 	if isKnown && time.Since(last.readAt) < configLasts {
-		return last.Network
+		return last
 	}
 	readAt := time.Now()
-	network := n.read(ctx, selected)
+	network, err := n.read(ctx, selected)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.known == nil {
 		n.known = map[string]knownNetwork{}
 	}
 	maps.DeleteFunc(n.known, func(_ string, k knownNetwork) bool { return time.Since(k.readAt) >= configLasts })
-	n.known[selected.Definition()] = knownNetwork{network, readAt}
-	return network
+	n.known[selected.Definition()] = knownNetwork{network, readAt, err}
+	return n.known[selected.Definition()]
 }
 
-func (n *Networks) read(ctx context.Context, selected selection.Network) podnetwork.Network {
+func (n *Networks) read(ctx context.Context, selected selection.Network) (podnetwork.Network, error) {
 	if selected.Name == "" {
-		return n.ReadPodNetwork()
+		return n.ReadPodNetwork(), nil
 	}
-	config, _ := n.ReadConfig(ctx, selected) // the empty text is unreadable
-	return podnetwork.ParseDefinition(config, selected.Name)
+	config, err := n.ReadConfig(ctx, selected) // the empty text is unreadable
+	return podnetwork.ParseDefinition(config, selected.Name), err
 }

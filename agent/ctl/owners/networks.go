@@ -3,7 +3,6 @@
 package owners
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"net/netip"
@@ -18,7 +17,6 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -52,20 +50,8 @@ func isOnOtherNetwork(ctx context.Context, c *store.Cluster, space string, o blo
 }
 
 func isApart(ctx context.Context, networks *inuse.Networks, space string, pod kube.PodState, addr netip.Addr) bool {
-	isInStatus := slices.Contains(pod.IPs, addr)
-	if isInStatus && networks.MayServe(ctx, space, pod.FirstNetwork) {
-		return false
-	}
-	// Unlike the Judge, this looks at every address of an interface, and at no selector.
-	others := slices.DeleteFunc(slices.Clone(pod.Networks), func(n selection.Network) bool {
-		return !slices.ContainsFunc(pod.Secondary, func(a kubefacts.ReportedAddress) bool {
-			return a.Addr == addr && cmp.Or(a.Interface, n.Interface) == n.Interface
-		})
-	})
-	if len(others) == 0 {
-		return isInStatus
-	}
-	return !networks.MayServe(ctx, space, others)
+	isApart, _ := networks.IsApart(ctx, space, pod, addr) // after a failed read the address counts
+	return isApart
 }
 
 // apartFacts are Facts whose pods have the field Apart.

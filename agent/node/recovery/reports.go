@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
@@ -143,7 +145,8 @@ func (s *Space) findWithheld(ctx context.Context, pods []kube.PodState, slots ma
 }
 
 // MayOutlive reports whether the ordinary record h of a pod may become sticky or a VM's. That must not happen if
-// another sandbox has the address. And a report must not get its pod's successors an address that they could not ask for.
+// another sandbox has the address. And a report must not get its pod's successors an address that they could not ask for,
+// or that belongs to another network. The caller asks again, so after a failed read the answer is false.
 func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holding) bool {
 	if s.Books.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
 		return false
@@ -151,9 +154,16 @@ func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holdin
 	if !rebuilt.Is(h.Slot) {
 		return true
 	}
-	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true}) // the caller asks again
+	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true})
 	p, ok := inuse.FindPool(pools, h.Addr)
-	return ok && inuse.IsAdmitted(p, h.Addr, pod, s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace))
+	if !ok || !inuse.IsAdmitted(p, h.Addr, pod, s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace)) {
+		return false
+	}
+	if !slices.Contains(pod.ListReported(), h.Addr) { // only the report tells the network
+		return false
+	}
+	isApart, err := s.node.agent.Networks.IsApart(ctx, s.name, pod, h.Addr)
+	return !isApart && (err == nil || apierrors.IsForbidden(err)) // without the permission, no later read would tell more
 }
 
 // isLauncherOf reports whether e and the pod belong to one instance of a VM.

@@ -3,8 +3,12 @@
 package recovery
 
 import (
+	"context"
 	"net/netip"
 	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
@@ -100,6 +104,53 @@ func TestMayOutlive(t *testing.T) {
 	} {
 		if got := tt.s.MayOutlive(t.Context(), adoptPod("u1", "10.0.0.2", nil), tt.h); got != tt.want {
 			t.Errorf("%s: got %t", tt.name, got)
+		}
+	}
+}
+
+// A pool's activation also records the IP of a pod on another network with the same subnet. That record must end with
+// the pod (INV-3).
+func TestRecordFromAReportOutlivesOnlyOnAServedNetwork(t *testing.T) {
+	const (
+		served     = `{"cniVersion": "1.0.0", "type": "bridge", "ipam": {"type": "allod"}}`
+		inBlue     = `{"cniVersion": "1.0.0", "type": "bridge", "ipam": {"type": "allod", "addressSpace": "blue"}}`
+		ofAnother  = `{"cniVersion": "1.0.0", "type": "bridge", "ipam": {"type": "host-local"}}`
+		unreadable = ""
+	)
+	onPodNetwork := adoptPod("u1", "10.0.0.2", nil)
+	onFirst := with(onPodNetwork, func(p *kube.PodState) { p.FirstNetwork = selection.Parse("lan", "shop") })
+	onSecond := adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
+		p.Networks, p.Secondary = selection.Parse("lan", "shop"), []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+	})
+	for name, tt := range map[string]struct {
+		pod                 kube.PodState
+		config              string
+		err                 error
+		isWithoutPodNetwork bool
+		want                bool
+	}{
+		"Allod's network":                  {pod: onSecond, config: served, isWithoutPodNetwork: true, want: true},
+		"another plugin's network":         {pod: onSecond, config: ofAnother},
+		"another address space":            {pod: onSecond, config: inBlue},
+		"an unreadable configuration":      {pod: onSecond, config: unreadable, want: true},
+		"no permission to read it":         {pod: onSecond, err: apierrors.NewForbidden(schema.GroupResource{}, "lan", nil), want: true},
+		"a read that may succeed later":    {pod: onSecond, err: context.DeadlineExceeded},
+		"Allod's pod network":              {pod: onPodNetwork, want: true},
+		"another plugin's pod network":     {pod: onPodNetwork, isWithoutPodNetwork: true},
+		"Allod's network on eth0":          {pod: onFirst, config: served, isWithoutPodNetwork: true, want: true},
+		"another plugin's network on eth0": {pod: onFirst, config: ofAnother},
+		"the pod reports another IP now":   {pod: adoptPod("u1", "10.0.0.3", nil)},
+	} {
+		s := newSpace(t)
+		s.podNetwork = inuse.AssumePodNetwork(tt.isWithoutPodNetwork)
+		s.node.agent.Networks.ReadConfig = func(context.Context, selection.Network) (string, error) { return tt.config, tt.err }
+		h := heldBy("u1", "10.0.0.2")
+		if !s.MayOutlive(t.Context(), tt.pod, h) {
+			t.Errorf("%s: the record of an ADD must not depend on the configuration", name)
+		}
+		h.Slot = reportedSlot()
+		if got := s.MayOutlive(t.Context(), tt.pod, h); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }
