@@ -242,7 +242,8 @@ func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, cl
 		Observer: serviceReporter{c.metrics, newEventWriter(client), c.log}, Log: c.log,
 	})
 	c.spaces.newRunner = func(space string, o gc.Options) *gc.Runner {
-		o.Clock, o.Live, o.InUse, o.Workers = store, c.facts.Live(), inUse.FindInSources, c.o.ReleaseWorkers
+		o.Clock, o.InUse, o.Workers = store, inUse.FindInSources, c.o.ReleaseWorkers
+		o.Live = inuse.LiveFacts{LiveReader: c.facts.Live(), Space: space, Networks: judge.Networks, ListLaunchers: reader.ListLaunchers}
 		o.Facts, o.Reports, o.Reserver = c.facts, c.facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: c.log}
 		if space == "" {
 			o.Store, o.Client, o.Log = c.balancer.Tap(store.Store()), ipamClient, c.log

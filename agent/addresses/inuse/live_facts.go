@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package inuse
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/ipam/block"
+)
+
+// LiveReader has the methods of kubefacts.Live that the collector calls.
+type LiveReader interface {
+	gc.LiveFacts
+	gc.LiveVMFacts
+	gc.LiveKeeperFacts
+}
+
+// LiveFacts are the live facts for the collector of one address space. The collector keeps a VM's address while a launcher
+// reports it. LiveFacts hide the reports on other networks, where the address only looks like one of this space.
+type LiveFacts struct {
+	LiveReader
+	Space    string
+	Networks *Networks
+	// ListLaunchers is kube.Reader.ListLaunchers.
+	ListLaunchers func(ctx context.Context, namespace, vmiUID string) ([]kube.PodState, error)
+}
+
+// VM implements gc.LiveVMFacts.
+func (f LiveFacts) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
+	vm, err := f.LiveReader.VM(ctx, o)
+	if err != nil || len(vm.Reported) == 0 {
+		return vm, err
+	}
+	launchers, err := f.ListLaunchers(ctx, o.Namespace, vm.Running)
+	if err != nil {
+		return gc.VM{}, err
+	}
+	vm.Reported = slices.DeleteFunc(vm.Reported, func(addr netip.Addr) bool { return f.isApartInAll(ctx, launchers, addr) })
+	return vm, nil
+}
+
+// isApartInAll reports whether some of the pods report addr, and all of those on secondary networks that Allod does not
+// serve in this space. An address in a pod's status always counts, because the collector cannot read the configuration
+// of the pod network (INV-2).
+func (f LiveFacts) isApartInAll(ctx context.Context, pods []kube.PodState, addr netip.Addr) (isApart bool) {
+	for _, p := range pods {
+		if !slices.Contains(p.ListReported(), addr) {
+			continue
+		}
+		isApart, _ = f.Networks.IsApart(ctx, f.Space, p, addr) // after a failed read the report counts
+		if !isApart || slices.Contains(p.IPs, addr) {
+			return false
+		}
+	}
+	return isApart
+}
