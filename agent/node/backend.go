@@ -250,6 +250,8 @@ func (s *backend) detach(ctx context.Context, r agentapi.DelRequest) error {
 	if err != nil {
 		return err
 	}
+	// If the interface is still on another network, this DEL must not pass for that network's.
+	r.AnyNetwork = r.AnyNetwork && len(s.ledger.ListNetworks(block.Attachment(r.Attachment))) == 0
 	isCertain := len(released) > 0 // see servedDel
 	s.dels.add(r, time.Now(), isCertain)
 	return nil

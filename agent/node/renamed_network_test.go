@@ -5,12 +5,15 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -109,4 +112,38 @@ func TestRenamedDelInAnAddressSpace(t *testing.T) {
 		n.must(n.agent.Del(n.t.Context(), renamedDel(secondInterface("blue", "u1"))))
 		n.wantOwners("after the DEL", "", "", "u2")
 	})
+}
+
+// The CNI specification forbids two networks on one interface. If there are two all the same, each DEL ends its own.
+func TestDelPrefersItsOwnNetworkName(t *testing.T) {
+	for _, space := range []string{"", "red"} {
+		inTwins(t, func(n *lossyNode) {
+			n.createPool("wide", "10.1.0.0/28", 28)
+			first, second, sibling := secondInterface("", "u1"), secondInterface("", "u1"), secondInterface("", "u1")
+			second.Network, sibling.IfName = "storage", "net2"
+			pod := agentapi.Pod{Namespace: "shop", Name: "pod-u1", UID: "u1"}
+			add := func(a agentapi.Attachment, space string) {
+				_, err := n.agent.Add(n.t.Context(), agentapi.AddRequest{Attachment: a, Pod: pod, Num4: 1, HostMask: true, AddressSpace: space})
+				n.must(err)
+			}
+			want := func(a agentapi.Attachment, space string, exists bool) {
+				held, err := ipam.New(n.store.Spaces.Open(space), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+				n.must(err)
+				hasRecord := slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Holds(block.Attachment(a)) })
+				entries := n.agent.ledger.Select(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
+				if hasRecord != exists || (len(entries) > 0) != exists {
+					t.Errorf("%s in %q has a record: %t, and the entries %v", a, space, hasRecord, entries)
+				}
+			}
+			add(first, "")
+			add(second, space)
+			add(sibling, "")
+			n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: second, Pod: pod}))
+			want(first, "", true)
+			want(second, space, false)
+			n.must(n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: first, Pod: pod}))
+			want(first, "", false)
+			want(sibling, "", true)
+		})
+	}
 }

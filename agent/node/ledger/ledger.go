@@ -75,11 +75,19 @@ func (l *Ledger) Select(matches func(Entry) bool) (found []Entry) {
 	return found
 }
 
-// FindNetwork returns the name under which the interface of a has an entry, or else the name in a. The two differ if the
-// network was renamed after the ADD.
+// ListNetworks returns the names under which the interface of a has entries, in no order. It leaves out guessed ones.
+func (l *Ledger) ListNetworks(a block.Attachment) (names []string) {
+	for _, e := range l.Select(func(e Entry) bool { return e.IsOfInterface(a) && !e.IsGuess }) {
+		names = append(names, e.Network)
+	}
+	return names
+}
+
+// FindNetwork returns the name in a, unless its interface has entries only under other names. Then the network was
+// renamed after the ADD, and FindNetwork returns the earlier name.
 func (l *Ledger) FindNetwork(a block.Attachment) string {
-	if entries := l.Select(func(e Entry) bool { return e.IsOfInterface(a) && !e.IsGuess }); len(entries) > 0 {
-		return entries[0].Network
+	if names := l.ListNetworks(a); len(names) > 0 && !slices.Contains(names, a.Network) {
+		return names[0]
 	}
 	return a.Network
 }

@@ -26,8 +26,9 @@ func (b *Bookkeeper) BeginDel(r agentapi.DelRequest) error {
 	if err := b.Load(); err != nil {
 		return err
 	}
-	if r.AnyNetwork {
-		return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOfInterface(block.Attachment(r.Attachment)) })
+	a := block.Attachment(r.Attachment)
+	if r.AnyNetwork && !slices.Contains(b.Ledger.ListNetworks(a), r.Network) { // as in ipam.DetachRequest
+		return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOfInterface(a) })
 	}
 	return b.endEntries(r.Attachment)
 }
@@ -44,7 +45,12 @@ func (b *Bookkeeper) endEntries(a agentapi.Attachment) error {
 // IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the
 // next one runs, and a record from a pod's report names neither.
 func (b *Bookkeeper) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
-	namesSandbox := rebuilt.HoldsForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
+	a := block.Attachment(r.Attachment)
+	// BeginDel has left only the entries of other networks. In their address spaces no record has the name in r.
+	if b.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == b.Space && e.IsOfInterface(a) }) {
+		return true
+	}
+	namesSandbox := rebuilt.HoldsForDel(h.Slot, a, r.AnyNetwork)
 	return b.hidesEntry(h) || (!namesSandbox && b.HasOtherSandbox(ctx, r, h))
 }
 
