@@ -20,8 +20,17 @@ import (
 )
 
 // ListReports returns what a pod reports, unless it has no node or no sandbox.
-func ListReports(p kube.PodState) (reports []withheld.Report) {
-	if p.Terminal || p.HostNetwork || p.LacksSandbox || p.Node == "" {
+func ListReports(p kube.PodState) []withheld.Report {
+	if p.LacksSandbox {
+		return nil
+	}
+	return ListReportsToJudge(p)
+}
+
+// ListReportsToJudge is ListReports for a pod of any node, whose reports then go to a Judge. It includes those of a pod
+// without a sandbox, because only the Judge knows whether that pod's kubelet can be believed.
+func ListReportsToJudge(p kube.PodState) (reports []withheld.Report) {
+	if p.Terminal || p.HostNetwork || p.Node == "" {
 		return nil
 	}
 	o := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID), Node: p.Node, IfName: podstatus.FirstInterface}

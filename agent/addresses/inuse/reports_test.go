@@ -101,6 +101,9 @@ func TestOnlyAPodWithASandboxReports(t *testing.T) {
 		if got := ListReports(pod); len(got) > 0 {
 			t.Errorf("%s: got %+v", name, got)
 		}
+		if got := ListReportsToJudge(pod); (len(got) > 0) != pod.LacksSandbox { // a silent kubelet may have started one
+			t.Errorf("%s: the Judge gets %+v", name, got)
+		}
 	}
 }
 

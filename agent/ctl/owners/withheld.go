@@ -29,8 +29,7 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, at snapsho
 		if err != nil {
 			return nil, err
 		}
-		pod.LacksSandbox = false // the Judge decides whether the kubelet is believed
-		for _, r := range inuse.ListReports(pod) {
+		for _, r := range inuse.ListReportsToJudge(pod) {
 			if r.Addr == at.Addr && !r.IsRecordedIn(at.Slot) {
 				r.HasRecord = at.Slot.State == block.Allocated
 				reports = append(reports, r)

@@ -118,8 +118,7 @@ func (s *Space) findWithheld(ctx context.Context, pods []kube.PodState, slots ma
 		}
 	}
 	for _, p := range pods {
-		p.LacksSandbox = false // The Judge decides whether to believe that.
-		for _, r := range inuse.ListReports(p) {
+		for _, r := range inuse.ListReportsToJudge(p) {
 			isItsPool := func(p pool.Pool) bool {
 				return p.Spec.AddressSpace == s.name && p.Status.Finalizer && p.Spec.CIDR.Contains(r.Addr)
 			}
