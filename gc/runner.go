@@ -5,6 +5,7 @@ package gc
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -42,7 +43,8 @@ type Options struct {
 	Workers int
 	// InUse, unless nil, makes the Runner record the addresses in use again after the store has lost them.
 	InUse ipam.InUseFunc
-	// Reserver, unless nil, keeps the addresses that pods report without a record from other pods. It needs Reports.
+	// Reserver, unless nil, keeps the addresses that pods report without a record from other pods. Without Reports,
+	// Run then returns an error.
 	Reserver withheld.Reserver
 	Reports  ReportFacts
 }
@@ -100,6 +102,9 @@ func (noObserver) Failed(string)                   {}
 
 // Run collects until ctx ends, and returns the cause. After Run has returned, nothing is written.
 func (r *Runner) Run(ctx context.Context) error {
+	if r.Reserver != nil && r.Reports == nil {
+		return errors.New("start the collector: Options.Reserver needs Options.Reports")
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return watchTable(ctx, r, r.Store.Blocks, "blocks", (*State).ApplyBlock) })
 	g.Go(func() error {

@@ -263,6 +263,19 @@ func TestReservationIsNotWrittenWhileThePodsAreUnknown(t *testing.T) {
 	})
 }
 
+func TestReserverNeedsReports(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		c.stop()
+		ctx, cancel := context.WithTimeout(t.Context(), calmInterval)
+		defer cancel()
+		r := NewRunner(Options{Store: c.store, Client: ipam.New(c.store, ipam.Options{}), Facts: reporting{}, Reserver: c, Live: noLivePods{}})
+		if err := r.Run(ctx); err == nil || ctx.Err() != nil {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestAddressWaitsUntilItsPoolIsKnownToBeDeleted(t *testing.T) {
 	c := newCluster(t)
 	c.pool("v4", "10.0.0.0/28", 28)
