@@ -89,6 +89,26 @@ func TestLateLabelOfAnEndedReservationIsCorrected(t *testing.T) {
 	}
 }
 
+func TestChangedHostRelabelsOnlyItsAddresses(t *testing.T) {
+	c := newCluster(t)
+	c.pool("v4", "10.0.0.0/24", 30)
+	c.collect()
+	reserve := func(ordinals ...int) {
+		r := pool.Reservation{Name: "servers"}
+		for _, i := range ordinals {
+			r.Hosts = append(r.Hosts, pool.Host{Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})}})
+		}
+		c.state.ApplyReservation(datastore.Change[string, pool.Reservation]{Kind: datastore.Put, Entry: datastore.Entry[string, pool.Reservation]{Key: r.Name, Value: r}})
+	}
+	reserve(10, 20, 30)
+	c.state.Relabelled(slices.Clone(c.state.relabel))
+	reserve(30, 10, 40)
+	want := []netip.Prefix{netip.MustParsePrefix("10.0.0.20/32"), netip.MustParsePrefix("10.0.0.40/32")}
+	if plan, _ := c.pass(c.mem.Store()); !slices.Equal(plan.Relabel, want) {
+		t.Errorf("the plan labels %v", plan.Relabel)
+	}
+}
+
 // Nobody gets the gateway of a waiting edit, so the labels change when the edit is made and when it is taken back (INV-13).
 func TestWaitingGatewayRelabelsThePool(t *testing.T) {
 	c := newCluster(t)

@@ -187,18 +187,27 @@ func editGeneration(p pool.Pool) int64 {
 	return p.Edit.Generation
 }
 
-// ApplyReservation applies a change of a reservation. It notes the old and the new ranges, because their blocks need
-// new labels.
+// ApplyReservation applies a change of a reservation. It notes the ranges that were added or removed, because their
+// blocks need new labels.
 func (s *State) ApplyReservation(c datastore.Change[string, pool.Reservation]) {
 	s.reservations.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e watchmap.Event[string, pool.Reservation]) {
 		s.poolChanged = s.poolChanged || e.Before.IsGuard() // older versions leave the ranges until it is repaired
 		switch before, after := e.Before.Prefixes(), e.After.Prefixes(); {
 		case len(before) == 0 && !s.reservations.IsSynced():
 			s.labelsToCheck = append(s.labelsToCheck, after...)
-		case !slices.Equal(before, after):
-			s.relabel = slices.Concat(s.relabel, before, after)
+		default:
+			s.relabel = slices.Concat(s.relabel, listMissing(before, after), listMissing(after, before))
 		}
 	})
+}
+
+// listMissing returns those of the CIDRs that others lacks.
+func listMissing(cidrs, others []netip.Prefix) []netip.Prefix {
+	isInOthers := make(map[netip.Prefix]bool, len(others))
+	for _, cidr := range others {
+		isInOthers[cidr] = true
+	}
+	return slices.DeleteFunc(slices.Clone(cidrs), func(cidr netip.Prefix) bool { return isInOthers[cidr] })
 }
 
 // ApplyConfig applies a change of the configuration.
