@@ -80,18 +80,6 @@ func (r *Reader) ReadGuest(ctx context.Context, namespace, name string) (vmipam.
 	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: spec.ListLinks(guest.Interface.MayHaveAddress)}, err
 }
 
-// ListLaunchers reads the pods of the instance with this UID.
-func (r *Reader) ListLaunchers(ctx context.Context, namespace, vmiUID string) (pods []PodState, _ error) {
-	var list corev1.PodList
-	if err := r.core.Get().Namespace(namespace).Resource("pods").Param("labelSelector", "kubevirt.io/created-by="+vmiUID).Do(ctx).Into(&list); err != nil {
-		return nil, fmt.Errorf("list the launcher pods in %s: %w", namespace, kubewatch.Advised(err, "the verb list on pods"))
-	}
-	for i := range list.Items {
-		pods = append(pods, PodStateOf(&list.Items[i]))
-	}
-	return pods, nil
-}
-
 func (r *Reader) readInstanceWithSpec(ctx context.Context, namespace, name string) (vmipam.Instance, guest.Spec, error) {
 	raw, err := r.readInstance(ctx, namespace, name)
 	if err != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/allod/allod/agent/node/hostlink"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/report"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
@@ -40,14 +39,15 @@ type Networks struct {
 // List returns the networks as of the last Check, those with a problem first.
 func (c *Networks) List() []v1alpha1.NetworkReport { return c.last }
 
-// isOnSecondaryNetwork also counts a first interface that is attached to a card of the host.
-func isOnSecondaryNetwork(e ledger.Entry) bool {
-	return !e.IsGuess && (e.IfName != podstatus.FirstInterface || (e.Wiring.Link != "" && e.Wiring.Plugin != "bridge"))
+// isChecked is true on a secondary network, and on a pod network that is attached to a card of the host.
+func isChecked(e ledger.Entry) bool {
+	isOnCard := e.Wiring.Link != "" && e.Wiring.Plugin != "bridge"
+	return !e.IsGuess && (e.IsOnSecondaryNetwork() || isOnCard)
 }
 
 // Check returns an error if the link of a running pod does not work.
 func (c *Networks) Check(ctx context.Context) error {
-	entries := c.Entries(isOnSecondaryNetwork)
+	entries := c.Entries(isChecked)
 	if len(entries) == 0 {
 		c.last = nil
 		return nil

@@ -90,6 +90,9 @@ func TestWhichPodsARecreatedLinkCutsOff(t *testing.T) {
 		{"unread pools keep the last result", func() { errPools = context.Canceled }, 1, true},
 		{"a guess", func() { e.IsGuess = true }, 0, false},
 		{"the pod network", func() { e.Wiring = ledger.Wiring{Plugin: "ptp"} }, 0, false},
+		{"the pod network on a bridge", func() { e.Wiring.Plugin, e.Role = "bridge", ledger.OnPodNetwork }, 0, false},
+		{"the same, from an older version", func() { e.Wiring.Plugin = "bridge" }, 0, false},
+		{"eth0 on a secondary bridge", func() { e.Wiring.Plugin, e.Role = "bridge", ledger.OnSecondaryNetwork }, 1, true},
 		{"an unknown link", func() { e.Wiring.LinkIndex = 0 }, 1, false},
 		{"a finished pod", func() { pod.Terminal = true }, 0, false},
 	} {

@@ -3,6 +3,7 @@
 package ledger
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -36,6 +37,7 @@ type Entry struct {
 	Addresses []Address `json:"addresses"`
 	Leases    []Lease   `json:"leases,omitempty"`
 	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
+	Role      Role      `json:"role,omitempty"`  // "" if an older version has written the entry
 	// Routers are the gateways of the interface's routes.
 	Routers []netip.Addr `json:"routers,omitempty"`
 	// IsGuess says that the entry comes from a record which was made from the pod's report. Its network and its address
@@ -53,6 +55,28 @@ type Address struct {
 	Addr     netip.Addr `json:"addr"`
 	BlockUID string     `json:"blockUID"`
 	Seq      uint64     `json:"seq"`
+}
+
+// Role says whether an interface is on the pod network.
+type Role string
+
+// The roles.
+const (
+	OnPodNetwork       Role = "pod"
+	OnSecondaryNetwork Role = "secondary"
+)
+
+// FindRole returns the role of an interface. replacesPodNetwork says that its pod asks Multus for another first network.
+func FindRole(ifName string, replacesPodNetwork bool) Role {
+	if ifName != guest.FirstLink || replacesPodNetwork {
+		return OnSecondaryNetwork
+	}
+	return OnPodNetwork
+}
+
+// IsOnSecondaryNetwork reports whether the interface is known to be on another network than the pod network.
+func (e Entry) IsOnSecondaryNetwork() bool {
+	return cmp.Or(e.Role, FindRole(e.IfName, false)) == OnSecondaryNetwork
 }
 
 // Wiring says how the ADD has connected an interface.
@@ -106,7 +130,8 @@ func (e Entry) WithLeases(leases []Lease) Entry {
 // Whether the sandbox has had a guest at all shows only later, in the pod's next ADD or in the instance.
 func (e Entry) asParted() Entry {
 	e.IsParted = true
-	if isOnSecondaryNetwork := e.IfName != guest.FirstLink || e.Wiring.Link != ""; e.VM != "" && !e.IsGuess && isOnSecondaryNetwork {
+	mayBeSecondary := e.Role == "" && e.Wiring.Link != "" // older versions have kept a copy of such an entry
+	if e.VM != "" && !e.IsGuess && (e.IsOnSecondaryNetwork() || mayBeSecondary) {
 		for _, a := range e.Addresses {
 			e.Leases = append(slices.Clip(e.Leases), Lease{Addr: a.Addr, Space: e.Space, Network: e.Network, Seq: a.Seq})
 		}

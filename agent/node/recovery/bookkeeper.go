@@ -93,6 +93,7 @@ func (b *Bookkeeper) Admit(ctx context.Context, p podrequest.Request) (who Appli
 	who = Applicant{static: p.Addrs, launcher: p.Meta.Launcher}
 	who.entry = newEntry(b.Space, addsteps.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
 	who.entry.Wiring, who.entry.Routers = findWiring(p.AddRequest, hostlink.FindDefault), p.Routers
+	who.entry.Role = findRole(p.IfName, p.Meta)
 	if err := b.checkNotLate(ctx, who.entry); err != nil {
 		return who, err
 	}

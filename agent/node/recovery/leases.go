@@ -36,9 +36,13 @@ type LeaseFinder struct {
 
 func (a Agent) leaseFinder() LeaseFinder { return LeaseFinder{a.Store, a.Spaces.ListAllPools} }
 
+func findRole(ifName string, pod kube.Meta) ledger.Role {
+	return ledger.FindRole(ifName, len(pod.FirstNetwork) > 0)
+}
+
 // find returns the addresses that the guest may bring along to the interface e of a migration's target.
 func (f LeaseFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (leases []ledger.Lease, _ error) {
-	canMove := e.IfName != vmipam.FirstInterface || len(pod.FirstNetwork) > 0 // the pod network is always the same
+	canMove := findRole(e.IfName, pod) == ledger.OnSecondaryNetwork // the pod network is always the same
 	if pod.Launcher == nil || pod.Launcher.MigrationUID == "" || !canMove {
 		return nil, nil
 	}

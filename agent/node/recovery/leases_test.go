@@ -104,6 +104,20 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 	}
 }
 
+// Only the pod tells whether eth0 is on the pod network. SR-IOV names no link, and the pod network may be a bridge.
+func TestFirstInterfaceLeavesALeaseOnlyOnASecondaryNetwork(t *testing.T) {
+	for firstNetwork, w := range map[string]ledger.Wiring{"": {Plugin: "bridge", Link: "cni0"}, "lan": {Plugin: "sriov"}} {
+		s := newSpace(t)
+		r := requestOf(sandboxOwner("u1"))
+		r.MainPlugin, r.HostLink = w.Plugin, w.Link
+		r.Meta = kube.Meta{FirstNetwork: selection.Parse(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
+		must(t, s.serve(r), s.Books.Ledger.Load(), s.Books.endEntries(r.Attachment))
+		if got := s.Books.Ledger.ListWithLeases(""); (len(got) > 0) != (firstNetwork != "") {
+			t.Errorf("on %s: got %+v", w.Plugin, got)
+		}
+	}
+}
+
 func TestMissingEntryGetsItsLeases(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes, s.pods = ready("u1"), []kube.PodState{adoptPod("u1", "10.0.0.3", nil)}
@@ -112,7 +126,7 @@ func TestMissingEntryGetsItsLeases(t *testing.T) {
 	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
 	must(t, s.book(addr3, slotOf(sandboxOwner("u1"))), s.compare())
-	if got := s.Books.Ledger.ListWithLeases(""); len(got) != 1 || got[0].Leases[0].Addr != addr2 {
+	if got := s.Books.Ledger.ListWithLeases(""); len(got) != 1 || got[0].Leases[0].Addr != addr2 || !got[0].IsOnSecondaryNetwork() {
 		t.Errorf("got %+v", got)
 	}
 }

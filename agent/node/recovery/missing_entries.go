@@ -157,7 +157,7 @@ func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Hold
 		keeper = block.NewKeeper(block.ClaimKind, claim)
 	}
 	e := newEntry(a.name, o, keeper, pod.Launcher)
-	e.IsGuess, e.WasListed = isGuess, listed.Ready
+	e.IsGuess, e.WasListed, e.Role = isGuess, listed.Ready, findRole(e.IfName, pod.Meta)
 	for _, h := range held {
 		e.Addresses = append(e.Addresses, ledger.Address{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq})
 	}
