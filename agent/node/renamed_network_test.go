@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -119,6 +120,7 @@ func TestDelPrefersItsOwnNetworkName(t *testing.T) {
 	for _, space := range []string{"", "red"} {
 		inTwins(t, func(n *lossyNode) {
 			n.createPool("wide", "10.1.0.0/28", 28)
+			synctest.Wait()
 			first, second, sibling := secondInterface("", "u1"), secondInterface("", "u1"), secondInterface("", "u1")
 			second.Network, sibling.IfName = "storage", "net2"
 			pod := agentapi.Pod{Namespace: "shop", Name: "pod-u1", UID: "u1"}
