@@ -57,15 +57,19 @@ func (n Networks) ExplainEth0(pod *corev1.Pod, addr netip.Addr, p pool.Pool, ofN
 	}
 	cause = fmt.Sprintf("the pod network (eth0) uses %s of the LAN pool %s, so node %s answers for the LAN's router", addr, p.Name, pod.Spec.NodeName)
 
-	owner, restart := "pod", "Delete the pod"
-	if vmipam.HasLauncherLabel(pod.Labels) {
-		owner, restart = "VM", "Restart the VM"
-	}
+	isVM := vmipam.HasLauncherLabel(pod.Labels)
 	isOnLAN := slices.ContainsFunc(selection.Parse(pod.Annotations[multus.NetworksKey], pod.Namespace), func(s selection.Network) bool {
 		return podnetwork.NamesPool(n.Definitions[s.Definition()].Request, p)
 	})
-	if !isOnLAN { // Its next start would fail.
-		return cause, fmt.Sprintf("The %s has no interface on that LAN, so first add the LAN's network to it, or remove the annotation that asks for this IP or pool. %s after that.", owner, restart)
+	// Without an interface on the LAN, a pod's own request for the IP or the pool fails its next start.
+	switch {
+	case isOnLAN && isVM:
+		return cause, "Restart the VM. Its next start puts the IP on the LAN's interface."
+	case isOnLAN:
+		return cause, "Delete the pod. Its next start puts the IP on the LAN's interface."
+	case isVM: // A VM keeps its IP when the annotation is removed.
+		return cause, fmt.Sprintf("The VM has no interface on that LAN. To keep the IP, add the LAN's network to the VM, and restart it. "+
+			`To give the IP up, remove the annotation that asks for this IP or pool, stop the VM, run "allod-agent release --force %s" once it has stopped, and start it again.`, addr)
 	}
-	return cause, restart + ". Its next start puts the IP on the LAN's interface."
+	return cause, "The pod has no interface on that LAN, so first add the LAN's network to it, or remove the annotation that asks for this IP or pool. Delete the pod after that."
 }

@@ -52,3 +52,14 @@ func TestExplainEth0(t *testing.T) {
 		}
 	}
 }
+
+// A VM keeps its IP when the annotation is removed, so a restart alone would change nothing.
+func TestVMWithoutTheLANMustReleaseItsIP(t *testing.T) {
+	n := Networks{Definitions: map[string]podnetwork.Network{"shop/lan": parseNetwork("macvlan", `"lan"`)}}
+	var pod corev1.Pod
+	pod.Labels = map[string]string{"kubevirt.io": "virt-launcher"}
+	_, remedy := n.ExplainEth0(&pod, netip.MustParseAddr("192.168.10.53"), lan, parseNetwork("ptp", "").Request)
+	if !strings.Contains(remedy, `stop the VM, run "allod-agent release --force 192.168.10.53"`) {
+		t.Error(remedy)
+	}
+}
