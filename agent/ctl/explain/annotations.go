@@ -8,7 +8,8 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/vmipam"
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // NetworkRow is an interface of a pod on a network that Allod serves.
@@ -16,11 +17,13 @@ type NetworkRow struct {
 	Interface string   `json:"interface"`
 	Network   string   `json:"network"`
 	Asks      []string `json:"asks"` // the annotations for this interface; without one only the configuration of the network counts
+
+	isAssumed bool // that configuration is unknown
 }
 
 // explainAnnotations adds the annotations of the pod and of its namespace to e; for the same key the pod's wins.
 // It then explains what they mean for each interface, and for sticky addresses.
-func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Explanation) error {
+func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part, live podrequest.LiveReader, k podCase, e *Explanation) error {
 	ns, err := c.Reader.Namespace(ctx, e.Pod.Namespace)
 	if err != nil {
 		return err
@@ -29,7 +32,7 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 	if err != nil {
 		return err
 	}
-	requests := requestCase{s: k.s, name: e.Pod.Pod, ns: ns, pod: p}
+	requests := requestCase{s: k.s, name: e.Pod.Pod, ns: ns, pod: p, node: pool.Node{Name: e.Pod.Node, Labels: k.health.Labels}, eth0: k.network}
 	e.Findings.addAll(requests.describeAuthor(k.pod).explainNearMisses(p.NearMisses)...)
 	e.Findings.addAll(author{name: "namespace " + e.Pod.Namespace}.explainNearMisses(ns.NearMisses)...)
 
@@ -37,11 +40,21 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, k podCase, e *Exp
 	maps.Copy(e.Annotations, ns.Annotations)
 	maps.Copy(e.Annotations, p.Annotations)
 	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
-	// KubeVirt copies the MAC addresses of secondary networks to a launcher.
-	ofHosts, _ := requests.explainHosts(requests.listPlaces(), vmipam.Instance{})
-	e.Findings.addAll(ofHosts...)
+	if p.Launcher != nil { // Without the instance, the MAC addresses that KubeVirt has copied to the launcher count.
+		requests.vmi, _ = c.Reader.Instance(ctx, e.Pod.Namespace, p.Launcher.VMI)
+	}
+	interfaces, unread := requests.readInterfaces(ctx, live, e.Pod.Namespace, requests.listPlaces())
+	if err := part.AddAddresses(ctx, listReservedAddrs(interfaces)...); err != nil { // other owners may have them
+		return err
+	}
+	requests.s = part.Snapshot()
+	for i := range e.Addresses {
+		requests.addSource(&e.Addresses[i], interfaces)
+	}
+	found, _ := requests.explainNextStart(interfaces)
+	e.Findings.addAll(append(found, unread...)...)
 	if len(e.Annotations) > 0 {
-		e.Networks = requests.listRows()
+		e.Networks = listNetworkRows(interfaces)
 		e.Findings.addAll(requests.explainIneffective(ctx, c.Reader)...)
 	}
 	return explainSticky(ctx, c, k, e, ns, p)

@@ -42,6 +42,7 @@ type Explanation struct {
 	Annotations map[string]string `json:"annotations,omitempty"` // the annotations of Allod on the pod and its namespace
 	Networks    []NetworkRow      `json:"networks,omitempty"`    // the networks of its interfaces, if it has such annotations
 	Addresses   []view.HolderRow  `json:"addresses"`             // all addresses under its name in the store
+	WouldGet    []OfferedIP       `json:"wouldGet,omitempty"`    // of a waiting pod: what its eth0 could get now
 	Pools       []PoolChoice      `json:"pools,omitempty"`
 	Findings    findings          `json:"findings"`
 }
@@ -208,14 +209,17 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	}
 	k.unread = append(k.unread, k.health.unknowns()...)
 
-	err = explainAnnotations(ctx, c, *k, e)
+	live := listedDefinitions{LiveReader: c.Reader, lans: &k.lans}
+	err = explainAnnotations(ctx, c, part, live, *k, e)
 	hasVMAddresses := slices.ContainsFunc(e.Addresses, view.HolderRow.IsOfVM) // they come before any pool
 	canRehearse := k.network.isServed && !hasVMAddresses && !k.health.isMissing()
 	if err == nil && canRehearse {
-		k.add, err = rehearseAdd(ctx, c, part.Snapshot(), e.Pod, k.network)
+		k.add, err = rehearseAdd(ctx, c, live, part.Snapshot(), e.Pod, k.network)
 		isWaiting := len(e.Reports) == 0 && !slices.ContainsFunc(e.Addresses, isOfRunningPod)
 		if err == nil && isWaiting { // Of other pods only the eligible pools are shown.
-			k.add, err = completeRehearsal(ctx, c, part, *k, e.Pod)
+			k.add, err = completeRehearsal(ctx, c, live, part, *k, e.Pod)
+			e.WouldGet = k.add.listOffered(part.Snapshot())
+			e.Findings.addAll(explainSkippedLANs(k.add.request, k.lans.Definitions)...)
 		}
 	}
 	if store.IsForbidden(err) {
@@ -290,6 +294,9 @@ func (e *Explanation) writeTo(p page) {
 	fmt.Fprintln(p.w)
 	p.writeField("Pod", e.name()+output.Prefixed(" on node ", e.Pod.Node)+", "+e.State)
 	p.writeAllocations("Allocation", e.Addresses)
+	for _, ip := range e.WouldGet {
+		p.writeField("Would get", ip.Address.String()+" on eth0", ip.details)
+	}
 	e.writeDetails(p.details())
 	p.writeFindings(e.Findings[1:])
 }
@@ -305,6 +312,9 @@ func (e *Explanation) writeDetails(p page) {
 	var interfaces []string
 	for _, n := range e.Networks {
 		asks := cmp.Or(strings.Join(n.Asks, "; "), "no annotation applies")
+		if n.isAssumed {
+			asks += " (assuming that the network's configuration names the pool of its IP)"
+		}
 		interfaces = append(interfaces, fmt.Sprintf("%s on network %s: %s", n.Interface, n.Network, asks))
 	}
 	p.writeField("Interfaces", interfaces...)

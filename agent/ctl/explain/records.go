@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/kube/ipamclaim"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
@@ -199,12 +200,12 @@ func queryBlocksIn(s snapshot.Snapshot, p pool.Pool) (q datastore.Query) {
 // by a block of the pod's node, which part has. Any other result may come from records that are missing in part, so
 // it reads more and rehearses again: first the blocks of the offered addresses and the affinities of the eligible
 // pools, which decide on a new block, and at last all blocks of those pools.
-func completeRehearsal(ctx context.Context, c *store.Cluster, part *store.Part, k podCase, pod view.PodRow) (addResult, error) {
+func completeRehearsal(ctx context.Context, c *store.Cluster, live podrequest.LiveReader, part *store.Part, k podCase, pod view.PodRow) (addResult, error) {
 	rehearseAfter := func(err error) (addResult, error) {
 		if err != nil {
 			return addResult{}, err
 		}
-		return rehearseAdd(ctx, c, part.Snapshot(), pod, k.network)
+		return rehearseAdd(ctx, c, live, part.Snapshot(), pod, k.network)
 	}
 	if vmipam.HasLauncherLabel(k.pod.Labels) { // the ADD of a VM also reads handles
 		return rehearseAfter(part.AddEverything(ctx))

@@ -26,6 +26,7 @@ import (
 
 // addResult is the result of a rehearsed ADD.
 type addResult struct {
+	request podrequest.Request
 	// requests are what the ADD asked of the pools. An invalid annotation ends an ADD before it asks.
 	requests []pool.Request
 	assigned ipam.Assigned
@@ -34,7 +35,7 @@ type addResult struct {
 
 // rehearseAdd serves the ADD for the eth0 of a pod as the agent of its node would, from a copy of the store in memory. The
 // store itself does not change (INV-12). The error says why the rehearsal was impossible.
-func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod view.PodRow, n podNetwork) (addResult, error) {
+func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveReader, s snapshot.Snapshot, pod view.PodRow, n podNetwork) (addResult, error) {
 	if err := s.Settings().Validate(); err != nil { // the copy of the store would hide the fault
 		return addResult{err: fmt.Errorf("%w: %w", ipam.ErrConfiguration, err)}, nil
 	}
@@ -45,7 +46,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 	lib := ipam.New(copied, ipam.Options{Clock: c.Records})
 	log := slog.New(slog.DiscardHandler)
 	attacher := podattach.Attacher{
-		Pods: podrequest.Reader{Node: pod.Node, Facts: c.Reader, Reservations: copied.Reservations, ListPools: copied.Pools.List, Live: c.Reader, Log: log},
+		Pods: podrequest.Reader{Node: pod.Node, Facts: c.Reader, Reservations: copied.Reservations, ListPools: copied.Pools.List, Live: live, Log: log},
 		IPAM: lib, VMs: vmipam.New(lib, copied, nil), Claims: c.Reader.Claims, Clock: c.Records, Log: log, DryRun: true,
 		FindServices: (&kube.ExternalIPs{API: c.Config}).Find,
 	}
@@ -66,7 +67,7 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, pod
 	}
 	attempt.ToLibrary.Accept = func(got ipam.Assigned) error { return attempt.Verify(ctx, got) }
 	labels, _ := node.ReadLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
-	result := addResult{requests: poolRequests(s, request.Request, pool.Node{Name: pod.Node, Labels: labels})}
+	result := addResult{request: request, requests: poolRequests(s, request.Request, pool.Node{Name: pod.Node, Labels: labels})}
 	if result.assigned, result.err = attacher.Attach(ctx, request, attempt.ToLibrary); store.IsForbidden(result.err) {
 		return addResult{}, result.err
 	}

@@ -16,6 +16,8 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 // requestCase compares what the annotations of a pod ask for with what the pod has got.
@@ -23,6 +25,11 @@ type requestCase struct {
 	s       snapshot.Snapshot
 	name    string
 	ns, pod kube.Meta
+
+	// readInterfaces needs the other fields too.
+	node pool.Node       // without a name for a stopped VM
+	eth0 podNetwork      // of the node
+	vmi  vmipam.Instance // zero unless it has been read
 }
 
 func (k requestCase) isPod(o block.Owner) bool { return k.pod.Is(o.PodUID) && o.Claim == "" } // no annotation applies to a DRA device
@@ -56,22 +63,13 @@ func (k requestCase) findInterfaces() (joined []agentapi.Attachment, of map[neti
 	return joined, of
 }
 
-func (k requestCase) listRows() (rows []NetworkRow) {
-	joined, _ := k.findInterfaces()
-	asks, _ := podrequest.Requests(joined, k.ns, k.pod)
-	for i, a := range joined {
-		rows = append(rows, NetworkRow{Interface: a.IfName, Network: a.Network, Asks: asks[i]})
-	}
-	return rows
-}
-
 // explainIneffective returns a finding for each request that has no effect, or whose address does not fit its network.
 func (k requestCase) explainIneffective(ctx context.Context, live podrequest.LiveReader) (all findings) {
 	joined, interfaceOf := k.findInterfaces()
 	if len(joined) == 0 {
 		return nil // the pod has not started, or not on a network of Allod
 	}
-	if _, unused := podrequest.Requests(joined, k.ns, k.pod); len(unused) > 0 {
+	if unused := podrequest.ListUnusedEntries(joined, k.ns, k.pod); len(unused) > 0 {
 		var names []string
 		for _, a := range joined {
 			names = append(names, fmt.Sprintf("%q", a.Network))

@@ -26,7 +26,6 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
@@ -76,7 +75,7 @@ type vmCase struct {
 	nodes    []pool.Node
 	network  tunnels.Facts
 	lans     lanpools.Networks
-	eth0     podNetwork // of the launcher's node; read only if an eth0 has an IP of a LAN pool
+	eth0     podNetwork // of the launcher's node, or of any node; read only if the VM has an IP on eth0
 
 	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
 	ofTargets  []Finding // why the targets of migrations do not start
@@ -272,6 +271,7 @@ func (e *VMExplanation) writeTo(p page) {
 		other := a.AlternateOrZero()
 		p.writeField("Allocation",
 			fmt.Sprintf("%s from pool %s, %s on network %s", a.Address, a.Pool, a.IfName, a.Network),
+			a.SourceDetails,
 			output.Prefixed("active pod ", a.Pod+output.Prefixed(" on ", a.Node)),
 			output.Prefixed("alternate pod ", other.Pod+output.Prefixed(" on ", other.Node)),
 			output.Prefixed("traffic goes to ", a.describeTrafficTarget()), a.Why)
@@ -325,29 +325,31 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 		v.Collector = owners.ReadCollector(ctx, c)
 	}
 
-	readLANs(ctx, c, v, places)
 	err = readNodesAndTunnels(ctx, c, v, places)
 	if store.IsForbidden(err) {
 		v.unknown = output.OneLine(err)
 		return nil
 	}
+	readPodNetwork(ctx, c, v, places)
 	return err
 }
 
-// readLANs sets v.lans and v.eth0, as far as explainMissingRoute needs them.
-func readLANs(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) {
-	hasLANPool := false
+// readPodNetwork sets v.lans and v.eth0, if the VM has an IP on eth0.
+func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) {
+	if !slices.ContainsFunc(places, isOfEth0) || len(v.nodes) == 0 {
+		return
+	}
 	for _, at := range places {
 		if isOfEth0(at) {
 			v.lans.ReadFor(ctx, c.API.Dynamic, at.Pool)
-			hasLANPool = hasLANPool || podnetwork.IsLANPool(at.Pool, v.lans.Definitions)
 		}
 	}
-	if hasLANPool && v.launcher != nil {
-		node := v.launcher.Spec.NodeName
-		report, _ := agents.Report(ctx, c, node) // Without a report, networkOf assumes the default configuration.
-		v.eth0 = networkOf(v.s, node, report, "")
+	node := v.nodes[0].Name // A stopped VM may start anywhere.
+	if v.launcher != nil {
+		node = v.launcher.Spec.NodeName
 	}
+	report, _ := agents.Report(ctx, c, node) // Without a report, networkOf assumes the default configuration.
+	v.eth0 = networkOf(v.s, node, report, "the node has no report")
 }
 
 func isOfEth0(at snapshot.Place) bool {

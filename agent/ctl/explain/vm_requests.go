@@ -6,65 +6,126 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
-// explainVMRequests adds a finding for each request of a VM that has no effect.
+// explainVMRequests adds what the requests of a VM come to, and a finding for each one that has no effect.
 func explainVMRequests(ctx context.Context, c *store.Cluster, part *store.Part, v vmCase, e *VMExplanation) error {
 	all := &e.Findings
-	own, template, macs, err := readVMSpec(ctx, c, v)
+	own, template, err := readVMSpec(ctx, c, v)
 	if err != nil {
 		all.add("the annotations of the VM were not checked: "+output.OneLine(err), "")
 	}
-	ofHosts := listHostAddrs(v.s, macs)
-	if err := part.AddAddresses(ctx, ofHosts...); err != nil { // other owners may have them
+	macs := template.spec.MapMACs()
+	reserved := listAddrsOfMACs(v.s, macs)
+	if err := part.AddAddresses(ctx, reserved...); err != nil { // other owners may have them
 		return err
 	}
 	v.s = part.Snapshot()
+	places := v.findAddresses()
 
 	// Some products read the VirtualMachine itself. The launcher has the template as it was at the start, and what plugins have added.
 	a := author{name: "the VM", isVM: true, annotations: map[string]string{}}
 	maps.Copy(a.annotations, own)
 	maps.DeleteFunc(a.annotations, func(key, _ string) bool { return annotation.Ours(key) })
-	requests, vmi := requestCase{s: v.s, pod: kube.Meta{Annotations: template}}, vmipam.Instance{UID: v.vmUID, MACs: macs}
+	requests := requestCase{s: v.s, name: v.Name, pod: template.predictLauncher(v.VMName, places), eth0: v.eth0, vmi: vmipam.Instance{UID: v.vmUID, MACs: macs}}
 	if v.launcher != nil {
 		launcher := kube.PodStateOf(v.launcher)
-		requests, vmi = requestCase{s: v.s, name: launcher.Name, pod: launcher.Meta}, v.vmi
+		requests.name, requests.pod, requests.vmi = launcher.Name, launcher.Meta, v.vmi
+		if i := slices.IndexFunc(v.nodes, func(n pool.Node) bool { return n.Name == launcher.Node }); i >= 0 {
+			requests.node = v.nodes[i]
+		}
 		all.addAll(requests.explainIneffective(ctx, c.Reader)...)
 		maps.Copy(a.annotations, v.launcher.Annotations)
 		a.settled = launcher.ListReported()
 	}
-	found, afterRestart := requests.explainHosts(v.findAddresses(), vmi)
-	all.addAll(found...)
-	e.SurvivesRestart.lowerTo(afterRestart)
-	maps.Copy(a.annotations, template)
-	for _, at := range v.findAddresses() {
+	if v.launcher != nil || (v.vmUID != "" && err == nil) {
+		explainVMInterfaces(ctx, c, v, requests, e)
+	}
+	maps.Copy(a.annotations, template.meta.Annotations)
+	for _, at := range places {
 		a.settled = append(a.settled, at.Addr)
 	}
-	a.settled = append(a.settled, ofHosts...) // the VM gets them at its next start
+	a.settled = append(a.settled, reserved...) // the VM gets them at its next start
 	all.addAll(explainMisplaced("the VirtualMachine", own, a.annotations)...)
 	all.addAll(a.explainNearMisses(annotation.NearMisses(a.annotations))...)
 	return nil
 }
 
-// readVMSpec returns the annotations of a VirtualMachine, and the annotations and MAC addresses of its template. An
-// instance alone has none of them.
-func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own, template, macs map[string]string, err error) {
+// explainVMInterfaces adds why the VM has each IP, and what its next start will change.
+func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requestCase, e *VMExplanation) {
+	places := slices.DeleteFunc(v.findAddresses(), func(at snapshot.Place) bool {
+		return !slices.ContainsFunc(e.Addresses, func(a VMAddressRow) bool { return isRowOf(a.HolderRow, at) }) // it is of a deleted VM
+	})
+	if len(places) == 0 {
+		return
+	}
+	var err error
+	if k.ns, err = c.Reader.Namespace(ctx, v.Namespace); err != nil {
+		e.Findings.addAll(cannotTell("what the VM's next start would get", err))
+		return
+	}
+	interfaces, unread := k.readInterfaces(ctx, listedDefinitions{LiveReader: c.Reader, lans: &v.lans}, v.Namespace, places)
+	for i := range e.Addresses {
+		k.addSource(&e.Addresses[i].HolderRow, interfaces)
+	}
+	found, afterRestart := k.explainNextStart(interfaces)
+	e.Findings.addAll(append(found, unread...)...)
+	e.SurvivesRestart.lowerTo(afterRestart)
+}
+
+// vmTemplate is the template of a VirtualMachine.
+type vmTemplate struct {
+	meta metav1.ObjectMeta
+	spec guest.Spec
+}
+
+// predictLauncher returns the pod that KubeVirt would create for a stopped VM, which has these addresses.
+func (t vmTemplate) predictLauncher(vm owners.VMName, places []snapshot.Place) kube.Meta {
+	pod := kube.Meta{Annotations: t.meta.Annotations, Labels: map[string]string{"kubevirt.io": "virt-launcher"}, Launcher: &vmipam.Launcher{VMI: vm.Name}}
+	maps.Copy(pod.Labels, t.meta.Labels)
+	for _, n := range t.spec.Networks {
+		links := t.spec.ListLinks(func(i guest.Interface) bool { return i.Name == n.Name && i.State != "absent" })
+		if n.Multus == nil || len(links) == 0 {
+			continue
+		}
+		for _, selected := range selection.Parse(n.Multus.NetworkName, vm.Namespace) {
+			selected.Interface = links[0]
+			if i := slices.IndexFunc(places, func(at snapshot.Place) bool { return slices.Contains(links, at.Slot.Active.IfName) }); i >= 0 {
+				selected.Interface = places[i].Slot.Active.IfName
+			}
+			if n.Multus.Default {
+				pod.FirstNetwork = append(pod.FirstNetwork, selected)
+			} else {
+				pod.Networks = append(pod.Networks, selected)
+			}
+		}
+	}
+	return pod
+}
+
+// readVMSpec returns the annotations and the template of a VirtualMachine. An instance alone has neither.
+func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own map[string]string, _ vmTemplate, _ error) {
 	if v.vmUID == "" {
-		return nil, nil, nil, nil
+		return nil, vmTemplate{}, nil
 	}
 	object, err := c.API.Dynamic.Resource(kubefacts.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
 	if err != nil {
-		return nil, nil, nil, err
+		return nil, vmTemplate{}, err
 	}
 	var vm struct {
 		Spec struct {
@@ -76,5 +137,5 @@ func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own, template,
 	}
 	text, _ := object.MarshalJSON() // it has just been decoded
 	err = json.Unmarshal(text, &vm)
-	return object.GetAnnotations(), vm.Spec.Template.Metadata.Annotations, vm.Spec.Template.Spec.MapMACs(), err
+	return object.GetAnnotations(), vmTemplate{vm.Spec.Template.Metadata, vm.Spec.Template.Spec}, err
 }

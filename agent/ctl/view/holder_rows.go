@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -46,6 +47,10 @@ type HolderRow struct {
 	NodeIPOf string `json:"nodeIPOf,omitempty"`
 	// Hosts are the hosts of reservations that have the address. More than one MAC address is a conflict.
 	Hosts []HostRow `json:"hosts,omitempty"`
+	// Source says why its interface gets the address. Only "explain pod" and "explain vm" set it, and not for an address
+	// that a new start would replace. SourceDetails says the same in words.
+	Source        choice.Source `json:"source,omitempty"`
+	SourceDetails string        `json:"-"`
 	// History has the last owner of a free or cooling address, or the answer for the time of --at.
 	History *history.Answer `json:"history,omitempty"`
 }

@@ -3,6 +3,7 @@
 package podrequest
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -11,55 +12,43 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/vmipam"
 )
 
-// Requests describes, for people to read, the annotations that apply to each interface in joined, in that
-// order. unused names the NetworksKey entries that match no interface.
-func Requests(joined []agentapi.Attachment, namespace, pod kube.Meta) (asks [][]string, unused []string) {
-	servesFirst := slices.ContainsFunc(joined, func(a agentapi.Attachment) bool { return a.IfName == vmipam.FirstInterface })
-	for _, a := range joined {
-		s, err := sourcesOf(a, namespace, pod)
-		if err != nil {
-			asks = append(asks, []string{err.Error()})
-			continue
-		}
-		isSecondary := servesFirst && a.IfName != vmipam.FirstInterface
-		if isSecondary {
-			s = s.forSecondaryInterface(agentapi.AddRequest{})
-		}
-		asks = append(asks, s.describe(isSecondary))
-	}
+// ListUnusedEntries names the NetworksKey entries that match none of the interfaces.
+func ListUnusedEntries(joined []agentapi.Attachment, namespace, pod kube.Meta) (unused []string) {
 	for _, of := range []struct {
 		whose string
 		kube.Meta
 	}{{"pod", pod}, {"namespace", namespace}} {
-		list, _ := parseNetworkEntries(of.whose, of.Annotations) // errors are reported above
+		list, _ := parseNetworkEntries(of.whose, of.Annotations) // Reader.Read reports the errors
 		for _, key := range list.unusedKeys(joined) {
 			unused = append(unused, fmt.Sprintf("%q in %s annotation %s", key, of.whose, annotation.NetworksKey))
 		}
 	}
-	return asks, unused
+	return unused
 }
 
-// describe lists the annotations that apply, each with its value. On a secondary interface the pools of the
-// network's configuration override plain annotations. That configuration is not known here, so such a line gets a
-// caveat.
-func (s sources) describe(isSecondary bool) []string {
-	var out []string
-	for _, key := range plainKeys {
-		i := slices.IndexFunc(s, func(src source) bool { return src.values[key] != "" })
-		if i < 0 {
-			continue
+// DescribeAnnotations lists, for people to read, the annotations that apply to the interface. Of pools and addresses it
+// shows only the part that is for this interface.
+func (r Request) DescribeAnnotations() []string {
+	values := r.annotated.values
+	lines := slices.Concat(values.pools4.describe(), values.pools6.describe(), values.addrs.describe())
+	for _, key := range []string{annotation.FamiliesKey, annotation.StickyKey, annotation.PinnedKey} {
+		if i := slices.IndexFunc(r.annotated.asks, func(src source) bool { return src.values[key] != "" }); i >= 0 {
+			src := r.annotated.asks[i]
+			lines = append(lines, src.describeKey(key)+": "+src.values[key])
 		}
-		text := s[i].describeKey(key) + ": " + s[i].values[key]
-		namesPools := key == annotation.IPv4PoolsKey || key == annotation.IPv6PoolsKey
-		if isSecondary && s[i].entry == "" && namesPools {
-			text += " (unless the network's configuration names pools)"
-		}
-		out = append(out, text)
 	}
-	return out
+	return lines
+}
+
+// describe returns one line with the annotation and its value, or nil if a is not asked for.
+func (a asked[T]) describe() []string {
+	if a.list == nil {
+		return nil
+	}
+	text, _ := json.Marshal(a.list) // strings and addresses always encode
+	return []string{a.by + ": " + string(text)}
 }
 
 // StaticRequest is an address that an annotation names.
@@ -70,7 +59,7 @@ type StaticRequest struct {
 
 // ListAllStatic returns the addresses that the valid annotations of the pod with this name ask for, on any interface.
 func ListAllStatic(name string, pod kube.Meta) (all []StaticRequest) {
-	entries, _ := parseNetworkEntries("pod", pod.Annotations) // Requests reports the errors
+	entries, _ := parseNetworkEntries("pod", pod.Annotations) // Reader.Read reports the errors
 	places := []source{{whose: "pod", values: pod.Annotations}}
 	for _, key := range slices.Sorted(maps.Keys(entries)) {
 		places = append(places, entries[key])

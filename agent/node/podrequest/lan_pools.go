@@ -154,7 +154,7 @@ func (l lanPools) checkReachesLAN(i podInterface, name, by string, isPlain bool)
 	advice := "add that network to the annotation " + multus.NetworksKey + ", or remove the request"
 	for _, selected := range i.pod.Networks {
 		n := l.definitions[selected.Definition()]
-		if !n.IsServed() || !canUseLANPool(n.Request, p) {
+		if !n.IsServed() || !CanUseLANPool(n.Request, p) {
 			continue
 		}
 		if _, hasEntry := entries.find(agentapi.Attachment{Network: n.Request.Network, IfName: selected.Interface}); !hasEntry {
@@ -165,8 +165,8 @@ func (l lanPools) checkReachesLAN(i podInterface, name, by string, isPlain bool)
 	return fmt.Errorf("%s: %s belongs to the LAN pool %s, and no network of the pod on that LAN takes the request; %s", by, name, p.Name, advice)
 }
 
-// canUseLANPool reports whether the network of r is on a shared segment, and names p or no pool of its family.
-func canUseLANPool(r agentapi.AddRequest, p pool.Pool) bool {
+// CanUseLANPool reports whether the network of r is on a shared segment, and names p or no pool of its family.
+func CanUseLANPool(r agentapi.AddRequest, p pool.Pool) bool {
 	r.Num4, r.Num6 = 1, 1 // a static address needs no request for its family
 	return podnetwork.IsOnSharedSegment(r) && measureFit(p.Spec.CIDR.Addr(), r, []pool.Pool{p}) > outsidePools
 }
@@ -184,7 +184,7 @@ func (rd Reader) takeLANPart(ctx context.Context, i podInterface, all, own annot
 		return own, nil
 	}
 	ofLAN, err := plain.selectPools(func(reference string) bool {
-		return lans.has(reference) && canUseLANPool(i.AddRequest, lans.byName[reference])
+		return lans.has(reference) && CanUseLANPool(i.AddRequest, lans.byName[reference])
 	}).parse()
 	if err != nil {
 		return own, badAnnotationError(i.Pod, err)

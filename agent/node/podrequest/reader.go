@@ -79,7 +79,8 @@ type Request struct {
 	// LeftToLANs are the LAN pools that annotations name, and that do not apply to this interface.
 	LeftToLANs []pool.Pool
 
-	asSent podInterface
+	asSent    podInterface
+	annotated annotatedRequest
 }
 
 // OutlivesPod reports whether the interface's addresses may pass to another pod.
@@ -103,7 +104,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	if err != nil {
 		return none, err
 	}
-	r := Request{Meta: i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i}
+	r := Request{Meta: i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i, annotated: wanted}
 	r.Namespace, r.PodLabels = pool.Namespace{Name: sent.Pod.Namespace, Labels: i.ns.Labels}, i.pod.Labels
 	if r.AddRequest, r.By, err = wanted.values.applyTo(sent); err != nil {
 		return none, badAnnotationError(sent.Pod, err)

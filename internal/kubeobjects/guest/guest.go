@@ -32,7 +32,10 @@ type Spec struct {
 type Network struct {
 	Name   string
 	Pod    *struct{}
-	Multus *struct{ Default bool }
+	Multus *struct {
+		Default     bool
+		NetworkName string // of the NetworkAttachmentDefinition
+	}
 }
 
 func (n Network) isOnFirstLink() bool { return n.Pod != nil || (n.Multus != nil && n.Multus.Default) }

@@ -84,9 +84,14 @@ func (s *Server) PutNodes(nodes []*Node) {
 
 // PutPool stores a changed default pool of a healthy cluster.
 func (s *Server) PutPool(name string, change func(*pool.Spec)) {
-	spec := pool.Spec{BlockSize: 28, Gateway: pool.Gateway{First: true}, VXLANMode: pool.Always, NATOutgoing: true}
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16"), BlockSize: 28, Gateway: pool.Gateway{First: true}, VXLANMode: pool.Always, NATOutgoing: true}
 	change(&spec)
-	s.putPool(name, "10.64.0.0/16", spec)
+	s.putPool(name, spec.CIDR.String(), spec)
+}
+
+// PutBlock stores a block of node n0 with these slots.
+func (s *Server) PutBlock(poolName, cidr string, lines ...string) {
+	s.putBlock("", poolName, cidr, block.Host("n0"), lines...)
 }
 
 // FillTinyPool gives the addresses of the pool tiny to two pods of node n0.

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// listAddrsOfMACs returns the addresses that are reserved for the MAC addresses of a VM's interfaces.
+func listAddrsOfMACs(s snapshot.Snapshot, macs map[string]string) (addrs []netip.Addr) {
+	for _, text := range macs {
+		mac, _ := macaddr.Parse(text) // KubeVirt refuses a malformed one
+		for _, e := range hosts.WithMAC(s.AllReservations(), mac) {
+			addrs = append(addrs, e.Addr)
+		}
+	}
+	return addrs
+}
+
+// listReservedAddrs returns the addresses that the interfaces would get from MAC reservations.
+func listReservedAddrs(interfaces []interfaceCase) (addrs []netip.Addr) {
+	for _, i := range interfaces {
+		if i.request.AddrsOfHost {
+			addrs = append(addrs, i.request.Addrs...)
+		}
+	}
+	return addrs
+}
+
+// explainNextStart returns a finding for each interface whose next start will fail, that does not have the IP of its MAC
+// reservation, or for which an annotation is skipped.
+func (k requestCase) explainNextStart(interfaces []interfaceCase) (all findings, afterRestart survival) {
+	afterRestart = survives
+	for _, i := range interfaces {
+		all.addAll(i.skipped...)
+		if i.refusal != "" {
+			all.add("the next start will fail: "+i.refusal, "")
+			afterRestart = survivesNot
+			continue
+		}
+		decision := k.decideNextStart(i)
+		for _, at := range i.places {
+			next := findIP(decision, at.Addr)
+			if f := k.explainReservation(i.request, at, next); f.What != "" {
+				all.addAll(f)
+			}
+			if k.findObstacle(i.request, next) != "" || k.isReplaced(i.request, at, next) {
+				afterRestart = survivesNot
+			}
+		}
+	}
+	return all, afterRestart
+}
+
+// isReplaced reports whether the next start gets the IP next in place of one that would otherwise stay.
+func (k requestCase) isReplaced(r podrequest.Request, at snapshot.Place, next choice.IP) bool {
+	return next.Addr != at.Addr && (next.Source == choice.Reserved || k.isKeptForNextStart(r, at))
+}
+
+// explainReservation compares an address with the MAC reservation of its interface, whose next start gets the IP next. It
+// returns the zero value if they agree.
+func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place, next choice.IP) Finding {
+	if obstacle := k.findObstacle(r, next); obstacle != "" {
+		return Finding{What: "the next start will fail: " + obstacle}
+	}
+	entries := hosts.WithMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
+	entries = slices.DeleteFunc(entries, func(e hosts.Entry) bool { return e.Addr.Is4() != at.Addr.Is4() })
+	compare := func(e hosts.Entry) string {
+		return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", r.IfName, at.Addr, e.Addr, e.Reservation, e.MAC)
+	}
+	isListed := slices.ContainsFunc(entries, func(e hosts.Entry) bool { return e.Addr == at.Addr })
+
+	if next.Source == choice.Reserved && next.Addr != at.Addr {
+		what := compare(entries[slices.IndexFunc(entries, func(e hosts.Entry) bool { return e.Addr == next.Addr })])
+		holder := k.s.In(at.AddressSpace).Find(next.Addr)[0].Slot
+		isOfSameVM := holder.Active.VMUID != "" && holder.Active.VMUID == at.Slot.Active.VMUID // it may change its interface
+		switch {
+		case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM:
+			return Finding{
+				What:   what + ", but " + snapshot.OwnerOf(holder) + " has that IP",
+				Action: "Do not restart before that owner has given the IP up, or the start will wait for it (docs/static-ips.md).",
+			}
+		case isListed:
+			return Finding{
+				What:   what + ". The next start gets that IP, because it is the first that is reserved in this network",
+				Action: fmt.Sprintf("To keep %s, list it first.", at.Addr),
+			}
+		}
+		return Finding{What: what, Action: "A new or changed MAC reservation takes effect at the next start of the pod or the VM."}
+	}
+	switch {
+	case len(entries) == 0 || isListed:
+		return Finding{}
+	case len(r.Addrs) > 0 && !r.AddrsOfHost:
+		return Finding{
+			What:   compare(entries[0]) + ", because " + describeNaming(r) + " names the IP, and that wins",
+			Action: "To use the reserved IP, remove that request, and restart the pod or the VM.",
+		}
+	}
+	return Finding{
+		What: compare(entries[0]),
+		Action: "A MAC reservation counts only if its IP lies in a pool that the interface may use, such as " + at.Pool.Name +
+			". That pool must belong to the network, and select the namespace and the node.",
+	}
+}
+
+// findObstacle says why a reserved IP cannot be allocated. It returns "" for any other IP, and for one that is kept already.
+func (k requestCase) findObstacle(r podrequest.Request, ip choice.IP) string {
+	if ip.Source != choice.Reserved || ip.IsHeld {
+		return ""
+	}
+	reservations, pools := k.s.In(r.AddressSpace).Reservations, k.listPools()
+	lead := fmt.Sprintf("%s is reserved for the MAC address of interface %s, but ", ip.Addr, r.IfName)
+	request := pool.Request{
+		Family: ip.Family, Requested: poolsContaining(k.s.In(r.AddressSpace).Pools, []netip.Addr{ip.Addr}, ip.Family), Addr: ip.Addr,
+		Network: r.Network, AddressSpace: r.AddressSpace, Use: pool.UseWorkload,
+		Node: k.node, Namespace: r.Namespace, Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},
+	}
+	if len(request.Requested) == 0 {
+		return lead + "the edit that adds it to its pool is not active"
+	}
+	selected := pool.Select(pools, request)
+	if len(selected.Pools) == 0 {
+		return lead + "pool " + selected.Skipped[0].Pool + " is not eligible: " + selected.Skipped[0].Reason
+	}
+	if err := permit.CheckFitsLAN(hosts.WithAddr(reservations, ip.Addr)[0], selected.Pools[0], reservations); err != nil {
+		return err.Error()
+	}
+	return ""
+}

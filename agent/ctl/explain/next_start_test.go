@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/agent/health/nodecheck"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rules/choice"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+const testMAC = "02:00:00:00:00:0a"
+
+// lanStage is a healthy cluster with the LAN pool lan and its network. The pod "other" has 10.1.0.7 there.
+type lanStage struct{ *clustertest.Server }
+
+func newLANStage(t *testing.T) lanStage {
+	server, nodes := clustertest.NewHealthyCluster(t, 1)
+	s := lanStage{server}
+	nodes[0].Report.Status.CNI.Multus = nodecheck.MultusCalled
+	s.PutNodes(nodes)
+	s.putLANPool(false)
+	s.PutNetwork("lan", "macvlan", "lan")
+	s.PutBlock("lan", "10.1.0.0/28", "7 allocated lan.o 5 type=workload pod=shop/other uid=o cid=o node=n0 net=lan if=net1")
+	return s
+}
+
+func (s lanStage) putLANPool(isDisabled bool) {
+	s.PutPool("lan", func(spec *pool.Spec) {
+		*spec = pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/26"), BlockSize: 28, AssignmentMode: pool.Manual, Disabled: isDisabled}
+	})
+}
+
+func (s lanStage) reserve(addrs string) {
+	if addrs != "" {
+		s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {hosts: [{mac: "` + testMAC + `", addresses: [` + addrs + `]}]}`)
+	}
+}
+
+// putOwner adds the running pod "app" or the stopped VM "app". Its eth0 has 10.64.99.2. With isOnLAN, its net1 has 10.1.0.21.
+func (s lanStage) putOwner(kind, annotations string, isOnLAN bool) {
+	owner, networks := " 5 type=vm vm=app vmuid=app pod=shop/ ", ""
+	if kind == "pod" {
+		owner = " 5 type=workload pod=shop/app uid=app cid=c node=n0 "
+	}
+	s.Put(v1alpha1.FromHandle("net.c", datastore.Handle{Addrs: []netip.Addr{netip.MustParseAddr("10.64.99.2")}}))
+	s.PutBlock("v4", "10.64.99.0/28", "2 allocated net.c"+owner+"net=net if=eth0")
+	if isOnLAN {
+		s.Put(v1alpha1.FromHandle("lan.c", datastore.Handle{Addrs: []netip.Addr{netip.MustParseAddr("10.1.0.21")}}))
+		s.PutBlock("lan", "10.1.0.16/28", "5 allocated lan.c"+owner+"net=lan if=net1")
+		networks = ", {name: lan, multus: {networkName: lan}}"
+	}
+	if kind == "vm" {
+		s.PutYAML(`apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: app, uid: app}, spec: {template: {
+			metadata: {annotations: {` + annotations + `}}, spec: {networks: [{name: default, pod: {}}` + networks + `],
+			domain: {devices: {interfaces: [{name: default}, {name: lan, macAddress: "` + testMAC + `"}]}}}}}`)
+		return
+	}
+	if isOnLAN && !strings.Contains(annotations, "cncf.io/networks") {
+		annotations = `k8s.v1.cni.cncf.io/networks: '[{"name": "lan", "mac": "` + testMAC + `"}]', ` + annotations
+	}
+	if isOnLAN {
+		annotations = `k8s.v1.cni.cncf.io/network-status: '[{"name": "shop/lan", "interface": "net1", "ips": ["10.1.0.21"]}]', ` + annotations
+	}
+	s.PutYAML(`apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: app, uid: app, annotations: {` + annotations + `}},
+		spec: {nodeName: n0}, status: {phase: Running, podIP: 10.64.99.2, podIPs: [{ip: 10.64.99.2}]}`)
+}
+
+// expectWords checks that the JSON or the verbose text of an explanation has each of the phrases, or lacks those with "!".
+func expectWords(t *testing.T, s lanStage, object string, phrases ...string) {
+	t.Helper()
+	asJSON, text := explainObject(t, s.Server, object, false)
+	t.Log("\n" + text)
+	all := strings.Join(strings.Fields(text+asJSON), " ")
+	for _, phrase := range phrases {
+		if words, isUnwanted := strings.CutPrefix(phrase, "!"); strings.Contains(all, words) == isUnwanted {
+			t.Errorf("want %q", phrase)
+		}
+	}
+}
+
+func TestSourceAndNextStart(t *testing.T) {
+	const fails, differs, replaced = "next start will fail", "and not", "a new start would not get this IP"
+	const stays, changes = "survive a restart: yes", "survive a restart: no"
+	for name, tt := range map[string]struct {
+		kind, reserved, annotations string
+		isDisabled                  bool
+		want                        []string
+	}{
+		"automatic":       {kind: "pod", want: []string{"chosen automatically", `"source": "Automatic"`, "!" + replaced}},
+		"kept":            {kind: "vm", want: []string{"kept for this interface", `"source": "Kept"`, stays}},
+		"reserved":        {kind: "pod", reserved: "10.1.0.21", want: []string{"reserved for its MAC address", `"source": "Reserved"`, "!" + differs}},
+		"another family":  {kind: "vm", reserved: `"fd00::5"`, want: []string{"!" + differs, stays}},
+		"changed":         {kind: "vm", reserved: "10.1.0.6", want: []string{"takes effect at the next start", replaced, changes}},
+		"in use":          {kind: "pod", reserved: "10.1.0.7", want: []string{"pod shop/other has", replaced}},
+		"has the first":   {kind: "vm", reserved: "10.1.0.21, 10.1.0.6", want: []string{`"source": "Reserved"`, "!" + fails, "!" + differs, stays}},
+		"has the second":  {kind: "vm", reserved: "10.1.0.6, 10.1.0.21", want: []string{"it is the first that is reserved", "!" + fails, changes}},
+		"broadcast":       {kind: "vm", reserved: "10.1.0.63", want: []string{fails, "broadcast", changes}},
+		"another pool":    {kind: "vm", reserved: "10.64.0.6", want: []string{"only if its IP lies in a pool", stays}},
+		"disabled, kept":  {kind: "vm", reserved: "10.1.0.21", isDisabled: true, want: []string{"!" + fails, stays}},
+		"disabled, new":   {kind: "vm", reserved: "10.1.0.6", isDisabled: true, want: []string{fails, "disabled", changes}},
+		"disabled, a pod": {kind: "pod", reserved: "10.1.0.21", isDisabled: true, want: []string{fails, `"source": "Reserved"`}},
+		"named": {
+			kind: "vm", reserved: "10.1.0.6", annotations: "ipam.allod.io/ipAddrs: 10.1.0.21",
+			want: []string{"requested by pod annotation ipam.allod.io/ipAddrs", `"source": "Named"`, "that wins", "!" + replaced, stays},
+		},
+		"named for Multus": {
+			kind: "pod", reserved: "10.1.0.6", annotations: `k8s.v1.cni.cncf.io/networks: '[{"name": "lan", "mac": "` + testMAC + `", "ips": ["10.1.0.21/26"]}]'`,
+			want: []string{"requested by the annotation for Multus", "that wins"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLANStage(t)
+			s.putLANPool(tt.isDisabled)
+			s.reserve(tt.reserved)
+			s.putOwner(tt.kind, tt.annotations, true)
+			expectWords(t, s, tt.kind+"/app", tt.want...)
+		})
+	}
+}
+
+func TestPlainRequestForALANPool(t *testing.T) {
+	const ofPool, skipped = "ipam.allod.io/ipv4pools: lan", "namespace shop is skipped for pool lan"
+	for name, tt := range map[string]struct {
+		kind, ofOwner, ofNamespace string
+		isOnLAN                    bool
+		want                       []string
+	}{
+		"the IPs are divided": {"pod", `ipam.allod.io/ipAddrs: "10.64.99.2, 10.1.0.21"`, "", true, []string{
+			`eth0 on network net: pod annotation ipam.allod.io/ipAddrs: ["10.64.99.2"]`,
+			`net1 on network lan: pod annotation ipam.allod.io/ipAddrs: ["10.1.0.21"]`, "!no interface has got", "!outside the pools",
+		}},
+		"the namespace's pool goes to the LAN": {"pod", "", ofPool, true, []string{
+			"eth0 on network net: no annotation applies", `net1 on network lan: namespace annotation ipam.allod.io/ipv4pools: ["lan"]`, "!" + skipped,
+		}},
+		"a pod without the network": {"pod", "", ofPool, false, []string{"eth0 on network net: no annotation applies", skipped, "!will fail"}},
+		"a VM without the network":  {"vm", "", ofPool, false, []string{skipped, "kept for this interface", "!will fail"}},
+		"a VM with the network":     {"vm", "", ofPool, true, []string{"!" + skipped, "!will fail"}},
+		"a VM's own request":        {"vm", ofPool, "", false, []string{"next start will fail", "no network of the pod on that LAN"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLANStage(t)
+			s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {" + tt.ofNamespace + "}}")
+			s.putOwner(tt.kind, tt.ofOwner, tt.isOnLAN)
+			expectWords(t, s, tt.kind+"/app", tt.want...)
+			if lists := s.TakeLists()["networkattachmentdefinitions"]; lists != 1 {
+				t.Errorf("the definitions are listed %d times", lists)
+			}
+			for _, f := range diagnose.Judge(readStatus(t, s.Server)).Findings { // They include those of check.
+				if strings.Contains(fmt.Sprint(f), "shop/app") {
+					t.Errorf("status reports %+v", f)
+				}
+			}
+		})
+	}
+}
+
+func TestRehearsalOfAWaitingPod(t *testing.T) {
+	for name, tt := range map[string]struct {
+		ofPod, ofNamespace string
+		want               []string
+	}{
+		"automatic": {"", "", []string{"Would get: 10.64.0.1 on eth0 chosen automatically", `"source": "Automatic"`}},
+		"named":     {"ipam.allod.io/ipAddrs: 10.64.0.9", "", []string{"10.64.0.9 on eth0 requested by pod annotation", `"source": "Named"`}},
+		"skipped":   {"", "ipam.allod.io/ipv4pools: lan", []string{"Would get: 10.64.0.1", "is skipped for pool lan"}},
+		"refused":   {"ipam.allod.io/ipAddrs: 10.1.0.9", "", []string{"has no IP address: pod annotation", "no network of the pod on that LAN", "!Would get"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newLANStage(t)
+			s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {" + tt.ofNamespace + "}}")
+			s.PutYAML("apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: app, uid: app, annotations: {" + tt.ofPod + "}}, spec: {nodeName: n0}")
+			expectWords(t, s, "pod/app", tt.want...)
+		})
+	}
+}
+
+func TestTargetOfAMigrationHasTheIPOfItsGuest(t *testing.T) {
+	at := snapshot.Place{Addr: netip.MustParseAddr("10.1.0.21")}
+	at.Slot.Active, at.Slot.Alternate = block.Owner{PodUID: "source"}, block.Owner{PodUID: "target", MigrationUID: "m"}
+	var i interfaceCase
+	i.request.Num4, i.request.Addrs, i.request.AddrsOfHost = 1, []netip.Addr{netip.MustParseAddr("10.1.0.6")}, true
+	if got := (requestCase{pod: kube.Meta{UID: "target"}}).findSource(i, at); got != choice.Guest {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestStoppedVMThatItsReservationKeepsFromStarting(t *testing.T) {
+	for want, listed := range map[string]string{ // the VM has 10.64.99.0
+		"two MAC addresses":  `{mac: "02:00:00:00:00:0a", addresses: [10.64.99.0]}, {mac: "02:00:00:00:00:0b", addresses: [10.64.99.0]}`,
+		"pod shop/other has": `{mac: "02:00:00:00:00:0a", addresses: [10.64.98.5]}`,
+	} {
+		s := clustertest.NewCluster(t, 16)
+		for _, fields := range []string{
+			`apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {namespace: shop, name: db, uid: db}, spec: {template: {spec:
+				{networks: [{name: lan, multus: {}}], domain: {devices: {interfaces: [{name: lan, macAddress: 02-00-00-00-00-0A}]}}}}}`,
+			`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {hosts: [` + listed + `]}`,
+			`apiVersion: ipam.allod.io/v1alpha1, kind: IPAMBlock, metadata: {name: 10-64-99-0-28}, spec: {format: 1, cidr: 10.64.99.0/28, sequence: "5", queue: 1-15,
+				slots: [0 allocated lan.c 5 type=vm vm=db vmuid=db pod=shop/ net=lan if=net1]}`,
+			`apiVersion: ipam.allod.io/v1alpha1, kind: IPAMBlock, metadata: {name: 10-64-98-0-28}, spec: {format: 1, cidr: 10.64.98.0/28, sequence: "5", queue: "0-4,6-15",
+				slots: [5 allocated lan.d 5 type=workload pod=shop/other uid=o cid=d node=node-12 net=lan if=net1]}`,
+		} {
+			var object map[string]any
+			must(t, yaml.Unmarshal([]byte("{"+fields+"}"), &object))
+			s.Put(object)
+		}
+		_, text := explainObject(t, s, "vm/db", false)
+		if text = strings.Join(strings.Fields(text), " "); !strings.Contains(text, want) {
+			t.Errorf("want a warning with %q in\n%s", want, text)
+		}
+	}
+}
