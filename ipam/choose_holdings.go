@@ -36,6 +36,6 @@ func (a *assigner) describe(h holding) choice.Held {
 	isFromEarlierSandbox := h.slot.IsSticky() && h.slot.Active.ContainerID != a.req.Owner.ContainerID
 	return choice.Held{
 		Addr: h.Addr, IsOfInterface: !h.isSpare || h.isReordered, IsExact: !h.isSpare, IsReservedForOtherMAC: isReservedForOther,
-		IsForOtherInterface: isFromEarlierSandbox && choice.Covers(a.req.ForOtherInterfaces, h.Addr),
+		IsForOtherInterface: isFromEarlierSandbox && choice.Covers(a.req.ForOtherInterfaces, h.Addr), IsOfClaim: h.slot.Keeper().IsClaim(),
 	}
 }

@@ -70,7 +70,7 @@ type AutoAssignRequest struct {
 	// of their own families, and a guest that migrates keeps what it has.
 	AddrsOfHost bool
 	// ForOtherInterfaces covers the addresses that other interfaces of the pod are to get. If such an address is kept for this
-	// interface from an earlier sandbox, the request neither takes nor releases it.
+	// interface from an earlier sandbox, the request does not take it, and releases it only if an IPAMClaim keeps it.
 	ForOtherInterfaces []netip.Prefix
 	// Guard, unless nil, replaces [Options.Guard] for this request.
 	Guard *Guard

@@ -36,7 +36,8 @@ func Decide(f Facts) (Decision, error) {
 		d.IPs = append(d.IPs, ips...)
 	}
 	for _, h := range f.Held {
-		if h.IsExact && !d.Keeps(h.Addr) && !h.IsForOtherInterface {
+		passesOn := h.IsForOtherInterface && !h.IsOfClaim
+		if h.IsExact && !d.Keeps(h.Addr) && !passesOn {
 			d.GivenUp = append(d.GivenUp, h.Addr)
 		}
 	}

@@ -48,6 +48,8 @@ type Held struct {
 	// IsForOtherInterface says that another interface of the pod is to get it: it is reserved for that interface's MAC
 	// address, or it belongs on that interface's LAN.
 	IsForOtherInterface bool
+	// IsOfClaim says that the interface's IPAMClaim keeps it. Another interface can get it only after its release.
+	IsOfClaim bool
 
 	// Verdict says whether the request's pools and ranges allow it.
 	Verdict permit.Verdict
