@@ -170,9 +170,10 @@ func (a arrival) describe(s ipam.Located) choice.Held {
 	tie, o := a.findTie(s.Addr, s.Slot), ownersOf(s.Slot)
 	source, isInGuest := o.find(a.isSource)
 	isRenamed := isInGuest && a.isOfRunningGuest() && guest.MayBeSameLink(source.IfName, a.Owner.IfName)
+	isSurelyRenamed := isRenamed && tie == kept.Spare && guest.IsOrdinalNameOf(source.IfName, a.Owner.IfName, a.vmi.GuestLinks)
 	_, isReservedForOther := hosts.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
-		Addr: s.Addr, IsExact: tie == kept.Own, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
+		Addr: s.Addr, IsExact: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
 		IsOfInterface:       tie != kept.Spare || isRenamed || a.isOfClaim(s.Slot), // a claim stands for one interface
 		IsForOtherInterface: !o.has(isSandbox(a.Owner)) && choice.Covers(a.ForOtherInterfaces, s.Addr),
 		Verdict:             a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),

@@ -98,6 +98,13 @@ func MayBeSameLink(ofSource, ofTarget string) bool {
 	return ofSource == ofTarget || IsOrdinal(ofSource)
 }
 
+// IsOrdinalNameOf reports whether ordinal and hashed are the two names of one link. links is a result of [Spec.ListLinks],
+// which has them side by side.
+func IsOrdinalNameOf(ordinal, hashed string, links []string) bool {
+	i := slices.Index(links, ordinal)
+	return IsOrdinal(ordinal) && i > 0 && links[i-1] == hashed
+}
+
 // LacksPodIP reports whether the guest does not have the address of the launcher's first link: it is not on that
 // network, or behind NAT. An instance without any network gets that one by default.
 func (s Spec) LacksPodIP() bool {

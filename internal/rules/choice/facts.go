@@ -39,7 +39,7 @@ type Held struct {
 	// IsOfInterface says that this same interface has had it last, perhaps under another name or on another network.
 	// Otherwise it is a spare IP: the pod has no interface any more that has had it.
 	IsOfInterface bool
-	// IsExact says that the record names this interface and this network. Only such an IP can the interface give up.
+	// IsExact says that the record is certainly about this interface on this network. Only such an IP can the interface give up.
 	IsExact bool
 	// IsInGuest says that the source of the migration has it.
 	IsInGuest bool
