@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // withSiblings returns r for a pod with these other interfaces.
@@ -98,5 +99,55 @@ func TestInterfaceTakesOnlyTheSpareAddressesThatItLacks(t *testing.T) {
 	}
 	if now, err := w.c.AssignmentAttributes(t.Context(), spare[0]); err != nil || !now.Retained() {
 		t.Errorf("%s is %+v, %v", spare[0], now, err)
+	}
+}
+
+func TestOnlyTheSameInterfaceKeepsAnAddressThatIsReservedForAnotherMAC(t *testing.T) {
+	const own, other = "02:00:00:00:00:01", "02:00:00:00:00:02"
+	for name, tt := range map[string]struct {
+		lastName, reservedFor string
+		siblings              []string
+		isKept                bool
+	}{
+		"the same name":            {"net2", other, nil, true},
+		"another position":         {"net1", other, nil, true},
+		"one of two interfaces":    {"net1", other, []string{"net3"}, false},
+		"a removed interface":      {"backup", other, nil, false},
+		"reserved for its own MAC": {"backup", own, nil, true},
+	} {
+		w, first, next := stickyWorld(t), inSet("node-a", 1), inSet("node-b", 2)
+		first.Owner.IfName, next.Owner.IfName, next.MAC = tt.lastName, "net2", own
+		had := w.left(first)[0]
+		reservation := pool.Reservation{Hosts: []pool.Host{{MAC: tt.reservedFor, Addrs: []netip.Addr{had}}}}
+		if _, err := w.mem.Store().Reservations.Create(t.Context(), "vms", reservation); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.mustGet(w.c, withSiblings(next, tt.siblings...)); (got[0] == had) != tt.isKept {
+			t.Errorf("%s: got %v after %s", name, got, had)
+		}
+	}
+}
+
+func TestKeptAddressIsLeftToTheInterfaceThatIsToGetIt(t *testing.T) {
+	ordinary := func(container string) AttachRequest { return request(pod("node-a", "u1", container), 1, 1) }
+	for name, tt := range map[string]struct {
+		first, next         AttachRequest
+		isKept, isAllocated bool
+	}{
+		"the next sticky pod":         {inSet("node-a", 1), inSet("node-b", 2), false, true},
+		"the next pod with the claim": {claimant("node-a", 1), claimant("node-b", 2), false, false},
+		"a repeated ADD":              {inSet("node-a", 1), inSet("node-a", 1), true, true},
+		"an ordinary pod's sandbox":   {ordinary("c1"), ordinary("c2"), true, true},
+	} {
+		w := stickyWorld(t)
+		had := w.mustGet(w.c, tt.first)[0]
+		if tt.first.Owner.PodUID != tt.next.Owner.PodUID {
+			w.mustDetach(tt.first.Owner)
+		}
+		tt.next.ForOtherInterfaces = []netip.Prefix{netip.PrefixFrom(had, had.BitLen())}
+		got := w.mustGet(w.c, tt.next)
+		if (got[0] == had) != tt.isKept || (w.slot(had).State == block.Allocated) != tt.isAllocated {
+			t.Errorf("%s: got %v, and %s is %+v", name, got, had, w.slot(had))
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -227,6 +228,56 @@ func TestWhichRulesApplyToAKeptAddress(t *testing.T) {
 		}
 		if got := a.judge(s); got.Outcome != tt.want {
 			t.Errorf("%+v: got %+v", tt, got)
+		}
+	}
+}
+
+func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
+	const mac = "02:00:00:00:00:01"
+	addr := netip.MustParseAddr("10.0.0.1")
+	reserveFor := func(a *arrival, mac string) {
+		a.reservations = []pool.Reservation{{Hosts: []pool.Host{{MAC: mac, Addrs: []netip.Addr{addr}}}}}
+	}
+	leaveToOthers := func(a *arrival) { a.ForOtherInterfaces = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/24")} }
+	type held = choice.Held
+	for name, tt := range map[string]struct {
+		change func(*arrival, *block.Owner)
+		want   held
+	}{
+		"the guest has it":        {func(*arrival, *block.Owner) {}, held{IsOfInterface: true, IsExact: true, IsInGuest: true}},
+		"on an unplugged link":    {func(_ *arrival, o *block.Owner) { o.IfName = "podB" }, held{IsInGuest: true}},
+		"on this link's old name": {func(_ *arrival, o *block.Owner) { o.IfName = "net1" }, held{IsOfInterface: true, IsExact: true, IsInGuest: true}},
+		"on another old name":     {func(_ *arrival, o *block.Owner) { o.IfName = "net2" }, held{IsOfInterface: true, IsInGuest: true}},
+		"this link is being added": {
+			func(a *arrival, o *block.Owner) { o.IfName, a.vmi.GuestLinks = "net1", []string{"podB", "net1"} }, held{IsInGuest: true},
+		},
+		"an earlier run had it": {func(_ *arrival, o *block.Owner) { o.IfName, o.VMIUID = "net1", "earlier" }, held{}},
+		"with the same claim": {
+			func(a *arrival, o *block.Owner) {
+				a.Owner.Keeper = block.NewKeeper(block.ClaimKind, "lan")
+				o.IfName, o.VMIUID, o.Keeper = "podB", "earlier", a.Owner.Keeper
+			},
+			held{IsOfInterface: true, IsOfClaim: true},
+		},
+		"it is reserved for this link": {func(a *arrival, _ *block.Owner) { reserveFor(a, mac) }, held{IsOfInterface: true, IsExact: true, IsInGuest: true}},
+		"or for another MAC address": {
+			func(a *arrival, _ *block.Owner) { reserveFor(a, "02:00:00:00:00:02") }, held{IsOfInterface: true, IsExact: true, IsInGuest: true, IsReservedForOtherMAC: true},
+		},
+		"another link is to get it": {
+			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsExact: true, IsInGuest: true, IsForOtherInterface: true},
+		},
+		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsExact: true}},
+	} {
+		a, last := arrivalOnNodeB("m"), launcherOn("node-a", "source", "vmi")
+		a.MAC, a.Owner.IfName, last.IfName = mac, "podA", "podA"
+		a.launcher.Interfaces, a.vmi.GuestLinks = []string{"eth0", "podA"}, []string{"podA", "net1", "podB", "net2"}
+		tt.change(&a, &last)
+		var s ipam.Located
+		s.Addr, s.Slot = addr, block.Slot{State: block.Allocated, Type: block.VM, Active: last}
+		got := a.describe(s)
+		tt.want.Addr, tt.want.Verdict, tt.want.Obstacle = addr, got.Verdict, got.Obstacle // other tests cover the last two
+		if got != tt.want {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }

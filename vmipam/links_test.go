@@ -2,7 +2,9 @@
 
 package vmipam
 
-import "testing"
+import (
+	"testing"
+)
 
 func TestWhichLinksAwaitTheGuest(t *testing.T) {
 	vmi, err := ParseInstance([]byte(`{"metadata": {"uid": "i1"}, "status": {"nodeName": "source"}, "spec": {
@@ -53,6 +55,29 @@ func TestWhichGuestsLackThePodIP(t *testing.T) {
 	} {
 		if vmi, err := ParseInstance([]byte(`{"metadata": {"uid": "i1"}, "spec": ` + spec + `}`)); err != nil || vmi.LacksPodIP != want {
 			t.Errorf("%s: got %t, %v", spec, vmi.LacksPodIP, err)
+		}
+	}
+}
+
+func TestWhichLinksTheRunningGuestHas(t *testing.T) {
+	const lan, added = "pod094a367b026", "pod3e23e816003"
+	const hasLAN = `[{"name": "lan"}, {"interfaceName": "docker0"}]`
+	target := Launcher{MigrationUID: "m1"}
+	for name, tt := range map[string]struct {
+		pod            Launcher
+		inStatus, link string
+		want           bool
+	}{
+		"the status lists it":   {target, hasLAN, lan, true},
+		"by its ordinal name":   {target, hasLAN, "net1", true},
+		"the migration adds it": {target, hasLAN, added, false},
+		"the status lists none": {target, `[]`, added, true},
+		"a first start":         {Launcher{}, hasLAN, lan, false},
+	} {
+		vmi, err := ParseInstance([]byte(`{"status": {"nodeName": "source", "interfaces": ` + tt.inStatus + `}, "spec": {
+			"networks": [{"name": "lan", "multus": {}}, {"name": "b", "multus": {}}], "domain": {"devices": {"interfaces": [{"name": "lan"}, {"name": "b"}]}}}}`))
+		if got := tt.pod.AwaitsGuestWith(tt.link, vmi, "target"); err != nil || got != tt.want {
+			t.Errorf("%s: got %t with the links %v, %v", name, got, vmi.GuestLinks, err)
 		}
 	}
 }

@@ -4,7 +4,10 @@ package kube
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"testing"
+
+	"k8s.io/client-go/rest"
 )
 
 func TestOnlyAManagedTapJoinsTheBridgedLinks(t *testing.T) {
@@ -46,5 +49,23 @@ func TestBridgedLinkSurvivesUnknownBindingPlugins(t *testing.T) {
 		if got, err := r.InstanceWithTaps(t.Context(), "shop", "db"); (err == nil) != (code == http.StatusOK) || len(got.BridgedLinks) != 1 {
 			t.Errorf("status %d: %v, %v", code, got.BridgedLinks, err)
 		}
+	}
+}
+
+func TestListLaunchersAsksOnlyForThePodsOfTheInstance(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/api/v1/namespaces/shop/pods" || r.URL.Query().Get("labelSelector") != "kubevirt.io/created-by=i1" {
+			t.Errorf("asks for %s", r.URL)
+		}
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = w.Write([]byte(`{"kind":"PodList","apiVersion":"v1","items":[{"metadata":{"uid":"source"}},{"metadata":{"uid":"target"}}]}`))
+	}))
+	defer server.Close()
+	r, err := NewReader(&rest.Config{Host: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := r.ListLaunchers(t.Context(), "shop", "i1"); err != nil || len(got) != 2 || !got[0].Is("source") || !got[1].Is("target") {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -383,3 +383,32 @@ func TestDelIsQueuedUnderTheNameOfItsAdd(t *testing.T) {
 		t.Errorf("queued: %t, %v, %v", isQueued, errDel, err)
 	}
 }
+
+func TestAddUnderLockReplacesTheService(t *testing.T) {
+	s, mem, _ := service(t)
+	d := onHost(t, s)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	errOwn := errors.New("its own error")
+	d.AddUnderLock = func(_ context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
+		other, err := os.Open(d.Lock.Path)
+		must(t, err)
+		defer other.Close()
+		if syscall.Flock(int(other.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
+			t.Error("the host lock is not held")
+		}
+		if r.ContainerID == "served" {
+			return agentapi.AddReply{AddressSpace: "own"}, abandoned()
+		}
+		if cancel(); abandoned() == nil {
+			t.Error("it does not learn that the runtime has given up")
+		}
+		return agentapi.AddReply{}, errOwn
+	}
+	if reply, err := d.Add(ctx, agentapi.AddRequest{Attachment: attachment("served"), Num4: 1}); err != nil || reply.AddressSpace != "own" {
+		t.Errorf("got %+v, %v", reply, err)
+	}
+	if _, err := d.Add(ctx, agentapi.AddRequest{Attachment: attachment("late"), Num4: 1}); !errors.Is(err, errOwn) || len(held(t, mem)) > 0 {
+		t.Errorf("%v, and held by %v", err, held(t, mem))
+	}
+}

@@ -212,3 +212,31 @@ func TestKeptPoolsAnswerOnlyOneStaleList(t *testing.T) {
 		}
 	}
 }
+
+// countedPools counts the lists.
+type countedPools struct {
+	datastore.Table[string, pool.Pool]
+	lists int
+}
+
+func (c *countedPools) List(ctx context.Context, q datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+	c.lists++
+	return c.Table.List(ctx, q)
+}
+
+func TestFurtherStaleListsOfTheRouterCostNoCall(t *testing.T) {
+	store := memstore.New(memstore.Options{}).Store().Spaces
+	createTwinPools(t, store)
+	counted := &countedPools{Table: store.Pools}
+	store.Pools = counted
+	router := NewRouter(store, nil, nil)
+	for i, tt := range []struct {
+		mayBeStale bool
+		wantLists  int
+	}{{true, 1}, {true, 1}, {false, 2}, {true, 2}} {
+		got, err := router.ListPools(t.Context(), datastore.Query{MayBeStale: tt.mayBeStale})
+		if err != nil || len(got) == 0 || counted.lists != tt.wantLists {
+			t.Errorf("query %d: got %d pools after %d lists, %v", i, len(got), counted.lists, err)
+		}
+	}
+}

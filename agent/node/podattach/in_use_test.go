@@ -6,9 +6,11 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
@@ -167,6 +169,34 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		err := a.refuse(t, r)
 		if got, _ := refusal.Find(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("%s: got %v for %v", name, got, err)
+		}
+	}
+}
+
+func TestAdviceIsOneThatWorks(t *testing.T) {
+	launcher := kube.PodState{Namespace: "shop", Meta: kube.Meta{Controller: "VirtualMachineInstance.kubevirt.io/db", Launcher: &vmipam.Launcher{VMI: "db"}}}
+	replica := kube.PodState{Namespace: "shop", Meta: kube.Meta{Controller: "ReplicaSet.apps/db"}}
+	keptFor := func(kind block.Type, o block.Owner) contest {
+		return contest{record: block.Slot{Type: kind, Active: o}}
+	}
+	running := func(kind block.Type, pod kube.PodState) contest {
+		o := block.Owner{Namespace: "shop", Pod: "old", ContainerID: "c1", Node: "n1", VM: "db", VMUID: "u1"}
+		return contest{record: block.Slot{Type: kind, Active: o}, pod: pod, holder: pod}
+	}
+	for name, tt := range map[string]struct {
+		contest contest
+		want    string
+	}{
+		"kept for a VM":               {keptFor(block.VM, block.Owner{VM: "web", VMUID: "u2"}), `release --force 10.0.0.1"`},
+		"kept for a claim":            {keptFor(block.Sticky, block.Owner{Keeper: dnsClaim}), `release --force 10.0.0.1"`},
+		"kept for a sticky pod":       {keptFor(block.Sticky, block.Owner{Keeper: block.StatefulSetKind + "/web"}), `release 10.0.0.1"`},
+		"another interface of the VM": {running(block.VM, launcher), "unplug that interface first"},
+		"another replica":             {running(block.Workload, replica), annotation.ReplicaIPsKey},
+	} {
+		c := tt.contest
+		c.addr, c.record.State, c.record.Handle = netip.MustParseAddr("10.0.0.1"), block.Allocated, "h"
+		if err := c.explain(ipam.ErrAddressInUse); !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -23,7 +24,7 @@ func (o *oneInstance) InstanceWithTaps(context.Context, string, string) (vmipam.
 	if o.reads++; o.err != nil {
 		return vmipam.Instance{}, o.err
 	}
-	return vmipam.Instance{Node: "source", BridgedLinks: []string{"net1"}}, nil
+	return vmipam.Instance{Node: "source", BridgedLinks: []string{"net1"}, GuestLinks: []string{"net1"}}, nil
 }
 
 func TestOnlyATargetOnASegmentAsksForItsGuest(t *testing.T) {
@@ -47,6 +48,30 @@ func TestOnlyATargetOnASegmentAsksForItsGuest(t *testing.T) {
 		r.Segment = tt.isSegment
 		if got, err := rd.Read(t.Context(), r); err != nil || got.AwaitsGuest != tt.want || live.reads != tt.wantReads {
 			t.Errorf("%s: got %t after %d reads, %v", name, got.AwaitsGuest, live.reads, err)
+		}
+	}
+}
+
+// A probe needs the instance also on a network that is no segment.
+func TestOnlyTheInterfacesOfARunningGuestSkipTheProbe(t *testing.T) {
+	target := &vmipam.Launcher{MigrationUID: "m1"}
+	for name, tt := range map[string]struct {
+		launcher  *vmipam.Launcher
+		link      string
+		want      bool
+		wantReads int
+	}{
+		"the guest has it":      {target, "net1", true, 1},
+		"the migration adds it": {target, "net2", false, 1},
+		"a first start":         {&vmipam.Launcher{}, "net1", false, 0},
+		"an ordinary pod":       {nil, "net1", false, 0},
+	} {
+		live := &oneInstance{}
+		rd := Reader{Node: "target", Facts: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
+		r := requestOn(tt.link)
+		r.Probe = &agentapi.ProbeReport{}
+		if got, err := rd.Read(t.Context(), r); err != nil || got.SkipsProbe != tt.want || got.AwaitsGuest || live.reads != tt.wantReads {
+			t.Errorf("%s: got %+v after %d reads, %v", name, got.Request, live.reads, err)
 		}
 	}
 }

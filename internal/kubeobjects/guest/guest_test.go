@@ -45,3 +45,31 @@ func TestResourceClaimIsNotThePodNetwork(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichLinksCarryTheSameInterface(t *testing.T) {
+	var s Spec
+	err := json.Unmarshal([]byte(`{"networks": [{"name": "nat", "pod": {}}, {"name": "lan", "multus": {}}, {"name": "b", "multus": {}}],
+		"domain": {"devices": {"interfaces": [{"name": "nat"}, {"name": "lan"}, {"name": "b"}]}}}`), &s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const lan, b = "pod094a367b026", "pod3e23e816003"
+	links := s.ListLinks(Interface.MayHaveAddress)
+	for _, tt := range []struct {
+		ofSource, ofTarget   string
+		mayBeSame, isOrdinal bool
+	}{
+		{lan, lan, true, false},
+		{lan, b, false, false},
+		{lan, FirstLink, false, false},
+		{FirstLink, lan, false, false},
+		{"net1", lan, true, true},
+		{"net2", b, true, true},
+		{"net1", b, true, false},
+		{"net3", b, true, false},
+	} {
+		if mayBeSame, isOrdinal := MayBeSameLink(tt.ofSource, tt.ofTarget), IsOrdinalNameOf(tt.ofSource, tt.ofTarget, links); mayBeSame != tt.mayBeSame || isOrdinal != tt.isOrdinal {
+			t.Errorf("%+v: got %t and %t", tt, mayBeSame, isOrdinal)
+		}
+	}
+}

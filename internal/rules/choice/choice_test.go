@@ -37,6 +37,7 @@ func TestDecide(t *testing.T) {
 		"a kept IP of other pools":       {Facts{Held: with(own, func(h *Held) { h.Verdict.Outcome = permit.Another })}, "Automatic, -10.0.0.1"},
 		"a kept IP that does not work":   {Facts{Held: with(own, func(h *Held) { h.Obstacle = "x" })}, "Automatic, -10.0.0.1"},
 		"a kept IP for a sibling":        {Facts{Held: with(own, func(h *Held) { h.IsForOtherInterface = true })}, "Automatic"},
+		"a claim's IP for a sibling":     {Facts{Held: with(own, func(h *Held) { h.IsForOtherInterface, h.IsOfClaim = true, true })}, "Automatic, -10.0.0.1"},
 		"a spare IP for a sibling":       {Facts{Held: []Held{{Addr: a, IsForOtherInterface: true}}}, "Automatic"},
 		"the guest's IP for a sibling":   {Facts{Held: with(inGuest, func(h *Held) { h.IsForOtherInterface = true })}, "Guest 10.0.0.1"},
 		"the guest's IP does not work":   {Facts{Held: with(inGuest, func(h *Held) { h.Obstacle = "x" })}, "10.0.0.1: " + string(CannotFollow)},

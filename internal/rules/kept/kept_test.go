@@ -59,3 +59,21 @@ func TestWhenAnAddressIsGivenUp(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichInterfaceIsOnlyReordered(t *testing.T) {
+	for name, tt := range map[string]struct {
+		last     block.Owner
+		siblings []string
+		want     bool
+	}{
+		"another position":   {block.Owner{Network: "lan", IfName: "net1"}, nil, true},
+		"another network":    {block.Owner{Network: "lab", IfName: "net1"}, nil, false},
+		"a chosen name":      {block.Owner{Network: "lan", IfName: "backup"}, nil, false},
+		"a second candidate": {block.Owner{Network: "lan", IfName: "net1"}, []string{"net3"}, false},
+	} {
+		i := Interface{Owner: block.Owner{Network: "lan", IfName: "net2"}, Siblings: tt.siblings}
+		if got := i.IsReordered(tt.last); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

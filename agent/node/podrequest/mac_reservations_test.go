@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package podrequest
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// lanPool is an active pool with two named ranges.
+func lanPool() pool.Pool {
+	ranges := []pool.AddressRange{{Name: "low", Addresses: []pool.Interval{"10.1.0.0/25"}}, {Name: "high", Addresses: []pool.Interval{"10.1.0.128/25"}}}
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual, Ranges: ranges}
+	return AsActive(pool.Pool{Name: "lan", Spec: spec.WithDefaults()})
+}
+
+// readWithReservations reads the request of net1, whose network names two ranges of p. The pod's net2 is on the same network,
+// and its net3 on another one. reserved has an IP for each of them, from net1 on. It also returns the log.
+func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Request, log string) {
+	store := memstore.New(memstore.Options{}).Store()
+	for i, addr := range reserved {
+		host := pool.Host{MAC: fmt.Sprint("02:00:00:00:00:0", i+1), Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
+		name := fmt.Sprint("of-net", i+1)
+		if _, err := store.Reservations.Create(t.Context(), name, pool.Reservation{Name: name, Hosts: []pool.Host{host}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const networks = `[{"name": "a", "mac": "02:00:00:00:00:01"}, {"name": "a", "mac": "02:00:00:00:00:02"}, {"name": "b", "mac": "02:00:00:00:00:03"}]`
+	var logged strings.Builder
+	rd := Reader{
+		Node: "n1", Facts: besideCluster{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}, Reservations: store.Reservations,
+		ListPools: func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+			return []datastore.Entry[string, pool.Pool]{{Key: p.Name, Value: p}}, nil
+		},
+		Log: slog.New(slog.NewTextHandler(&logged, nil)),
+	}
+	r := requestOn("net1")
+	r.Num4, r.Pools4 = 1, []string{"lan/high", "lan/other"}
+	got, err := rd.Read(t.Context(), r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return got, logged.String()
+}
+
+func TestReservedIPsOfSiblingsAreLeftToThem(t *testing.T) {
+	got, _ := readWithReservations(t, lanPool(), "10.1.0.1", "10.1.0.2", "10.1.0.3")
+	if want := []netip.Prefix{netip.MustParsePrefix("10.1.0.2/32")}; !slices.Equal(got.ForOtherInterfaces, want) {
+		t.Errorf("got %v, want %v", got.ForOtherInterfaces, want)
+	}
+}
+
+// Whatever keeps the pool from serving must fail the ADD, so the interface still asks for its reserved IP.
+func TestInterfaceAsksForItsReservedIPInAnyRangeAndStateOfThePool(t *testing.T) {
+	widen := func(p *pool.Pool) {
+		p.Edit = &pool.Edit{Spec: p.Spec}
+		p.Edit.Spec.CIDR = netip.MustParsePrefix("10.1.0.0/23")
+	}
+	for name, tt := range map[string]struct {
+		change   func(*pool.Pool)
+		reserved string
+	}{
+		"another range":     {func(*pool.Pool) {}, "10.1.0.5"},
+		"disabled":          {func(p *pool.Pool) { p.Spec.Disabled = true }, "10.1.0.5"},
+		"being deleted":     {func(p *pool.Pool) { p.Deleting = true }, "10.1.0.5"},
+		"not active yet":    {func(p *pool.Pool) { p.Status = pool.Status{} }, "10.1.0.5"},
+		"a widening waits":  {widen, "10.1.1.5"},
+		"a narrowing waits": {func(p *pool.Pool) { widen(p); p.Spec, p.Edit.Spec = p.Edit.Spec, p.Spec }, "10.1.1.5"},
+	} {
+		p := lanPool()
+		tt.change(&p)
+		got, log := readWithReservations(t, p, tt.reserved)
+		if fmt.Sprint(got.Addrs, got.Pools4) != "["+tt.reserved+"] [lan]" || !got.AddrsOfHost || log != "" {
+			t.Errorf("%s: asks for %v of %v, and logs %q", name, got.Addrs, got.Pools4, log)
+		}
+	}
+}
+
+func TestWarningNamesTheUnusedReservation(t *testing.T) {
+	got, log := readWithReservations(t, lanPool(), "10.9.0.5")
+	if got.Addrs != nil || !slices.Contains(got.Pools4, "lan/high") {
+		t.Errorf("asks for %v of %v", got.Addrs, got.Pools4)
+	}
+	if !strings.Contains(log, "02:00:00:00:00:01 of IPReservation of-net1") || !strings.Contains(log, "none is in a pool") {
+		t.Errorf("logs %q", log)
+	}
+	if _, log := readWithReservations(t, lanPool()); log != "" {
+		t.Errorf("without a reservation it logs %q", log)
+	}
+}
