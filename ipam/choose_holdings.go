@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
 )
 
@@ -32,7 +32,7 @@ func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.
 
 // describe returns the facts about h that cost no call.
 func (a *assigner) describe(h holding) choice.Held {
-	_, isReservedForOther := hosts.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
+	_, isReservedForOther := macreserved.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
 	isFromEarlierSandbox := h.slot.IsSticky() && h.slot.Active.ContainerID != a.req.Owner.ContainerID
 	return choice.Held{
 		Addr: h.Addr, IsOfInterface: !h.isSpare || h.isReordered, IsExact: !h.isSpare, IsReservedForOtherMAC: isReservedForOther,

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
@@ -98,7 +98,9 @@ func (r AssignRequest) mayUseAnyBlock() bool {
 }
 
 // isStatic reports whether the addresses that r names are all that it wants of a family.
-func (r AssignRequest) isStatic(f pool.Family) bool { return hosts.IsStatic(f, r.Addrs, r.AddrsOfHost) }
+func (r AssignRequest) isStatic(f pool.Family) bool {
+	return macreserved.IsStatic(f, r.Addrs, r.AddrsOfHost)
+}
 
 func validateReserved(v4, v6 block.HostReserved) error {
 	if err := errors.Join(v4.Validate(), v6.Validate()); err != nil {

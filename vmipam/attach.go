@@ -25,7 +25,7 @@ const cleanupTimeout = 2 * time.Second
 // when the VM starts, and stops a migration.
 //
 // If r.Owner names an IPAMClaim as its Keeper, the VM also gets the addresses that an earlier VM had with
-// this claim. Without a claim or a host the launcher is an ordinary pod while persistence is disabled.
+// this claim. Without a claim or a MAC reservation the launcher is an ordinary pod while persistence is disabled.
 //
 // Attach returns ErrOwnerRuns, ErrCannotMigrate, or an error of package ipam.
 func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/hosts"
 	"github.com/allod/allod/internal/rules/kept"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -171,7 +171,7 @@ func (a arrival) describe(s ipam.Located) choice.Held {
 	source, isInGuest := o.find(a.isSource)
 	isRenamed := isInGuest && a.isOfRunningGuest() && guest.MayBeSameLink(source.IfName, a.Owner.IfName)
 	isSurelyRenamed := isRenamed && tie == kept.Spare && guest.IsOrdinalNameOf(source.IfName, a.Owner.IfName, a.vmi.GuestLinks)
-	_, isReservedForOther := hosts.FindOtherMAC(a.reservations, s.Addr, a.MAC)
+	_, isReservedForOther := macreserved.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
 		Addr: s.Addr, IsExact: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
 		IsOfInterface:       tie != kept.Spare || isRenamed || a.isOfClaim(s.Slot), // a claim stands for one interface

@@ -121,7 +121,7 @@ func (r *run) removeStateDir(ctx context.Context) error {
 		// Remove only the lock files, because the store may be a link to a disk that is not mounted.
 		own = append(boltstore.Files(store)[1:], storeHistory)
 	}
-	own = append(own, journal.OfNode(dir, "").Dir, ledger.LeaseDir(dir), dra.QueueDir(dir)) // the collector makes up for the releases of devices
+	own = append(own, journal.OfNode(dir, "").Dir, ledger.GuestIPDir(dir), dra.QueueDir(dir)) // the collector makes up for the releases of devices
 	stats, err := delqueue.New(queue, "", slog.New(slog.DiscardHandler)).Stats()
 	if err != nil {
 		return err

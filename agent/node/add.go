@@ -31,7 +31,7 @@ type timeLimiter = func(context.Context, time.Duration) (context.Context, contex
 type adder struct {
 	node     addsteps.Node
 	attacher podattach.Attacher
-	ledger   *recovery.Bookkeeper
+	recorder *recovery.Recorder
 	// podLink is kernel.PodLink, or nil outside the default address space.
 	podLink     func(netip.Addr) (string, error)
 	withTimeout timeLimiter
@@ -40,14 +40,14 @@ type adder struct {
 	space *space
 }
 
-// newAdder returns the adder of the address space of ledger, as direct mode needs it outside the default space.
-func newAdder(attacher podattach.Attacher, router *direct.Router, ledger *recovery.Bookkeeper, withTimeout timeLimiter) *adder {
+// newAdder returns the adder of the address space of recorder, as direct mode needs it outside the default space.
+func newAdder(attacher podattach.Attacher, router *direct.Router, recorder *recovery.Recorder, withTimeout timeLimiter) *adder {
 	attacher.Pods.Sandboxes, attacher.Pods.ListPools = router, router.ListPools
 	node := addsteps.Node{
-		Self: pool.Node{Name: ledger.Node}, AddressSpace: ledger.Space, Records: attacher.IPAM, ReadLabels: attacher.Pods.NodeLabels,
+		Self: pool.Node{Name: recorder.Node}, AddressSpace: recorder.Space, Records: attacher.IPAM, ReadLabels: attacher.Pods.NodeLabels,
 		Spaces: &addsteps.Spaces{Store: router.Store, ListPools: router.ListPools, OpenOwn: func() *ipam.Client { return attacher.IPAM }},
 	}
-	return &adder{node: node, attacher: attacher, ledger: ledger, withTimeout: withTimeout}
+	return &adder{node: node, attacher: attacher, recorder: recorder, withTimeout: withTimeout}
 }
 
 // add serves an ADD. It repeats a failed attempt for the reasons in add_retries.go. If abandoned returns an error, the
@@ -70,7 +70,7 @@ func (a *adder) add(ctx context.Context, r agentapi.AddRequest, abandoned func()
 func (a *adder) attempt(ctx context.Context, state *addState) (agentapi.AddReply, error) {
 	ctx, cancel := a.withTimeout(journal.WithCause(ctx, journal.ByADD), addTimeout)
 	defer cancel()
-	if err := a.ledger.BeginAdd(state.request); err != nil {
+	if err := a.recorder.BeginAdd(state.request); err != nil {
 		return agentapi.AddReply{}, a.node.WordError(addsteps.Request{AddRequest: state.request}, err)
 	}
 	p, err := a.attacher.Pods.Read(ctx, state.request)
@@ -91,7 +91,7 @@ func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Requ
 	if err != nil {
 		return none, err
 	}
-	applicant, err := a.ledger.Admit(ctx, p)
+	applicant, err := a.recorder.Admit(ctx, p)
 	if err != nil {
 		return none, err
 	}
@@ -101,11 +101,11 @@ func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Requ
 	}
 
 	request := attempt.ToLibrary
-	request.Guard = a.ledger.NewGuard(applicant)
+	request.Guard = a.recorder.NewGuard(applicant)
 	request.EditReservation = state.exempt.RemoveFrom
 	request.Abandoned = state.abandoned
 	request.Accept = func(got ipam.Assigned) error {
-		err := errors.Join(attempt.Verify(ctx, got), a.ledger.CheckResult(ctx, applicant, got))
+		err := errors.Join(attempt.Verify(ctx, got), a.recorder.CheckResult(ctx, applicant, got))
 		if mustCheckRoutes {
 			err = errors.Join(err, a.checkNoOldRoute(p, got))
 		}
@@ -118,7 +118,7 @@ func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Requ
 		return none, attempt.Fail(ctx, err)
 	}
 
-	if err := a.ledger.Record(applicant, got); err != nil {
+	if err := a.recorder.Record(applicant, got); err != nil {
 		return none, err
 	}
 	return attempt.Reply(ctx, state.request, got)

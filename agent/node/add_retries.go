@@ -54,7 +54,7 @@ func (a *adder) dropEndedHolders(ctx context.Context, state *addState) bool {
 	if state.refusal == nil || state.hasDroppedEnded {
 		return false
 	}
-	a.underHostLock(ctx, func(ctx context.Context) { state.hasDroppedEnded = a.ledger.DropEnded(ctx, *state.refusal) })
+	a.underHostLock(ctx, func(ctx context.Context) { state.hasDroppedEnded = a.recorder.DropEnded(ctx, *state.refusal) })
 	return state.hasDroppedEnded
 }
 
@@ -63,7 +63,7 @@ func (a *adder) exemptOwnReports(ctx context.Context, state *addState) bool {
 	if state.refusal == nil || len(state.exempt) > 0 {
 		return false
 	}
-	a.underHostLock(ctx, func(ctx context.Context) { state.exempt = a.ledger.FindExempt(ctx, *state.refusal) })
+	a.underHostLock(ctx, func(ctx context.Context) { state.exempt = a.recorder.FindExempt(ctx, *state.refusal) })
 	return len(state.exempt) > 0
 }
 

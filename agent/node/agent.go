@@ -281,7 +281,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.vms = vmipam.New(s.recovery.IPAM, s.recovery.Cache.Store(), s.log)
 	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
 	s.Service = &direct.Service{
-		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Checker: s.recovery.Books,
+		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Checker: s.recovery.Recorder,
 		Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
 		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 	}
@@ -289,11 +289,11 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		Pods: podrequest.Reader{Node: node.Name, Facts: a.cluster, Reservations: s.recovery.Cache.Store().Reservations, Live: a.cluster.live, Log: s.log},
 		IPAM: s.recovery.IPAM, VMs: s.vms, Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
 		FindServices: (&kube.ExternalIPs{API: a.cfg}).Find,
-	}, a.spaces.router, s.recovery.Books, a.pace.WithTimeout)
+	}, a.spaces.router, s.recovery.Recorder, a.pace.WithTimeout)
 	s.adder.agent, s.adder.space, s.adder.node.IsDelQueued = a.backend, s, a.queue.Has
 	if name == "" { // So do the host's addresses.
 		s.adder.podLink, s.adder.node.HostAddrs = a.machine.podLink, a.machine.addrs
-		s.adder.node.Permits = newRangeGuard(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
+		s.adder.node.Permits = newPodCIDRCheck(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
 	}
 	s.parts = []func(context.Context) error{
 		s.recovery.Run, withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),

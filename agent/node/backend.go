@@ -177,7 +177,7 @@ func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addEr
 	}
 	reply := s.cachedAddresses(ctx, r)
 	lacksEntry := func(a agentapi.Address) bool {
-		return !s.recovery.Books.Ledger.HasHolder(a.Addr, func(e ledger.Entry) bool { return e.IsOf(block.Attachment(r.Attachment)) })
+		return !s.recovery.Recorder.Ledger.HasHolder(a.Addr, func(e ledger.Entry) bool { return e.IsOf(block.Attachment(r.Attachment)) })
 	}
 	if reply == nil || slices.ContainsFunc(reply.Addresses, lacksEntry) {
 		return agentapi.AddReply{}, addErr

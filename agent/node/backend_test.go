@@ -49,8 +49,8 @@ func newBackend(s *direct.Service, dir string, changed func()) *backend {
 	out.nodeRecovery = new(lossyNode).newRecovery(out, unused)
 	out.recovery = out.nodeRecovery.OpenSpace(unused, recovery.Options{Log: log})
 	out.spaces = &spaces{opened: []*space{out.space}}
-	out.recovery.Books.NewGuard = func(recovery.Applicant) *ipam.Guard { return nil }
-	s.Checker = out.recovery.Books
+	out.recovery.Recorder.NewGuard = func(recovery.Applicant) *ipam.Guard { return nil }
+	s.Checker = out.recovery.Recorder
 	out.adder = newPlainAdder(out, out.space, s.IPAM.(*ipam.Client))
 	out.recovery.Ready.OpenUnless(nil)
 	out.recovery.Compared.OpenUnless(nil)

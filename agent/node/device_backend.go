@@ -204,7 +204,7 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 	}
 	began := time.Now()
 	got, err := s.recovery.IPAM.Assign(ctx, r)
-	if err != nil && s.recovery.Books.DropEnded(ctx, recovery.Failure{Applicant: recovery.ApplicantFor(r.Addrs), Began: began, Err: err}) {
+	if err != nil && s.recovery.Recorder.DropEnded(ctx, recovery.Failure{Applicant: recovery.ApplicantFor(r.Addrs), Began: began, Err: err}) {
 		got, err = s.recovery.IPAM.Assign(ctx, r)
 	}
 	return got.All(), err

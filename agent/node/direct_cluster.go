@@ -74,7 +74,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 		name: name, stateDir: stateDir, space: c.AddressSpace, netns: c.Netns,
 		store: store.Store().Spaces, clock: store, facts: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
 		machine: machine{bootID: bootID, addrs: direct.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
-		permits: newRangeGuard(name, reader, reader.WholeNode, cfg).checkAddress,
+		permits: newPodCIDRCheck(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
 	}.newBackend(direct.HostLock{Path: c.LockFile}, dels)
 	b.Lacks = func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) }
@@ -118,7 +118,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		a.node.IsDelQueued, adders[tables.Spaces.Name] = dels.Has, a
 		lib := a.attacher.IPAM
 		return direct.Space{Client: lib, Service: &direct.Service{
-			IPAM: lib, Node: a.node.Self, Checker: a.ledger, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
+			IPAM: lib, Node: a.node.Self, Checker: a.recorder, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
 		}}
 	}
 	router = direct.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
@@ -137,27 +137,27 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 // newAdder returns the adder of the address space of tables.
 func (n directNode) newAdder(tables datastore.Store, router *direct.Router, entries *ledger.Ledger) *adder {
 	space := tables.Spaces.Name
-	books := &recovery.Bookkeeper{
+	recorder := &recovery.Recorder{
 		Node: n.name, Space: space, Ledger: entries, Load: entries.Load, Store: tables,
 		ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
-		Leases: recovery.LeaseFinder{Store: n.store, ListAllPools: inuse.Cluster{Spaces: n.store}.ListAllPools},
+		GuestIPs: recovery.GuestIPFinder{Store: n.store, ListAllPools: inuse.Cluster{Spaces: n.store}.ListAllPools},
 	}
-	books.Recheck = func(ctx context.Context, _ recovery.Failure) bool { return n.endReleasedEntries(ctx, books) }
-	books.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(router, books, who) }
-	guard := books.NewGuard(recovery.Applicant{})
+	recorder.Recheck = func(ctx context.Context, _ recovery.Failure) bool { return n.endReleasedEntries(ctx, recorder) }
+	recorder.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(router, recorder, who) }
+	guard := recorder.NewGuard(recovery.Applicant{})
 	lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
-	books.IPAM = lib
+	recorder.IPAM = lib
 	a := newAdder(podattach.Attacher{
 		Pods: podrequest.Reader{Node: n.name, Facts: n.facts, Reservations: tables.Reservations, Live: n.live, Log: n.log},
 		IPAM: lib, VMs: vmipam.New(lib, tables, n.log), Claims: n.claims, Clock: n.clock, Log: n.log,
-	}, router, books, n.withTimeout)
+	}, router, recorder, n.withTimeout)
 	if space == "" { // The host's addresses and routes belong to the default space.
 		a.podLink, a.node.HostAddrs, a.node.Permits = n.machine.podLink, n.machine.addrs, n.permits
 	}
 	return a
 }
 
-// isCurrent is a recovery.Bookkeeper.IsCurrent. The runtime removes the network namespace of a sandbox that it has given up.
+// isCurrent is a recovery.Recorder.IsCurrent. The runtime removes the network namespace of a sandbox that it has given up.
 func (n directNode) isCurrent(ctx context.Context, other ledger.Entry) bool {
 	if _, err := n.machine.namespaceAt(n.netns); err == nil {
 		return false
@@ -166,9 +166,9 @@ func (n directNode) isCurrent(ctx context.Context, other ledger.Entry) bool {
 	return slices.ContainsFunc(onInterfaces, other.Has)
 }
 
-// endReleasedEntries is a recovery.Bookkeeper.Recheck.
-func (n directNode) endReleasedEntries(ctx context.Context, books *recovery.Bookkeeper) bool {
-	hasEnded, err := books.EndReleasedEntries(ctx, func(ctx context.Context) ([]netip.Addr, bool) { return n.machine.listOutside(ctx, 0) })
+// endReleasedEntries is a recovery.Recorder.Recheck.
+func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.Recorder) bool {
+	hasEnded, err := recorder.EndReleasedEntries(ctx, func(ctx context.Context) ([]netip.Addr, bool) { return n.machine.listOutside(ctx, 0) })
 	if err != nil {
 		n.log.WarnContext(ctx, "this node's ledger may have entries of sandboxes that have ended", "err", err)
 	}
@@ -178,11 +178,11 @@ func (n directNode) endReleasedEntries(ctx context.Context, books *recovery.Book
 // newGuard returns the Guard of an applicant. A pod from another plugin or an older version has no entry, and direct
 // mode may not list pods. So it also avoids the addresses on the interfaces of the node's containers, which it reads once,
 // and those that the agent has named in a handover.
-func (n directNode) newGuard(router *direct.Router, books *recovery.Bookkeeper, who recovery.Applicant) *ipam.Guard {
+func (n directNode) newGuard(router *direct.Router, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
 	listUsed := func(ctx context.Context) []netip.Addr {
 		var elsewhere []ipam.Holding
 		_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
-			if s.AddressSpace == books.Space {
+			if s.AddressSpace == recorder.Space {
 				return nil
 			}
 			held, err := s.Client.HostHoldings(ctx, n.name)
@@ -197,11 +197,11 @@ func (n directNode) newGuard(router *direct.Router, books *recovery.Bookkeeper, 
 	return &ipam.Guard{
 		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
 			once.Do(func() { used = listUsed(ctx) })
-			ofEntries, err := books.ListWithheld(ctx, who, cidr, uid)
+			ofEntries, err := recorder.ListWithheld(ctx, who, cidr, uid)
 			return slices.Concat(ofEntries, used, ofPods), errors.Join(err, errOfPods, context.Cause(ctx))
 		},
 		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			isKept, err := books.IsKeptFrom(ctx, who, h, isNeeded)
+			isKept, err := recorder.IsKeptFrom(ctx, who, h, isNeeded)
 			return isKept || slices.Contains(ofPods, h.Addr), errors.Join(err, errOfPods)
 		},
 	}
@@ -214,8 +214,8 @@ func (m machine) listContainerAddresses(ctx context.Context, except []ipam.Holdi
 	for _, held := range except {
 		ids = append(ids, held.Active.ContainerID)
 	}
-	signs, _ := m.look(ctx, ids) // a container that cannot be read is protected by its record
-	return listUnrecorded(signs.Interfaces, except)
+	seen, _ := m.look(ctx, ids) // a container that cannot be read is protected by its record
+	return listUnrecorded(seen.Interfaces, except)
 }
 
 // listUnrecorded returns the addresses of the containers' interfaces that none of the holdings records.

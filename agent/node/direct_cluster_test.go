@@ -66,12 +66,12 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	d := b.(*direct.Locked)
 	node := directNode{name: "node-a", machine: machine{look: func(context.Context, []string) (containers.Signs, error) { return containers.Signs{}, nil }}}
-	books := d.Checker.(*recovery.Bookkeeper)
-	books.Store = memstore.New(memstore.Options{}).Store()
+	recorder := d.Checker.(*recovery.Recorder)
+	recorder.Store = memstore.New(memstore.Options{}).Store()
 	named := heldBy("u1", "c1", "192.0.2.7")
 	for _, text := range []string{"192.0.2.7", "damaged"} {
 		t.Setenv(agentapi.EnvInUse, text)
-		guard, isDamaged := node.newGuard(d.Router, books, recovery.Applicant{}), text == "damaged"
+		guard, isDamaged := node.newGuard(d.Router, recorder, recovery.Applicant{}), text == "damaged"
 		if got, err := guard.Withheld(t.Context(), netip.Prefix{}, ""); (err != nil) != isDamaged || slices.Contains(got, named.Addr) == isDamaged {
 			t.Errorf("%s: withheld are %v, %v", text, got, err)
 		}
@@ -87,7 +87,7 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 
 func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 	spaces := memstore.New(memstore.Options{}).Store().Spaces
-	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: direct.HostAddrs}, permits: new(rangeGuard).checkAddress}
+	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: direct.HostAddrs}, permits: new(podCIDRCheck).checkAddress}
 	for space, want := range map[string]bool{"": true, "blue": false} {
 		a := n.newAdder(spaces.Open(space), &direct.Router{Store: spaces}, nil)
 		if got := []bool{a.podLink != nil, a.node.HostAddrs != nil, a.node.Permits != nil}; slices.Contains(got, !want) {
@@ -97,13 +97,13 @@ func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 }
 
 // A restored record may keep an address that another pod has by now (INV-1).
-func TestDirectModeDisputesWhatItsBookkeeperWithholds(t *testing.T) {
+func TestDirectModeDisputesWhatItsRecorderWithholds(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
 	d := b.(*direct.Locked)
-	books, kept := d.Checker.(*recovery.Bookkeeper), heldBy("u1", "c1", "192.0.2.7")
-	books.Store = memstore.New(memstore.Options{}).Store()
-	answerWith(&books.ListReports, withheld.Report{Addr: kept.Addr, Pod: sandboxOwner("u2")})
-	if got, err := (directNode{name: "node-a"}).newGuard(d.Router, books, recovery.Applicant{}).IsDisputed(t.Context(), kept, false); !got || err != nil {
+	recorder, kept := d.Checker.(*recovery.Recorder), heldBy("u1", "c1", "192.0.2.7")
+	recorder.Store = memstore.New(memstore.Options{}).Store()
+	answerWith(&recorder.ListReports, withheld.Report{Addr: kept.Addr, Pod: sandboxOwner("u2")})
+	if got, err := (directNode{name: "node-a"}).newGuard(d.Router, recorder, recovery.Applicant{}).IsDisputed(t.Context(), kept, false); !got || err != nil {
 		t.Errorf("it is disputed: %t, %v", got, err)
 	}
 }
@@ -135,7 +135,7 @@ func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	d := b.(*direct.Locked)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Checker.(*recovery.Bookkeeper), recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
+	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Checker.(*recovery.Recorder), recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
 		t.Errorf("got %v", got)
 	}
 }
@@ -172,7 +172,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if a.facts.PodsChanged(); !a.sweeper.Hurry.IsPending() || a.machine.bootID == "" {
 		t.Error("a changed pod does not hurry the sweep, or the ledger would outlast a reboot")
 	}
-	if a.backend.Checker != a.backend.recovery.Books {
+	if a.backend.Checker != a.backend.recovery.Recorder {
 		t.Error("a DEL would leave its entry, and could release the address of another sandbox")
 	}
 	if s := a.backend.adder; s.node.IsDelQueued == nil || s.podLink == nil || s.attacher.VMs == nil || s.attacher.Pods.Sandboxes != a.spaces.router {

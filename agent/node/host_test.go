@@ -155,7 +155,7 @@ func (h *host) start() {
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,
 	}, h.dir, memory.Invalidate)
 	// This host's direct mode keeps no ledger, and no recovery runs that would end the entries which that outdates.
-	m.Checker, m.recovery.Books.Load = nil, func() error { return m.ledger.End(func(ledger.Entry) bool { return true }) }
+	m.Checker, m.recovery.Recorder.Load = nil, func() error { return m.ledger.End(func(ledger.Entry) bool { return true }) }
 	queue := killableQueue{h.queue(), &m.dead}
 	m.queue, m.recovery.Ready = queue, recovery.NewGate()
 	ctx, cancel := context.WithCancel(h.t.Context())

@@ -120,10 +120,10 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	s := &space{node: "node-a", log: b.log, recovery: b.nodeRecovery.OpenSpace(store, recovery.Options{Log: b.log})}
 	s.Service = &direct.Service{
 		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
-		Timeout: addTimeout, WithTimeout: context.WithTimeout, Checker: s.recovery.Books,
+		Timeout: addTimeout, WithTimeout: context.WithTimeout, Checker: s.recovery.Recorder,
 	}
 	attacher := podattach.Attacher{Pods: podrequest.Reader{Node: s.node, Facts: plainFacts{}}, IPAM: s.recovery.IPAM}
-	s.adder = newAdder(attacher, b.spaces.router, s.recovery.Books, s.WithTimeout)
+	s.adder = newAdder(attacher, b.spaces.router, s.recovery.Recorder, s.WithTimeout)
 	s.adder.agent, s.adder.space = b, s
 	s.parts = []func(context.Context) error{s.recovery.Run}
 	return s
@@ -134,7 +134,7 @@ func newPlainAdder(b *backend, s *space, lib *ipam.Client) *adder {
 	pods := podrequest.Reader{Node: s.node, Facts: plainFacts{}, Log: s.log}
 	return &adder{
 		node: addsteps.Node{Self: s.Node, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
-		ledger: s.recovery.Books, withTimeout: s.WithTimeout, agent: b, space: s,
+		recorder: s.recovery.Recorder, withTimeout: s.WithTimeout, agent: b, space: s,
 	}
 }
 

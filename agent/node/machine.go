@@ -42,7 +42,7 @@ func readUptime() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// isUsedOutside is a recovery.Bookkeeper.HasOtherSandbox that looks for the address in the other network namespaces than that of the DEL.
+// isUsedOutside is a recovery.Recorder.HasOtherSandbox that looks for the address in the other network namespaces than that of the DEL.
 // The name of the interface does not matter, because the next sandbox can have the address on another one.
 // In doubt a record stays.
 func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
@@ -53,16 +53,16 @@ func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipa
 
 // listOutside returns the addresses in all network namespaces but the host's and one more.
 func (m machine) listOutside(ctx context.Context, namespace uint64) (addrs []netip.Addr, isComplete bool) {
-	signs, err := m.look(ctx, nil)
-	for _, i := range signs.Interfaces {
+	seen, err := m.look(ctx, nil)
+	for _, i := range seen.Interfaces {
 		if i.Namespace != namespace && !i.OnHost {
 			addrs = append(addrs, i.Addr)
 		}
 	}
-	return addrs, signs.Unread == nil && (err == nil || len(signs.Addresses) > 0)
+	return addrs, seen.Unread == nil && (err == nil || len(seen.Addresses) > 0)
 }
 
-// hasOtherSandbox is the agent's recovery.Bookkeeper.HasOtherSandbox. It asks the container runtime, or else looks at the network namespaces.
+// hasOtherSandbox is the agent's recovery.Recorder.HasOtherSandbox. It asks the container runtime, or else looks at the network namespaces.
 // If it can do neither, a record stays.
 func (a *Agent) hasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
 	limited, cancel := context.WithTimeout(ctx, runtimeTimeout)

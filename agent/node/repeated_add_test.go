@@ -79,7 +79,7 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 			}
 			s.pod.Annotations = map[string]string{annotation.AddrsKey: `["` + strings.Join(append(held, "10.9.9.9"), `", "`) + `"]`}
 		}},
-		"its entry has ended": {during: func(s scene) { _ = s.recovery.Books.BeginDel(del("c1")) }},
+		"its entry has ended": {during: func(s scene) { _ = s.recovery.Recorder.BeginDel(del("c1")) }},
 		"after its DEL":       {during: func(s scene) { _ = s.Del(s.t.Context(), del("c1")) }},
 		"after a release without a DEL was sent": {during: func(s scene) {
 			_, _ = s.IPAM.Detach(s.t.Context(), ipam.DetachRequest{Attachment: block.Attachment(s.r.Attachment), Node: s.Node.Name})

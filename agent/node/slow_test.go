@@ -44,7 +44,7 @@ func startCachingAgent(t *testing.T) cachingAgent {
 	s.IPAM = ipam.New(a.memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: a.memory.Known, Continue: claims.add}})
 	s.Timeout, s.WithTimeout = addTimeout, a.pace.WithTimeout
 	a.backend = newBackend(s, t.TempDir(), a.memory.Invalidate)
-	a.recovery.Cache, a.recovery.Books.IPAM = a.memory, s.IPAM.(*ipam.Client)
+	a.recovery.Cache, a.recovery.Recorder.IPAM = a.memory, s.IPAM.(*ipam.Client)
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = a.memory.Run(t.Context()) })
 	parts.Go(func() { _ = a.finishAcquisitions(t.Context(), claims) })

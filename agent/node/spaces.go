@@ -253,7 +253,7 @@ func (all *spaces) discover(ctx context.Context) error {
 func (all *spaces) openInLedger() {
 	pools, _ := all.pools.listInNamedSpaces()
 	for _, name := range inuse.ListOtherSpaces(pools, "") {
-		if len(all.ledger.Select(func(e ledger.Entry) bool { return e.Space == name }))+len(all.ledger.ListWithLeases(name)) > 0 {
+		if len(all.ledger.Select(func(e ledger.Entry) bool { return e.Space == name }))+len(all.ledger.ListWithGuestIPs(name)) > 0 {
 			all.open(name)
 		}
 	}

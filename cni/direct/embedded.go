@@ -164,20 +164,20 @@ func (b *embeddedBackend) releaseUnusedRecoveredIn(ctx context.Context, client *
 	if len(held) == 0 {
 		return nil
 	}
-	signs, _ := containers.Look(ctx, nil) // an unreadable process hides no interface
-	if unused := findUnused(held, signs); len(unused) > 0 {
+	seen, _ := containers.Look(ctx, nil) // an unreadable process hides no interface
+	if unused := findUnused(held, seen); len(unused) > 0 {
 		_, err = client.ReleaseIPs(ctx, unused)
 	}
 	return err
 }
 
 // findUnused returns the releases of the addresses that certainly no interface has.
-func findUnused(held []ipam.Holding, signs containers.Signs) (unused []ipam.Release) {
-	if signs.Unread != nil || len(signs.Addresses) == 0 {
+func findUnused(held []ipam.Holding, seen containers.Signs) (unused []ipam.Release) {
+	if seen.Unread != nil || len(seen.Addresses) == 0 {
 		return nil // An interface that was not seen may have one of the addresses.
 	}
 	for _, h := range held {
-		if _, isUsed := signs.Addresses[h.Addr]; !isUsed {
+		if _, isUsed := seen.Addresses[h.Addr]; !isUsed {
 			unused = append(unused, h.Release())
 		}
 	}

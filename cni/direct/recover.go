@@ -116,20 +116,20 @@ func compareWithHost(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison
 			ids = append(ids, slot.Active.ContainerID)
 		}
 	}
-	signs, err := containers.Look(ctx, ids)
-	if signs.Unread == nil && len(signs.Addresses) == 0 { // Look has ended before it read any namespace.
-		signs.Unread = err
+	seen, err := containers.Look(ctx, ids)
+	if seen.Unread == nil && len(seen.Addresses) == 0 { // Look has ended before it read any namespace.
+		seen.Unread = err
 	}
-	return compareSpaces(spaces, signs, isOutdated), context.Cause(ctx)
+	return compareSpaces(spaces, seen, isOutdated), context.Cause(ctx)
 }
 
 // compareSpaces compares the records of each address space with the interfaces.
-func compareSpaces(spaces []records, signs containers.Signs, isOutdated bool) Comparison {
-	c := Comparison{Unseen: signs.Unread}
+func compareSpaces(spaces []records, seen containers.Signs, isOutdated bool) Comparison {
+	c := Comparison{Unseen: seen.Unread}
 	for i, r := range spaces {
 		r.isOutdated = isOutdated
 		r.others = slices.Concat(spaces[:i], spaces[i+1:])
-		c.Mismatches = append(c.Mismatches, r.findMismatches(signs.Interfaces)...)
+		c.Mismatches = append(c.Mismatches, r.findMismatches(seen.Interfaces)...)
 	}
 	return c
 }

@@ -9,7 +9,7 @@ import (
 
 // checkHosts reports the hosts of reservations whose interfaces will not get their IPs.
 func (a *audit) checkHosts() {
-	for _, f := range permit.FindHostFaults(a.Reservations, a.Pools) {
+	for _, f := range permit.FindReservationFaults(a.Reservations, a.Pools) {
 		if f.IsConflict {
 			a.add(HostConflict, subject.Of("reservation", f.Reservation), "%s", f.What)
 		} else {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -16,7 +16,7 @@ import (
 // reportOutsideRanges reports the owners whose address is in none of the ranges that its pool has for them.
 func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 	for _, at := range b.OutsideRanges(p) {
-		if len(hosts.WithAddr(a.Reservations, at.Addr)) > 0 {
+		if len(macreserved.WithAddr(a.Reservations, at.Addr)) > 0 {
 			continue // an administrator has listed it
 		}
 		where := "no range of pool " + p.Name

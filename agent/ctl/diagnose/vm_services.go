@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -107,7 +107,7 @@ func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 			if !isOfLauncher || rebuilt.Is(at.Slot) { // A record from the pod's status may have the IP of another plugin.
 				continue
 			}
-			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(hosts.WithAddr(space.Reservations, ip)) > 0
+			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(macreserved.WithAddr(space.Reservations, ip)) > 0
 			located := ipam.Located{Pool: at.Pool, Home: at.Block.Affinity}
 			located.Slot = at.Slot
 			canBeTarget := func(n node) bool {

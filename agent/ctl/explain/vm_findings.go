@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -98,7 +98,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	// An IPAMClaim keeps an address whatever the setting is, and also without a VirtualMachine.
 	allHaveClaims := v.explainIPAMClaims(e, own)
 	lacksHost := func(at snapshot.Place) bool {
-		return len(hosts.WithAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
+		return len(macreserved.WithAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
 	}
 	allHaveHosts := len(own) > 0 && !slices.ContainsFunc(own, lacksHost)
 	if !config.KubeVirtVMAddressPersistence && !allHaveClaims && !allHaveHosts {

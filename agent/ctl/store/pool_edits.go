@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -43,7 +43,7 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 			continue
 		}
 		outside, space := 0, s.In(p.Spec.AddressSpace)
-		isOfHost := func(at snapshot.Place) bool { return len(hosts.WithAddr(space.Reservations, at.Addr)) > 0 }
+		isOfHost := func(at snapshot.Place) bool { return len(macreserved.WithAddr(space.Reservations, at.Addr)) > 0 }
 		for _, b := range space.Blocks {
 			if p.Spec.CIDR.Overlaps(b.CIDR) {
 				outside += len(slices.DeleteFunc(b.OutsideRanges(p), isOfHost))
@@ -96,7 +96,7 @@ func warnOfHosts(done []Applied, pools []pool.Pool, reservations []pool.Reservat
 		// A conflict counts for the later reservation, so the applied one goes last.
 		r := reservations[own]
 		others := slices.DeleteFunc(slices.Clone(reservations), func(o pool.Reservation) bool { return o.Name == r.Name || o.AddressSpace != r.AddressSpace })
-		for _, f := range permit.FindHostFaults(append(others, r), pools) {
+		for _, f := range permit.FindReservationFaults(append(others, r), pools) {
 			if f.Reservation == r.Name {
 				a.Risks = append(a.Risks, "has a host that will not get its IP: "+f.What)
 			}

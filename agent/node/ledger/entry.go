@@ -35,7 +35,7 @@ type Entry struct {
 	VM        string    `json:"vm,omitempty"`
 	VMIUID    string    `json:"vmiUID,omitempty"`
 	Addresses []Address `json:"addresses"`
-	Leases    []Lease   `json:"leases,omitempty"`
+	GuestIPs  []GuestIP `json:"leases,omitempty"`
 	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
 	Role      Role      `json:"role,omitempty"`  // "" if an older version has written the entry
 	// Routers are the gateways of the interface's routes.
@@ -45,7 +45,7 @@ type Entry struct {
 	IsGuess bool `json:"guess,omitempty"`
 	// WasListed says that the runtime has listed the sandbox, which is therefore no longer starting.
 	WasListed bool `json:"listed,omitempty"`
-	// IsParted says that the entry has ended, and is kept only for its leases.
+	// IsParted says that the entry has ended, and is kept only for its guest IPs.
 	IsParted bool `json:"-"`
 }
 
@@ -88,8 +88,8 @@ type Wiring struct {
 	IsSegment bool   `json:"segment,omitempty"`
 }
 
-// Lease is an address that an earlier launcher of the same instance has had on the interface. The guest may still use it.
-type Lease struct {
+// GuestIP is an address that an earlier launcher of the same instance has had on the interface. The guest may still use it.
+type GuestIP struct {
 	Addr    netip.Addr `json:"addr"`
 	Space   string     `json:"addressSpace,omitempty"`
 	Network string     `json:"network"`
@@ -120,9 +120,9 @@ func (e Entry) Has(addr netip.Addr) bool {
 	return slices.ContainsFunc(e.Addresses, func(a Address) bool { return a.Addr == addr })
 }
 
-// WithLeases returns e with those of the leases that are not its own addresses.
-func (e Entry) WithLeases(leases []Lease) Entry {
-	e.Leases = slices.DeleteFunc(slices.Clone(leases), func(l Lease) bool { return l.Space == e.Space && e.Has(l.Addr) })
+// WithGuestIPs returns e with those of the guest IPs that are not its own addresses.
+func (e Entry) WithGuestIPs(guestIPs []GuestIP) Entry {
+	e.GuestIPs = slices.DeleteFunc(slices.Clone(guestIPs), func(g GuestIP) bool { return g.Space == e.Space && e.Has(g.Addr) })
 	return e
 }
 
@@ -133,18 +133,18 @@ func (e Entry) asParted() Entry {
 	mayBeSecondary := e.Role == "" && e.Wiring.Link != "" // older versions have kept a copy of such an entry
 	if e.VM != "" && !e.IsGuess && (e.IsOnSecondaryNetwork() || mayBeSecondary) {
 		for _, a := range e.Addresses {
-			e.Leases = append(slices.Clip(e.Leases), Lease{Addr: a.Addr, Space: e.Space, Network: e.Network, Seq: a.Seq})
+			e.GuestIPs = append(slices.Clip(e.GuestIPs), GuestIP{Addr: a.Addr, Space: e.Space, Network: e.Network, Seq: a.Seq})
 		}
 	}
 	return e
 }
 
-func (e Entry) listWithLeases() (addrs []netip.Addr) {
+func (e Entry) listWithGuestIPs() (addrs []netip.Addr) {
 	for _, a := range e.Addresses {
 		addrs = append(addrs, a.Addr)
 	}
-	for _, lease := range e.Leases {
-		addrs = append(addrs, lease.Addr)
+	for _, guestIP := range e.GuestIPs {
+		addrs = append(addrs, guestIP.Addr)
 	}
 	return addrs
 }
@@ -171,10 +171,10 @@ func (e Entry) Excludes(other Entry) bool {
 	return e.Space == other.Space && !e.IsOf(other.Attachment()) && !e.isOtherSandboxOfPod(other) && !isPartner
 }
 
-// keepsFrom is Excludes for one address or lease. The records decide which interface of its VM gets a lease.
+// keepsFrom is Excludes for one address or guest IP. The records decide which interface of its VM gets a guest IP.
 func (e Entry) keepsFrom(other Entry, addr netip.Addr) bool {
-	isLeased := slices.ContainsFunc(e.Leases, func(l Lease) bool { return l.Addr == addr && l.Space == other.Space })
-	return (e.Has(addr) && e.Excludes(other)) || (isLeased && (e.VM != other.VM || e.Namespace != other.Namespace))
+	isGuestIP := slices.ContainsFunc(e.GuestIPs, func(g GuestIP) bool { return g.Addr == addr && g.Space == other.Space })
+	return (e.Has(addr) && e.Excludes(other)) || (isGuestIP && (e.VM != other.VM || e.Namespace != other.Namespace))
 }
 
 // IsReplacedBy reports whether the ADD that writes next ends e. That ADD takes over or releases all that the interface

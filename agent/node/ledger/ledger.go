@@ -26,13 +26,13 @@ var ErrLate = errors.New("the pod runs in another sandbox, which keeps its addre
 
 // Ledger has the entries of one boot in memory, and writes each change through. Its methods are safe for concurrent use.
 type Ledger struct {
-	dir, leaseDir string
-	log           *slog.Logger
+	dir, guestIPDir string
+	log             *slog.Logger
 
 	mu      sync.Mutex
 	entries map[Key]*Entry
-	byAddr  map[netip.Addr][]*Entry // with the leases
-	// parted has the ended entries whose guests may still use their leases. Only ListWithLeases returns them.
+	byAddr  map[netip.Addr][]*Entry // with the guest IPs
+	// parted has the ended entries whose guests may still use their guest IPs. Only ListWithGuestIPs returns them.
 	parted map[Key]Entry
 }
 
@@ -40,7 +40,7 @@ type Ledger struct {
 func New(lockFile, stateDir, bootID string, log *slog.Logger) *Ledger {
 	dir := filepath.Join(Dir(lockFile), "boot-"+bootID)
 	return &Ledger{
-		dir: dir, leaseDir: LeaseDir(stateDir), log: log,
+		dir: dir, guestIPDir: GuestIPDir(stateDir), log: log,
 		entries: map[Key]*Entry{}, byAddr: map[netip.Addr][]*Entry{}, parted: map[Key]Entry{},
 	}
 }
@@ -56,7 +56,7 @@ func (l *Ledger) Load() error {
 	}
 	clear(l.entries)
 	clear(l.byAddr)
-	l.loadLeases()
+	l.loadGuestIPs()
 	for _, e := range entries {
 		l.remember(e)
 	}
@@ -182,7 +182,7 @@ func (l *Ledger) PutMissing(e Entry) error {
 	}
 	e = *old
 	e.Addresses = slices.Concat(old.Addresses, added)
-	return l.write(e.WithLeases(e.Leases))
+	return l.write(e.WithGuestIPs(e.GuestIPs))
 }
 
 // MarkListed sets WasListed in the entries of the sandboxes that the runtime has listed.
@@ -221,7 +221,7 @@ func (l *Ledger) end(matches func(Entry) bool) error {
 		if !matches(*e) {
 			continue
 		}
-		if parted := e.asParted(); len(parted.Leases) > 0 {
+		if parted := e.asParted(); len(parted.GuestIPs) > 0 {
 			l.parted[k] = parted
 		}
 		if err := removeFile(l.dir, k); err != nil {
@@ -236,7 +236,7 @@ func (l *Ledger) write(e Entry) error {
 	if err := writeFile(l.dir, e); err != nil {
 		return writeError(err)
 	}
-	l.copyLeases(e)
+	l.copyGuestIPs(e)
 	l.forget(e.Key)
 	l.remember(e)
 	return nil
@@ -253,7 +253,7 @@ func writeError(err error) error {
 func (l *Ledger) remember(e Entry) {
 	l.entries[e.Key] = &e
 	delete(l.parted, e.Key)
-	for _, addr := range e.listWithLeases() {
+	for _, addr := range e.listWithGuestIPs() {
 		l.byAddr[addr] = append(l.byAddr[addr], &e)
 	}
 }
@@ -264,7 +264,7 @@ func (l *Ledger) forget(k Key) {
 		return
 	}
 	delete(l.entries, k)
-	for _, addr := range e.listWithLeases() {
+	for _, addr := range e.listWithGuestIPs() {
 		l.byAddr[addr] = slices.DeleteFunc(l.byAddr[addr], func(holder *Entry) bool { return holder == e })
 		if len(l.byAddr[addr]) == 0 {
 			delete(l.byAddr, addr)

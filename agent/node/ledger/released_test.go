@@ -49,8 +49,8 @@ func TestReleasedLedgersOpenWhole(t *testing.T) {
 		must(t, rebooted.Load())
 		for _, file := range findFiles(t, filepath.Dir(recorded)+"/leases/*.json") {
 			space, _ := readFields(t, file)["addressSpace"].(string)
-			if !slices.ContainsFunc(rebooted.ListWithLeases(space), func(e Entry) bool { return e.fileName() == filepath.Base(file) }) {
-				t.Errorf("%s is no lease after a reboot", file)
+			if !slices.ContainsFunc(rebooted.ListWithGuestIPs(space), func(e Entry) bool { return e.fileName() == filepath.Base(file) }) {
+				t.Errorf("%s is no guest IP after a reboot", file)
 			}
 		}
 	}

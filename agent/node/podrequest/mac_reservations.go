@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -48,17 +48,17 @@ func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Res
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
 	}
-	if reservations := valuesOf(entries); hosts.Exist(reservations) {
+	if reservations := valuesOf(entries); macreserved.Exist(reservations) {
 		return reservations, nil
 	}
 	return nil, nil
 }
 
 // DescribeReserved returns choice.Facts.Reserved for the entries of a MAC address in the pools of one network.
-func DescribeReserved(reservations []pool.Reservation, entries []hosts.Entry) (reserved []choice.Reservation) {
+func DescribeReserved(reservations []pool.Reservation, entries []macreserved.Entry) (reserved []choice.Reservation) {
 	for _, e := range entries {
-		other, _ := hosts.FindOtherMAC(reservations, e.Addr, e.MAC)
-		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: hosts.CheckNoConflict(e, other)})
+		other, _ := macreserved.FindOtherMAC(reservations, e.Addr, e.MAC)
+		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: macreserved.CheckNoConflict(e, other)})
 	}
 	return reserved
 }
@@ -66,7 +66,7 @@ func DescribeReserved(reservations []pool.Reservation, entries []hosts.Entry) (r
 // listReservedForSiblings returns the addresses that are reserved for the pod's other interfaces on the network of r.
 func listReservedForSiblings(r Request, reservations []pool.Reservation) (addrs []netip.Prefix) {
 	for _, name := range r.asSent.listOnSameDefinition() {
-		for _, e := range hosts.WithMAC(reservations, FindMAC(name, r.Meta, r.VMI)) {
+		for _, e := range macreserved.WithMAC(reservations, FindMAC(name, r.Meta, r.VMI)) {
 			addrs = append(addrs, netip.PrefixFrom(e.Addr, e.Addr.BitLen()))
 		}
 	}
@@ -85,8 +85,8 @@ func withoutRanges(references []string) (pools []string) {
 }
 
 // warnOfUnusedReservation logs that r asks for no address of its MAC reservation, unless it names its addresses itself.
-func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reservations []pool.Reservation, onNetwork []hosts.Entry) {
-	entries := hosts.WithMAC(reservations, r.MAC)
+func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reservations []pool.Reservation, onNetwork []macreserved.Entry) {
+	entries := macreserved.WithMAC(reservations, r.MAC)
 	if len(entries) == 0 || len(r.Addrs) > 0 {
 		return
 	}
@@ -101,7 +101,7 @@ func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reserva
 // selectOnNetwork returns the entries that lie in the pools of r. A pool counts if its selectors admit the pod, also
 // while it cannot serve. Whatever stands in the way then fails the ADD, as for any static address, because a guest that
 // has its reserved IP must not get another one in silence.
-func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []hosts.Entry) ([]hosts.Entry, error) {
+func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []macreserved.Entry) ([]macreserved.Entry, error) {
 	if len(entries) == 0 || len(r.Addrs) > 0 { // named addresses win, so the pools need not be read
 		return nil, nil
 	}
@@ -121,7 +121,7 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []hosts
 	for _, p := range pools {
 		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
 	}
-	return slices.DeleteFunc(entries, func(e hosts.Entry) bool {
+	return slices.DeleteFunc(entries, func(e macreserved.Entry) bool {
 		request := pool.Request{
 			Family: pool.FamilyOf(e.Addr), Requested: r.Pools6, Network: r.Network, AddressSpace: r.AddressSpace, Use: pool.UseWorkload,
 			Node: node, Namespace: r.Namespace, Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},

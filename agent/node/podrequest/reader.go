@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -129,7 +129,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	for _, p := range r.LeftToLANs {
 		r.ForOtherInterfaces = append(r.ForOtherInterfaces, p.Spec.CIDR)
 	}
-	reserved, err := rd.selectOnNetwork(ctx, r, hosts.WithMAC(reservations, r.MAC))
+	reserved, err := rd.selectOnNetwork(ctx, r, macreserved.WithMAC(reservations, r.MAC))
 	if err != nil {
 		return none, err
 	}
@@ -147,14 +147,14 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 }
 
 // askFor puts a decision into r, which has the named addresses already.
-func (r *Request) askFor(d choice.Decision, reserved []hosts.Entry) {
+func (r *Request) askFor(d choice.Decision, reserved []macreserved.Entry) {
 	r.SkipsProbe = !d.MayProbe
 	for _, ip := range d.IPs {
 		if ip.Source != choice.Reserved {
 			continue
 		}
 		if !r.AddrsOfHost {
-			entry := reserved[slices.IndexFunc(reserved, func(e hosts.Entry) bool { return e.Addr == ip.Addr })]
+			entry := reserved[slices.IndexFunc(reserved, func(e macreserved.Entry) bool { return e.Addr == ip.Addr })]
 			r.AddrsOfHost, r.By = true, entry.String()
 		}
 		r.Addrs = append(r.Addrs, ip.Addr)

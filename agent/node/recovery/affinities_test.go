@@ -48,9 +48,9 @@ func TestAffinityStaysUnlessItsBlockIsLostAndUnused(t *testing.T) {
 	if s.Review(t.Context()); !s.Compared.IsShut() {
 		t.Error("no comparison is due")
 	}
-	must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+	must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 	expect("an entry is not recorded yet", true)
-	must(t, s.Books.Ledger.End(isAny))
+	must(t, s.Recorder.Ledger.End(isAny))
 	expect("no pod runs", false)
 }
 

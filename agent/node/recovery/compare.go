@@ -53,19 +53,19 @@ type adopter struct {
 	compared  *Gate       // shut until a comparison has tried every address
 	requested wake.Signal // pending if the next comparison is due
 
-	// signs counts the signs of a loss, of which the agent's start is the first. A comparison spends those before it.
-	signs, spentSigns atomic.Uint64
+	// suspicions counts how often a loss was suspected, first at the agent's start. A comparison settles those before it.
+	suspicions, comparedSuspicions atomic.Uint64
 	// mayHaveOutdated says that another process may have served the node since the last search for outdated entries.
 	mayHaveOutdated atomic.Bool
-	// mayBeLost belongs to the comparisons. It has the findings that have lasted since the comparison that spent a sign.
+	// mayBeLost belongs to the comparisons. It has the findings that have lasted since the comparison that settled a suspicion.
 	// Any other record has gone because somebody has released it.
 	mayBeLost map[finding]bool
 
-	mu                sync.Mutex  // held while a gate is opened or shut
-	lostDevices       []usage.Use // allocations that the store has lost, and has not taken back
-	conflicting       []finding   // addresses that belonged to another owner at the last comparison
-	otherUses         []usage.Use // the result of listOwnUses at the last comparison
-	conflictingLeases []usage.Use // leases that belonged to another owner at the last comparison
+	mu                  sync.Mutex  // held while a gate is opened or shut
+	lostDevices         []usage.Use // allocations that the store has lost, and has not taken back
+	conflicting         []finding   // addresses that belonged to another owner at the last comparison
+	otherUses           []usage.Use // the result of listOwnUses at the last comparison
+	conflictingGuestIPs []usage.Use // guest IPs that belonged to another owner at the last comparison
 	// goneSince has since when each comparison has missed the pod of an unrecorded entry on a Ready node.
 	goneSince map[ledger.Key]time.Time
 }
@@ -108,9 +108,9 @@ func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.
 	return a
 }
 
-func (a *adopter) suspectLoss() { a.signs.Add(1) }
+func (a *adopter) suspectLoss() { a.suspicions.Add(1) }
 
-func (a *adopter) hasUnspentSign() bool { return a.signs.Load() != a.spentSigns.Load() }
+func (a *adopter) hasNewSuspicion() bool { return a.suspicions.Load() != a.comparedSuspicions.Load() }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
 func (a *adopter) noteLoss(lost []ipam.Holding) {
@@ -193,12 +193,12 @@ func (a *adopter) setGates(err error, gates ...*Gate) {
 
 // survey has the addresses that a comparison has to record.
 type survey struct {
-	pools     []pool.Pool
-	byPool    map[netip.Prefix][]finding
-	sandboxes map[string]sweep.Sandbox // nil if no runtime can tell
-	wasListed map[ledger.Key]bool      // the entries that had WasListed before sandboxes was read
-	signs     uint64                   // of a loss, before the store was read
-	mayBeLost map[finding]bool
+	pools      []pool.Pool
+	byPool     map[netip.Prefix][]finding
+	sandboxes  map[string]sweep.Sandbox // nil if no runtime can tell
+	wasListed  map[ledger.Key]bool      // the entries that had WasListed before sandboxes was read
+	suspicions uint64                   // of a loss, before the store was read
+	mayBeLost  map[finding]bool
 
 	numLost     int         // the number of lost devices that it has looked at
 	lostDevices []usage.Use // those of them that are in use and unrecorded
@@ -254,7 +254,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	defer leave()
-	s.signs = a.signs.Load()
+	s.suspicions = a.suspicions.Load()
 	entries := a.Ledger.Select(func(e ledger.Entry) bool { return e.Space == a.name }) // held may lack the records of later ones
 	held, err := a.ipam.HostHoldings(ctx, a.Node)
 	if err != nil {
@@ -281,10 +281,10 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	s.byPool = groupByPool(findings, s.pools)
 	s.mayBeLost = map[finding]bool{}
 	for _, f := range findings {
-		s.mayBeLost[f] = a.mayBeLost[f] || s.signs != a.spentSigns.Load()
+		s.mayBeLost[f] = a.mayBeLost[f] || s.suspicions != a.comparedSuspicions.Load()
 	}
 	a.mayBeLost = s.mayBeLost
-	a.spentSigns.Store(s.signs)
+	a.comparedSuspicions.Store(s.suspicions)
 	maps.DeleteFunc(a.goneSince, func(k ledger.Key, _ time.Time) bool {
 		return len(a.Ledger.Select(func(e ledger.Entry) bool { return e.Key == k })) == 0
 	})
@@ -327,7 +327,7 @@ func (a *adopter) listConflicts() (uses []usage.Use) {
 	for _, f := range a.conflicting {
 		uses = append(uses, f.Use)
 	}
-	return append(uses, a.conflictingLeases...)
+	return append(uses, a.conflictingGuestIPs...)
 }
 
 func (a *adopter) isKnownConflict(f finding) bool {

@@ -13,69 +13,69 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// This file has the Bookkeeper's part in a DEL and in a CNI GC.
+// This file has the Recorder's part in a DEL and in a CNI GC.
 
 // FindNetwork returns the name under which a DEL must be queued.
-func (b *Bookkeeper) FindNetwork(r agentapi.DelRequest) string {
-	_ = b.Load() // BeginDel reports the error
-	return b.Ledger.FindNetwork(block.Attachment(r.Attachment))
+func (rec *Recorder) FindNetwork(r agentapi.DelRequest) string {
+	_ = rec.Load() // BeginDel reports the error
+	return rec.Ledger.FindNetwork(block.Attachment(r.Attachment))
 }
 
 // BeginDel ends the entries of an attachment. That comes first, so that it also holds for a DEL that is then queued.
-func (b *Bookkeeper) BeginDel(r agentapi.DelRequest) error {
-	if err := b.Load(); err != nil {
+func (rec *Recorder) BeginDel(r agentapi.DelRequest) error {
+	if err := rec.Load(); err != nil {
 		return err
 	}
 	a := block.Attachment(r.Attachment)
-	if r.AnyNetwork && !slices.Contains(b.Ledger.ListNetworks(a), r.Network) { // as in ipam.DetachRequest
-		return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOfInterface(a) })
+	if r.AnyNetwork && !slices.Contains(rec.Ledger.ListNetworks(a), r.Network) { // as in ipam.DetachRequest
+		return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOfInterface(a) })
 	}
-	return b.endEntries(r.Attachment)
+	return rec.endEntries(r.Attachment)
 }
 
 // FinishDel notes that an attachment has ended. That comes last, because hidesEntry needs to know whether it had before.
-func (b *Bookkeeper) FinishDel(r agentapi.DelRequest) {
-	b.Ledger.NoteEnded(block.Attachment(r.Attachment))
+func (rec *Recorder) FinishDel(r agentapi.DelRequest) {
+	rec.Ledger.NoteEnded(block.Attachment(r.Attachment))
 }
 
-func (b *Bookkeeper) endEntries(a agentapi.Attachment) error {
-	return b.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
+func (rec *Recorder) endEntries(a agentapi.Attachment) error {
+	return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
 }
 
 // IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the
 // next one runs, and a record from a pod's report names neither.
-func (b *Bookkeeper) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
 	a := block.Attachment(r.Attachment)
 	// BeginDel has left only the entries of other networks. In their address spaces no record has the name in r.
-	if b.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == b.Space && e.IsOfInterface(a) }) {
+	if rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && e.IsOfInterface(a) }) {
 		return true
 	}
 	namesSandbox := rebuilt.HoldsForDel(h.Slot, a, r.AnyNetwork)
-	return b.hidesEntry(h) || (!namesSandbox && b.HasOtherSandbox(ctx, r, h))
+	return rec.hidesEntry(h) || (!namesSandbox && rec.HasOtherSandbox(ctx, r, h))
 }
 
 // hidesEntry reports whether a sandbox has the address of h, and h does not name it.
-func (b *Bookkeeper) hidesEntry(h ipam.Holding) bool {
-	hidden := b.Ledger.Select(func(e ledger.Entry) bool { return e.Space == b.Space && e.Has(h.Addr) && !h.Holds(e.Attachment()) })
-	return slices.ContainsFunc(hidden, func(e ledger.Entry) bool { return !isOutdated(b.Ledger, b.Node, e, []ipam.Holding{h}) })
+func (rec *Recorder) hidesEntry(h ipam.Holding) bool {
+	hidden := rec.Ledger.Select(func(e ledger.Entry) bool { return e.Space == rec.Space && e.Has(h.Addr) && !h.Holds(e.Attachment()) })
+	return slices.ContainsFunc(hidden, func(e ledger.Entry) bool { return !isOutdated(rec.Ledger, rec.Node, e, []ipam.Holding{h}) })
 }
 
 // BeginGC ends the entries that are not valid, and returns the attachments whose records must stay all the same.
-func (b *Bookkeeper) BeginGC(ctx context.Context, r agentapi.GCRequest) (kept []block.Attachment, _ error) {
-	if err := b.Load(); err != nil {
+func (rec *Recorder) BeginGC(ctx context.Context, r agentapi.GCRequest) (kept []block.Attachment, _ error) {
+	if err := rec.Load(); err != nil {
 		return nil, err
 	}
 	isStale := func(e ledger.Entry) bool {
 		// A guessed network may be the wrong one, whose list would lack a valid sandbox.
 		return e.Network == r.Network && !e.IsGuess && !slices.Contains(r.Valid, agentapi.Attachment(e.Attachment()))
 	}
-	if err := b.Ledger.EndForGood(isStale); err != nil {
+	if err := rec.Ledger.EndForGood(isStale); err != nil {
 		return nil, err
 	}
-	held, err := b.IPAM.HostHoldings(ctx, b.Node)
+	held, err := rec.IPAM.HostHoldings(ctx, rec.Node)
 	for _, h := range held {
 		for _, o := range h.Sandboxes() {
-			if b.hidesEntry(h) {
+			if rec.hidesEntry(h) {
 				kept = append(kept, o.Attachment())
 			}
 		}

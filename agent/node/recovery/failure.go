@@ -43,8 +43,8 @@ func (f Failure) isAllAllocated() bool {
 }
 
 // DropEnded drops the reports or entries that have ended unnoticed, and reports whether there were any.
-func (b *Bookkeeper) DropEnded(ctx context.Context, f Failure) bool {
-	return !kube.IsOutage(f.Err) && !f.isAllAllocated() && b.Recheck(ctx, f)
+func (rec *Recorder) DropEnded(ctx context.Context, f Failure) bool {
+	return !kube.IsOutage(f.Err) && !f.isAllAllocated() && rec.Recheck(ctx, f)
 }
 
 // Exempt are addresses that the collector withholds, but not from the pod that reports them.
@@ -59,10 +59,10 @@ func (e Exempt) RemoveFrom(stored pool.Reservation) pool.Reservation {
 }
 
 // FindExempt returns the withheld addresses that a request may have, if it has found no other.
-func (b *Bookkeeper) FindExempt(ctx context.Context, f Failure) Exempt {
+func (rec *Recorder) FindExempt(ctx context.Context, f Failure) Exempt {
 	if !errors.Is(f.Err, ipam.ErrExhausted) || f.isAllAllocated() {
 		return nil
 	}
-	reserved, _ := b.listReserved(ctx) // after a failed read nothing is exempt
-	return b.listWithheldForPod(ctx, f.Applicant, reserved)
+	reserved, _ := rec.listReserved(ctx) // after a failed read nothing is exempt
+	return rec.listWithheldForPod(ctx, f.Applicant, reserved)
 }

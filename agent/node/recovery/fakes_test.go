@@ -309,33 +309,33 @@ func requestOf(o block.Owner, addrs ...netip.Addr) (p podrequest.Request) {
 	return p
 }
 
-// serve makes the calls of the Bookkeeper that an ADD makes, with an ordinary pod's call of the library between them.
+// serve makes the calls of the Recorder that an ADD makes, with an ordinary pod's call of the library between them.
 func (s testSpace) serve(p podrequest.Request) error {
 	ctx := s.t.Context()
-	who, err := s.Books.Admit(ctx, p)
+	who, err := s.Recorder.Admit(ctx, p)
 	if err != nil {
 		return err
 	}
-	r := ipam.AttachRequest{Addrs: p.Addrs, Accept: func(got ipam.Assigned) error { return s.Books.CheckResult(ctx, who, got) }}
+	r := ipam.AttachRequest{Addrs: p.Addrs, Accept: func(got ipam.Assigned) error { return s.Recorder.CheckResult(ctx, who, got) }}
 	r.AutoAssignRequest = ipam.AutoAssignRequest{
-		Host: pool.Node{Name: "node-a"}, Owner: addsteps.OwnerOf(p.Attachment, p.Pod), Use: pool.UseWorkload, Guard: s.Books.NewGuard(who),
+		Host: pool.Node{Name: "node-a"}, Owner: addsteps.OwnerOf(p.Attachment, p.Pod), Use: pool.UseWorkload, Guard: s.Recorder.NewGuard(who),
 	}
 	if len(p.Addrs) == 0 {
 		r.Num4 = 1
 	}
 	began := time.Now()
 	got, err := s.IPAM.Attach(ctx, r)
-	if err != nil && s.Books.DropEnded(ctx, Failure{who, began, err}) {
+	if err != nil && s.Recorder.DropEnded(ctx, Failure{who, began, err}) {
 		got, err = s.IPAM.Attach(ctx, r)
 	}
-	if exempt := s.Books.FindExempt(ctx, Failure{Applicant: who, Err: err}); len(exempt) > 0 {
+	if exempt := s.Recorder.FindExempt(ctx, Failure{Applicant: who, Err: err}); len(exempt) > 0 {
 		r.EditReservation = exempt.RemoveFrom
 		got, err = s.IPAM.Attach(ctx, r)
 	}
 	if err != nil {
 		return err
 	}
-	return s.Books.Record(who, got)
+	return s.Recorder.Record(who, got)
 }
 
 // book writes a record without an entry.
@@ -370,7 +370,7 @@ func (s testSpace) wantHolders(addr netip.Addr, record, entry string) {
 	for _, o := range s.readRecord(addr).Sandboxes() {
 		gotRecord += cmp.Or(o.ContainerID, "unnamed")
 	}
-	for _, e := range s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Has(addr) }) {
+	for _, e := range s.Recorder.Ledger.Select(func(e ledger.Entry) bool { return e.Has(addr) }) {
 		if gotEntry += e.ContainerID; e.IsGuess {
 			gotEntry += "?"
 		}

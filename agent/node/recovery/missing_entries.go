@@ -161,7 +161,7 @@ func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Hold
 	for _, h := range held {
 		e.Addresses = append(e.Addresses, ledger.Address{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq})
 	}
-	leases, err := a.leaseFinder().find(ctx, e, pod.Meta)
+	guestIPs, err := a.guestIPFinder().find(ctx, e, pod.Meta)
 	if err != nil {
 		return err
 	}
@@ -173,5 +173,5 @@ func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Hold
 	if a.Requests.HadDel(o) {
 		return nil
 	}
-	return a.Ledger.PutMissing(e.WithLeases(leases))
+	return a.Ledger.PutMissing(e.WithGuestIPs(guestIPs))
 }

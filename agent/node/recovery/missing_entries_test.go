@@ -30,7 +30,7 @@ func TestMissingEntries(t *testing.T) {
 	added := slotOf(sandboxOwner("u1"))
 	stopped := func(s testSpace) { s.sandboxes["u1"] = sweep.Sandbox{ID: "u1", PodUID: "u1"} }
 	hasOther := func(change func(*ledger.Entry)) func(testSpace) {
-		return func(s testSpace) { must(s.t, s.Books.Ledger.Put(with(entryOf("u1", "10.0.0.3"), change))) }
+		return func(s testSpace) { must(s.t, s.Recorder.Ledger.Put(with(entryOf("u1", "10.0.0.3"), change))) }
 	}
 	replacedAt := func(seq uint64, running ...string) func(testSpace) {
 		return func(s testSpace) {
@@ -79,10 +79,10 @@ func TestMissingEntries(t *testing.T) {
 		{"from an annotation for the entry's interface", reportedSlot(), annotated("eth0", addr2), "", ""},
 		{"from an annotation that has changed", reportedSlot(), annotated("", addr3.Next()), "", ""},
 		{"its own entry lacks the address", added, func(s testSpace) { stopped(s); hasOther(func(e *ledger.Entry) { e.Addresses[0].Seq = later })(s) }, "u1", ""},
-		{"it looks later, but has ended", added, func(s testSpace) { replacedAt(earlier)(s); s.Books.FinishDel(delOf("u1")) }, "", ""},
+		{"it looks later, but has ended", added, func(s testSpace) { replacedAt(earlier)(s); s.Recorder.FinishDel(delOf("u1")) }, "", ""},
 		{"replaced, but another pod has the address", added, func(s testSpace) {
 			replacedAt(later, "u2")(s)
-			must(s.t, s.Books.Ledger.Put(with(entryOf("u2", "10.0.0.2"), asGuess)))
+			must(s.t, s.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), asGuess)))
 		}, "u1", "u2?"},
 		{"its entry is in another space", added, hasOther(func(e *ledger.Entry) { e.Space, e.Addresses[0].Addr = "blue", addr2 }), "u1", "u1u1"},
 		{"a device's", deviceOf("u1", "10.0.0.2").Slot, func(testSpace) {}, "unnamed", ""},
@@ -107,7 +107,7 @@ func TestMissingEntryKnowsItsClaimAndItsVM(t *testing.T) {
 		p.Annotations, p.Launcher = map[string]string{"k8s.v1.cni.cncf.io/networks": claimOnNet1}, &vmipam.Launcher{VMI: "vm", VMIUID: "vmi"}
 	})}
 	must(t, s.book(addr2, slotOf(with(sandboxOwner("u1"), func(o *block.Owner) { o.IfName = "net1" }))), s.compare())
-	if got := s.Books.Ledger.Select(isAny); len(got) != 1 || got[0].Claim.Name() != "db" || got[0].VMIUID != "vmi" {
+	if got := s.Recorder.Ledger.Select(isAny); len(got) != 1 || got[0].Claim.Name() != "db" || got[0].VMIUID != "vmi" {
 		t.Errorf("got %+v", got)
 	}
 }

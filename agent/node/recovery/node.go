@@ -2,7 +2,7 @@
 
 // Package recovery protects the addresses of running pods after the store has lost records, or was restored.
 //
-// The node's ledger says which sandbox has which address, and the CNI requests keep it up to date (bookkeeper.go). The
+// The node's ledger says which sandbox has which address, and the CNI requests keep it up to date (recorder.go). The
 // package watches for signs of a loss (space.go), compares the ledger with the store (compare.go, decide.go) and records
 // the addresses again (record_entries.go, record_uses.go). Meanwhile it keeps new pods out of the pools concerned
 // (pool_gate.go), and away from the addresses that pods report without a record (reports.go, other_nodes.go).
@@ -65,7 +65,7 @@ type Host interface {
 	PodNetwork() string
 	// ListSandboxes returns all sandboxes by container ID, or an error if no runtime can tell.
 	ListSandboxes(context.Context) (map[string]sweep.Sandbox, error)
-	// HasOtherSandbox is Bookkeeper.HasOtherSandbox.
+	// HasOtherSandbox is Recorder.HasOtherSandbox.
 	HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool
 }
 

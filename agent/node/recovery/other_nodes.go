@@ -70,7 +70,7 @@ func newOtherNodes(store datastore.Store, cluster clusterView, log *slog.Logger)
 	return &otherNodes{store: store, cluster: cluster, log: log, reading: semaphore.NewWeighted(1), compared: map[netip.Prefix]string{}}
 }
 
-func (o *otherNodes) noteSign() { o.isCurrent.Store(false) }
+func (o *otherNodes) suspectLoss() { o.isCurrent.Store(false) }
 
 // blockQuery names the block from which an ADD is about to take an address.
 type blockQuery struct {
@@ -98,7 +98,7 @@ func (o *otherNodes) listReports(ctx context.Context, q blockQuery) ([]withheld.
 		return o.listIn(q.cidr), nil
 	default:
 		if err := o.compareWithStore(ctx); err != nil {
-			o.noteSign()
+			o.suspectLoss()
 			return nil, fmt.Errorf("compare the pods of other nodes with the store: %w", err)
 		}
 	}

@@ -72,7 +72,7 @@ func TestWhenPodsOfOtherNodesAreComparedAgain(t *testing.T) {
 				_, _ = c.listReports(t.Context(), blockQuery{cidr: cidr, uid: "first"})
 			}
 			if tt.isLost {
-				c.others.noteSign()
+				c.others.suspectLoss()
 			}
 			c.isLarge = false
 			c.startPod()
@@ -95,7 +95,7 @@ func TestKeptAddressInAnUnseenBlockNeedsASignOfALoss(t *testing.T) {
 		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: "unseen", kept: addr2}); err != nil || len(got) != want {
 			t.Errorf("after %d signs: %v, %v", want, got, err)
 		}
-		c.others.noteSign()
+		c.others.suspectLoss()
 	}
 }
 
@@ -116,7 +116,7 @@ func TestFailedComparisonOfOtherNodesIsRepeated(t *testing.T) {
 		c := newNeighbours(t)
 		c.compareFirst()
 		c.startPod()
-		c.others.noteSign()
+		c.others.suspectLoss()
 		fail(c)
 		if got, err := c.listReports(t.Context(), blockQuery{cidr: testBlock, uid: ""}); err == nil {
 			t.Errorf("%s: withheld: %v, want an error", name, got)
@@ -251,7 +251,7 @@ func TestNothingIsCheckedAgainIfEveryAddressHasAnOwner(t *testing.T) {
 		"block limit": {Limit: 1},
 	} {
 		wasChecked := false
-		b := Bookkeeper{Recheck: func(context.Context, Failure) bool { wasChecked = true; return false }}
+		b := Recorder{Recheck: func(context.Context, Failure) bool { wasChecked = true; return false }}
 		b.DropEnded(t.Context(), Failure{Err: err})
 		if wasChecked == (name == "full") {
 			t.Errorf("%s: checked again: %t", name, wasChecked)

@@ -61,7 +61,7 @@ func newRolledBackSpace(t *testing.T, addr netip.Addr, record block.Slot) testSp
 func TestOutdatedEntryLeavesTheRecordToTheNextSandbox(t *testing.T) {
 	for _, record := range []block.Slot{slotOf(nextSandbox()), stickySlot(slotOf(nextSandbox()), statefulSet)} {
 		s := newRolledBackSpace(t, addr2, record)
-		if s.Books.hidesEntry(s.readRecord(addr2)) {
+		if s.Recorder.hidesEntry(s.readRecord(addr2)) {
 			t.Error("a DEL would leave the record")
 		}
 		must(t, s.compare())
@@ -79,7 +79,7 @@ func TestEntryOfARunningSandboxIsNotOutdated(t *testing.T) {
 		s.wantHolders(addr2, want, want)
 
 		s = newRolledBackSpace(t, addr3, slotOf(nextSandbox()))
-		_, err := s.Books.EndReleasedEntries(t.Context(), func(context.Context) ([]netip.Addr, bool) { return onInterfaces, true })
+		_, err := s.Recorder.EndReleasedEntries(t.Context(), func(context.Context) ([]netip.Addr, bool) { return onInterfaces, true })
 		must(t, err)
 		s.wantHolders(addr2, "", want)
 	}
@@ -91,9 +91,9 @@ func TestReportedRecordStaysUnlessItsSandboxHasEnded(t *testing.T) {
 	s.pods = []kube.PodState{adoptPod("u1", addr3.String(), nil)}
 	e := entryOf("u1", addr2.String())
 	e.Addresses[0].Seq = uint64(time.Now().Add(time.Hour).UnixNano())
-	must(t, s.Books.Ledger.Put(e), s.book(addr3, slotOf(nextSandbox())), s.compare())
+	must(t, s.Recorder.Ledger.Put(e), s.book(addr3, slotOf(nextSandbox())), s.compare())
 	s.wantHolders(addr3, "next", "")
-	s.Books.FinishDel(delOf("next"))
+	s.Recorder.FinishDel(delOf("next"))
 	must(t, s.compare())
 	s.wantHolders(addr3, "", "")
 }

@@ -46,8 +46,8 @@ func TestFamilyWithoutAnEntryIsWithheld(t *testing.T) {
 
 func TestGCLeavesAGuessedEntry(t *testing.T) {
 	s := newSpace(t)
-	must(t, s.Books.Ledger.Put(with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.IsGuess = true })))
-	_, err := s.Books.BeginGC(t.Context(), agentapi.GCRequest{Network: "net"}) // the real network has another name
+	must(t, s.Recorder.Ledger.Put(with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.IsGuess = true })))
+	_, err := s.Recorder.BeginGC(t.Context(), agentapi.GCRequest{Network: "net"}) // the real network has another name
 	must(t, err)
 	s.wantHolders(addr2, "", "u1?")
 }

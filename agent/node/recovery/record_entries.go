@@ -87,7 +87,7 @@ func (a *adopter) recordEntry(ctx context.Context, f finding, s survey) (isWritt
 		node: a.Node, entry: e, address: f.address, record: record, sandboxes: s.sandboxes,
 		hasPod: len(pods) > 0, reportsOthers: len(pods) > 0 && reportsOthers(pods[0], e), hasRival: a.hasRival(ctx, record.Slot),
 		isOfWhereabouts: p.Spec.Disabled && migration.SourceOf(p) == migration.Whereabouts,
-		mayBeLost:       s.mayBeLost[f] || a.signs.Load() != s.signs,
+		mayBeLost:       s.mayBeLost[f] || a.suspicions.Load() != s.suspicions,
 	}
 	do := v.decide()
 	if do != leaveAlone && do != endEntry && !v.hasPod && !s.sandboxes[e.ContainerID].Ready && a.hasExpired(ctx, e) {

@@ -32,7 +32,7 @@ func TestEntryUndoesAReleaseOnlyIfItsSandboxRuns(t *testing.T) {
 func TestRecordIsNotReplacedDuringItsRequest(t *testing.T) {
 	s := newSpace(t)
 	s.adopter.suspectLoss()
-	must(t, s.book(addr2, slotOf(nextSandbox())), s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+	must(t, s.book(addr2, slotOf(nextSandbox())), s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 	s.inFlight, s.pods = "next", []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 	if err := s.compare(); !errors.Is(err, errPostponed) || s.Ready.IsShut() {
 		t.Errorf("got %v; ADDs wait: %t", err, s.Ready.IsShut())
@@ -47,7 +47,7 @@ func TestOtherLauncherIsNoConflict(t *testing.T) {
 	for partner, want := range map[string]int{"u2": 0, "u3": 1} {
 		s := newSpace(t)
 		s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", Pods: []string{"u1", partner}}
-		must(t, s.book(addr2, slotOf(onNodeB("u2"))), s.Books.Ledger.Put(launcherEntry()))
+		must(t, s.book(addr2, slotOf(onNodeB("u2"))), s.Recorder.Ledger.Put(launcherEntry()))
 		if err := s.compare(); s.node.CountConflicts() != want || errors.Is(err, errPostponed) != (want == 0) {
 			t.Errorf("with the partner %s: %d conflicts, %v", partner, s.node.CountConflicts(), err)
 		}
@@ -59,7 +59,7 @@ func TestLauncherJoinsItsVMOnceTheInstanceIsRead(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes, s.errs["Instance"] = ready("u1"), memstore.ErrUnreachable
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{MigrationUID: "m"} })}
-	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Books.Ledger.Put(launcherEntry()))
+	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Recorder.Ledger.Put(launcherEntry()))
 	if err := s.compare(); !errors.Is(err, errPostponed) {
 		t.Errorf("got %v", err)
 	}
@@ -85,7 +85,7 @@ func TestDeviceReplacesOnlyAnEndedPodOfItsNode(t *testing.T) {
 	} {
 		s := newSpace(t)
 		if s.fate = tt.fate; tt.hasEntry {
-			must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+			must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 		}
 		s.adopter.noteLoss([]ipam.Holding{deviceOf("u2", "10.0.0.2")})
 		must(t, s.book(addr2, slotOf(tt.owner)), s.compare())
@@ -150,7 +150,7 @@ func TestStickyRecordElsewhereIsTakenOnlyFromAPodThatIsGone(t *testing.T) {
 			s.pods, e.Addresses[0].Seq = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}, 1<<63
 			tt.change(s)
 			s.adopter.suspectLoss()
-			must(t, s.book(addr2, stickySlot(slotOf(onNodeB("u2")), statefulSet)), s.Books.Ledger.Put(e), s.compare())
+			must(t, s.book(addr2, stickySlot(slotOf(onNodeB("u2")), statefulSet)), s.Recorder.Ledger.Put(e), s.compare())
 			s.wantHolders(addr2, tt.want, "u1")
 		})
 	}
@@ -192,7 +192,7 @@ func TestOnlyADisabledPoolOfWhereaboutsGetsNoRecord(t *testing.T) {
 
 func TestLateSignOfALossStillCounts(t *testing.T) {
 	s := newSpace(t)
-	must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+	must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 	found, err := s.adopter.findUnrecorded(t.Context())
 	s.adopter.suspectLoss()
 	must(t, err, s.adopter.recordAll(t.Context(), found))
@@ -201,7 +201,7 @@ func TestLateSignOfALossStillCounts(t *testing.T) {
 
 func TestReleaseEndsNoEntryOfAnotherSpace(t *testing.T) {
 	s := newSpace(t)
-	must(t, s.add(sandboxOwner("u1"), addr2), s.Books.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)), s.release(addr2), s.compare())
+	must(t, s.add(sandboxOwner("u1"), addr2), s.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)), s.release(addr2), s.compare())
 	s.wantHolders(addr2, "", "u2")
 }
 
@@ -234,7 +234,7 @@ func TestDeviceDoesNotDisplaceATunnel(t *testing.T) {
 func TestLauncherJoinsBesideADeletedPartner(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", Node: "node-a"}
-	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Books.Ledger.Put(launcherEntry()), s.compare())
+	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Recorder.Ledger.Put(launcherEntry()), s.compare())
 	s.wantHolders(addr2, "u1u2", "u1")
 }
 
@@ -242,7 +242,7 @@ func TestRepairedLossUndoesNoLaterRelease(t *testing.T) {
 	s := newSpace(t)
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 	s.adopter.suspectLoss()
-	must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")), s.compare())
+	must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")), s.compare())
 	s.wantHolders(addr2, "u1", "u1")
 	must(t, s.release(addr2), s.compare())
 	s.wantHolders(addr2, "", "u1")
@@ -253,7 +253,7 @@ func TestSourceDoesNotWaitForItsOldMigration(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes = ready("u1")
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{MigrationUID: "old", Arrived: true} })}
-	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Books.Ledger.Put(launcherEntry()), s.compare())
+	must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")), s.Recorder.Ledger.Put(launcherEntry()), s.compare())
 	if o := s.readRecord(addr2).Alternate; o.PodUID != "u1" || o.MigrationUID != "" {
 		t.Errorf("the alternate owner is %+v", o)
 	}

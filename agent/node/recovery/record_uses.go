@@ -75,7 +75,7 @@ func (a *adopter) recordAll(ctx context.Context, s survey) error {
 		a.noteResults(s, results)
 	}
 	// No failure stops a later step.
-	return cmp.Or(err, a.recordLeases(ctx), a.space.repairAffinities(ctx), a.makeMissingEntries(ctx, s.sandboxes), postponed)
+	return cmp.Or(err, a.recordGuestIPs(ctx), a.space.repairAffinities(ctx), a.makeMissingEntries(ctx, s.sandboxes), postponed)
 }
 
 func (a *adopter) noteResults(s survey, results map[finding]monitoring.Adoption) {

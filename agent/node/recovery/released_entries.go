@@ -45,14 +45,14 @@ func (s *Space) hasOrphan() bool {
 		exists[cmp.Or(p.ConfigHash(), p.UID)] = !p.Terminal
 		return false
 	})
-	return len(s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && !exists[e.PodUID] })) > 0
+	return len(s.Recorder.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && !exists[e.PodUID] })) > 0
 }
 
 // EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. It ends such entries and outdated ones,
 // and reports whether there were any. look returns the addresses in the node's containers, and whether these are all.
-func (b *Bookkeeper) EndReleasedEntries(ctx context.Context, look func(context.Context) ([]netip.Addr, bool)) (hasEnded bool, _ error) {
-	held, err := b.IPAM.HostHoldings(ctx, b.Node)
-	unrecorded := b.Ledger.Select(func(e ledger.Entry) bool { return e.Space == b.Space && lacksAllRecords(e, held) })
+func (rec *Recorder) EndReleasedEntries(ctx context.Context, look func(context.Context) ([]netip.Addr, bool)) (hasEnded bool, _ error) {
+	held, err := rec.IPAM.HostHoldings(ctx, rec.Node)
+	unrecorded := rec.Ledger.Select(func(e ledger.Entry) bool { return e.Space == rec.Space && lacksAllRecords(e, held) })
 	if err != nil || len(unrecorded) == 0 {
 		return false, err
 	}
@@ -63,18 +63,18 @@ func (b *Bookkeeper) EndReleasedEntries(ctx context.Context, look func(context.C
 		if slices.ContainsFunc(onInterfaces, e.Has) { // it runs, unless a later sandbox has got that address
 			successors = slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !e.Has(h.Addr) })
 		}
-		if isOutdated(b.Ledger, b.Node, e, successors) || (isComplete && b.hasEnded(ctx, e, onInterfaces)) {
+		if isOutdated(rec.Ledger, rec.Node, e, successors) || (isComplete && rec.hasEnded(ctx, e, onInterfaces)) {
 			ended[e.Key] = true
 		}
 	}
-	return len(ended) > 0, b.Ledger.EndForGood(func(e ledger.Entry) bool { return ended[e.Key] })
+	return len(ended) > 0, rec.Ledger.EndForGood(func(e ledger.Entry) bool { return ended[e.Key] })
 }
 
 // hasEnded reports whether no network namespace has an address of e, and its pod is gone or has ended.
-func (b *Bookkeeper) hasEnded(ctx context.Context, e ledger.Entry, onInterfaces []netip.Addr) bool {
+func (rec *Recorder) hasEnded(ctx context.Context, e ledger.Entry, onInterfaces []netip.Addr) bool {
 	if slices.ContainsFunc(onInterfaces, e.Has) {
 		return false
 	}
-	pod, err := b.ReadPod(ctx, e.Namespace, e.Pod)
+	pod, err := rec.ReadPod(ctx, e.Namespace, e.Pod)
 	return err == nil && (!isPodOf(e, pod) || pod.Terminal)
 }

@@ -52,8 +52,8 @@ func TestDirectModeEndsAReleasedEntry(t *testing.T) {
 		if must(t, s.add(sandboxOwner("u1"), addr2)); !tt.isRecorded {
 			must(t, s.release(addr2))
 		}
-		hasEnded, err := s.Books.EndReleasedEntries(t.Context(), func(context.Context) ([]netip.Addr, bool) { return tt.onInterfaces, !tt.isInDoubt })
-		if left := s.Books.Ledger.Select(isAny); err != nil || hasEnded != tt.ends || (len(left) == 0) != tt.ends {
+		hasEnded, err := s.Recorder.EndReleasedEntries(t.Context(), func(context.Context) ([]netip.Addr, bool) { return tt.onInterfaces, !tt.isInDoubt })
+		if left := s.Recorder.Ledger.Select(isAny); err != nil || hasEnded != tt.ends || (len(left) == 0) != tt.ends {
 			t.Errorf("%s: %v, and the entries %v", name, err, left)
 		}
 	}
@@ -71,7 +71,7 @@ func TestOutdatedEntryTakesNoNewerRecord(t *testing.T) {
 	} {
 		for _, record := range []block.Slot{added, stickySlot(added, statefulSet), vmSlot(added, "vmi")} {
 			s := newSpace(t)
-			must(t, s.Books.Ledger.Put(launcherEntry()), s.book(addr2, record))
+			must(t, s.Recorder.Ledger.Put(launcherEntry()), s.book(addr2, record))
 			outdate(s)
 			s.adopter.suspectLoss()
 			must(t, s.compare())
@@ -98,10 +98,10 @@ func TestDirectModeEndsNoEntryOnAListThatCannotHaveItsRecord(t *testing.T) {
 		err   error
 	}{{"blue", nil}, {"", memstore.ErrUnreachable}} {
 		s := newSpace(t)
-		must(t, s.Books.Ledger.Put(with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.Space = tt.space })))
+		must(t, s.Recorder.Ledger.Put(with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.Space = tt.space })))
 		s.faults.Hook(func(context.Context, memstore.Op) error { return tt.err })
-		_, err := s.Books.EndReleasedEntries(t.Context(), func(context.Context) ([]netip.Addr, bool) { return nil, true })
-		if left := s.Books.Ledger.Select(isAny); !errors.Is(err, tt.err) || len(left) != 1 {
+		_, err := s.Recorder.EndReleasedEntries(t.Context(), func(context.Context) ([]netip.Addr, bool) { return nil, true })
+		if left := s.Recorder.Ledger.Select(isAny); !errors.Is(err, tt.err) || len(left) != 1 {
 			t.Errorf("%+v: %v, and the entries %v", tt, err, left)
 		}
 	}

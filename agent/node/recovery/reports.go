@@ -24,7 +24,7 @@ import (
 
 // This file has what a pod's report can do on a node: withhold an address, and never more.
 
-// listReports is Bookkeeper.ListReports.
+// listReports is Recorder.ListReports.
 func (s *Space) listReports(ctx context.Context, q blockQuery) ([]withheld.Report, error) {
 	own, err := s.listOwnReports(ctx, q)
 	if err != nil {
@@ -147,7 +147,7 @@ func (s *Space) findWithheld(ctx context.Context, pods []kube.PodState, slots ma
 // another sandbox has the address. And a report must not get its pod's successors an address that they could not ask for,
 // or that belongs to another network. The caller asks again, so after a failed read the answer is false.
 func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holding) bool {
-	if s.Books.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
+	if s.Recorder.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
 		return false
 	}
 	if !rebuilt.Is(h.Slot) {

@@ -85,9 +85,9 @@ func TestEntryOfAStaticPod(t *testing.T) {
 
 func TestMayOutlive(t *testing.T) {
 	open, closed, taken := newSpace(t), newSpace(t, onlyForTeam), newSpace(t)
-	must(t, taken.Books.Ledger.Put(entryOf("u2", "10.0.0.2")))
+	must(t, taken.Recorder.Ledger.Put(entryOf("u2", "10.0.0.2")))
 	own := newSpace(t)
-	must(t, own.Books.Ledger.Put(entryOf("u1", "10.0.0.2")), own.Books.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)))
+	must(t, own.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")), own.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)))
 	added := heldBy("u1", "10.0.0.2")
 	reported := with(added, func(h *ipam.Holding) { h.Slot = reportedSlot() })
 	for _, tt := range []struct {
@@ -157,7 +157,7 @@ func TestRecordFromAReportOutlivesOnlyOnAServedNetwork(t *testing.T) {
 
 func TestEntryOfTheOtherLauncherLetsARecordOutlive(t *testing.T) {
 	s := newSpace(t)
-	must(t, s.Books.Ledger.Put(launcherEntry()))
+	must(t, s.Recorder.Ledger.Put(launcherEntry()))
 	for instance, want := range map[string]bool{"vmi": true, "other": false} {
 		pod := adoptPod("u2", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{VMIUID: instance} })
 		if got := s.MayOutlive(t.Context(), pod, heldBy("u2", "10.0.0.2")); got != want {

@@ -19,8 +19,8 @@ import (
 // an address is exempt for a pod whose own report may be the reason.
 
 // listReserved returns the addresses that the collector withholds. In an agent the cache answers.
-func (b *Bookkeeper) listReserved(ctx context.Context) (addrs []netip.Addr, _ error) {
-	entries, err := b.Store.Reservations.List(ctx, datastore.Query{MayBeStale: true})
+func (rec *Recorder) listReserved(ctx context.Context) (addrs []netip.Addr, _ error) {
+	entries, err := rec.Store.Reservations.List(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
 	}
@@ -31,13 +31,13 @@ func (b *Bookkeeper) listReserved(ctx context.Context) (addrs []netip.Addr, _ er
 }
 
 // checkNotReserved returns errWithheld if the collector withholds one of the addresses from the applicant.
-func (b *Bookkeeper) checkNotReserved(ctx context.Context, who Applicant, addrs ...netip.Addr) error {
+func (rec *Recorder) checkNotReserved(ctx context.Context, who Applicant, addrs ...netip.Addr) error {
 	if len(addrs) == 0 {
 		return nil
 	}
-	reserved, err := b.listReserved(ctx)
+	reserved, err := rec.listReserved(ctx)
 	for _, addr := range addrs {
-		if slices.Contains(reserved, addr) && !b.hasAlready(who.entry, addr) && !slices.Contains(b.listWithheldForPod(ctx, who, reserved), addr) {
+		if slices.Contains(reserved, addr) && !rec.hasAlready(who.entry, addr) && !slices.Contains(rec.listWithheldForPod(ctx, who, reserved), addr) {
 			return fmt.Errorf(`%w; "kubectl allod who-has %s" names that pod`, withheldError(addr), addr)
 		}
 	}
@@ -47,17 +47,17 @@ func (b *Bookkeeper) checkNotReserved(ctx context.Context, who Applicant, addrs 
 // listWithheldForPod returns those of the reserved addresses that the applicant's pod reports itself, or the source of its
 // migration. If an earlier sandbox of the pod has the record, the reason is another pod's report. After a failed read nothing
 // is exempt.
-func (b *Bookkeeper) listWithheldForPod(ctx context.Context, who Applicant, reserved []netip.Addr) (own []netip.Addr) {
+func (rec *Recorder) listWithheldForPod(ctx context.Context, who Applicant, reserved []netip.Addr) (own []netip.Addr) {
 	if len(reserved) == 0 {
 		return nil
 	}
 	e := who.entry
 	isEarlierSandbox := func(o block.Owner) bool { return o.PodUID == e.PodUID && o.ContainerID != e.ContainerID }
-	for _, r := range b.readReportsOf(ctx, who) {
+	for _, r := range rec.readReportsOf(ctx, who) {
 		if !slices.Contains(reserved, r.Addr) {
 			continue
 		}
-		if found, err := b.IPAM.Locate(ctx, r.Addr); err == nil && (len(found) == 0 || !slices.ContainsFunc(found[0].Sandboxes(), isEarlierSandbox)) {
+		if found, err := rec.IPAM.Locate(ctx, r.Addr); err == nil && (len(found) == 0 || !slices.ContainsFunc(found[0].Sandboxes(), isEarlierSandbox)) {
 			own = append(own, r.Addr)
 		}
 	}
@@ -65,16 +65,16 @@ func (b *Bookkeeper) listWithheldForPod(ctx context.Context, who Applicant, rese
 }
 
 // readReportsOf returns the reports that the applicant has made, as far as they can be read.
-func (b *Bookkeeper) readReportsOf(ctx context.Context, who Applicant) []withheld.Report {
-	pod, err := b.ReadPod(ctx, who.entry.Namespace, who.entry.Pod)
+func (rec *Recorder) readReportsOf(ctx context.Context, who Applicant) []withheld.Report {
+	pod, err := rec.ReadPod(ctx, who.entry.Namespace, who.entry.Pod)
 	if err != nil {
 		return nil
 	}
 	reports := inuse.ListReports(pod)
-	if !who.awaitsGuest() || b.ListLaunchers == nil {
+	if !who.awaitsGuest() || rec.ListLaunchers == nil {
 		return reports
 	}
-	launchers, _ := b.ListLaunchers(ctx, who.entry.Namespace, who.entry.VMIUID)
+	launchers, _ := rec.ListLaunchers(ctx, who.entry.Namespace, who.entry.VMIUID)
 	for _, l := range launchers {
 		reports = append(reports, slices.DeleteFunc(inuse.ListReports(l), func(r withheld.Report) bool { return !who.hasMade(r) })...)
 	}

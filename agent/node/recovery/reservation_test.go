@@ -81,18 +81,18 @@ func TestWhenAPodIsExemptFromTheReservation(t *testing.T) {
 		change func(testSpace)
 		want   error
 	}{
-		"only its entry has the address": {func(s testSpace) { s.pods = nil; must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2"))) }, nil},
+		"only its entry has the address": {func(s testSpace) { s.pods = nil; must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2"))) }, nil},
 		"this ADD has the record":        {func(s testSpace) { must(t, s.book(addr2, slotOf(sandboxOwner("u1")))) }, nil},
 		"another pod has the record":     {func(s testSpace) { must(t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, nil},
 		"the pod cannot be read":         {func(s testSpace) { s.errs["ReadPod"] = memstore.ErrUnreachable }, errWithheld},
-		"the record cannot be read":      {func(s testSpace) { s.Books.Store = s.mem.Store(); s.faults.DeadFrom(1) }, errWithheld},
+		"the record cannot be read":      {func(s testSpace) { s.Recorder.Store = s.mem.Store(); s.faults.DeadFrom(1) }, errWithheld},
 		"the reservation cannot be read": {func(s testSpace) { s.faults.DeadFrom(1) }, memstore.ErrUnreachable},
 	} {
 		s := newSpace(t)
 		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
 		s.reserve(withheld.ReservationName(""), addr2)
 		tt.change(s)
-		if err := s.Books.checkNotReserved(t.Context(), Applicant{entry: entryOf("u1", "10.0.0.2")}, addr2); !errors.Is(err, tt.want) {
+		if err := s.Recorder.checkNotReserved(t.Context(), Applicant{entry: entryOf("u1", "10.0.0.2")}, addr2); !errors.Is(err, tt.want) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

@@ -27,9 +27,9 @@ import (
 
 // Space is the recovery of one address space, with the cache and the client that it guards.
 type Space struct {
-	Cache *warm.Store
-	IPAM  *ipam.Client
-	Books *Bookkeeper
+	Cache    *warm.Store
+	IPAM     *ipam.Client
+	Recorder *Recorder
 	// Ready is shut while nobody knows which pools lack records. Every ADD must wait for it.
 	Ready *Gate
 	// Compared is shut until a comparison has tried to record every address.
@@ -60,16 +60,16 @@ func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
 	s.Cache = warm.New(store, n.agent.Node, s.watchForLosses(o.Cache))
 	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 	o.Warm.Known = s.Cache.Known
-	s.Books = &Bookkeeper{
-		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger, Leases: n.agent.leaseFinder(),
+	s.Recorder = &Recorder{
+		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger, GuestIPs: n.agent.guestIPFinder(),
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
 		ReadPod: n.agent.Cluster.ReadPod, ListLaunchers: n.agent.Cluster.ListLaunchers,
 		ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
 		Store: s.Cache.Store(), Recheck: s.others.recheck, NewGuard: func(who Applicant) *ipam.Guard { return s.newGuard(who, o.IsUsedByPeer) },
 	}
-	o.Client.Warm, o.Client.Guard = &o.Warm, s.Books.NewGuard(Applicant{})
+	o.Client.Warm, o.Client.Guard = &o.Warm, s.Recorder.NewGuard(Applicant{})
 	s.IPAM = ipam.New(s.Cache.Store(), o.Client)
-	s.Books.IPAM = s.IPAM
+	s.Recorder.IPAM = s.IPAM
 	s.adopter = newAdopter(n.agent, s.name, s.IPAM, s, s.log)
 	s.Ready, s.Compared = s.adopter.gate, s.adopter.compared
 
@@ -90,7 +90,7 @@ func (s *Space) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// compareEachMinute starts comparisons while the node has leases, because the loss of their records changes no block of this node.
+// compareEachMinute starts comparisons while the node has guest IPs, because the loss of their records changes no block of this node.
 func (s *Space) compareEachMinute(ctx context.Context) error {
 	var minutes map[ledger.Key]uint
 	for {
@@ -99,9 +99,9 @@ func (s *Space) compareEachMinute(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		minutes = s.learnLeases(ctx, minutes)
-		_ = s.node.agent.Spaces.OpenUsed(ctx) // a new lease can be in another space; the comparisons report a failure
-		if len(s.Books.Ledger.ListWithLeases(s.name)) > 0 {
+		minutes = s.learnGuestIPs(ctx, minutes)
+		_ = s.node.agent.Spaces.OpenUsed(ctx) // a new guest IP can be in another space; the comparisons report a failure
+		if len(s.Recorder.Ledger.ListWithGuestIPs(s.name)) > 0 {
 			s.adopter.requestComparison()
 		}
 	}
@@ -116,7 +116,7 @@ func (s *Space) watchForLosses(o warm.Options) warm.Options {
 	o.SawPool = func(p pool.Pool) { s.adopter.pools.seePool(p) }
 	// This may be the only sign of a restore. The cache rereads the node's blocks at once, and then calls Review.
 	o.ListedAgain = func() {
-		s.others.noteSign()
+		s.others.suspectLoss()
 		s.adopter.suspectLoss()
 	}
 	tellWatcher := o.Watched
@@ -132,7 +132,7 @@ func (s *Space) watchForLosses(o warm.Options) warm.Options {
 			tellCaller(cidr)
 		}
 		s.adopter.pools.setVanished(cidr)
-		s.others.noteSign()
+		s.others.suspectLoss()
 	}
 	return o
 }
@@ -150,9 +150,9 @@ func (s *Space) answerCollector(ctx context.Context) error {
 		if s.Cache.ReadAt().IsZero() {
 			continue // the first comparison is still to come
 		}
-		reserved, _ := s.Books.listReserved(ctx) // the cache answers
+		reserved, _ := s.Recorder.listReserved(ctx) // the cache answers
 		own := slices.DeleteFunc(reserved, func(addr netip.Addr) bool {
-			return !s.Books.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return e.Space == s.name })
+			return !s.Recorder.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return e.Space == s.name })
 		})
 		if slices.ContainsFunc(own, func(addr netip.Addr) bool { return !slices.Contains(answered, addr) }) {
 			s.adopter.requestComparison()
@@ -173,20 +173,20 @@ func (s *Space) newGuard(who Applicant, isUsedByPeer func(netip.Prefix) bool) *i
 			return s.listWithheld(ctx, who, cidr, uid)
 		},
 		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			return s.Books.IsKeptFrom(ctx, who, h, isNeeded)
+			return s.Recorder.IsKeptFrom(ctx, who, h, isNeeded)
 		},
 	}
 }
 
 // listWithheld returns the addresses of a block that somebody may have without a record.
 func (s *Space) listWithheld(ctx context.Context, who Applicant, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
-	addrs, err := s.Books.ListWithheld(ctx, who, cidr, uid)
+	addrs, err := s.Recorder.ListWithheld(ctx, who, cidr, uid)
 	cached, _ := s.Cache.Known(cidr)
 	// Nearly all entries are recorded, and a long list would slow each ADD down. If the cache is wrong, the
-	// Bookkeeper refuses the result.
+	// Recorder refuses the result.
 	addrs = slices.DeleteFunc(addrs, func(addr netip.Addr) bool {
 		slot, _ := cached.Value.Slot(addr)
-		return s.Books.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return isRecorded(e, slot) })
+		return s.Recorder.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return isRecorded(e, slot) })
 	})
 	return append(addrs, s.adopter.listConflictsOfDevices()...), err
 }
@@ -194,7 +194,7 @@ func (s *Space) listWithheld(ctx context.Context, who Applicant, cidr netip.Pref
 // reportDelay is the time that a kubelet may need to report a new sandbox.
 const reportDelay = time.Minute
 
-// isCurrent is a Bookkeeper.IsCurrent. Without a runtime it goes by the kubelet's report, and waits for that if a version
+// isCurrent is a Recorder.IsCurrent. Without a runtime it goes by the kubelet's report, and waits for that if a version
 // without a ledger has just served e. An outdated report only delays the ADD of the next sandbox.
 func (s *Space) isCurrent(ctx context.Context, e ledger.Entry) bool {
 	if sandboxes := s.adopter.listSandboxes(ctx); sandboxes != nil {
@@ -230,13 +230,13 @@ func (s *Space) listOwnUses(ctx context.Context, pods []kube.PodState) ([]usage.
 func (s *Space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
 	s.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
 	s.node.agent.Requests.DoubtDels()
-	s.others.noteSign()
+	s.others.suspectLoss()
 	s.adopter.noteLoss(ipam.HoldingsIn(was, s.node.agent.Node))
 }
 
 // NoteOtherWriter says that direct mode has written, so that the cache may miss a loss. It may be a version without a ledger.
 func (s *Space) NoteOtherWriter() {
-	isComparisonDue := s.adopter.hasUnspentSign() // another request would keep the gate of the first one shut
+	isComparisonDue := s.adopter.hasNewSuspicion() // another request would keep the gate of the first one shut
 	s.adopter.suspectLoss()
 	s.adopter.mayHaveOutdated.Store(true)
 	if !isComparisonDue {
@@ -249,7 +249,7 @@ func (s *Space) NoteOtherWriter() {
 func (s *Space) Review(ctx context.Context) {
 	held := s.ListCached()
 	disagreesWithLedger := len(s.adopter.listUnrecordedEntries(held)) > 0 || len(s.adopter.groupWithoutEntry(held)) > 0
-	if s.adopter.hasUnspentSign() || disagreesWithLedger || s.hasLostAffinity(ctx) || len(s.listLostBlocks(ctx)) > 0 {
+	if s.adopter.hasNewSuspicion() || disagreesWithLedger || s.hasLostAffinity(ctx) || len(s.listLostBlocks(ctx)) > 0 {
 		s.adopter.requestComparison()
 	}
 }
@@ -274,9 +274,9 @@ func (s *Space) Reread(ctx context.Context) error {
 
 // WatchAdd must be called before an ADD, and its result afterwards. A comparison in between may have missed the entry.
 func (s *Space) WatchAdd() (done func()) {
-	before := s.adopter.signs.Load()
+	before := s.adopter.suspicions.Load()
 	return func() {
-		if s.adopter.signs.Load() != before && len(s.adopter.listUnrecordedEntries(s.ListCached())) > 0 {
+		if s.adopter.suspicions.Load() != before && len(s.adopter.listUnrecordedEntries(s.ListCached())) > 0 {
 			s.adopter.noteLoss(nil)
 		}
 	}

@@ -67,7 +67,7 @@ func TestComparisonSpendsItsSign(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSpace(t)
 			s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil), adoptPod("u2", "10.0.0.3", nil)}
-			must(t, s.add(sandboxOwner("u1"), addr2), s.Books.Ledger.Put(entryOf("u2", "10.0.0.3")))
+			must(t, s.add(sandboxOwner("u1"), addr2), s.Recorder.Ledger.Put(entryOf("u2", "10.0.0.3")))
 			if sign(s); !s.Compared.IsShut() {
 				t.Fatal("no comparison is due")
 			}
@@ -99,7 +99,7 @@ func TestCachedBlockHoldsUpItsPool(t *testing.T) {
 func TestLostBlockIsWrittenAgainOrGivenUp(t *testing.T) {
 	for holder, want := range map[string]int{"u1": 1, "": 0} {
 		s := newSpace(t)
-		must(t, s.add(sandboxOwner("u1"), addr2), s.deleteBlock(), s.Books.Ledger.End(func(e ledger.Entry) bool { return e.PodUID != holder }), s.compare())
+		must(t, s.add(sandboxOwner("u1"), addr2), s.deleteBlock(), s.Recorder.Ledger.End(func(e ledger.Entry) bool { return e.PodUID != holder }), s.compare())
 		s.wantHolders(addr2, holder, holder)
 		if got, err := s.mem.Store().Affinities.List(t.Context(), datastore.Query{}); err != nil || len(got) != want {
 			t.Errorf("with the entry %q: affinities: %v, %v", holder, got, err)
@@ -110,8 +110,8 @@ func TestLostBlockIsWrittenAgainOrGivenUp(t *testing.T) {
 func TestReviewComparesOnlyAfterADisagreement(t *testing.T) {
 	for name, change := range map[string]func(testSpace) error{
 		"nothing":   func(testSpace) error { return nil },
-		"no record": func(s testSpace) error { return s.Books.Ledger.Put(entryOf("u2", "10.0.0.3")) },
-		"no entry":  func(s testSpace) error { return s.Books.Ledger.End(isAny) },
+		"no record": func(s testSpace) error { return s.Recorder.Ledger.Put(entryOf("u2", "10.0.0.3")) },
+		"no entry":  func(s testSpace) error { return s.Recorder.Ledger.End(isAny) },
 	} {
 		s := newSpace(t)
 		must(t, s.add(sandboxOwner("u1"), addr2), change(s))
@@ -126,7 +126,7 @@ func TestLossDuringAnAddNeedsAnotherComparison(t *testing.T) {
 	s := newSpace(t)
 	done := s.WatchAdd()
 	s.adopter.noteLoss(nil)
-	must(t, s.compare(), s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+	must(t, s.compare(), s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 	if done(); !s.Ready.IsShut() {
 		t.Error("the gate is open")
 	}
@@ -139,7 +139,7 @@ func TestFailedAddSettlesAnEntryWhoseAddressWasReleased(t *testing.T) {
 		s := newSpace(t)
 		go func() { _ = s.adopter.run(t.Context()) }()
 		synctest.Wait()
-		must(t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2")))
+		must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 		if first, second := s.SettleEntries(t.Context()), s.SettleEntries(t.Context()); !first || second {
 			t.Errorf("got %t, then %t", first, second)
 		}

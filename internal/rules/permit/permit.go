@@ -77,7 +77,7 @@ const (
 	OfNode
 	OutsideRanges
 	Reserved
-	OfHost
+	OfOtherMAC
 )
 
 // Verdict is the answer of [Request.Judge]. The zero value grants the address.

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -34,7 +34,7 @@ var rules = []rule{
 	{OfSegment, checkSegment, map[Way]Outcome{Automatic: Another, Static: Refused}, skipSegment},
 	{Spare, checkSpare, map[Way]Outcome{Automatic: Another}, skipSpare},
 	{OfNode, checkNodes, map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Refused, KeptStatic: Refused}, skipHost},
-	{OfHost, checkHosts, map[Way]Outcome{Static: Refused}, nil},
+	{OfOtherMAC, checkOtherMAC, map[Way]Outcome{Static: Refused}, nil},
 	// Without rangesOnly a pod may name such an address, because its author knows the network. The IP of a Service takes
 	// over the traffic of all pods to that address.
 	{OutsideRanges, checkInRanges, map[Way]Outcome{Static: Refused}, nil},
@@ -182,16 +182,16 @@ func skipHost(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
 	return u.And(pool.Excluded{Addrs: r.HostAddrs})
 }
 
-func checkHosts(r Request, _ pool.Pool, addr netip.Addr) string {
-	if other, exists := hosts.FindOtherMAC(r.Reservations, addr, r.MAC); exists {
+func checkOtherMAC(r Request, _ pool.Pool, addr netip.Addr) string {
+	if other, exists := macreserved.FindOtherMAC(r.Reservations, addr, r.MAC); exists {
 		return fmt.Sprintf("it is reserved for %s", other)
 	}
 	return ""
 }
 
-// checkInRanges exempts the address of a host, because an administrator has listed it. checkHosts keeps it from others.
+// checkInRanges exempts the address of a MAC reservation, because an administrator has listed it. checkOtherMAC keeps it from others.
 func checkInRanges(r Request, p pool.Pool, addr netip.Addr) string {
-	if (p.Spec.RangesOnly || r.Use == pool.UseLoadBalancer) && p.Spec.IsOutsideRanges(addr) && len(hosts.WithAddr(r.Reservations, addr)) == 0 {
+	if (p.Spec.RangesOnly || r.Use == pool.UseLoadBalancer) && p.Spec.IsOutsideRanges(addr) && len(macreserved.WithAddr(r.Reservations, addr)) == 0 {
 		return fmt.Sprintf("it is in none of the ranges of IP pool %s, so another machine may have it", p.Name)
 	}
 	return ""

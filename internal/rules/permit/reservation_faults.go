@@ -8,32 +8,32 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/hosts"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// HostFault says that interfaces will not get the IPs of their hosts.
-type HostFault struct {
+// ReservationFault says that interfaces will not get the IPs of their MAC reservations.
+type ReservationFault struct {
 	Reservation, What string
 	// IsConflict says that their ADDs fail. Otherwise the IPs are in no pool, and the interfaces get others.
 	IsConflict bool
 }
 
-// FindHostFaults returns the faults that show without a look at the networks: each conflict, each IP that no
+// FindReservationFaults returns the faults that show without a look at the networks: each conflict, each IP that no
 // machine on a LAN may have, and one for each reservation with IPs outside the pools.
-func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []HostFault) {
-	firstOfAddr := map[netip.Addr]hosts.Entry{}
+func FindReservationFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []ReservationFault) {
+	firstOfAddr := map[netip.Addr]macreserved.Entry{}
 	for _, r := range reservations {
-		var outside []hosts.Entry
-		for _, e := range hosts.ListAll(r) {
+		var outside []macreserved.Entry
+		for _, e := range macreserved.ListAll(r) {
 			i := slices.IndexFunc(pools, func(p pool.Pool) bool { return r.AppliesTo(p) && p.Spec.CIDR.Contains(e.Addr) })
 			if i < 0 {
 				outside = append(outside, e)
 				continue
 			}
 			firstOfAddr[e.Addr] = cmp.Or(firstOfAddr[e.Addr], e)
-			if err := cmp.Or(hosts.CheckNoConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
-				faults = append(faults, HostFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
+			if err := cmp.Or(macreserved.CheckNoConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
+				faults = append(faults, ReservationFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
 			}
 		}
 		if len(outside) > 0 {
@@ -41,14 +41,14 @@ func FindHostFaults(reservations []pool.Reservation, pools []pool.Pool) (faults 
 			if len(outside) > 1 {
 				what += fmt.Sprintf(", like %d more", len(outside)-1)
 			}
-			faults = append(faults, HostFault{Reservation: r.Name, What: what})
+			faults = append(faults, ReservationFault{Reservation: r.Name, What: what})
 		}
 	}
 	return faults
 }
 
 // CheckFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.
-func CheckFitsLAN(e hosts.Entry, p pool.Pool, reservations []pool.Reservation) error {
+func CheckFitsLAN(e macreserved.Entry, p pool.Pool, reservations []pool.Reservation) error {
 	r := Request{Segment: true, Reservations: reservations}
 	if why := cmp.Or(checkGateway(r, p, e.Addr), checkSegment(r, p, e.Addr), checkNodes(r, p, e.Addr)); why != "" {
 		return fmt.Errorf("%s cannot be the IP of %s, because %s", e.Addr, e, why)

@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-func TestLeaseIsKeptFromAllButItsVM(t *testing.T) {
+func TestGuestIPIsKeptFromAllButItsVM(t *testing.T) {
 	l, old := New(filepath.Join(t.TempDir(), "lock"), t.TempDir(), "1", slog.New(slog.DiscardHandler)), netip.MustParseAddr("10.1.0.5")
-	launcher := Entry{Key: Key{ContainerID: "c1"}, Namespace: "shop", VM: "db", Addresses: []Address{{Addr: old.Next()}}, Leases: []Lease{{Addr: old}}}
+	launcher := Entry{Key: Key{ContainerID: "c1"}, Namespace: "shop", VM: "db", Addresses: []Address{{Addr: old.Next()}}, GuestIPs: []GuestIP{{Addr: old}}}
 	isAny := func(Entry) bool { return true }
 	if err := errors.Join(l.Put(launcher), l.Load()); err != nil || l.HasHolder(old, isAny) {
-		t.Fatalf("the launcher itself has the lease, or: %v", err)
+		t.Fatalf("the launcher itself has the guest IP, or: %v", err)
 	}
 	for _, other := range []Entry{{Namespace: "shop"}, {Namespace: "lab", VM: "db"}, {Namespace: "shop", VM: "db"}} {
 		isItsVM := other.Namespace == "shop" && other.VM == "db"
@@ -29,7 +29,7 @@ func TestLeaseIsKeptFromAllButItsVM(t *testing.T) {
 	}
 }
 
-func TestLeaseOutlastsARebootUntilItEnds(t *testing.T) {
+func TestGuestIPOutlastsARebootUntilItEnds(t *testing.T) {
 	state, addr := t.TempDir(), netip.MustParseAddr("10.1.0.5")
 	boot := func() *Ledger {
 		l := New(filepath.Join(t.TempDir(), "lock"), state, "1", slog.New(slog.DiscardHandler))
@@ -40,23 +40,23 @@ func TestLeaseOutlastsARebootUntilItEnds(t *testing.T) {
 	}
 	launcher := Entry{Key: Key{ContainerID: "c1", IfName: "pod1"}, VM: "db", Addresses: []Address{{Addr: addr}}}
 	l := boot()
-	if err := errors.Join(l.Put(launcher), l.Load()); err != nil || len(l.ListWithLeases("")) > 0 {
-		t.Fatalf("the address of a running launcher is a lease, or: %v", err)
+	if err := errors.Join(l.Put(launcher), l.Load()); err != nil || len(l.ListWithGuestIPs("")) > 0 {
+		t.Fatalf("the address of a running launcher is a guest IP, or: %v", err)
 	}
 	l = boot()
-	if got := l.ListWithLeases(""); len(got) != 1 || got[0].Leases[0].Addr != addr {
+	if got := l.ListWithGuestIPs(""); len(got) != 1 || got[0].GuestIPs[0].Addr != addr {
 		t.Fatalf("after a reboot: %+v", got)
 	}
-	if err := l.EndLeases(launcher.Key); err != nil || len(boot().ListWithLeases("")) > 0 {
-		t.Errorf("the lease has come back, or: %v", err)
+	if err := l.EndGuestIPs(launcher.Key); err != nil || len(boot().ListWithGuestIPs("")) > 0 {
+		t.Errorf("the guest IP has come back, or: %v", err)
 	}
 }
 
-func TestLeaseCountsOnlyInItsSpace(t *testing.T) {
+func TestGuestIPCountsOnlyInItsSpace(t *testing.T) {
 	l, e := load(t, t.TempDir(), "1"), entry("a", "a1", 1)
-	e.VM, e.Leases = "db", []Lease{{Addr: ip(2), Space: "blue"}}
-	leases := []Lease{{Addr: ip(1), Space: "blue"}, {Addr: ip(2), Space: "red"}, {Addr: ip(3)}}
-	must(t, errors.Join(l.Put(e), l.AddLeases(e.Key, leases), l.AddLeases(Key{ContainerID: "ended"}, leases)))
+	e.VM, e.GuestIPs = "db", []GuestIP{{Addr: ip(2), Space: "blue"}}
+	guestIPs := []GuestIP{{Addr: ip(1), Space: "blue"}, {Addr: ip(2), Space: "red"}, {Addr: ip(3)}}
+	must(t, errors.Join(l.Put(e), l.AddGuestIPs(e.Key, guestIPs), l.AddGuestIPs(Key{ContainerID: "ended"}, guestIPs)))
 	for space, want := range map[string][]netip.Addr{"": {ip(1), ip(3)}, "blue": {ip(1), ip(2)}, "red": {ip(2)}} {
 		got := l.ListTaken(Entry{Key: Key{Space: space}}, netip.PrefixFrom(ip(0), 24))
 		if slices.SortFunc(got, netip.Addr.Compare); !slices.Equal(got, want) {
@@ -65,7 +65,7 @@ func TestLeaseCountsOnlyInItsSpace(t *testing.T) {
 	}
 }
 
-func TestWhichEndedEntriesLeaveALease(t *testing.T) {
+func TestWhichEndedEntriesLeaveAGuestIP(t *testing.T) {
 	for _, tt := range []struct {
 		vm, ifName, link string
 		isGuess          bool
@@ -74,22 +74,22 @@ func TestWhichEndedEntriesLeaveALease(t *testing.T) {
 		l, e := load(t, t.TempDir(), "1"), entry("a", "a1", 1)
 		e.VM, e.IfName, e.Wiring.Link, e.IsGuess = tt.vm, tt.ifName, tt.link, tt.isGuess
 		must(t, errors.Join(l.Put(e), l.End(isAny)))
-		if got := l.ListWithLeases(""); len(got) != tt.want {
+		if got := l.ListWithGuestIPs(""); len(got) != tt.want {
 			t.Errorf("%+v: got %+v", tt, got)
 		}
 	}
 }
 
 // The pod's next sandbox shows that no guest has run in the earlier one. A late ADD shows nothing.
-func TestNextSandboxOfALauncherEndsTheLeasesOfTheLast(t *testing.T) {
+func TestNextSandboxOfALauncherEndsTheGuestIPsOfTheLast(t *testing.T) {
 	for name, tt := range map[string]struct {
-		pod                       string
-		hadDel, isLate, wantLease bool
+		pod                         string
+		hadDel, isLate, wantGuestIP bool
 	}{
 		"after a DEL":    {pod: "a", hadDel: true},
 		"without a DEL":  {pod: "a"},
-		"a late ADD":     {pod: "a", hadDel: true, isLate: true, wantLease: true},
-		"of another pod": {pod: "b", hadDel: true, wantLease: true},
+		"a late ADD":     {pod: "a", hadDel: true, isLate: true, wantGuestIP: true},
+		"of another pod": {pod: "b", hadDel: true, wantGuestIP: true},
 	} {
 		dir := t.TempDir()
 		l, failed, next := load(t, dir, "1"), entry("a", "a1", 1), entry(tt.pod, "a2", 2)
@@ -103,10 +103,10 @@ func TestNextSandboxOfALauncherEndsTheLeasesOfTheLast(t *testing.T) {
 		}
 		must(t, l.Put(next))
 		isOfFailed := func(e Entry) bool { return e.Key == failed.Key && e.IsParted }
-		if got := slices.ContainsFunc(l.ListWithLeases(""), isOfFailed); got != tt.wantLease {
+		if got := slices.ContainsFunc(l.ListWithGuestIPs(""), isOfFailed); got != tt.wantGuestIP {
 			t.Errorf("%s: got %t", name, got)
 		}
-		if got := slices.ContainsFunc(load(t, dir, "2").ListWithLeases(""), isOfFailed); got != tt.wantLease {
+		if got := slices.ContainsFunc(load(t, dir, "2").ListWithGuestIPs(""), isOfFailed); got != tt.wantGuestIP {
 			t.Errorf("%s, after a reboot: got %t", name, got)
 		}
 	}

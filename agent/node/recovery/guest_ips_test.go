@@ -26,7 +26,7 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
+func TestGuestIPOfAGuestOutlastsALoss(t *testing.T) {
 	vm := block.Owner{Network: "old", IfName: "pod1", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	stopped := with(vm, func(o *block.Owner) { o.VM, o.VMIUID = "other", "other" })
 	keepFor := func(s testSpace, o block.Owner) {
@@ -35,34 +35,34 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 	}
 	inBackup := func(slot block.Slot) func(testSpace) {
 		return func(s testSpace) {
-			e := s.Books.Ledger.ListWithLeases("")[0]
-			must(s.t, s.book(addr2, slot), s.Books.Ledger.Put(e.WithLeases([]ledger.Lease{{Addr: addr2, Network: "old", Seq: math.MaxUint64}})))
+			e := s.Recorder.Ledger.ListWithGuestIPs("")[0]
+			must(s.t, s.book(addr2, slot), s.Recorder.Ledger.Put(e.WithGuestIPs([]ledger.GuestIP{{Addr: addr2, Network: "old", Seq: math.MaxUint64}})))
 		}
 	}
 	for _, tt := range []struct {
-		name             string
-		change           func(testSpace)
-		isBack, isLeased bool
+		name              string
+		change            func(testSpace)
+		isBack, isGuestIP bool
 	}{
 		{"the guest runs", func(testSpace) {}, true, true},
 		{"another VM has got it, and stopped", func(s testSpace) { keepFor(s, stopped) }, false, true},
 		{"a backup has it for a stopped VM", func(s testSpace) {
 			keepFor(s, stopped)
-			e := s.Books.Ledger.ListWithLeases("")[0]
-			must(s.t, s.Books.Ledger.Put(e.WithLeases([]ledger.Lease{{Addr: addr2, Network: "old", Seq: math.MaxUint64}})))
+			e := s.Recorder.Ledger.ListWithGuestIPs("")[0]
+			must(s.t, s.Recorder.Ledger.Put(e.WithGuestIPs([]ledger.GuestIP{{Addr: addr2, Network: "old", Seq: math.MaxUint64}})))
 		}, true, true},
 		{"it was lost at the ADD", func(s testSpace) {
 			keepFor(s, vm)
-			must(s.t, s.Books.Ledger.EndLeases(s.Books.Ledger.ListWithLeases("")[0].Key))
+			must(s.t, s.Recorder.Ledger.EndGuestIPs(s.Recorder.Ledger.ListWithGuestIPs("")[0].Key))
 			s.pods = []kube.PodState{{Meta: kube.Meta{UID: "u1", Launcher: &vmipam.Launcher{MigrationUID: "m1"}}}}
-			s.learnLeases(s.t.Context(), nil)
+			s.learnGuestIPs(s.t.Context(), nil)
 			must(s.t, s.deleteBlock())
 		}, true, true},
 		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
 		{"the guest has migrated on", func(s testSpace) {
 			s.vmi.Migration = vmipam.Migration{UID: "m2", TargetPod: "next"}
-			must(s.t, s.Books.endEntries(agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}))
-			must(s.t, s.Books.Ledger.Load(), s.compare(), s.deleteBlock()) // a new agent, and a second loss
+			must(s.t, s.Recorder.endEntries(agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}))
+			must(s.t, s.Recorder.Ledger.Load(), s.compare(), s.deleteBlock()) // a new agent, and a second loss
 		}, true, false},
 		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
 		{"the guest has stopped", func(s testSpace) { s.vmi.Finished = true }, false, false},
@@ -94,10 +94,10 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 			if got := s.readRecord(addr2); (got.Active == vm) != tt.isBack {
 				t.Errorf("the record is %+v", got)
 			}
-			if got := s.adopter.listConflicts(); (len(got) > 0) != (tt.isLeased && !tt.isBack) {
+			if got := s.adopter.listConflicts(); (len(got) > 0) != (tt.isGuestIP && !tt.isBack) {
 				t.Errorf("the conflicts are %v", got)
 			}
-			if err := s.Books.Ledger.CheckFree(ledger.Entry{}, addr2); (err != nil) != tt.isLeased {
+			if err := s.Recorder.Ledger.CheckFree(ledger.Entry{}, addr2); (err != nil) != tt.isGuestIP {
 				t.Errorf("the ledger says: %v", err)
 			}
 		})
@@ -105,20 +105,20 @@ func TestLeaseOfAGuestOutlastsALoss(t *testing.T) {
 }
 
 // Only the pod tells whether eth0 is on the pod network. SR-IOV names no link, and the pod network may be a bridge.
-func TestFirstInterfaceLeavesALeaseOnlyOnASecondaryNetwork(t *testing.T) {
+func TestFirstInterfaceLeavesAGuestIPOnlyOnASecondaryNetwork(t *testing.T) {
 	for firstNetwork, w := range map[string]ledger.Wiring{"": {Plugin: "bridge", Link: "cni0"}, "lan": {Plugin: "sriov"}} {
 		s := newSpace(t)
 		r := requestOf(sandboxOwner("u1"))
 		r.MainPlugin, r.HostLink = w.Plugin, w.Link
 		r.Meta = kube.Meta{FirstNetwork: selection.Parse(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
-		must(t, s.serve(r), s.Books.Ledger.Load(), s.Books.endEntries(r.Attachment))
-		if got := s.Books.Ledger.ListWithLeases(""); (len(got) > 0) != (firstNetwork != "") {
+		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.endEntries(r.Attachment))
+		if got := s.Recorder.Ledger.ListWithGuestIPs(""); (len(got) > 0) != (firstNetwork != "") {
 			t.Errorf("on %s: got %+v", w.Plugin, got)
 		}
 	}
 }
 
-func TestMissingEntryGetsItsLeases(t *testing.T) {
+func TestMissingEntryGetsItsGuestIPs(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes, s.pods = ready("u1"), []kube.PodState{adoptPod("u1", "10.0.0.3", nil)}
 	s.pods[0].FirstNetwork = selection.Parse("lan", "shop")
@@ -126,24 +126,24 @@ func TestMissingEntryGetsItsLeases(t *testing.T) {
 	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
 	must(t, s.book(addr3, slotOf(sandboxOwner("u1"))), s.compare())
-	if got := s.Books.Ledger.ListWithLeases(""); len(got) != 1 || got[0].Leases[0].Addr != addr2 || !got[0].IsOnSecondaryNetwork() {
+	if got := s.Recorder.Ledger.ListWithGuestIPs(""); len(got) != 1 || got[0].GuestIPs[0].Addr != addr2 || !got[0].IsOnSecondaryNetwork() {
 		t.Errorf("got %+v", got)
 	}
 }
 
-func TestLeasesAreFoundInOtherSpacesButNotOnThePodNetwork(t *testing.T) {
+func TestGuestIPsAreFoundInOtherSpacesButNotOnThePodNetwork(t *testing.T) {
 	s := newSpace(t)
 	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
 	e, target := ledger.EntryOf("blue", vm), kube.Meta{Launcher: &vmipam.Launcher{MigrationUID: "m1"}}
-	if leases, err := s.Books.Leases.find(t.Context(), e, target); err != nil || len(leases) > 0 {
-		t.Errorf("on the pod network: %v, %v", leases, err)
+	if guestIPs, err := s.Recorder.GuestIPs.find(t.Context(), e, target); err != nil || len(guestIPs) > 0 {
+		t.Errorf("on the pod network: %v, %v", guestIPs, err)
 	}
 	target.FirstNetwork, e.Addresses = selection.Parse("lan", "shop"), []ledger.Address{{Addr: addr3}}
-	leases, err := s.Books.Leases.find(t.Context(), e, target)
-	must(t, err, s.Books.Ledger.Put(e.WithLeases(leases)))
+	guestIPs, err := s.Recorder.GuestIPs.find(t.Context(), e, target)
+	must(t, err, s.Recorder.Ledger.Put(e.WithGuestIPs(guestIPs)))
 	for space, isTaken := range map[string]bool{"": true, "blue": false} {
-		if err := s.Books.Ledger.CheckFree(ledger.EntryOf(space, sandboxOwner("u2")), addr2); (err != nil) != isTaken {
+		if err := s.Recorder.Ledger.CheckFree(ledger.EntryOf(space, sandboxOwner("u2")), addr2); (err != nil) != isTaken {
 			t.Errorf("in the space %q: %v", space, err)
 		}
 	}
@@ -158,40 +158,40 @@ func TestEndedLauncherKeepsItsAddressUntilTheNextHasIt(t *testing.T) {
 		if next := with(sandboxOwner("u2"), func(o *block.Owner) { o.VM, o.VMUID, o.VMIUID = "db", "vm", "vmi" }); hasNext {
 			must(t, s.book(addr2, block.Slot{Type: block.VM, Handle: vmipam.Handles(next)[0], Active: next}))
 		}
-		must(t, s.Books.Ledger.Put(e), s.Books.endEntries(agentapi.Attachment(e.Attachment())), s.compare())
-		if got, kept := s.readRecord(addr2), s.Books.Ledger.ListWithLeases(""); !got.OfVM() || (len(kept) == 0) != hasNext {
+		must(t, s.Recorder.Ledger.Put(e), s.Recorder.endEntries(agentapi.Attachment(e.Attachment())), s.compare())
+		if got, kept := s.readRecord(addr2), s.Recorder.Ledger.ListWithGuestIPs(""); !got.OfVM() || (len(kept) == 0) != hasNext {
 			t.Errorf("next launcher %t: the record is %+v, and the ledger keeps %v", hasNext, got, kept)
 		}
 	}
 }
 
 // A released address returns to the VM only if its guest may have had it.
-func TestSandboxWithoutAGuestLeavesNoLease(t *testing.T) {
+func TestSandboxWithoutAGuestLeavesNoGuestIP(t *testing.T) {
 	e := with(entryOf("u1", addr2.String()), func(e *ledger.Entry) { e.IfName, e.VM, e.VMIUID = "pod1", "db", "vmi" })
 	starting := kube.PodState{Meta: kube.Meta{UID: "u1"}}
 	running := with(starting, func(p *kube.PodState) { p.IPs = []netip.Addr{netip.MustParseAddr("192.0.2.1")} })
 	finished := with(starting, func(p *kube.PodState) { p.Terminal = true })
 	toOther, failed := vmipam.Migration{UID: "m", TargetPod: "other"}, vmipam.Migration{UID: "m", TargetPod: e.Pod, Failed: true}
 	for name, tt := range map[string]struct {
-		pods    []kube.PodState
-		last    vmipam.Migration
-		isLease bool
+		pods      []kube.PodState
+		last      vmipam.Migration
+		isGuestIP bool
 	}{
 		"the first launcher cannot start":       {pods: []kube.PodState{starting}},
 		"a target cannot start":                 {pods: []kube.PodState{starting}, last: toOther},
 		"a target is gone before its migration": {},
 		"the migration has failed":              {pods: []kube.PodState{finished}, last: failed},
-		"the source has finished":               {pods: []kube.PodState{finished}, last: toOther, isLease: true},
-		"the source is gone":                    {last: toOther, isLease: true},
-		"the source has lost its address":       {pods: []kube.PodState{starting}, last: vmipam.Migration{UID: "m", SourcePod: e.Pod}, isLease: true},
-		"a backup lacks the source's migration": {pods: []kube.PodState{running}, isLease: true},
+		"the source has finished":               {pods: []kube.PodState{finished}, last: toOther, isGuestIP: true},
+		"the source is gone":                    {last: toOther, isGuestIP: true},
+		"the source has lost its address":       {pods: []kube.PodState{starting}, last: vmipam.Migration{UID: "m", SourcePod: e.Pod}, isGuestIP: true},
+		"a backup lacks the source's migration": {pods: []kube.PodState{running}, isGuestIP: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSpace(t)
 			s.pods, s.vmi = tt.pods, vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"pod1"}, Migration: tt.last}
-			l := s.Books.Ledger
-			must(t, l.Put(e), s.Books.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment(e.Attachment())}), l.Load(), s.compare(), l.Load())
-			if got, kept := s.readRecord(addr2), l.ListWithLeases(""); got.OfVM() != tt.isLease || (len(kept) > 0) != tt.isLease {
+			l := s.Recorder.Ledger
+			must(t, l.Put(e), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment(e.Attachment())}), l.Load(), s.compare(), l.Load())
+			if got, kept := s.readRecord(addr2), l.ListWithGuestIPs(""); got.OfVM() != tt.isGuestIP || (len(kept) > 0) != tt.isGuestIP {
 				t.Errorf("the record is %+v, and the ledger keeps %v", got, kept)
 			}
 		})
@@ -199,17 +199,17 @@ func TestSandboxWithoutAGuestLeavesNoLease(t *testing.T) {
 }
 
 // Each case changes this one: the launcher u2 has a later record of the address of the ended launcher u1.
-func TestWhenALeaseIsNotHandedOver(t *testing.T) {
+func TestWhenAGuestIPIsNotHandedOver(t *testing.T) {
 	for name, change := range map[string]func(*ledger.Entry){
 		"nothing":            func(*ledger.Entry) {},
 		"another instance":   func(e *ledger.Entry) { e.VMIUID = "other" },
 		"the same launcher":  func(e *ledger.Entry) { e.PodUID = "u2" },
-		"an earlier record":  func(e *ledger.Entry) { e.Leases[0].Seq = math.MaxUint64 },
-		"another space":      func(e *ledger.Entry) { e.Space, e.Leases[0].Space = "blue", "blue" },
+		"an earlier record":  func(e *ledger.Entry) { e.GuestIPs[0].Seq = math.MaxUint64 },
+		"another space":      func(e *ledger.Entry) { e.Space, e.GuestIPs[0].Space = "blue", "blue" },
 		"an earlier network": func(e *ledger.Entry) { e.Addresses[0].Addr = addr3 },
 	} {
 		s, e := newSpace(t), launcherEntry()
-		e.Leases = []ledger.Lease{{Addr: addr2}}
+		e.GuestIPs = []ledger.GuestIP{{Addr: addr2}}
 		must(t, s.book(addr2, vmSlot(slotOf(onNodeB("u2")), "vmi")))
 		if got := s.adopter.isHandedOver(t.Context(), with(e, change)); got != (name == "nothing") {
 			t.Errorf("%s: got %t", name, got)
@@ -217,21 +217,21 @@ func TestWhenALeaseIsNotHandedOver(t *testing.T) {
 	}
 }
 
-func TestWithoutPersistenceOnlyAClaimKeepsALease(t *testing.T) {
+func TestWithoutPersistenceOnlyAClaimKeepsAGuestIP(t *testing.T) {
 	for _, tt := range []struct {
 		claim block.Keeper
 		err   error
 		ends  bool
 	}{{"", nil, true}, {"claim", nil, false}, {"", memstore.ErrUnreachable, false}} {
 		a, e := adopterOn(t, &adoptLibrary{}), launcherEntry()
-		e.Leases, e.Claim, a.errs["readConfig"] = []ledger.Lease{{Addr: addr2}}, tt.claim, tt.err
+		e.GuestIPs, e.Claim, a.errs["readConfig"] = []ledger.GuestIP{{Addr: addr2}}, tt.claim, tt.err
 		if got := a.isHandedOver(t.Context(), e); got != tt.ends {
 			t.Errorf("%+v: got %t", tt, got)
 		}
 	}
 }
 
-func TestTargetFailsWithoutItsLeasesUnlessTheirSpaceServesNoAdd(t *testing.T) {
+func TestTargetFailsWithoutItsGuestIPsUnlessTheirSpaceServesNoAdd(t *testing.T) {
 	for fault, want := range map[error]error{
 		memstore.ErrUnreachable:                                 memstore.ErrUnreachable,
 		apierrors.NewForbidden(schema.GroupResource{}, "", nil): nil,
@@ -240,7 +240,7 @@ func TestTargetFailsWithoutItsLeasesUnlessTheirSpaceServesNoAdd(t *testing.T) {
 		s := newSpace(t)
 		store, faults := s.mem.Client("blue")
 		faults.Hook(func(context.Context, memstore.Op) error { return fault })
-		s.Books.Leases.Store = &datastore.Spaces{Open: func(string) datastore.Store { return store }}
+		s.Recorder.GuestIPs.Store = &datastore.Spaces{Open: func(string) datastore.Store { return store }}
 		target := requestOf(sandboxOwner("u1"))
 		target.Meta = kube.Meta{FirstNetwork: selection.Parse("lan", "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
 		if err := s.serve(target); !errors.Is(err, want) {
@@ -249,14 +249,14 @@ func TestTargetFailsWithoutItsLeasesUnlessTheirSpaceServesNoAdd(t *testing.T) {
 	}
 }
 
-func TestLeasesOfTheSpaceAreComparedEachMinute(t *testing.T) {
+func TestGuestIPsOfTheSpaceAreComparedEachMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, e, inOtherSpace := newSpace(t), launcherEntry(), addr3.Next()
 		s.sandboxes, s.vmi = ready("u1"), vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"eth0"}}
-		e.Leases = []ledger.Lease{{Addr: addr3, Network: "old"}, {Addr: inOtherSpace, Network: "old", Space: "blue"}, {Addr: netip.MustParseAddr("192.0.2.1"), Network: "deleted"}}
+		e.GuestIPs = []ledger.GuestIP{{Addr: addr3, Network: "old"}, {Addr: inOtherSpace, Network: "old", Space: "blue"}, {Addr: netip.MustParseAddr("192.0.2.1"), Network: "deleted"}}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
-		if must(t, s.Books.Ledger.Put(e), s.compareEachMinute(ctx)); !s.Compared.IsShut() {
+		if must(t, s.Recorder.Ledger.Put(e), s.compareEachMinute(ctx)); !s.Compared.IsShut() {
 			t.Error("no comparison is due")
 		}
 		if must(t, s.compare()); !s.readRecord(addr3).OfVM() || s.readRecord(inOtherSpace).OfVM() {

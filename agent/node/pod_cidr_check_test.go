@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// migratedNode plays the API server for a rangeGuard.
+// migratedNode plays the API server for a podCIDRCheck.
 type migratedNode struct {
 	podrequest.Facts
 	self      kube.Meta
@@ -34,8 +34,8 @@ type migratedNode struct {
 
 func (m *migratedNode) Node(context.Context, string) (kube.Meta, error) { return m.self, m.errSelf }
 
-func (m *migratedNode) guard() *rangeGuard {
-	return &rangeGuard{
+func (m *migratedNode) guard() *podCIDRCheck {
+	return &podCIDRCheck{
 		node: "a", facts: m,
 		readNode: func(context.Context, string) (*corev1.Node, error) {
 			m.reads++

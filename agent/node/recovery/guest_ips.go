@@ -26,22 +26,22 @@ import (
 // This file protects the address that a guest keeps when its interface moves to a network with other pools. No pod
 // has or reports that address, so the node of each later launcher remembers it for as long as the guest runs.
 
-var errLeaseTaken = errors.New("the guest may still use this address of its earlier network, which now has another owner")
+var errGuestIPTaken = errors.New("the guest may still use this address of its earlier network, which now has another owner")
 
-// LeaseFinder looks for leases in all address spaces.
-type LeaseFinder struct {
+// GuestIPFinder looks for guest IPs in all address spaces.
+type GuestIPFinder struct {
 	Store        *datastore.Spaces
 	ListAllPools func(context.Context) ([]pool.Pool, error)
 }
 
-func (a Agent) leaseFinder() LeaseFinder { return LeaseFinder{a.Store, a.Spaces.ListAllPools} }
+func (a Agent) guestIPFinder() GuestIPFinder { return GuestIPFinder{a.Store, a.Spaces.ListAllPools} }
 
 func findRole(ifName string, pod kube.Meta) ledger.Role {
 	return ledger.FindRole(ifName, len(pod.FirstNetwork) > 0)
 }
 
 // find returns the addresses that the guest may bring along to the interface e of a migration's target.
-func (f LeaseFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (leases []ledger.Lease, _ error) {
+func (f GuestIPFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (guestIPs []ledger.GuestIP, _ error) {
 	canMove := findRole(e.IfName, pod) == ledger.OnSecondaryNetwork // the pod network is always the same
 	if pod.Launcher == nil || pod.Launcher.MigrationUID == "" || !canMove {
 		return nil, nil
@@ -58,22 +58,22 @@ func (f LeaseFinder) find(ctx context.Context, e ledger.Entry, pod kube.Meta) (l
 		}
 		for _, h := range held {
 			if !run.HasGivenUp(h.Active) {
-				leases = append(leases, ledger.Lease{Addr: h.Addr, Space: space, Network: h.Active.Network, Seq: h.Seq})
+				guestIPs = append(guestIPs, ledger.GuestIP{Addr: h.Addr, Space: space, Network: h.Active.Network, Seq: h.Seq})
 			}
 		}
 	}
-	return leases, nil
+	return guestIPs, nil
 }
 
-// learnLeases repeats the search of each launcher's ADD, at which a record may have been lost. It is called each minute, and
+// learnGuestIPs repeats the search of each launcher's ADD, at which a record may have been lost. It is called each minute, and
 // counts these calls by entry. Each search is a list, so after the second only every fifth call makes one.
-func (s *Space) learnLeases(ctx context.Context, before map[ledger.Key]uint) (minutes map[ledger.Key]uint) {
+func (s *Space) learnGuestIPs(ctx context.Context, before map[ledger.Key]uint) (minutes map[ledger.Key]uint) {
 	minutes = map[ledger.Key]uint{}
-	for _, e := range s.Books.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && e.VM != "" }) {
+	for _, e := range s.Recorder.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && e.VM != "" }) {
 		if minutes[e.Key] = before[e.Key] + 1; minutes[e.Key] > 2 && minutes[e.Key]%5 != 0 {
 			continue
 		}
-		if err := s.adopter.addLeases(ctx, e); err != nil {
+		if err := s.adopter.addGuestIPs(ctx, e); err != nil {
 			s.log.DebugContext(ctx, "the earlier IP addresses of a VM are not known yet", "err", err)
 			minutes[e.Key]--
 		}
@@ -81,11 +81,11 @@ func (s *Space) learnLeases(ctx context.Context, before map[ledger.Key]uint) (mi
 	return minutes
 }
 
-func (a *adopter) addLeases(ctx context.Context, e ledger.Entry) error {
+func (a *adopter) addGuestIPs(ctx context.Context, e ledger.Entry) error {
 	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
-	leases, err := a.leaseFinder().find(ctx, e, findPod(a.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) }).Meta)
-	if len(e.WithLeases(leases).Leases) == 0 {
+	guestIPs, err := a.guestIPFinder().find(ctx, e, findPod(a.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) }).Meta)
+	if len(e.WithGuestIPs(guestIPs).GuestIPs) == 0 {
 		return err
 	}
 	leave, err := a.Requests.LockHost(ctx)
@@ -93,56 +93,56 @@ func (a *adopter) addLeases(ctx context.Context, e ledger.Entry) error {
 		return err
 	}
 	defer leave()
-	return a.Ledger.AddLeases(e.Key, leases)
+	return a.Ledger.AddGuestIPs(e.Key, guestIPs)
 }
 
-// isHandedOver reports whether all leases of an ended entry are its own addresses, and need it no more: the next launcher has
+// isHandedOver reports whether all guest IPs of an ended entry are its own addresses, and need it no more: the next launcher has
 // them, or they do not outlive a launcher.
 func (a *adopter) isHandedOver(ctx context.Context, e ledger.Entry) bool {
-	if e.Space != a.name || len(e.WithLeases(e.Leases).Leases) > 0 {
+	if e.Space != a.name || len(e.WithGuestIPs(e.GuestIPs).GuestIPs) > 0 {
 		return false
 	}
 	config, err := a.space.readConfig(ctx)
 	if err == nil && !config.KubeVirtVMAddressPersistence && e.Claim == "" {
 		return true
 	}
-	return !slices.ContainsFunc(e.Leases, func(lease ledger.Lease) bool {
-		record, _ := a.ipam.AssignmentAttributes(ctx, lease.Addr) // recordLease reports the error
+	return !slices.ContainsFunc(e.GuestIPs, func(guestIP ledger.GuestIP) bool {
+		record, _ := a.ipam.AssignmentAttributes(ctx, guestIP.Addr) // recordGuestIP reports the error
 		isOfNext := func(o block.Owner) bool { return o.VMIUID == e.VMIUID && o.PodUID != e.PodUID }
-		return record.Seq <= lease.Seq || !slices.ContainsFunc(record.Sandboxes(), isOfNext)
+		return record.Seq <= guestIP.Seq || !slices.ContainsFunc(record.Sandboxes(), isOfNext)
 	})
 }
 
-func (a *adopter) recordLeases(ctx context.Context) (errs error) {
+func (a *adopter) recordGuestIPs(ctx context.Context) (errs error) {
 	a.mu.Lock()
-	known := a.conflictingLeases
+	known := a.conflictingGuestIPs
 	a.mu.Unlock()
 	var conflicting []usage.Use
-	for _, e := range a.Ledger.ListWithLeases(a.name) {
+	for _, e := range a.Ledger.ListWithGuestIPs(a.name) {
 		if a.isHandedOver(ctx, e) {
-			errs = errors.Join(errs, a.Ledger.EndLeases(e.Key))
+			errs = errors.Join(errs, a.Ledger.EndGuestIPs(e.Key))
 			continue
 		}
-		for _, lease := range e.Leases {
-			if lease.Space != a.name {
+		for _, guestIP := range e.GuestIPs {
+			if guestIP.Space != a.name {
 				continue
 			}
-			u := usage.Use{Addr: lease.Addr, Owner: block.Owner{Namespace: e.Namespace, VM: e.VM}, Type: block.VM}
-			switch err := a.recordLease(ctx, e, lease); {
-			case errors.Is(err, errLeaseTaken):
+			u := usage.Use{Addr: guestIP.Addr, Owner: block.Owner{Namespace: e.Namespace, VM: e.VM}, Type: block.VM}
+			switch err := a.recordGuestIP(ctx, e, guestIP); {
+			case errors.Is(err, errGuestIPTaken):
 				if conflicting = append(conflicting, u); !slices.Contains(known, u) {
 					a.log.ErrorContext(ctx, "duplicate IP address: restart the VM", "addr", u.Addr, "namespace", e.Namespace, "vm", e.VM, "err", err)
 					a.Report(monitoring.Conflict)
 				}
 			case err != nil && !errors.Is(err, ipam.ErrNotInPool):
-				errs = errors.Join(errs, fmt.Errorf("record %s for VM %s/%s: %w", lease.Addr, e.Namespace, e.VM, err))
+				errs = errors.Join(errs, fmt.Errorf("record %s for VM %s/%s: %w", guestIP.Addr, e.Namespace, e.VM, err))
 			}
 		}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if errs == nil {
-		a.conflictingLeases = conflicting
+		a.conflictingGuestIPs = conflicting
 	}
 	return errs
 }
@@ -159,9 +159,9 @@ func mayHaveHadGuest(e ledger.Entry, launcher kube.PodState, last vmipam.Migrati
 	return last.UID != "" && last.TargetPod != e.Pod
 }
 
-// recordLease gives a free address back to its VM, while the same guest has the interface.
-func (a *adopter) recordLease(ctx context.Context, e ledger.Entry, lease ledger.Lease) error {
-	record, err := a.ipam.AssignmentAttributes(ctx, lease.Addr) // first, so that a release at the guest's end is not undone
+// recordGuestIP gives a free address back to its VM, while the same guest has the interface.
+func (a *adopter) recordGuestIP(ctx context.Context, e ledger.Entry, guestIP ledger.GuestIP) error {
+	record, err := a.ipam.AssignmentAttributes(ctx, guestIP.Addr) // first, so that a release at the guest's end is not undone
 	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) && !errors.Is(err, ipam.ErrNotInPool) {
 		return err
 	}
@@ -169,24 +169,24 @@ func (a *adopter) recordLease(ctx context.Context, e ledger.Entry, lease ledger.
 	if err != nil && !errors.Is(err, kube.ErrNoInstance) {
 		return err
 	}
-	vm := block.Owner{Network: lease.Network, IfName: e.IfName, Namespace: e.Namespace, VM: e.VM, VMUID: vmi.VMUID, VMIUID: e.VMIUID}
+	vm := block.Owner{Network: guestIP.Network, IfName: e.IfName, Namespace: e.Namespace, VM: e.VM, VMUID: vmi.VMUID, VMIUID: e.VMIUID}
 	launcher := findPod(a.Host.Pods(), func(p kube.PodState) bool { return p.Is(e.PodUID) })
 	if vmi.Finished || run.HasGivenUp(vm) || (e.IsParted && !mayHaveHadGuest(e, launcher, vmi.Migration)) {
-		return a.Ledger.EndLeases(e.Key)
+		return a.Ledger.EndGuestIPs(e.Key)
 	}
 	if record.State == block.Allocated && record.Active.VMIUID == e.VMIUID {
 		return nil
 	}
-	b := ipam.Booking{Addr: lease.Addr, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}
+	b := ipam.Booking{Addr: guestIP.Addr, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}
 	switch {
 	case record.State != block.Allocated || record.IsForeign():
 		err = a.book(ctx, b)
-	case record.Outlives() && len(record.Sandboxes()) == 0 && record.Seq <= lease.Seq: // from a backup
-		err = a.setOwner(ctx, lease.Addr, record.Slot, replaceWith(b))
+	case record.Outlives() && len(record.Sandboxes()) == 0 && record.Seq <= guestIP.Seq: // from a backup
+		err = a.setOwner(ctx, guestIP.Addr, record.Slot, replaceWith(b))
 	case slices.Contains(vmi.Pods, record.Active.PodUID): // the agent of that launcher hands it to the VM
 		return nil
 	default:
-		return errLeaseTaken
+		return errGuestIPTaken
 	}
 	if err == nil {
 		a.Report(monitoring.Adopted)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package hosts has the rules for the hosts of IPReservations, each of which pairs a MAC address with IPs.
+// Package macreserved has the rules for MAC reservations: the entries in the field hosts of IPReservations, each of which
+// pairs a MAC address with IPs.
 // The reservations of one call must belong to one address space.
-package hosts
+package macreserved
 
 import (
 	"fmt"
@@ -12,13 +13,13 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Entry is one IP of a host.
+// Entry is one IP of a MAC reservation.
 type Entry struct {
 	Reservation, Name, MAC string
 	Addr                   netip.Addr
 }
 
-// String names the host for people.
+// String names the MAC reservation for people.
 func (e Entry) String() string {
 	if e.Name == "" {
 		return fmt.Sprintf("host %s of IPReservation %s", e.MAC, e.Reservation)
@@ -26,12 +27,12 @@ func (e Entry) String() string {
 	return fmt.Sprintf("host %q (%s) of IPReservation %s", e.Name, e.MAC, e.Reservation)
 }
 
-// Exist reports whether a reservation has a host.
+// Exist reports whether there is any MAC reservation.
 func Exist(reservations []pool.Reservation) bool {
 	return slices.ContainsFunc(reservations, func(r pool.Reservation) bool { return len(r.Hosts) > 0 })
 }
 
-// ListAll returns the entries of all hosts.
+// ListAll returns the entries of all MAC reservations.
 func ListAll(reservations ...pool.Reservation) []Entry {
 	return selectEntries(reservations, func(*pool.Host, netip.Addr) bool { return true })
 }
@@ -77,8 +78,8 @@ func CheckNoConflict(e, other Entry) error {
 	return fmt.Errorf("%s has two MAC addresses: it is listed for %s and for %s; remove one of them", e.Addr, other, e)
 }
 
-// IsStatic reports whether the addresses that a request names decide about this family. Those of a host leave the other
+// IsStatic reports whether the addresses that a request names decide about this family. Reserved ones leave the other
 // family to automatic assignment, as a DHCP reservation does.
-func IsStatic(family pool.Family, named []netip.Addr, areOfHost bool) bool {
-	return slices.ContainsFunc(named, func(addr netip.Addr) bool { return !areOfHost || pool.FamilyOf(addr) == family })
+func IsStatic(family pool.Family, named []netip.Addr, areReserved bool) bool {
+	return slices.ContainsFunc(named, func(addr netip.Addr) bool { return !areReserved || pool.FamilyOf(addr) == family })
 }

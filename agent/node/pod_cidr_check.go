@@ -20,10 +20,10 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// rangeGuard keeps a migrated node inside its pod CIDRs while a migration is under way. A node that is
+// podCIDRCheck keeps a migrated node inside its pod CIDRs while a migration is under way. A node that is
 // registered again gets other pod CIDRs, and the old allocator may then use the former ones on another
 // node (INV-1). The methods are safe for concurrent use.
-type rangeGuard struct {
+type podCIDRCheck struct {
 	node     string
 	facts    podrequest.Facts
 	readNode func(ctx context.Context, name string) (*corev1.Node, error)
@@ -38,9 +38,9 @@ type registration struct {
 	podCIDRs []string
 }
 
-// newRangeGuard makes no call.
-func newRangeGuard(node string, f podrequest.Facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *rangeGuard {
-	return &rangeGuard{
+// newPodCIDRCheck makes no call.
+func newPodCIDRCheck(node string, f podrequest.Facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *podCIDRCheck {
+	return &podCIDRCheck{
 		node: node, facts: f, readNode: readNode,
 		records: func(ctx context.Context) (map[string]migration.Record, error) {
 			return migration.ReadRecords(ctx, cfg)
@@ -50,7 +50,7 @@ func newRangeGuard(node string, f podrequest.Facts, readNode func(context.Contex
 
 // checkAddress returns an error if the address is outside the node's pod CIDRs, and is from the pool of a
 // migration that is still under way. The old allocator may then assign it on another node.
-func (g *rangeGuard) checkAddress(ctx context.Context, a ipam.Assignment) error {
+func (g *podCIDRCheck) checkAddress(ctx context.Context, a ipam.Assignment) error {
 	source := migrationOf(a.Pool)
 	if source == "" {
 		return nil
@@ -83,7 +83,7 @@ func (g *rangeGuard) checkAddress(ctx context.Context, a ipam.Assignment) error 
 }
 
 // podCIDRs returns the pod CIDRs of the Node with this UID. Once they are set, it answers from memory.
-func (g *rangeGuard) podCIDRs(ctx context.Context, uid string) ([]string, error) {
+func (g *podCIDRCheck) podCIDRs(ctx context.Context, uid string) ([]string, error) {
 	if last := g.last.Load(); last != nil && last.uid == uid && len(last.podCIDRs) > 0 {
 		return last.podCIDRs, nil
 	}

@@ -24,10 +24,10 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// No comparison has run, so only the Bookkeeper knows that the free address is in use (INV-1).
+// No comparison has run, so only the Recorder knows that the free address is in use (INV-1).
 func TestAddAvoidsAnAddressWithoutARecord(t *testing.T) {
 	for name, use := range map[string]func(testSpace){
-		"an entry": func(s testSpace) { must(s.t, s.Books.Ledger.Put(entryOf("u1", "10.0.0.2"))) },
+		"an entry": func(s testSpace) { must(s.t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2"))) },
 		"a report": func(s testSpace) { s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)} },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestAddAvoidsAnAddressWithoutARecord(t *testing.T) {
 func TestAddFailsWithoutItsEntry(t *testing.T) {
 	s, lock := newSpace(t), filepath.Join(t.TempDir(), "lock")
 	must(t, os.WriteFile(ledger.Dir(lock), nil, 0o600))
-	s.Books.Ledger = ledger.New(lock, t.TempDir(), "1", discard)
+	s.Recorder.Ledger = ledger.New(lock, t.TempDir(), "1", discard)
 	if s.add(sandboxOwner("u1")) == nil {
 		t.Error("the ADD has succeeded")
 	}
@@ -62,7 +62,7 @@ func TestLateAddTakesNothing(t *testing.T) {
 	for name, prove := range map[string]func(testSpace){
 		"the other sandbox runs": func(s testSpace) { s.sandboxes = ready("u1") },
 		"its sandbox has had a DEL": func(s testSpace) {
-			s.Books.FinishDel(delOf("next"))
+			s.Recorder.FinishDel(delOf("next"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,10 +74,10 @@ func TestLateAddTakesNothing(t *testing.T) {
 					t.Error("the ADD has succeeded")
 				}
 				s.wantHolders(addr2, "u1", entry)
-				must(t, s.Books.Ledger.End(isAny))
+				must(t, s.Recorder.Ledger.End(isAny))
 			}
 			s.sandboxes = ready()
-			s.Books.FinishDel(delOf("u1"))
+			s.Recorder.FinishDel(delOf("u1"))
 			must(t, s.add(nextSandbox()))
 			s.wantHolders(addr2, "next", "next")
 		})
@@ -88,7 +88,7 @@ func TestWithoutARuntimeTheKubeletSaysWhichSandboxRuns(t *testing.T) {
 	for name, end := range map[string]func(testSpace){
 		"the kubelet reports no sandbox": func(s testSpace) { s.pods[0].HasSandbox = false },
 		"it reports another address":     func(s testSpace) { s.pods[0].IPs = []netip.Addr{addr2.Next()} },
-		"the sandbox has had a DEL":      func(s testSpace) { s.Books.FinishDel(delOf("u1")) },
+		"the sandbox has had a DEL":      func(s testSpace) { s.Recorder.FinishDel(delOf("u1")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSpace(t)
@@ -109,7 +109,7 @@ func TestNewRecordWithoutAnEntryWaitsForTheKubelet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSpace(t)
 		s.sandboxes = nil
-		must(t, s.add(sandboxOwner("u1"), addr2), s.Books.Ledger.End(isAny))
+		must(t, s.add(sandboxOwner("u1"), addr2), s.Recorder.Ledger.End(isAny))
 		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.LacksSandbox = true })}
 		if err := s.add(nextSandbox()); !errors.Is(err, ledger.ErrLate) {
 			t.Errorf("got %v", err)
@@ -132,7 +132,7 @@ func TestCollectorWithholdsAStaticAddressOnlyFromOthers(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", nil)}
-	must(t, s.add(sandboxOwner("u1"), addr2), s.add(nextSandbox(), addr2), s.Books.Ledger.End(isAny))
+	must(t, s.add(sandboxOwner("u1"), addr2), s.add(nextSandbox(), addr2), s.Recorder.Ledger.End(isAny))
 	third := with(nextSandbox(), func(o *block.Owner) { o.ContainerID = "third" })
 	if err := s.add(third, addr2); !errors.Is(err, errWithheld) {
 		t.Errorf("its own report is recorded, and so not the reason: got %v", err)
@@ -143,35 +143,35 @@ func TestCollectorWithholdsAStaticAddressOnlyFromOthers(t *testing.T) {
 func TestKeptAddressThatAnotherPodHas(t *testing.T) {
 	report := func(s testSpace) { s.pods = []kube.PodState{adoptPod("u2", "10.0.0.2", nil)} }
 	against := func(change func(*ledger.Entry)) func(testSpace) {
-		return func(s testSpace) { report(s); must(t, s.Books.Ledger.Put(with(launcherEntry(), change))) }
+		return func(s testSpace) { report(s); must(t, s.Recorder.Ledger.Put(with(launcherEntry(), change))) }
 	}
 	for _, tt := range []struct {
 		name               string
 		use                func(testSpace)
 		want, wantOfTarget error
 	}{
-		{"an entry", func(s testSpace) { must(t, s.Books.Ledger.Put(entryOf("u2", "10.0.0.2"))) }, ledger.ErrTaken, ledger.ErrTaken},
+		{"an entry", func(s testSpace) { must(t, s.Recorder.Ledger.Put(entryOf("u2", "10.0.0.2"))) }, ledger.ErrTaken, ledger.ErrTaken},
 		{"a report", report, errWithheld, nil},
 		{"a reservation", reserve, errWithheld, nil},
-		{"a report against its entry", func(s testSpace) { report(s); must(t, s.Books.Ledger.Put(launcherEntry())) }, nil, nil},
+		{"a report against its entry", func(s testSpace) { report(s); must(t, s.Recorder.Ledger.Put(launcherEntry())) }, nil, nil},
 		{"a report against a repeated ADD", against(func(e *ledger.Entry) { e.ContainerID = "next" }), nil, nil},
 		{"a report against a guess", against(asGuess), errWithheld, nil},
 		{"a report against its entry in another space", against(inBlue), errWithheld, nil},
-		{"direct mode sees no report", func(s testSpace) { report(s); s.Books.ListReports = nil }, nil, nil},
+		{"direct mode sees no report", func(s testSpace) { report(s); s.Recorder.ListReports = nil }, nil, nil},
 	} {
 		s := newSpace(t)
 		tt.use(s)
 		h := with(heldBy("u1", "10.0.0.2"), func(h *ipam.Holding) { h.Block = testBlock })
 		ctx, who := t.Context(), Applicant{entry: ledger.EntryOf("", nextSandbox())}
-		if isKept, err := s.Books.IsKeptFrom(ctx, who, h, true); isKept || !errors.Is(err, tt.want) {
+		if isKept, err := s.Recorder.IsKeptFrom(ctx, who, h, true); isKept || !errors.Is(err, tt.want) {
 			t.Errorf("%s, the pod needs the address: %t, %v", tt.name, isKept, err)
 		}
-		if isKept, err := s.Books.IsKeptFrom(ctx, who, h, false); isKept != errors.Is(tt.want, errWithheld) {
+		if isKept, err := s.Recorder.IsKeptFrom(ctx, who, h, false); isKept != errors.Is(tt.want, errWithheld) {
 			t.Errorf("%s, any address will do: %t, %v", tt.name, isKept, err)
 		}
 		got := ipam.Assigned{V4: []ipam.Assignment{{Addr: addr2, Block: testBlock}}}
 		for migration, want := range map[string]error{"": tt.want, "m": tt.wantOfTarget} {
-			if err := s.Books.CheckResult(ctx, Applicant{entry: who.entry, launcher: &vmipam.Launcher{MigrationUID: migration}}, got); !errors.Is(err, want) {
+			if err := s.Recorder.CheckResult(ctx, Applicant{entry: who.entry, launcher: &vmipam.Launcher{MigrationUID: migration}}, got); !errors.Is(err, want) {
 				t.Errorf("%s, a launcher with the migration %q: %v", tt.name, migration, err)
 			}
 		}
@@ -185,7 +185,7 @@ func delOf(uid string) agentapi.DelRequest {
 // A backup names pod u1 for the address that u2 has now (INV-2).
 func TestDelAndGCKeepTheAddressOfAnotherEntry(t *testing.T) {
 	s := newSpace(t)
-	b := s.Books
+	b := s.Recorder
 	must(t, s.add(sandboxOwner("u1"), addr2), b.BeginDel(delOf("u1")))
 	b.FinishDel(delOf("u1"))
 	must(t, b.Ledger.Put(entryOf("u2", "10.0.0.2")), b.BeginDel(delOf("u1")))
@@ -210,7 +210,7 @@ func TestDelAndGCKeepTheAddressOfAnotherEntry(t *testing.T) {
 }
 
 func TestUnreadableLedgerFailsEachRequest(t *testing.T) {
-	b := &Bookkeeper{Load: func() error { return os.ErrPermission }}
+	b := &Recorder{Load: func() error { return os.ErrPermission }}
 	errAdd := b.BeginAdd(agentapi.AddRequest{})
 	_, errGC := b.BeginGC(t.Context(), agentapi.GCRequest{})
 	for verb, err := range map[string]error{"ADD": errAdd, "DEL": b.BeginDel(delOf("u1")), "GC": errGC} {
@@ -225,22 +225,22 @@ func TestAnsweredProbeEndsTheEntry(t *testing.T) {
 		s := newSpace(t)
 		must(t, s.add(sandboxOwner("u1"), addr2))
 		r := agentapi.AddRequest{Attachment: delOf("u1").Attachment, Probe: probe}
-		must(t, s.Books.BeginAdd(r))
+		must(t, s.Recorder.BeginAdd(r))
 		s.wantHolders(addr2, "u1", want)
 	}
 }
 
 func TestUnrelatedEntriesKeepNoRecord(t *testing.T) {
 	s := newSpace(t)
-	l := s.Books.Ledger
+	l := s.Recorder.Ledger
 	must(t, l.Put(entryOf("u1", "10.0.0.2")), l.Put(entryOf("u2", "10.0.0.3")), l.Put(with(entryOf("u3", "10.0.0.2"), inBlue)))
-	if s.Books.IsStillUsed(t.Context(), delOf("partner"), heldBy("u1", "10.0.0.2")) {
+	if s.Recorder.IsStillUsed(t.Context(), delOf("partner"), heldBy("u1", "10.0.0.2")) {
 		t.Error("the DEL would leave the record")
 	}
 }
 
 func TestOnlyAnotherSandboxOfThePodMakesAnAddLate(t *testing.T) {
-	b := newSpace(t).Books
+	b := newSpace(t).Recorder
 	b.IsCurrent = func(context.Context, ledger.Entry) bool { return true }
 	e := entryOf("u1", "10.0.0.2")
 	guess := with(e, func(e *ledger.Entry) { e.Network, e.IsGuess = "guessed", true })
@@ -262,7 +262,7 @@ func TestEntryHasTheRoutersOfItsAdd(t *testing.T) {
 	r := requestOf(sandboxOwner("u1"))
 	r.Routers = []netip.Addr{netip.MustParseAddr("10.0.0.1")}
 	must(t, s.serve(r))
-	if found := s.Books.Ledger.Select(func(e ledger.Entry) bool { return slices.Equal(e.Routers, r.Routers) }); len(found) != 1 {
+	if found := s.Recorder.Ledger.Select(func(e ledger.Entry) bool { return slices.Equal(e.Routers, r.Routers) }); len(found) != 1 {
 		t.Errorf("got %+v", found)
 	}
 }

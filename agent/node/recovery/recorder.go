@@ -25,9 +25,9 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// Bookkeeper keeps the ledger in step with the CNI requests of one address space. It keeps each ADD and each DEL away
+// Recorder keeps the ledger in step with the CNI requests of one address space. It keeps each ADD and each DEL away
 // from the addresses of other sandboxes. The agent and direct mode both use it, under the host lock.
-type Bookkeeper struct {
+type Recorder struct {
 	Node, Space string
 	Ledger      *ledger.Ledger
 	// Load brings the Ledger up to date at the start of a request.
@@ -48,7 +48,7 @@ type Bookkeeper struct {
 	IsCurrent func(ctx context.Context, other ledger.Entry) bool
 	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
 	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
-	Leases          LeaseFinder
+	GuestIPs        GuestIPFinder
 }
 
 // errWithheld means that a pod reports an address which is not recorded for it.
@@ -63,7 +63,7 @@ type Applicant struct {
 	entry    ledger.Entry // still without addresses
 	static   []netip.Addr
 	launcher *vmipam.Launcher
-	leases   []ledger.Lease
+	guestIPs []ledger.GuestIP
 }
 
 // awaitsGuest reports whether the applicant is the target of a migration.
@@ -78,36 +78,36 @@ func (who Applicant) hasMade(r withheld.Report) bool {
 }
 
 // BeginAdd brings the ledger up to date for an ADD.
-func (b *Bookkeeper) BeginAdd(r agentapi.AddRequest) error {
-	if err := b.Load(); err != nil {
+func (rec *Recorder) BeginAdd(r agentapi.AddRequest) error {
+	if err := rec.Load(); err != nil {
 		return err
 	}
 	if len(r.Probe.NewStrangers()) > 0 { // the sandbox will never have the addresses of the last answer
-		return b.endEntries(r.Attachment)
+		return rec.endEntries(r.Attachment)
 	}
 	return nil
 }
 
 // Admit returns the applicant of an ADD, or an error if the runtime has given its sandbox up.
-func (b *Bookkeeper) Admit(ctx context.Context, p podrequest.Request) (who Applicant, err error) {
+func (rec *Recorder) Admit(ctx context.Context, p podrequest.Request) (who Applicant, err error) {
 	who = Applicant{static: p.Addrs, launcher: p.Meta.Launcher}
-	who.entry = newEntry(b.Space, addsteps.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
+	who.entry = newEntry(rec.Space, addsteps.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
 	who.entry.Wiring, who.entry.Routers = findWiring(p.AddRequest, hostlink.FindDefault), p.Routers
 	who.entry.Role = findRole(p.IfName, p.Meta)
-	if err := b.checkNotLate(ctx, who.entry); err != nil {
+	if err := rec.checkNotLate(ctx, who.entry); err != nil {
 		return who, err
 	}
-	who.leases, err = b.Leases.find(ctx, who.entry, p.Meta)
+	who.guestIPs, err = rec.GuestIPs.find(ctx, who.entry, p.Meta)
 	return who, err
 }
 
 // Record writes the entry of an ADD that has got its addresses.
-func (b *Bookkeeper) Record(who Applicant, got ipam.Assigned) error {
+func (rec *Recorder) Record(who Applicant, got ipam.Assigned) error {
 	e := who.entry
 	for _, a := range got.All() {
 		e.Addresses = append(e.Addresses, ledger.Address{Addr: a.Addr, BlockUID: a.BlockUID, Seq: a.Seq})
 	}
-	return b.Ledger.Put(e.WithLeases(who.leases))
+	return rec.Ledger.Put(e.WithGuestIPs(who.guestIPs))
 }
 
 // findWiring returns how the main plugin of an ADD connects its interface.
@@ -132,12 +132,12 @@ func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launch
 
 // checkNotLate fails an ADD that would take the addresses of a later sandbox of its pod, because its DEL would free them.
 // The kubelet stops a sandbox before it creates the next one, so such an ADD is for one that the runtime has given up.
-func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry, recorded ...ledger.Entry) error {
-	for _, other := range append(b.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }), recorded...) {
+func (rec *Recorder) checkNotLate(ctx context.Context, e ledger.Entry, recorded ...ledger.Entry) error {
+	for _, other := range append(rec.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }), recorded...) {
 		if !other.IsReplacedBy(e) || other.ContainerID == e.ContainerID || other.ContainerID == "" {
 			continue
 		}
-		if b.Ledger.IsLate(e, other) || b.IsCurrent(ctx, other) {
+		if rec.Ledger.IsLate(e, other) || rec.IsCurrent(ctx, other) {
 			return fmt.Errorf("%w: %.13s", ledger.ErrLate, other.ContainerID)
 		}
 	}
@@ -146,16 +146,16 @@ func (b *Bookkeeper) checkNotLate(ctx context.Context, e ledger.Entry, recorded 
 
 // CheckResult is the last check of an ADD. The library does not ask its Guard about the addresses that a VM keeps, so
 // they are checked here. The source of a migration is right to report those of the target.
-func (b *Bookkeeper) CheckResult(ctx context.Context, who Applicant, got ipam.Assigned) error {
+func (rec *Recorder) CheckResult(ctx context.Context, who Applicant, got ipam.Assigned) error {
 	e, l := who.entry, who.launcher
 	for _, a := range got.All() {
-		if err := b.Ledger.CheckFree(e, a.Addr); err != nil {
+		if err := rec.Ledger.CheckFree(e, a.Addr); err != nil {
 			return err
 		}
-		if l == nil || l.MigrationUID != "" || b.hasAlready(e, a.Addr) {
+		if l == nil || l.MigrationUID != "" || rec.hasAlready(e, a.Addr) {
 			continue
 		}
-		if err := cmp.Or(b.checkNotReported(ctx, who, a.Addr, a.Block, a.BlockUID), b.checkNotReserved(ctx, who, a.Addr)); err != nil {
+		if err := cmp.Or(rec.checkNotReported(ctx, who, a.Addr, a.Block, a.BlockUID), rec.checkNotReserved(ctx, who, a.Addr)); err != nil {
 			return err
 		}
 	}
@@ -163,23 +163,23 @@ func (b *Bookkeeper) CheckResult(ctx context.Context, who Applicant, got ipam.As
 }
 
 // hasAlready reports whether the ledger has addr for the pod of e. A report never counts against that.
-func (b *Bookkeeper) hasAlready(e ledger.Entry, addr netip.Addr) bool {
-	return b.Ledger.HasHolder(addr, func(holder ledger.Entry) bool {
+func (rec *Recorder) hasAlready(e ledger.Entry, addr netip.Addr) bool {
+	return rec.Ledger.HasHolder(addr, func(holder ledger.Entry) bool {
 		return holder.Key == e.Key || (holder.IsReplacedBy(e) && !holder.IsGuess)
 	})
 }
 
-func (b *Bookkeeper) listReportsOfOthers(ctx context.Context, who Applicant, q blockQuery) ([]withheld.Report, error) {
-	if b.ListReports == nil {
+func (rec *Recorder) listReportsOfOthers(ctx context.Context, who Applicant, q blockQuery) ([]withheld.Report, error) {
+	if rec.ListReports == nil {
 		return nil, nil
 	}
-	reports, err := b.ListReports(ctx, q)
+	reports, err := rec.ListReports(ctx, q)
 	return slices.DeleteFunc(reports, who.hasMade), err
 }
 
 // checkNotReported returns errWithheld if a report withholds an address that is kept for the applicant.
-func (b *Bookkeeper) checkNotReported(ctx context.Context, who Applicant, addr netip.Addr, cidr netip.Prefix, uid string) error {
-	reports, err := b.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid, kept: addr})
+func (rec *Recorder) checkNotReported(ctx context.Context, who Applicant, addr netip.Addr, cidr netip.Prefix, uid string) error {
+	reports, err := rec.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid, kept: addr})
 	if i := slices.IndexFunc(reports, func(r withheld.Report) bool { return r.Addr == addr }); i >= 0 {
 		return fmt.Errorf("%w: %s on node %s", withheldError(addr), reports[i].Pod.PodName(), reports[i].Pod.Node)
 	}
@@ -187,13 +187,13 @@ func (b *Bookkeeper) checkNotReported(ctx context.Context, who Applicant, addr n
 }
 
 // ListWithheld is the ipam.Guard.Withheld of an applicant.
-func (b *Bookkeeper) ListWithheld(ctx context.Context, who Applicant, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
-	who.entry.Space = b.Space                                           // the zero Applicant has none
-	if err := b.checkNotReserved(ctx, who, who.static...); err != nil { // the library gives a reserved address to whoever names it
+func (rec *Recorder) ListWithheld(ctx context.Context, who Applicant, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
+	who.entry.Space = rec.Space                                           // the zero Applicant has none
+	if err := rec.checkNotReserved(ctx, who, who.static...); err != nil { // the library gives a reserved address to whoever names it
 		return nil, err
 	}
-	addrs := b.Ledger.ListTaken(who.entry, cidr)
-	reports, err := b.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid})
+	addrs := rec.Ledger.ListTaken(who.entry, cidr)
+	reports, err := rec.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid})
 	for _, r := range reports {
 		addrs = append(addrs, r.Addr)
 	}
@@ -202,13 +202,13 @@ func (b *Bookkeeper) ListWithheld(ctx context.Context, who Applicant, cidr netip
 
 // IsKeptFrom is the ipam.Guard.IsDisputed of an applicant. With the answer true the library releases the record, so that the
 // agent of the pod that reports the address can write its own.
-func (b *Bookkeeper) IsKeptFrom(ctx context.Context, who Applicant, h ipam.Holding, isNeeded bool) (bool, error) {
+func (rec *Recorder) IsKeptFrom(ctx context.Context, who Applicant, h ipam.Holding, isNeeded bool) (bool, error) {
 	e := who.entry
-	errLate := b.checkNotLate(ctx, e, entryOfRecord(b.Space, h.Active, h)) // its sandbox may have no entry, or none yet
-	if err := cmp.Or(errLate, b.Ledger.CheckFree(e, h.Addr)); err != nil || b.hasAlready(e, h.Addr) {
+	errLate := rec.checkNotLate(ctx, e, entryOfRecord(rec.Space, h.Active, h)) // its sandbox may have no entry, or none yet
+	if err := cmp.Or(errLate, rec.Ledger.CheckFree(e, h.Addr)); err != nil || rec.hasAlready(e, h.Addr) {
 		return false, err
 	}
-	err := cmp.Or(b.checkNotReported(ctx, who, h.Addr, h.Block, h.BlockUID), b.checkNotReserved(ctx, who, h.Addr))
+	err := cmp.Or(rec.checkNotReported(ctx, who, h.Addr, h.Block, h.BlockUID), rec.checkNotReserved(ctx, who, h.Addr))
 	if errors.Is(err, errWithheld) && !isNeeded {
 		return true, nil
 	}

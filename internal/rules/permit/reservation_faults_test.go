@@ -37,7 +37,7 @@ func TestWhichHostsCannotGetTheirIPs(t *testing.T) {
 		for addr := range strings.FieldsSeq(tt.addrs) {
 			host.Addrs = append(host.Addrs, netip.MustParseAddr(addr))
 		}
-		faults := FindHostFaults([]pool.Reservation{
+		faults := FindReservationFaults([]pool.Reservation{
 			{Name: pool.ClusterReservation, CIDRs: []netip.Prefix{netip.MustParsePrefix("10.1.0.9/32")}},
 			{Name: "first", Hosts: []pool.Host{{MAC: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.1.0.1")}}}},
 			{Name: "second", Hosts: []pool.Host{host}},
