@@ -35,7 +35,7 @@ func (a *assigner) describe(h holding) choice.Held {
 	_, isReservedForOther := macreserved.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
 	isFromEarlierSandbox := h.slot.IsSticky() && h.slot.Active.ContainerID != a.req.Owner.ContainerID
 	return choice.Held{
-		Addr: h.Addr, IsOfInterface: !h.isSpare || h.isReordered, IsExact: !h.isSpare, IsReservedForOtherMAC: isReservedForOther,
+		Addr: h.Addr, IsOfInterface: !h.isSpare || h.isReordered, IsSurelyOwn: !h.isSpare, IsReservedForOtherMAC: isReservedForOther,
 		IsForOtherInterface: isFromEarlierSandbox && choice.Covers(a.req.ForOtherInterfaces, h.Addr), IsOfClaim: h.slot.Keeper().IsClaim(),
 	}
 }

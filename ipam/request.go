@@ -66,8 +66,8 @@ type AutoAssignRequest struct {
 	Reserved4, Reserved6 block.HostReserved
 	// MAC is the address of the interface, as in [pool.Host], or "". Only a request with a host's MAC may name its addresses.
 	MAC string
-	// AddrsOfHost says that the given addresses of the request come from a [pool.Host]. They then replace only the counts
-	// of their own families, and a guest that migrates keeps what it has.
+	// AddrsOfHost says that the given addresses of the request are reserved for MAC by a [pool.Host]; it is not about
+	// the node. They then replace only the counts of their own families, and a guest that migrates keeps what it has.
 	AddrsOfHost bool
 	// ForOtherInterfaces covers the addresses that other interfaces of the pod are to get. If such an address is kept for this
 	// interface from an earlier sandbox, the request does not take it, and releases it only if an IPAMClaim keeps it.

@@ -47,8 +47,8 @@ type arrival struct {
 // isTarget reports whether the pod waits for the guest of a migration.
 func (a arrival) isTarget() bool { return a.launcher.isTarget(a.vmi, a.Host.Name) }
 
-func (a arrival) isOfRunningGuest() bool {
-	return a.launcher.AwaitsGuestWith(a.Owner.IfName, a.vmi, a.Host.Name)
+func (a arrival) guestHasInterface() bool {
+	return a.launcher.GuestHasLink(a.Owner.IfName, a.vmi, a.Host.Name)
 }
 
 // isSource reports whether o is the pod from which the guest will come.
@@ -150,9 +150,10 @@ type selection struct {
 // chooseAddrs asks [choice.Decide] which of the addresses that were read the pod gets, and which ones the interface
 // gives up. Any other address stays with the VM, until the collector finds that the VM has given it up.
 func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error) {
-	candidates := slices.Concat(a.findCandidates(slots))
+	own, others := a.findCandidates(slots)
+	candidates := slices.Concat(own, others)
 	slices.SortStableFunc(candidates, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
-	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, IsOfRunningGuest: a.isOfRunningGuest()}.WithRequest(a.Addrs, a.AddrsOfHost)
+	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, GuestHasInterface: a.guestHasInterface()}.WithRequest(a.Addrs, a.AddrsOfHost)
 	for _, s := range candidates {
 		facts.Held = append(facts.Held, a.describe(s))
 	}
@@ -169,11 +170,11 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error)
 func (a arrival) describe(s ipam.Located) choice.Held {
 	tie, o := a.findTie(s.Addr, s.Slot), ownersOf(s.Slot)
 	source, isInGuest := o.find(a.isSource)
-	isRenamed := isInGuest && a.isOfRunningGuest() && guest.MayBeSameLink(source.IfName, a.Owner.IfName)
+	isRenamed := isInGuest && a.guestHasInterface() && guest.MayBeSameLink(source.IfName, a.Owner.IfName)
 	isSurelyRenamed := isRenamed && tie == kept.Spare && guest.IsOrdinalNameOf(source.IfName, a.Owner.IfName, a.vmi.GuestLinks)
 	_, isReservedForOther := macreserved.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
-		Addr: s.Addr, IsExact: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
+		Addr: s.Addr, IsSurelyOwn: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
 		IsOfInterface:       tie != kept.Spare || isRenamed || a.isOfClaim(s.Slot), // a claim stands for one interface
 		IsForOtherInterface: !o.has(isSandbox(a.Owner)) && choice.Covers(a.ForOtherInterfaces, s.Addr),
 		Verdict:             a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),
@@ -269,8 +270,8 @@ func (a arrival) checkFit(s ipam.Located) pool.Fit {
 	return a.Placement(a.strictAffinity).Check(s.Pool, blockNode)
 }
 
-// requestForMissing returns the request for the addresses that have does not cover, and whether any is
-// missing.
+// requestForMissing returns the request for the addresses that have does not cover, and whether any is missing. It has no
+// Accept and no Abandoned, because attachOnce calls these for all addresses together.
 func (a arrival) requestForMissing(have []ipam.Located) (r ipam.AttachRequest, lacks bool) {
 	r = ipam.AttachRequest{AutoAssignRequest: a.AutoAssignRequest, WillProbe: a.WillProbe}
 	if len(a.Addrs) > 0 && !a.AddrsOfHost {

@@ -244,9 +244,9 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 		change func(*arrival, *block.Owner)
 		want   held
 	}{
-		"the guest has it":        {func(*arrival, *block.Owner) {}, held{IsOfInterface: true, IsExact: true, IsInGuest: true}},
+		"the guest has it":        {func(*arrival, *block.Owner) {}, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true}},
 		"on an unplugged link":    {func(_ *arrival, o *block.Owner) { o.IfName = "podB" }, held{IsInGuest: true}},
-		"on this link's old name": {func(_ *arrival, o *block.Owner) { o.IfName = "net1" }, held{IsOfInterface: true, IsExact: true, IsInGuest: true}},
+		"on this link's old name": {func(_ *arrival, o *block.Owner) { o.IfName = "net1" }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true}},
 		"on another old name":     {func(_ *arrival, o *block.Owner) { o.IfName = "net2" }, held{IsOfInterface: true, IsInGuest: true}},
 		"this link is being added": {
 			func(a *arrival, o *block.Owner) { o.IfName, a.vmi.GuestLinks = "net1", []string{"podB", "net1"} }, held{IsInGuest: true},
@@ -259,14 +259,14 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 			},
 			held{IsOfInterface: true, IsOfClaim: true},
 		},
-		"it is reserved for this link": {func(a *arrival, _ *block.Owner) { reserveFor(a, mac) }, held{IsOfInterface: true, IsExact: true, IsInGuest: true}},
+		"it is reserved for this link": {func(a *arrival, _ *block.Owner) { reserveFor(a, mac) }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true}},
 		"or for another MAC address": {
-			func(a *arrival, _ *block.Owner) { reserveFor(a, "02:00:00:00:00:02") }, held{IsOfInterface: true, IsExact: true, IsInGuest: true, IsReservedForOtherMAC: true},
+			func(a *arrival, _ *block.Owner) { reserveFor(a, "02:00:00:00:00:02") }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true, IsReservedForOtherMAC: true},
 		},
 		"another link is to get it": {
-			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsExact: true, IsInGuest: true, IsForOtherInterface: true},
+			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true, IsForOtherInterface: true},
 		},
-		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsExact: true}},
+		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true}},
 	} {
 		a, last := arrivalOnNodeB("m"), launcherOn("node-a", "source", "vmi")
 		a.MAC, a.Owner.IfName, last.IfName = mac, "podA", "podA"

@@ -19,9 +19,9 @@ func (l Launcher) isTarget(vmi Instance, node string) bool {
 	return l.MigrationUID != "" && !l.Arrived && vmi.Node != node
 }
 
-// AwaitsGuestWith reports whether the launcher, which is on this node, waits for a guest that has the interface of this
+// GuestHasLink reports whether the launcher, which is on this node, waits for a guest that has the interface of this
 // link already. It is false for an interface that the migration adds.
-func (l Launcher) AwaitsGuestWith(link string, vmi Instance, node string) bool {
+func (l Launcher) GuestHasLink(link string, vmi Instance, node string) bool {
 	return l.isTarget(vmi, node) && (vmi.GuestLinks == nil || slices.Contains(vmi.GuestLinks, link))
 }
 

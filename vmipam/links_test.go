@@ -76,7 +76,7 @@ func TestWhichLinksTheRunningGuestHas(t *testing.T) {
 	} {
 		vmi, err := ParseInstance([]byte(`{"status": {"nodeName": "source", "interfaces": ` + tt.inStatus + `}, "spec": {
 			"networks": [{"name": "lan", "multus": {}}, {"name": "b", "multus": {}}], "domain": {"devices": {"interfaces": [{"name": "lan"}, {"name": "b"}]}}}}`))
-		if got := tt.pod.AwaitsGuestWith(tt.link, vmi, "target"); err != nil || got != tt.want {
+		if got := tt.pod.GuestHasLink(tt.link, vmi, "target"); err != nil || got != tt.want {
 			t.Errorf("%s: got %t with the links %v, %v", name, got, vmi.GuestLinks, err)
 		}
 	}

@@ -87,7 +87,7 @@ func (a *adder) attempt(ctx context.Context, state *addState) (agentapi.AddReply
 // allocate gives the interface the addresses that p asks for, and notes them in the ledger. If the ledger cannot be
 // written, the ADD fails, and the runtime's DEL releases the addresses.
 func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Request) (none agentapi.AddReply, _ error) {
-	attempt, err := a.node.Begin(ctx, p.Request)
+	steps, err := a.node.Begin(ctx, p.Request)
 	if err != nil {
 		return none, err
 	}
@@ -100,12 +100,13 @@ func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Requ
 		return none, err
 	}
 
-	request := attempt.ToLibrary
+	// The library calls Guard before it takes an address, and Accept and then Abandoned after its write.
+	request := steps.ToLibrary
 	request.Guard = a.recorder.NewGuard(applicant)
 	request.EditReservation = state.exempt.RemoveFrom
 	request.Abandoned = state.abandoned
 	request.Accept = func(got ipam.Assigned) error {
-		err := errors.Join(attempt.Verify(ctx, got), a.recorder.CheckResult(ctx, applicant, got))
+		err := errors.Join(steps.Verify(ctx, got), a.recorder.CheckResult(ctx, applicant, got))
 		if mustCheckRoutes {
 			err = errors.Join(err, a.checkNoOldRoute(p, got))
 		}
@@ -115,13 +116,13 @@ func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Requ
 	got, err := a.attacher.Attach(ctx, p, request)
 	if err != nil {
 		state.refusal = &recovery.Failure{Applicant: applicant, Began: began, Err: err}
-		return none, attempt.Fail(ctx, err)
+		return none, steps.Fail(ctx, err)
 	}
 
 	if err := a.recorder.Record(applicant, got); err != nil {
 		return none, err
 	}
-	return attempt.Reply(ctx, state.request, got)
+	return steps.Reply(ctx, state.request, got)
 }
 
 // mayMeetOldRoute reports whether the interface may get an address that an earlier sandbox has had. A repeated ADD does

@@ -44,7 +44,7 @@ type space struct {
 	recovery *recovery.Space // has the cache and the client
 	// cachedAddresses, unless nil, returns the reply to a repeated ADD without the store, or nil.
 	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply
-	// awaitNetwork, unless nil, waits until the node's network serves new addresses.
+	// awaitNetwork, unless nil, waits until the node's network serves new addresses. It is network.Network.Await.
 	awaitNetwork func(context.Context, []agentapi.Address) error
 	// parts run from the start of the space until the agent stops.
 	parts []func(context.Context) error

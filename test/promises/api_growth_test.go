@@ -21,7 +21,7 @@ var intendedAdditions = map[string]string{
 	"cni/direct.Locked.AddUnderLock":            "a program that runs the steps of an ADD itself still needs the host lock and the queue of DELs",
 	"ipam.AutoAssignRequest.ForOtherInterfaces": "without it an interface keeps the address that the pod's next interface needs",
 	"vmipam.Instance.GuestLinks":                "it tells an interface that a migration adds from one that the guest has",
-	"vmipam.Launcher.AwaitsGuestWith":           "a caller that probes must not do so for such an interface",
+	"vmipam.Launcher.GuestHasLink":              "a caller that probes must not do so for such an interface",
 }
 
 // The Go API does not grow by accident, because a released name can never be removed.

@@ -58,7 +58,7 @@ func (k requestCase) decideNextStart(i interfaceCase) choice.Decision {
 		if k.isKeptForNextStart(i.request, at) {
 			hadRequested := strings.Contains(at.Slot.Active.Named, pool.FamilyOf(at.Addr).String())
 			facts.Held = append(facts.Held, choice.Held{
-				Addr: at.Addr, IsOfInterface: true, IsExact: true, Verdict: judgeKept(i.request, at, hadRequested),
+				Addr: at.Addr, IsOfInterface: true, IsSurelyOwn: true, Verdict: judgeKept(i.request, at, hadRequested),
 				IsForOtherInterface: choice.Covers(i.request.ForOtherInterfaces, at.Addr),
 			})
 		}
@@ -71,7 +71,7 @@ func (k requestCase) decideNextStart(i interfaceCase) choice.Decision {
 func (k requestCase) findSource(i interfaceCase, at snapshot.Place) choice.Source {
 	if k.ownerAt(at).MigrationUID != "" { // The pod is the target of a migration, and waits for the guest.
 		facts := factsOf(i.request)
-		facts.IsOfRunningGuest, facts.Held = true, []choice.Held{{Addr: at.Addr, IsOfInterface: true, IsInGuest: at.Slot.Alternate.HasPod()}}
+		facts.GuestHasInterface, facts.Held = true, []choice.Held{{Addr: at.Addr, IsOfInterface: true, IsInGuest: at.Slot.Alternate.HasPod()}}
 		if decision, _ := choice.Decide(facts); decision.Keeps(at.Addr) {
 			return findIP(decision, at.Addr).Source
 		}

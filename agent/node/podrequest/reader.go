@@ -136,7 +136,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 
 	decision, err := choice.Decide(choice.Facts{
 		Num4: r.Num4, Num6: r.Num6, Named: r.Addrs, Reserved: DescribeReserved(reservations, reserved),
-		IsOfRunningGuest: i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestWith(r.IfName, r.VMI, rd.Node),
+		GuestHasInterface: i.pod.Launcher != nil && i.pod.Launcher.GuestHasLink(r.IfName, r.VMI, rd.Node),
 	})
 	if err != nil {
 		return none, &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error() + refusal.Cause{Code: refusal.Other}.Tag()}

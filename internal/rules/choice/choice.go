@@ -2,8 +2,9 @@
 
 // Package choice decides which IPs an interface gets. It does no I/O.
 //
-// An ADD calls [Decide] twice. The first call comes before any record is read, and says what to ask the library for. The
-// library makes the second call with the owner's IPs, which it has read for its compare-and-swap.
+// An ADD asks [Decide] in two phases. podrequest.Reader.Read asks before any record is read, and learns what to request
+// from the library. The library asks with the owner's IPs, whenever it has read them for its compare-and-swap:
+// assigner.chooseAmong in package ipam for pods, and arrival.chooseAddrs in package vmipam for VMs.
 package choice
 
 import (
@@ -23,11 +24,14 @@ import (
 //  5. Spare: an IP that is left over from another interface of the same owner.
 //  6. Automatic: any free IP of the network's pools.
 //
-// Pools and selectors limit rows 2 to 6, and picker.keep has the conditions for every IP that the owner has already.
+// A range that the network or the namespace names is meant for automatic IPs. Rows 1 and 3 ignore it, and so does an IP
+// from ipAddrs or replicaIPs. Rows 4 and 5 skip an IP that lies in another range, but not one that lies in none. Selectors
+// limit rows 2 to 6. picker.keep has the conditions for every IP that the owner has already.
+//
 // The error is a *Refusal, or the Conflict of a Reservation.
 func Decide(f Facts) (Decision, error) {
 	// A probe would find the running guest, and take it for another machine.
-	d := Decision{MayProbe: !f.IsOfRunningGuest}
+	d := Decision{MayProbe: !f.GuestHasInterface}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
 		ips, err := f.decideFamily(family)
 		if err != nil {
@@ -37,7 +41,7 @@ func Decide(f Facts) (Decision, error) {
 	}
 	for _, h := range f.Held {
 		passesOn := h.IsForOtherInterface && !h.IsOfClaim
-		if h.IsExact && !d.Keeps(h.Addr) && !passesOn {
+		if h.IsSurelyOwn && !d.Keeps(h.Addr) && !passesOn {
 			d.GivenUp = append(d.GivenUp, h.Addr)
 		}
 	}
@@ -59,10 +63,10 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 	// Row 1. A running guest cannot change its IP. So the migration fails if the interface names another one by now.
 	for _, h := range of.held {
 		switch {
-		case !h.IsInGuest || !h.IsOfInterface:
+		case !h.IsInGuest || !h.IsOfInterface: // the later rows decide about it
 		case !p.hasNamed || slices.Contains(of.named, h.Addr):
 			p.keep(h, Guest)
-		case h.IsExact:
+		case h.IsSurelyOwn:
 			return nil, &Refusal{RequestIsChanged, h}
 		}
 	}
@@ -75,7 +79,7 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 		return p.ips, p.err
 	}
 
-	// Row 3. The interface gets the first reserved IP, in whichever range it lies. If that is in use or its pool cannot serve,
+	// Row 3. The interface gets the first reserved IP. If that is in use or its pool cannot serve,
 	// the ADD fails, because the guest may have the IP in its own configuration. An IP that is reserved for two MAC addresses
 	// fails the ADD too, but stops no running guest: that one goes on to row 4.
 	if len(p.ips) == 0 && len(of.reserved) > 0 {
@@ -85,7 +89,7 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 				p.demand(r.Addr, Reserved)
 			}
 			return p.ips, p.err
-		case !f.IsOfRunningGuest:
+		case !f.GuestHasInterface:
 			return nil, conflict
 		}
 	}
@@ -122,7 +126,7 @@ func (p *picker) wants(addr netip.Addr) bool {
 // keep picks a held IP, if it can serve the request on this node.
 func (p *picker) keep(h Held, source Source) {
 	switch {
-	case !p.wants(h.Addr):
+	case !p.wants(h.Addr): // an earlier row has won
 	case !h.IsOfInterface && h.IsReservedForOtherMAC: // no interface newly takes such an IP
 	case h.Verdict.Outcome == permit.Another: // the request names other pools or ranges by now
 	case h.Obstacle != "" && h.IsInGuest && (p.hasNamed || !h.MayStayBehind):

@@ -15,8 +15,8 @@ import (
 // The test in agent/node/podattach goes through all crossings, with the library. These are the cases that it cannot reach.
 func TestDecide(t *testing.T) {
 	a, b, six := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("fd00::1")
-	inGuest := Held{Addr: a, IsOfInterface: true, IsExact: true, IsInGuest: true}
-	own := Held{Addr: a, IsOfInterface: true, IsExact: true}
+	inGuest := Held{Addr: a, IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true}
+	own := Held{Addr: a, IsOfInterface: true, IsSurelyOwn: true}
 	with := func(h Held, change func(*Held)) []Held {
 		change(&h)
 		return []Held{h}
@@ -26,12 +26,12 @@ func TestDecide(t *testing.T) {
 		facts Facts
 		want  string // the IPs, then those that are given up; or the error
 	}{
-		"named IPs decide both families": {Facts{Num6: 1, Named: []netip.Addr{a}, Held: []Held{{Addr: six, IsOfInterface: true, IsExact: true}}}, "Named 10.0.0.1, -fd00::1"},
+		"named IPs decide both families": {Facts{Num6: 1, Named: []netip.Addr{a}, Held: []Held{{Addr: six, IsOfInterface: true, IsSurelyOwn: true}}}, "Named 10.0.0.1, -fd00::1"},
 		"a reserved IP only its own":     {Facts{Num6: 1, Reserved: []Reservation{{Addr: a}}}, "Reserved 10.0.0.1, Automatic"},
 		"no IP of an unwanted family":    {Facts{Reserved: []Reservation{{Addr: six}}}, "Automatic"},
 		"its own IP before a spare one":  {Facts{Held: []Held{{Addr: b}, own}}, "Kept 10.0.0.1"},
 		"a conflict":                     {Facts{Reserved: conflict, Held: []Held{own}}, "two MAC addresses"},
-		"a conflict in a migration":      {Facts{Reserved: conflict, IsOfRunningGuest: true}, "Automatic"},
+		"a conflict in a migration":      {Facts{Reserved: conflict, GuestHasInterface: true}, "Automatic"},
 		"a named IP beside a conflict":   {Facts{Reserved: conflict, Named: []netip.Addr{a}}, "Named 10.0.0.1"},
 		"a kept IP that is refused":      {Facts{Held: with(own, func(h *Held) { h.Verdict.Outcome = permit.Refused })}, "10.0.0.1: " + string(Forbidden)},
 		"a kept IP of other pools":       {Facts{Held: with(own, func(h *Held) { h.Verdict.Outcome = permit.Another })}, "Automatic, -10.0.0.1"},
@@ -46,7 +46,7 @@ func TestDecide(t *testing.T) {
 			Facts{Named: []netip.Addr{a}, Held: with(inGuest, func(h *Held) { h.Obstacle, h.MayStayBehind = "x", true })}, "10.0.0.1: " + string(CannotFollow),
 		},
 		"the guest's IP is no longer named": {Facts{Named: []netip.Addr{b}, Held: []Held{inGuest}}, "10.0.0.1: " + string(RequestIsChanged)},
-		"and was on another network":        {Facts{Named: []netip.Addr{b}, Held: with(inGuest, func(h *Held) { h.IsExact = false })}, "Named 10.0.0.2"},
+		"and was on another network":        {Facts{Named: []netip.Addr{b}, Held: with(inGuest, func(h *Held) { h.IsSurelyOwn = false })}, "Named 10.0.0.2"},
 	} {
 		tt.facts.Num4 = 1
 		if got := describe(Decide(tt.facts)); got != tt.want {

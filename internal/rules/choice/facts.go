@@ -18,9 +18,9 @@ type Facts struct {
 	Named []netip.Addr
 	// Reserved are the IPs in its network's pools that are reserved for its MAC address, as the reservations list them.
 	Reserved []Reservation
-	// IsOfRunningGuest says that the pod is the target of a migration, and that the running guest has this interface. It is
+	// GuestHasInterface says that the pod is the target of a migration, and that the running guest has this interface. It is
 	// false for an interface that the migration adds.
-	IsOfRunningGuest bool
+	GuestHasInterface bool
 	// Held are the IPs that its owner has already, except those that stay with another interface of the pod. The best
 	// comes first.
 	Held []Held
@@ -39,9 +39,9 @@ type Held struct {
 	// IsOfInterface says that this same interface has had it last, perhaps under another name or on another network.
 	// Otherwise it is a spare IP: the pod has no interface any more that has had it.
 	IsOfInterface bool
-	// IsExact says that the record is certainly about this interface on this network. Only such an IP can the interface give up.
-	IsExact bool
-	// IsInGuest says that the source of the migration has it.
+	// IsSurelyOwn says that the record is certainly about this interface on this network. Only such an IP can the interface give up.
+	IsSurelyOwn bool
+	// IsInGuest says that the source of the migration has it, on this interface or on another.
 	IsInGuest bool
 	// IsReservedForOtherMAC says that a reservation lists it for another MAC address than that of the interface.
 	IsReservedForOtherMAC bool
@@ -51,9 +51,10 @@ type Held struct {
 	// IsOfClaim says that the interface's IPAMClaim keeps it. Another interface can get it only after its release.
 	IsOfClaim bool
 
-	// Verdict says whether the request's pools and ranges allow it.
+	// Verdict says whether the request's pools and ranges allow it. It always grants what the guest has, unless the
+	// interface has moved to a network with other pools.
 	Verdict permit.Verdict
-	// Obstacle says why it does not work on this node, or is "".
+	// Obstacle says why a VM's IP does not work on this node, or is "". For a sticky pod, the library fails the ADD instead.
 	Obstacle string
 	// MayStayBehind says that a migration may replace it, because the guest is behind NAT and does not see it.
 	MayStayBehind bool

@@ -40,6 +40,7 @@ type visit struct {
 }
 
 // TakeNew takes w.N new addresses with the record r. It takes from the pools of last resort only if the others are full.
+// For each block, newAddresses.visit calls take.Taker.Do, which writes through package commit.
 func (s *Searcher) TakeNew(ctx context.Context, t *take.Taker, r take.Record, w Want) error {
 	g := newAddresses{s, t, r}
 	if w.N == 0 || len(w.Pools) > 0 || s.Use != pool.UseWorkload || !s.hasNodeNetwork() {
