@@ -39,7 +39,7 @@ var faultOptions = options{"skew", "sick-collector", "slow-store"}
 
 func (k stepKind) harm() harm {
 	switch k.name {
-	case "crash-sandbox", "refuse-sandboxes", "relist":
+	case "crash-sandbox", "refuse-sandboxes", "relist", "restart":
 		return harmless
 	case "force-delete", "force-delete-stuck", "forget-dels", "slow-kubelet", "release":
 		return delaysPod
@@ -58,6 +58,7 @@ type calm struct {
 	relistedAt   time.Time
 	waitingSince map[string]time.Time // by the UID of a pod: since when it lacks a sandbox for no good reason
 	released     map[place]release
+	lastWriters  map[place]string // who has last allocated or released each address
 	guestHad     map[place]string // the UID of the instance whose guest has last had each address
 }
 
@@ -68,7 +69,7 @@ type release struct {
 }
 
 func newCalm(o options) calm {
-	c := calm{waitingSince: map[string]time.Time{}, released: map[place]release{}, guestHad: map[place]string{}}
+	c := calm{waitingSince: map[string]time.Time{}, released: map[place]release{}, lastWriters: map[place]string{}, guestHad: map[place]string{}}
 	if slices.ContainsFunc(o, faultOptions.has) {
 		c.harm = endsCalm
 	}
@@ -108,11 +109,11 @@ func (w *world) hasFreeIP(p pod, i *iface) bool {
 	if t.hasClaim && i.name == "net1" && slices.ContainsFunc(w.judge.uses, hasTheClaim) {
 		return false
 	}
-	if t.static != "" && i.name == "eth0" {
-		return !slices.ContainsFunc(strings.Split(t.static, ","), func(text string) bool { return w.isOnForeignNetwork(place{"", netip.MustParseAddr(text)}) })
+	if named := w.listNamed(p, i); len(named) > 0 {
+		return !slices.ContainsFunc(named, func(addr netip.Addr) bool { return w.isKeptByForeignPod(place{"", addr}) })
 	}
-	if h := w.findHost(p, i); h.addr.IsValid() {
-		return !w.isOnForeignNetwork(place{"", h.addr})
+	if slices.ContainsFunc(w.listKept(p, i), netip.Addr.Is4) {
+		return true
 	}
 	pools, err := w.mem.Store().Spaces.Open(i.network.space).Pools.List(w.ctx, datastore.Query{})
 	w.must(err)
@@ -131,6 +132,35 @@ func (w *world) hasFreeIP(p pod, i *iface) bool {
 	return false
 }
 
+// listNamed returns the addresses that an annotation or a host names for an interface.
+func (w *world) listNamed(p pod, i *iface) []netip.Addr {
+	if static := templates[p.name].static; static != "" && i.name == "eth0" {
+		return addresses(strings.Split(static, ",")...)
+	}
+	if h := w.findHost(p, i); h.addr.IsValid() {
+		return []netip.Addr{h.addr}
+	}
+	return nil
+}
+
+// isKeptByForeignPod reports whether a pod of the foreign network has an address that has no record, or whose record is that pod's.
+func (w *world) isKeptByForeignPod(at place) bool {
+	s := w.judge.records[at]
+	return w.isOnForeignNetwork(at) && (s.State != block.Allocated || slices.Contains(foreignPods, s.Active.Pod))
+}
+
+// listKept returns the addresses that are recorded for the interface of a sticky pod, an IPAMClaim or the VM.
+func (w *world) listKept(p pod, i *iface) (addrs []netip.Addr) {
+	t := templates[p.name]
+	for at, s := range w.judge.records {
+		isOfOwner := (p.launcher != nil && s.OfVM()) || (s.IsSticky() && (s.Active.Pod == p.name || (t.hasClaim && s.Active.Keeper.IsClaim())))
+		if isOfOwner && s.Active.IfName == i.name && s.Active.Network == w.nameOf(i.network) {
+			addrs = append(addrs, at.addr)
+		}
+	}
+	return addrs
+}
+
 // blockID names a block. One that is created again is another block.
 type blockID struct {
 	place
@@ -145,17 +175,33 @@ type knowledge struct {
 
 // addCall is an ADD that a process serves. It is a value of the request's context, because ADDs overlap.
 type addCall struct {
-	by        *process
-	network   *network
-	before    knowledge
-	hasListed bool
+	by           *process
+	network      *network
+	before       knowledge
+	hasListed    bool
+	lacksPod     bool         // the watch of the agent does not have the pod yet
+	hasNetwork   bool         // the node has an address of the network
+	kept         []netip.Addr // what was kept for the interface before
+	writesBefore int
+	lastWriters  map[place]string
+	unrecorded   map[string]string // the node of each pod, by its UID, that has had an unrecorded report during the ADD
+	requests     []request
 }
 
 type addCallKey struct{}
 
-func (w *world) beginAdd(by *process, on *network) *addCall {
-	k := by.knows[on.space]
-	return &addCall{by: by, network: on, before: knowledge{k.listedAt, maps.Clone(k.seen)}}
+func (w *world) beginAdd(s *sandbox, i *iface) *addCall {
+	by := s.node.agent
+	k := by.knows[i.network.space]
+	c := &addCall{by: by, network: i.network, before: knowledge{k.listedAt, maps.Clone(k.seen)}, kept: w.listKept(s.pod, i)}
+	c.writesBefore, c.lastWriters = w.judge.writes, maps.Clone(w.calm.lastWriters)
+	c.unrecorded = map[string]string{}
+	w.noteUnrecordedReports(c)
+	c.lacksPod = by.view == nil || by.view.pods[s.pod.name].uid != s.pod.uid
+	c.hasNetwork = slices.ContainsFunc(w.judge.uses, func(u *use) bool {
+		return u.sandbox.node == s.node && !u.sandbox.isStopped && u.at.space == i.network.space && w.judge.records[u.at].Active.Network == w.nameOf(i.network)
+	})
+	return c
 }
 
 // listBlocks returns the blocks of a space with their ranges.
@@ -183,24 +229,44 @@ func (w *world) notePodList(c *addCall) {
 }
 
 // endAdd fails if an ADD has listed the pods, unless it is the agent's first in its space, the first after its watches have
-// listed again, or may be its first from a block. An ADD may try several blocks, so any unseen one of its network counts.
-func (w *world) endAdd(c *addCall, s *sandbox, i *iface) {
+// listed again, or may be its first from a block. Another block than that of its address counts only if the ADD may have tried it.
+func (w *world) endAdd(c *addCall, s *sandbox, i *iface, got []netip.Addr) {
 	if w.calm.harm != harmless {
 		return
 	}
 	mayKeep := templates[s.pod.name].hasKeeper() || s.pod.launcher != nil // taking a kept address is no allocation
 	hasUnseenBlock := false
 	for id, cidr := range w.listBlocks(i.network.space) {
-		mayBeTried := slices.ContainsFunc(i.network.cidrs, cidr.Overlaps) || slices.ContainsFunc(w.findHost(s.pod, i).had, cidr.Contains)
+		mayBeTried := slices.ContainsFunc(got, cidr.Contains) || slices.ContainsFunc(w.listNamed(s.pod, i), cidr.Contains) ||
+			(slices.ContainsFunc(i.network.cidrs, cidr.Overlaps) && (got == nil || c.hasFailedWrite() || w.hasBarredIP(i, cidr)))
 		hasUnseenBlock = hasUnseenBlock || (!c.before.seen[id] && mayBeTried)
-		if seen := c.by.knows[i.network.space].seen; seen != nil && !mayKeep && slices.ContainsFunc(i.addrs, cidr.Contains) {
+		if seen := c.by.knows[i.network.space].seen; seen != nil && !mayKeep && slices.ContainsFunc(got, cidr.Contains) {
 			seen[id] = true
 		}
 	}
-	isFirst := c.before.listedAt.IsZero() || c.before.listedAt.Before(w.calm.relistedAt.Add(relistTime))
-	if c.hasListed && !isFirst && !hasUnseenBlock {
+	if c.hasListed && !c.isFirst() && !hasUnseenBlock {
 		w.fail(needlessList, c.by.name, "%s has listed the pods for %s of %s, and had seen all blocks of that network", c.by.name, i.name, s)
 	}
+	if got != nil {
+		w.checkBudget(c, s, i, got)
+	}
+}
+
+// isFirst reports whether no ADD had listed the pods since the agent has started, or since its watches have listed again.
+func (c *addCall) isFirst() bool {
+	return c.before.listedAt.IsZero() || c.before.listedAt.Before(c.by.relistedAt.Add(relistTime))
+}
+
+func (c *addCall) hasFailedWrite() bool {
+	return slices.ContainsFunc(c.requests, func(r request) bool { return r.verb == "write" && r.hasFailed })
+}
+
+// hasBarredIP reports whether a block has a free address that the interface may not get, so that its ADD goes on to the next block.
+func (w *world) hasBarredIP(i *iface, cidr netip.Prefix) bool {
+	return slices.ContainsFunc(listAddresses(block.Block{CIDR: cidr}), func(addr netip.Addr) bool {
+		at := place{i.network.space, addr}
+		return w.judge.records[at].State != block.Allocated && (!i.network.canGive(addr) || w.isOnForeignNetwork(at))
+	})
 }
 
 // checkReleases notes the releases of a write, and fails if it has undone one.
@@ -209,11 +275,17 @@ func (w *world) checkReleases(by string, before map[place]block.Slot) {
 		return
 	}
 	for at, was := range before {
+		if w.judge.records[at].Seq != was.Seq {
+			w.calm.lastWriters[at] = by
+		}
 		if _, isLeft := w.judge.records[at]; !isLeft && !slices.ContainsFunc(was.Sandboxes(), w.mayRun) {
 			w.calm.released[at] = release{was, time.Now()}
 		}
 	}
 	for at, now := range w.judge.records {
+		if before[at].Seq != now.Seq {
+			w.calm.lastWriters[at] = by
+		}
 		r, wasReleased := w.calm.released[at]
 		delete(w.calm.released, at)
 		mayLookLost := r.at.Before(w.calm.relistedAt.Add(relistTime))

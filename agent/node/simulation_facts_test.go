@@ -112,7 +112,11 @@ func (p pod) object() *corev1.Pod {
 		networks = append(networks, `{"name":"pods","interface":"eth0"}`)
 	}
 	for _, r := range p.annotated {
-		networks = append(networks, fmt.Sprintf(`{"name":"%s/%s","interface":%q,"ips":[%q]}`, namespace, r.Definition, r.Interface, r.Addr))
+		var ips string
+		if r.Addr.IsValid() {
+			ips = fmt.Sprintf(`,"ips":[%q]`, r.Addr)
+		}
+		networks = append(networks, fmt.Sprintf(`{"name":"%s/%s","interface":%q%s}`, namespace, r.Definition, r.Interface, ips))
 	}
 	var asked []string
 	for _, i := range p.listAsked() {
@@ -173,6 +177,7 @@ func (p *process) readView() (o objects, isCurrent bool) {
 // readLive returns the present objects.
 func (p *process) readLive(ctx context.Context) (objects, error) {
 	read := make(chan objects, 1)
+	p.w.countRequest(ctx, request{verb: "read", table: "Kubernetes"})
 	err := p.call(ctx, func() error {
 		p.w.locked(func() { read <- p.w.objects })
 		return nil
@@ -253,6 +258,11 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 			if !slices.Contains(used.Addrs, r.Addr) {
 				used.Addrs = append(used.Addrs, r.Addr)
 				used.Annotated++
+			}
+		}
+		for _, r := range p.annotated { // as the second look of "check" finds
+			if r.Definition == foreignNetwork.definition {
+				used.Apart = map[string][]netip.Addr{blueNetwork.space: {r.Addr}}
 			}
 		}
 		if !p.state().Terminal {
@@ -355,11 +365,11 @@ func (f nodeFacts) SelectPods(matches func(kube.PodState) bool) (pods []kube.Pod
 
 func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.PodState, isSmall bool, _ error) {
 	o, err := f.readLive(ctx)
-	if f.w.options.has("large") {
-		return nil, false, err
-	}
 	if call, isOfAdd := ctx.Value(addCallKey{}).(*addCall); isOfAdd {
 		f.w.locked(func() { f.w.notePodList(call) })
+	}
+	if f.w.options.has("large") {
+		return nil, false, err
 	}
 	for _, p := range o.pods {
 		pods = append(pods, p.state())
@@ -402,11 +412,7 @@ func (nodeFacts) Outside(context.Context, string, string, string) (string, error
 
 func (f nodeFacts) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
 	vmi, err := f.Instance(ctx, namespace, name)
-	f.w.locked(func() {
-		if f.w.objects.vm.network != nil {
-			vmi.BridgedLinks = []string{guestLink}
-		}
-	})
+	f.w.locked(func() { vmi.BridgedLinks = f.w.objects.vm.listLinks() })
 	return vmi, err
 }
 
@@ -415,26 +421,33 @@ func (f nodeFacts) ReadGuest(ctx context.Context, namespace, name string) (vmipa
 	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: vmi.BridgedLinks}, err
 }
 
-func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network) (string, error) {
+func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network) (config string, _ error) {
 	_, err := f.readLive(ctx)
-	if selected.Name == foreignNetwork.definition {
-		return `{"cniVersion": "1.0.0", "name": "vlan", "type": "macvlan", "ipam": {"type": "host-local", "subnet": "10.0.0.0/8"}}`, err
+	n := secondaryNetworks[slices.IndexFunc(secondaryNetworks, func(n *network) bool { return n.definition == selected.Name })]
+	f.w.locked(func() { config = f.w.formatConfig(n) })
+	return config, err
+}
+
+// formatConfig returns the present configuration of a secondary network. The caller holds the mutex.
+func (w *world) formatConfig(n *network) string {
+	section := `{"type": "host-local", "subnet": "10.0.0.0/8"}`
+	if w.isServed(n) {
+		section = fmt.Sprintf(`{"type": "allod", "addressSpace": %q, "ipv4Pools": [%q], "probe": %t}`, n.space, w.listPoolsOf(n)[0], n == dockNetwork)
+	} else if n == dockNetwork && !w.options.has(dockWithOtherIPAM) {
+		section = "{}"
 	}
-	all := []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork}
-	n := all[slices.IndexFunc(all, func(n *network) bool { return n.definition == selected.Name })]
-	var name string
-	f.w.locked(func() { name = f.w.nameOf(n) })
-	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "type": "macvlan", "ipam": {"type": "allod", "addressSpace": %q, "ipv4Pools": [%q]}}`, name, n.space, n.pools[0]), err
+	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "type": "macvlan", "ipam": %s}`, w.nameOf(n), section)
 }
 
 func (f nodeFacts) ListDefinitions(ctx context.Context) (map[string]podnetwork.Network, error) {
+	if _, err := f.readLive(ctx); err != nil {
+		return nil, err
+	}
 	definitions := map[string]podnetwork.Network{}
-	for _, n := range []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork} {
-		config, err := f.NetworkConfig(ctx, selection.Network{Name: n.definition})
-		if err != nil {
-			return nil, err
-		}
-		definitions["shop/"+n.definition] = podnetwork.ParseDefinition(config, n.definition)
+	for _, n := range secondaryNetworks {
+		var config string
+		f.w.locked(func() { config = f.w.formatConfig(n) })
+		definitions[namespace+"/"+n.definition] = podnetwork.ParseDefinition(config, n.definition)
 	}
 	return definitions, nil
 }

@@ -59,6 +59,8 @@ func (w *world) setHost(owner, choice string) {
 // findHost returns the host of an interface, or the zero value.
 func (w *world) findHost(p pod, i *iface) host {
 	switch {
+	case i.nic != nil:
+		return w.hosts[i.nic.mac]
 	case !slices.Equal(i.network.pools, lanNetwork.pools):
 		return host{}
 	case p.launcher != nil:
@@ -67,13 +69,18 @@ func (w *world) findHost(p pod, i *iface) host {
 	return w.hosts[p.name]
 }
 
-// checkGotIPOfHost fails if a pod or the VM starts with another address than its host has had for a while. After a fault
-// the pool may be disabled, or the reservation restored. checkLease judges the target of a migration.
+// isKnown reports whether the agent of a sandbox must act on a host. After a fault its watch may be late, the pool disabled, or
+// the reservation restored.
+func (w *world) isKnown(h host, s *sandbox) bool {
+	return h.addr.IsValid() && s.created.Sub(h.editedAt) > maxLag && w.calm.harm != endsCalm
+}
+
+// checkGotIPOfHost fails if an interface starts with another address than its host has. checkLease and checkGotIPOfGuest judge an
+// interface whose running guest has its address from Allod.
 func (w *world) checkGotIPOfHost(s *sandbox, i *iface) {
-	const watchDelay = 30 * time.Second
-	h, isTarget := w.findHost(s.pod, i), s.pod.launcher != nil && s.pod.launcher.MigrationUID != ""
-	isDue := h.addr.IsValid() && s.created.Sub(h.editedAt) > watchDelay && !isTarget && w.calm.harm != endsCalm
-	if isDue && !slices.Contains(i.addrs, h.addr) {
-		w.fail(wrongIP, h.addr.String(), "%s has got %v, and its host has %s", s, i.addrs, h.addr)
+	h, source := w.findHost(s.pod, i), w.findInterfaceOfGuest(s.pod, i.name)
+	hasLostGuest := s.pod.launcher != nil && s.pod.launcher.MigrationUID != "" && w.findSandboxOfGuest() == nil
+	if w.isKnown(h, s) && !hasLostGuest && (source == nil || source.isForeign) && !slices.Contains(i.addrs, h.addr) {
+		w.fail(wrongIP, h.addr.String(), "%s of %s has got %v, and its host has %s", i.name, s, i.addrs, h.addr)
 	}
 }

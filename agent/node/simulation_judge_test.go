@@ -41,11 +41,13 @@ const (
 	waitingPod  promise = "a pod or a Service waits for ever"
 	fencedWrite promise = "a node has made a write that the admission policy refuses"
 	restless    promise = "the writes do not end"
+	ownGuest    promise = "a guest holds back its own migration"
 	auditFails  promise = "the audit finds a problem"
 
 	silentConflict promise = "a conflict is not reported"
 	slowStart      promise = "a pod of a calm cluster waits, although an IP is free"
 	needlessList   promise = "an ADD in a calm cluster lists the pods"
+	overBudget     promise = "an ADD in a calm cluster sends too many requests"
 	undoneRelease  promise = "the release for a stopped sandbox is undone"
 )
 
@@ -93,10 +95,13 @@ func (u *use) isRecordedIn(s block.Slot) bool {
 	return (s.Active.PodUID == uid && !s.Retained()) || s.Alternate.PodUID == uid
 }
 
-// mayShareWith reports whether the two are source and target of a migration.
+// mayShareWith reports whether the two are source and target of a migration, and the guest does not have both interfaces.
 func (u *use) mayShareWith(other *use) bool {
 	x, y := u.sandbox.pod.launcher, other.sandbox.pod.launcher
-	return x != nil && y != nil && x.VMIUID == y.VMIUID
+	isUnplugged := func(u *use) bool {
+		return slices.ContainsFunc(u.sandbox.interfaces, func(i *iface) bool { return i.name == u.ifName && i.isUnplugged })
+	}
+	return x != nil && y != nil && x.VMIUID == y.VMIUID && (u.ifName == other.ifName || isUnplugged(u) || isUnplugged(other))
 }
 
 // judge has what the judge knows. The mutex of the world guards it.
@@ -113,6 +118,8 @@ type judge struct {
 	rewired         []pod // the pod with the name rewiredPod, each time that it was created, started or restored
 	lease           lease
 	excused         map[place]time.Time // when two pods have last had each address under an exception
+	givenUpAt       map[place]time.Time // since when the pod of a retained address has run on the renamed network
+	answered        map[netip.Addr]bool // a machine has answered a probe for each
 	violation       *violation
 }
 
@@ -144,11 +151,13 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, began time.
 		w.fail(wrongIP, s.pod.name, "%s has got %v", s, i.addrs)
 	}
 	w.checkGotIPOfHost(s, i)
+	w.checkGotIPOfGuest(s, i)
+	w.checkProbed(s, i)
 	w.noteForfeits()
 	for _, addr := range i.addrs {
 		at := place{i.network.space, addr}
 		u := &use{at: at, sandbox: s, ifName: i.name}
-		if !i.network.canGive(addr) && !slices.Contains(w.findHost(s.pod, i).had, addr) {
+		if !i.network.canGive(addr) && !slices.Contains(w.findHost(s.pod, i).had, addr) && !w.mayBeSpare(s, addr) {
 			w.fail(wrongIP, addr.String(), "%s of %s has got %s", i.name, s, addr)
 		}
 		for _, victim := range l.listUses(at) {
@@ -239,6 +248,7 @@ func (w *world) noteMismatch(s *sandbox, err error) {
 // noteObjects is called after each change of the objects.
 func (w *world) noteObjects() {
 	w.noteRewired()
+	w.noteGivenUp()
 	w.noteForfeits()
 }
 
@@ -299,6 +309,7 @@ func (w *world) write(by string, do func() error) error {
 		return err
 	}
 	l.writes++
+	defer w.noteGivenUp()
 	w.noteForfeits()
 	w.checkLease()
 	w.checkReleases(by, before)
@@ -321,6 +332,9 @@ func (w *world) write(by string, do func() error) error {
 		isFromReport := rebuilt.Is(now) && now.Active.ContainerID == "" && now.Active.PodUID != before[at].Active.PodUID
 		if isFromReport && (!l.mayActivate || before[at].State == block.Allocated) {
 			w.fail(wrongOwner, at.addr.String(), "%s has made %s %s", by, at, describe(now))
+		}
+		if now.Outlives() && w.isOfForeignInterface(now) {
+			w.fail(wrongOwner, at.addr.String(), "%s has made %s %s, which outlives the pod", by, at, describe(now))
 		}
 	}
 	for at, was := range before {
@@ -347,12 +361,16 @@ func (w *world) mayTakeRetained(at place, was block.Slot) bool {
 	l := &w.judge
 	// A release that was confirmed while the keeper was missing may arrive after the longest pause.
 	wasKeeperMissing := !w.objects.hasKeepers || time.Since(l.keepersReturned) < 4*time.Minute
-	if wasKeeperMissing || w.hasLeftNetwork(was) || w.isOfRenamedNetwork(was) || l.isExcused(at) || len(l.listUses(at)) > 0 {
+	if wasKeeperMissing || w.hasLeftNetwork(was) || l.isExcused(at) || len(l.listUses(at)) > 0 {
+		return true
+	}
+	if since, isGivenUp := l.givenUpAt[at]; isGivenUp && time.Since(since) >= gracePeriod {
 		return true
 	}
 	for other, s := range l.records { // an older copy of a block can give the pod two addresses
 		hasSameKeeper := s.Active.Pod == was.Active.Pod || (was.Active.Keeper.IsClaim() && templates[s.Active.Pod].hasClaim && s.Active.IfName == "net1")
-		if hasSameKeeper && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
+		isAfterRename := w.isOfRenamedNetwork(was) && s.Active.Network != was.Active.Network
+		if hasSameKeeper && !isAfterRename && other.space == at.space && other.addr.Is4() == at.addr.Is4() {
 			return true
 		}
 	}
@@ -432,8 +450,13 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		return w.objects.hasKeepers && (p.hasEnded || !p.hasLeft(s.Active.Network) || slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == at.addr }))
 	case s.OfVM():
 		guest := w.objects.pods[w.objects.vm.guestPod]
-		mayBeLeased := s.Active.IfName == guestLink && s.Active.VMIUID == w.objects.vm.instance.UID && w.objects.vm.network != nil
-		return w.objects.vm.uid != "" && (len(guest.status) == 0 || guest.reports(at.addr, "eth0") || guest.reports(at.addr, guestLink) || mayBeLeased)
+		mayBeLeased := slices.Contains(w.objects.vm.listLinks(), s.Active.IfName) && s.Active.VMIUID == w.objects.vm.instance.UID
+		isReported := slices.ContainsFunc(guest.listReports(), func(r kubefacts.ReportedAddress) bool {
+			return r.Addr == at.addr && r.Definition != foreignNetwork.definition
+		})
+		return w.objects.vm.uid != "" && (len(guest.status) == 0 || isReported || mayBeLeased)
+	case w.isOfAnswer(at, s):
+		return true
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
 	case rebuilt.Is(s): // a pool's activation has made it from a report, so it may last until its pod ends
@@ -442,6 +465,23 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		}
 	}
 	return slices.ContainsFunc(w.judge.listUses(at), func(u *use) bool { return u.isRecordedIn(s) })
+}
+
+// isAboutForeignInterface reports whether a finding says that a pod has an address of the default space from another plugin.
+// That is true, and only a named space is known to be isolated.
+func (w *world) isAboutForeignInterface(f audit.Finding) bool {
+	if f.AddressSpace != "" || !slices.Contains([]audit.Code{audit.UsedNotAllocated, audit.UsedByAnother, audit.UsedTwice}, f.Code) {
+		return false
+	}
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			hasAddr := slices.ContainsFunc(s.interfaces, func(i *iface) bool { return i.isForeign && slices.Contains(i.addrs, f.Addr) })
+			if hasAddr && !s.isStopped && (f.UsedBy == nil || f.UsedBy.PodUID == s.pod.uid) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // checkAudit requires that the audit finds no problem in a cluster that has none.
@@ -457,7 +497,7 @@ func (w *world) checkAudit() {
 		// A write that was slow during a loss can leave a block behind its affinity, until its next allocation.
 		isSignOfLoss := f.Code == audit.AffinityAhead && !w.judge.lastLoss.IsZero()
 		isShared := slices.ContainsFunc(spaceNames, func(space string) bool { return w.isShared(place{space, f.Addr}) })
-		if f.Severity == audit.SeverityProblem && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !isShared {
+		if f.Severity == audit.SeverityProblem && !w.isAboutForeignInterface(f) && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !isShared {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}

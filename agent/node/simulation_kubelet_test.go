@@ -34,8 +34,9 @@ type simNode struct {
 
 	boots         int
 	bootedAt      time.Time
-	workers       map[string]bool // the UIDs of the pods for which runPod runs
-	nextVersion   func() error    // unless nil, the next agent calls it before it starts
+	workers       map[string]bool        // the UIDs of the pods for which runPod runs
+	probeMarkers  map[string]probeMarker // by the UID of a pod and the name of its interface
+	nextVersion   func() error           // unless nil, the next agent calls it before it starts
 	isOff         bool
 	isSilent      bool      // the kubelet does not reach the API server
 	slowUntil     time.Time // till then the kubelet is slow to report, and to stop pods
@@ -60,17 +61,21 @@ type sandbox struct {
 	netns      int      // 0 once it is gone
 	isListed   bool     // all its ADDs have succeeded, and it has started
 	isStopped  bool
+	hasGuest   bool
 	losesDels  bool      // the runtime has dropped it at a reboot
 	stuckUntil time.Time // till then the kubelet cannot stop it
 }
 
 // iface is an interface of a sandbox.
 type iface struct {
-	name    string
-	network *network
-	addrs   []netip.Addr
-	addedAs agentapi.Attachment
-	hadDel  bool
+	name        string
+	network     *network
+	addrs       []netip.Addr
+	addedAs     agentapi.Attachment
+	hadDel      bool
+	nic         *nic // nil unless it was plugged into the VM
+	isUnplugged bool // the guest has lost it, and the launcher still has it
+	isForeign   bool // its ADD has not reached Allod, so no other call does
 }
 
 func (s *sandbox) String() string { return fmt.Sprintf("%s (%s on %s)", s.pod.name, s.id, s.node.name) }
@@ -180,7 +185,11 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 // listSecondary returns what Multus reports for a sandbox whose ADDs have succeeded.
 func (s *sandbox) listSecondary() (annotated []kubefacts.ReportedAddress) {
 	for _, i := range s.interfaces[1:] {
-		annotated = append(annotated, kubefacts.ReportedAddress{Addr: i.addrs[0], Interface: i.name, Definition: i.network.definition})
+		r := kubefacts.ReportedAddress{Interface: i.name, Definition: i.network.definition}
+		if len(i.addrs) > 0 {
+			r.Addr = i.addrs[0]
+		}
+		annotated = append(annotated, r)
 	}
 	return annotated
 }

@@ -27,16 +27,18 @@ type virtualMachine struct {
 	instance  vmipam.Instance // zero while it is stopped
 	isRunning bool
 	network   *network // of its second interface, or nil
-	guestPod  string   // the name of the launcher that has the guest
+	nics      []*nic
+	guestPod  string // the name of the launcher that has the guest
 }
 
 // createLauncher creates a pod of the instance. The caller holds the mutex, as for all methods of the world here.
 func (w *world) createLauncher(onNode, migrationUID string) pod {
 	w.serial++
 	p := pod{name: fmt.Sprint("launcher-", w.serial), uid: fmt.Sprint("u", w.serial), node: onNode, created: time.Now()}
-	p.launcher = &vmipam.Launcher{VMI: vmName, VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID, Interfaces: []string{"eth0"}}
+	p.launcher = &vmipam.Launcher{VMI: vmName, VMIUID: w.objects.vm.instance.UID, MigrationUID: migrationUID}
+	p.launcher.Interfaces, p.wiring.nics = append([]string{"eth0"}, w.objects.vm.listLinks()...), w.objects.vm.nics
 	if on := w.objects.vm.network; on != nil {
-		p.wiring.asked, p.launcher.Interfaces = []*network{on}, []string{"eth0", guestLink}
+		p.wiring.asked = []*network{on}
 	}
 	w.editObjects(func(o *objects) {
 		o.pods[p.name] = p
@@ -56,7 +58,7 @@ func (w *world) startVM(onNode string) {
 			o.vm.uid = fmt.Sprint("vm", w.serial)
 		}
 		o.vm.instance = vmipam.Instance{Namespace: namespace, Name: vmName, UID: fmt.Sprint("vmi", w.serial), VMUID: o.vm.uid, Node: onNode}
-		o.vm.instance.MACs = map[string]string{guestLink: macOf[vmName]}
+		o.vm.instance.MACs = o.vm.mapMACs()
 	})
 	p := w.createLauncher(onNode, "")
 	w.editObjects(func(o *objects) { o.vm.guestPod = p.name })
@@ -64,7 +66,7 @@ func (w *world) startVM(onNode string) {
 
 // stopVM deletes the instance and its pods.
 func (w *world) stopVM() {
-	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid, network: o.vm.network} })
+	w.editObjects(func(o *objects) { o.vm = virtualMachine{uid: o.vm.uid, network: o.vm.network, nics: o.vm.nics} })
 	w.evict(func(p pod) bool { return p.launcher != nil })
 }
 
@@ -106,7 +108,7 @@ func (w *world) migrateVM(toNode string, shouldFail bool) {
 		return w.objects.vm.guestPod == source.name && len(current.status) > 0 && !current.isDeleting
 	}
 	w.running.Go(func() {
-		pending, cancel := context.WithTimeout(w.ctx, time.Minute)
+		pending, cancel := context.WithTimeout(w.ctx, calmStartLimit+3*judgeInterval) // so that the judge sees a target that waits
 		defer cancel()
 		w.await(pending, canGoOn)
 		w.change(func() {
@@ -149,8 +151,8 @@ func (o objects) describeVM(owner block.Owner) gc.VM {
 	for _, r := range o.pods[o.vm.guestPod].listReports() {
 		vm.Reported = append(vm.Reported, r.Addr)
 	}
-	run := kept.Run{VMIUID: i.UID, GuestLinks: []string{guestLink}}
-	if vm.Running != "" && !owner.HasPod() && o.vm.network != nil && !run.HasGivenUp(owner) {
+	run := kept.Run{VMIUID: i.UID, GuestLinks: o.vm.listLinks()}
+	if vm.Running != "" && !owner.HasPod() && !run.HasGivenUp(owner) {
 		vm.Is = gc.Waiting
 	}
 	return vm
@@ -187,6 +189,7 @@ func (f nodeFacts) Instance(ctx context.Context, _, _ string) (vmipam.Instance, 
 	if err == nil && o.vm.instance.UID == "" {
 		err = kube.ErrNoInstance
 	}
+	o.vm.instance.GuestLinks = o.listGuestLinks()
 	return o.vm.instance, err
 }
 

@@ -8,6 +8,7 @@ package node_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,7 +43,13 @@ func (w *world) createForeignPod(name, like, onNode string) {
 
 // isOnForeignNetwork reports whether a pod of the foreign network may keep an address from others while it has no record.
 func (w *world) isOnForeignNetwork(at place) bool {
-	return at.space == "" && slices.ContainsFunc(foreignPods, func(name string) bool { return w.objects.pods[name].wiring.foreignAddr == at.addr })
+	for _, p := range w.objects.pods {
+		isOfGuest := slices.Contains(p.wiring.nics, nics["vlan"]) && nics["vlan"].addrs[0] == at.addr
+		if at.space == "" && (p.wiring.foreignAddr == at.addr || isOfGuest) {
+			return true
+		}
+	}
+	return false
 }
 
 // nameOf returns the name in the present configuration of a network.
@@ -60,6 +67,19 @@ func (w *world) nameOf(n *network) string {
 // isOfRenamedNetwork reports whether a sticky address is from before the pod network's last rename. Its pod then gets a new one.
 func (w *world) isOfRenamedNetwork(s block.Slot) bool {
 	return w.renames[podNetwork] > 0 && s.Active.IfName == "eth0" && s.Active.Network != w.nameOf(podNetwork)
+}
+
+// noteGivenUp notes since when a sticky pod has run without its address of the pod network's earlier name.
+func (w *world) noteGivenUp() {
+	l := &w.judge
+	maps.DeleteFunc(l.givenUpAt, func(at place, _ time.Time) bool { return !l.records[at].IsSticky() && l.lastLoss.IsZero() })
+	for at, s := range l.records {
+		p := w.objects.pods[s.Active.Pod]
+		runsWithout := len(p.status) > 0 && !p.reports(at.addr, "eth0")
+		if _, isNoted := l.givenUpAt[at]; !isNoted && s.IsSticky() && w.isOfRenamedNetwork(s) && runsWithout {
+			l.givenUpAt[at] = time.Now()
+		}
+	}
 }
 
 // writeUsage writes each pool as the collector does for its usage figures, of which pool.Pool has none.

@@ -28,32 +28,28 @@ func (s *sandbox) describe(i *iface) (agentapi.Attachment, agentapi.Pod) {
 // add sends the ADD of an interface, and reports whether it has succeeded.
 func (n *simNode) add(s *sandbox, i *iface) bool {
 	w := n.w
-	if i.network == foreignNetwork {
-		w.locked(func() { i.addrs = []netip.Addr{s.pod.wiring.foreignAddr} })
+	if w.locked(func() { w.addIfForeign(s, i) }); i.isForeign {
 		return true
 	}
-	r := agentapi.AddRequest{Num4: 1, Pools4: i.network.pools, AddressSpace: i.network.space, HostMask: true, Routers: i.network.routers}
+	r := agentapi.AddRequest{Num4: 1, Pools4: w.listPoolsOf(i.network), AddressSpace: i.network.space, HostMask: true, Routers: i.network.routers}
 	if i.network == podNetwork && w.options.has("dual-stack") {
 		r.Num6 = 1
 	}
-	if i.network == lanNetwork && w.options.has("crowd") {
+	if i.network == dockNetwork || (i.network == lanNetwork && w.options.has("crowd")) {
 		r.HostMask, r.Segment = false, true
 	}
-	var netns string
-	var call *addCall
 	w.locked(func() {
 		r.Attachment, r.Pod = s.describe(i)
-		netns, i.addedAs, call = s.netnsPath(), r.Attachment, w.beginAdd(n.agent, i.network)
+		i.addedAs = r.Attachment
 	})
-	var reply agentapi.AddReply
+	send := n.sendAdd
+	if i.network == dockNetwork {
+		send = n.addAndProbe
+	}
 	began := time.Now()
-	by, err := n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
-		reply, err = b.Add(context.WithValue(ctx, addCallKey{}, call), r)
-		return err
-	})
+	reply, by, err := send(s, i, r)
 	isAdded := false
 	w.locked(func() {
-		defer w.endAdd(call, s, i)
 		if err != nil || s.isStopped {
 			w.note("ADD %s of %s fails: %.150v", i.name, s, err)
 			w.noteFailedAdd(s, i)
@@ -68,6 +64,34 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 		isAdded = true
 	})
 	return isAdded
+}
+
+// sendAdd sends one request of an ADD, and returns the process that has served it.
+func (n *simNode) sendAdd(s *sandbox, i *iface, r agentapi.AddRequest) (reply agentapi.AddReply, by *process, err error) {
+	var netns string
+	var call *addCall
+	n.w.locked(func() { netns, call = s.netnsPath(), n.w.beginAdd(s, i) })
+	by, err = n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
+		reply, err = b.Add(context.WithValue(ctx, addCallKey{}, call), r)
+		return err
+	})
+	var addrs []netip.Addr
+	for _, a := range reply.Addresses {
+		addrs = append(addrs, a.Addr)
+	}
+	n.w.locked(func() { n.w.endAdd(call, s, i, addrs) })
+	return reply, by, err
+}
+
+// addIfForeign serves an ADD on a network that does not name Allod. The caller holds the mutex.
+func (w *world) addIfForeign(s *sandbox, i *iface) {
+	switch i.isForeign = !w.isServed(i.network); {
+	case !i.isForeign:
+	case i.nic == nil:
+		i.addrs = []netip.Addr{s.pod.wiring.foreignAddr}
+	case i.network == foreignNetwork, w.options.has(dockWithOtherIPAM):
+		i.addrs = i.nic.addrs[:1]
+	}
 }
 
 // netnsPath returns "" once the network namespace is gone. The caller holds the mutex, as for sendLateAdd.
@@ -90,7 +114,7 @@ func (n *simNode) sendLateAdd() {
 
 // del sends the DEL of an interface, unless the runtime forgets it.
 func (n *simNode) del(s *sandbox, i *iface) error {
-	if i.network == foreignNetwork {
+	if i.isForeign {
 		return nil
 	}
 	r := agentapi.DelRequest{AddressSpace: i.network.space}
@@ -107,6 +131,11 @@ func (n *simNode) del(s *sandbox, i *iface) error {
 		return nil
 	}
 	_, err := n.serve(r.AddressSpace, r.Netns, func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, r) })
+	n.w.locked(func() {
+		if key := s.pod.uid + i.name; err == nil && n.probeMarkers[key].sandbox == s {
+			delete(n.probeMarkers, key)
+		}
+	})
 	if err == nil && r.Netns != "" {
 		queue := delqueue.New(direct.QueueDir(n.dir()), n.name, n.w.newLog("judge"))
 		isQueued, errQueue := queue.Has(r.Attachment)
@@ -125,8 +154,8 @@ func (n *simNode) checkSandboxes() {
 	w := n.w
 	for _, s := range n.sandboxes {
 		for _, i := range s.interfaces {
-			if !s.isListed || s.isStopped || i.network == foreignNetwork {
-				break
+			if !s.isListed || s.isStopped || i.isForeign {
+				continue
 			}
 			r := agentapi.CheckRequest{Attachment: i.addedAs, Addrs: i.addrs, AddressSpace: i.network.space}
 			w.running.Go(func() {
@@ -154,7 +183,7 @@ func (n *simNode) collectGarbage() {
 		}
 	}
 	n.w.running.Go(func() {
-		for _, on := range []*network{podNetwork, lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork} {
+		for _, on := range []*network{podNetwork, lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork, dockNetwork} {
 			r := agentapi.GCRequest{Valid: valid}
 			n.w.locked(func() { r.Network = n.w.nameOf(on) })
 			_, _ = n.serve(on.space, "", func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, r) }) // a runtime only logs it

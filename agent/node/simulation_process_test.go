@@ -55,6 +55,7 @@ type process struct {
 	running sync.WaitGroup
 
 	started     time.Time
+	relistedAt  time.Time
 	knows       map[string]knowledge // by address space
 	watches     context.Context      // ends when its watches of the store break
 	endWatches  context.CancelFunc
@@ -96,6 +97,7 @@ func (p *process) isWorking() bool {
 func (p *process) relist() {
 	p.endWatches()
 	p.watches, p.endWatches = context.WithCancel(p.ctx)
+	p.relistedAt = time.Now()
 	p.w.calm.relistedAt = time.Now()
 }
 
@@ -260,7 +262,11 @@ func (t affinities) Watch(ctx context.Context) iter.Seq2[datastore.Change[datast
 type connection struct{ *process }
 
 func (c connection) View(ctx context.Context, fn func(kv.Tx) error) error {
-	return c.call(ctx, func() error { return c.w.mem.View(c.w.ctx, fn) })
+	return c.call(ctx, func() error {
+		r, err := c.w.transact("read", c.w.mem.View, fn)
+		c.w.countRequest(ctx, r)
+		return err
+	})
 }
 
 func (c connection) Update(ctx context.Context, fn func(kv.Tx) error) error {
@@ -270,7 +276,15 @@ func (c connection) Update(ctx context.Context, fn func(kv.Tx) error) error {
 	} else if c.w.options.has("slow-store") {
 		sleep(ctx, c.w.upTo(c.w.upTo(maxWriteTime)+time.Millisecond))
 	}
-	return c.call(ctx, func() error { return c.w.write(c.name, func() error { return c.w.mem.Update(c.w.ctx, fn) }) })
+	return c.call(ctx, func() error {
+		var r request
+		err := c.w.write(c.name, func() (err error) {
+			r, err = c.w.transact("write", c.w.mem.Update, fn)
+			return err
+		})
+		c.w.countRequest(ctx, r)
+		return err
+	})
 }
 
 // Wait makes the watches lag, and ends them at a restore and at relist. A cut ends them at the next change.
@@ -317,7 +331,8 @@ func (w *world) startCollector(name string) {
 		w.running.Go(func() { _ = balancer.Run(p.ctx) }) // it ends with the process
 		var hurries []wake.Signal
 		for _, space := range spaceNames {
-			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, Live: liveFacts{p}, InUse: inUse.FindInSources, Log: log}
+			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, InUse: inUse.FindInSources, Log: log}
+			o.Live = inuse.LiveFacts{LiveReader: liveFacts{p}, Space: space, Networks: networks, ListLaunchers: nodeFacts{process: p}.ListLaunchers}
 			o.Facts, o.Reports, o.Reserver = facts, facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}
 			hurry := wake.New()
 			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)

@@ -30,7 +30,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store", "crowd"}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store", "crowd", namedRange, dockWithoutIPAM, dockWithOtherIPAM}
 
 // These are options of written scripts only.
 const (
@@ -128,12 +128,12 @@ var stepKinds = []stepKind{
 		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.isDeleting = true })
 	}},
 	{"fill", 2, false, []argument{aNode}, func(w *world, a []string) {
-		for _, name := range podNames {
+		for _, name := range crowdNames {
 			w.createPod(name, a[0])
 		}
 	}},
 	{"crowd", 2, false, []argument{aNode}, func(w *world, a []string) {
-		for i, name := range podNames {
+		for i, name := range crowdNames {
 			w.createPod(name, nodeNames[(i+slices.Index(nodeNames, a[0]))%len(nodeNames)])
 		}
 	}},
@@ -174,6 +174,10 @@ var stepKinds = []stepKind{
 	{"migrate-vm", 3, false, []argument{aNode, {"well", "well", "badly"}}, func(w *world, a []string) { w.migrateVM(a[0], a[1] == "badly") }},
 	{"rewire-pod", 3, false, []argument{slices.Sorted(maps.Keys(podWirings)), aNode}, func(w *world, a []string) { w.rewirePod(a[0], a[1]) }},
 	{"rewire-vm", 3, false, []argument{slices.Sorted(maps.Keys(guestNetworks)), aNode}, func(w *world, a []string) { w.rewireVM(guestNetworks[a[0]], a[1]) }},
+	{"plug", 5, false, []argument{nicNames, aNode}, func(w *world, a []string) { w.plug(nics[a[0]], a[1]) }},
+	{"unplug", 3, false, []argument{nicNames, aNode}, func(w *world, a []string) { w.unplug(nics[a[0]], a[1]) }},
+	{"reserve", 2, false, []argument{reservableNICs}, func(w *world, a []string) { w.reserve(nics[a[0]]) }},
+	{"serve-dock", 2, false, nil, func(w *world, _ []string) { w.serveDock() }},
 	{"stop-vm", 1, false, nil, func(w *world, _ []string) { w.stopVM() }},
 	{"delete-vm", 1, false, nil, func(w *world, _ []string) { w.deleteVM() }},
 	{"slow-kubelet", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].slowUntil = w.until(a[1]) }},
@@ -241,7 +245,7 @@ var stepKinds = []stepKind{
 	{"restore-records", 1, true, nil, func(w *world, _ []string) { w.restoreRecords() }},
 	{"widen", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = podNetwork.cidrs[0] }) }},
 	{"narrow", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = firstCIDR }) }},
-	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue"}}, func(w *world, a []string) {
+	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue", "dock"}}, func(w *world, a []string) {
 		w.editPool(a[0], func(s *pool.Spec) { s.Disabled = !s.Disabled })
 	}},
 	{"toggle-subnets", 1, false, nil, func(w *world, _ []string) {
@@ -298,6 +302,9 @@ var (
 	lossSteps    = []string{"lose", "lose-one", "restore", "restore-records"}
 )
 
+// vmSteps meet too rarely by chance, so a quarter of the scripts have them all.
+var vmSteps = []string{"start-vm", "stop-vm", "migrate-vm", "plug", "unplug", "reserve", "serve-dock"}
+
 // drawScript returns the script of a seed. It uses only some of the kinds of steps, pods and nodes. Otherwise frequent
 // faults would hide the states that need calm, and two steps would rarely meet at one pod.
 func drawScript(seed uint64) script {
@@ -323,6 +330,10 @@ func drawScript(seed uint64) script {
 		always, length, pauses = append(always, "delete", "write-usage"), length/2, aLull
 		s.options = slices.DeleteFunc(s.options, faultOptions.has)
 	}
+	isAboutVM := r.IntN(4) == 0
+	if isAboutVM {
+		always = append(always, vmSteps...)
+	}
 	var bag []stepKind
 	for _, k := range stepKinds {
 		if slices.Contains(always, k.name) || (!slices.Contains(never, k.name) && isAllowed(k) && r.IntN(2) == 0) {
@@ -342,6 +353,13 @@ func drawScript(seed uint64) script {
 	}
 	for range r.IntN(8) {
 		add("create", aPod, aNode)
+	}
+	if isAboutVM {
+		for range r.IntN(4) {
+			add("plug", nicNames, aNode)
+		}
+		add("start-vm", aNode)
+		add("wait", aLull)
 	}
 	isBusy := r.IntN(2) == 0                                        // pods come and go right after each fault, before Allod has recovered
 	isShaky := r.IntN(2) == 0 && isAllowed(stepKind{isFault: true}) // some processes are down during a fault, and so do not see it
@@ -384,6 +402,9 @@ func (w *world) until(while string) time.Time {
 
 func (w *world) createPod(name, onNode string) {
 	if _, exists := w.objects.pods[name]; exists || w.objects.nodes[onNode] != gc.Present || (templates[name].hasKeeper() && !w.objects.hasKeepers) {
+		return
+	}
+	if slices.Contains(templates[name].secondary, dockNetwork) && !w.isDockServed { // until then only the VM is there
 		return
 	}
 	w.addPod(pod{name: name, node: onNode, wiring: w.chooseWiring(name)})
@@ -540,6 +561,7 @@ func (w *world) install() {
 		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
 		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges, RangesOnly: true},
 		"yard":      {CIDR: yardNetwork.cidrs[0], AssignmentMode: pool.Manual},
+		"dock":      {CIDR: dockCIDR, AssignmentMode: pool.Manual, Ranges: w.listDockRanges(), RangesOnly: true},
 		"rail":      {CIDR: railNetwork.cidrs[0], AssignmentMode: pool.Manual, NodeSubnets: true},
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
@@ -552,7 +574,6 @@ func (w *world) install() {
 	}
 }
 
-// editPool changes a pool, unless it is gone or the store refuses the change.
 // deletePool deletes a pool, which must be gone after a minute, and then creates it again.
 func (w *world) deletePool(name string) {
 	pools := w.mem.Store().Spaces.Pools
@@ -567,6 +588,7 @@ func (w *world) deletePool(name string) {
 	})
 }
 
+// editPool changes a pool, unless it is gone or the store refuses the change.
 func (w *world) editPool(name string, edit func(*pool.Spec)) {
 	w.judge.mayActivate = true
 	pools := w.mem.Store().Spaces.Pools

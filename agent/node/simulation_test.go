@@ -61,7 +61,7 @@ func chooseSeeds(t *testing.T) iter.Seq[uint64] {
 		return slices.Values(slices.Repeat([]uint64{seed}, replays))
 	}
 	if *durationFlag == "" && testing.Short() {
-		return slices.Values([]uint64{1})
+		return slices.Values([]uint64{1, findCalmSeed()})
 	}
 	if *durationFlag == "" {
 		return func(yield func(uint64) bool) {
@@ -75,6 +75,19 @@ func chooseSeeds(t *testing.T) iter.Seq[uint64] {
 	}
 	return func(yield func(uint64) bool) {
 		for began := time.Now(); yield(rand.Uint64()) && time.Since(began) < duration; {
+		}
+	}
+}
+
+// findCalmSeed returns the first seed after 1 whose script stays calm.
+func findCalmSeed() uint64 {
+	isHarmful := func(step string) bool {
+		kind, _ := findStep(strings.Fields(step)) // drawScript has written it
+		return kind.harm() != harmless
+	}
+	for seed := uint64(2); ; seed++ {
+		if s := drawScript(seed); newCalm(s.options).harm == harmless && !slices.ContainsFunc(s.steps, isHarmful) {
+			return seed
 		}
 	}
 }
@@ -136,12 +149,12 @@ func (c *counts) add(o counts) {
 	for e, n := range o.excused {
 		c.excused[e] += n
 	}
-	*c = counts{c.runs + o.runs, c.calmRuns + o.calmRuns, c.failed + o.failed, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.excused, c.simulated + o.simulated}
+	*c = counts{c.runs + o.runs, c.calmRuns + o.calmRuns, c.failed + o.failed, c.steps + o.steps, c.faults + o.faults, c.adds + o.adds, c.budgeted + o.budgeted, c.excused, c.simulated + o.simulated}
 }
 
 func (c counts) String() string {
-	return fmt.Sprintf("%d runs, %d calm, %d failed, %d steps, %d faults, %d ADDs, %d IPs of pods declared dead, %d IPs given on another node after a loss, %.0f simulated hours",
-		c.runs, c.calmRuns, c.failed, c.steps, c.faults, c.adds, c.excused[declaredDead], c.excused[lostOnOtherNode], c.simulated.Hours())
+	return fmt.Sprintf("%d runs, %d calm, %d failed, %d steps, %d faults, %d ADDs, %d within a budget, %d IPs of pods declared dead, %d IPs given on another node after a loss, %.0f simulated hours",
+		c.runs, c.calmRuns, c.failed, c.steps, c.faults, c.adds, c.budgeted, c.excused[declaredDead], c.excused[lostOnOtherNode], c.simulated.Hours())
 }
 
 // run runs a script in virtual time, and returns the world at its end.
@@ -178,8 +191,11 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
 		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{libraryNode: gc.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{}, isReleased: map[string]bool{}, renames: map[*network]int{}, calm: newCalm(s.options),
-		hosts: map[string]host{},
-		judge: judge{records: map[place]block.Slot{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[place]time.Time{}},
+		hosts: map[string]host{}, isDockServed: !s.options.has(dockWithoutIPAM) && !s.options.has(dockWithOtherIPAM),
+		judge: judge{
+			records: map[place]block.Slot{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[place]time.Time{},
+			answered: map[netip.Addr]bool{}, givenUpAt: map[place]time.Time{},
+		},
 	}
 	w.change(func() {
 		w.install()
@@ -188,7 +204,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 			w.startCollector(collectorNames[1])
 		}
 		for _, name := range nodeNames {
-			w.nodes[name] = &simNode{w: w, name: name, hostLock: make(chan struct{}, 1), isOff: true, workers: map[string]bool{}}
+			w.nodes[name] = &simNode{w: w, name: name, hostLock: make(chan struct{}, 1), isOff: true, workers: map[string]bool{}, probeMarkers: map[string]probeMarker{}}
 			w.revive(w.nodes[name])
 		}
 	})
@@ -263,10 +279,7 @@ func (w *world) play(steps []string) {
 	deadline := time.Now().Add(startLimit)
 	w.awaitClaim(deadline)
 	w.awaitPods(deadline)
-	w.change(func() {
-		w.correctAnnotations()
-		w.evict(func(p pod) bool { return slices.Contains(foreignPods, p.name) }) // the audit may object to their addresses
-	})
+	w.change(w.correctAnnotations)
 	w.settle()
 	w.locked(w.checkAudit)
 	w.change(func() {
@@ -299,7 +312,7 @@ func (w *world) heal() {
 	w.evict(func(p pod) bool {
 		isDeclaredDead := slices.ContainsFunc(w.judge.uses, func(u *use) bool { return u.isForfeit && u.sandbox.pod.uid == p.uid })
 		// A foreign pod rightly withholds an unrecorded address, and these pools have none to spare.
-		hasScarceAddress := podNetwork.cidrs[1].Contains(p.wiring.foreignAddr) || lanNetwork.canGive(p.wiring.foreignAddr) || hostCIDR.Contains(p.wiring.foreignAddr)
+		hasScarceAddress := podNetwork.cidrs[1].Contains(p.wiring.foreignAddr) || lanNetwork.canGive(p.wiring.foreignAddr) || hostCIDR.Contains(p.wiring.foreignAddr) || dockCIDR.Contains(p.wiring.foreignAddr)
 		return isDeclaredDead || hasScarceAddress
 	})
 }

@@ -18,6 +18,7 @@ import (
 // wiring has the secondary networks of a pod.
 type wiring struct {
 	asked       []*network
+	nics        []*nic     // of a launcher
 	lacksMultus bool       // the pod gets none of them
 	foreignAddr netip.Addr // its address on foreignNetwork
 }
@@ -45,6 +46,9 @@ func (p pod) listAsked() (list []*iface) {
 	}
 	if p.launcher != nil && list != nil {
 		list[0].name = guestLink
+	}
+	for _, c := range p.wiring.nics {
+		list = append(list, &iface{name: c.link, network: c.network, nic: c})
 	}
 	return list
 }
@@ -146,6 +150,13 @@ func (w *world) checkNotLeased(u *use) {
 // noteGuestIn is called when the guest begins to run in a launcher.
 func (w *world) noteGuestIn(p pod) {
 	l := &w.judge
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			if s.pod.launcher != nil && s.pod.launcher.VMIUID == p.launcher.VMIUID {
+				s.hasGuest = s.pod.uid == p.uid
+			}
+		}
+	}
 	for _, u := range l.uses {
 		if u.sandbox.pod.uid == p.uid {
 			w.calm.guestHad[u.at] = p.launcher.VMIUID

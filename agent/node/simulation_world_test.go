@@ -53,6 +53,8 @@ var (
 	blueNetwork   = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
 )
 
+var secondaryNetworks = []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork, dockNetwork, foreignNetwork}
+
 // canGive reports whether an interface on the network may get addr.
 func (n *network) canGive(addr netip.Addr) bool {
 	isOfOthers := addr == reservedAddr || slices.Contains(n.routers, addr)
@@ -83,6 +85,8 @@ var templates = map[string]template{
 	"rail-1":  {secondary: []*network{railNetwork, railNetwork}},
 	"blue-0":  {secondary: []*network{blueNetwork}},
 	"blue-1":  {secondary: []*network{blueNetwork}},
+	"dock-0":  {secondary: []*network{dockNetwork}},
+	"dock-1":  {isSticky: true, secondary: []*network{dockNetwork}},
 	"db-0":    {isSticky: true},
 	"db-1":    {isSticky: true, secondary: []*network{blueNetwork}},
 	"db-2":    {isSticky: true, secondary: []*network{blueNetwork}},
@@ -100,6 +104,8 @@ var (
 	podNames       = slices.DeleteFunc(slices.Sorted(maps.Keys(templates)), func(name string) bool { return name == intruder })
 	nodeNames      = []string{"a", "b", "c"}
 	collectorNames = []string{"gc1", "gc2"}
+	// crowdNames are the pods that one step creates together. With all pods, the pod network would have no address to spare.
+	crowdNames = slices.DeleteFunc(slices.Clone(podNames), func(name string) bool { return strings.HasPrefix(name, "dock-") })
 )
 
 func (t template) hasKeeper() bool { return t.isSticky || t.hasClaim }
@@ -122,7 +128,7 @@ type pod struct {
 	name, uid, node      string
 	created              time.Time
 	status               []netip.Addr
-	annotated            []kubefacts.ReportedAddress
+	annotated            []kubefacts.ReportedAddress // an interface without IPAM has the zero address
 	isDeleting, hasEnded bool
 	lacksSandbox         bool             // as its condition says
 	launcher             *vmipam.Launcher // nil unless it runs the VM
@@ -135,7 +141,7 @@ func (p pod) listReports() (list []kubefacts.ReportedAddress) {
 	for _, addr := range p.status {
 		list = append(list, kubefacts.ReportedAddress{Addr: addr, Interface: "eth0"})
 	}
-	return append(list, p.annotated...)
+	return slices.DeleteFunc(append(list, p.annotated...), func(r kubefacts.ReportedAddress) bool { return !r.Addr.IsValid() })
 }
 
 func (p pod) reports(addr netip.Addr, ifName string) bool {
@@ -163,35 +169,36 @@ type world struct {
 	ctx     context.Context
 	running sync.WaitGroup
 
-	mu          sync.Mutex
-	random      *rand.Rand
-	changed     chan struct{} // closed and replaced after each change of the world
-	objects     objects
-	nodes       map[string]*simNode
-	collectors  map[string]*process
-	processes   []*process
-	commands    []*process // of operators
-	played      int        // the number of steps that have begun
-	serial      int        // for UIDs and container IDs
-	backup      *backup
-	restores    int
-	isMigrating bool
-	nextWiring  string // a key of podWirings, for the next rewiredPod
-	outageUntil time.Time
-	renames     map[*network]int // how often the name of each was edited
-	hosts       map[string]host  // by the name of the VM or the pod
-	isReleased  map[string]bool  // by the UID of an affinity: Allod has marked it for deletion, and deletes it
-	judge       judge
-	calm        calm
-	events      []string
-	counts      counts
+	mu           sync.Mutex
+	random       *rand.Rand
+	changed      chan struct{} // closed and replaced after each change of the world
+	objects      objects
+	nodes        map[string]*simNode
+	collectors   map[string]*process
+	processes    []*process
+	commands     []*process // of operators
+	played       int        // the number of steps that have begun
+	serial       int        // for UIDs and container IDs
+	backup       *backup
+	restores     int
+	isMigrating  bool
+	isDockServed bool
+	nextWiring   string // a key of podWirings, for the next rewiredPod
+	outageUntil  time.Time
+	renames      map[*network]int // how often the name of each was edited
+	hosts        map[string]host  // by the name of the VM or the pod, or by the MAC address of a nic
+	isReleased   map[string]bool  // by the UID of an affinity: Allod has marked it for deletion, and deletes it
+	judge        judge
+	calm         calm
+	events       []string
+	counts       counts
 }
 
 // counts are the figures of some runs.
 type counts struct {
-	runs, calmRuns, failed, steps, faults, adds int
-	excused                                     [exceptions]int
-	simulated                                   time.Duration
+	runs, calmRuns, failed, steps, faults, adds, budgeted int
+	excused                                               [exceptions]int
+	simulated                                             time.Duration
 }
 
 func (w *world) locked(do func()) {

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node_test
+
+// This file counts the requests that an ADD sends to the API server, and compares them with docs/design/scale.md.
+
+import (
+	"context"
+	"iter"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
+)
+
+// request is a call to the API server.
+type request struct {
+	verb, table string
+	key         string // "" for a list
+	hasFailed   bool
+}
+
+func (r request) String() string {
+	if r.hasFailed {
+		return r.verb + " " + r.table + " (fails)"
+	}
+	return r.verb + " " + r.table
+}
+
+// namingTx names a request after the first object that its transaction reads.
+type namingTx struct {
+	kv.Tx
+	request *request
+}
+
+func (t namingTx) name(table, key string) {
+	if t.request.table == "" {
+		t.request.table, t.request.key = strings.TrimPrefix(table, "space-"), key
+	}
+}
+
+func (t namingTx) Get(table, key string) ([]byte, bool) {
+	t.name(table, key)
+	return t.Tx.Get(table, key)
+}
+
+func (t namingTx) All(table string) iter.Seq2[string, []byte] {
+	t.name(table, "")
+	return t.Tx.All(table)
+}
+
+// countRequest adds a request to the ADD that has sent it, if one has.
+func (w *world) countRequest(ctx context.Context, r request) {
+	if call, isOfAdd := ctx.Value(addCallKey{}).(*addCall); isOfAdd {
+		w.locked(func() { call.requests = append(call.requests, r) })
+	}
+}
+
+// transact runs fn in a transaction, and describes that as a request.
+func (w *world) transact(verb string, run func(context.Context, func(kv.Tx) error) error, fn func(kv.Tx) error) (request, error) {
+	r := request{verb: verb}
+	err := run(w.ctx, func(tx kv.Tx) error { return fn(namingTx{tx, &r}) })
+	r.hasFailed = err != nil
+	return r, err
+}
+
+// checkBudget fails if an agent has sent too many requests for an ADD that has got these addresses. The caller holds the mutex.
+func (w *world) checkBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) {
+	if budget := w.findBudget(c, s, i, got); len(c.requests) > budget {
+		w.fail(overBudget, s.pod.name, "the ADD of %s of %s has sent %d requests, and its budget is %d: %v", i.name, s, len(c.requests), budget, c.requests)
+	}
+	w.counts.budgeted++
+}
+
+// findBudget returns the number of requests that an ADD may send. It is one write for each address, and more for each
+// circumstance that costs more.
+func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) int {
+	budget, t := len(got), templates[s.pod.name]
+	addIf := func(applies bool, requests int) {
+		if applies {
+			budget += requests
+		}
+	}
+	addIf(c.lacksPod, 1)
+	addIf(c.isFirst(), 1) // the node's blocks
+	// With the pods it lists the blocks, and those that each other node has in the other address space.
+	addIf(c.hasListed, 2+len(nodeNames)-1)
+	// Each write of another request may have taken the address or the block that this one has chosen.
+	budget += 2 * max(0, w.judge.writes-c.writesBefore-c.countWrites())
+	w.noteUnrecordedReports(c)
+	for _, node := range c.unrecorded { // such a report is checked against the pod's network and node
+		addIf(c.hasListed || node == s.node.name, 2)
+	}
+	for _, addr := range c.kept {
+		addIf(!slices.Contains(got, addr), 2) // it is released
+	}
+	if !c.hasNetwork { // before and after its write, it checks that the network has not come from another address space
+		budget += 2 * w.countOverlappingPools(i.network.space)
+	}
+	isStatic := (t.static != "" && i.name == "eth0") || w.findHost(s.pod, i).addr.IsValid()
+	for _, addr := range got {
+		addIf(isStatic || !w.isInOwnBlock(s.node, place{i.network.space, addr}), 1)
+		addIf(t.hasKeeper(), 1)
+		addIf(c.hasOtherWriter(place{i.network.space, addr}), 1)
+	}
+	claimed := map[string]bool{}
+	for _, r := range c.requests {
+		addIf(r.verb == "write" && r.hasFailed, 2) // another node was first, so the agent reads the block and writes again
+		if r.verb == "write" && r.table == kv.Affinities {
+			claimed[r.key] = true
+		}
+	}
+	budget += 5 * len(claimed)
+	addIf(len(claimed) > 0 && i.network == railNetwork, 1) // a node must not get a second subnet
+	// The page has no budgets for the rest, so these are the measured costs.
+	addIf(s.pod.launcher != nil, 9*len(got))                             // the instance, the VM's handle, and the write that makes the address the VM's
+	addIf(s.pod.launcher != nil && s.pod.launcher.MigrationUID != "", 5) // the source's addresses, and the guest's earlier ones
+	addIf(s.pod.launcher != nil && isStatic, 2)                          // the reserved address, and the launchers that may report it
+	addIf(t.hasClaim && i.name == "net1", 3)                             // the claim, its last pod, and a rival for it
+	addIf(t.isSticky && i.name != "eth0", len(s.pod.wiring.asked)+1)     // the pod's networks, and the pools
+	return budget
+}
+
+// noteUnrecordedReports notes the pods that report an address which is not recorded for them.
+func (w *world) noteUnrecordedReports(c *addCall) {
+	for _, p := range w.objects.pods {
+		for _, r := range p.listReports() {
+			isRecordedIn := func(space string) bool {
+				return slices.ContainsFunc(w.judge.records[place{space, r.Addr}].Sandboxes(), func(o block.Owner) bool { return o.PodUID == p.uid })
+			}
+			if !slices.ContainsFunc(spaceNames, isRecordedIn) {
+				c.unrecorded[p.uid] = p.node
+			}
+		}
+	}
+}
+
+func (c *addCall) countWrites() (count int) {
+	for _, r := range c.requests {
+		if r.verb == "write" && !r.hasFailed {
+			count++
+		}
+	}
+	return count
+}
+
+// hasOtherWriter reports whether somebody else had last changed a record near at, in a block that the agent's cache may have.
+func (c *addCall) hasOtherWriter(at place) bool {
+	cidr := netip.PrefixFrom(at.addr, at.addr.BitLen()-2).Masked()
+	for other, by := range c.lastWriters {
+		if other.space == at.space && cidr.Contains(other.addr) && by != c.by.name {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *world) isInOwnBlock(n *simNode, at place) bool {
+	blocks, err := w.mem.Store().Spaces.Open(at.space).Blocks.List(w.ctx, datastore.Query{Node: n.name})
+	w.must(err)
+	return slices.ContainsFunc(blocks, func(e datastore.Entry[netip.Prefix, block.Block]) bool {
+		return e.Key.Contains(at.addr) && e.Value.Affinity == block.Host(n.name)
+	})
+}
+
+// countOverlappingPools returns how many pools of the other address space overlap a pool of this one.
+func (w *world) countOverlappingPools(space string) (count int) {
+	pools, err := w.mem.Store().Spaces.Pools.List(w.ctx, datastore.Query{})
+	w.must(err)
+	for _, e := range pools {
+		if e.Value.Spec.AddressSpace != space && e.Value.Spec.CIDR.Overlaps(w.blueCIDR()) {
+			count++
+		}
+	}
+	return count
+}
