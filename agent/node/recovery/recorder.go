@@ -71,10 +71,17 @@ func (who Applicant) awaitsGuest() bool {
 	return who.launcher != nil && who.launcher.MigrationUID != "" && !who.launcher.Arrived
 }
 
-// hasMade reports whether r is a report of the applicant's own pod, or of the source of its migration about the same interface.
+// hasMade reports whether r is a report of the applicant's own pod, or one of its migration's source that must not hold the
+// migration back: about the same interface, or about a static address of the applicant on an interface that is being unplugged.
 func (who Applicant) hasMade(r withheld.Report) bool {
-	isOfSource := who.awaitsGuest() && r.VMIUID == who.entry.VMIUID && r.Pod.Namespace == who.entry.Namespace
-	return r.Pod.PodUID == who.entry.PodUID || (isOfSource && guest.MayBeSameLink(r.Pod.IfName, who.entry.IfName))
+	if r.Pod.PodUID == who.entry.PodUID {
+		return true
+	}
+	if !who.awaitsGuest() || r.VMIUID != who.entry.VMIUID || r.Pod.Namespace != who.entry.Namespace {
+		return false
+	}
+	isUnplugged := !slices.Contains(who.launcher.Interfaces, r.Pod.IfName)
+	return guest.MayBeSameLink(r.Pod.IfName, who.entry.IfName) || (isUnplugged && slices.Contains(who.static, r.Addr))
 }
 
 // BeginAdd brings the ledger up to date for an ADD.

@@ -116,7 +116,8 @@ func TestReportOfAMigrationsSourceWithholdsNothingFromItsTarget(t *testing.T) {
 		isWithheld bool
 	}{
 		"the target":                   {vmipam.Launcher{VMIUID: "vmi", MigrationUID: "m"}, "eth0", false},
-		"another interface":            {vmipam.Launcher{VMIUID: "vmi", MigrationUID: "m"}, "pod1", true},
+		"another interface":            {vmipam.Launcher{VMIUID: "vmi", MigrationUID: "m", Interfaces: []string{"eth0", "pod1"}}, "pod1", true},
+		"one that replaces it":         {vmipam.Launcher{VMIUID: "vmi", MigrationUID: "m", Interfaces: []string{"pod1"}}, "pod1", false},
 		"the target of another VM":     {vmipam.Launcher{VMIUID: "other", MigrationUID: "m"}, "eth0", true},
 		"a launcher that is no target": {vmipam.Launcher{VMIUID: "vmi"}, "eth0", true},
 	} {
