@@ -244,6 +244,7 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 		db.migrate(ctx)
 		expectOpen()
 		s.await(ctx, "kubectl allod who-has "+ip, ContainSubstring("shop/db "))
+		db.hotPlug(ctx, unplugSecond, "lan")
 	})
 
 	It("has a clone with an IP of the automatic range, which migrates without a MAC address", func(ctx SpecContext) {
