@@ -149,11 +149,7 @@ func listNetworkRows(interfaces []interfaceCase) (rows []NetworkRow) {
 // namespace can have named it, because the same request of a pod fails the ADD.
 func explainSkippedLANs(r podrequest.Request, definitions map[string]podnetwork.Network) (all []Finding) {
 	for _, p := range r.LeftToLANs {
-		isOnLAN := slices.ContainsFunc(r.Meta.Networks, func(selected selection.Network) bool {
-			n := definitions[selected.Definition()]
-			return n.IsServed() && podrequest.CanUseLANPool(n.Request, p)
-		})
-		if !isOnLAN {
+		if !podrequest.JoinsLAN(r.Meta, definitions, p) {
 			all = append(all, Finding{What: "the annotation of namespace " + r.Pod.Namespace + " is skipped for pool " + p.Name +
 				", because " + r.IfName + " gets no IP of a LAN pool, and no other interface is on that LAN"})
 		}

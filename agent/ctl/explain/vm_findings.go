@@ -140,7 +140,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 			e.SurvivesRestart = survivesNot
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
-				Action: "Do not restart the VM yet. If this lasts, check the agent and its version:", Command: advice.Own("explain node %s", at.Slot.Active.Node),
+				Action: "If Allod serves that network, do not restart the VM yet. If this lasts, check the agent and its version:", Command: advice.Own("explain node %s", at.Slot.Active.Node),
 			})
 		}
 		v.explainPinning(e, at)

@@ -16,14 +16,14 @@ func MayBeLANPool(p pool.Pool) bool {
 	return p.Spec.AssignmentMode == pool.Manual && !p.Spec.HasTunnel() && !p.Spec.NATOutgoing
 }
 
-// IsLANPool reports whether p may be a LAN pool, and one of the definitions names it for a shared segment. definitions is
-// the result of [ListDefinitions].
+// IsLANPool reports whether p may be a LAN pool, and one of the definitions names it for a shared segment. A typo
+// elsewhere in that definition does not matter. definitions is the result of [ListDefinitions].
 func IsLANPool(p pool.Pool, definitions map[string]Network) bool {
 	if !MayBeLANPool(p) {
 		return false
 	}
 	for _, n := range definitions {
-		if n.IsServed() && IsOnSharedSegment(n.Request) && NamesPool(n.Request, p) {
+		if IsOnSharedSegment(n.meant) && NamesPool(n.meant, p) {
 			return true
 		}
 	}

@@ -20,6 +20,7 @@ func TestIsLANPool(t *testing.T) {
 		"a plain bridge":          {nil, `"type": "bridge"`, namesLAN, true},
 		"a range":                 {nil, macvlan, `, "ipv4Pools": ["lan/vms"]`, true},
 		"its CIDR":                {nil, macvlan, `, "ipv4Pools": ["192.168.10.0/24"]`, true},
+		"a typo beside the pool":  {nil, macvlan, namesLAN + `, "route": []`, true},
 		"a bridge with a gateway": {nil, `"type": "bridge", "isGateway": true`, namesLAN, false},
 		"ptp":                     {nil, `"type": "ptp"`, namesLAN, false},
 		"no pool named":           {nil, macvlan, "", false},
@@ -35,7 +36,7 @@ func TestIsLANPool(t *testing.T) {
 			tt.edit(&p.Spec)
 		}
 		n := ParseDefinition(`{"cniVersion": "1.0.0", `+tt.plugin+`, "ipam": {"type": "allod"`+tt.ipam+`}}`, "lan")
-		if got := IsLANPool(p, map[string]Network{"default/lan": n}); got != tt.want || !n.IsServed() {
+		if got := IsLANPool(p, map[string]Network{"default/lan": n}); got != tt.want || n.IPAM != Allod {
 			t.Errorf("%s: got %t for %+v", name, got, n)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
@@ -40,22 +41,22 @@ type lanPools struct {
 }
 
 // readLANPools looks for LAN pools among the addresses and references to pools. It lists the definitions of the networks
-// only if one of them may be a LAN pool. In space, a pool goes before an overlapping one of another address space.
-func (rd Reader) readLANPools(ctx context.Context, space string, addrs []netip.Addr, references []string) (lans lanPools, _ error) {
+// only if one of them may be a LAN pool. space is that of the interface that gets whatever is not of a LAN.
+func (rd Reader) readLANPools(ctx context.Context, pod kube.Meta, space string, addrs []netip.Addr, references []string) (lans lanPools, _ error) {
 	if rd.ListPools == nil || len(addrs)+len(references) == 0 {
 		return lans, nil
 	}
+	var matched map[string][]pool.Pool
 	for _, mayBeStale := range []bool{true, false} { // the library would find a pool that the cache still lacks
 		pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: mayBeStale})
 		if err != nil {
 			return lans, err
 		}
-		if lans.byName = matchPools(pools, space, addrs, references); len(lans.byName) > 0 {
+		if matched = matchPools(pools, addrs, references); len(matched) > 0 {
 			break
 		}
 	}
-	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return !podnetwork.MayBeLANPool(p) })
-	if len(lans.byName) == 0 {
+	if dropOtherPools(matched, space, podnetwork.MayBeLANPool); len(matched) == 0 {
 		return lans, nil
 	}
 	var err error
@@ -63,31 +64,52 @@ func (rd Reader) readLANPools(ctx context.Context, space string, addrs []netip.A
 		rd.Log.WarnContext(ctx, "a Manual pool is not checked for being a LAN pool", "err", err)
 		return lanPools{}, nil
 	}
-	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return !podnetwork.IsLANPool(p, lans.definitions) })
+	dropOtherPools(matched, space, func(p pool.Pool) bool { return podnetwork.IsLANPool(p, lans.definitions) })
+	lans.byName = map[string]pool.Pool{}
+	for name, pools := range matched { // Of LANs that overlap, the pod means one that it joins.
+		joined := slices.IndexFunc(pools, func(p pool.Pool) bool { return JoinsLAN(pod, lans.definitions, p) })
+		lans.byName[name] = pools[max(joined, 0)]
+	}
 	return lans, err
 }
 
-// matchPools returns the pool of each address and of each reference that has one.
-func matchPools(pools []pool.Pool, space string, addrs []netip.Addr, references []string) map[string]pool.Pool {
-	matched := map[string]pool.Pool{}
-	note := func(name string, p pool.Pool) {
-		if other, exists := matched[name]; !exists || (other.Spec.AddressSpace != space && p.Spec.AddressSpace == space) {
-			matched[name] = p
-		}
-	}
+// matchPools returns the pools of each address and of each reference that has any. Pools of different address spaces
+// may overlap.
+func matchPools(pools []pool.Pool, addrs []netip.Addr, references []string) map[string][]pool.Pool {
+	matched := map[string][]pool.Pool{}
 	for _, p := range pools {
 		for _, addr := range addrs {
 			if p.Spec.CIDR.Contains(addr) {
-				note(addr.String(), p)
+				matched[addr.String()] = append(matched[addr.String()], p)
 			}
 		}
 		for _, reference := range references {
 			if p.Named([]string{reference}) {
-				note(reference, p)
+				matched[reference] = append(matched[reference], p)
 			}
 		}
 	}
 	return matched
+}
+
+// dropOtherPools keeps only the pools of LANs in matched. A name that also matches another pool of this address space
+// means that pool, and is dropped.
+func dropOtherPools(matched map[string][]pool.Pool, space string, isOfLAN func(pool.Pool) bool) {
+	for name, pools := range matched {
+		isOfOwnNetwork := slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.AddressSpace == space && !isOfLAN(p) })
+		matched[name] = slices.DeleteFunc(pools, func(p pool.Pool) bool { return !isOfLAN(p) })
+		if isOfOwnNetwork || len(matched[name]) == 0 {
+			delete(matched, name)
+		}
+	}
+}
+
+// JoinsLAN reports whether one of the pod's secondary networks can use the LAN pool p.
+func JoinsLAN(pod kube.Meta, definitions map[string]podnetwork.Network, p pool.Pool) bool {
+	return slices.ContainsFunc(pod.Networks, func(selected selection.Network) bool {
+		n := definitions[selected.Definition()]
+		return n.IsServed() && canUseLANPool(n.Request, p)
+	})
 }
 
 func (l lanPools) has(name string) bool {
@@ -97,7 +119,7 @@ func (l lanPools) has(name string) bool {
 
 // keepOffLANs removes the LAN pools and their addresses from what a pod asks for on an interface that its node routes.
 func (rd Reader) keepOffLANs(ctx context.Context, i podInterface, all annotatedRequest) (annotatedRequest, error) {
-	lans, err := rd.readLANPools(ctx, i.AddressSpace, slices.Concat(all.values.addrs.list, i.Addrs), all.asks.listPools())
+	lans, err := rd.readLANPools(ctx, i.pod, i.AddressSpace, slices.Concat(all.values.addrs.list, i.Addrs), all.asks.listPools())
 	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return podnetwork.NamesPool(i.AddRequest, p) })
 	if err != nil || len(lans.byName) == 0 {
 		return all, err
@@ -154,7 +176,7 @@ func (l lanPools) checkReachesLAN(i podInterface, name, by string, isPlain bool)
 	advice := "add that network to the annotation " + multus.NetworksKey + ", or remove the request"
 	for _, selected := range i.pod.Networks {
 		n := l.definitions[selected.Definition()]
-		if !n.IsServed() || !CanUseLANPool(n.Request, p) {
+		if !n.IsServed() || !canUseLANPool(n.Request, p) {
 			continue
 		}
 		if _, hasEntry := entries.find(agentapi.Attachment{Network: n.Request.Network, IfName: selected.Interface}); !hasEntry {
@@ -165,8 +187,8 @@ func (l lanPools) checkReachesLAN(i podInterface, name, by string, isPlain bool)
 	return fmt.Errorf("%s: %s belongs to the LAN pool %s, and no network of the pod on that LAN takes the request; %s", by, name, p.Name, advice)
 }
 
-// CanUseLANPool reports whether the network of r is on a shared segment, and names p or no pool of its family.
-func CanUseLANPool(r agentapi.AddRequest, p pool.Pool) bool {
+// canUseLANPool reports whether the network of r is on a shared segment, and names p or no pool of its family.
+func canUseLANPool(r agentapi.AddRequest, p pool.Pool) bool {
 	r.Num4, r.Num6 = 1, 1 // a static address needs no request for its family
 	return podnetwork.IsOnSharedSegment(r) && measureFit(p.Spec.CIDR.Addr(), r, []pool.Pool{p}) > outsidePools
 }
@@ -175,7 +197,7 @@ func CanUseLANPool(r agentapi.AddRequest, p pool.Pool) bool {
 // interface. all is what the annotations ask for, and own is what is left of that for a secondary interface.
 func (rd Reader) takeLANPart(ctx context.Context, i podInterface, all, own annotatedRequest) (annotatedRequest, error) {
 	plain := slices.DeleteFunc(slices.Clone(all.asks), func(s source) bool { return s.entry != "" })
-	lans, err := rd.readLANPools(ctx, "", all.values.addrs.list, plain.listPools())
+	lans, err := rd.readLANPools(ctx, i.pod, "", all.values.addrs.list, plain.listPools())
 	if err != nil {
 		return own, err
 	}
@@ -184,7 +206,7 @@ func (rd Reader) takeLANPart(ctx context.Context, i podInterface, all, own annot
 		return own, nil
 	}
 	ofLAN, err := plain.selectPools(func(reference string) bool {
-		return lans.has(reference) && CanUseLANPool(i.AddRequest, lans.byName[reference])
+		return lans.has(reference) && canUseLANPool(i.AddRequest, lans.byName[reference])
 	}).parse()
 	if err != nil {
 		return own, badAnnotationError(i.Pod, err)

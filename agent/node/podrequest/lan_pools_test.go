@@ -30,6 +30,7 @@ var lanConfigs = map[string]string{
 	"own":     `"type": "ptp", "ipam": {"type": "allod", "ipv4Pools": ["lan"]}`,
 	"lan":     `"type": "macvlan", "ipam": {"type": "allod", "ipv4Pools": ["lan"]}`,
 	"storage": `"type": "bridge", "ipam": {"type": "allod", "ipv4Pools": ["storage"]}`,
+	"red":     `"type": "macvlan", "ipam": {"type": "allod", "addressSpace": "red"}`,
 	"blue":    `"type": "macvlan", "ipam": {"type": "allod", "addressSpace": "blue"}`,
 }
 
@@ -68,7 +69,12 @@ func (c *lanCluster) listPools(_ context.Context, q datastore.Query) (entries []
 		return nil, nil
 	}
 	for _, p := range []struct{ name, cidr, space string }{
-		{"blue", "10.4.0.0/16", "blue"}, {"bgp", "10.3.0.0/24", ""}, {"lan", "10.1.0.0/24", ""}, {"storage", "10.2.0.0/24", ""}, {"team", "10.4.0.0/24", ""},
+		{"blue", "10.4.0.0/16", "blue"},
+		{"bgp", "10.3.0.0/24", ""},
+		{"lan", "10.1.0.0/24", ""},
+		{"red", "10.4.0.0/16", "red"},
+		{"storage", "10.2.0.0/24", ""},
+		{"team", "10.4.0.0/24", ""},
 	} {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix(p.cidr), AddressSpace: p.space, AssignmentMode: pool.Manual, NATOutgoing: p.name == "team"}
 		entries = append(entries, datastore.Entry[string, pool.Pool]{Key: p.name, Value: pool.Pool{Name: p.name, Spec: spec.WithDefaults()}})
@@ -117,6 +123,7 @@ func TestRequestForALANPoolGoesToTheLAN(t *testing.T) {
 		"an IP for each interface":     {networks: "storage,lan", pod: kv{addrs: "10.1.0.5, 10.4.0.5, 10.2.0.5"}, want: "[10.4.0.5][10.2.0.5][10.1.0.5]"},
 		"an IP of one of two LANs":     {networks: "storage,lan", pod: kv{addrs: "10.1.0.5"}, want: "[][storage][10.1.0.5]"},
 		"an IP in an address space":    {networks: "blue", pod: kv{addrs: "10.4.1.5"}, want: "[][10.4.1.5]"},
+		"and in one that overlaps it":  {networks: "red", pod: kv{addrs: "10.4.1.5"}, want: "[][10.4.1.5]"},
 		"the cache lacks the pool":     {networks: "lan", pod: kv{addrs: "10.1.0.5"}, cluster: lanCluster{isPoolFresh: true}, want: "[][10.1.0.5]"},
 		"a range":                      {networks: "storage,lan", pod: kv{pools: "lan/static"}, want: "[][storage][lan/static]"},
 		"a CIDR among other pools":     {networks: "lan", pod: kv{pools: "10.1.0.0/24, team"}, want: "[team][10.1.0.0/24]"},
