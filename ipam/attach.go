@@ -28,6 +28,9 @@ type AttachRequest struct {
 	// WillProbe, unless nil, says that the caller probes the addresses before anybody uses them. Addrs may then
 	// name the address of a stranger. WillProbe is called with each address that the owner did not have before.
 	WillProbe func(netip.Addr)
+	// ListGuestAddrs, unless nil, returns the addresses in the request's pools that the source of a VM's migration reports
+	// for this interface. Only package vmipam calls it, and only if the records lack an address of that guest.
+	ListGuestAddrs func(context.Context) ([]netip.Addr, error)
 }
 
 // Attach is [Client.Assign] for an interface of a sandbox (network, container ID, interface name), and

@@ -40,6 +40,7 @@ type arrival struct {
 	strictAffinity     bool
 	mayRenumber        bool // persistence is disabled
 	reservations       []pool.Reservation
+	reported           []netip.Addr // the result of ListGuestAddrs, if it was needed
 	// deniedBlocks are blocks without a node that the pod's node has tried to acquire, and may not have.
 	deniedBlocks []netip.Prefix
 }
@@ -153,7 +154,7 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error)
 	own, others := a.findCandidates(slots)
 	candidates := slices.Concat(own, others)
 	slices.SortStableFunc(candidates, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
-	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, GuestHasInterface: a.guestHasInterface()}.WithRequest(a.Addrs, a.AddrsOfHost)
+	facts := a.describeInterface()
 	for _, s := range candidates {
 		facts.Held = append(facts.Held, a.describe(s))
 	}
@@ -164,6 +165,12 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error)
 	chosen.keep = filter(candidates, func(s ipam.Located) bool { return decision.Keeps(s.Addr) })
 	chosen.surplus = filter(candidates, func(s ipam.Located) bool { return slices.Contains(decision.GivenUp, s.Addr) })
 	return chosen, nil
+}
+
+// describeInterface returns the facts about the interface, without the VM's addresses.
+func (a arrival) describeInterface() choice.Facts {
+	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, GuestHasInterface: a.guestHasInterface(), Reported: a.reported}
+	return facts.WithRequest(a.Addrs, a.AddrsOfHost)
 }
 
 // describe returns the facts about an address that the interface may get.
@@ -281,7 +288,20 @@ func (a arrival) requestForMissing(have []ipam.Located) (r ipam.AttachRequest, l
 	got := a.toAssigned(have)
 	r.Num4, r.Num6 = a.Num4-len(got.V4), a.Num6-len(got.V6)
 	isMissing := map[pool.Family]bool{pool.V4: r.Num4 > 0, pool.V6: r.Num6 > 0}
-	r.Addrs = filter(a.Addrs, func(addr netip.Addr) bool { return isMissing[pool.FamilyOf(addr)] })
+	withoutHeld, _ := choice.Decide(a.describeInterface()) // only a held address or a conflict is refused
+	for _, ip := range withoutHeld.IPs {
+		if !isMissing[ip.Family] || ip.Source == choice.Automatic {
+			continue
+		}
+		r.Addrs, r.AddrsOfHost = append(r.Addrs, ip.Addr), true // it replaces only the count of its family
+		switch {
+		case ip.Source != choice.Guest:
+		case ip.Family == pool.V4:
+			r.Pools4 = nil // no range limits what the guest has
+		default:
+			r.Pools6 = nil
+		}
+	}
 	return r, r.Num4 > 0 || r.Num6 > 0
 }
 

@@ -286,7 +286,10 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
 	}
 	s.adder = newAdder(podattach.Attacher{
-		Pods: podrequest.Reader{Node: node.Name, Facts: a.cluster, Reservations: s.recovery.Cache.Store().Reservations, Live: a.cluster.live, Log: s.log},
+		Pods: podrequest.Reader{
+			Node: node.Name, Facts: a.cluster, Reservations: s.recovery.Cache.Store().Reservations,
+			Live: a.cluster.live, ListLaunchers: a.cluster.live.ListLaunchers, Log: s.log,
+		},
 		IPAM: s.recovery.IPAM, VMs: s.vms, Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
 		FindServices: (&kube.ExternalIPs{API: a.cfg}).Find,
 	}, a.spaces.router, s.recovery.Recorder, a.pace.WithTimeout)

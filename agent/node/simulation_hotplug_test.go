@@ -145,10 +145,11 @@ func (w *world) mayBeSpare(s *sandbox, addr netip.Addr) bool {
 	})
 }
 
-// checkGotIPOfGuest fails if the target of a migration has got another address than the source has from Allod.
+// checkGotIPOfGuest fails if the target of a migration has got another address than the source has from Allod, or
+// without a reservation from another plugin.
 func (w *world) checkGotIPOfGuest(s *sandbox, i *iface) {
 	source := w.findInterfaceOfGuest(s.pod, i.name)
-	if i.nic == nil || source == nil || source.isForeign || !w.judge.lastLoss.IsZero() {
+	if i.nic == nil || source == nil || (source.isForeign && !w.options.has(dockUnreserved)) || !w.judge.lastLoss.IsZero() {
 		return
 	}
 	isForfeit := slices.ContainsFunc(w.judge.listUses(place{"", source.addrs[0]}), func(u *use) bool { return u.isForfeit })

@@ -157,7 +157,9 @@ func (w *world) noteAdd(s *sandbox, i *iface, r agentapi.AddRequest, began time.
 	for _, addr := range i.addrs {
 		at := place{i.network.space, addr}
 		u := &use{at: at, sandbox: s, ifName: i.name}
-		if !i.network.canGive(addr) && !slices.Contains(w.findHost(s.pod, i).had, addr) && !w.mayBeSpare(s, addr) {
+		source := w.findInterfaceOfGuest(s.pod, i.name)
+		isBroughtAlong := source != nil && source.isForeign && slices.Contains(source.addrs, addr)
+		if !i.network.canGive(addr) && !slices.Contains(w.findHost(s.pod, i).had, addr) && !w.mayBeSpare(s, addr) && !isBroughtAlong {
 			w.fail(wrongIP, addr.String(), "%s of %s has got %s", i.name, s, addr)
 		}
 		for _, victim := range l.listUses(at) {

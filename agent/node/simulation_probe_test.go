@@ -66,7 +66,9 @@ func (w *world) serveDock() {
 		return
 	}
 	for _, name := range reservableNICs {
-		w.reserve(nics[name])
+		if !w.options.has(dockUnreserved) {
+			w.reserve(nics[name])
+		}
 	}
 	w.after(maxLag+time.Second, func() {
 		w.note("Allod serves the dock")

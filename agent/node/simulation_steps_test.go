@@ -34,8 +34,9 @@ var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag
 
 // These are options of written scripts only.
 const (
-	otherNetwork = "other-network" // the network of eth0 is not the node's default one
-	noException  = "no-exception"  // withheld addresses and closed blocks must avoid the exception for lost records
+	otherNetwork   = "other-network"   // the network of eth0 is not the node's default one
+	noException    = "no-exception"    // withheld addresses and closed blocks must avoid the exception for lost records
+	dockUnreserved = "dock-unreserved" // serve-dock reserves no IP, so only the report of a launcher tells what its guest has
 )
 
 func (o options) has(name string) bool { return slices.Contains(o, name) }
@@ -61,7 +62,9 @@ func parseScript(text string) (s script, err error) {
 			s.seed, err = parseSeed(strings.Join(words[1:], " "))
 		case words[0] == "with":
 			s.options = words[1:]
-			if slices.ContainsFunc(s.options, func(o string) bool { return !allOptions.has(o) && o != otherNetwork && o != noException }) {
+			if slices.ContainsFunc(s.options, func(o string) bool {
+				return !allOptions.has(o) && o != otherNetwork && o != noException && o != dockUnreserved
+			}) {
 				err = fmt.Errorf("an option is unknown: use some of %v", allOptions)
 			}
 		default:

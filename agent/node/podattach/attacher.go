@@ -63,6 +63,7 @@ func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.Attac
 
 // attachVM serves the ADD of a launcher.
 func (a Attacher) attachVM(ctx context.Context, p podrequest.Request, r ipam.AttachRequest) (ipam.Assigned, error) {
+	r.ListGuestAddrs = func(ctx context.Context) ([]netip.Addr, error) { return a.Pods.ListGuestAddrs(ctx, p) }
 	got, err := a.VMs.Attach(ctx, knownInstance{a.Pods.Live, p.VMI}, *p.Meta.Launcher, r)
 	if errors.Is(err, vmipam.ErrCannotMigrate) {
 		err = &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}

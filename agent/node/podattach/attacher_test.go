@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -153,6 +154,36 @@ func TestReplicaThatWaitsForSharedAddressesLearnsOfReplicaIPs(t *testing.T) {
 		r.ContainerID, r.Pod.Name, r.Pod.UID = name, name, name
 		if _, err := attach(t, a, r); strings.Contains(fmt.Sprint(err), annotation.ReplicaIPsKey) != (i == 1) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// The guest has its IP from the network's earlier IPAM plugin, so only its launcher's report tells it.
+func TestTargetGetsTheIPThatItsSourceReports(t *testing.T) {
+	for name, tt := range map[string]struct {
+		reported, node, link string
+		want                 string // the IP, or a part of the error
+	}{
+		"an IP of another range":   {"10.2.0.20", "n0", "eth0", "10.2.0.20"},
+		"an IP of no range":        {"10.2.0.77", "n0", "eth0", "10.2.0.77"},
+		"an IP of another network": {"10.4.0.7", "n0", "eth0", "10.2.0.9"},
+		"an IP that no pod gets":   {"10.1.0.7", "n0", "eth0", "10.2.0.9"},
+		"the IP of another MAC":    {"10.1.0.100", "n0", "eth0", "reserved for"},
+		"an earlier target":        {"10.2.0.20", "n2", "eth0", "10.2.0.9"},
+		"another interface":        {"10.2.0.20", "n0", "pod1", "10.2.0.9"},
+	} {
+		a := newAttacher(t, kube.Meta{Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m"}})
+		lists := 0
+		a.Pods.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) {
+			lists++
+			reports := []kubefacts.ReportedAddress{{Addr: netip.MustParseAddr(tt.reported), Interface: tt.link}}
+			return []kube.PodState{{Meta: kube.Meta{Node: tt.node}, Secondary: reports}}, nil
+		}
+		r := requestOn("eth0")
+		r.Segment, r.Pools4 = true, []string{"closed/x", "lan"}
+		reply, err := attach(t, a, r)
+		if got := fmt.Sprint(reply.Addresses, err); !strings.Contains(got, tt.want) || lists != 1 {
+			t.Errorf("%s: got %s after %d lists", name, got, lists)
 		}
 	}
 }

@@ -4,7 +4,13 @@ package podrequest
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 
+	"github.com/allod/allod/agent/addresses/inuse"
+	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -30,4 +36,32 @@ func (rd Reader) readInstance(ctx context.Context, r Request, needsMACs bool) (v
 		return rd.Live.Instance(ctx, r.Pod.Namespace, l.VMI)
 	}
 	return vmipam.Instance{}, nil
+}
+
+// ListGuestAddrs is the ipam.AttachRequest.ListGuestAddrs of a migration's target. A pod can forge its report. So it returns
+// only addresses in the network's pools, which the library then judges as if the pod had named them.
+func (rd Reader) ListGuestAddrs(ctx context.Context, r Request) (addrs []netip.Addr, _ error) {
+	if rd.ListLaunchers == nil || !r.Segment || (len(r.Addrs) > 0 && !r.AddrsOfHost) {
+		return nil, nil
+	}
+	launchers, err := rd.ListLaunchers(ctx, r.Pod.Namespace, r.Meta.Launcher.VMIUID)
+	if err != nil {
+		return nil, err
+	}
+	pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
+	// With rangesOnly Allod gives an address outside the ranges to nobody, so the guest can go on using it.
+	isUsable := func(addr netip.Addr) bool {
+		isOutside := func(p pool.Pool) bool {
+			return p.Spec.AddressSpace == r.AddressSpace && p.Spec.CIDR.Contains(addr) && p.Spec.RangesOnly && p.Spec.IsOutsideRanges(addr)
+		}
+		return IsInPoolsOf(r.withoutAddrs(), addr, pools) && (slices.Contains(r.Addrs, addr) || !slices.ContainsFunc(pools, isOutside))
+	}
+	for _, l := range launchers {
+		for _, report := range inuse.ListReports(l) {
+			if l.Node == r.VMI.Node && guest.MayBeSameLink(report.Pod.IfName, r.IfName) && isUsable(report.Addr) {
+				addrs = append(addrs, report.Addr)
+			}
+		}
+	}
+	return addrs, err
 }

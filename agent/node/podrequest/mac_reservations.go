@@ -63,14 +63,29 @@ func DescribeReserved(reservations []pool.Reservation, entries []macreserved.Ent
 	return reserved
 }
 
-// listReservedForSiblings returns the addresses that are reserved for the pod's other interfaces on the network of r.
-func listReservedForSiblings(r Request, reservations []pool.Reservation) (addrs []netip.Prefix) {
-	for _, name := range r.asSent.listOnSameDefinition() {
-		for _, e := range macreserved.WithMAC(reservations, FindMAC(name, r.Meta, r.VMI)) {
+// listReservedForSiblings returns the addresses in the pools of r that the pod's other interfaces get by their MAC
+// reservations. It reads the definition of another network only if there is such an address.
+func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reservations []pool.Reservation) (addrs []netip.Prefix, _ error) {
+	for _, sibling := range r.Meta.Networks {
+		entries := macreserved.WithMAC(reservations, FindMAC(sibling.Interface, r.Meta, r.VMI))
+		if len(entries) == 0 || sibling.Interface == r.IfName || !r.OutlivesPod() {
+			continue
+		}
+		pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
+		if err != nil {
+			return nil, err
+		}
+		entries = slices.DeleteFunc(entries, func(e macreserved.Entry) bool { return !IsInPoolsOf(r.withoutAddrs(), e.Addr, pools) })
+		if len(entries) > 0 && !slices.Contains(r.asSent.listOnSameDefinition(), sibling.Interface) {
+			// After a failed read the interface keeps its address, and the sibling's ADD reports the error.
+			theirs, _ := ReadNetworks(ctx, rd.Live, kube.Meta{Networks: []selection.Network{sibling}})
+			entries = slices.DeleteFunc(entries, func(e macreserved.Entry) bool { return len(theirs) == 0 || !IsInPoolsOf(theirs[0], e.Addr, pools) })
+		}
+		for _, e := range entries {
 			addrs = append(addrs, netip.PrefixFrom(e.Addr, e.Addr.BitLen()))
 		}
 	}
-	return addrs
+	return addrs, nil
 }
 
 // withoutRanges returns the pools that the references name. A range is named for automatic addresses, and does not

@@ -12,7 +12,9 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -26,7 +28,7 @@ func lanPool() pool.Pool {
 }
 
 // readWithReservations reads the request of net1, whose network names two ranges of p. The pod's net2 is on the same network,
-// and its net3 on another one. reserved has an IP for each of them, from net1 on. It also returns the log.
+// its net3 on one with another pool, and its net4 on one with any pool. reserved has an IP for each of them, from net1 on. It also returns the log.
 func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Request, log string) {
 	store := memstore.New(memstore.Options{}).Store()
 	for i, addr := range reserved {
@@ -36,10 +38,12 @@ func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Requ
 			t.Fatal(err)
 		}
 	}
-	const networks = `[{"name": "a", "mac": "02:00:00:00:00:01"}, {"name": "a", "mac": "02:00:00:00:00:02"}, {"name": "b", "mac": "02:00:00:00:00:03"}]`
+	const networks = `[{"name": "a", "mac": "02:00:00:00:00:01"}, {"name": "a", "mac": "02:00:00:00:00:02"}, {"name": "b", "mac": "02:00:00:00:00:03"},
+		{"name": "any", "mac": "02:00:00:00:00:04"}]`
 	var logged strings.Builder
+	c := besideCluster{pod: kube.Meta{Networks: selection.Parse(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
 	rd := Reader{
-		Node: "n1", Facts: besideCluster{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}, Reservations: store.Reservations,
+		Node: "n1", Facts: c, Live: c, Reservations: store.Reservations,
 		ListPools: func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
 			return []datastore.Entry[string, pool.Pool]{{Key: p.Name, Value: p}}, nil
 		},
@@ -55,8 +59,8 @@ func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Requ
 }
 
 func TestReservedIPsOfSiblingsAreLeftToThem(t *testing.T) {
-	got, _ := readWithReservations(t, lanPool(), "10.1.0.1", "10.1.0.2", "10.1.0.3")
-	if want := []netip.Prefix{netip.MustParsePrefix("10.1.0.2/32")}; !slices.Equal(got.ForOtherInterfaces, want) {
+	got, _ := readWithReservations(t, lanPool(), "10.1.0.1", "10.1.0.2", "10.1.0.3", "10.1.0.4")
+	if want := []netip.Prefix{netip.MustParsePrefix("10.1.0.2/32"), netip.MustParsePrefix("10.1.0.4/32")}; !slices.Equal(got.ForOtherInterfaces, want) {
 		t.Errorf("got %v, want %v", got.ForOtherInterfaces, want)
 	}
 }

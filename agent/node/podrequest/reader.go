@@ -64,7 +64,9 @@ type Reader struct {
 	Reservations datastore.Table[string, pool.Reservation]
 	// Live reads VMs and NetworkAttachmentDefinitions.
 	Live LiveReader
-	Log  *slog.Logger
+	// ListLaunchers is kube.Reader.ListLaunchers. It is nil in direct mode, which may not list pods.
+	ListLaunchers func(ctx context.Context, namespace, vmiUID string) ([]kube.PodState, error)
+	Log           *slog.Logger
 }
 
 // Request is all that an ADD knows about one interface of a pod before it reads the owner's addresses.
@@ -85,6 +87,13 @@ type Request struct {
 
 // OutlivesPod reports whether the interface's addresses may pass to another pod.
 func (r Request) OutlivesPod() bool { return r.Meta.Launcher != nil || r.Keeping.Keeper != "" }
+
+// withoutAddrs returns the request without its static addresses, so that it says from which pools the interface takes any.
+func (r Request) withoutAddrs() agentapi.AddRequest {
+	out := r.AddRequest
+	out.Addrs = nil
+	return out
+}
 
 // NodeLabels returns the labels of the node.
 func (rd Reader) NodeLabels(ctx context.Context) (map[string]string, error) {
@@ -125,7 +134,9 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	}
 	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
 	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
-	r.ForOtherInterfaces = listReservedForSiblings(r, reservations)
+	if r.ForOtherInterfaces, err = rd.listReservedForSiblings(ctx, r, reservations); err != nil {
+		return none, err
+	}
 	for _, p := range r.LeftToLANs {
 		r.ForOtherInterfaces = append(r.ForOtherInterfaces, p.Spec.CIDR)
 	}

@@ -17,7 +17,7 @@ import (
 
 // Decide returns the IPs of an interface. For each family the first of these rows that applies wins:
 //
-//  1. Guest: what the running guest has on this interface, in a migration.
+//  1. Guest: what the running guest has on this interface, in a migration, whether or not it is recorded.
 //  2. Named: the IP that the interface names. It decides both families.
 //  3. Reserved: the IP that is reserved for its MAC address.
 //  4. Kept: the IP that is kept for this interface.
@@ -63,11 +63,16 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 	// Row 1. A running guest cannot change its IP. So the migration fails if the interface names another one by now.
 	for _, h := range of.held {
 		switch {
-		case !h.IsInGuest || !h.IsOfInterface: // the later rows decide about it
+		case !h.isGuestsOwn(): // the later rows decide about it
 		case !p.hasNamed || slices.Contains(of.named, h.Addr):
 			p.keep(h, Guest)
 		case h.IsSurelyOwn:
 			return nil, &Refusal{RequestIsChanged, h}
+		}
+	}
+	if hasRecord := slices.ContainsFunc(of.held, Held.isGuestsOwn); !hasRecord && !p.hasNamed {
+		for _, addr := range of.reported {
+			p.demand(addr, Guest)
 		}
 	}
 

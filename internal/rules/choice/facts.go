@@ -21,6 +21,9 @@ type Facts struct {
 	// GuestHasInterface says that the pod is the target of a migration, and that the running guest has this interface. It is
 	// false for an interface that the migration adds.
 	GuestHasInterface bool
+	// Reported are the IPs in its network's pools that the source of the migration reports for it, although they are not
+	// recorded. The guest has them from the network's earlier IPAM plugin, or their records are lost.
+	Reported []netip.Addr
 	// Held are the IPs that its owner has already, except those that stay with another interface of the pod. The best
 	// comes first.
 	Held []Held
@@ -60,6 +63,9 @@ type Held struct {
 	MayStayBehind bool
 }
 
+// isGuestsOwn reports whether the running guest has h on this interface.
+func (h Held) isGuestsOwn() bool { return h.IsInGuest && h.IsOfInterface }
+
 // WithRequest returns f with the IPs in a request to the library, which has either named IPs or reserved ones.
 func (f Facts) WithRequest(addrs []netip.Addr, areReserved bool) Facts {
 	if !areReserved {
@@ -79,19 +85,16 @@ func Covers(prefixes []netip.Prefix, addr netip.Addr) bool {
 
 // ofFamily has the facts about one IP family.
 type ofFamily struct {
-	count    int // how many IPs the interface gets
-	named    []netip.Addr
-	reserved []Reservation
-	held     []Held
+	count           int // how many IPs the interface gets
+	named, reported []netip.Addr
+	reserved        []Reservation
+	held            []Held
 }
 
 // selectFamily returns the facts about one family. Named IPs decide the count of both families.
 func (f Facts) selectFamily(family pool.Family) (of ofFamily) {
-	for _, addr := range f.Named {
-		if pool.FamilyOf(addr) == family {
-			of.named = append(of.named, addr)
-		}
-	}
+	isOfOther := func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family }
+	of.named, of.reported = slices.DeleteFunc(slices.Clone(f.Named), isOfOther), slices.DeleteFunc(slices.Clone(f.Reported), isOfOther)
 	for _, r := range f.Reserved {
 		if pool.FamilyOf(r.Addr) == family {
 			of.reserved = append(of.reserved, r)
