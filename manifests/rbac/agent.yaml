@@ -37,9 +37,6 @@ rules:
   resources: [ipamclaims]
   verbs: [get]
 - apiGroups: [k8s.cni.cncf.io]
-  resources: [network-attachment-definitions]         # a list tells whether a Manual pool is that of a LAN
-  verbs: [get, list]
-- apiGroups: [k8s.cni.cncf.io]
   resources: [ipamclaims/status]
   verbs: [update]
 - apiGroups: [""]
@@ -60,6 +57,9 @@ rules:
 - apiGroups: [""]
   resources: [services]
   verbs: [list]                                       # to name the Services whose external IPs fill a pool
+- apiGroups: [k8s.cni.cncf.io]
+  resources: [network-attachment-definitions]         # a list tells whether a Manual pool is that of a LAN
+  verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -41,14 +41,14 @@ rules:
   resources: [ipamclaims]
   verbs: [get]
 - apiGroups: [k8s.cni.cncf.io]
-  resources: [network-attachment-definitions]         # a list tells whether a Manual pool is that of a LAN
-  verbs: [get, list]
-- apiGroups: [k8s.cni.cncf.io]
   resources: [ipamclaims/status]
   verbs: [update]
 - apiGroups: [""]
   resources: [pods, namespaces, nodes]
   verbs: [get]
+- apiGroups: [k8s.cni.cncf.io]
+  resources: [network-attachment-definitions]         # a list tells whether a Manual pool is that of a LAN
+  verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -20,6 +20,9 @@ import (
 var intendedAdditions = map[string]string{
 	"cni/direct.Locked.AddUnderLock":            "a program that runs the steps of an ADD itself still needs the host lock and the queue of DELs",
 	"ipam.AutoAssignRequest.ForOtherInterfaces": "without it an interface keeps the address that the pod's next interface needs",
+	"ipam.AssignRequest.ForOtherInterfaces":     "it embeds AutoAssignRequest",
+	"ipam.AssignIPRequest.ForOtherInterfaces":   "it embeds AutoAssignRequest",
+	"ipam.AttachRequest.ForOtherInterfaces":     "it embeds AutoAssignRequest",
 	"ipam.AttachRequest.ListGuestAddrs":         "without it a migration replaces an address that the guest has from another IPAM plugin",
 	"vmipam.Instance.GuestLinks":                "it tells an interface that a migration adds from one that the guest has",
 	"vmipam.Launcher.GuestHasLink":              "a caller that probes must not do so for such an interface",
