@@ -167,10 +167,13 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 	if err != nil {
 		return rec, chosen, err
 	}
-	if isNew, err := a.readGuestAddrs(ctx, chosen); err != nil {
-		return rec, chosen, err
-	} else if isNew {
-		return c.findAddresses(ctx, a)
+	if a.mayLackRecord(chosen) {
+		if a.reported, err = a.ListGuestAddrs(ctx); err != nil {
+			return rec, chosen, err
+		}
+		if chosen, err = c.chooseAndAcquire(ctx, a, rec.slots); err != nil {
+			return rec, chosen, err
+		}
 	}
 	if _, lacks := a.requestForMissing(chosen.keep); !lacks {
 		return rec, chosen, nil
@@ -196,16 +199,11 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 	return rec, chosen, err
 }
 
-// readGuestAddrs sets a.reported once, if the running guest may have an address that its source has no record of. It
-// reports whether it has found any.
-func (a *arrival) readGuestAddrs(ctx context.Context, chosen selection) (isNew bool, err error) {
+// mayLackRecord reports whether the running guest may have an address that its source has no record of.
+func (a arrival) mayLackRecord(chosen selection) bool {
 	ofSource := filter(slices.Concat(chosen.keep, chosen.surplus), func(s ipam.Located) bool { return ownersOf(s.Slot).has(a.isSource) })
-	if _, lacks := a.requestForMissing(ofSource); !lacks || !a.guestHasInterface() || a.ListGuestAddrs == nil {
-		return false, nil
-	}
-	a.reported, err = a.ListGuestAddrs(ctx)
-	a.ListGuestAddrs = nil
-	return len(a.reported) > 0, err
+	_, lacks := a.requestForMissing(ofSource)
+	return lacks && a.guestHasInterface() && a.ListGuestAddrs != nil
 }
 
 // chooseAndAcquire chooses among slots. If a chosen address works only on the node of its block, and the
