@@ -32,6 +32,8 @@ func (r request) String() string {
 	return r.verb + " " + r.table
 }
 
+func (r request) isFailedWrite() bool { return r.verb == "write" && r.hasFailed }
+
 // namingTx names a request after the first object that its transaction reads.
 type namingTx struct {
 	kv.Tx
@@ -57,7 +59,12 @@ func (t namingTx) All(table string) iter.Seq2[string, []byte] {
 // countRequest adds a request to the ADD that has sent it, if one has.
 func (w *world) countRequest(ctx context.Context, r request) {
 	if call, isOfAdd := ctx.Value(addCallKey{}).(*addCall); isOfAdd {
-		w.locked(func() { call.requests = append(call.requests, r) })
+		w.locked(func() {
+			call.requests = append(call.requests, r)
+			if r.isFailedWrite() {
+				call.by.failedWrites = append(call.by.failedWrites, r)
+			}
+		})
 	}
 }
 
@@ -110,7 +117,8 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	}
 	claimed := map[string]bool{}
 	for _, r := range c.requests {
-		addIf(r.verb == "write" && r.hasFailed, 2) // another node was first, so the agent reads the block and writes again
+		addIf(r.isFailedWrite(), 2) // another node was first, so the agent reads the block and writes again
+		addIf(c.rereadsForOther(r), 1)
 		if r.verb == "write" && r.table == kv.Affinities {
 			claimed[r.key] = true
 		}
@@ -138,6 +146,13 @@ func (w *world) noteUnrecordedReports(c *addCall) {
 			}
 		}
 	}
+}
+
+// rereadsForOther reports whether r reads a block again after a write that another ADD has sent in vain. The ADDs of an agent
+// share their writes, and any of them may lead the next attempt.
+func (c *addCall) rereadsForOther(r request) bool {
+	failed := request{verb: "write", table: r.table, key: r.key, hasFailed: true}
+	return r.verb == "read" && slices.Contains(c.by.failedWrites[c.failedBefore:], failed) && !slices.Contains(c.requests, failed)
 }
 
 func (c *addCall) countWrites() (count int) {

@@ -183,6 +183,7 @@ type addCall struct {
 	hasNetwork   bool         // the node has an address of the network
 	kept         []netip.Addr // what was kept for the interface before
 	writesBefore int
+	failedBefore int // the length of by.failedWrites at the start
 	lastWriters  map[place]string
 	unrecorded   map[string]string // the node of each pod, by its UID, that has had an unrecorded report during the ADD
 	requests     []request
@@ -195,7 +196,7 @@ func (w *world) beginAdd(s *sandbox, i *iface) *addCall {
 	k := by.knows[i.network.space]
 	c := &addCall{by: by, network: i.network, before: knowledge{k.listedAt, maps.Clone(k.seen)}, kept: w.listKept(s.pod, i)}
 	c.writesBefore, c.lastWriters = w.judge.writes, maps.Clone(w.calm.lastWriters)
-	c.unrecorded = map[string]string{}
+	c.failedBefore, c.unrecorded = len(by.failedWrites), map[string]string{}
 	w.noteUnrecordedReports(c)
 	c.lacksPod = by.view == nil || by.view.pods[s.pod.name].uid != s.pod.uid
 	c.hasNetwork = slices.ContainsFunc(w.judge.uses, func(u *use) bool {
@@ -258,7 +259,7 @@ func (c *addCall) isFirst() bool {
 }
 
 func (c *addCall) hasFailedWrite() bool {
-	return slices.ContainsFunc(c.requests, func(r request) bool { return r.verb == "write" && r.hasFailed })
+	return slices.ContainsFunc(c.requests, request.isFailedWrite)
 }
 
 // hasBarredIP reports whether a block has a free address that the interface may not get, so that its ADD goes on to the next block.

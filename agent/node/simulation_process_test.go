@@ -54,15 +54,16 @@ type process struct {
 	kill    context.CancelFunc
 	running sync.WaitGroup
 
-	started     time.Time
-	relistedAt  time.Time
-	knows       map[string]knowledge // by address space
-	watches     context.Context      // ends when its watches of the store break
-	endWatches  context.CancelFunc
-	pausedUntil time.Time
-	view        *objects // nil before its first list
-	inbox       []delivery
-	arrived     wake.Signal
+	started      time.Time
+	relistedAt   time.Time
+	knows        map[string]knowledge // by address space
+	failedWrites []request            // those that its ADDs have sent
+	watches      context.Context      // ends when its watches of the store break
+	endWatches   context.CancelFunc
+	pausedUntil  time.Time
+	view         *objects // nil before its first list
+	inbox        []delivery
+	arrived      wake.Signal
 }
 
 // delivery is a state of the objects on its way to a watch.
