@@ -131,7 +131,7 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	addIf(s.pod.launcher != nil && isStatic, 2)                          // the reserved address, and the launchers that may report it
 	addIf(t.hasClaim && i.name == "net1", 3)                             // the claim, its last pod, and a rival for it
 	addIf(t.isSticky && i.name != "eth0", len(s.pod.wiring.asked)+1)     // the pod's networks, and the pools
-	return budget
+	return budget + 2*c.strangers                                        // the record of each is read and written
 }
 
 // noteUnrecordedReports notes the pods that report an address which is not recorded for them.

@@ -182,6 +182,7 @@ type addCall struct {
 	lacksPod     bool         // the watch of the agent does not have the pod yet
 	hasNetwork   bool         // the node has an address of the network
 	kept         []netip.Addr // what was kept for the interface before
+	strangers    int          // the machines that have answered the plugin's last probe
 	writesBefore int
 	failedBefore int // the length of by.failedWrites at the start
 	lastWriters  map[place]string
@@ -222,9 +223,16 @@ func (w *world) notePodList(c *addCall) {
 	if w.calm.harm != harmless {
 		return
 	}
-	k := knowledge{time.Now(), map[blockID]bool{}}
-	for id := range w.listBlocks(c.network.space) {
-		k.seen[id] = true
+	last, k := c.by.knows[c.network.space], knowledge{time.Now(), map[blockID]bool{}}
+	if w.options.has("large") { // the agent then reads no block, and counts the pods at most once an hour
+		maps.Copy(k.seen, last.seen)
+		if time.Since(last.listedAt) < time.Hour {
+			w.fail(needlessList, c.by.name, "%s has counted the pods of a large cluster again after %s", c.by.name, time.Since(last.listedAt))
+		}
+	} else {
+		for id := range w.listBlocks(c.network.space) {
+			k.seen[id] = true
+		}
 	}
 	c.hasListed, c.by.knows[c.network.space] = true, k
 }

@@ -71,6 +71,7 @@ func (n *simNode) sendAdd(s *sandbox, i *iface, r agentapi.AddRequest) (reply ag
 	var netns string
 	var call *addCall
 	n.w.locked(func() { netns, call = s.netnsPath(), n.w.beginAdd(s, i) })
+	call.strangers = len(r.Probe.NewStrangers())
 	by, err = n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
 		reply, err = b.Add(context.WithValue(ctx, addCallKey{}, call), r)
 		return err
