@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -63,6 +64,6 @@ func (rec *Recorder) FindExempt(ctx context.Context, f Failure) Exempt {
 	if !errors.Is(f.Err, ipam.ErrExhausted) || f.isAllAllocated() {
 		return nil
 	}
-	reserved, _ := rec.listReserved(ctx) // after a failed read nothing is exempt
+	reserved, _ := rec.listReserved(ctx, datastore.Query{MayBeStale: true}) // after a failed read nothing is exempt
 	return rec.listWithheldForPod(ctx, f.Applicant, reserved)
 }

@@ -18,9 +18,9 @@ import (
 // This file has what the collector's reservation of withheld addresses means for an ADD. The reservation names no pod, so
 // an address is exempt for a pod whose own report may be the reason.
 
-// listReserved returns the addresses that the collector withholds. In an agent the cache answers.
-func (rec *Recorder) listReserved(ctx context.Context) (addrs []netip.Addr, _ error) {
-	entries, err := rec.Store.Reservations.List(ctx, datastore.Query{MayBeStale: true})
+// listReserved returns the addresses that the collector withholds.
+func (rec *Recorder) listReserved(ctx context.Context, q datastore.Query) (addrs []netip.Addr, _ error) {
+	entries, err := rec.Store.Reservations.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
 	}
@@ -30,14 +30,21 @@ func (rec *Recorder) listReserved(ctx context.Context) (addrs []netip.Addr, _ er
 	return addrs, nil
 }
 
-// checkNotReserved returns errWithheld if the collector withholds one of the addresses from the applicant.
+// checkNotReserved returns errWithheld if the collector withholds one of the addresses from the applicant. The cache may
+// only say that it does not.
 func (rec *Recorder) checkNotReserved(ctx context.Context, who Applicant, addrs ...netip.Addr) error {
 	if len(addrs) == 0 {
 		return nil
 	}
-	reserved, err := rec.listReserved(ctx)
+	reserved, err := rec.listReserved(ctx, datastore.Query{MayBeStale: true})
 	for _, addr := range addrs {
-		if slices.Contains(reserved, addr) && !rec.hasAlready(who.entry, addr) && !slices.Contains(rec.listWithheldForPod(ctx, who, reserved), addr) {
+		if !slices.Contains(reserved, addr) || rec.hasAlready(who.entry, addr) || slices.Contains(rec.listWithheldForPod(ctx, who, reserved), addr) {
+			continue
+		}
+		if reserved, err = rec.listReserved(ctx, datastore.Query{}); err != nil {
+			return err
+		}
+		if slices.Contains(reserved, addr) {
 			return fmt.Errorf(`%w; "kubectl allod who-has %s" names that pod`, withheldError(addr), addr)
 		}
 	}

@@ -98,6 +98,17 @@ func TestWhenAPodIsExemptFromTheReservation(t *testing.T) {
 	}
 }
 
+func TestCachedReservationWithholdsNothing(t *testing.T) {
+	s := newSpace(t)
+	s.reserve(withheld.ReservationName(""), addr2)
+	e, err := s.mem.Store().Reservations.Get(t.Context(), withheld.ReservationName(""))
+	must(t, errors.Join(err, s.mem.Store().Reservations.Delete(t.Context(), e)))
+	s.faults.StaleBy(1)
+	if err := s.Recorder.checkNotReserved(t.Context(), Applicant{entry: entryOf("u1", "10.0.0.2")}, addr2); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestExemptionHidesNoOtherAddress(t *testing.T) {
 	s := newSpace(t, func(spec *pool.Spec) {
 		spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.2-10.0.0.3"}}}

@@ -150,7 +150,7 @@ func (s *Space) answerCollector(ctx context.Context) error {
 		if s.Cache.ReadAt().IsZero() {
 			continue // the first comparison is still to come
 		}
-		reserved, _ := s.Recorder.listReserved(ctx) // the cache answers
+		reserved, _ := s.Recorder.listReserved(ctx, datastore.Query{MayBeStale: true}) // the cache answers
 		own := slices.DeleteFunc(reserved, func(addr netip.Addr) bool {
 			return !s.Recorder.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return e.Space == s.name })
 		})

@@ -28,15 +28,15 @@ type Given struct {
 }
 
 // TakeGiven takes one given address. It begins again if a compare-and-swap or a live read shows that the
-// block or the pool has changed since it was read.
+// block or the pool has changed since it was read. A refusal never rests on cached pools or reservations.
 func (s *Searcher) TakeGiven(ctx context.Context, t *take.Taker, g Given) error {
 	for range records.MaxRounds {
 		err := s.tryGiven(ctx, t, g)
-		lacksPool := errors.Is(err, failure.ErrNotInPool) || errors.Is(err, failure.ErrNoPool)
+		isRefusedByView := errors.Is(err, failure.ErrNotInPool) || errors.Is(err, failure.ErrNoPool) || errors.Is(err, failure.ErrReserved)
 		switch {
 		case home.IsBlockChanged(err):
 			continue
-		case errors.Is(err, home.ErrPoolClosed), lacksPool && !s.home.View.IsLive:
+		case errors.Is(err, home.ErrPoolClosed), isRefusedByView && !s.home.View.IsLive:
 			if err := s.home.RefreshView(ctx); err != nil {
 				return err
 			}
@@ -79,10 +79,15 @@ func (s *Searcher) tryGiven(ctx context.Context, t *take.Taker, g Given) error {
 		}
 		return next, []block.Allocation{got}, nil
 	}
-	after, taken, err := t.Do(ctx, take.Write{
+	write := take.Write{
 		Record: g.Record, Pool: target.Pool, Block: e, Take: s.guardTake(target.Pool, assign),
 		IsAllowed: func(b block.Block) bool { return b.Affinity == e.Value.Affinity },
-	})
+	}
+	after, taken, err := t.Do(ctx, write)
+	if isCached := s.home.Store.HasCache && s.home.HasAcquired(e); isCached && isRefusedByRecord(err) {
+		write.IsOutdated = true // A refusal writes nothing, so no compare-and-swap has checked the cached block.
+		after, taken, err = t.Do(ctx, write)
+	}
 	if err != nil || taken > 0 {
 		return err
 	}
@@ -90,6 +95,11 @@ func (s *Searcher) tryGiven(ctx context.Context, t *take.Taker, g Given) error {
 		return err
 	}
 	return home.ErrOtherHome // the block has got another home, or was replaced, since it was read
+}
+
+// isRefusedByRecord reports whether a write has failed on the record of its address, and has certainly changed nothing.
+func isRefusedByRecord(err error) bool {
+	return (errors.Is(err, failure.ErrAddressInUse) || errors.Is(err, failure.ErrAddressCooling)) && !errors.Is(err, failure.ErrUnknownOutcome)
 }
 
 // selectTarget returns the block of addr, if its pool may serve the request.

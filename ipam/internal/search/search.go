@@ -4,10 +4,13 @@ package search
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"slices"
 
+	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
@@ -83,6 +86,9 @@ func (s *search) run(ctx context.Context) (err error) {
 			}
 		}
 		exhausted := s.explainExhaustion() // now, because prepareNextRound resets what it reports
+		if err := s.verifyReservations(ctx, exhausted); err != nil {
+			return err
+		}
 		again, err := s.prepareNextRound(ctx)
 		if err != nil {
 			return err
@@ -92,6 +98,20 @@ func (s *search) run(ctx context.Context) (err error) {
 		}
 	}
 	return s.takeLastResort(ctx, s.explainExhaustion())
+}
+
+// verifyReservations reads the reservations from the store if cached ones are to blame for exhausted. If one of them has changed, the
+// search gets another round.
+func (s *search) verifyReservations(ctx context.Context, exhausted error) error {
+	cached, isReserved := errors.AsType[*fullness.ReservedError](exhausted)
+	if !isReserved || s.home.View.IsLive {
+		return nil
+	}
+	if err := s.home.RefreshView(ctx); err != nil {
+		return err
+	}
+	s.stale = s.stale || !reflect.DeepEqual(cached, fullness.FindReserved(s.sel.Pools, s.home.View.Reservations))
+	return nil
 }
 
 // beginTurn tries the short way of lenders.go. If that is not enough, it reads the host's blocks from the store, because
