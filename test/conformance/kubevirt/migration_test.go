@@ -20,6 +20,9 @@ import (
 	"github.com/allod/allod/test/fixture/suite"
 )
 
+// minGuestTTL tells the guest's answers to a ping from those of a launcher's kernel.
+const minGuestTTL = 101
+
 // measuredMigrations is the number of migrations behind the figures of docs/performance.md.
 const measuredMigrations = 10
 
@@ -66,13 +69,13 @@ func (v *vm) migrateRepeatedly(ctx context.Context, migrations int, before func(
 	for i := range migrations {
 		By(fmt.Sprint("migration ", i+1))
 		before()
-		pings := startPinger(v.client, v.ip)
-		pings.awaitAnswers(ctx, 5, "before the migration")
+		pings := suite.StartPinger(v.client, v.ip, minGuestTTL)
+		pings.AwaitAnswers(ctx, 5, "before the migration")
 		v.migrate(ctx)
-		pings.awaitAnswers(ctx, 5, "after the migration")
-		pings.stop()
-		Expect(pings.countOtherAnswers()).To(BeZero(), "pings that a pod has answered in the guest's place")
-		gaps = append(gaps, pings.findLongestGap())
+		pings.AwaitAnswers(ctx, 5, "after the migration")
+		pings.Stop()
+		Expect(pings.CountOtherAnswers()).To(BeZero(), "pings that a pod has answered in the guest's place")
+		gaps = append(gaps, pings.FindLongestGap())
 		expectOpen()
 	}
 	slices.Sort(gaps)
@@ -101,13 +104,13 @@ func (v *vm) expectGuestStays(ctx context.Context, failedMigration func()) {
 	GinkgoHelper()
 	source, _ := v.findNodes(ctx)
 	expectOpen := openConnection(ctx, v.client, v.ip)
-	pings := startPinger(v.client, v.ip)
-	pings.awaitAnswers(ctx, 5, "before the migration")
+	pings := suite.StartPinger(v.client, v.ip, minGuestTTL)
+	pings.AwaitAnswers(ctx, 5, "before the migration")
 	failedMigration()
 	v.awaitOneLauncher(ctx)
-	pings.awaitAnswers(ctx, 5, "after the migration")
-	pings.stop()
-	Expect(pings.listLost()).To(BeEmpty(), "lost pings")
+	pings.AwaitAnswers(ctx, 5, "after the migration")
+	pings.Stop()
+	Expect(pings.ListLost()).To(BeEmpty(), "lost pings")
 	Expect(v.readInstance(ctx, "{.status.nodeName}")).To(Equal(source.Station.Name))
 	v.expectRunning(ctx)
 	expectOpen()
