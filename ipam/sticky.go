@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/records"
@@ -157,7 +158,7 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding,
 			return nil, fmt.Errorf("%s: %w: the sandbox of pod %s on node %s has not been removed yet (no DEL)", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
 		}
 		if err := s.MayDisplace(ctx, o); err != nil {
-			return nil, fmt.Errorf("%s: %w", h.Addr, err)
+			return nil, occupied.ByRecord(fmt.Errorf("%s: %w", h.Addr, err), h.Addr, o)
 		}
 	}
 	return listed, nil

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -107,13 +108,13 @@ func (c *Client) attachOnce(ctx context.Context, k Cluster, a arrival) (none ipa
 
 	// A pod that loses an address to this one must have ended (INV-1).
 	displaced := a.displacedPods(chosen)
-	for _, o := range displaced {
-		fate, err := k.Fate(ctx, o)
+	for _, h := range displaced {
+		fate, err := k.Fate(ctx, h.By)
 		if err != nil {
 			return none, err
 		}
-		if obstacle := fate.Obstacle(o); obstacle != "" {
-			return none, fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle)
+		if obstacle := fate.Obstacle(h.By); obstacle != "" {
+			return none, occupied.ByRecord(fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle), h.Addr, h.By)
 		}
 	}
 
@@ -269,14 +270,16 @@ func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.A
 		if err != nil {
 			return nil, err
 		}
+		for _, h := range ofClaim {
+			if h.Active.Network == a.Owner.Network && a.isClaimTakenByPod(h.Slot) {
+				return nil, fmt.Errorf("%w: %s has %s for pod %s, which runs no VM; give the VM a claim of its own",
+					ipam.ErrInvalid, a.Owner.KeeperName(), h.Addr, h.Active.PodName())
+			}
+		}
 		held = append(held, ofClaim...)
 	}
 	for _, h := range held {
-		switch {
-		case h.Active.Network == a.Owner.Network && a.isClaimTakenByPod(h.Slot):
-			return nil, fmt.Errorf("%w: %s has %s for pod %s, which runs no VM; give the VM a claim of its own",
-				ipam.ErrInvalid, a.Owner.KeeperName(), h.Addr, h.Active.PodName())
-		case a.isOfVM(h.Slot) && a.findTie(h.Addr, h.Slot) != kept.None:
+		if a.isOfVM(h.Slot) && a.findTie(h.Addr, h.Slot) != kept.None {
 			addrs = append(addrs, h.Addr)
 		}
 	}

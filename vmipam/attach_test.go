@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -277,6 +278,10 @@ func TestRefusedADD(t *testing.T) {
 			_, err := s.attach(s.plain, s.pod, podNet, s.options...)
 			if err == nil || tt.err != nil && !errors.Is(err, tt.err) || !strings.Contains(err.Error(), tt.says) {
 				s.t.Errorf("%v; want %v with %q", err, tt.err, tt.says)
+			}
+			if refused, isOccupied := errors.AsType[*occupied.Error](err); (!isOccupied && errors.Is(err, vmipam.ErrOwnerRuns)) ||
+				(isOccupied && !slices.Contains(s.read().slots[refused.Addr].Sandboxes(), refused.By)) {
+				s.t.Errorf("%v names %+v as the holder", err, refused)
 			}
 			if held, err := s.plain.lib.HostHoldings(s.t.Context(), nodeB); err != nil || len(held) > 0 || s.read().names(s.pod) {
 				s.t.Errorf("breaks INV-3: the refused pod has %v (%v)", held, err)

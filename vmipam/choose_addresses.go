@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/macreserved"
@@ -320,13 +321,13 @@ func (a arrival) toAssigned(slots []ipam.Located) (out ipam.Assigned) {
 	return out
 }
 
-// displacedPods returns the pods that lose an address by the selection c, each once. These are the pods that the ADD
+// displacedPods returns the pods that lose an address by the selection c, each with one such address. These are the pods that the ADD
 // takes off a kept address, and the pods of an earlier run of the VM that have a surplus address.
-func (a arrival) displacedPods(c selection) (pods []block.Owner) {
+func (a arrival) displacedPods(c selection) (holds []occupied.Hold) {
 	add := func(s ipam.Located, loses func(block.Owner) bool) {
 		for _, o := range ownersOf(s.Slot).pods() {
-			if loses(o) && !slices.ContainsFunc(pods, isPod(o)) {
-				pods = append(pods, o)
+			if loses(o) && !hasPod(holds, o) {
+				holds = append(holds, occupied.Hold{Addr: s.Addr, By: o})
 			}
 		}
 	}
@@ -336,7 +337,11 @@ func (a arrival) displacedPods(c selection) (pods []block.Owner) {
 	for _, s := range c.surplus {
 		add(s, a.isEarlier)
 	}
-	return pods
+	return holds
+}
+
+func hasPod(holds []occupied.Hold, o block.Owner) bool {
+	return slices.ContainsFunc(holds, func(h occupied.Hold) bool { return isPod(o)(h.By) })
 }
 
 // releasableSurplus returns the surplus addresses that may be released. An address stays if another pod of the

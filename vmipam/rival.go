@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -20,7 +21,7 @@ import (
 //
 // slots are the written addresses with their earlier records. displaced are the pods that are known to have
 // ended.
-func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Located, displaced []block.Owner) error {
+func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Located, displaced []occupied.Hold) error {
 	ofClaim, err := c.ipam.StickyAddrs(ctx, a.Owner.StickyHandle())
 	if err != nil {
 		return errors.Join(err, c.undoOwnerChanges(ctx, a, slots))
@@ -35,10 +36,10 @@ func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Locat
 }
 
 // findRival returns a pod that has an address of the claim, and does not belong to this run of the VM.
-func (a arrival) findRival(ofClaim []ipam.Holding, displaced []block.Owner) (block.Owner, bool) {
+func (a arrival) findRival(ofClaim []ipam.Holding, displaced []occupied.Hold) (block.Owner, bool) {
 	isRival := func(o block.Owner) bool {
 		isOurs := o.VMIUID == a.vmi.UID || slices.Contains(a.vmi.Pods, o.PodUID)
-		return o.Network == a.Owner.Network && !isOurs && !slices.ContainsFunc(displaced, isPod(o))
+		return o.Network == a.Owner.Network && !isOurs && !hasPod(displaced, o)
 	}
 	for _, h := range ofClaim {
 		if rival, found := ownersOf(h.Slot).find(isRival); found {

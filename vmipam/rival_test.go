@@ -145,6 +145,23 @@ func TestWhoGetsTheAddressOfAClaim(t *testing.T) {
 	}
 }
 
+// The agent has seen the claim's address with a pod, and an operator has released it since.
+func TestCachedClaimOfAPodRefusesNoVM(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.num6 = 0
+		p, agent := w.newPod(nodeA), w.agent(nodeA)
+		w.do(w.addWithClaim(p))
+		held, err := agent.lib.OwnHoldings(w.t.Context(), nodeA)
+		w.must(err)
+		w.end(p)
+		_, err = w.plain.lib.ReleaseIPs(w.t.Context(), []ipam.Release{{Release: block.Release{Addr: held[0].Addr, Seq: held[0].Seq, Handle: held[0].Handle}}})
+		w.must(err)
+		if _, err := w.attach(agent, w.start(w.create("shop", "one"), nodeA), podNet, withClaim("camera")); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // A claim keeps its address for the next pod, so a VM must not give the claim a second one (INV-1).
 func TestClaimOfAStoppedPodServesNoVM(t *testing.T) {
 	for network, want := range map[string]error{podNet: ipam.ErrInvalid, "blue": nil} {

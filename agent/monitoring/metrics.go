@@ -53,7 +53,7 @@ func NewMetrics(registry *prometheus.Registry, version string) *Metrics {
 	m := &Metrics{
 		Process:  NewProcess(registry, version),
 		registry: registry,
-		assign:   newDurationHistogram("ipam_assign_duration_seconds", "Time to answer an ADD."),
+		assign:   newDurationHistogram("ipam_assign_duration_seconds", "Time to answer an ADD, without its wait for a pod that has the IP and is ending."),
 		release:  newDurationHistogram("ipam_release_duration_seconds", "Time to answer a DEL."),
 		batch: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "ipam_batch_size", Help: "Number of requests that shared one write of a block.",

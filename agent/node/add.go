@@ -50,10 +50,8 @@ func newAdder(attacher podattach.Attacher, router *direct.Router, recorder *reco
 	return &adder{node: node, attacher: attacher, recorder: recorder, withTimeout: withTimeout}
 }
 
-// add serves an ADD. It repeats a failed attempt for the reasons in add_retries.go. If abandoned returns an error, the
-// runtime has given up: the ADD then releases its new addresses, and fails.
-func (a *adder) add(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (reply agentapi.AddReply, err error) {
-	state := &addState{request: r, abandoned: abandoned}
+// add serves an ADD. It repeats a failed attempt for the reasons in add_retries.go.
+func (a *adder) add(ctx context.Context, state *addState) (reply agentapi.AddReply, err error) {
 	for {
 		if a.agent != nil {
 			reply, err = a.agent.attemptInTurn(ctx, a.space, state)

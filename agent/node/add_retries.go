@@ -25,16 +25,20 @@ const (
 
 // addState is what the attempts of one ADD share.
 type addState struct {
-	request   agentapi.AddRequest // as the plugin has sent it
+	request agentapi.AddRequest // as the plugin has sent it
+	// If abandoned returns an error, the runtime has given up. The ADD then releases its new addresses, and fails.
 	abandoned func() error
 	// refusal is set if the last attempt has got as far as the library, and has failed there.
 	refusal *recovery.Failure
+	// delsBefore is the count of the agent's DELs at the last attempt, and nil before the first.
+	delsBefore *uint64
 
 	// Each reason keeps a note here, which limits how often it applies.
 	hasDroppedEnded bool
 	exempt          recovery.Exempt
 	hasSettled      bool
 	poolPause       time.Duration
+	holderWait      holderWait
 }
 
 // prepareRetry looks for a cause of err that can be removed, removes it, and reports whether there was one.
@@ -46,7 +50,8 @@ func (a *adder) prepareRetry(ctx context.Context, state *addState, err error) bo
 	return a.dropEndedHolders(ctx, state) ||
 		a.exemptOwnReports(ctx, state) ||
 		a.settleLedger(ctx, state) ||
-		a.waitForNewPool(ctx, state, err)
+		a.waitForNewPool(ctx, state, err) ||
+		a.waitForEndingHolder(ctx, state)
 }
 
 // dropEndedHolders is for an address that was kept back for a report or a ledger entry whose pod has ended unnoticed.
@@ -83,12 +88,7 @@ func (a *adder) waitForNewPool(ctx context.Context, state *addState, err error) 
 		return false
 	}
 	state.poolPause = max(firstPoolPause, 2*state.poolPause)
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(state.poolPause):
-		return true
-	}
+	return a.agent.pause(ctx, state.poolPause)
 }
 
 // underHostLock calls do with the time limit of an attempt. If the agent does not get the host lock, do is not called.

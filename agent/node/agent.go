@@ -171,7 +171,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
 	a.backend = &backend{
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
-		ledger: entries, queue: a.queue, metrics: a.metrics, log: a.log,
+		cluster: a.cluster, stopping: make(chan struct{}), ledger: entries, queue: a.queue, metrics: a.metrics, log: a.log,
 	}
 	a.backend.nodeRecovery = a.newRecovery(store.Spaces)
 	if o.DRANETSocket != "" {
@@ -195,6 +195,11 @@ func (a *Agent) listAllocatorParts() []func(context.Context) error {
 		a.spaces.run, withCause(journal.ByMigration, a.monitor.Run),
 		func(ctx context.Context) error { return a.queue.Run(ctx, a.backend.replayQueuedDel) },
 		func(ctx context.Context) error { return a.backend.finishAcquisitions(ctx, a.acquisitions) },
+		func(ctx context.Context) error {
+			<-ctx.Done()
+			close(a.backend.stopping)
+			return nil
+		},
 	}
 	if a.sweeper != nil {
 		parts = append(parts, withCause(journal.BySweep, a.sweeper.Run))

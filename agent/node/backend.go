@@ -43,6 +43,8 @@ type backend struct {
 	*space // the default space; its Service routes the requests
 	spaces *spaces
 
+	cluster         cluster
+	stopping        chan struct{} // closed when the agent stops, which ends the waits of ADDs
 	turns           turns
 	nodeRecovery    *recovery.Node
 	ledger          *ledger.Ledger
@@ -113,19 +115,20 @@ func (s *backend) openSpace(ctx context.Context, name string) (*space, error) {
 // Addresses that the attachment had before stay, because the caller may have repeated an earlier
 // request (case R5).
 func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
-	began := time.Now()
-	defer func() { s.metrics.Assigned(resultOf(ctx, err), time.Since(began)) }()
+	began, state := time.Now(), &addState{request: r}
+	defer func() { s.metrics.Assigned(resultOf(ctx, err), time.Since(began)-state.holderWait.spent) }()
 	s.metrics.FoundStrangers(len(r.Probe.NewStrangers()))
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
 		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
 	}
-	return space.adder.add(ctx, r, func() error {
+	state.abandoned = func() error {
 		if space.recovery.Ready.IsShut() {
 			return recovery.ErrRestored
 		}
 		return context.Cause(ctx)
-	})
+	}
+	return space.adder.add(ctx, state)
 }
 
 // attemptInTurn makes one attempt at an ADD, with the locks that the agent needs for it.
@@ -143,6 +146,10 @@ func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addSta
 	if err := direct.First(ctx, s.queue, r.Attachment, s.detach); err != nil {
 		return reply, err
 	}
+	if s.hadDelDuring(state) { // no further DEL would release the addresses
+		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", errDelMeanwhile, r.Attachment)}
+	}
+	state.delsBefore = new(s.dels.count())
 	unlock, err := s.lockHost(ctx)
 	if err != nil {
 		return reply, err

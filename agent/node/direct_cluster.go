@@ -129,7 +129,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 	})
 	add := func(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
 		router.Open(r.AddressSpace)
-		return adders[r.AddressSpace].add(ctx, r, abandoned)
+		return adders[r.AddressSpace].add(ctx, &addState{request: r, abandoned: abandoned})
 	}
 	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service, AddUnderLock: add}
 }

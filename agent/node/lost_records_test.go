@@ -102,6 +102,7 @@ func (n *lossyNode) start() {
 	b := newBackend(&direct.Service{IPAM: new(ipam.Client), Node: pool.Node{Name: "node-a"}}, n.dir, nil)
 	b.spaces = newSpaces(store, "node-a", n.dir, b.ledger, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
 	b.nodeRecovery = n.newRecovery(b, store)
+	b.cluster.live = lossyReader{host: lossyHost{n: n}}
 	b.space, b.invalidateCache = b.spaces.open(""), b.spaces.invalidate
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var parts sync.WaitGroup
@@ -217,6 +218,18 @@ func (h lossyHost) ReadPod(_ context.Context, _, name string) (pod kube.PodState
 	})
 	return pod, nil
 }
+
+// lossyReader tells whether the holder of an address is ending.
+type lossyReader struct {
+	clusterReader
+	host lossyHost
+}
+
+func (r lossyReader) ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error) {
+	return r.host.ReadPod(ctx, namespace, name)
+}
+
+func (lossyReader) ReadNode(context.Context, string) gc.Presence { return gc.Silent }
 
 func (lossyHost) ReadNode(context.Context, string) gc.Presence { return gc.Present }
 

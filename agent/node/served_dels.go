@@ -29,11 +29,13 @@ type servedDels struct {
 	byContainer delIndex
 	byPod       delIndex // by UID; without the DELs that name none
 	epoch       uint64   // the number of calls of markAllUncertain
+	served      uint64   // the number of calls of add
 }
 
 type servedDel struct {
 	request agentapi.DelRequest
 	at      time.Time
+	number  uint64 // the first DEL has 1
 	// certain: the DEL released addresses, and nothing can have been written for the sandbox since.
 	// A DEL that found nothing is not certain, because a lost write of an earlier ADD may land
 	// after it. The field counts only while epoch is that of the servedDels.
@@ -80,7 +82,8 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 		e.remove(earlier)
 	}
 	r.Netns = ""
-	d := &servedDel{request: r, at: now, certain: certain, epoch: e.epoch, mayHaveRun: mayHaveRun}
+	e.served++
+	d := &servedDel{request: r, at: now, number: e.served, certain: certain, epoch: e.epoch, mayHaveRun: mayHaveRun}
 	d.place = e.byAge.PushBack(d)
 	e.byContainer[r.ContainerID] = append(e.byContainer[r.ContainerID], d)
 	if r.Pod.UID != "" {
@@ -136,6 +139,20 @@ func (e *servedDels) isComplete(r agentapi.DelRequest) bool {
 	defer e.mu.Unlock()
 	d := e.find(r)
 	return d != nil && d.certain && d.epoch == e.epoch
+}
+
+// count returns the number of DELs so far.
+func (e *servedDels) count() uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.served
+}
+
+// hadDelAfter reports whether a has had a DEL since count has returned that number.
+func (e *servedDels) hadDelAfter(a agentapi.Attachment, count uint64) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.ContainsFunc(e.byContainer[a.ContainerID], func(d *servedDel) bool { return d.number > count && d.isFor(a) })
 }
 
 // hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts

@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -56,8 +57,12 @@ func (t namingTx) All(table string) iter.Seq2[string, []byte] {
 	return t.Tx.All(table)
 }
 
-// countRequest adds a request to the ADD that has sent it, if one has.
-func (w *world) countRequest(ctx context.Context, r request) {
+// countRequest adds a request of p to the ADD that has sent it, if one has.
+func (p *process) countRequest(ctx context.Context, r request) {
+	w := p.w
+	if r.isFailedWrite() {
+		w.locked(func() { p.conflictAt[r.key] = time.Now() })
+	}
 	if call, isOfAdd := ctx.Value(addCallKey{}).(*addCall); isOfAdd {
 		w.locked(func() {
 			call.requests = append(call.requests, r)
@@ -78,7 +83,7 @@ func (w *world) transact(verb string, run func(context.Context, func(kv.Tx) erro
 
 // checkBudget fails if an agent has sent too many requests for an ADD that has got these addresses. The caller holds the mutex.
 func (w *world) checkBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) {
-	if budget := w.findBudget(c, s, i, got); len(c.requests) > budget {
+	if budget := w.addCostOfWaiting(c, w.findBudget(c, s, i, got)); len(c.requests) > budget {
 		w.fail(overBudget, s.pod.name, "the ADD of %s of %s has sent %d requests, and its budget is %d: %v", i.name, s, len(c.requests), budget, c.requests)
 	}
 	w.counts.budgeted++
@@ -113,39 +118,50 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	for _, addr := range got {
 		addIf(isStatic || !w.isInOwnBlock(s.node, place{i.network.space, addr}), 1)
 		addIf(t.hasKeeper(), 1)
+		wasCooling := w.options.has("cooldown") && c.began.Sub(c.released[place{i.network.space, addr}].at) < cooldown
+		addIf(wasCooling, 2) // the agent has looked for another address, in its own blocks and in those of others
 		addIf(c.hasOtherWriter(place{i.network.space, addr}), 1)
 	}
-	claimed := map[string]bool{}
+	claimed, shared := map[string]bool{}, map[string]bool{}
 	for _, r := range c.requests {
 		addIf(r.isFailedWrite(), 2) // another node was first, so the agent reads the block and writes again
 		addIf(c.rereadsForOther(r), 1)
 		if r.verb == "write" && r.table == kv.Affinities {
 			claimed[r.key] = true
 		}
+		if at := c.by.conflictAt[r.key]; r.verb == "read" && r.key != "" && c.began.Sub(at) < time.Minute {
+			shared[r.key] = true // for a minute after a conflict, the agent reads the block before it writes
+		}
 	}
-	budget += 5 * len(claimed)
+	budget += 5*len(claimed) + len(shared)
 	addIf(len(claimed) > 0 && i.network == railNetwork, 1) // a node must not get a second subnet
 	// The page has no budgets for the rest, so these are the measured costs.
 	addIf(s.pod.launcher != nil, 9*len(got))                             // the instance, the VM's handle, and the write that makes the address the VM's
 	addIf(s.pod.launcher != nil && s.pod.launcher.MigrationUID != "", 5) // the source's addresses, and the guest's earlier ones
 	addIf(s.pod.launcher != nil && isStatic, 2)                          // the reserved address, and the launchers that may report it
+	addIf(c.hasOldName, 5)                                               // the VM's handles again, and the new one once more after the write
 	addIf(t.hasClaim && i.name == "net1", 3)                             // the claim, its last pod, and a rival for it
 	addIf(t.isSticky && i.name != "eth0", len(s.pod.wiring.asked)+1)     // the pod's networks, and the pools
-	return budget + 2*c.strangers                                        // the record of each is read and written
+	// If the agent's last list has had a report of the address, the first attempt fails, and the agent judges its reports again.
+	wasReported := func(addr netip.Addr) bool { return c.by.knows[i.network.space].reported[addr] }
+	addIf(slices.ContainsFunc(got, wasReported), budget+1+3*len(c.by.knows[i.network.space].reported))
+	return budget + 2*c.strangers // the record of each is read and written
 }
 
-// noteUnrecordedReports notes the pods that report an address which is not recorded for them.
-func (w *world) noteUnrecordedReports(c *addCall) {
+// noteUnrecordedReports notes the pods that report an address which is not recorded for them, and returns those addresses.
+func (w *world) noteUnrecordedReports(c *addCall) map[netip.Addr]bool {
+	addrs := map[netip.Addr]bool{}
 	for _, p := range w.objects.pods {
 		for _, r := range p.listReports() {
 			isRecordedIn := func(space string) bool {
 				return slices.ContainsFunc(w.judge.records[place{space, r.Addr}].Sandboxes(), func(o block.Owner) bool { return o.PodUID == p.uid })
 			}
 			if !slices.ContainsFunc(spaceNames, isRecordedIn) {
-				c.unrecorded[p.uid] = p.node
+				c.unrecorded[p.uid], addrs[r.Addr] = p.node, true
 			}
 		}
 	}
+	return addrs
 }
 
 // rereadsForOther reports whether r reads a block again after a write that another ADD has sent in vain. The ADDs of an agent

@@ -93,8 +93,8 @@ func (w *world) checkStarts() {
 	}
 }
 
-// noteFailedAdd starts the wait of a pod again if the ADD had to fail.
-func (w *world) noteFailedAdd(s *sandbox, i *iface) {
+// restartWaitIfFull starts the wait of a pod again if no IP is free for an interface.
+func (w *world) restartWaitIfFull(s *sandbox, i *iface) {
 	if w.calm.harm == harmless && !w.hasFreeIP(s.pod, i) {
 		w.calm.waitingSince[s.pod.uid] = time.Now()
 	}
@@ -108,6 +108,11 @@ func (w *world) hasFreeIP(p pod, i *iface) bool {
 	}
 	if t.hasClaim && i.name == "net1" && slices.ContainsFunc(w.judge.uses, hasTheClaim) {
 		return false
+	}
+	for h := range w.listHolds(p, i) {
+		if slices.ContainsFunc(w.judge.listUses(place{i.network.space, h.addr}), func(u *use) bool { return u.sandbox.pod.uid == h.podUID && !isSameGuest(u.sandbox.pod, p) }) {
+			return false
+		}
 	}
 	if named := w.listNamed(p, i); len(named) > 0 {
 		return !slices.ContainsFunc(named, func(addr netip.Addr) bool { return w.isKeptByForeignPod(place{"", addr}) })
@@ -130,6 +135,11 @@ func (w *world) hasFreeIP(p pod, i *iface) bool {
 		}
 	}
 	return false
+}
+
+// isSameGuest reports whether both pods are launchers of one instance, which share its addresses.
+func isSameGuest(x, y pod) bool {
+	return x.launcher != nil && y.launcher != nil && x.launcher.VMIUID == y.launcher.VMIUID
 }
 
 // listNamed returns the addresses that an annotation or a host names for an interface.
@@ -169,25 +179,32 @@ type blockID struct {
 
 // knowledge is what an agent has learnt about one address space.
 type knowledge struct {
-	listedAt time.Time        // when an ADD has last listed the pods
-	seen     map[blockID]bool // the blocks that existed then, and those from which it has allocated since
+	listedAt time.Time           // when an ADD has last listed the pods
+	seen     map[blockID]bool    // the blocks that existed then, and those from which it has allocated since
+	reported map[netip.Addr]bool // the addresses that pods have reported then without a record
 }
 
 // addCall is an ADD that a process serves. It is a value of the request's context, because ADDs overlap.
 type addCall struct {
 	by           *process
+	began        time.Time
 	network      *network
 	before       knowledge
 	hasListed    bool
 	lacksPod     bool         // the watch of the agent does not have the pod yet
 	hasNetwork   bool         // the node has an address of the network
 	kept         []netip.Addr // what was kept for the interface before
+	hasOldName   bool         // the VM has an address of the network under another name of it
 	strangers    int          // the machines that have answered the plugin's last probe
 	writesBefore int
 	failedBefore int // the length of by.failedWrites at the start
 	lastWriters  map[place]string
+	released     map[place]release
 	unrecorded   map[string]string // the node of each pod, by its UID, that has had an unrecorded report during the ADD
 	requests     []request
+	// holds are those of the interface's fixed addresses at the start.
+	holds            map[hold]bool
+	areHoldersEnding bool
 }
 
 type addCallKey struct{}
@@ -195,13 +212,21 @@ type addCallKey struct{}
 func (w *world) beginAdd(s *sandbox, i *iface) *addCall {
 	by := s.node.agent
 	k := by.knows[i.network.space]
-	c := &addCall{by: by, network: i.network, before: knowledge{k.listedAt, maps.Clone(k.seen)}, kept: w.listKept(s.pod, i)}
+	c := &addCall{by: by, began: time.Now(), network: i.network, before: knowledge{listedAt: k.listedAt, seen: maps.Clone(k.seen)}, kept: w.listKept(s.pod, i)}
 	c.writesBefore, c.lastWriters = w.judge.writes, maps.Clone(w.calm.lastWriters)
 	c.failedBefore, c.unrecorded = len(by.failedWrites), map[string]string{}
 	w.noteUnrecordedReports(c)
+	c.released, c.holds = maps.Clone(w.calm.released), w.listHolds(s.pod, i)
+	c.areHoldersEnding = len(c.holds) > 0 && w.countEnding(c.holds) == len(c.holds) && !w.isWithheldByCollector(c.holds)
+	w.restartWaitIfFull(s, i)
+	for at, record := range w.judge.records {
+		isOfNetwork := at.space == i.network.space && i.network.contains(at.addr)
+		c.hasOldName = c.hasOldName || (s.pod.launcher != nil && record.OfVM() && isOfNetwork && record.Active.Network != w.nameOf(i.network))
+	}
 	c.lacksPod = by.view == nil || by.view.pods[s.pod.name].uid != s.pod.uid
 	c.hasNetwork = slices.ContainsFunc(w.judge.uses, func(u *use) bool {
-		return u.sandbox.node == s.node && !u.sandbox.isStopped && u.at.space == i.network.space && w.judge.records[u.at].Active.Network == w.nameOf(i.network)
+		o := w.judge.records[u.at].Active
+		return u.sandbox.node == s.node && !u.sandbox.isStopped && u.at.space == i.network.space && o.Node == s.node.name && o.Network == w.nameOf(i.network)
 	})
 	return c
 }
@@ -223,7 +248,7 @@ func (w *world) notePodList(c *addCall) {
 	if w.calm.harm != harmless {
 		return
 	}
-	last, k := c.by.knows[c.network.space], knowledge{time.Now(), map[blockID]bool{}}
+	last, k := c.by.knows[c.network.space], knowledge{time.Now(), map[blockID]bool{}, w.noteUnrecordedReports(c)}
 	if w.options.has("large") { // the agent then reads no block, and counts the pods at most once an hour
 		maps.Copy(k.seen, last.seen)
 		if time.Since(last.listedAt) < time.Hour {
@@ -255,6 +280,9 @@ func (w *world) endAdd(c *addCall, s *sandbox, i *iface, got []netip.Addr) {
 	}
 	if c.hasListed && !c.isFirst() && !hasUnseenBlock {
 		w.fail(needlessList, c.by.name, "%s has listed the pods for %s of %s, and had seen all blocks of that network", c.by.name, i.name, s)
+	}
+	if c.hasListed { // the agent has read the blocks after the pods
+		maps.Copy(c.by.knows[i.network.space].reported, w.noteUnrecordedReports(c))
 	}
 	if got != nil {
 		w.checkBudget(c, s, i, got)

@@ -46,6 +46,7 @@ const (
 
 	silentConflict promise = "a conflict is not reported"
 	slowStart      promise = "a pod of a calm cluster waits, although an IP is free"
+	failedMove     promise = "an ADD in a calm cluster does not wait for a holder that is ending"
 	needlessList   promise = "an ADD in a calm cluster lists the pods"
 	overBudget     promise = "an ADD in a calm cluster sends too many requests"
 	undoneRelease  promise = "the release for a stopped sandbox is undone"

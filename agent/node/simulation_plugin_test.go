@@ -52,7 +52,7 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 	w.locked(func() {
 		if err != nil || s.isStopped {
 			w.note("ADD %s of %s fails: %.150v", i.name, s, err)
-			w.noteFailedAdd(s, i)
+			w.restartWaitIfFull(s, i)
 			return
 		}
 		for _, a := range reply.Addresses {
@@ -80,7 +80,12 @@ func (n *simNode) sendAdd(s *sandbox, i *iface, r agentapi.AddRequest) (reply ag
 	for _, a := range reply.Addresses {
 		addrs = append(addrs, a.Addr)
 	}
-	n.w.locked(func() { n.w.endAdd(call, s, i, addrs) })
+	n.w.locked(func() {
+		n.w.endAdd(call, s, i, addrs)
+		if by == call.by {
+			n.w.checkHasWaited(call, s, i, err)
+		}
+	})
 	return reply, by, err
 }
 

@@ -58,6 +58,7 @@ type process struct {
 	relistedAt   time.Time
 	knows        map[string]knowledge // by address space
 	failedWrites []request            // those that its ADDs have sent
+	conflictAt   map[string]time.Time // by the key of an object: its last failed write
 	watches      context.Context      // ends when its watches of the store break
 	endWatches   context.CancelFunc
 	pausedUntil  time.Time
@@ -81,7 +82,7 @@ func (w *world) newProcess(name string, l *link) *process {
 	if w.options.has("skew") {
 		p.skew = time.Duration(w.random.Int64N(int64(10*time.Minute))) - 5*time.Minute
 	}
-	p.started, p.knows = time.Now(), map[string]knowledge{}
+	p.started, p.knows, p.conflictAt = time.Now(), map[string]knowledge{}, map[string]time.Time{}
 	p.ctx, p.kill = context.WithCancel(w.ctx)
 	p.watches, p.endWatches = context.WithCancel(p.ctx)
 	return p
@@ -265,7 +266,7 @@ type connection struct{ *process }
 func (c connection) View(ctx context.Context, fn func(kv.Tx) error) error {
 	return c.call(ctx, func() error {
 		r, err := c.w.transact("read", c.w.mem.View, fn)
-		c.w.countRequest(ctx, r)
+		c.countRequest(ctx, r)
 		return err
 	})
 }
@@ -283,7 +284,7 @@ func (c connection) Update(ctx context.Context, fn func(kv.Tx) error) error {
 			r, err = c.w.transact("write", c.w.mem.Update, fn)
 			return err
 		})
-		c.w.countRequest(ctx, r)
+		c.countRequest(ctx, r)
 		return err
 	})
 }

@@ -130,6 +130,7 @@ var stepKinds = []stepKind{
 	{"delete", 5, false, []argument{aPod}, func(w *world, a []string) {
 		w.editPod(w.objects.pods[a[0]], func(p *pod) { p.isDeleting = true })
 	}},
+	{"replace", 6, false, []argument{{"fixed", "claim", vmName}, aNode, aWhile}, func(w *world, a []string) { w.replace(a[0], a[1], a[2]) }},
 	{"fill", 2, false, []argument{aNode}, func(w *world, a []string) {
 		for _, name := range crowdNames {
 			w.createPod(name, a[0])
@@ -544,12 +545,15 @@ func (w *world) blueCIDR() netip.Prefix {
 	return netip.PrefixFrom(firstCIDR.Addr(), firstCIDR.Bits()+1)
 }
 
+// cooldown is the ipCooldownSeconds of the option of that name.
+const cooldown = 10 * time.Second
+
 // install creates the configuration, the pools and the reservation.
 func (w *world) install() {
 	store := w.mem.Store()
 	config := datastore.Config{AutoAllocateBlocks: true, LeakGracePeriod: gracePeriod, KubeVirtVMAddressPersistence: true}
 	if w.options.has("cooldown") {
-		config.IPCooldown = 10 * time.Second
+		config.IPCooldown = cooldown
 	}
 	_, err := store.Config.Create(w.ctx, datastore.DefaultConfig, config)
 	w.must(err)
@@ -673,14 +677,14 @@ func (w *world) restorePods() {
 		return
 	}
 	w.editObjects(func(o *objects) {
-		for _, name := range podNames {
+		for _, name := range append(slices.Clone(podNames), nextFixed) {
 			delete(o.pods, name)
 			if p, existed := w.backup.pods[name]; existed {
 				o.pods[name] = p
 			}
 		}
 	})
-	for _, name := range podNames {
+	for _, name := range append(slices.Clone(podNames), nextFixed) {
 		if p, exists := w.objects.pods[name]; exists && !p.hasEnded {
 			if templates[name].hasKeeper() {
 				w.createKeepers()

@@ -277,7 +277,8 @@ func (w *world) play(steps []string) {
 	}
 	w.change(w.heal)
 	deadline := time.Now().Add(startLimit)
-	w.awaitClaim(deadline)
+	w.awaitOneOf(rivals["claim"], deadline)
+	w.awaitOneOf(rivals["fixed"], deadline)
 	w.awaitPods(deadline)
 	w.change(w.correctAnnotations)
 	w.settle()
@@ -334,20 +335,19 @@ func (w *world) enablePools() {
 	}
 }
 
-// awaitClaim waits until one of the two pods with the IPAMClaim runs, and deletes the other, which never could.
-func (w *world) awaitClaim(deadline time.Time) {
+// awaitOneOf waits until one of two rivals runs, and deletes the other, which never could.
+func (w *world) awaitOneOf(names [2]string, deadline time.Time) {
 	isShared := true
 	for ; isShared && !w.hasFailed(); sleep(w.ctx, 5*time.Second) {
 		w.change(func() {
-			x, y := w.objects.pods["claim-0"], w.objects.pods["claim-1"]
-			isWanted := func(p pod) bool { return p.uid != "" && !p.hasEnded && !p.isDeleting }
-			switch isShared = isWanted(x) && isWanted(y); {
+			x, y := w.objects.pods[names[0]], w.objects.pods[names[1]]
+			switch isShared = x.isWanted() && y.isWanted(); {
 			case !isShared:
 			case w.isRunning(x) || w.isRunning(y):
 				isXRunning := w.isRunning(x)
 				w.evict(func(p pod) bool { return (p.uid == y.uid && isXRunning) || (p.uid == x.uid && !isXRunning) })
 			case time.Now().After(deadline):
-				w.fail(waitingPod, x.name, "neither pod of the claim has a sandbox")
+				w.fail(waitingPod, x.name, "neither %s nor %s has a sandbox", x.name, y.name)
 			}
 		})
 	}

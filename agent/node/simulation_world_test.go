@@ -94,6 +94,7 @@ var templates = map[string]template{
 	"claim-0": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"claim-1": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"fixed":   {static: "10.2.0.1,10.2.0.5"},
+	nextFixed: {static: "10.2.0.1,10.2.0.5"},
 	intruder:  {static: "10.1.0.12"},
 }
 
@@ -101,7 +102,7 @@ var templates = map[string]template{
 const intruder = "intruder"
 
 var (
-	podNames       = slices.DeleteFunc(slices.Sorted(maps.Keys(templates)), func(name string) bool { return name == intruder })
+	podNames       = slices.DeleteFunc(slices.Sorted(maps.Keys(templates)), func(name string) bool { return name == intruder || name == nextFixed })
 	nodeNames      = []string{"a", "b", "c"}
 	collectorNames = []string{"gc1", "gc2"}
 	// crowdNames are the pods that one step creates together. With all pods, the pod network would have no address to spare.

@@ -43,15 +43,14 @@ func stickyOwner(uid string) block.Owner {
 
 // A sticky address moves to the next pod only when the last one cannot use it any more (INV-1).
 func TestStickyAddressWaitsForItsLastUser(t *testing.T) {
-	const nodeB = "/api/v1/nodes/node-b"
 	for name, tt := range map[string]struct {
 		prepare func(*wiredNode)
 		moves   bool
 	}{
 		"its node is gone":        {func(*wiredNode) {}, true},
-		"its node cannot be read": {func(n *wiredNode) { n.api.set(nodeB, http.StatusServiceUnavailable) }, false},
+		"its node cannot be read": {func(n *wiredNode) { n.api.set(nodeBPath, http.StatusServiceUnavailable) }, false},
 		"its node is silent": {func(n *wiredNode) {
-			n.api.set(nodeB, corev1.Node{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Node"}, ObjectMeta: metav1.ObjectMeta{Name: "node-b"}})
+			n.api.set(nodeBPath, corev1.Node{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Node"}, ObjectMeta: metav1.ObjectMeta{Name: "node-b"}})
 		}, false},
 		"this node still routes it to a sandbox": {func(n *wiredNode) { n.routedTo = "veth0" }, false},
 		"a check of the ADD refuses it": {func(n *wiredNode) {

@@ -194,9 +194,10 @@ func (n *wiredNode) start() {
 	n.stop()
 	log, cfg := slog.New(slog.DiscardHandler), &rest.Config{Host: "http://api.invalid", Transport: n.api, QPS: -1}
 	lock := direct.HostLock{Path: filepath.Join(n.dir, "host.lock")}
+	registry := prometheus.NewRegistry()
 	a := &Agent{
 		settings: config.Node{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
-		metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
+		registry: registry, metrics: monitoring.NewMetrics(registry, "test"), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
 		rights: kube.NewRights(cfg, agentAccess, log), machine: n.describeMachine(),
 	}
 	a.settings.StateDir, a.settings.LockFile, a.settings.DRANETSocket = n.dir, lock.Path, "unused"

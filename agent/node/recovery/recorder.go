@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
@@ -56,6 +57,10 @@ var errWithheld = errors.New("it is withheld, because another pod reports it")
 
 func withheldError(addr netip.Addr) error {
 	return refusal.Wrap(fmt.Errorf("%s: %w", addr, errWithheld), refusal.AddressWithheld, addr.String())
+}
+
+func reportedError(r withheld.Report) error {
+	return occupied.ByReport(fmt.Errorf("%w: %s on node %s", withheldError(r.Addr), r.Pod.PodName(), r.Pod.Node), r.Addr, r.Pod)
 }
 
 // Applicant is who asks for addresses. The zero value stands for a tunnel or a device, which all entries exclude.
@@ -188,7 +193,7 @@ func (rec *Recorder) listReportsOfOthers(ctx context.Context, who Applicant, q b
 func (rec *Recorder) checkNotReported(ctx context.Context, who Applicant, addr netip.Addr, cidr netip.Prefix, uid string) error {
 	reports, err := rec.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid, kept: addr})
 	if i := slices.IndexFunc(reports, func(r withheld.Report) bool { return r.Addr == addr }); i >= 0 {
-		return fmt.Errorf("%w: %s on node %s", withheldError(addr), reports[i].Pod.PodName(), reports[i].Pod.Node)
+		return reportedError(reports[i])
 	}
 	return err
 }
@@ -202,6 +207,9 @@ func (rec *Recorder) ListWithheld(ctx context.Context, who Applicant, cidr netip
 	addrs := rec.Ledger.ListTaken(who.entry, cidr)
 	reports, err := rec.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid})
 	for _, r := range reports {
+		if slices.Contains(who.static, r.Addr) && !r.HasRecord && !rec.hasAlready(who.entry, r.Addr) {
+			return nil, reportedError(r)
+		}
 		addrs = append(addrs, r.Addr)
 	}
 	return addrs, err

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
@@ -35,7 +36,10 @@ func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err er
 		if slot.Handle == r.Handle && slot.Type != r.Type {
 			who += fmt.Sprintf(", as type %s, not %s", slot.Type, r.Type)
 		}
-		return fmt.Errorf("%w by %s%s", failure.ErrAddressInUse, who, hint)
+		err = fmt.Errorf("%w by %s%s", failure.ErrAddressInUse, who, hint)
+		if isFreeAfterDel := slot.Type.EndsWithSandbox() && h.View.Config.IPCooldown == 0; isFreeAfterDel {
+			return occupied.ByRecord(err, a, slot.Active)
+		}
 	case errors.Is(err, block.ErrCooling):
 		return fmt.Errorf("%w until %s: released by %s (ipCooldownSeconds)", failure.ErrAddressCooling,
 			slot.FreeAt(h.View.Config.IPCooldown).Format(time.RFC3339), slot.Owner())

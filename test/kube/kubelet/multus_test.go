@@ -245,6 +245,51 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 			m.b.awaitGone(rival.Name)
 		})
 
+		Context("while the pod with a static address takes long to stop", func() {
+			const static = `[{"name": "lan", "ips": ["192.168.10.61/24"]}]`
+			deleteSlowly := func(name string, seconds int64) {
+				spec, meta := workload(), podOn(name, static)
+				spec.TerminationGracePeriodSeconds = new(seconds + 5)
+				spec.Containers[0].Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: seconds}}}
+				m.a.create(name, metav1.NamespaceDefault, corev1.PodTemplateSpec{ObjectMeta: meta, Spec: spec})
+				m.a.awaitAttached(meta)
+				m.a.remove(name)
+			}
+			createWaiting := func(n *member, name string) {
+				n.create(name, metav1.NamespaceDefault, corev1.PodTemplateSpec{ObjectMeta: podOn(name, static), Spec: workload()})
+				countWaits := func() int {
+					return fixture.CountWaits(suite.Must(n.shell("cat /var/log/pods/kube-system_"+n.agentPod()+"_*/agent/*.log")), name)
+				}
+				Eventually(countWaits, patience).Should(Equal(1))
+			}
+
+			It("lets the first sandbox of its successor wait, on either node", func(ctx SpecContext) {
+				for _, n := range m.nodes() {
+					deleteSlowly("old-"+n.net.Name, 10)
+					next := podOn("next-"+n.net.Name, static)
+					createWaiting(n, next.Name)
+					pod := n.awaitAttached(next)
+					Expect(pod.addrs).To(haveInterfaces(beIn(podRange), beAddress("192.168.10.61")))
+					m.expectOnLAN(ctx, pod)
+					Expect(n.events()).NotTo(ContainSubstring(next.Name + " FailedCreatePodSandBox"))
+					m.deletePods()
+				}
+			})
+
+			It("ends the wait of a successor that is deleted, and fails one that has waited in vain", func() {
+				deleteSlowly("stuck", 600)
+				createWaiting(m.b, "patient")
+				createWaiting(m.b, "dropped")
+				m.b.remove("dropped")
+				m.b.awaitGone("dropped")
+				Expect(m.b.events()).NotTo(ContainSubstring("patient FailedCreatePodSandBox"), "only the deleted pod's wait has ended")
+				Eventually(m.b.events, patience, time.Second).Should(MatchRegexp("patient FailedCreatePodSandBox: .*in use by pod default/stuck.* is being deleted"))
+				m.b.remove("patient")
+				m.a.kubectl("delete", "pod", "stuck", "--grace-period=1")
+				m.b.awaitGone("patient")
+			})
+		})
+
 		It("keeps the addresses of a sticky pod that comes back on another node", func(ctx SpecContext) {
 			meta := m.a.createStickySet(ctx, "db")
 			meta.Annotations[multusNetworks] = "lan"

@@ -105,15 +105,14 @@ func (r *replay) add(ctx context.Context, c *cluster, s step) error {
 		return err
 	}
 	before := r.Steps[r.done-2].want
+	var holders []*lab.Pod
 	for _, owner := range []string{before.Active, before.Alternate} {
 		displaced := owner != s.want.Active && owner != s.want.Alternate
 		if older, ok := r.sandboxes[owner]; ok && displaced && before.IP == s.want.IP {
-			if err := errors.Join(demandRefusal(ctx, sandbox), older.Del(ctx)); err != nil {
-				return fmt.Errorf("ADD before the DEL of %s: %w", owner, err)
-			}
+			holders = append(holders, older)
 		}
 	}
-	if err := sandbox.Add(ctx); err != nil {
+	if err := addAfter(ctx, sandbox, holders); err != nil {
 		return err
 	}
 	if had, ok := r.addrs[s.want.IP]; ok && had != sandbox.IPs[0] {
@@ -125,8 +124,26 @@ func (r *replay) add(ctx context.Context, c *cluster, s step) error {
 	return err
 }
 
-// demandRefusal expects code 11, because an earlier launcher may run until its DEL. A busy machine
-// gives this code for other reasons too.
+// addAfter sends the ADD of a sandbox before the DEL of each holder, which may run until then. An agent must wait, and direct mode
+// must refuse.
+func addAfter(ctx context.Context, sandbox *lab.Pod, holders []*lab.Pod) error {
+	if len(holders) > 0 && sandbox.Node.Agent.IsRunning() {
+		return sandbox.AddAfterHolder(ctx, func(ctx context.Context) (err error) {
+			for _, holder := range holders {
+				err = errors.Join(err, holder.Del(ctx))
+			}
+			return err
+		})
+	}
+	for _, holder := range holders {
+		if err := errors.Join(demandRefusal(ctx, sandbox), holder.Del(ctx)); err != nil {
+			return fmt.Errorf("ADD before the DEL of %s: %w", holder.Name, err)
+		}
+	}
+	return sandbox.Add(ctx)
+}
+
+// demandRefusal expects code 11. A busy machine gives this code for other reasons too.
 func demandRefusal(ctx context.Context, sandbox *lab.Pod) (wrong error) {
 	late := fixture.Retry(ctx, func(ctx context.Context) error {
 		err := sandbox.TryAdd(ctx)

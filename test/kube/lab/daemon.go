@@ -59,6 +59,19 @@ func (d *Daemon) Kill() {
 	}
 }
 
+// IsRunning reports whether a process runs.
+func (d *Daemon) IsRunning() bool {
+	if d.Mode == nil {
+		return false
+	}
+	select {
+	case <-d.Done():
+		return false
+	default:
+		return true
+	}
+}
+
 // Log returns the log of all processes so far.
 func (d *Daemon) Log() string {
 	if d.Mode == nil {

@@ -53,6 +53,23 @@ func (p *Pod) Add(ctx context.Context) error {
 	return p.Attached()
 }
 
+// AddAfterHolder is Add for a pod whose IP another pod still has. It calls endHolder once the agent waits for that pod.
+func (p *Pod) AddAfterHolder(ctx context.Context, endHolder func(context.Context) error) error {
+	countWaits := func() int { return fixture.CountWaits(p.Node.Agent.Log(), p.Name) }
+	before, added := countWaits(), make(chan error, 1)
+	go func() { added <- p.Add(ctx) }()
+	err := fixture.Retry(ctx, func(context.Context) error {
+		if countWaits() == before && len(added) == 0 {
+			return fmt.Errorf("the ADD of %s does not wait yet", p.Name)
+		}
+		return nil
+	})
+	if err == nil && len(added) > 0 {
+		err = fmt.Errorf("the ADD of %s has ended before the holder of its IP", p.Name)
+	}
+	return errors.Join(err, endHolder(ctx), <-added)
+}
+
 // Attached completes a TryAdd that has succeeded: the pod has its IPs and answers probes.
 func (p *Pod) Attached() (err error) {
 	if p.IPs, err = ipsOf(p.Netns, cmp.Or(p.sandbox.IfName, "eth0")); err != nil {

@@ -94,8 +94,16 @@ func earlierLauncher(g guest) {
 	g.deletePod(old)
 	g.b.refused("ADD", conf, next, 11, "node-a is not Ready", "out-of-service")
 	g.a.setReady("True")
-	g.b.refused("ADD", conf, next, 11, "node-a has not removed the sandbox", "leakGracePeriod")
-	eth0.del(g.a, old)
+	if g.agents == nil { // direct mode does not wait
+		g.b.refused("ADD", conf, next, 11, "node-a has not removed the sandbox", "leakGracePeriod")
+		eth0.del(g.a, old)
+	} else {
+		answer := make(chan fixture.Answer, 1)
+		go func() { answer <- g.b.call("ADD", conf, next) }()
+		fixture.Await(g.t, "the ADD waits", func() bool { return fixture.CountWaits(g.agents[1].logged(), next.Pod) > 0 }, g.agents[1].logged)
+		eth0.del(g.a, old)
+		must(g.t, (<-answer).Err())
+	}
 	g.same("after the DEL", eth0.add(g.b, next), addrs)
 	eth0.del(g.a, old)
 	g.awaitOwners(addrs, next.Pod, "")

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build linux
+
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/allod/allod/agent/addresses/inuse"
+	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/records/occupied"
+	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+)
+
+// This file has the agent's wait for a pod that has a fixed address and is ending. After a failed ADD the kubelet would pause
+// for over ten seconds, in which nobody has the address. A pause holds no lock, and only the next attempt takes the address.
+
+const (
+	// holderWaitLimit is for all holders of one ADD. A pod has 30 seconds to stop by default, and the plugin gives up after 90.
+	holderWaitLimit = 45 * time.Second
+	// holderPollPause is the time between two reads.
+	holderPollPause = 200 * time.Millisecond
+	// linkRemovalTime is what a main plugin gets to remove the holder's interface, which it does only after the release. Until
+	// then that interface answers a probe, and keeps macvlan and ipvlan from using its MAC address or its IP again.
+	linkRemovalTime = 100 * time.Millisecond
+)
+
+// errDelMeanwhile ends an ADD whose caller has not gone, although the runtime has given the sandbox up. Thick Multus never cancels a call.
+var errDelMeanwhile = errors.New("the runtime has removed the sandbox while its ADD waited")
+
+// holderWait is what the waits of one ADD share.
+type holderWait struct {
+	awaited []occupied.Hold // each only once
+	spent   time.Duration
+}
+
+// waitForEndingHolder is for a fixed address whose holder is ending. An ADD that has waited in vain gets one more attempt, so that
+// its error is up to date.
+func (a *adder) waitForEndingHolder(ctx context.Context, state *addState) bool {
+	if a.agent == nil || state.refusal == nil {
+		return false
+	}
+	refused, isHeld := errors.AsType[*occupied.Error](state.refusal.Err)
+	wait := &state.holderWait
+	if !isHeld || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.By) {
+		return false
+	}
+	pod := state.request.Pod
+	a.space.log.InfoContext(ctx, "a pod waits for its IP address, because the pod that has it is ending",
+		"addr", refused.Addr, "namespace", pod.Namespace, "pod", pod.Name, "owner", "pod "+refused.By.PodName())
+	began := time.Now()
+	isWanted := a.awaitEnd(ctx, state, refused.Hold, began.Add(holderWaitLimit-wait.spent))
+	wait.awaited, wait.spent = append(wait.awaited, refused.Hold), wait.spent+time.Since(began)
+	state.hasDroppedEnded = false // the holder's report may have ended too
+	return isWanted
+}
+
+// isEnding reports whether the pod of o is being deleted, gone or finished, on a node that can still stop it.
+func (a *adder) isEnding(ctx context.Context, o block.Owner) bool {
+	if o.PodUID == "" || o.Node == "" {
+		return false
+	}
+	ctx, cancel := a.withTimeout(ctx, addTimeout)
+	defer cancel()
+	live := a.agent.cluster.live
+	pod, err := live.ReadPod(ctx, o.Namespace, o.Pod)
+	return err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == gc.Present
+}
+
+// awaitEnd waits until h has ended, or until the deadline. It returns false as soon as no further attempt is wanted or can succeed.
+func (a *adder) awaitEnd(ctx context.Context, state *addState, h occupied.Hold, deadline time.Time) bool {
+	isPodDeleted := a.agent.watchDeletion(state.request.Pod.UID)
+	for time.Now().Before(deadline) {
+		if isPodDeleted() || a.agent.hadDelDuring(state) {
+			return false
+		}
+		var hasEnded, isKnown bool
+		a.underHostLock(ctx, func(ctx context.Context) { hasEnded, isKnown = a.hasEnded(ctx, h) })
+		switch {
+		case !isKnown:
+			return false
+		case hasEnded:
+			return a.agent.pause(ctx, linkRemovalTime)
+		case !a.agent.pause(ctx, min(holderPollPause, time.Until(deadline))):
+			return false
+		}
+	}
+	return true
+}
+
+// hasEnded finds out with one read whether h has ended.
+func (a *adder) hasEnded(ctx context.Context, h occupied.Hold) (hasEnded, isKnown bool) {
+	if h.IsReport {
+		pod, err := a.agent.cluster.live.ReadPod(ctx, h.By.Namespace, h.By.Pod)
+		isOfAddress := func(r withheld.Report) bool { return r.Addr == h.Addr }
+		return !pod.Is(h.By.PodUID) || !slices.ContainsFunc(inuse.ListReports(pod), isOfAddress), err == nil
+	}
+	record, err := a.attacher.IPAM.AssignmentAttributes(ctx, h.Addr)
+	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) {
+		return false, false
+	}
+	if slices.ContainsFunc(record.Sandboxes(), h.By.SamePod) {
+		return false, true
+	}
+	if a.podLink == nil {
+		return true, true
+	}
+	link, err := a.podLink(h.Addr) // see checkNoOldRoute
+	return link == "", err == nil
+}
+
+// watchDeletion returns a function that reports whether a pod of this node is being deleted, or has gone. It makes no call.
+func (s *backend) watchDeletion(uid string) (isDeleted func() bool) {
+	wasSeen := false // The ADD may have come before the watch had the pod.
+	return func() bool {
+		pods := s.cluster.SelectPods(func(p kube.PodState) bool { return p.Is(uid) })
+		if len(pods) == 0 {
+			return wasSeen
+		}
+		wasSeen = true
+		return pods[0].Deleting
+	}
+}
+
+// hadDelDuring reports whether the attachment of an ADD has had a DEL since its last attempt began.
+func (s *backend) hadDelDuring(state *addState) bool {
+	return state.delsBefore != nil && s.dels.hadDelAfter(state.request.Attachment, *state.delsBefore)
+}
+
+// pause waits for d. It returns false if the caller goes or the agent stops first.
+func (s *backend) pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+	case <-s.stopping:
+	}
+	return false
+}

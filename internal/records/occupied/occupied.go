@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package occupied has the error of a request whose fixed address will be free for it once another pod has ended.
+package occupied
+
+import (
+	"net/netip"
+
+	"github.com/allod/allod/ipam/block"
+)
+
+// Hold is one pod's hold on an address.
+type Hold struct {
+	Addr netip.Addr
+	By   block.Owner
+	// IsReport says that the pod only reports the address. Otherwise the record names its sandbox, which has had no DEL.
+	IsReport bool
+}
+
+// Error is a refusal that ends with the Hold. It has the text of Err.
+type Error struct {
+	Hold
+	Err error
+}
+
+// ByRecord returns err as the refusal of an address that is recorded for the sandbox of o.
+func ByRecord(err error, addr netip.Addr, o block.Owner) error {
+	return &Error{Hold{Addr: addr, By: o}, err}
+}
+
+// ByReport returns err as the refusal of an address that the pod of o reports.
+func ByReport(err error, addr netip.Addr, o block.Owner) error {
+	return &Error{Hold{Addr: addr, By: o, IsReport: true}, err}
+}
+
+func (e *Error) Error() string { return e.Err.Error() }
+
+func (e *Error) Unwrap() error { return e.Err }
