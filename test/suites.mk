@@ -48,6 +48,7 @@ PKG      :=
 FUZZTIME ?= 20s
 CHECKS   ?= 10000
 COUNT    ?= 5
+MOVES    ?= 20
 ROUNDS   ?= 10
 WRITES   ?= 100
 SOAK     ?= 60s
@@ -400,6 +401,12 @@ bench-starts: root $(KUBELET_TOOLS) flannel ## 100 pods until all are Running on
 	$(need-containerd)
 	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark of pod starts ' -ginkgo.fail-on-empty
 
+.PHONY: bench-moves
+bench-moves: root bed-packages $(BED_TOOLS) whereabouts ## how long a fixed IP is dead when its pod is replaced, MOVES (20) times in four ways, against the real whereabouts (root)
+	$(need-containerd)
+	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark of moves ' -ginkgo.fail-on-empty \
+	  -ginkgo.timeout=24h -moves=$(MOVES)
+
 .PHONY: bench-steady
 bench-steady: root $(KUBELET_TOOLS) ## pods start and end on two real kubelets beside the collector for DURATION (10m); each ADD must meet its budget of requests (root)
 	$(need-net)
@@ -480,7 +487,7 @@ nightly-cluster: $(KUBE_TOOLS)
 	@$(MAKE) --no-print-directory soak SOAK=10m
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
-	@$(MAKE) --no-print-directory bench-starts bench-steady bench-fleet FLEET='-nodes=10 -joins=2 -idle=30s'
+	@$(MAKE) --no-print-directory bench-starts bench-moves MOVES=3 bench-steady bench-fleet FLEET='-nodes=10 -joins=2 -idle=30s'
 	@for commit in 791aff3 186699b 6287438 2dff8c2 f017f246; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
 
 .PHONY: nightly-simulation

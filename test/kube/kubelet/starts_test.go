@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -76,10 +75,7 @@ var _ = Describe("The benchmark of pod starts", func() {
 			own = append(own, withAllod.timePodStarts(ctx, round).Round(10*time.Millisecond))
 			other = append(other, withFlannel.timePodStarts(ctx, round).Round(10*time.Millisecond))
 		}
-		median := func(times []time.Duration) float64 {
-			return slices.Sorted(slices.Values(times))[len(times)/2].Seconds()
-		}
 		fmt.Printf("\n%d pods until all are Running: Allod %v, Flannel %v. The ratio of the medians is %.2f; its budget is %v.\n",
-			startedPods, own, other, median(own)/median(other), startBudget)
+			startedPods, own, other, median(own).Seconds()/median(other).Seconds(), startBudget)
 	})
 })
