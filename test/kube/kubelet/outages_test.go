@@ -68,11 +68,10 @@ func (b moveBed) apply(ctx context.Context, manifests ...string) {
 	b.run(ctx, "kubectl apply -f /var/lib/moves.yaml")
 }
 
-// startPair starts a set of two workloads, which have the IPs 192.168.10.number and the next one.
+// startPair starts a set of two workloads, whose IPs end with a number.
 func (b moveBed) startPair(ctx context.Context, kind, set string, number int, fields, annotations string) (ips [2]netip.Addr) {
 	GinkgoHelper()
-	ips[0] = netip.MustParseAddr(fmt.Sprint("192.168.10.", number))
-	ips[1] = ips[0].Next()
+	ips = [2]netip.Addr{netip.MustParseAddr(fmt.Sprint("192.168.10.", number)), netip.MustParseAddr(fmt.Sprint("192.168.11.", number))}
 	b.apply(ctx, fmt.Sprintf(whereaboutsNetwork, set, fmt.Sprintf("%[1]s-%[1]s/24", ips[1])),
 		fmt.Sprintf(slowServer, kind, set+"-allod", set, 1, fields, multusNetworks+": lan, ipam.allod.io/ipAddrs: "+ips[0].String()+annotations),
 		fmt.Sprintf(slowServer, kind, set+"-whereabouts", set, 1, fields, multusNetworks+": "+set))
@@ -181,6 +180,7 @@ var _ = Describe("The benchmark of moves", func() {
 		installOtherNetwork(ctx, admin, worker)
 		router, _ := followReadme(ctx, admin, worker)
 		installWhereabouts(ctx, admin, worker)
+		Expect(router.Run(ctx, "ip address add 192.168.11.1/24 dev lan")).Error().To(Succeed()) // whereabouts has its own subnet on the LAN
 		admin.run(ctx, "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-", "kubectl delete statefulset web")
 		b := moveBed{admin, router}
 
