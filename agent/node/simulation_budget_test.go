@@ -9,6 +9,7 @@ package node_test
 import (
 	"context"
 	"iter"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -18,6 +19,9 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
+
+// kubernetes is the table of a request for one of Kubernetes' own objects.
+const kubernetes = "Kubernetes"
 
 // request is a call to the API server.
 type request struct {
@@ -66,6 +70,9 @@ func (p *process) countRequest(ctx context.Context, r request) {
 	if call, isOfAdd := ctx.Value(addCallKey{}).(*addCall); isOfAdd {
 		w.locked(func() {
 			call.requests = append(call.requests, r)
+			if r.table == kubernetes { // a rival may have got the address since the start
+				maps.Copy(call.holds, call.listHolds())
+			}
 			if r.isFailedWrite() {
 				call.by.failedWrites = append(call.by.failedWrites, r)
 			}

@@ -186,25 +186,25 @@ type knowledge struct {
 
 // addCall is an ADD that a process serves. It is a value of the request's context, because ADDs overlap.
 type addCall struct {
-	by           *process
-	began        time.Time
-	network      *network
-	before       knowledge
-	hasListed    bool
-	lacksPod     bool         // the watch of the agent does not have the pod yet
-	hasNetwork   bool         // the node has an address of the network
-	kept         []netip.Addr // what was kept for the interface before
-	hasOldName   bool         // the VM has an address of the network under another name of it
-	strangers    int          // the machines that have answered the plugin's last probe
-	writesBefore int
-	failedBefore int // the length of by.failedWrites at the start
-	lastWriters  map[place]string
-	released     map[place]release
-	unrecorded   map[string]string // the node of each pod, by its UID, that has had an unrecorded report during the ADD
-	requests     []request
-	// holds are those of the interface's fixed addresses at the start.
-	holds            map[hold]bool
-	areHoldersEnding bool
+	by               *process
+	began            time.Time
+	network          *network
+	before           knowledge
+	hasListed        bool
+	lacksPod         bool         // the watch of the agent does not have the pod yet
+	hasNetwork       bool         // the node has an address of the network
+	kept             []netip.Addr // what was kept for the interface before
+	hasOldName       bool         // the VM has an address of the network under another name of it
+	strangers        int          // the machines that have answered the plugin's last probe
+	writesBefore     int
+	failedBefore     int // the length of by.failedWrites at the start
+	lastWriters      map[place]string
+	released         map[place]release
+	unrecorded       map[string]string // the node of each pod, by its UID, that has had an unrecorded report during the ADD
+	requests         []request
+	listHolds        func() map[hold]bool // of the interface's fixed addresses
+	holds            map[hold]bool        // all that it has returned
+	areHoldersEnding bool                 // at the start
 }
 
 type addCallKey struct{}
@@ -216,7 +216,8 @@ func (w *world) beginAdd(s *sandbox, i *iface) *addCall {
 	c.writesBefore, c.lastWriters = w.judge.writes, maps.Clone(w.calm.lastWriters)
 	c.failedBefore, c.unrecorded = len(by.failedWrites), map[string]string{}
 	w.noteUnrecordedReports(c)
-	c.released, c.holds = maps.Clone(w.calm.released), w.listHolds(s.pod, i)
+	c.listHolds = func() map[hold]bool { return w.listHolds(s.pod, i) }
+	c.released, c.holds = maps.Clone(w.calm.released), c.listHolds()
 	c.areHoldersEnding = len(c.holds) > 0 && w.countEnding(c.holds) == len(c.holds) && !w.isWithheldByCollector(c.holds)
 	w.restartWaitIfFull(s, i)
 	for at, record := range w.judge.records {

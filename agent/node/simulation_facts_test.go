@@ -177,7 +177,7 @@ func (p *process) readView() (o objects, isCurrent bool) {
 // readLive returns the present objects.
 func (p *process) readLive(ctx context.Context) (objects, error) {
 	read := make(chan objects, 1)
-	p.countRequest(ctx, request{verb: "read", table: "Kubernetes"})
+	p.countRequest(ctx, request{verb: "read", table: kubernetes})
 	err := p.call(ctx, func() error {
 		p.w.locked(func() { read <- p.w.objects })
 		return nil

@@ -122,7 +122,7 @@ func (w *world) checkHasWaited(c *addCall, s *sandbox, i *iface, err error) {
 	if !isOccupied || w.calm.harm != harmless || !c.areHoldersEnding || w.options.has("cooldown") || w.isEnding(s.pod.uid) {
 		return
 	}
-	holds := w.listHolds(s.pod, i)
+	holds := c.listHolds()
 	if waited := time.Since(c.began); waited < holderWaitLimit && w.countEnding(holds) == len(holds) {
 		w.fail(failedMove, s.pod.name, "the ADD of %s of %s has failed after %s: %v", i.name, s, waited, err)
 	}
