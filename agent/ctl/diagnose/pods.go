@@ -3,6 +3,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -120,14 +122,19 @@ func (f Facts) listWaitingPods() (waiting []pendingPod) {
 	if len(f.pods.value) == 0 {
 		return nil
 	}
-	allocatedAt := map[string]time.Time{}
+	// An IP on another network does not end Allod's refusal, because the next ADD may be waiting for the holder of its IP.
+	allocatedAt, refusedOn := map[string]time.Time{}, map[string]string{}
 	for _, pod := range f.pods.value {
 		allocatedAt[pod.uid] = time.Time{}
+		if e := ParseSandboxError(pod.event); e.Refusal.Code == refusal.OwnerEnding {
+			refusedOn[pod.uid] = e.Network
+		}
 	}
 	for _, b := range f.snapshot.value.AllBlocks() {
 		for _, slot := range b.All() {
 			for _, owner := range []block.Owner{slot.Active, slot.Alternate} {
-				if _, isPending := allocatedAt[owner.PodUID]; isPending && slot.State == block.Allocated && owner.ContainerID != "" {
+				_, isPending := allocatedAt[owner.PodUID]
+				if isPending && slot.State == block.Allocated && owner.ContainerID != "" && cmp.Or(refusedOn[owner.PodUID], owner.Network) == owner.Network {
 					allocatedAt[owner.PodUID] = slot.Since
 				}
 			}

@@ -300,6 +300,19 @@ func TestBesideAnotherPlugin(t *testing.T) {
 	}
 }
 
+// The pod has got an IP on the network "pods" since its last Event.
+func TestNextAddThatWaitsKeepsItsEvent(t *testing.T) {
+	for network, isKept := range map[string]bool{"lan": true, "pods": false} {
+		f := healthyFacts(2)
+		f.fillPool(t, f.addPool("small", "10.9.0.0/24"), 1)
+		pod := f.addPod("web", "n1", `[shop/web/u0:net]: error adding container to network "`+network+`": in use [allod:OwnerEnding n2]`)
+		pod.uid, pod.since, pod.eventAt = "u0", time.Time{}, time.Time{}
+		if waiting := f.listWaitingPods(); len(waiting) != 1 || (waiting[0].event != "") != isKept {
+			t.Errorf("after a refusal on %s: %+v", network, waiting)
+		}
+	}
+}
+
 func TestTaintIsAdvisedOnlyIfMissing(t *testing.T) {
 	for _, hasTaint := range []bool{false, true} {
 		found := healthyFacts(1).downNodeFinding([]node{{name: "n1", isOutOfService: hasTaint}})

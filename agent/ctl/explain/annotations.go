@@ -7,8 +7,11 @@ import (
 	"maps"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -44,7 +47,16 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 		requests.vmi, _ = c.Reader.Instance(ctx, e.Pod.Namespace, p.Launcher.VMI)
 	}
 	interfaces, unread := requests.readInterfaces(ctx, live, e.Pod.Namespace, requests.listPlaces())
-	if err := part.AddAddresses(ctx, listReservedAddrs(interfaces)...); err != nil { // other owners may have them
+	isStarting := k.pod.Status.Phase == corev1.PodPending && len(e.Reports) == 0 && !podstatus.HasSandbox(k.pod)
+	fixed := listReservedAddrs(interfaces)
+	var awaited []podrequest.StaticRequest // the rehearsal covers only eth0, and an Event names the cause itself
+	if isStarting && len(p.Networks) > 0 && e.Event == nil {
+		awaited = podrequest.ListAllStatic(e.Pod.Pod, p)
+	}
+	for _, asked := range awaited {
+		fixed = append(fixed, asked.Addr)
+	}
+	if err := part.AddAddresses(ctx, fixed...); err != nil { // other owners may have them
 		return err
 	}
 	requests.s = part.Snapshot()
@@ -55,7 +67,10 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 	e.Findings.addAll(append(found, unread...)...)
 	if len(e.Annotations) > 0 {
 		e.Networks = listNetworkRows(interfaces)
+	}
+	if len(e.Annotations) > 0 && !isStarting { // until then it may have only some of its interfaces
 		e.Findings.addAll(requests.explainIneffective(ctx, c.Reader)...)
 	}
+	e.Findings.addAll(requests.explainOccupied(awaited)...)
 	return explainSticky(ctx, c, k, e, ns, p)
 }

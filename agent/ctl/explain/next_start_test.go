@@ -132,6 +132,17 @@ func TestSourceAndNextStart(t *testing.T) {
 	}
 }
 
+// The pod has the IP of its eth0, and the ADD of its net1 is under way.
+func TestPodThatWaitsForAStaticIP(t *testing.T) {
+	for addr, want := range map[string]string{"10.1.0.7": "shop/other still has 10.1.0.7", "10.1.0.6": "!still has"} {
+		s := newLANStage(t)
+		s.PutBlock("v4", "10.64.99.0/28", "2 allocated net.c 5 type=workload pod=shop/app uid=app cid=c node=n0 net=net if=eth0")
+		s.PutYAML(`apiVersion: v1, kind: Pod, spec: {nodeName: n0}, status: {phase: Pending},
+			metadata: {namespace: shop, name: app, uid: app, annotations: {k8s.v1.cni.cncf.io/networks: lan, ipam.allod.io/ipAddrs: ` + addr + `}}`)
+		expectWords(t, s, "pod/app", want, "!no interface has got")
+	}
+}
+
 func TestPlainRequestForALANPool(t *testing.T) {
 	const ofPool, skipped = "ipam.allod.io/ipv4pools: lan", "namespace shop is skipped for pool lan"
 	for name, tt := range map[string]struct {

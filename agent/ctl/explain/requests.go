@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
@@ -61,6 +62,21 @@ func (k requestCase) findInterfaces() (joined []agentapi.Attachment, of map[neti
 	}
 	slices.SortFunc(joined, func(x, y agentapi.Attachment) int { return cmp.Compare(x.IfName, y.IfName) })
 	return joined, of
+}
+
+// explainOccupied names the other pods that have the static IPs of a pod. Its ADD may be waiting for them.
+func (k requestCase) explainOccupied(static []podrequest.StaticRequest) (all findings) {
+	for _, asked := range static {
+		for _, at := range k.s.FindInAllSpaces(asked.Addr) {
+			if holders := at.Slot.Sandboxes(); len(holders) > 0 && !slices.ContainsFunc(holders, k.isPod) {
+				all.addAll(Finding{
+					What:   fmt.Sprintf("pod %s still has %s%s, which %s asks for", holders[0].PodName(), asked.Addr, output.InSpace(at.AddressSpace), asked.By),
+					Action: "If that pod is being deleted, this one waits for its end. To see its state:", Command: advice.Own("who-has %s", asked.Addr.String()),
+				})
+			}
+		}
+	}
+	return all
 }
 
 // explainIneffective returns a finding for each request that has no effect, or whose address does not fit its network.
