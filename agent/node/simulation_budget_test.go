@@ -134,6 +134,8 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	for _, r := range c.requests {
 		addIf(r.isFailedWrite(), 2) // another node was first, so the agent reads the block and writes again
 		addIf(c.rereadsForOther(r), 1)
+		// A claim has met a pool that the agent's watch does not have yet. The agent undoes it, and reads everything again.
+		addIf(r.table == kv.Config && c.began.Sub(w.calm.poolEditedAt) < time.Minute, 8)
 		if r.verb == "write" && r.table == kv.Affinities {
 			claimed[r.key] = true
 		}

@@ -56,6 +56,7 @@ func (k stepKind) harm() harm {
 type calm struct {
 	harm         harm // the worst so far
 	relistedAt   time.Time
+	poolEditedAt time.Time
 	waitingSince map[string]time.Time // by the UID of a pod: since when it lacks a sandbox for no good reason
 	released     map[place]release
 	lastWriters  map[place]string // who has last allocated or released each address

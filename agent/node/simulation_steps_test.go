@@ -597,7 +597,7 @@ func (w *world) deletePool(name string) {
 
 // editPool changes a pool, unless it is gone or the store refuses the change.
 func (w *world) editPool(name string, edit func(*pool.Spec)) {
-	w.judge.mayActivate = true
+	w.judge.mayActivate, w.calm.poolEditedAt = true, time.Now()
 	pools := w.mem.Store().Spaces.Pools
 	e, err := pools.Get(w.ctx, name)
 	if err == nil {
@@ -617,7 +617,7 @@ func (w *world) editPool(name string, edit func(*pool.Spec)) {
 
 // split runs the operator's command that splits the pool v4, until it has succeeded or is refused.
 func (w *world) split() {
-	w.judge.mayActivate = true
+	w.judge.mayActivate, w.calm.poolEditedAt = true, time.Now()
 	p := w.newProcess("operator", &link{})
 	w.commands = append(w.commands, p)
 	w.running.Go(func() {
