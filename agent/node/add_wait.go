@@ -109,7 +109,8 @@ func (a *adder) hasEnded(ctx context.Context, h occupied.Hold) (hasEnded, isKnow
 	if slices.ContainsFunc(record.Sandboxes(), h.By.SamePod) {
 		return false, true
 	}
-	if a.podLink == nil {
+	isOnThisNode := func(o block.Owner) bool { return o.Node == a.node.Self.Name }
+	if a.podLink == nil || slices.ContainsFunc(record.Sandboxes(), isOnThisNode) { // the route is then that of a faster successor
 		return true, true
 	}
 	link, err := a.podLink(h.Addr) // see checkNoOldRoute

@@ -282,6 +282,21 @@ func TestWaitLastsUntilTheOldRouteHasGone(t *testing.T) {
 	})
 }
 
+func TestWaitEndsIfARivalGetsTheAddress(t *testing.T) {
+	onMove(t, func(m *move) {
+		m.bookStatic()
+		result := m.beginAdd()
+		m.sendHoldersDel()
+		rival := newPod("rival")
+		rival.Annotations = m.next.Annotations
+		m.runPod(rival)
+		m.locked(func() { m.routedTo = "the rival's link" })
+		if took, err := result(); !errors.Is(err, ipam.ErrAddressInUse) || took > time.Second {
+			t.Errorf("got %v after %s", err, took)
+		}
+	})
+}
+
 // The holder has had its DEL, and its kubelet has yet to say so.
 func TestAddWaitsForTheReportOfAnEndingHolder(t *testing.T) {
 	for name, end := range map[string]func(*move){
