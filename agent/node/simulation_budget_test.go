@@ -110,7 +110,8 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	// With the pods it lists the blocks, and those that each other node has in the other address space.
 	addIf(c.hasListed, 2+len(nodeNames)-1)
 	// Each write of another request may have taken the address or the block that this one has chosen.
-	budget += 2 * max(0, w.judge.writes-c.writesBefore-c.countWrites())
+	writesOfOthers := max(0, w.judge.writes-c.writesBefore-c.countWrites())
+	budget += 2 * writesOfOthers
 	w.noteUnrecordedReports(c)
 	for _, node := range c.unrecorded { // such a report is checked against the pod's network and node
 		addIf(c.hasListed || node == s.node.name, 2)
@@ -152,6 +153,8 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	addIf(c.hasOldName, 5)                                               // the VM's handles again, and the new one once more after the write
 	addIf(t.hasClaim && i.name == "net1", 3)                             // the claim, its last pod, and a rival for it
 	addIf(t.isSticky && i.name != "eth0", len(s.pod.wiring.asked)+1)     // the pod's networks, and the pools
+	// The addresses of a claim or a VM lie in several objects, so another writer makes the ADD start over.
+	addIf(writesOfOthers > 0 && (s.pod.launcher != nil || (t.hasClaim && i.name == "net1")), budget)
 	// If the agent's last list has had a report of the address, the first attempt fails, and the agent judges its reports again.
 	wasReported := func(addr netip.Addr) bool { return c.by.knows[i.network.space].reported[addr] }
 	addIf(slices.ContainsFunc(got, wasReported), budget+1+3*len(c.by.knows[i.network.space].reported))
