@@ -277,7 +277,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 			})
 
 			It("ends the wait of a successor that is deleted, and fails one that has waited in vain", func() {
-				deleteSlowly("stuck", 600)
+				deleteSlowly("stuck", 80) // the kubelet never cuts that sleep short
 				createWaiting(m.b, "patient")
 				createWaiting(m.b, "dropped")
 				m.b.remove("dropped")
@@ -285,8 +285,7 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 				Expect(m.b.events()).NotTo(ContainSubstring("patient FailedCreatePodSandBox"), "only the deleted pod's wait has ended")
 				Eventually(m.b.events, patience, time.Second).Should(MatchRegexp("patient FailedCreatePodSandBox: .*in use by pod default/stuck.* is being deleted"))
 				m.b.remove("patient")
-				m.a.kubectl("delete", "pod", "stuck", "--grace-period=1")
-				m.b.awaitGone("patient")
+				m.b.awaitGone("patient", "stuck")
 			})
 		})
 
