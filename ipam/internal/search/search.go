@@ -86,10 +86,10 @@ func (s *search) run(ctx context.Context) (err error) {
 			}
 		}
 		exhausted := s.explainExhaustion() // now, because prepareNextRound resets what it reports
-		if err := s.verifyReservations(ctx, exhausted); err != nil {
-			return err
-		}
 		again, err := s.prepareNextRound(ctx)
+		if err == nil && !again {
+			again, err = s.haveReservationsChanged(ctx, exhausted)
+		}
 		if err != nil {
 			return err
 		}
@@ -100,18 +100,16 @@ func (s *search) run(ctx context.Context) (err error) {
 	return s.takeLastResort(ctx, s.explainExhaustion())
 }
 
-// verifyReservations reads the reservations from the store if cached ones are to blame for exhausted. If one of them has changed, the
-// search gets another round.
-func (s *search) verifyReservations(ctx context.Context, exhausted error) error {
+// haveReservationsChanged reads the reservations from the store, if cached ones are to blame for exhausted.
+func (s *search) haveReservationsChanged(ctx context.Context, exhausted error) (bool, error) {
 	cached, isReserved := errors.AsType[*fullness.ReservedError](exhausted)
 	if !isReserved || s.home.View.IsLive {
-		return nil
+		return false, nil
 	}
 	if err := s.home.RefreshView(ctx); err != nil {
-		return err
+		return false, err
 	}
-	s.stale = s.stale || !reflect.DeepEqual(cached, fullness.FindReserved(s.sel.Pools, s.home.View.Reservations))
-	return nil
+	return !reflect.DeepEqual(cached, fullness.FindReserved(s.sel.Pools, s.home.View.Reservations)), nil
 }
 
 // beginTurn tries the short way of lenders.go. If that is not enough, it reads the host's blocks from the store, because
