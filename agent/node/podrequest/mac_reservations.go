@@ -75,6 +75,9 @@ func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reserva
 		if err != nil {
 			return nil, err
 		}
+		if r.IfName == vmipam.FirstInterface && len(r.Pools4)+len(r.Pools6) == 0 { // The usual VM must not pay a read for the Manual pool of its LAN.
+			pools = slices.DeleteFunc(pools, func(p pool.Pool) bool { return p.Spec.AssignmentMode == pool.Manual })
+		}
 		entries = slices.DeleteFunc(entries, func(e macreserved.Entry) bool { return !IsInPoolsOf(r.withoutAddrs(), e.Addr, pools) })
 		if len(entries) > 0 && !slices.Contains(r.asSent.listOnSameDefinition(), sibling.Interface) {
 			// After a failed read the interface keeps its address, and the sibling's ADD reports the error.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -30,6 +31,12 @@ func lanPool() pool.Pool {
 // readWithReservations reads the request of net1, whose network names two ranges of p. The pod's net2 is on the same network,
 // its net3 on one with another pool, and its net4 on one with any pool. reserved has an IP for each of them, from net1 on. It also returns the log.
 func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Request, log string) {
+	r := requestOn("net1")
+	r.Num4, r.Pools4 = 1, []string{"lan/high", "lan/other"}
+	return readRequestWithReservations(t, r, p, reserved...)
+}
+
+func readRequestWithReservations(t *testing.T, r agentapi.AddRequest, p pool.Pool, reserved ...string) (_ Request, log string) {
 	store := memstore.New(memstore.Options{}).Store()
 	for i, addr := range reserved {
 		host := pool.Host{MAC: fmt.Sprint("02:00:00:00:00:0", i+1), Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
@@ -42,6 +49,7 @@ func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Requ
 		{"name": "any", "mac": "02:00:00:00:00:04"}]`
 	var logged strings.Builder
 	c := besideCluster{pod: kube.Meta{Networks: selection.Parse(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
+	c.pod.FirstNetwork = selection.Parse(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
 	rd := Reader{
 		Node: "n1", Facts: c, Live: c, Reservations: store.Reservations,
 		ListPools: func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
@@ -49,8 +57,6 @@ func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Requ
 		},
 		Log: slog.New(slog.NewTextHandler(&logged, nil)),
 	}
-	r := requestOn("net1")
-	r.Num4, r.Pools4 = 1, []string{"lan/high", "lan/other"}
 	got, err := rd.Read(t.Context(), r)
 	if err != nil {
 		t.Fatal(err)
@@ -62,6 +68,17 @@ func TestReservedIPsOfSiblingsAreLeftToThem(t *testing.T) {
 	got, _ := readWithReservations(t, lanPool(), "10.1.0.1", "10.1.0.2", "10.1.0.3", "10.1.0.4")
 	if want := []netip.Prefix{netip.MustParsePrefix("10.1.0.2/32"), netip.MustParsePrefix("10.1.0.4/32")}; !slices.Equal(got.ForOtherInterfaces, want) {
 		t.Errorf("got %v, want %v", got.ForOtherInterfaces, want)
+	}
+}
+
+// Finding such an IP costs a read of the sibling's definition.
+func TestFirstInterfaceLooksOnlyAtPoolsThatServeIt(t *testing.T) {
+	for mode, want := range map[pool.AssignmentMode]int{pool.Manual: 0, pool.Automatic: 1} {
+		p, r := lanPool(), requestOn("eth0")
+		p.Spec.AssignmentMode, r.Num4, r.Pools4 = mode, 1, nil
+		if got, _ := readRequestWithReservations(t, r, p, "10.9.0.1", "10.9.0.2", "10.9.0.3", "10.1.0.4"); len(got.ForOtherInterfaces) != want {
+			t.Errorf("%s: got %v", mode, got.ForOtherInterfaces)
+		}
 	}
 }
 
