@@ -141,16 +141,18 @@ func (v passInput) classifyHoldings() []Result {
 
 // mayBeStarting reports whether the runtime may not list the sandbox of h yet. An operator can raise the kubelet's timeout,
 // so the last ADD of a pod that still waits for a sandbox has no limit. The age of a record may come from a wrong clock,
-// so it does not count for such a pod.
+// so it does not count for such a pod, even if that is being deleted.
 func (v passInput) mayBeStarting(h Holding) bool {
 	uid, watched := h.Owner.PodUID, v.first.ageOf(h, v.now)
-	isWaiting := v.isAlive[uid] && !slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.Ready && s.PodUID == uid })
+	isRunning := slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.Ready && s.PodUID == uid })
+	isWaiting := v.isAlive[uid] && !isRunning
+	mayGetSandbox := isWaiting || (v.isUnfinished[uid] && !isRunning)
 	switch isOld := !h.HasEntry && h.Age >= min(startTimeout, v.uptime); {
 	case h.HasEntry && isWaiting:
 		return true
 	case isOld && h.Owner.ContainerID == "": // no ADD has written it
 		return false
-	case isOld && !isWaiting:
+	case isOld && !mayGetSandbox:
 		return watched < podsKnownAfter
 	}
 	return watched < startTimeout

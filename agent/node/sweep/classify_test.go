@@ -38,15 +38,16 @@ func TestJudge(t *testing.T) {
 	}
 	of := func(id string) func(*Holding) { return func(h *Holding) { h.Owner.ContainerID = id } }
 	tests := []struct {
-		name      string
-		holdings  []Holding
-		ages      []time.Duration // default: an hour
-		sandboxes []Sandbox       // default: the sandbox of our own pod
-		uptime    time.Duration   // default: a day
-		isAlive   bool            // pod u1
-		outside   bool            // this process runs outside a pod
-		inFlight  string          // interface with a request in flight
-		want      []Result
+		name       string
+		holdings   []Holding
+		ages       []time.Duration // default: an hour
+		sandboxes  []Sandbox       // default: the sandbox of our own pod
+		uptime     time.Duration   // default: a day
+		isAlive    bool            // pod u1
+		isDeleting bool            // pod u1
+		outside    bool            // this process runs outside a pod
+		inFlight   string          // interface with a request in flight
+		want       []Result
 	}{
 		{name: "left behind", holdings: []Holding{held(nil)}, want: []Result{missing}},
 		{name: "a static pod's", holdings: []Holding{held(func(h *Holding) { h.Owner.PodUID = "0f2c9a1b1d6e4c3f" })}, want: []Result{missing}},
@@ -86,6 +87,7 @@ func TestJudge(t *testing.T) {
 		{name: "an old record", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: []time.Duration{podsKnownAfter}, want: []Result{missing}},
 		{name: "an old record, just seen", holdings: one(func(h *Holding) { h.Age = startTimeout }), ages: justSeen, want: []Result{Young}},
 		{name: "an old record of a waiting pod", holdings: one(func(h *Holding) { h.Age = time.Hour }), ages: []time.Duration{time.Minute}, isAlive: true, want: []Result{Young}},
+		{name: "an old record of a pod that is being deleted", holdings: one(func(h *Holding) { h.Age = time.Hour }), ages: []time.Duration{time.Minute}, isDeleting: true, want: []Result{Young}},
 		{name: "an old record with an entry", holdings: one(func(h *Holding) { h.Age, h.HasEntry = time.Hour, true }), ages: justSeen, want: []Result{Young}},
 		{name: "a record from before the boot", holdings: one(func(h *Holding) { h.Age = time.Minute }), ages: []time.Duration{podsKnownAfter}, uptime: time.Minute, want: []Result{missing}},
 		{name: "stopped by a reboot", holdings: one(nil), ages: justSeen, sandboxes: []Sandbox{own, beforeBoot}, want: []Result{gone}},
@@ -122,8 +124,9 @@ func TestJudge(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			v := passInput{
 				node: "node-a", ownPod: "own", now: now, uptime: 24 * time.Hour, holdings: tt.holdings, sandboxes: tt.sandboxes, first: firstSeen{},
-				isAlive:  map[string]bool{"u1": tt.isAlive},
-				inFlight: func(a block.Attachment) bool { return tt.inFlight != "" && a.IfName == tt.inFlight },
+				isAlive:      map[string]bool{"u1": tt.isAlive},
+				isUnfinished: map[string]bool{"u1": tt.isAlive || tt.isDeleting},
+				inFlight:     func(a block.Attachment) bool { return tt.inFlight != "" && a.IfName == tt.inFlight },
 			}
 			if tt.uptime != 0 {
 				v.uptime = tt.uptime
