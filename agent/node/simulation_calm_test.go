@@ -195,7 +195,7 @@ type addCall struct {
 	lacksPod         bool         // the watch of the agent does not have the pod yet
 	hasNetwork       bool         // the node has an address of the network
 	kept             []netip.Addr // what was kept for the interface before
-	hasOldName       bool         // the VM has an address of the network under another name of it
+	hasOldName       bool         // the VM has an address of the network or of the interface under another network's name
 	strangers        int          // the machines that have answered the plugin's last probe
 	writesBefore     int
 	failedBefore     int // the length of by.failedWrites at the start
@@ -223,7 +223,7 @@ func (w *world) beginAdd(s *sandbox, i *iface) *addCall {
 	w.restartWaitIfFull(s, i)
 	for at, record := range w.judge.records {
 		isOfNetwork := at.space == i.network.space && i.network.contains(at.addr)
-		c.hasOldName = c.hasOldName || (s.pod.launcher != nil && record.OfVM() && isOfNetwork && record.Active.Network != w.nameOf(i.network))
+		c.hasOldName = c.hasOldName || (s.pod.launcher != nil && record.OfVM() && (isOfNetwork || record.Active.IfName == i.name) && record.Active.Network != w.nameOf(i.network))
 	}
 	c.lacksPod = by.view == nil || by.view.pods[s.pod.name].uid != s.pod.uid
 	c.hasNetwork = slices.ContainsFunc(w.judge.uses, func(u *use) bool {
