@@ -216,6 +216,19 @@ func (l *Ledger) EndForGood(matches func(Entry) bool) error {
 	return l.End(matches)
 }
 
+// Retract is End for an attachment that has never had its addresses, so that no guest can have taken them along.
+func (l *Ledger) Retract(a block.Attachment) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	err := l.end(func(e Entry) bool { return e.IsOf(a) })
+	for k, e := range l.parted {
+		if e.IsOf(a) {
+			l.endParted(k)
+		}
+	}
+	return err
+}
+
 func (l *Ledger) end(matches func(Entry) bool) error {
 	for k, e := range l.entries {
 		if !matches(*e) {

@@ -30,16 +30,12 @@ func (rec *Recorder) BeginDel(r agentapi.DelRequest) error {
 	if r.AnyNetwork && !slices.Contains(rec.Ledger.ListNetworks(a), r.Network) { // as in ipam.DetachRequest
 		return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOfInterface(a) })
 	}
-	return rec.endEntries(r.Attachment)
+	return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(a) })
 }
 
 // FinishDel notes that an attachment has ended. That comes last, because hidesEntry needs to know whether it had before.
 func (rec *Recorder) FinishDel(r agentapi.DelRequest) {
 	rec.Ledger.NoteEnded(block.Attachment(r.Attachment))
-}
-
-func (rec *Recorder) endEntries(a agentapi.Attachment) error {
-	return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
 }
 
 // IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the

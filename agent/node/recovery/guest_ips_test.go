@@ -61,7 +61,7 @@ func TestGuestIPOfAGuestOutlastsALoss(t *testing.T) {
 		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
 		{"the guest has migrated on", func(s testSpace) {
 			s.vmi.Migration = vmipam.Migration{UID: "m2", TargetPod: "next"}
-			must(s.t, s.Recorder.endEntries(agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}))
+			must(s.t, s.Recorder.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}}))
 			must(s.t, s.Recorder.Ledger.Load(), s.compare(), s.deleteBlock()) // a new agent, and a second loss
 		}, true, false},
 		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
@@ -111,7 +111,7 @@ func TestFirstInterfaceLeavesAGuestIPOnlyOnASecondaryNetwork(t *testing.T) {
 		r := requestOf(sandboxOwner("u1"))
 		r.MainPlugin, r.HostLink = w.Plugin, w.Link
 		r.Meta = kube.Meta{FirstNetwork: selection.Parse(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
-		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.endEntries(r.Attachment))
+		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: r.Attachment}))
 		if got := s.Recorder.Ledger.ListWithGuestIPs(""); (len(got) > 0) != (firstNetwork != "") {
 			t.Errorf("on %s: got %+v", w.Plugin, got)
 		}
@@ -158,7 +158,7 @@ func TestEndedLauncherKeepsItsAddressUntilTheNextHasIt(t *testing.T) {
 		if next := with(sandboxOwner("u2"), func(o *block.Owner) { o.VM, o.VMUID, o.VMIUID = "db", "vm", "vmi" }); hasNext {
 			must(t, s.book(addr2, block.Slot{Type: block.VM, Handle: vmipam.Handles(next)[0], Active: next}))
 		}
-		must(t, s.Recorder.Ledger.Put(e), s.Recorder.endEntries(agentapi.Attachment(e.Attachment())), s.compare())
+		must(t, s.Recorder.Ledger.Put(e), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment(e.Attachment())}), s.compare())
 		if got, kept := s.readRecord(addr2), s.Recorder.Ledger.ListWithGuestIPs(""); !got.OfVM() || (len(kept) == 0) != hasNext {
 			t.Errorf("next launcher %t: the record is %+v, and the ledger keeps %v", hasNext, got, kept)
 		}

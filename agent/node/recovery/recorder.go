@@ -95,7 +95,7 @@ func (rec *Recorder) BeginAdd(r agentapi.AddRequest) error {
 		return err
 	}
 	if len(r.Probe.NewStrangers()) > 0 { // the sandbox will never have the addresses of the last answer
-		return rec.endEntries(r.Attachment)
+		return rec.Ledger.Retract(block.Attachment(r.Attachment))
 	}
 	return nil
 }

@@ -230,6 +230,18 @@ func TestAnsweredProbeEndsTheEntry(t *testing.T) {
 	}
 }
 
+// Otherwise the node would record the other machine's IP for the VM, whose every start would then fail at the probe.
+func TestAnsweredIPIsNoGuestIP(t *testing.T) {
+	s := newSpace(t)
+	e := with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.VM, e.Role = "db", ledger.OnSecondaryNetwork })
+	must(t, s.Recorder.Load(), s.Recorder.Ledger.Put(e))
+	probe := &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: addr2}}}
+	must(t, s.Recorder.BeginAdd(agentapi.AddRequest{Attachment: agentapi.Attachment(e.Attachment()), Probe: probe}))
+	if left := s.Recorder.Ledger.ListWithGuestIPs(e.Space); len(left) > 0 {
+		t.Errorf("got %+v", left)
+	}
+}
+
 func TestUnrelatedEntriesKeepNoRecord(t *testing.T) {
 	s := newSpace(t)
 	l := s.Recorder.Ledger
