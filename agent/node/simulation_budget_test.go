@@ -107,6 +107,8 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	}
 	addIf(c.lacksPod, 1)
 	addIf(c.isFirst(), 1) // the node's blocks
+	// Each of the agent's three other watches that lists again meanwhile may have met a restored store too.
+	addIf(c.began.Sub(c.by.relistedAt) < relistTime, 3)
 	// With the pods it lists the blocks, and those that each other node has in the other address space.
 	addIf(c.hasListed, 2+len(nodeNames)-1)
 	// Each write of another request may have taken the address or the block that this one has chosen.
