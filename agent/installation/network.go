@@ -15,13 +15,12 @@ import (
 
 	"github.com/containernetworking/cni/pkg/utils"
 	"github.com/containernetworking/cni/pkg/version"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	kjson "sigs.k8s.io/json"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/text/charset"
 	"github.com/allod/allod/internal/text/input"
 )
 
@@ -64,7 +63,7 @@ func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("network configuration: %w", err)
 	}
-	text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // runtimes do not accept a byte order mark
+	text, err = charset.ToUTF8(text) // runtimes do not accept a byte order mark
 	if err != nil {
 		return nil, fmt.Errorf("network configuration: %w", err)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package input reads text that people or other programs give to Allod, within one limit. A wrong path, such as that of
+// Package input reads text that people or other programs give to Allod, within a limit. A wrong path, such as that of
 // a device or a disk image, then fails at once.
 package input
 
@@ -11,17 +11,20 @@ import (
 	"os"
 )
 
-// MaxSize is the size of the largest input, in bytes.
+// MaxSize is the size of the largest manifest or configuration, in bytes.
 const MaxSize = 16 << 20
 
-// ErrTooLarge means that an input has more than MaxSize bytes.
-var ErrTooLarge = errors.New("larger than 16 MiB; check that it is the right input")
+// ErrTooLarge ends the error about an input that exceeds its limit.
+var ErrTooLarge = errors.New("check that it is the right input")
 
 // Read reads r to its end.
-func Read(r io.Reader) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(r, MaxSize+1))
-	if err == nil && len(text) > MaxSize {
-		return nil, ErrTooLarge
+func Read(r io.Reader) ([]byte, error) { return ReadAtMost(r, MaxSize) }
+
+// ReadAtMost is [Read] with another limit, which is a whole number of MiB.
+func ReadAtMost(r io.Reader, limit int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+	if err == nil && len(text) > limit {
+		return nil, fmt.Errorf("larger than %d MiB; %w", limit>>20, ErrTooLarge)
 	}
 	return text, err
 }

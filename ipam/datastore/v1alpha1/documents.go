@@ -15,9 +15,9 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	sigsyaml "sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/internal/text/charset"
 )
 
 // document is one value of a manifest.
@@ -37,18 +37,7 @@ const joinedFilesMessage = "a byte order mark inside a line: two files were join
 // toUTF8 converts UTF-16 to UTF-8 and removes the byte order mark. If the result is not valid UTF-8, the
 // error names the line.
 func toUTF8(data []byte) ([]byte, error) {
-	var withoutMark transform.Transformer = transform.Nop
-	// YAML and JSON begin with an ASCII character. In UTF-16 exactly one of its two bytes is zero, which
-	// reveals the encoding even without a byte order mark.
-	isUTF16 := len(data) > 1 && (data[0] == 0) != (data[1] == 0)
-	if isUTF16 {
-		order := unicode.LittleEndian
-		if data[0] == 0 {
-			order = unicode.BigEndian
-		}
-		withoutMark = unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder()
-	}
-	text, _, err := transform.Bytes(unicode.BOMOverride(withoutMark), data)
+	text, err := charset.ToUTF8(data)
 	if err != nil {
 		return nil, fmt.Errorf("manifest: %w; save the file as UTF-8", err)
 	}
