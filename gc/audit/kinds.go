@@ -298,7 +298,7 @@ var kinds = map[Code]advice{
 	},
 	HostOutsidePools: {
 		severity: SeverityNotice,
-		why:      "an interface gets only those IPs of its host that lie in the pools of its network, and otherwise another IP",
+		why:      "an interface gets only those IPs of its MAC reservation that lie in the pools of its network, and otherwise another IP",
 		action:   "correct the IP or the reservation's spec.addressSpace, or create a pool for the subnet",
 		lasting:  true,
 	},

@@ -432,8 +432,8 @@ var objectCases = []struct {
 			s.Reservations = []pool.Reservation{{Name: "r", Hosts: []pool.Host{host("01", "10.64.9.1"), host("02", "10.64.9.1"), host("03", "192.0.2.1")}}}
 		},
 		want: []finding{
-			{HostConflict, "reservation r", "10.64.9.1 has two MAC addresses: it is listed for host 02:00:00:00:00:01 of IPReservation r and for host 02:00:00:00:00:02 of IPReservation r; remove one of them"},
-			{HostOutsidePools, "reservation r", "192.0.2.1, the IP of host 02:00:00:00:00:03 of IPReservation r, is in no pool"},
+			{HostConflict, "reservation r", "10.64.9.1 has two MAC addresses: it is listed for MAC address 02:00:00:00:00:01 in IPReservation r and for MAC address 02:00:00:00:00:02 in IPReservation r; remove one of them"},
+			{HostOutsidePools, "reservation r", "192.0.2.1, the IP of MAC address 02:00:00:00:00:03 in IPReservation r, is in no pool"},
 		},
 	},
 	{

@@ -124,7 +124,7 @@ func (r Reservation) Validate() error {
 	}
 	for i, h := range r.Hosts {
 		if err := h.validate(); err != nil {
-			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, err))
+			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, macaddr.NameEntry(err, h.Name)))
 		}
 	}
 	for i, c := range r.CIDRs {

@@ -113,7 +113,7 @@ func TestWarningNamesTheUnusedReservation(t *testing.T) {
 	if got.Addrs != nil || !slices.Contains(got.Pools4, "lan/high") {
 		t.Errorf("asks for %v of %v", got.Addrs, got.Pools4)
 	}
-	if !strings.Contains(log, "02:00:00:00:00:01 of IPReservation of-net1") || !strings.Contains(log, "none is in a pool") {
+	if !strings.Contains(log, "02:00:00:00:00:01 in IPReservation of-net1") || !strings.Contains(log, "none is in a pool") {
 		t.Errorf("logs %q", log)
 	}
 	if _, log := readWithReservations(t, lanPool()); log != "" {

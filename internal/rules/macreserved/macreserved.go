@@ -13,6 +13,13 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+// The limits of the CRD.
+const (
+	MaxPerObject  = 4096 // MAC reservations in one IPReservation
+	MaxAddrs      = 4    // IPs of one MAC reservation
+	MaxNameLength = 253
+)
+
 // Entry is one IP of a MAC reservation.
 type Entry struct {
 	Reservation, Name, MAC string
@@ -22,9 +29,9 @@ type Entry struct {
 // String names the MAC reservation for people.
 func (e Entry) String() string {
 	if e.Name == "" {
-		return fmt.Sprintf("host %s of IPReservation %s", e.MAC, e.Reservation)
+		return fmt.Sprintf("MAC address %s in IPReservation %s", e.MAC, e.Reservation)
 	}
-	return fmt.Sprintf("host %q (%s) of IPReservation %s", e.Name, e.MAC, e.Reservation)
+	return fmt.Sprintf("MAC address %s (%q) in IPReservation %s", e.MAC, e.Name, e.Reservation)
 }
 
 // Exist reports whether there is any MAC reservation.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -19,32 +20,34 @@ type ReservationFault struct {
 	IsConflict bool
 }
 
-// FindReservationFaults returns the faults that show without a look at the networks: each conflict, each IP that no
-// machine on a LAN may have, and one for each reservation with IPs outside the pools.
+// FindReservationFaults returns the faults that show without a look at the networks: each conflict, each address that no
+// machine on a LAN may have, and each IP outside the pools. A link-local IP is no fault, because a guest makes it up itself.
 func FindReservationFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []ReservationFault) {
 	firstOfAddr := map[netip.Addr]macreserved.Entry{}
 	for _, r := range reservations {
-		var outside []macreserved.Entry
 		for _, e := range macreserved.ListAll(r) {
+			if e.Addr.IsLinkLocalUnicast() {
+				continue
+			}
 			i := slices.IndexFunc(pools, func(p pool.Pool) bool { return r.AppliesTo(p) && p.Spec.CIDR.Contains(e.Addr) })
 			if i < 0 {
-				outside = append(outside, e)
+				faults = append(faults, ReservationFault{Reservation: r.Name, What: fmt.Sprintf("%s, the IP of %s, is in no pool", e.Addr, e)})
 				continue
 			}
 			firstOfAddr[e.Addr] = cmp.Or(firstOfAddr[e.Addr], e)
-			if err := cmp.Or(macreserved.CheckNoConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
+			if err := cmp.Or(checkMAC(e), macreserved.CheckNoConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
 				faults = append(faults, ReservationFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
 			}
 		}
-		if len(outside) > 0 {
-			what := fmt.Sprintf("%s, the IP of %s, is in no pool", outside[0].Addr, outside[0])
-			if len(outside) > 1 {
-				what += fmt.Sprintf(", like %d more", len(outside)-1)
-			}
-			faults = append(faults, ReservationFault{Reservation: r.Name, What: what})
-		}
 	}
 	return faults
+}
+
+func checkMAC(e macreserved.Entry) error {
+	if !macaddr.IsOfInterface(e.MAC) {
+		return fmt.Errorf("no interface can have the %s, because it is multicast or zero; to keep %s unused, list it in spec.reservedCIDRs", e, e.Addr)
+	}
+	return nil
 }
 
 // CheckFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.

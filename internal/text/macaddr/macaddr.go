@@ -17,3 +17,20 @@ func Parse(text string) (string, error) {
 	}
 	return mac.String(), nil
 }
+
+// IsOfInterface reports whether an interface can have a MAC address that Parse has returned. Multicast addresses and
+// the address of zeros are excluded.
+func IsOfInterface(text string) bool {
+	const multicastBit = 1
+	mac, err := net.ParseMAC(text)
+	return err == nil && mac[0]&multicastBit == 0 && text != "00:00:00:00:00:00"
+}
+
+// NameEntry adds the name of a MAC reservation to an error about it, because an index is hard to find in a long list.
+// It returns nil for nil.
+func NameEntry(err error, name string) error {
+	if err == nil || name == "" {
+		return err
+	}
+	return fmt.Errorf("%w (in the entry %.50q)", err, name)
+}

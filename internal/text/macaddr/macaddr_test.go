@@ -17,3 +17,14 @@ func TestParse(t *testing.T) {
 		}
 	}
 }
+
+func TestIsOfInterface(t *testing.T) {
+	for mac, want := range map[string]bool{
+		"00:50:56:aa:bb:01": true, "02:00:00:00:00:00": true,
+		"00:00:00:00:00:00": false, "01:00:5e:00:00:fb": false, "33:33:00:00:00:01": false, "ff:ff:ff:ff:ff:ff": false,
+	} {
+		if got := IsOfInterface(mac); got != want {
+			t.Errorf("%s: got %t", mac, got)
+		}
+	}
+}

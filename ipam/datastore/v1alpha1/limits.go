@@ -9,6 +9,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
+
+	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/internal/text/macaddr"
 )
 
 // The sizes that the CRDs allow, see the markers of the types. An API server refuses larger
@@ -22,9 +25,6 @@ const (
 	maxSequence      = 20
 	maxTunnelName    = 32
 	maxReserved      = 4096 // items
-	maxHosts         = 4096 // of a reservation
-	maxHostName      = 253
-	maxHostAddresses = 4
 	maxHostRoutes    = 4096
 	maxTunnels       = 16
 	maxNumberDigits  = 18 // of a number in a selector; such a number fits 64 bits
@@ -45,10 +45,11 @@ func checkCount(field string, n, most int) error {
 }
 
 func checkHostLimits(hosts []Host) error {
-	errs := []error{checkCount("hosts", len(hosts), maxHosts)}
+	errs := []error{checkCount("hosts", len(hosts), macreserved.MaxPerObject)}
 	for i, h := range hosts {
 		field := fmt.Sprintf("hosts[%d].", i)
-		errs = append(errs, checkLength(field+"name", h.Name, maxHostName), checkCount(field+"addresses", len(h.Addresses), maxHostAddresses))
+		errs = append(errs, checkLength(field+"name", h.Name, macreserved.MaxNameLength),
+			macaddr.NameEntry(checkCount(field+"addresses", len(h.Addresses), macreserved.MaxAddrs), h.Name))
 	}
 	return errors.Join(errs...)
 }

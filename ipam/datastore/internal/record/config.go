@@ -69,7 +69,7 @@ func (o *Reservation) Reservation() (pool.Reservation, error) {
 	for i, stored := range o.Spec.Hosts {
 		h, err := stored.parse()
 		if err != nil {
-			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, err))
+			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, macaddr.NameEntry(err, stored.Name)))
 		}
 		r.Hosts = append(r.Hosts, h)
 	}
