@@ -107,6 +107,9 @@ func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, e
 		if around.bridges, err = readBridgeFindings(ctx, c, s); err != nil {
 			return view.Report{}, err
 		}
+		if around.reservations, err = readReservationFindings(ctx, c, s); err != nil {
+			return view.Report{}, err
+		}
 		return a.AuditCluster(ctx, c, s, around)
 	}
 	o, err := owners.ReadAll(ctx, a.Store, s, a.Progress, nil)
@@ -156,7 +159,7 @@ func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 		}
 	}
 
-	found, err := migrate.AddFindings(ctx, c, s, slices.Concat(objectFindings, ownerFindings, around.bridges), !a.StartsNoPods, a.Progress)
+	found, err := migrate.AddFindings(ctx, c, s, slices.Concat(objectFindings, ownerFindings, around.bridges, around.reservations), !a.StartsNoPods, a.Progress)
 	if err != nil {
 		return view.Report{}, err
 	}

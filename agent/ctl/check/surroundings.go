@@ -26,7 +26,8 @@ type Surroundings struct {
 	Collector     owners.Collector
 	Services      []*owners.Service // of all types
 
-	bridges []audit.Finding // only check has them here; status finds them in the NodeReports that it reads anyway
+	// Only check has these findings. status finds those about bridges in the NodeReports that it reads anyway.
+	bridges, reservations []audit.Finding
 }
 
 // ReadSurroundings lists each kind once, and shows the Nodes and pods to visit, unless that is nil. s must have been read

@@ -117,7 +117,11 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 		found.Evidence = f.describePoolsOf(name)
 	}
 	if e.Refusal.Code != "" {
-		return f.withRefusal(found, pod, e.Refusal)
+		found = f.withRefusal(found, pod, e.Refusal)
+		if e.findReservation() != "" {
+			found.Next = cmp.Or(adviceForReservedIP[e.Refusal.Code], found.Next)
+		}
+		return found
 	}
 	network := f.definitions.value[name]
 	switch definition, plugin := missingDefinition.FindStringSubmatch(e.Cause), missingPlugin.FindStringSubmatch(e.Cause); {
@@ -138,6 +142,13 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 		found.Reason, found.Cause, found.Command = "NetworkInvalid", f.describeInvalid(name), editDefinitionCommand(name)
 	}
 	return found
+}
+
+// adviceForReservedIP replaces the advice to ask for another IP, because an interface with a MAC reservation asks for none.
+var adviceForReservedIP = map[refusal.Code]string{
+	refusal.AddressInUse: "If the owner has the same MAC address, as a copied VM does, give this interface another one, and restart it. " +
+		"Otherwise give the owner or the MAC reservation another IP. To see the owner:",
+	refusal.AddressNotAllowed: "Correct the IP in spec.hosts of that IPReservation. To list the pools and their ranges:",
 }
 
 // suggestDefinitions names the networks with this name in any namespace, or else all that use Allod.

@@ -586,6 +586,19 @@ func TestSummaryCountsReadyAgentsWithAProblem(t *testing.T) {
 	}
 }
 
+// An interface with a MAC reservation has asked for no IP, so it cannot ask for another one.
+func TestAdviceForAReservedIP(t *testing.T) {
+	for by, isReserved := range map[string]bool{
+		`MAC address M ("db") in IPReservation r`: true, `host "db" (M) of IPReservation r`: true, "pod annotation a": false,
+	} {
+		event := "in use (requested by " + by + "; ADD net1 of container c on network lan) [allod:AddressInUse 10.0.0.1]"
+		found := Facts{}.explainFailure(pendingPod{event: event}).complete()
+		if strings.Contains(found.Next, "MAC") != isReserved || found.Reason != "AddressInUse" {
+			t.Errorf("%s: got %+v", by, found)
+		}
+	}
+}
+
 func TestParseSandboxError(t *testing.T) {
 	const (
 		cause, add = "pool tiny is full (6 of 6)", "ADD eth0 of container 3a59 on network pods)"
@@ -595,6 +608,7 @@ func TestParseSandboxError(t *testing.T) {
 	for message, want := range map[string]string{
 		cause:              cause,
 		cause + " (" + add: cause,
+		cause + " (requested by MAC address M in IPReservation r; " + add:                                                                                                            cause + " (the IP is reserved for its MAC address M in IPReservation r)",
 		cause + " (IPv4 for node n1, namespace shop) (requested by annotation a (of the pod); " + add:                                                                                cause,
 		runtime + `plugin type="multus" name="multus-cni-network" failed (add): ` + multus + `plugin type="macvlan" failed (add): ` + cause:                                          "network lan fails: " + cause,
 		runtime + `plugin type="multus-shim" failed (add): CmdAdd (shim): CNI request failed with status 400: 'ContainerID:"3a59" ERRORED: ` + multus + cause + "\n': StdinData: {}": "network lan fails: " + cause,

@@ -35,6 +35,17 @@ var multusError = regexp.MustCompile(`(?s)error adding container to network \\?"
 // requestSuffix is what Allod appends to an error about the request and the attachment.
 var requestSuffix = regexp.MustCompile(`( \(IPv[46] for [^()]*\))? \((requested by .*; )?ADD \S+ of container [^()]*\)`)
 
+// reservationClause matches the part of requestSuffix that names a MAC reservation.
+var reservationClause = regexp.MustCompile(` \(requested by (.* IPReservation [^\s;]+); ADD `)
+
+// findReservation returns the MAC reservation from which the interface was to get its IP, or "".
+func (e SandboxError) findReservation() string {
+	if match := reservationClause.FindStringSubmatch(e.Cause); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
 // ParseSandboxError reads the message of an Event.
 func ParseSandboxError(message string) SandboxError {
 	e := SandboxError{Message: runtimePrefix.ReplaceAllString(message, "")}
@@ -57,6 +68,9 @@ func (e SandboxError) IsAbout(subject string) bool {
 // Summary returns the network and the cause, without the details of the request.
 func (e SandboxError) Summary() string {
 	cause := requestSuffix.ReplaceAllString(e.Cause, "")
+	if reservation := e.findReservation(); reservation != "" {
+		cause += " (the IP is reserved for its " + reservation + ")"
+	}
 	if e.Network == "" {
 		return cause
 	}

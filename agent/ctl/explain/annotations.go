@@ -45,6 +45,8 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 	maps.DeleteFunc(e.Annotations, func(key, _ string) bool { return strings.HasPrefix(key, "kubernetes.io/") })
 	if p.Launcher != nil { // Without the instance, the MAC addresses that KubeVirt has copied to the launcher count.
 		requests.vmi, _ = c.Reader.Instance(ctx, e.Pod.Namespace, p.Launcher.VMI)
+	} else {
+		requests.reportedMACs = readReportedMACs(k.pod.Annotations)
 	}
 	interfaces, unread := requests.readInterfaces(ctx, live, e.Pod.Namespace, requests.listPlaces())
 	isStarting := k.pod.Status.Phase == corev1.PodPending && len(e.Reports) == 0 && !podstatus.HasSandbox(k.pod)

@@ -52,6 +52,9 @@ func (k requestCase) explainNextStart(interfaces []interfaceCase) (all findings,
 		decision := k.decideNextStart(i)
 		for _, at := range i.places {
 			next := findIP(decision, at.Addr)
+			if f := k.explainMAC(i.request.IfName, at); f.What != "" {
+				all.addAll(f)
+			}
 			if f := k.explainReservation(i.request, at, next); f.What != "" {
 				all.addAll(f)
 			}

@@ -46,8 +46,12 @@ func (s lanStage) putLANPool(isDisabled bool) {
 
 func (s lanStage) reserve(addrs string) {
 	if addrs != "" {
-		s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {hosts: [{mac: "` + testMAC + `", addresses: [` + addrs + `]}]}`)
+		s.reserveFor(testMAC, addrs)
 	}
+}
+
+func (s lanStage) reserveFor(mac, addrs string) {
+	s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {hosts: [{mac: "` + mac + `", addresses: [` + addrs + `]}]}`)
 }
 
 // putOwner adds the running pod "app" or the stopped VM "app". Its eth0 has 10.64.99.2. With isOnLAN, its net1 has 10.1.0.21.
@@ -73,7 +77,7 @@ func (s lanStage) putOwner(kind, annotations string, isOnLAN bool) {
 		annotations = `k8s.v1.cni.cncf.io/networks: '[{"name": "lan", "mac": "` + testMAC + `"}]', ` + annotations
 	}
 	if isOnLAN {
-		annotations = `k8s.v1.cni.cncf.io/network-status: '[{"name": "shop/lan", "interface": "net1", "ips": ["10.1.0.21"]}]', ` + annotations
+		annotations = `k8s.v1.cni.cncf.io/network-status: '[{"name": "shop/lan", "interface": "net1", "mac": "` + testMAC + `", "ips": ["10.1.0.21"]}]', ` + annotations
 	}
 	s.PutYAML(`apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: app, uid: app, annotations: {` + annotations + `}},
 		spec: {nodeName: n0}, status: {phase: Running, podIP: 10.64.99.2, podIPs: [{ip: 10.64.99.2}]}`)
@@ -130,6 +134,33 @@ func TestSourceAndNextStart(t *testing.T) {
 			expectWords(t, s, tt.kind+"/app", tt.want...)
 		})
 	}
+}
+
+func TestMACAddresses(t *testing.T) {
+	const otherMAC, conflict, unseen = "02:00:00:00:00:0b", "but that IP is reserved for", "where Allod cannot see it"
+	for name, tt := range map[string]struct {
+		mac, addr string // of the reservation
+		want      []string
+	}{
+		"its own":           {testMAC, "10.1.0.21", []string{"matches MAC address " + testMAC + " in IPReservation vms", "!" + conflict}},
+		"a wrong digit":     {otherMAC, "10.1.0.6", []string{testMAC + " has no MAC reservation", `"interfaceMAC": "` + testMAC, "!" + conflict}},
+		"the IP of another": {otherMAC, "10.1.0.21", []string{"the MAC address " + testMAC + ", " + conflict + " MAC address " + otherMAC}},
+	} {
+		for _, kind := range []string{"pod", "vm"} {
+			t.Run(name+", "+kind, func(t *testing.T) {
+				s := newLANStage(t)
+				s.reserveFor(tt.mac, tt.addr)
+				s.putOwner(kind, "", true)
+				expectWords(t, s, kind+"/app", append(tt.want, "!"+unseen)...)
+			})
+		}
+	}
+	t.Run("set by the network", func(t *testing.T) {
+		s := newLANStage(t)
+		s.reserve("10.1.0.6")
+		s.putOwner("pod", "k8s.v1.cni.cncf.io/networks: lan", true)
+		expectWords(t, s, "pod/app", unseen)
+	})
 }
 
 // The pod has the IP of its eth0, and the ADD of its net1 is under way.

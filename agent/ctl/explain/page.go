@@ -129,7 +129,7 @@ func (p page) writeAllocations(label string, rows []view.HolderRow) {
 		if !p.isVerbose && gc.Reason(a.Reason) == gc.OwnerExists {
 			place, why = "", ""
 		}
-		p.writeField(label, record, a.SourceDetails, place, a.VMDetails, why)
+		p.writeField(label, record, a.SourceDetails, a.MACDetails, place, a.VMDetails, why)
 	}
 }
 

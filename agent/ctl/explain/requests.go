@@ -31,6 +31,8 @@ type requestCase struct {
 	node pool.Node       // without a name for a stopped VM
 	eth0 podNetwork      // of the node
 	vmi  vmipam.Instance // zero unless it has been read
+
+	reportedMACs map[string]string // by interface; none for a launcher, whose guest can have others
 }
 
 func (k requestCase) isPod(o block.Owner) bool { return k.pod.Is(o.PodUID) && o.Claim == "" } // no annotation applies to a DRA device

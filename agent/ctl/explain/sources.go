@@ -106,13 +106,14 @@ func isRowOf(row view.HolderRow, at snapshot.Place) bool {
 	return row.Address == at.Addr.String() && row.AddressSpace == at.AddressSpace
 }
 
-// addSource sets the source in a row, if one of the interfaces has its address.
+// addSource sets the source and the MAC address in a row, if one of the interfaces has its address.
 func (k requestCase) addSource(row *view.HolderRow, interfaces []interfaceCase) {
 	for _, i := range interfaces {
 		for _, at := range i.places {
 			if isRowOf(*row, at) {
 				row.Source = k.findSource(i, at)
 				row.SourceDetails = describeSource(row.Source, i.request)
+				k.addMAC(row, i.request.IfName, at)
 			}
 		}
 	}

@@ -271,7 +271,7 @@ func (e *VMExplanation) writeTo(p page) {
 		other := a.AlternateOrZero()
 		p.writeField("Allocation",
 			fmt.Sprintf("%s from pool %s, %s on network %s", a.Address, a.Pool, a.IfName, a.Network),
-			a.SourceDetails,
+			a.SourceDetails, a.MACDetails,
 			output.Prefixed("active pod ", a.Pod+output.Prefixed(" on ", a.Node)),
 			output.Prefixed("alternate pod ", other.Pod+output.Prefixed(" on ", other.Node)),
 			output.Prefixed("traffic goes to ", a.describeTrafficTarget()), a.Why)

@@ -36,8 +36,15 @@ type Applied struct {
 }
 
 // resultOfPool returns the result for a pool, nil if no manifest contains the pool.
-func resultOfPool(done []Applied, name string) *Applied {
-	i := slices.IndexFunc(done, func(a Applied) bool { return a.Ref == Ref{KindPool, name} })
+func resultOfPool(done []Applied, name string) *Applied { return resultOf(done, Ref{KindPool, name}) }
+
+// resultOfReservation is resultOfPool for a reservation.
+func resultOfReservation(done []Applied, name string) *Applied {
+	return resultOf(done, Ref{KindReservation, name})
+}
+
+func resultOf(done []Applied, ref Ref) *Applied {
+	i := slices.IndexFunc(done, func(a Applied) bool { return a.Ref == ref })
 	if i < 0 {
 		return nil
 	}

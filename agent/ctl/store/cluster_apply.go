@@ -48,6 +48,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 		return done, fmt.Errorf("%w. Every object is stored, but pools may not be active yet; apply the same manifests again", err)
 	}
 	c.warnOfOverlaps(ctx, done, objects)
+	c.warnOfOtherHolders(ctx, done, before, objects)
 	return done, nil
 }
 
@@ -202,7 +203,8 @@ func describeOutcome(done []Applied, before snapshot.Snapshot, objects []v1alpha
 	byName := func(p, q pool.Pool) int { return strings.Compare(p.Name, q.Name) }
 	allPools, reservations := slices.SortedFunc(maps.Values(after), byName), reservationsAfter(before, objects)
 	warnOfOtherSpaces(done, allPools, reservations)
-	warnOfHosts(done, allPools, reservations)
+	warnOfMACReservations(done, allPools, reservations)
+	warnOfDroppedIPs(done, before.AllReservations(), reservations)
 }
 
 // writeObject calls applyObject, and repeats it after a conflict with another writer.
@@ -342,5 +344,6 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 	AnnounceResizes(p, done)
 	c.warnOfLostNetwork(ctx, done, before, objects)
 	c.warnOfOverlaps(ctx, done, objects)
+	c.warnOfOtherHolders(ctx, done, before, objects)
 	return done, nil
 }

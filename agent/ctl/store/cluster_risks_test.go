@@ -10,11 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -132,13 +135,13 @@ func TestWarnOfOtherSpaces(t *testing.T) {
 	}
 }
 
-func TestWarnOfHosts(t *testing.T) {
+func TestWarnOfMACReservations(t *testing.T) {
 	with := func(name, mac, addr string) pool.Reservation {
 		return pool.Reservation{Name: name, Hosts: []pool.Host{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}
 	}
 	for addr, wantRisks := range map[string]int{"10.64.0.8": 0, "10.64.0.9": 1, "192.0.2.1": 1} {
 		done := []Applied{{Ref: Ref{KindReservation, "applied"}}}
-		warnOfHosts(done, []pool.Pool{snapshottest.Pool()}, []pool.Reservation{with("applied", "a", addr), with("stored", "b", "10.64.0.9")})
+		warnOfMACReservations(done, []pool.Pool{snapshottest.Pool()}, []pool.Reservation{with("applied", "02:00:00:00:00:0a", addr), with("stored", "02:00:00:00:00:0b", "10.64.0.9")})
 		if len(done[0].Risks) != wantRisks {
 			t.Errorf("%s: got %q, want %d risks", addr, done[0].Risks, wantRisks)
 		}
@@ -154,5 +157,38 @@ func TestEmbeddedStoreRefusesHosts(t *testing.T) {
 	})
 	if err == nil || !strings.Contains(err.Error(), "spec.hosts") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestWarnOfDroppedIPs(t *testing.T) {
+	with := func(name string, addrs ...string) pool.Reservation {
+		h := pool.Host{MAC: "02:00:00:00:00:0a"}
+		for _, addr := range addrs {
+			h.Addrs = append(h.Addrs, netip.MustParseAddr(addr))
+		}
+		return pool.Reservation{Name: name, Hosts: []pool.Host{h}}
+	}
+	done := []Applied{{Ref: Ref{KindReservation, "applied"}}}
+	before := []pool.Reservation{with("applied", "10.0.0.1", "10.0.0.2", "10.0.0.3", "fe80::1")}
+	warnOfDroppedIPs(done, before, []pool.Reservation{with("applied", "10.0.0.1"), with("other", "10.0.0.2")})
+	if got := done[0].Risks; len(got) != 1 || !strings.Contains(got[0], "10.0.0.3") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestWarnOfOtherHolders(t *testing.T) {
+	addr := netip.MustParseAddr("10.64.0.9")
+	b, err := block.New(netip.MustParsePrefix("10.64.0.0/26"), block.Host("node-a"), 1, time.Now())
+	if err == nil {
+		b, _, err = b.Assign(addr, block.Request{Type: block.LoadBalancer, Handle: "h", Owner: block.Owner{Namespace: "shop", Service: "web", ServiceUID: "u"}, Now: time.Now()})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := []Applied{{Ref: Ref{KindReservation, "vms"}}}
+	r := v1alpha1.FromReservation(pool.Reservation{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{addr}}}})
+	new(Cluster).warnOfOtherHolders(t.Context(), done, snapshot.Snapshot{Blocks: []snapshot.Block{{Block: b}}}, []v1alpha1.Object{r})
+	if got := done[0].Risks; len(got) != 1 || !strings.Contains(got[0], "shop/web") {
+		t.Errorf("got %q", got)
 	}
 }

@@ -5,6 +5,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
@@ -63,8 +64,8 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 // space, to which it does not apply. It stays silent if that pool never assigns these addresses anyway.
 func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
 	for _, r := range reservations {
-		i := slices.IndexFunc(done, func(a Applied) bool { return a.Ref == Ref{KindReservation, r.Name} })
-		if i < 0 {
+		a := resultOfReservation(done, r.Name)
+		if a == nil {
 			continue
 		}
 		var wanted []pool.Occupied
@@ -79,14 +80,14 @@ func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Re
 			if p.Spec.AddressSpace != "" {
 				setting = "with spec.addressSpace: " + p.Spec.AddressSpace
 			}
-			done[i].Risks = append(done[i].Risks, fmt.Sprintf("does not apply to pool %s (%v), which is in another address space. "+
+			a.Risks = append(a.Risks, fmt.Sprintf("does not apply to pool %s (%v), which is in another address space. "+
 				"To reserve the addresses there, create a reservation %s", p.Name, p.Spec.CIDR, setting))
 		}
 	}
 }
 
-// warnOfHosts warns about the hosts of each applied reservation whose interfaces will not get their IPs.
-func warnOfHosts(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
+// warnOfMACReservations warns about the applied MAC reservations whose interfaces will not get their IPs.
+func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
 	for i := range done {
 		a := &done[i]
 		own := slices.IndexFunc(reservations, func(r pool.Reservation) bool { return a.Ref == Ref{KindReservation, r.Name} })
@@ -98,7 +99,29 @@ func warnOfHosts(done []Applied, pools []pool.Pool, reservations []pool.Reservat
 		others := slices.DeleteFunc(slices.Clone(reservations), func(o pool.Reservation) bool { return o.Name == r.Name || o.AddressSpace != r.AddressSpace })
 		for _, f := range permit.FindReservationFaults(append(others, r), pools) {
 			if f.Reservation == r.Name {
-				a.Risks = append(a.Risks, "has a host that will not get its IP: "+f.What)
+				a.Risks = append(a.Risks, "has a MAC reservation that does not apply: "+f.What)
+			}
+		}
+	}
+}
+
+// warnOfDroppedIPs warns about the IPs that lose their MAC reservations. apply replaces an object as a whole, and a new
+// export lacks each machine that is switched off.
+func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
+	type ip struct {
+		addressSpace string
+		addr         netip.Addr
+	}
+	stays := map[ip]bool{}
+	for _, r := range after {
+		for _, e := range macreserved.ListAll(r) {
+			stays[ip{r.AddressSpace, e.Addr}] = true
+		}
+	}
+	for _, r := range before {
+		for _, e := range macreserved.ListAll(r) {
+			if a := resultOfReservation(done, r.Name); a != nil && !stays[ip{r.AddressSpace, e.Addr}] && !e.Addr.IsLinkLocalUnicast() {
+				a.Risks = append(a.Risks, fmt.Sprintf("drops a MAC reservation: %s is no longer reserved for %s", e.Addr, e))
 			}
 		}
 	}

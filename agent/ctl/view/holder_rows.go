@@ -51,6 +51,9 @@ type HolderRow struct {
 	// that a new start would replace. SourceDetails says the same in words.
 	Source        choice.Source `json:"source,omitempty"`
 	SourceDetails string        `json:"-"`
+	// InterfaceMAC is the MAC address of that interface, if it is known. MACDetails adds its MAC reservation.
+	InterfaceMAC string `json:"interfaceMAC,omitempty"`
+	MACDetails   string `json:"-"`
 	// History has the last owner of a free or cooling address, or the answer for the time of --at.
 	History *history.Answer `json:"history,omitempty"`
 }

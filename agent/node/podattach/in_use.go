@@ -38,7 +38,7 @@ func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr ne
 	if record.State != block.Allocated || record.IsForeign() || isOwn {
 		return contest{}, false
 	}
-	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, pod: pod}
+	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, isReserved: p.AddrsOfHost, pod: pod}
 	err := a.readHolder(ctx, &c)
 	return c, err == nil
 }
@@ -51,6 +51,7 @@ type contest struct {
 	fate          vmipam.Fate   // of the holder
 	keeper        block.Keeper  // of the address that the pod asks for, or ""
 	hasReplicaIPs bool          // for this network
+	isReserved    bool          // the pod asks for no address, and gets this one by its MAC address
 }
 
 // canFollowHolder reports whether the pod can get the address once its holder has ended. An address that outlives its
@@ -89,6 +90,10 @@ func (c contest) explain(err error) error {
 	advise := func(code refusal.Code, subject, advice string) error {
 		return refusal.Wrap(fmt.Errorf("%w; %s", err, advice), code, subject)
 	}
+	giveWay := "ask for another address"
+	if c.isReserved {
+		giveWay = "give this interface another MAC address, or correct the MAC reservation"
+	}
 	o, addr := c.record.Active, c.addr.String()
 	isNeighbour := c.holder.Namespace == c.pod.Namespace
 	isReplica := isNeighbour && c.pod.Controller != "" && c.holder.Controller == c.pod.Controller
@@ -98,11 +103,11 @@ func (c contest) explain(err error) error {
 	case c.hasReplicaIPs && (isReplica || isKeptForReplica):
 		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
 	case isKept && (c.record.OfVM() || c.record.Keeper().IsClaim()):
-		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release --force `+addr+`", and that owner gets another IP at its next start`)
+		return advise(refusal.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release --force `+addr+`", and that owner gets another IP at its next start`)
 	case isKept:
-		return advise(refusal.AddressKept, addr, `it is kept although no pod has it; ask for another address, or run "allod-agent release `+addr+`"`)
+		return advise(refusal.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release `+addr+`"`)
 	case !c.canFollowHolder() && !isReplica:
-		return advise(refusal.AddressInUse, addr, "it stays with its owner when that pod ends; ask for another address")
+		return advise(refusal.AddressInUse, addr, "it stays with its owner when that pod ends; "+giveWay)
 	case !c.canFollowHolder():
 		return advise(refusal.ReplicasShareIP, addr, ofAnotherReplica)
 	case c.fate == vmipam.Ended:
@@ -118,7 +123,7 @@ func (c contest) explain(err error) error {
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:
 		return advise(refusal.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")
 	}
-	return advise(refusal.AddressInUse, addr, "ask for another address")
+	return advise(refusal.AddressInUse, addr, giveWay)
 }
 
 // withFate adds to err what keeps the address with the pod o.

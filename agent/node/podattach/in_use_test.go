@@ -191,6 +191,7 @@ func TestAdviceIsOneThatWorks(t *testing.T) {
 		"kept for a claim":            {keptFor(block.Sticky, block.Owner{Keeper: dnsClaim}), `release --force 10.0.0.1"`},
 		"kept for a sticky pod":       {keptFor(block.Sticky, block.Owner{Keeper: block.StatefulSetKind + "/web"}), `release 10.0.0.1"`},
 		"another interface of the VM": {running(block.VM, launcher), "unplug that interface first"},
+		"a copy of a VM":              {contest{record: running(block.VM, launcher).record, isReserved: true}, "another MAC address"},
 		"another replica":             {running(block.Workload, replica), annotation.ReplicaIPsKey},
 	} {
 		c := tt.contest

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package check
+
+import (
+	"context"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/subject"
+)
+
+// readReservationFindings returns a finding for each IP of a MAC reservation that another owner holds.
+func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (found []audit.Finding, _ error) {
+	holders, err := c.FindOtherHolders(ctx, s, s.AllReservations())
+	if err != nil && !store.IsForbidden(err) && !apierrors.IsNotFound(err) { // The report says which owners cannot be read.
+		return nil, c.Diagnose(err)
+	}
+	kinds := audit.Kinds()
+	conflict := kinds[slices.IndexFunc(kinds, func(f audit.Finding) bool { return f.Code == audit.HostConflict })]
+	conflict.Action = "if that owner is the right machine, correct its MAC address or the one in spec.hosts. Otherwise give one of them another IP (docs/static-ips.md)"
+	for _, holder := range holders {
+		f := conflict
+		f.Subject = subject.Of("reservation", holder.Reservation)
+		f.Object, f.AddressSpace, f.What = f.Subject.String(), holder.AddressSpace, holder.What
+		if holder.IsUnsure {
+			f.Severity, f.Why = audit.SeverityNotice, "until that owner gives the IP up, no other VM or pod with this MAC address can start on that network"
+		}
+		found = append(found, f)
+	}
+	return found, nil
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/ipam/multus"
+)
+
+// This file shows the MAC address of an interface, and compares it with the MAC reservations.
+
+// readReportedMACs returns the MAC addresses that Multus reports for a pod's interfaces.
+func readReportedMACs(annotations map[string]string) map[string]string {
+	var networks []struct{ Interface, MAC string }
+	_ = json.Unmarshal([]byte(annotations[multus.StatusKey]), &networks) // without them, only the fixed ones are shown
+	macs := map[string]string{}
+	for _, n := range networks {
+		macs[n.Interface], _ = macaddr.Parse(n.MAC)
+	}
+	return macs
+}
+
+// findMAC returns the MAC address of an interface, or "". Only a fixed one finds its reservation.
+func (k requestCase) findMAC(ifName string) (mac string, isFixed bool) {
+	if mac := podrequest.FindMAC(ifName, k.pod, k.vmi); mac != "" {
+		return mac, true
+	}
+	return k.reportedMACs[ifName], false
+}
+
+// addMAC sets the MAC address in the row of an IP. The text mentions one that is not fixed only if there are MAC reservations.
+func (k requestCase) addMAC(row *view.HolderRow, ifName string, at snapshot.Place) {
+	mac, isFixed := k.findMAC(ifName)
+	reservations := k.s.In(at.AddressSpace).Reservations
+	entries := macreserved.WithMAC(reservations, mac)
+	row.InterfaceMAC = mac
+	switch {
+	case len(entries) > 0:
+		e := entries[max(0, slices.IndexFunc(entries, func(e macreserved.Entry) bool { return e.Addr == at.Addr }))]
+		row.MACDetails = fmt.Sprintf("matches %s, which reserves %s", e, e.Addr)
+	case mac != "" && macreserved.Exist(reservations):
+		row.MACDetails = "MAC address " + mac + " has no MAC reservation"
+	case isFixed:
+		row.MACDetails = "MAC address " + mac
+	}
+}
+
+// explainMAC returns a finding if an interface has the reserved IP of another MAC address, or if its own MAC reservation
+// cannot apply. It returns the zero value otherwise.
+func (k requestCase) explainMAC(ifName string, at snapshot.Place) Finding {
+	mac, isFixed := k.findMAC(ifName)
+	reservations := k.s.In(at.AddressSpace).Reservations
+	if entries := macreserved.WithMAC(reservations, mac); len(entries) > 0 && !isFixed {
+		return Finding{
+			What:   fmt.Sprintf("the reservation for %s does not apply to interface %s, because its MAC address is set where Allod cannot see it", entries[0], ifName),
+			Action: `Set it as "mac" in the pod's annotation ` + multus.NetworksKey + ", and create the pod again.",
+		}
+	}
+	other, exists := macreserved.FindOtherMAC(reservations, at.Addr, mac)
+	if !exists {
+		return Finding{}
+	}
+	own := "no fixed MAC address"
+	if isFixed {
+		own = "the MAC address " + mac
+	}
+	return Finding{
+		What:   fmt.Sprintf("interface %s has %s and %s, but that IP is reserved for %s", ifName, at.Addr, own, other),
+		Action: "If this is that machine, correct one of the two MAC addresses. Otherwise that machine cannot start until this one gives the IP up (docs/static-ips.md).",
+	}
+}
