@@ -98,6 +98,9 @@ values.yaml IPAMConfiguration/default: {vxlanVNI: 16000000}
 values.yaml IPReservation/routers: {reservedCIDRs: [192.0.2.0/29]}
 values.yaml IPPool/lan: {cidr: 192.0.2.0/24}`},
 
+		{values: `reservations: {servers: {hosts: [{name: "007", mac: "52:54:00:12:34:56", addresses: [10.0.0.21]}]}}`, want: `
+values.yaml IPAMConfiguration/default: {}
+values.yaml IPReservation/servers: {hosts: [{addresses: [10.0.0.21], mac: "52:54:00:12:34:56", name: "007"}]}`},
 		{values: "reservations: {plain: [10.0.0.0/29], printers: {addressSpace: blue, reservedCIDRs: [10.0.0.16/30]}}", want: `
 values.yaml IPAMConfiguration/default: {}
 values.yaml IPReservation/plain: {reservedCIDRs: [10.0.0.0/29]}
