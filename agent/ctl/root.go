@@ -63,6 +63,7 @@ func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) 
 		pools.ApplyCommand(ds),
 		pools.DeleteCommand(ds),
 		pools.SplitCommand(ds),
+		pools.ImportCommand(),
 		configure.Command(ds),
 		release.Command(ds, machine),
 	)

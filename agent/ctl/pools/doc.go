@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pools has the commands that change pools and reservations: apply, delete and split.
+// Package pools has the commands that change pools and reservations: apply, delete and split. import prepares a
+// reservation for apply.
 package pools

@@ -63,7 +63,7 @@ func (c Command) String() string { return c.For(agentProgram) }
 
 // Verbs returns the commands that both programs have.
 func Verbs() []string {
-	return strings.Fields("apply bugreport check configure delete explain map migrate ping preflight release show split status uninstall-cluster version who-has")
+	return strings.Fields("apply bugreport check configure delete explain import map migrate ping preflight release show split status uninstall-cluster version who-has")
 }
 
 // quoted matches an advised command, and captures what precedes it, the blank or wrapped line after the

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machinelist
+
+import (
+	"bytes"
+	"encoding/csv"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"pgregory.net/rapid"
+
+	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// expand writes out the short forms of the tests: M1 is a MAC address, and @31 an IP.
+var expand = strings.NewReplacer("M1", "00:50:56:aa:bb:01", "M2", "00:50:56:aa:bb:02", "M3", "00:50:56:aa:bb:03", "@", "192.168.10.").Replace
+
+var lan = []netip.Prefix{netip.MustParsePrefix("192.168.10.0/24")}
+
+// describe returns the machines as "NAME MAC IP...", and then the lines of the remarks.
+func describe(l List) string {
+	var parts []string
+	for _, m := range l.Machines {
+		parts = append(parts, strings.TrimSpace(m.Name+" "+m.MAC+" "+strings.Trim(fmt.Sprint(m.Addrs), "[]")))
+	}
+	add := func(kind string, remarks []Remark) {
+		for _, r := range remarks {
+			parts = append(parts, fmt.Sprint(kind, " ", r.Row.Line))
+		}
+	}
+	add("outside", l.Outside)
+	add("skipped", l.Skipped)
+	add("incomplete", l.Incomplete)
+	return strings.Join(parts, " / ")
+}
+
+type readCase struct {
+	name, file string
+	options    Options
+	want       string
+}
+
+var tables = []readCase{
+	{name: "misleading columns", want: "db M1 @31 fd00::31 / skipped 3 / skipped 4", file: "VM,Network,Mac Address,IPv4 Address,IPv6 Address,Annotation,Host,Gateway IP\n" +
+		`db,@0,M1,"@31, 169.254.7.9","fe80::1%12, FD00:0::31","was @99, with M3",@5,@1` + "\noff,@0,M2,,,@98,@5,@1\ntemplate,@0,M3,unknown,,,@5,@1"},
+	{name: "a cell with several lines", file: "Name,MAC,IP,Note\n\"d\nb\",M1,\"@31\n@32\",\nweb,M2,,", want: "d b M1 @31 @32 / skipped 5"},
+	{name: "titles above the header", file: "sep=;\nIP plan;2027\n#TYPE x\n\n#;IP-Adresse;MAC-Adresse\n1;@31;M1\n;;\n2;@32;", want: "M1 @31 / skipped 8"},
+	{name: "empty cells between tabs", file: "Name\tNote\tMAC\tIP\tGateway\n\t\tM1\t\t@1\nweb\t\tM2\t@32/24\t@1", want: "web M2 @32 / skipped 2"},
+	{name: "spaces around quotes", file: `Name; MAC; IP` + "\n" + `"a; b"; "M1"; " @31/255.255.255.0 "`, want: "a; b M1 @31"},
+	{name: "a stray quote", file: "Name,MAC,IP\n19\" rack,=\"005056AABB01\",\u200b@31\u00a0", want: `19" rack M1 @31`},
+	{name: "the VM's name beats the interface's", file: "Name,Virtual Machine,Primary MAC,IP Addresses\neth0,wiki,M1,@31/24", want: "wiki M1 @31"},
+	{name: "client IDs", file: "IPAddress,ScopeId,ClientId\n@31,@0,00-50-56-aa-bb-01\n@32,@0,01-00-50-56-aa-bb-02", want: "M1 @31 / skipped 3"},
+	{name: "MAC addresses beat client IDs", file: "ip_address;client_id;hw_address\n@31;M3;M1\n@32;M2;", want: "M1 @31 / skipped 3"},
+	{name: "rows of one MAC address", file: "MAC,IP\nM1,@32\nM2,@40\n0050.56AA.BB01,@31 @32", want: "M1 @32 @31 / M2 @40"},
+	{name: "joined exports", file: "Name,MAC,IP,Gateway\ndb,M1,@31,@1\nName,MAC,Gateway,IP\nweb,M2,@1,@32", want: "db M1 @31 / web M2 @32"},
+	{name: "cells that have moved", file: "MAC,Name,Gateway,IP\nM1,web, old,@1,@31\nM2,db,@1,@32,,", want: "db M2 @32 / skipped 2"},
+	{
+		name: "bad MAC addresses", file: "MAC,IP\n5.056E+09,@30\n000000000000,@31\n01:00:5e:00:00:fb,@32\nM1 M2,@33\nM3,@34",
+		want: "M3 @34 / skipped 2 / skipped 3 / skipped 4 / skipped 5",
+	},
+	{name: "bad IPs", file: "MAC,IP\nM1,@320\nM2,@32 @330\nM3,0.0.0.0", want: "M2 @32 / skipped 2 / skipped 4 / incomplete 3"},
+	{
+		name: "the subnet comes first", file: "MAC,IP\nM1,@31 10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4\nM2,10.0.0.1\n,10.0.0.9\nM3,",
+		options: Options{CIDRs: lan}, want: "M1 @31 / outside 3 / outside 4 / skipped 5",
+	},
+	{
+		name: "named columns", file: "Hostname,Gast,Karte,MAC,Old IP,New IP\nesx,db,M1,M3,@31,@55",
+		options: Options{NameColumn: "gast", MACColumn: "Karte", IPColumns: []string{"new ip"}}, want: "db M1 @55",
+	},
+	{name: "several named columns", file: "MAC,IP 1,IP 2\nM1,@31,@55", options: Options{IPColumns: []string{"IP 2", "IP 1"}}, want: "M1 @55 @31"},
+}
+
+var lines = []readCase{
+	{
+		name: "dnsmasq", want: "M1 @31 fd00::31 / skipped 2 / skipped 5 / skipped 6",
+		file: "# mac,ip\ndhcp-range=@200,@250\ndhcp-host=db,M1,@31,[fd00::31],24h # was @94\n#dhcp-host=M2,@32\ndhcp-host=M2,ignore\ndhcp-host=M2,M3,@33",
+	},
+	{name: "ip neigh", file: "@31 dev br0 lladdr M1 STALE\nfe80::1 dev br0 lladdr M1 STALE\n@32 dev br0 FAILED", want: "M1 @31 / skipped 2 / skipped 3"},
+	{name: "arp", file: "? (@31) at 0:50:56:aa:bb:1 on en0\n  @255  ff-ff-ff-ff-ff-ff  static", want: "M1 @31 / skipped 2"},
+	{name: "dhcpd", file: "host db { hardware ethernet M1; fixed-address @31; }", want: "M1 @31"},
+	{name: "a mistyped IP", file: "M1 @31 web1.example.com\nM2 @320 fd00::32", want: "M1 @31 / M2 fd00::32 / incomplete 2"},
+	{name: "a mask outside the subnet", file: "db,M1,@31,255.255.255.0", options: Options{CIDRs: lan}, want: "M1 @31"},
+}
+
+func TestRead(t *testing.T) {
+	for _, tt := range slices.Concat(tables, lines) {
+		for _, lineEnd := range []string{"\n", "\r\n", "\r"} {
+			list, err := Read([]byte(strings.ReplaceAll(expand(tt.file), "\n", lineEnd)), tt.options)
+			if got := describe(list); got != expand(tt.want) || err != nil {
+				t.Errorf("%s, with %q: got %s, %v\nwant %s", tt.name, lineEnd, got, err, expand(tt.want))
+			}
+		}
+	}
+}
+
+// refusals have a part of the error in want.
+var refusals = []readCase{
+	{name: "an empty file", want: "no row"},
+	{name: "only a header", file: "MAC,IP\n", want: "no row"},
+	{name: "xlsx", file: zipSignature + "M1 @31", want: "CSV"},
+	{name: "xls", file: xlsSignature + "M1 @31", want: "CSV"},
+	{name: "a program", file: "\x7fELF\x00 M1 @31", want: "no text"},
+	{name: "two columns of IPs", file: "MAC,Old IP,New IP\nM1,@31,@55", want: `"Old IP" and "New IP"`},
+	{name: "a usual and an unusual one", file: "MAC,IP,NewIPAddress\nM1,@31,\nM2,,@55", want: `"IP" and "NewIPAddress"`},
+	{name: "two columns of IPv6 addresses", file: "MAC,IP,IPv6\nM1,fd00::1,fd00::2", want: `"IP" and "IPv6"`},
+	{name: "one name for two columns", file: "MAC,IP,IP\nM1,@31,@55", options: Options{IPColumns: []string{"IP"}}, want: `"IP" and "IP"`},
+	{name: "only an unusual one", file: "MAC,iLO IP\nM1,@31", want: `"iLO IP"`},
+	{name: "no column of IPs", file: "VM,MAC,Host\ndb,M1,@5", want: "--ip-column"},
+	{name: "no column of MAC addresses", file: "VM,Primary IP Address,UUID\ndb,@31,005056aabb01", want: "--mac-column"},
+	{name: "two columns of MAC addresses", file: "MAC,hwaddr,IP\nM1,M2,@31", want: `"MAC" and "hwaddr"`},
+	{name: "a flag for a missing column", file: "MAC,IP\nM1,@31", options: Options{IPColumns: []string{"IP", "IP6"}}, want: `"IP6"`},
+	{name: "a flag without a header", file: "M1,@31", options: Options{MACColumn: "MAC"}, want: "no header"},
+	{name: "PowerShell's arrays", file: "MacAddress,IPAddresses\nM1,System.String[]", want: "-join"},
+	{name: "an open quote", file: "title\nName,MAC,IP\ndb,M1,@31\n\"web,M2,@32\nmail,M3,@33", want: "line 4:"},
+	{name: "a line with a gateway", file: "M1 @31\nM2 @32 @1\nM3 @33 @1", want: "line 3 has several"},
+	{name: "one IP twice", file: "VM,MAC,IP\ndb,M1,@31\nweb,M2,@31\nmail,M3,@31", want: `M1 in line 2 ("db"), and M3 in line 4 ("mail")`},
+	{name: "five IPs", file: "MAC,IP\nM1,@1 @2 @3\nM1,@4 @5", want: "M1 in line 2 has 5 IPs"},
+}
+
+func TestReadRefuses(t *testing.T) {
+	for _, tt := range slices.Concat(refusals, []readCase{
+		{name: "too many machines", file: listMany(macreserved.MaxPerObject + 1), want: "from line 4097 on"},
+		{name: "too many lines", file: "M1 @31" + strings.Repeat("\n", maxLines+1), want: "lines"},
+		{name: "a long line", file: "M1 @31" + strings.Repeat(" ", maxLineLength), want: "line 1 is longer"},
+	}) {
+		list, err := Read([]byte(expand(tt.file)), tt.options)
+		if err == nil || !strings.Contains(err.Error(), expand(tt.want)) || list.Machines != nil {
+			t.Errorf("%s: got %d machines and %v, want an error with %s", tt.name, len(list.Machines), err, expand(tt.want))
+		}
+	}
+}
+
+func listMany(n int) string {
+	var file strings.Builder
+	for i := range n {
+		fmt.Fprintf(&file, "0200%08x 10.0.%d.%d\n", i, i>>8, i&255)
+	}
+	return file.String()
+}
+
+func TestTheLargestListCanBeApplied(t *testing.T) {
+	list, err := Read([]byte(listMany(macreserved.MaxPerObject)), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkManifest(t, list)
+}
+
+// checkManifest checks that apply reads the machines back from both formats, unchanged.
+func checkManifest(t *testing.T, list List) {
+	t.Helper()
+	want := v1alpha1.FromReservation(pool.Reservation{Name: "imported", Hosts: list.Machines})
+	for _, format := range []output.Format{output.YAML, output.JSON} {
+		var manifest bytes.Buffer
+		if err := format.Write(&manifest, want, nil); err != nil {
+			t.Fatal(err)
+		}
+		objects, _, err := v1alpha1.ReadManifest(&manifest, nil)
+		if err != nil {
+			t.Fatalf("%s: %v", format, err)
+		}
+		if diff := cmp.Diff([]v1alpha1.Object{want}, objects); diff != "" {
+			t.Fatalf("%s: %s", format, diff)
+		}
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	for _, tt := range slices.Concat(tables, lines, refusals) {
+		f.Add([]byte(expand(tt.file)))
+	}
+	for _, name := range []string{"007", "no", "1e3", "~", "<<", "2027-01-05", "12:30", "--- a", `x}], reservedCIDRs: [0.0.0.0/0] # \ 🙂`, "\x1b[2J", strings.Repeat("é", 300)} {
+		f.Add([]byte(expand("Name;MAC;IP\n" + name + ";M1;@31\n" + name + ";52:54:00:12:34:56;@32\n" + name + ";" + name)))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		list, err := Read(data, Options{})
+		for _, r := range slices.Concat(list.Skipped, list.Incomplete) {
+			if text := r.Row.String() + r.Why; strings.ContainsAny(text, "\n\r\x1b") {
+				t.Errorf("the remark %q is no plain line", text)
+			}
+		}
+		if err == nil {
+			checkManifest(t, list)
+		}
+	})
+}
+
+// However a spreadsheet saves a table, the same machines are read.
+func TestAnySpreadsheet(t *testing.T) {
+	encodings := []encoding.Encoding{
+		unicode.UTF8, unicode.UTF8BOM, charmap.Windows1252,
+		unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		order := rapid.Permutation([]int{0, 1, 2, 3, 4}).Draw(t, "order of columns")
+		var file strings.Builder
+		w := csv.NewWriter(&file)
+		w.Comma, w.UseCRLF = rapid.RuneFrom([]rune(",;\t")).Draw(t, "separator"), rapid.Bool().Draw(t, "CRLF")
+		write := func(cells ...string) {
+			row := make([]string, len(cells))
+			for i, column := range order {
+				row[i] = cells[column]
+			}
+			_ = w.Write(row) // to memory
+		}
+		for range rapid.IntRange(0, 2).Draw(t, "titles") {
+			write("Servers; by IP, 2027", "", "", "", "")
+		}
+		write("Name", "MAC address", "IP Address", "Gateway", "Note")
+		var want []pool.Host
+		for i := range rapid.IntRange(1, 5).Draw(t, "rows") {
+			name := rapid.StringMatching(`[aü€,;"#]{0,4}`).Draw(t, "name")
+			h := pool.Host{Name: name, MAC: fmt.Sprintf("00:50:56:aa:bb:%02x", i), Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 2)})}}
+			write(name, strings.ToUpper(h.MAC), h.Addrs[0].String(), "10.0.0.1", rapid.SampledFrom([]string{"", "10.0.0.99", "a\nb"}).Draw(t, "note"))
+			want = append(want, h)
+		}
+		w.Flush()
+		data, err := rapid.SampledFrom(encodings).Draw(t, "encoding").NewEncoder().String(file.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if list, err := Read([]byte(data), Options{}); describe(list) != describe(List{Machines: want}) || err != nil {
+			t.Fatalf("got %s, %v from:\n%s", describe(list), err, &file)
+		}
+	})
+}

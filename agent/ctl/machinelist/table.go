@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machinelist
+
+import (
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/ipam/pool"
+)
+
+// table is the text of a file from its header on.
+type table struct {
+	text       string
+	separator  rune
+	linesAbove int
+}
+
+func (t table) newReader(allowsStrayQuotes bool) *csv.Reader {
+	r := csv.NewReader(strings.NewReader(t.text))
+	r.Comma, r.FieldsPerRecord, r.LazyQuotes = t.separator, -1, allowsStrayQuotes
+	r.TrimLeadingSpace = t.separator != '\t' // It would take an empty cell's tab for a space.
+	return r
+}
+
+// findTable looks for a header above the first machine. A row with both kinds of addresses beats a title that mentions one.
+func findTable(text string, o Options) (best table, exists bool) {
+	top := cutAtFirstMachine(text)
+	bestKinds := 0
+	for _, separator := range ",;\t" {
+		r := table{text: top, separator: separator}.newReader(true)
+		for bestKinds < 2 {
+			start := r.InputOffset()
+			cells, err := r.Read()
+			if err != nil {
+				break
+			}
+			if kinds := parseHeader(cells, o).countKinds(); kinds > bestKinds && canBeHeader(cells) {
+				best, bestKinds = table{text[start:], separator, strings.Count(text[:start], "\n")}, kinds
+			}
+		}
+	}
+	return best, bestKinds > 0
+}
+
+// cutAtFirstMachine returns the lines above the first one that has a MAC address and an IP.
+func cutAtFirstMachine(text string) string {
+	length := 0
+	for line := range strings.Lines(text) {
+		if words := splitWords(line); hasIP(words) && len(findMACs(words)) > 0 {
+			break
+		}
+		length += len(line)
+	}
+	return text[:length]
+}
+
+// canBeHeader is false for comments, for sentences, and for rows with addresses. A column may be called "#".
+func canBeHeader(cells []string) bool {
+	first := strings.TrimSpace(cells[0])
+	isComment := strings.HasPrefix(first, "#") && first != "#"
+	isTitle := len(slices.DeleteFunc(slices.Clone(cells), isBlank)) < 2
+	words := splitWords(strings.Join(cells, " "))
+	return !isComment && !isTitle && !hasIP(words) && len(findMACs(words)) == 0
+}
+
+func isBlank(cell string) bool { return strings.TrimSpace(cell) == "" }
+
+// read returns the rows of the table, and the titles of the columns that their addresses come from.
+func (t table) read(o Options) (entries []entry, titles []string, err error) {
+	// A stray quote, as in 19" rack, is harmless. A quote that is never closed swallows rows, and only a strict reader sees that.
+	entries, titles, err = t.readRows(t.newReader(false), o)
+	if errors.Is(err, csv.ErrBareQuote) {
+		entries, titles, err = t.readRows(t.newReader(true), o)
+	}
+	if parseErr := new(csv.ParseError); errors.As(err, &parseErr) {
+		return nil, nil, fmt.Errorf("line %d: a cell begins with a quote, but does not end with one; correct the quotes", t.linesAbove+parseErr.StartLine)
+	}
+	return entries, titles, err
+}
+
+// readRows reads all sections. A file that was joined from several exports has a header for each.
+func (t table) readRows(r *csv.Reader, o Options) (entries []entry, titles []string, _ error) {
+	var sections []*section
+	for {
+		cells, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		if !slices.ContainsFunc(cells, func(cell string) bool { return !isBlank(cell) }) {
+			continue
+		}
+		line, _ := r.FieldPos(0)
+		row := Row{Line: t.linesAbove + line}
+		if len(sections) == 0 || sections[len(sections)-1].isEndedBy(cells, o) {
+			s := &section{header: parseHeader(cells, o), used: map[pool.Family]map[int]bool{pool.V4: {}, pool.V6: {}}}
+			if err := s.check(o); err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", row, err)
+			}
+			sections = append(sections, s)
+			continue
+		}
+		e, err := sections[len(sections)-1].readRow(row, cells, o)
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", row, err)
+		}
+		entries = append(entries, e)
+	}
+	for _, s := range sections {
+		used, err := s.listUsedTitles(o)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, title := range used {
+			if !slices.Contains(titles, title) {
+				titles = append(titles, title)
+			}
+		}
+	}
+	return entries, titles, nil
+}
+
+// section is a header, and what the rows below it have shown.
+type section struct {
+	header
+	used map[pool.Family]map[int]bool // the columns that have IPs
+}
+
+// isEndedBy reports whether the cells are another header.
+func (s *section) isEndedBy(cells []string, o Options) bool {
+	hasMAC := len(findMACs(splitWords(cellAt(cells, s.mac[0])))) > 0 // the quick answer for most rows
+	return !hasMAC && canBeHeader(cells) && parseHeader(cells, o).countKinds() == 2
+}
+
+func cellAt(cells []string, column int) string {
+	if column >= len(cells) {
+		return ""
+	}
+	return strings.TrimSpace(cells[column])
+}
+
+func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
+	if len(s.name) > 0 {
+		name := strings.Join(strings.Fields(cellAt(cells, s.name[0])), " ")
+		row.Name = plaintext.Shorten(plaintext.Line(name), macreserved.MaxNameLength)
+	}
+	e := entry{Row: row, macText: cellAt(cells, s.mac[0])}
+	// A separator in a cell without quotes moves the later cells into the wrong columns.
+	if len(cells) > len(s.titles) && slices.ContainsFunc(cells[len(s.titles):], func(cell string) bool { return !isBlank(cell) }) {
+		e.fault = "it has more cells than the header; put each cell that contains the separator in quotes"
+		return e, nil
+	}
+	e.macs = findMACs(splitWords(e.macText))
+	for _, column := range slices.Concat(s.ip, s.unsureIP) {
+		cell, isSure := cellAt(cells, column), slices.Contains(s.ip, column)
+		found := new(ips) // The IPs of an unsure column only count the column as used.
+		if isSure {
+			found, e.ipText = &e.ips, cmp.Or(e.ipText, cell)
+		}
+		if isSure && strings.HasPrefix(cell, "System.") && strings.HasSuffix(cell, "[]") {
+			return entry{}, fmt.Errorf("the column %s has %.50s instead of IPs; in PowerShell, join the list with -join ' ' before Export-Csv",
+				s.listTitles([]int{column}), cell)
+		}
+		for _, addr := range found.add(splitWords(cell), o.CIDRs) {
+			s.used[pool.FamilyOf(addr)][column] = true
+		}
+	}
+	return e, nil
+}
+
+// listUsedTitles returns the titles of the columns that the addresses come from, or an error if those are ambiguous.
+func (s *section) listUsedTitles(o Options) ([]string, error) {
+	titles := []string{s.titles[s.mac[0]]}
+	for _, family := range []pool.Family{pool.V4, pool.V6} {
+		used := slices.Sorted(maps.Keys(s.used[family]))
+		if err := s.checkIPColumns(family, used, o); err != nil {
+			return nil, err
+		}
+		for _, column := range used {
+			titles = append(titles, s.titles[column])
+		}
+	}
+	return titles, nil
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package machinelist
+
+import (
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/allod/allod/internal/text/macaddr"
+)
+
+// splitWords cuts text at every character that can stand beside an address. Invisible ones come from web pages.
+func splitWords(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool {
+		return unicode.IsSpace(r) || strings.ContainsRune(`,;|=()[]{}<>"'`, r) || unicode.Is(unicode.Cf, r)
+	})
+}
+
+// singleDigit matches a byte of a MAC address without its leading zero, as macOS writes it.
+var singleDigit = regexp.MustCompile(`\b[[:xdigit:]]\b`)
+
+// findMACs returns the different MAC addresses among the words.
+func findMACs(words []string) (macs []string) {
+	const colonsInMAC = 5
+	for _, word := range words {
+		if strings.Count(word, ":") == colonsInMAC {
+			word = singleDigit.ReplaceAllString(word, "0$0")
+		}
+		if mac, err := macaddr.Parse(word); err == nil {
+			macs = append(macs, mac)
+		}
+	}
+	slices.Sort(macs)
+	return slices.Compact(macs)
+}
+
+// ips are the IPs in some words.
+type ips struct {
+	addrs    []netip.Addr // those that a machine can have, within the CIDRs
+	outside  netip.Addr   // one that is outside the CIDRs
+	mistyped string       // a word with digits that is no IP
+}
+
+// add adds the IPs among the words, and returns those that it has added to addrs.
+func (s *ips) add(words []string, cidrs []netip.Prefix) []netip.Addr {
+	before := len(s.addrs)
+	for _, word := range words {
+		addr, isIP := parseIP(word)
+		isWithin := len(cidrs) == 0 || slices.ContainsFunc(cidrs, func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
+		switch {
+		case !isIP && strings.ContainsFunc(word, unicode.IsDigit):
+			s.mistyped = word
+		case !addr.IsGlobalUnicast(): // a word such as "unknown", a link-local IP, or 0.0.0.0
+		case isWithin:
+			s.addrs = append(s.addrs, addr)
+		default:
+			s.outside = addr
+		}
+	}
+	return s.addrs[before:]
+}
+
+// prefixLength matches the end of 192.168.10.31/24 and of 192.168.10.31/255.255.255.0.
+var prefixLength = regexp.MustCompile(`/(\d{1,3}|255(\.\d{1,3}){3})$`)
+
+// parseIP parses an IP, and drops its prefix length and its zone.
+func parseIP(word string) (_ netip.Addr, isIP bool) {
+	if strings.Contains(word, "/") {
+		word = prefixLength.ReplaceAllString(word, "")
+	}
+	addr, err := netip.ParseAddr(word)
+	return addr.WithZone("").Unmap(), err == nil
+}
+
+func hasIP(words []string) bool {
+	return slices.ContainsFunc(words, func(word string) bool {
+		_, isIP := parseIP(word)
+		return isIP
+	})
+}
