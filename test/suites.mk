@@ -231,7 +231,6 @@ test-smoke: root $(KUBELET_TOOLS) ## a release on two nodes with a real kubelet,
 .PHONY: test-scenarios
 test-scenarios: root $(KUBE_TOOLS) kube-proxy ## sticky IPs, Services, lost records, diagnoses, `make demo-cluster` and short benchmarks on a real API server
 	$(need-net)
-	$(call need,hash python3,python3)
 	@$(call suite,scenarios)
 
 # This suite has all tests of the package that the two benchmarks and the five suites with kubelet-specs leave.

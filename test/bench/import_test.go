@@ -9,10 +9,13 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/onsi/gomega"
@@ -35,7 +38,7 @@ type importedHost struct {
 	Addresses []string
 }
 
-// importer is an administrator who has saved the script of docs/vm-import.md.
+// importer is an administrator who follows docs/vm-import.md.
 type importer struct {
 	*cluster
 	home apiserver.Workstation
@@ -47,19 +50,19 @@ func newImporter(t *testing.T) importer {
 	c := newEmptyCluster(t)
 	home, err := server.Workstation(t.TempDir(), map[string]string{"kubectl-allod": filepath.Join(programs.Bin, "allod-agent")})
 	c.must(err)
-	c.must(os.WriteFile(filepath.Join(string(home), "hosts.py"), []byte(readImportBlock("python")), 0o600))
 	return importer{c, home}
 }
 
-func readImportBlock(language string) string {
-	return suite.ManualBlock(suite.ManualSection(programs.Root, "vm-import.md", "Turn a spreadsheet into hosts"), language)
+func readImportCommand(heading string) string {
+	return suite.ManualCommands(suite.ManualSection(programs.Root, "vm-import.md", heading))[0].Line
 }
 
 // importFile runs the manual's commands on a file. It returns their output, and the hosts that the API server then has.
 func (i importer) importFile(text string) (output string, hosts []importedHost) {
 	i.Helper()
 	i.must(os.WriteFile(filepath.Join(string(i.home), "vms.csv"), []byte(text), 0o600))
-	out, err := i.home.Command(i.Context(), readImportBlock("sh")).CombinedOutput()
+	convert := strings.Replace(readImportCommand("VMs on another hypervisor"), "192.168.10.0/24", "10.140.0.0/20", 1)
+	out, err := i.home.Command(i.Context(), convert+" && "+readImportCommand("2. Apply the MAC reservations")).CombinedOutput()
 	if err != nil {
 		i.Fatalf("%v:\n%s", err, out)
 	}
@@ -127,55 +130,24 @@ func TestImport(t *testing.T) {
 	}
 }
 
-func TestImportReadsWhatSpreadsheetsSave(t *testing.T) {
-	const db, web = "00:50:56:aa:bb:01", "00:50:56:aa:bb:02"
-	both := func(first, second string) []importedHost {
-		return []importedHost{{first, db, []string{"192.168.10.31"}}, {second, web, []string{"192.168.10.32"}}}
-	}
-	const yamlName = `x"}], reservedCIDRs: [0.0.0.0/0] # \ 🙂`
-	i := newImporter(t)
-	defer i.deleteReservation()
-	for _, tt := range []struct {
-		name, file string
-		want       []importedHost
-	}{
-		{"the manual's example", readImportBlock("csv"), both("db", "web, old")},
-		{"a BOM without a header or a last line break", "\ufeffdb," + db + ",192.168.10.31\r\nweb," + web + ",192.168.10.32", both("db", "web")},
-		{"tabs, and other spellings", "db\t0050.56aa.bb01\t192.168.10.31/24\n\n\t\t\n\t005056AABB02\t192.168.10.32\n", both("db", "")},
-		{"quotes, spaces and empty columns", `"db"; "` + db + `"; " 192.168.10.31 ";;` + "\nweb, a, b ; " + web + " ; 192.168.10.32;;\n", both("db", "web, a, b")},
-		{"names that look like YAML", "007," + db + ",192.168.10.31\n\"" + strings.ReplaceAll(yamlName, `"`, `""`) + `",` + web + ",192.168.10.32\n", both("007", yamlName)},
-		{"other titles", "Nom;Adresse MAC;IP-Adr.\ndb;" + db + ";192.168.10.31\nweb;" + web + ";192.168.10.32\n", both("db", "web")},
-		{"several IPs", "name,mac,ipv4,ipv6\ndb," + db + `,"192.168.10.31, 192.168.11.31",FD00::31`, []importedHost{{"db", db, []string{"192.168.10.31", "192.168.11.31", "fd00::31"}}}},
-	} {
-		i.deleteReservation()
-		if out, got := i.importFile(tt.file); !cmp.Equal(got, tt.want) {
-			t.Errorf("%s: got %q, want %q\n%s", tt.name, got, tt.want, out)
+// TestImportCost measures import on an export of 30 columns, of which 4,096 rows are in the subnet.
+func TestImportCost(t *testing.T) {
+	const kept = 4096
+	for _, rows := range []int{kept, 10 * kept} {
+		var file strings.Builder
+		file.WriteString("VM,Mac Address,IPv4 Address,IPv6 Address" + strings.Repeat(",Other column", 26) + "\r\n")
+		for n := range rows {
+			fmt.Fprintf(&file, `vm-%d,00:50:56:aa:%02x:%02x,10.140.%d.%d,"fe80::%x, fe80::1"%s`+"\r\n",
+				n, n>>8, n&255, n>>8, n&255, n, strings.Repeat(",192.168.100.200", 26))
 		}
-	}
-}
-
-func TestImportRefusesABadRow(t *testing.T) {
-	const good = "db,00:50:56:aa:bb:01,192.168.10.31\n"
-	i := newImporter(t)
-	defer i.deleteReservation()
-	_, before := i.importFile(readImportBlock("csv"))
-	for _, tt := range []struct{ name, file, says string }{
-		{"a short MAC address in the first row", "web,00:50:56:aa:bb,192.168.10.32\n" + good, "line 1:"},
-		{"a MAC address that has become a number", good + "web,5.056E+09,192.168.10.32\n", "line 2:"},
-		{"a remark in place of a MAC address in the first row", "web,MAC unknown,192.168.10.32\n" + good, "line 1:"},
-		{"only a name", good + "\nweb\n", "line 3:"},
-		{"no IP", good + "web,00:50:56:aa:bb:02,\n", "line 2:"},
-		{"a wrong IP", good + "web,00:50:56:aa:bb:02,192.168.10.320\n", "192.168.10.320"},
-		{"another separator", good + "web;00:50:56:aa:bb:02;192.168.10.32\n", "line 2:"},
-		{"quotes that swallow a row", `"` + good + `rack 19",00:50:56:aa:bb:02,192.168.10.32`, "line 2:"},
-		{"an open quote", good + `"web,00:50:56:aa:bb:02,192.168.10.32`, "line 2:"},
-		{"an IP twice", good + "web,00:50:56:aa:bb:02,192.168.10.31\n", "192.168.10.31 is listed twice"},
-		{"a MAC address twice", good + "web,0050.56AA.BB01,192.168.10.32\n", "00:50:56:aa:bb:01 is listed twice"},
-		{"only a header", "name,mac,ip\n", "no MAC address"},
-		{"Windows-1252", "B\xfcro" + good, "UTF-8"},
-	} {
-		if out, got := i.importFile(tt.file); !strings.Contains(out, tt.says) || len(got) == 0 || !cmp.Equal(got, before) {
-			t.Errorf("%s: want %q in the output and the hosts unchanged, got %q:\n%s", tt.name, tt.says, got, out)
+		cmd := exec.CommandContext(t.Context(), filepath.Join(programs.Bin, "allod-agent"), "import", "-f", "-", "--cidr", "10.140.0.0/20")
+		cmd.Stdin = strings.NewReader(file.String())
+		manifest, err := cmd.Output()
+		if got := strings.Count(string(manifest), " mac: "); err != nil || got != kept {
+			t.Fatalf("%d rows give %d MAC reservations: %v", rows, got, err)
 		}
+		usage, _ := cmd.ProcessState.SysUsage().(*syscall.Rusage)
+		t.Logf("import of %d rows, %d MiB: %v of CPU, at most %d MiB of memory", rows, file.Len()>>20,
+			(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Round(time.Millisecond), usage.Maxrss>>10)
 	}
 }

@@ -50,7 +50,7 @@ func run(ctx context.Context, o options) (err error) {
 	began := time.Now()
 	progress := func(step string) { fmt.Printf("[%3.0f s] %s\n", time.Since(began).Seconds(), step) }
 
-	bed, err := testbed.Start(starting, testbed.Options{OtherCNI: o.hasPodNetwork, Log: io.Discard, Progress: progress})
+	bed, err := testbed.Start(starting, testbed.Options{OtherCNI: o.hasPodNetwork, HasMutatingPolicies: o.hasPodNetwork, Log: io.Discard, Progress: progress})
 	if err != nil {
 		return ignoreIfStopped(starting, err)
 	}

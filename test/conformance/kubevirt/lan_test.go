@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
+	"github.com/allod/allod/test/fixture/testbed"
 )
 
 // leakGracePeriod is the shortest time that the collector accepts for the IPs of VMs.
@@ -156,7 +157,7 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 		db, deleted, stopped *vm
 	)
 	BeforeAll(func(ctx SpecContext) {
-		s = startSite(ctx, true)
+		s = startSite(ctx, testbed.Options{OtherCNI: true, HasMutatingPolicies: true})
 		s.installKubeVirt(ctx, kubeadm.ThinMultus, "Snapshot")
 		commands := suite.ManualCommands(s.readSection(tutorial, stepBegin))
 		s.run(ctx, commands[len(commands)-1].Line, "kubectl allod configure --leak-grace-period "+leakGracePeriod.String())
@@ -281,6 +282,8 @@ var _ = Describe("Beside another CNI plugin, a VM on the LAN", Ordered, Continue
 		Expect(imported.ip.String()).To(Equal(ip))
 		imported.delete(ctx)
 	})
+
+	It("keeps its IP without an edit, if it is imported from an export or has run without Allod", func(ctx SpecContext) { s.importVMs(ctx) })
 
 	It("comes back with its IP after the death of its node", func(ctx SpecContext) {
 		db.surviveDeathOfNode(ctx)

@@ -98,7 +98,7 @@ var _ = Describe("With Allod as the pod network, a VM", Ordered, ContinueOnFailu
 		web     *vm
 	)
 	BeforeAll(func(ctx SpecContext) {
-		s = startSite(ctx, false)
+		s = startSite(ctx, testbed.Options{})
 		s.installReleased(ctx)
 		s.installKubeVirt(ctx, kubeadm.ThickMultus, "DecentralizedLiveMigration")
 		clients = []*fixture.Netns{s.startClient(ctx, s.Nodes[0]), s.startClient(ctx, s.Nodes[1])}

@@ -28,12 +28,15 @@ type site struct {
 	*testbed.Bed
 	root   string // the repository
 	alarms *alarms
+	// dhcpServer is the LAN's own, or nil.
+	dhcpServer *fixture.Process
 }
 
-func startSite(ctx context.Context, otherCNI bool) *site {
+func startSite(ctx context.Context, o testbed.Options) *site {
 	GinkgoHelper()
-	bed := suite.Must(testbed.Start(ctx, testbed.Options{OtherCNI: otherCNI, Log: GinkgoWriter, Progress: func(step string) { By(step) }}))
-	DeferCleanup(bed.Stop)
+	o.Log, o.Progress = GinkgoWriter, func(step string) { By(step) }
+	bed := suite.Must(testbed.Start(ctx, o))
+	DeferCleanup(bed.Stop) // It also ends the router's processes.
 	return &site{Bed: bed, root: suite.Must(fixture.ModuleRoot(ctx))}
 }
 
@@ -81,10 +84,16 @@ func (s *site) readSection(page, heading string) string {
 
 var savedFile = regexp.MustCompile("Save this as `(.+?)`")
 
-// follow does what a section of the tutorial says, and compares each output with the printed one.
+// follow does what a section of the tutorial says.
 func (s *site) follow(ctx context.Context, heading string) {
 	GinkgoHelper()
-	section := s.readSection(tutorial, heading)
+	s.followPage(ctx, tutorial, heading)
+}
+
+// followPage does what a section of the manual says, and compares each output with the printed one.
+func (s *site) followPage(ctx context.Context, page, heading string) {
+	GinkgoHelper()
+	section := s.readSection(page, heading)
 	if name := savedFile.FindStringSubmatch(section); name != nil {
 		Expect(s.Save(name[1], suite.ManualBlock(section, "yaml"))).To(Succeed())
 	}

@@ -59,14 +59,14 @@ func (s *site) followFromVM(ctx context.Context) *vm {
 	return v
 }
 
-// startDHCPServer runs dnsmasq on the router with these further settings, and returns the path of its log.
+// startDHCPServer runs dnsmasq on the router with these further settings, in place of an earlier one, and returns the path of its log.
 func (s *site) startDHCPServer(ctx context.Context, settings string) string {
 	GinkgoHelper()
+	s.dhcpServer.Kill()
 	Expect(s.Save("dnsmasq.conf", "port=0\ninterface=lan\nleasefile-ro\ndhcp-authoritative\ndhcp-range=192.168.10.200,192.168.10.250\n"+settings)).To(Succeed())
 	cmd := s.Command(context.WithoutCancel(ctx), "dnsmasq", "--no-daemon", "--log-facility=-", "--conf-file=dnsmasq.conf")
-	server := suite.Must(fixture.Launch(cmd, filepath.Join(GinkgoT().TempDir(), "dnsmasq.log")))
-	DeferCleanup(server.Kill)
-	return server.Log
+	s.dhcpServer = suite.Must(fixture.Launch(cmd, filepath.Join(s.Home, "dnsmasq.log")))
+	return s.dhcpServer.Log
 }
 
 // expectConfigured asks the tutorial's guest what it has learned.

@@ -53,7 +53,7 @@ for name in virt-{operator,api,controller,synchronization-controller}; do stage 
 for directory in root/virt-*; do pack "${directory#root/}" "$directory"; done
 
 echo "building the guest's disk"
-install_packages busybox-static syslinux mtools dosfstools kmod xz-utils
+install_packages busybox-static syslinux mtools dosfstools kmod xz-utils qemu-guest-agent
 cp -r "$here/guest" root/guest
 mount -t proc -o ro proc root/proc # for syslinux
 in_root bash /guest/build.sh

@@ -9,8 +9,11 @@ depmod -b kernel/usr "$release"
 mkdir -p root/{bin,dev,etc,proc,sys,tmp}
 install init lease root
 install resolvectl /usr/bin/busybox root/bin
+# The guest agent runs only if a spec starts it.
+install /usr/sbin/qemu-ga root/bin
+ldd /usr/sbin/qemu-ga | grep -o '/[^ ]*' | xargs cp --dereference --parents -t root
 # Without button and evdev the guest would ignore KubeVirt's request to shut down.
-modprobe -d kernel/usr -S "$release" -a --show-depends virtio_net button evdev | awk '$1 == "insmod" && !seen[$2]++ { print $2 }' |
+modprobe -d kernel/usr -S "$release" -a --show-depends virtio_net virtio_console button evdev | awk '$1 == "insmod" && !seen[$2]++ { print $2 }' |
   while read -r module; do
     xz -dc "$module" >"root/$(basename "$module" .xz)"
     basename "$module" .xz >>root/modules
