@@ -20,7 +20,7 @@ func TestOtherHoldersOfReservedIPs(t *testing.T) {
 		return `apiVersion: v1, kind: Pod, metadata: {namespace: shop, name: app, annotations: {k8s.v1.cni.cncf.io/networks: '[{"name": "lan", "mac": "` + mac + `"}]'}}`
 	}
 	guest := func(mac string) string {
-		return `{domain: {devices: {interfaces: [{name: a}, {name: b, macAddress: "` + mac + `"}]}}}`
+		return `{networks: [{name: b, multus: {}}], domain: {devices: {interfaces: [{name: a}, {name: b, macAddress: "` + mac + `"}]}}}`
 	}
 	const kubevirt = "apiVersion: kubevirt.io/v1, metadata: {namespace: shop, name: app}, "
 	for name, tt := range map[string]struct {
@@ -28,20 +28,21 @@ func TestOtherHoldersOfReservedIPs(t *testing.T) {
 		want           audit.Severity
 		says           string
 	}{
-		"its pod":               {record: ofPod, object: pod("02-00-00-00-00-0A")},
-		"its stopped VM":        {record: ofVM, object: kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(own) + "}}"},
-		"its instance":          {record: ofVM, object: kubevirt + "kind: VirtualMachineInstance, spec: " + guest(own)},
-		"a pod that is deleted": {record: ofPod},
-		"another pod":           {ofPod, pod(other), audit.SeverityProblem, other},
-		"a pod without one":     {ofPod, pod(""), audit.SeverityProblem, "shop/app"},
-		"another VM":            {ofVM, kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityProblem, other},
-		"a deleted VM":          {ofVM, "", audit.SeverityNotice, "shop/app"},
-		"a tunnel":              {"type=vxlanTunnelAddress node=n0", "", audit.SeverityProblem, "n0"},
+		"its pod":                {record: ofPod, object: pod("02-00-00-00-00-0A")},
+		"its stopped VM":         {record: ofVM, object: kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(own) + "}}"},
+		"its instance":           {record: ofVM, object: kubevirt + "kind: VirtualMachineInstance, spec: " + guest(own)},
+		"a pod that is deleted":  {record: ofPod},
+		"another pod":            {ofPod, pod(other), audit.SeverityProblem, other},
+		"a pod without one":      {ofPod, pod(""), audit.SeverityProblem, "shop/app"},
+		"another VM":             {ofVM, kubevirt + "kind: VirtualMachine, spec: {template: {spec: " + guest(other) + "}}", audit.SeverityProblem, other},
+		"an unplugged interface": {ofVM, kubevirt + "kind: VirtualMachine", audit.SeverityNotice, "shop/app"},
+		"a deleted VM":           {ofVM, "", audit.SeverityNotice, "shop/app"},
+		"a tunnel":               {"type=vxlanTunnelAddress node=n0", "", audit.SeverityProblem, "n0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, _ := clustertest.NewHealthyCluster(t, 1)
 			server.PutBlock("v4", "10.64.99.0/28", "2 allocated h 5 "+tt.record)
-			server.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {hosts: [{mac: "` + own + `", addresses: [10.64.99.2, 10.64.99.3]}]}`)
+			server.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: vms}, spec: {hosts: [{mac: "` + own + `", addresses: [10.64.99.2, 10.64.99.3, 192.0.2.1]}]}`)
 			if tt.object != "" {
 				server.PutYAML(tt.object)
 			}

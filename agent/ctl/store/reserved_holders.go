@@ -3,7 +3,9 @@
 package store
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -15,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/listing"
@@ -29,68 +32,62 @@ import (
 // OtherHolder says that the IP of a MAC reservation is allocated to an owner that does not have that MAC address.
 type OtherHolder struct {
 	Reservation, AddressSpace, What string
-	// IsUnsure says that the owner is absent, so it may come back with the MAC address.
+	// IsUnsure says that the owner or its interface is absent. It may come back with the MAC address, or lose the IP.
 	IsUnsure bool
 }
 
 // FindOtherHolders compares the MAC reservations with the owners of their IPs in s. No record has a MAC address, so it lists
 // the pods or VMs in the namespaces of those owners. It reads nothing if no reserved IP is allocated.
-//
-// Any interface of the owner counts, because an IP moves to the right one of them at the next start.
 func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, reservations []pool.Reservation) (found []OtherHolder, _ error) {
-	listed := map[ownerList]macsByName{}
+	listed := map[ownerList]map[string]interfaces{}
 	for _, r := range reservations {
 		finder := snapshot.NewFinder(s.In(r.AddressSpace))
 		for _, e := range macreserved.ListAll(r) {
-			slot := finder.Find(e.Addr)[0].Slot
-			if slot.State != block.Allocated || slot.IsForeign() { // check reports the other machines itself
-				continue
-			}
-			list, name := locateOwner(slot)
-			if name != "" && listed[list] == nil {
-				var err error
-				if listed[list], err = c.listMACs(ctx, list); err != nil {
-					return found, err
+			for _, at := range finder.Find(e.Addr) {
+				if at.Slot.State != block.Allocated || at.Slot.IsForeign() { // check reports the other machines itself
+					continue
+				}
+				list, name := locateOwner(at.Slot)
+				if name != "" && listed[list] == nil {
+					var err error
+					if listed[list], err = c.listInterfaces(ctx, list); err != nil {
+						return found, err
+					}
+				}
+				if other, isOther := judgeHolder(e, at.Slot, listed[list][name]); isOther {
+					other.AddressSpace = r.AddressSpace
+					found = append(found, other)
 				}
 			}
-			macs, exists := listed[list][name]
-			other := OtherHolder{Reservation: r.Name, AddressSpace: r.AddressSpace}
-			other.What = fmt.Sprintf("%s is reserved for %s, but is allocated to %s", e.Addr, e, slot.DescribeOwner())
-			switch {
-			case name == "": // a Service, or a node's tunnel
-			case slices.Contains(macs, e.MAC), !exists && !slot.Outlives():
-				continue
-			case !exists:
-				other.What, other.IsUnsure = other.What+", whose MAC address is unknown while it is absent", true
-			case len(macs) == 0:
-				other.What += ", which sets no MAC address in its macAddress or its annotation for Multus"
-			default:
-				other.What += ", which has the MAC address " + listing.FirstFew(macs)
-			}
-			found = append(found, other)
 		}
 	}
 	return found, nil
+}
+
+// judgeHolder compares a MAC reservation with the owner of its IP. has is zero if that is absent, or no pod or VM.
+// Any interface of the owner counts, because an IP moves to the right one of them at the next start.
+func judgeHolder(e macreserved.Entry, slot block.Slot, has interfaces) (_ OtherHolder, isOther bool) {
+	other := OtherHolder{Reservation: e.Reservation, What: fmt.Sprintf("%s is reserved for %s, but is allocated to %s", e.Addr, e, slot.DescribeOwner())}
+	_, name := locateOwner(slot)
+	isUnplugged := slot.OfVM() && !slices.Contains(has.links, cmp.Or(slot.Active.IfName, guest.FirstLink))
+	switch {
+	case name == "": // a Service, or a node's tunnel
+	case slices.Contains(has.macs, e.MAC), !has.exists && !slot.Outlives():
+		return OtherHolder{}, false
+	case !has.exists || isUnplugged:
+		other.What, other.IsUnsure = other.What+", for an interface that does not exist now", true
+	case len(has.macs) == 0:
+		other.What += ", which has no fixed MAC address"
+	default:
+		other.What += ", which has the MAC address " + listing.FirstFew(has.macs)
+	}
+	return other, true
 }
 
 // ownerList is the VMs or the pods of a namespace.
 type ownerList struct {
 	namespace string
 	isOfVMs   bool
-}
-
-// macsByName has the fixed MAC addresses of each pod or VM in an ownerList.
-type macsByName map[string][]string
-
-// add notes that the owner exists, and has these MAC addresses. KubeVirt and Multus refuse a malformed one.
-func (m macsByName) add(name string, texts []string) {
-	macs := m[name]
-	for _, text := range texts {
-		if mac, err := macaddr.Parse(text); err == nil && !slices.Contains(macs, mac) {
-			macs = append(macs, mac)
-		}
-	}
-	m[name] = macs
 }
 
 // locateOwner returns where the pod or VM of an IP is listed. name is "" for any other owner.
@@ -101,46 +98,58 @@ func locateOwner(slot block.Slot) (_ ownerList, name string) {
 	return ownerList{slot.Active.Namespace, false}, slot.Active.Pod
 }
 
-func (c *Cluster) listMACs(ctx context.Context, list ownerList) (macsByName, error) {
-	macs := macsByName{}
+// interfaces are those of a pod, or of a VM and its instance together.
+type interfaces struct {
+	exists bool
+	macs   []string // the fixed ones
+	links  []string // of a VM: the names that its launcher's links can have
+}
+
+// addMAC adds a MAC address, unless it is empty. KubeVirt and Multus refuse a malformed one.
+func (i *interfaces) addMAC(text string) {
+	if mac, err := macaddr.Parse(text); err == nil && !slices.Contains(i.macs, mac) {
+		i.macs = append(i.macs, mac)
+	}
+}
+
+// listInterfaces returns the interfaces of each pod or VM by its name.
+func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[string]interfaces, error) {
+	byName := map[string]interfaces{}
 	if !list.isOfVMs {
 		pods := c.API.Metadata.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(list.namespace)
-		return macs, paging.ForEach(ctx, pods.List, metav1.ListOptions{}, func(pod *metav1.PartialObjectMetadata) {
-			if pod.DeletionTimestamp == nil {
-				macs.add(pod.Name, listMACsOfPod(pod.Annotations))
+		return byName, paging.ForEach(ctx, pods.List, metav1.ListOptions{}, func(pod *metav1.PartialObjectMetadata) {
+			has := interfaces{exists: pod.DeletionTimestamp == nil}
+			for _, key := range []string{multus.DefaultNetworkKey, multus.NetworksKey} {
+				for _, network := range selection.Parse(pod.Annotations[key], "") {
+					has.addMAC(network.MAC)
+				}
 			}
+			byName[pod.Name] = has
 		})
 	}
 	listVMs := func(resource schema.GroupVersionResource, pathToSpec ...string) error {
 		vms := c.API.Dynamic.Resource(resource).Namespace(list.namespace)
 		return paging.ForEach(ctx, vms.List, metav1.ListOptions{}, func(vm *unstructured.Unstructured) {
-			macs.add(vm.GetName(), listMACsOfGuest(vm, pathToSpec))
+			spec, has := readGuestSpec(vm, pathToSpec), byName[vm.GetName()]
+			has.exists, has.links = true, append(has.links, spec.ListLinks(func(guest.Interface) bool { return true })...)
+			for _, i := range spec.Domain.Devices.Interfaces {
+				has.addMAC(i.MACAddress)
+			}
+			byName[vm.GetName()] = has
 		})
 	}
 	if err := listVMs(kubefacts.VMResource, "spec", "template", "spec"); err != nil {
 		return nil, err
 	}
-	return macs, listVMs(kubefacts.VMIResource, "spec")
+	return byName, listVMs(kubefacts.VMIResource, "spec")
 }
 
-func listMACsOfPod(annotations map[string]string) (macs []string) {
-	for _, key := range []string{multus.DefaultNetworkKey, multus.NetworksKey} {
-		for _, network := range selection.Parse(annotations[key], "") {
-			macs = append(macs, network.MAC)
-		}
-	}
-	return macs
-}
-
-func listMACsOfGuest(vm *unstructured.Unstructured, pathToSpec []string) (macs []string) {
-	// KubeVirt validates the types.
-	interfaces, _, _ := unstructured.NestedSlice(vm.Object, slices.Concat(pathToSpec, []string{"domain", "devices", "interfaces"})...)
-	for _, i := range interfaces {
-		fields, _ := i.(map[string]any)
-		mac, _ := fields["macAddress"].(string)
-		macs = append(macs, mac)
-	}
-	return macs
+// readGuestSpec ignores errors, because KubeVirt validates the types, and the object has just been decoded.
+func readGuestSpec(vm *unstructured.Unstructured, path []string) (spec guest.Spec) {
+	fields, _, _ := unstructured.NestedFieldNoCopy(vm.Object, path...)
+	text, _ := json.Marshal(fields)
+	_ = json.Unmarshal(text, &spec)
+	return spec
 }
 
 // warnOfOtherHolders warns about the IPs of the applied MAC reservations that others hold.
