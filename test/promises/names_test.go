@@ -53,6 +53,14 @@ var knownMissing = map[string]string{
 	".remedy":                                  "the same",
 	".result":                                  "the same",
 	".via":                                     "the same",
+
+	"values.reservations[*] has the limits [minItems 1, no other fields, requires reservedCIDRs]": "hosts may take the place of reservedCIDRs",
+	"values.reservations[*].addressSpace has the limits []":                                       "the chart takes these fields from the CRD, which has a list of its own",
+	"values.reservations[*].addressSpace may be of type string":                                   "the same",
+	"values.reservations[*].reservedCIDRs has the limits [minItems 1]":                            "the same",
+	"values.reservations[*].reservedCIDRs may be of type array":                                   "the same",
+	"values.reservations[*].reservedCIDRs[] has the limits []":                                    "the same",
+	"values.reservations[*].reservedCIDRs[] may be of type string":                                "the same",
 }
 
 // Names of the released versions still exist.
