@@ -62,6 +62,7 @@ func newLAN(manifest string, main object) *switchedLAN {
 	l := &switchedLAN{rig: newRig(manifest), node: newNode(), hub: newNetns(workspace, "switch"), main: main}
 	// The first call records the addresses of all namespaces on this machine, so it must come before the neighbours.
 	l.ok("DEL", l.conf(nil, nil), pod("nobody"))
+	l.settle()
 	l.sh(l.hub, "ip link add sw up type bridge")
 	l.plug(l.node.net, "up0")
 	if main["type"] == "bridge" {
