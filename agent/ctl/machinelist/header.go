@@ -15,16 +15,16 @@ import (
 
 // The usual titles of the columns, in the form of fold. Of the names, the first that a table has wins.
 var (
-	nameTitles = []string{"vm", "vmname", "vnetworkvmname", "virtualmachine", "hostname", "name", "server", "machine", "device", "description"}
+	nameTitles = []string{"vm", "vmname", "vnetworkvmname", "virtualmachine", "parent", "hostname", "name", "server", "machine", "device", "description"}
 	macTitles  = []string{
-		"mac", "macaddress", "macaddresses", "macaddr", "macadresse", "adressemac", "primarymac", "primarymacaddress",
+		"mac", "macaddress", "macaddresses", "macaddr", "macadresse", "adressemac", "physikalischeadresse", "primarymac", "primarymacaddress",
 		"hwaddress", "hwaddr", "hardwareaddress", "physicaladdress", "linklayeraddress", "vnetworkmacaddress",
 	}
 	// Windows' DHCP server has the MAC address only as a client ID.
 	clientIDTitles = []string{"clientid", "uniqueid"}
 	ipTitles       = []string{
 		"ip", "ips", "ipaddress", "ipaddresses", "ipaddr", "ipadresse", "adresseip", "address", "addresses",
-		"ipv4", "ipv4address", "ipv4addresses", "ipv4adresse", "ipv6", "ipv6address", "ipv6addresses", "ipv6adresse",
+		"ipv4", "ipv4address", "ipv4addresses", "ipv4adresse", "ipv6", "ipv6address", "ipv6addresses", "ipv6adresse", "adresseipv4", "adresseipv6",
 		"primaryip", "primaryipaddress", "fixedip", "fixedaddress", "staticip", "reservedip", "clientipaddress",
 		"vnetworkipaddress", "vnetworkip4address", "vnetworkip6address",
 	}
@@ -33,7 +33,7 @@ var (
 // A title such as "New IP" or "GuestIP" may be that of the machine's IP, unless it names something else, like "Gateway IP".
 var (
 	mentionsIP    = regexp.MustCompile(`(^|[^[:alpha:]])(?i:ip(s|v[46]|adr|addr|[^[:alpha:]]|$))|[[:lower:]]IP`)
-	mentionsOther = regexp.MustCompile(`gateway|gw|router|relay|mask|dns|ntp|dhcpserver|nameserver|vmhost|esx|vcenter|scope|subnet|range`)
+	mentionsOther = regexp.MustCompile(`gateway|gw|router|relay|mask|dns|ntp|dhcpserver|serverip|nameserver|vmhost|esx|vcenter|scope|subnet|range`)
 )
 
 // fold returns the letters and digits of a title, in lower case.
@@ -52,6 +52,8 @@ type header struct {
 	name, mac, ip []int
 	// unsureIP are the columns that may have the machine's IP. No IP is taken from them.
 	unsureIP []int
+	// otherMAC are further columns that may have MAC addresses, such as those of a second interface.
+	otherMAC []int
 }
 
 // parseHeader finds the columns among the cells of a row.
@@ -79,6 +81,11 @@ func parseHeader(cells []string, o Options) header {
 	if o.MACColumn == "" {
 		if h.mac = find(macTitles...); len(h.mac) == 0 {
 			h.mac = find(clientIDTitles...)
+		}
+		for i := range folded {
+			if strings.Contains(folded[i], "mac") && !slices.Contains(h.mac, i) {
+				h.otherMAC = append(h.otherMAC, i)
+			}
 		}
 	}
 	for _, title := range o.IPColumns {
@@ -123,7 +130,7 @@ func (h header) check(o Options) error {
 func (h header) checkIPColumns(family pool.Family, used []int, o Options) error {
 	switch {
 	case len(used) > max(1, len(o.IPColumns)):
-		return fmt.Errorf("the columns %s may each have the %s address; name the right one with --ip-column, or repeat that flag to read several",
+		return fmt.Errorf("the columns %s may each have the %s address; name the right one with --ip-column, or repeat that flag if one interface has several",
 			h.listTitles(used), family)
 	case len(used) == 1 && slices.Contains(h.unsureIP, used[0]):
 		return fmt.Errorf("the column %s has %s addresses, but its name is unknown; name each column that has the machines' IPs with --ip-column",

@@ -5,9 +5,13 @@ package machinelist
 import (
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 )
+
+// otherIP matches an IP whose label says that it is not the machine's, as in the configurations of Proxmox, pfSense and dhcpd.
+var otherIP = regexp.MustCompile(`(?i)(\b(gw|gateway|dns|nameserver)[46]?[=>]|\b(next-server|option [a-z-]+) +)[[:xdigit:].:]+`)
 
 // readLines reads a file without a header, such as the configuration of dnsmasq or the output of ip neigh.
 func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
@@ -16,8 +20,12 @@ func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
-		words := splitWords(cutComment(line))
+		line, comment, _ := strings.Cut(line, "#")
+		words := splitWords(otherIP.ReplaceAllString(line, " "))
 		if len(words) == 0 {
+			if hidden := splitWords(comment); hasIP(hidden) && len(findMACs(hidden)) > 0 { // A spreadsheet writes #N/A for a missing name.
+				entries = append(entries, entry{Row: Row{Line: number}, fault: "it begins with #, and so is a comment"})
+			}
 			continue
 		}
 		e := entry{Row: Row{Line: number}, macs: findMACs(words)}
@@ -36,11 +44,6 @@ func readLines(text string, cidrs []netip.Prefix) ([]entry, error) {
 			strings.Join(faults, "\n"))
 	}
 	return entries, nil
-}
-
-func cutComment(line string) string {
-	line, _, _ = strings.Cut(line, "#")
-	return line
 }
 
 func isLikeIPv4(word string) bool {

@@ -33,8 +33,8 @@ type List struct {
 	// Columns are the titles of the columns that the addresses come from. There are none if the file has no header.
 	Columns []string
 	// Outside are the rows whose IPs all lie outside Options.CIDRs, and Skipped are the others that give no reservation.
-	// Incomplete are the rows that give one, but also have something like a mistyped IP.
-	Outside, Skipped, Incomplete []Remark
+	// Doubtful are the rows that give one, but maybe not the intended one.
+	Outside, Skipped, Doubtful []Remark
 }
 
 // Remark is about one row.
@@ -64,8 +64,8 @@ type entry struct {
 	ips
 	// macText and ipText are its cells, to show why they have no address.
 	macText, ipText string
-	// fault says why the cells cannot be trusted.
-	fault string
+	// fault says why the cells cannot be trusted, and doubt what else they have.
+	fault, doubt string
 }
 
 // Read reads a file. If it refuses the file, the list has no machines, but may have remarks that explain the error.
@@ -94,6 +94,7 @@ func Read(data []byte, o Options) (List, error) {
 
 // setAside adds the remarks about the entries to the list, and returns the entries that give a reservation.
 func (l *List) setAside(entries []entry) (usable []entry) {
+	firstOfMAC := map[string]entry{}
 	for _, e := range entries {
 		switch why := e.findFault(); {
 		case e.fault == "" && len(e.addrs) == 0 && e.outside.IsValid():
@@ -102,12 +103,33 @@ func (l *List) setAside(entries []entry) (usable []entry) {
 			l.Skipped = append(l.Skipped, Remark{e.Row, why})
 		default:
 			usable = append(usable, e)
-			if e.mistyped != "" {
-				l.Incomplete = append(l.Incomplete, Remark{e.Row, fmt.Sprintf("%.50q is no IP address", e.mistyped)})
+			first, isRepeated := firstOfMAC[e.macs[0]]
+			if !isRepeated {
+				first, firstOfMAC[e.macs[0]] = e, e
+			}
+			if why := e.findDoubt(first); why != "" {
+				l.Doubtful = append(l.Doubtful, Remark{e.Row, why})
 			}
 		}
 	}
 	return usable
+}
+
+// findDoubt says why the reservation of e may not be the intended one, or returns "". first is the first entry with its MAC address.
+func (e entry) findDoubt(first entry) string {
+	isOutranked := func(addr netip.Addr) bool {
+		hasFamily := func(other netip.Addr) bool { return other.Is4() == addr.Is4() }
+		return !slices.Contains(first.addrs, addr) && slices.ContainsFunc(first.addrs, hasFamily)
+	}
+	switch {
+	case e.mistyped != "":
+		return fmt.Sprintf("%.50q is no IP address", e.mistyped)
+	case slices.ContainsFunc(e.addrs, isOutranked): // The file of a DHCP server may also have the leases that have ended.
+		return fmt.Sprintf("it has the MAC address of %s, and the interface gets the IP of that row; delete one of them if it is outdated", first.Row)
+	case e.Name != first.Name:
+		return fmt.Sprintf("it has the MAC address of %s, so both count as one machine", first.Row)
+	}
+	return e.doubt
 }
 
 // findFault says why e gives no reservation, or returns "".

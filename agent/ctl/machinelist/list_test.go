@@ -41,7 +41,7 @@ func describe(l List) string {
 	}
 	add("outside", l.Outside)
 	add("skipped", l.Skipped)
-	add("incomplete", l.Incomplete)
+	add("doubtful", l.Doubtful)
 	return strings.Join(parts, " / ")
 }
 
@@ -60,16 +60,21 @@ var tables = []readCase{
 	{name: "spaces around quotes", file: `Name; MAC; IP` + "\n" + `"a; b"; "M1"; " @31/255.255.255.0 "`, want: "a; b M1 @31"},
 	{name: "a stray quote", file: "Name,MAC,IP\n19\" rack,=\"005056AABB01\",\u200b@31\u00a0", want: `19" rack M1 @31`},
 	{name: "the VM's name beats the interface's", file: "Name,Virtual Machine,Primary MAC,IP Addresses\neth0,wiki,M1,@31/24", want: "wiki M1 @31"},
+	{name: "PowerCLI's adapters", file: "Parent,Name,MacAddress,IPAddress\ndb,Network adapter 1,M1,@31", want: "db M1 @31"},
 	{name: "client IDs", file: "IPAddress,ScopeId,ClientId\n@31,@0,00-50-56-aa-bb-01\n@32,@0,01-00-50-56-aa-bb-02", want: "M1 @31 / skipped 3"},
 	{name: "MAC addresses beat client IDs", file: "ip_address;client_id;hw_address\n@31;M3;M1\n@32;M2;", want: "M1 @31 / skipped 3"},
-	{name: "rows of one MAC address", file: "MAC,IP\nM1,@32\nM2,@40\n0050.56AA.BB01,@31 @32", want: "M1 @32 @31 / M2 @40"},
+	{name: "rows of one MAC address", file: "MAC,IP\nM1,@32\nM2,@40\n0050.56AA.BB01,@31 @32", want: "M1 @32 @31 / M2 @40 / doubtful 4"},
+	{name: "a row for each family", file: "VM,MAC,IP\ndb,M1,@31\ndb,M1,fd00::31\ncopy,M1,@31", want: "db M1 @31 fd00::31 / doubtful 4"},
+	{name: "a second interface", file: "VM,MAC,IP,NIC2 MAC,NIC2 Address\ndb,M1,@31,M2,@41\nweb,M3,@33,,", want: "db M1 @31 / web M3 @33 / doubtful 2"},
+	{name: "a header like a comment", file: "#Name,MAC,IP,Gateway\ndb,M1,@31,\nweb,M2,DHCP,@1", want: "db M1 @31 / skipped 3"},
+	{name: "a note with a MAC address", file: "VM,MAC,IP,Note\ndb,M1,@31 255.255.255.0,\"was\nM2, with @32\"", want: "db M1 @31"},
 	{name: "joined exports", file: "Name,MAC,IP,Gateway\ndb,M1,@31,@1\nName,MAC,Gateway,IP\nweb,M2,@1,@32", want: "db M1 @31 / web M2 @32"},
 	{name: "cells that have moved", file: "MAC,Name,Gateway,IP\nM1,web, old,@1,@31\nM2,db,@1,@32,,", want: "db M2 @32 / skipped 2"},
 	{
 		name: "bad MAC addresses", file: "MAC,IP\n5.056E+09,@30\n000000000000,@31\n01:00:5e:00:00:fb,@32\nM1 M2,@33\nM3,@34",
 		want: "M3 @34 / skipped 2 / skipped 3 / skipped 4 / skipped 5",
 	},
-	{name: "bad IPs", file: "MAC,IP\nM1,@320\nM2,@32 @330\nM3,0.0.0.0", want: "M2 @32 / skipped 2 / skipped 4 / incomplete 3"},
+	{name: "bad IPs", file: "MAC,IP\nM1,@320\nM2,@32 @330\nM3,0.0.0.0", want: "M2 @32 / skipped 2 / skipped 4 / doubtful 3"},
 	{
 		name: "the subnet comes first", file: "MAC,IP\nM1,@31 10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4\nM2,10.0.0.1\n,10.0.0.9\nM3,",
 		options: Options{CIDRs: lan}, want: "M1 @31 / outside 3 / outside 4 / skipped 5",
@@ -83,14 +88,19 @@ var tables = []readCase{
 
 var lines = []readCase{
 	{
-		name: "dnsmasq", want: "M1 @31 fd00::31 / skipped 2 / skipped 5 / skipped 6",
+		name: "dnsmasq", want: "M1 @31 fd00::31 / skipped 2 / skipped 4 / skipped 5 / skipped 6",
 		file: "# mac,ip\ndhcp-range=@200,@250\ndhcp-host=db,M1,@31,[fd00::31],24h # was @94\n#dhcp-host=M2,@32\ndhcp-host=M2,ignore\ndhcp-host=M2,M3,@33",
 	},
 	{name: "ip neigh", file: "@31 dev br0 lladdr M1 STALE\nfe80::1 dev br0 lladdr M1 STALE\n@32 dev br0 FAILED", want: "M1 @31 / skipped 2 / skipped 3"},
 	{name: "arp", file: "? (@31) at 0:50:56:aa:bb:1 on en0\n  @255  ff-ff-ff-ff-ff-ff  static", want: "M1 @31 / skipped 2"},
 	{name: "dhcpd", file: "host db { hardware ethernet M1; fixed-address @31; }", want: "M1 @31"},
-	{name: "a mistyped IP", file: "M1 @31 web1.example.com\nM2 @320 fd00::32", want: "M1 @31 / M2 fd00::32 / incomplete 2"},
-	{name: "a mask outside the subnet", file: "db,M1,@31,255.255.255.0", options: Options{CIDRs: lan}, want: "M1 @31"},
+	{name: "a mistyped IP", file: "M1 @31 web1.example.com\nM2 @320 fd00::32", want: "M1 @31 / M2 fd00::32 / doubtful 2"},
+	{name: "a mask and a suffix", file: "db,M1,@31,255.255.255.0,[::31]", want: "M1 @31"},
+	{name: "a DNS server outside the subnet", file: "gw,M1,@31,10.0.0.53", options: Options{CIDRs: lan}, want: "M1 @31"},
+	{
+		name: "IPs with other labels", want: "M1 @31 / skipped 2 / skipped 3 / skipped 4",
+		file: "hwaddr=M1,gw=@1,gw6=fd00::1,ip=@31/24\ngw4=@1,dns=@2,hwaddr=M2,ip=dhcp\n<mac>M2</mac><gateway>@1</gateway>\nhardware ethernet M3; next-server @2;",
+	},
 }
 
 func TestRead(t *testing.T) {
@@ -123,6 +133,8 @@ var refusals = []readCase{
 	{name: "a flag without a header", file: "M1,@31", options: Options{MACColumn: "MAC"}, want: "no header"},
 	{name: "PowerShell's arrays", file: "MacAddress,IPAddresses\nM1,System.String[]", want: "-join"},
 	{name: "an open quote", file: "title\nName,MAC,IP\ndb,M1,@31\n\"web,M2,@32\nmail,M3,@33", want: "line 4:"},
+	{name: "ditto marks", file: "MAC,IP,Note\nM1,@31,\"\nM2,@32,\"\nM3,@33,", want: "line 2:"},
+	{name: "two odd quotes", file: "MAC,IP,Note\nM1,@31,19\" rack\nM2,@32,\"old\" box\nM3,@33,", want: "line 3:"},
 	{name: "a line with a gateway", file: "M1 @31\nM2 @32 @1\nM3 @33 @1", want: "line 3 has several"},
 	{name: "one IP twice", file: "VM,MAC,IP\ndb,M1,@31\nweb,M2,@31\nmail,M3,@31", want: `M1 in line 2 ("db"), and M3 in line 4 ("mail")`},
 	{name: "five IPs", file: "MAC,IP\nM1,@1 @2 @3\nM1,@4 @5", want: "M1 in line 2 has 5 IPs"},
@@ -185,7 +197,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		list, err := Read(data, Options{})
-		for _, r := range slices.Concat(list.Skipped, list.Incomplete) {
+		for _, r := range slices.Concat(list.Skipped, list.Doubtful) {
 			if text := r.Row.String() + r.Why; strings.ContainsAny(text, "\n\r\x1b") {
 				t.Errorf("the remark %q is no plain line", text)
 			}

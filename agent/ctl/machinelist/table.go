@@ -63,10 +63,11 @@ func cutAtFirstMachine(text string) string {
 	return text[:length]
 }
 
-// canBeHeader is false for comments, for sentences, and for rows with addresses. A column may be called "#".
+// canBeHeader is false for comments, for sentences, and for rows with addresses. A column may be called "#", and
+// a header such as "#Name,MAC,IP" may begin with it.
 func canBeHeader(cells []string) bool {
 	first := strings.TrimSpace(cells[0])
-	isComment := strings.HasPrefix(first, "#") && first != "#"
+	isComment := strings.HasPrefix(first, "#") && first != "#" && (strings.Contains(first, " ") || len(cells) < 3)
 	isTitle := len(slices.DeleteFunc(slices.Clone(cells), isBlank)) < 2
 	words := splitWords(strings.Join(cells, " "))
 	return !isComment && !isTitle && !hasIP(words) && len(findMACs(words)) == 0
@@ -111,7 +112,11 @@ func (t table) readRows(r *csv.Reader, o Options) (entries []entry, titles []str
 			sections = append(sections, s)
 			continue
 		}
-		e, err := sections[len(sections)-1].readRow(row, cells, o)
+		s := sections[len(sections)-1]
+		if slices.ContainsFunc(cells, func(cell string) bool { return s.hasSwallowedRow(cell, t.separator) }) {
+			return nil, nil, fmt.Errorf("%s: a cell begins with a quote, but does not end with one, and so would swallow the next row; correct the quotes", row)
+		}
+		e, err := s.readRow(row, cells, o)
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", row, err)
 		}
@@ -143,6 +148,18 @@ func (s *section) isEndedBy(cells []string, o Options) bool {
 	return !hasMAC && canBeHeader(cells) && parseHeader(cells, o).countKinds() == 2
 }
 
+// hasSwallowedRow reports whether a further line of a cell is a row of its own, with a MAC address in the column for that.
+func (s *section) hasSwallowedRow(cell string, separator rune) bool {
+	_, further, _ := strings.Cut(cell, "\n")
+	for line := range strings.Lines(further) {
+		cells := strings.Split(line, string(separator))
+		if len(cells) > 1 && len(findMACs(splitWords(cellAt(cells, s.mac[0])))) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func cellAt(cells []string, column int) string {
 	if column >= len(cells) {
 		return ""
@@ -162,6 +179,11 @@ func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
 		return e, nil
 	}
 	e.macs = findMACs(splitWords(e.macText))
+	for _, column := range s.otherMAC {
+		if macs := findMACs(splitWords(cellAt(cells, column))); len(macs) > 0 && !slices.Equal(macs, e.macs) {
+			e.doubt = fmt.Sprintf("the column %s has another MAC address, which is not read; give each interface its own row", s.listTitles([]int{column}))
+		}
+	}
 	for _, column := range slices.Concat(s.ip, s.unsureIP) {
 		cell, isSure := cellAt(cells, column), slices.Contains(s.ip, column)
 		found := new(ips) // The IPs of an unsure column only count the column as used.

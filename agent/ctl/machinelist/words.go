@@ -53,7 +53,7 @@ func (s *ips) add(words []string, cidrs []netip.Prefix) []netip.Addr {
 		switch {
 		case !isIP && strings.ContainsFunc(word, unicode.IsDigit):
 			s.mistyped = word
-		case !addr.IsGlobalUnicast(): // a word such as "unknown", a link-local IP, or 0.0.0.0
+		case !canBeOfMachine(addr):
 		case isWithin:
 			s.addrs = append(s.addrs, addr)
 		default:
@@ -61,6 +61,14 @@ func (s *ips) add(words []string, cidrs []netip.Prefix) []netip.Addr {
 		}
 	}
 	return s.addrs[before:]
+}
+
+// The ranges that have masks such as 255.255.255.0, and suffixes such as ::32, which dnsmasq completes with a prefix.
+var masks, suffixes = netip.MustParsePrefix("255.0.0.0/8"), netip.MustParsePrefix("::/64")
+
+// canBeOfMachine is also false for the zero value, a link-local IP and 0.0.0.0.
+func canBeOfMachine(addr netip.Addr) bool {
+	return addr.IsGlobalUnicast() && !masks.Contains(addr) && !suffixes.Contains(addr)
 }
 
 // prefixLength matches the end of 192.168.10.31/24 and of 192.168.10.31/255.255.255.0.

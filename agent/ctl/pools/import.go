@@ -46,10 +46,11 @@ commas, semicolons or tabs, in UTF-8, UTF-16 or Windows-1252. import finds the
 columns by their titles, such as "MAC address" and "IP address".
 
 In a file without a header, such as the configuration of dnsmasq or the output of
-"ip neigh", each line needs one MAC address and at most one IPv4 address.
+"ip neigh", each line needs one MAC address and at most one IPv4 address. Entries of
+several lines, as in dhcpd.leases, cannot be read.
 
-Rows with the same MAC address are merged. Prefix lengths and link-local IPs are
-dropped. Each row that is skipped is named on standard error.
+Rows with the same MAC address are merged. Prefix lengths, masks and link-local IPs
+are dropped. Each row that is skipped or doubtful is named on standard error.
 
 import prints no manifest and exits with 1 if the list is ambiguous, gives one IP to
 two MAC addresses, or has more than 4,096 MAC addresses or four IPs for one.
@@ -136,8 +137,8 @@ func reportRemarks(errOut io.Writer, list machinelist.List) {
 	for _, r := range list.Skipped {
 		fmt.Fprintf(w, "warning: %s is skipped: %s\n", r.Row, r.Why)
 	}
-	for _, r := range list.Incomplete {
-		fmt.Fprintf(w, "warning: %s may lack an IP: %s\n", r.Row, r.Why)
+	for _, r := range list.Doubtful {
+		fmt.Fprintf(w, "warning: %s needs a look: %s\n", r.Row, r.Why)
 	}
 	_ = w.Flush() // an error could not be printed either
 }

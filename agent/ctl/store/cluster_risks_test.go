@@ -192,3 +192,14 @@ func TestWarnOfOtherHolders(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestImportThatReplacesCIDRsIsWarnedOf(t *testing.T) {
+	cidrs := []netip.Prefix{netip.MustParsePrefix("10.0.0.8/30")}
+	for kept := range 2 {
+		done := []Applied{{Ref: Ref{KindReservation, "r"}}}
+		warnOfDroppedIPs(done, []pool.Reservation{{Name: "r", CIDRs: cidrs}}, []pool.Reservation{{Name: "r", CIDRs: cidrs[:kept]}})
+		if len(done[0].Risks) != 1-kept {
+			t.Errorf("%d CIDRs stay: %q", kept, done[0].Risks)
+		}
+	}
+}

@@ -106,7 +106,7 @@ func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []poo
 }
 
 // warnOfDroppedIPs warns about the IPs that lose their MAC reservations. apply replaces an object as a whole, and a new
-// export lacks each machine that is switched off.
+// export lacks each machine that is switched off. It also lacks the CIDRs that were added by hand.
 func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
 	type ip struct {
 		addressSpace string
@@ -123,6 +123,10 @@ func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
 			if a := resultOfReservation(done, r.Name); a != nil && !stays[ip{r.AddressSpace, e.Addr}] && !e.Addr.IsLinkLocalUnicast() {
 				a.Risks = append(a.Risks, fmt.Sprintf("drops a MAC reservation: %s is no longer reserved for %s", e.Addr, e))
 			}
+		}
+		hasOnlyHosts := func(next pool.Reservation) bool { return next.Name == r.Name && len(next.CIDRs) == 0 }
+		if a := resultOfReservation(done, r.Name); a != nil && len(r.CIDRs) > 0 && slices.ContainsFunc(after, hasOnlyHosts) {
+			a.Risks = append(a.Risks, fmt.Sprintf("drops all its reservedCIDRs, such as %s", r.CIDRs[0]))
 		}
 	}
 }

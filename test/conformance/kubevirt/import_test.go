@@ -80,7 +80,7 @@ func (s *site) followImportUntilMove(ctx context.Context) {
 	s.followPage(ctx, importPage, "VMs on another hypervisor")
 	s.run(ctx, readBlock("VMs that already run in KubeVirt", "sh"))
 	s.followPage(ctx, importPage, "2. Apply the MAC reservations")
-	Expect(s.run(ctx, "kubectl allod apply -f running.yaml")).To(Equal("ipreservation/running created"))
+	Expect(s.run(ctx, "kubectl allod apply -f running.yaml")).To(And(HaveSuffix("ipreservation/running created"), Not(ContainSubstring("warning"))))
 	s.startDHCPServer(ctx, lanDNS+s.run(ctx, readBlock("3. Tell the LAN's DHCP server", "sh")))
 
 	const stepDNS = "4. Set the DNS servers for the network"
