@@ -174,7 +174,7 @@ func (s *State) notePool(e poolEvent) {
 	hasSameAddresses := before.Spec.HasSameAddresses(after.Spec) && before.Written().CIDR == after.Written().CIDR
 	wasEdited := before.UID == after.UID && !hasSameAddresses
 	hasOtherGateway := before.Spec.Gateway != after.Spec.Gateway || (before.UID == after.UID && before.Written().Gateway != after.Written().Gateway)
-	if wasJustDeleted || wasEdited || hasOtherGateway {
+	if wasJustDeleted || before.Succeeds != after.Succeeds || wasEdited || hasOtherGateway {
 		s.relabel = append(s.relabel, after.Spec.CIDR)
 	}
 }

@@ -274,6 +274,7 @@ var stepKinds = []stepKind{
 	{"expect-recorded", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRecorded(w.objects.pods[a[0]]) }},
 	{"delete-pool", 0, false, []argument{{"blue"}}, func(w *world, a []string) { w.deletePool(a[0]) }},
 	{"split", 1, false, nil, func(w *world, _ []string) { w.split() }},
+	{"rename-pool", 2, false, []argument{{"v4", "v4", "v6", "lb"}}, func(w *world, a []string) { w.renamePool(a[0]) }},
 }
 
 // findStep returns the kind of the step with these words. A pause may have any length.
@@ -593,6 +594,26 @@ func (w *world) deletePool(name string) {
 			w.fail(leak, name, "pool %s cannot be created again a minute after its deletion: %v", name, err)
 		}
 	})
+}
+
+// renamePool renames an active pool as a tool for GitOps does. The next call gives it its first name back.
+func (w *world) renamePool(name string) {
+	pools := w.mem.Store().Pools
+	all, err := pools.List(w.ctx, datastore.Query{})
+	w.must(err)
+	otherName := map[string]string{name: "new-" + name, "new-" + name: name}
+	for _, e := range all {
+		next := otherName[e.Key]
+		isInTheWay := func(other datastore.Entry[string, pool.Pool]) bool {
+			return other.Key != e.Key && other.Value.Spec.CIDR.Overlaps(e.Value.Spec.CIDR)
+		}
+		if next == "" || !e.Value.Status.HasActiveSpec() || slices.ContainsFunc(all, isInTheWay) {
+			continue
+		}
+		w.judge.mayActivate, w.calm.poolEditedAt = true, time.Now()
+		_, err := pools.Create(w.ctx, next, pool.Pool{Name: next, Spec: e.Value.Spec})
+		w.must(errors.Join(err, pools.Delete(w.ctx, e)))
+	}
 }
 
 // editPool changes a pool, unless it is gone or the store refuses the change.

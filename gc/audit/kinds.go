@@ -149,7 +149,7 @@ var kinds = map[Code]advice{
 	OverlappingBlocks: {
 		severity: SeverityProblem,
 		why:      "the same IP address can be allocated from both blocks",
-		action:   `set disabled: true on the pool of one of the two blocks, and restart the pods that have its IPs ("allod-agent show --addresses" lists them)`,
+		action:   `set disabled: true on the pool of one of the two blocks, and restart the pods that have its IPs ("allod-agent show addresses -A" lists them)`,
 		restarts: true,
 	},
 	DuplicateAddress: {
@@ -188,7 +188,7 @@ var kinds = map[Code]advice{
 	AffinityAhead: {
 		severity: SeverityProblem,
 		why:      "the block is older than its affinity, so a delayed release could free an IP address that a new pod uses",
-		action:   `check whether the datastore was restored from a backup. Before you delete anything, compare "allod-agent show --addresses" with the running pods`,
+		action:   `check whether the datastore was restored from a backup. Before you delete anything, compare "allod-agent show addresses -A" with the running pods`,
 	},
 	AffinityAmbiguous: {
 		severity: SeverityProblem,
@@ -249,7 +249,7 @@ var kinds = map[Code]advice{
 	PoolNotAllocatable: {
 		severity: SeverityProblem,
 		why:      "no IP addresses are allocated from the pool",
-		action:   "correct or replace this pool, unless it only waits for another to be deleted; existing allocations are not affected",
+		action:   "remove that cause; existing allocations are not affected",
 	},
 	PoolRefused: {
 		severity: SeverityProblem,
@@ -266,7 +266,7 @@ var kinds = map[Code]advice{
 		severity:  SeverityProblem,
 		why:       "applying the pool again does not stop its deletion",
 		action:    `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it`,
-		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show --addresses" lists them). To keep the pool, see docs/troubleshooting.md`,
+		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show addresses -A" lists them). To keep the pool, see docs/troubleshooting.md`,
 	},
 	BridgeMismatch: {
 		severity: SeverityProblem,
@@ -312,7 +312,7 @@ var kinds = map[Code]advice{
 		severity:  SeverityProblem,
 		why:       "the IP address is unused, but cannot be allocated again",
 		action:    `start the collector (allod-gc), or run "allod-agent release NAME"; for many IPs, use "allod-agent release --from-report" with two reports made some minutes apart`,
-		collected: "nothing: the collector releases it when the grace period is over",
+		collected: "nothing: the collector releases it after the grace period, or soon if its node is gone or out of service",
 	},
 	UsedNotAllocated: {
 		severity: SeverityProblem,
@@ -357,7 +357,7 @@ var kinds = map[Code]advice{
 	UnknownVirtualMachines: {
 		severity: SeverityProblem,
 		why:      "the addresses of VMs are not checked; if the collector cannot read VMs either, a deleted VM keeps its addresses",
-		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed permanently, run \"allod-agent release --force\" for each IP of a VM (\"allod-agent show --addresses\" lists them)",
+		action:   "if a permission is missing, apply the manifests again. If KubeVirt was removed permanently, run \"allod-agent release --force\" for each IP of a VM (\"allod-agent show addresses -A\" lists them)",
 		lasting:  true,
 	},
 	ForeignAddresses: {
@@ -375,7 +375,7 @@ var kinds = map[Code]advice{
 	UnknownKeepers: {
 		severity: SeverityProblem,
 		why:      "sticky IP addresses are not checked; if the collector cannot read their controllers or claims either, the IPs are not released when those are deleted",
-		action:   "if a permission is missing, apply the manifests again; for a controller other than a StatefulSet, give the roles allod-gc and allod-operator get, list and watch on its resource. If its CRD was removed permanently, run \"allod-agent release --force\" for each of its IPs (\"allod-agent show --addresses\" lists them)",
+		action:   "if a permission is missing, apply the manifests again; for a controller other than a StatefulSet, give the roles allod-gc and allod-operator get, list and watch on its resource. If its CRD was removed permanently, run \"allod-agent release --force\" for each of its IPs (\"allod-agent show addresses -A\" lists them)",
 		lasting:  true,
 	},
 	ServiceWaits: {

@@ -6,18 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // checkPoolSplit reports a split that is not complete.
 func (a *audit) checkPoolSplit(p pool.Pool) {
-	if parts := a.Successors(p); len(parts) > 0 {
+	if parts := a.Successors(p); len(parts) > 0 && !admission.IsRename(p, a.byPool[parts[0]]) { // The collector completes a rename.
 		a.add(PoolSplit, subject.Pool(p.Name), "it is being split into %s", strings.Join(parts, ", "))
 	}
 }
 
-// isInSplit reports whether a split explains the status of p: p is a new part that waits until the
+// isInSplit reports whether a split or a rename explains the status of p: p is a new part that waits until the
 // split pool is deleted, or p is the split pool and is being deleted.
 func (a *audit) isInSplit(p pool.Pool) bool {
 	if p.Deleting && len(a.Successors(p)) > 0 {

@@ -95,9 +95,7 @@ func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, messa
 		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which is being deleted; this pool becomes active when that one is gone", p.Spec.CIDR, winner.Name, winner.Spec.CIDR)
 	}
 	if winner != nil {
-		return ReasonCIDROverlap, fmt.Sprintf("%v overlaps pool %s (%v), which goes first; keep that pool, and delete this one. "+
-			"To share a subnet, give one pool spec.ranges: [{name: %s, addresses: [FIRST-LAST]}, …]; on isolated networks, set spec.addressSpace",
-			p.Spec.CIDR, winner.Name, winner.Spec.CIDR, p.Name)
+		return ReasonCIDROverlap, explainOverlap(p, *winner)
 	}
 	if err := p.Validate(); err != nil {
 		return ReasonInvalid, strings.ReplaceAll(err.Error(), "\n", "; ")
@@ -109,6 +107,16 @@ func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, messa
 		return ReasonDisabled, "spec.disabled is set"
 	}
 	return ReasonOK, "the pool hands out addresses"
+}
+
+// explainOverlap advises the operator of p, which overlaps an active pool.
+func explainOverlap(p, winner Pool) string {
+	toShare := fmt.Sprintf("To share a subnet, delete this pool, and give %s spec.ranges: [{name: %s, addresses: [FIRST-LAST]}, …]. "+
+		"On isolated networks, set spec.addressSpace", winner.Name, p.Name)
+	if p.Spec.CIDR == winner.Spec.CIDR {
+		return fmt.Sprintf("pool %s has the same CIDR. To rename it, see docs/pools.md#rename-a-pool. %s", winner.Name, toShare)
+	}
+	return fmt.Sprintf("%v overlaps pool %s (%v), which goes first. %s", p.Spec.CIDR, winner.Name, winner.Spec.CIDR, toShare)
 }
 
 // explainOtherSize describes the result of findOtherSize.
@@ -137,18 +145,10 @@ func findOtherSize(p Pool, blocks []netip.Prefix) (first netip.Prefix, n int) {
 // earlier pool holds a part of it. mayShare, unless nil, reports whether two overlapping pools may both
 // have their range.
 func overlapWinners(pools []Pool, mayShare func(p, holder Pool) bool) []*Pool {
-	order := make([]*Pool, len(pools))
-	index := make(map[*Pool]int, len(pools))
-	for i := range pools {
-		order[i] = &pools[i]
-		index[order[i]] = i
-	}
-	slices.SortFunc(order, func(a, b *Pool) int {
-		return cmp.Or(cmp.Compare(precedence(*a), precedence(*b)), a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
-	})
 	winner := make([]*Pool, len(pools))
 	var holders []*Pool
-	for _, p := range order {
+	for _, i := range sortByPrecedence(pools) {
+		p := &pools[i]
 		rival := slices.IndexFunc(holders, func(h *Pool) bool {
 			if h.Spec.AddressSpace != p.Spec.AddressSpace || !h.Spec.CIDR.Overlaps(p.Spec.CIDR) {
 				return false
@@ -156,7 +156,7 @@ func overlapWinners(pools []Pool, mayShare func(p, holder Pool) bool) []*Pool {
 			return mayShare == nil || !mayShare(*p, *h)
 		})
 		if rival >= 0 {
-			winner[index[p]] = holders[rival]
+			winner[i] = holders[rival]
 		}
 		// A pool being deleted keeps its range from later pools even if it lost, because its
 		// addresses may still be in use.
@@ -165,6 +165,19 @@ func overlapWinners(pools []Pool, mayShare func(p, holder Pool) bool) []*Pool {
 		}
 	}
 	return winner
+}
+
+// sortByPrecedence returns the indexes of the pools, in the order in which overlapping ones get their ranges.
+func sortByPrecedence(pools []Pool) []int {
+	order := make([]int, len(pools))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(i, j int) int {
+		a, b := &pools[i], &pools[j]
+		return cmp.Or(cmp.Compare(precedence(*a), precedence(*b)), a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
+	})
+	return order
 }
 
 // precedence ranks pools that overlap; lower goes first.

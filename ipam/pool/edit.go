@@ -260,8 +260,8 @@ func (p Pool) NewFeatures() []Feature {
 }
 
 // Decide is the whole admission of a store in which it is a step of its own. It accepts or refuses each
-// [Edit], applies [Reconcile], and holds back new pools until all agents know their features and their gateway is free. It returns the
-// pools in the order given, and does not change its arguments.
+// [Edit], lets a waiting pool succeed a deleted one with the same CIDR, applies [Reconcile], and holds back new pools until all
+// agents know their features and their gateway is free. It returns the pools in the order given, and does not change its arguments.
 func Decide(pools []Pool, ev Evidence) []Pool {
 	edited := slices.Clone(pools)
 	for i, p := range pools {
@@ -269,20 +269,18 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 			edited[i] = decideEdit(p, pools, ev)
 		}
 	}
+	renames := decideRenames(edited, ev)
 	out := Reconcile(edited, ev.Ranges)
 	for i, was := range pools {
 		p := &out[i]
 		if was.CheckFeatures() != nil {
 			continue
 		}
-		if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.HasActiveSpec() {
-			p.Status = Status{Finalizer: was.Status.Finalizer, Reason: ReasonWaitingForAgents, Message: why, ObservedGeneration: p.Generation}
-		}
-		// A split chooses another gateway for its part by itself.
-		if isNew := !was.Status.Finalizer && was.Succeeds == ""; isNew && p.Status.Allocatable {
-			if o := p.findGatewayObstacle(distinctCIDRs(ev.Ranges), ev.IsAllocated); o != (Obstacle{}) {
-				p.Status = Status{Reason: o.Reason, Message: o.Message, ObservedGeneration: p.Generation}
-			}
+		switch r, isRename := renames[p.Name]; {
+		case !isRename:
+			p.Status = holdBackIfNew(was, *p, ev)
+		case r.obstacle != Obstacle{}:
+			p.Status = r.explain(*p)
 		}
 		p.IsSpecRecorded = p.Status.HasActiveSpec()
 		p.Features = p.Spec.Features()
@@ -291,6 +289,20 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 		}
 	}
 	return out
+}
+
+// holdBackIfNew returns the status of p, which [Reconcile] has decided for the stored pool was.
+func holdBackIfNew(was, p Pool, ev Evidence) Status {
+	if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.HasActiveSpec() {
+		return Status{Finalizer: was.Status.Finalizer, Reason: ReasonWaitingForAgents, Message: why, ObservedGeneration: p.Generation}
+	}
+	// A split chooses another gateway for its part by itself.
+	if isNew := !was.Status.Finalizer && was.Succeeds == ""; isNew && p.Status.Allocatable {
+		if o := p.findGatewayObstacle(distinctCIDRs(ev.Ranges), ev.IsAllocated); o != (Obstacle{}) {
+			return Status{Reason: o.Reason, Message: o.Message, ObservedGeneration: p.Generation}
+		}
+	}
+	return p.Status
 }
 
 // HasActiveSpec reports whether a store records the spec that this status was decided for as the last
@@ -302,7 +314,7 @@ func (s Status) HasActiveSpec() bool {
 // HasSameDecision reports whether admission has nothing to store for a pool that it has read as p and
 // decided as q. It ignores whether the spec is recorded.
 func (p Pool) HasSameDecision(q Pool) bool {
-	if p.Status != q.Status || (p.Edit == nil) != (q.Edit == nil) {
+	if p.Status != q.Status || p.Succeeds != q.Succeeds || (p.Edit == nil) != (q.Edit == nil) {
 		return false
 	}
 	return p.Edit == nil || (p.Edit.Reason == q.Edit.Reason && p.Edit.Message == q.Edit.Message)

@@ -170,7 +170,7 @@ func explainMissingPool(pools []Pool, want string, r Request) string {
 	}
 	const none = "there is no such pool"
 	switch {
-	case len(parts) > 0:
+	case len(parts) > 1: // A single successor comes from a rename.
 		return none + "; if it was split, name its parts: " + listNames(parts)
 	case len(others) > 0:
 		return fmt.Sprintf("%s; create it, or use one of the %s pools: %s", none, r.Family, listNames(others))

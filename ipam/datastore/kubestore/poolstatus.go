@@ -15,12 +15,13 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/internal/record"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // poolStatus writes the result of a pool's admission. Each write is a merge patch with UID and
-// resourceVersion, and so a compare-and-swap. It changes only the finalizers or the conditions;
+// resourceVersion, and so a compare-and-swap. It changes only metadata and status;
 // the spec stays as the operator wrote it.
 type poolStatus struct {
 	*table[string, pool.Pool]
@@ -30,8 +31,8 @@ type poolStatus struct {
 type poolEntry = datastore.Entry[string, pool.Pool]
 
 // storeStatus implements datastore.Store.PoolStatus. It makes up to two writes, and skips those that
-// would change nothing. The finalizer comes before the status, because a pool without the finalizer must
-// never be Allocatable.
+// would change nothing. The metadata comes before the status, because a pool must never be Allocatable without its finalizer,
+// or beside a deleted pool that it does not succeed.
 func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, error) {
 	from, ok := e.Origin.(*origin)
 	switch {
@@ -56,13 +57,20 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 		status["conditions"] = conditions
 	}
 	needsStatusWrite := len(status) > 0 || hasCopiedStatus(from, e.UID)
-	if finalizers == nil && !needsStatusWrite {
+	meta := map[string]any{}
+	if finalizers != nil {
+		meta["finalizers"] = finalizers
+	}
+	if succeeds := e.Value.Succeeds; succeeds != "" && succeeds != readSucceeds(from) {
+		meta["annotations"] = map[string]any{record.AnnotationSucceeds: succeeds}
+	}
+	if len(meta) == 0 && !needsStatusWrite {
 		// There is nothing to store. But the revision has to change, so that no delayed write at e.Rev
 		// can be applied (INV-7).
 		return t.patch(ctx, e, "", map[string]any{"annotations": map[string]any{v1alpha1.AnnotationFence: e.Rev}}, nil)
 	}
-	if finalizers != nil {
-		next, err := t.patch(ctx, e, "", map[string]any{"finalizers": finalizers}, nil)
+	if len(meta) > 0 {
+		next, err := t.patch(ctx, e, "", meta, nil)
 		if err != nil || !want.Finalizer {
 			return next, err // without a finalizer the pool may have been deleted
 		}
@@ -72,6 +80,13 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 		}
 	}
 	return t.patch(ctx, e, "status", nil, status)
+}
+
+// readSucceeds returns the stored value of [pool.Pool.Succeeds].
+func readSucceeds(from *origin) string {
+	var annotations map[string]string
+	_ = json.Unmarshal(from.meta["annotations"], &annotations) // an object may have none
+	return annotations[record.AnnotationSucceeds]
 }
 
 // planActiveSpec returns the fields of a patch that stores the last active spec of want, and what belongs to

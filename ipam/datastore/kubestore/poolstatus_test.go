@@ -104,6 +104,33 @@ func TestPoolStatus(t *testing.T) {
 	}
 }
 
+// A pool that takes over from a deleted one says so in the write of its finalizer, and only once.
+func TestPoolStatusStoresTheSuccession(t *testing.T) {
+	const annotations = `"annotations":{"ipam.allod.io/succeeds":"old"}`
+	before := poolText("1", "", "")
+	after := strings.Replace(poolText("2", ours, ""), `"uid"`, annotations+`,"uid"`, 1)
+	for stored, want := range map[string]bool{before: true, after: false} {
+		s, f := serve(t, func(n int, w http.ResponseWriter, _ *http.Request) {
+			if n == 0 {
+				fmt.Fprint(w, stored)
+				return
+			}
+			fmt.Fprint(w, after)
+		})
+		e, err := s.Store().Pools.Get(t.Context(), "p")
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.Value.Succeeds, e.Value.Status = "old", pool.Status{Finalizer: true, Allocatable: true, Reason: "OK"}
+		if _, err := s.Store().PoolStatus(t.Context(), e); err != nil {
+			t.Fatal(err)
+		}
+		if first := f.bodies[1]; strings.Contains(first, annotations+`,"finalizers"`) != want {
+			t.Errorf("the first write to %s is %s", stored, first)
+		}
+	}
+}
+
 // withoutTime replaces a time that is not one of the test's.
 func withoutTime(t *testing.T, body string) string {
 	t.Helper()

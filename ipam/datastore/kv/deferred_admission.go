@@ -5,6 +5,7 @@ package kv
 import (
 	"context"
 	"errors"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -94,6 +95,12 @@ func (t deferredPools) storeStatus(ctx context.Context, e datastore.Entry[string
 		toStore := o.(*record.Pool)
 		applyEdits(&toStore.Status, e.Value)
 		toStore = t.applyAdmission(toStore, e.Value)
+		if e.Value.Succeeds != "" {
+			annotations := map[string]string{}
+			maps.Copy(annotations, toStore.Annotations)
+			annotations[record.AnnotationSucceeds] = e.Value.Succeeds
+			toStore.Annotations = annotations
+		}
 		if toStore.DeletionTimestamp != nil && len(toStore.Finalizers) == 0 {
 			out = old
 			return tx.Delete(Pools, e.Key)

@@ -22,7 +22,7 @@ import (
 // recordBeforeActivation records the addresses that are already in use in the pools which the status writes
 // in grants are about to activate. A node agent sees only its own pods and may be down, so no node may
 // allocate from such a pool before that. The parts of a split pool are skipped, because they inherit its
-// records. Of a widened pool only the new part counts. A new gateway counts as an activation, because the pod that
+// records. A renamed pool is not, because the old one may have been deleted long ago. Of a widened pool only the new part counts. A new gateway counts as an activation, because the pod that
 // has the former one has no record. So do new ranges of a pool for Services, outside whose ranges pods have none. The
 // result maps the name of each pool that failed to its error.
 func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, grants []statusWrite) map[string]error {

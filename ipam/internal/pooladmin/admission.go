@@ -161,7 +161,7 @@ func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
 	for _, p := range changing {
 		written := p.Written().CIDR
 		isWidened := written.Bits() < p.Spec.CIDR.Bits() && written.Overlaps(p.Spec.CIDR)
-		mayBecomeActive := !p.Deleting && !p.Spec.Disabled
+		mayBecomeActive := !p.Deleting && (!p.Spec.Disabled || !p.Status.HasActiveSpec()) // A disabled pool can succeed another.
 		widened := p.Spec
 		widened.CIDR, widened.Ranges = written, p.Written().Ranges
 		switch {

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pool
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+)
+
+// deletedLAN returns a pool that was widened, and deleted while it is in use.
+func deletedLAN() Pool {
+	p := valid("lan", "10.0.0.0/24", was(ReasonOK))
+	p.UID, p.Deleting, p.IsSpecRecorded, p.FormerCIDRs = "uid-of-lan", true, true, []netip.Prefix{cidr("10.0.0.0/25")}
+	return p
+}
+
+var blockOfLAN = Range{Pool: "lan", CIDR: cidr("10.0.0.0/26")}
+
+func TestRename(t *testing.T) {
+	withRanges := spec(func(s *Spec) { s.Ranges = []AddressRange{{Addresses: []Interval{"10.0.0.0/25"}}} })
+	withGateway := func(addr string) func(*Pool) {
+		return spec(func(s *Spec) { s.Gateway.Addr = netip.MustParseAddr(addr) })
+	}
+	same := func(*Pool) {}
+	for name, c := range map[string]struct {
+		old, next func(*Pool)
+		want      string
+	}{
+		"the same spec":              {same, same, ReasonOK},
+		"a free gateway":             {same, withGateway("10.0.0.1"), ReasonOK},
+		"a feature that is in use":   {withRanges, withRanges, ReasonOK},
+		"a copy with its metadata":   {same, func(p *Pool) { p.Succeeds, p.Status.Finalizer = "an older pool", true }, ReasonOK},
+		"both are disabled":          {disabled, disabled, ReasonDisabled},
+		"a gateway in use":           {same, withGateway("10.0.0.7"), ReasonCIDROverlap},
+		"a feature that nodes lack":  {same, withRanges, ReasonWaitingForAgents},
+		"an invalid spec":            {same, withGateway("10.9.0.1"), ReasonCIDROverlap},
+		"another block size":         {same, spec(func(s *Spec) { s.BlockSize = 27 }), ReasonCIDROverlap},
+		"a part of the CIDR":         {same, spec(toCIDR("10.0.0.0/25")), ReasonCIDROverlap},
+		"the old pool still serves":  {func(p *Pool) { p.Deleting = false }, same, ReasonCIDROverlap},
+		"the old one is from future": {func(p *Pool) { p.Features = []Feature{"Later"} }, same, ReasonCIDROverlap},
+	} {
+		old := deletedLAN()
+		c.old(&old)
+		old.Spec = old.Spec.WithDefaults()
+		pools := []Pool{old, valid("office", "10.0.0.0/24", c.next)}
+		ev := Evidence{Ranges: []Range{blockOfLAN}, IsAllocated: isAmong("10.0.0.7"), Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}}
+		takesOver := c.want == ReasonOK || c.want == ReasonDisabled
+		for round := range 2 {
+			pools = Decide(pools, ev)
+			got := pools[1]
+			hasBlock := OfBlock(pools, blockOfLAN.Pool, blockOfLAN.CIDR) == 1
+			if got.Status.Reason != c.want || got.SuccessorOf(old) != takesOver || hasBlock != takesOver || got.Status.Finalizer != takesOver {
+				t.Errorf("%s, round %d: got %+v, which has the block: %t; want %s", name, round, got, hasBlock, c.want)
+			}
+			if keepsEnds := got.FormerRole(netip.MustParseAddr("10.0.0.127")) != ""; keepsEnds != takesOver {
+				t.Errorf("%s, round %d: the former broadcast address is withheld: %t", name, round, keepsEnds)
+			}
+		}
+	}
+}
+
+func TestOnlyOnePoolTakesOver(t *testing.T) {
+	older, younger := valid("z", "10.0.0.0/24"), valid("a", "10.0.0.0/24")
+	younger.Created = older.Created.Add(time.Second)
+	part := valid("lan-0", "10.0.0.0/25", was(ReasonOK))
+	part.Succeeds = deletedLAN().UID
+	for name, c := range map[string]struct {
+		others []Pool
+		want   []string
+	}{
+		"the older is listed first": {[]Pool{older, younger}, []string{"z"}},
+		"the older is listed last":  {[]Pool{younger, older}, []string{"z"}},
+		"the pool has been split":   {[]Pool{older, part}, []string{"lan-0"}},
+	} {
+		var got []string
+		for _, p := range Decide(append(c.others, deletedLAN()), Evidence{Ranges: []Range{blockOfLAN}}) {
+			if p.Succeeds != "" || p.Status.Allocatable {
+				got = append(got, p.Name)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v take over, want %v", name, got, c.want)
+		}
+	}
+}
