@@ -54,6 +54,7 @@ var knownMissing = map[string]string{
 	".result":                                  "the same",
 	".via":                                     "the same",
 
+	"values.podNetwork has the limits []": "its enum has both booleans",
 	"values.reservations[*] has the limits [minItems 1, no other fields, requires reservedCIDRs]": "hosts may take the place of reservedCIDRs",
 	"values.reservations[*].addressSpace has the limits []":                                       "the chart takes these fields from the CRD, which has a list of its own",
 	"values.reservations[*].addressSpace may be of type string":                                   "the same",

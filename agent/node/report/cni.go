@@ -273,7 +273,7 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 	}
 	return newCNICondition(metav1.ConditionFalse, "OtherPluginPreferred",
 		"Pods do not use Allod, because the container runtime prefers %s (plugin %s). "+
-			"To keep that network, or before a migration, set ALLOD_CONFLIST=none in the ConfigMap allod (Helm: agent.settings). "+
+			"To keep that network, set the Helm value podNetwork=false. Without Helm, or before a migration, set ALLOD_CONFLIST=none in the ConfigMap allod (Helm: agent.settings). "+
 			"To replace it, remove the other plugin, and set ALLOD_REPLACE=true there. If its file is only a leftover, %s.",
 		cmp.Or(file, "the network "+network.Name), network.Plugins[0].Type, cleanUp)
 }

@@ -23,6 +23,21 @@
 {{- end }}
 {{- end }}
 
+{{- /* (root): fails if an upgrade would turn the pod network on, although no value asks for that. Helm forgets earlier values. */}}
+{{- define "allod.refuseUnaskedPodNetwork" }}
+{{- $values := .Values }}
+{{- $isAsked := or (ne (toString $values.podNetwork) "auto") $values.podCIDR $values.podCIDRv6 $values.agent.networkConfig ($values.agent.settings).ALLOD_CONFLIST }}
+{{- if and .Release.IsUpgrade (not $isAsked) }}
+{{- range dig "spec" "template" "spec" "containers" list (lookup "apps/v1" "DaemonSet" .Release.Namespace "allod-agent") }}
+{{- range .env }}
+{{- if eq .name "ALLOD_WITHOUT_POD_NETWORK" }}
+{{- fail "this upgrade would make Allod the pod network, because it leaves out podNetwork=false: add --reset-then-reuse-values to keep your values, or set podNetwork to false or true" }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- /* (dict, key, field, values): removes the entries of the list at the key whose field has one of the values. */}}
 {{- define "allod.drop" }}
 {{- $kept := list }}

@@ -1,4 +1,5 @@
 {{- /* All objects of the manifests except the CRDs. Objects without values are printed as they are. */}}
+{{- include "allod.refuseUnaskedPodNetwork" . }}
 {{- $lacksPodNetwork := include "allod.lacksPodNetwork" . }}
 {{- range $path, $_ := .Files.Glob (ternary "objects/monitored/*" "objects/plain/*" (not (not .Values.monitoring.enabled))) }}
 {{- $text := include "allod.object" (list $ $path) }}
