@@ -94,6 +94,10 @@ func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 			Run: func(context.Context) error { return hostcheck.Disks(folders) },
 		},
 		{
+			Name: "runtime", Reason: "RuntimeNotFound", Interval: seldom, FailsBriefly: true, // A runtime that restarts removes its socket.
+			Run: func(context.Context) error { return hostcheck.RuntimeSockets(a.settings.CRISockets()) },
+		},
+		{
 			Name: "clock", Reason: "ClockSkew", Interval: seldom, FailsBriefly: true,
 			Run: func(context.Context) error { return hostcheck.Clock(time.Now(), a.cluster.clock.Now()) },
 		},

@@ -15,6 +15,7 @@ var machineChecks = []MachineCheck{
 	{"BridgesFitSubnets", "Network", Cause{"BridgeMismatch", All, Failed, NewPods, "A bridge still has the gateway of a subnet that its node no longer owns.", ""}},
 	{"HostPortsForwarded", "Pods", Cause{"HostPortRulesLost", PodNetwork, Failed, 0, "The firewall rules for a pod's hostPorts are gone.", ""}},
 	{"DiskHasRoom", "Agents", Cause{"DiskFull", All, Warning, 0, "A disk to which the agent writes is full.", ""}},
+	{"RuntimeFound", "Agents", Cause{"RuntimeNotFound", All, Warning, 0, "An agent finds no socket of a container runtime, so it cannot release the IPs of lost sandboxes.", ""}},
 	{"ClockInSync", "Agents", Cause{"ClockSkew", All, Warning, 0, "A node's clock differs from the API server's.", ""}},
 	{"LinksWork", "", Cause{LinksBroken, SecondNetwork, Failed, 0, "A NodeReport has this reason in place of LinkDown, LinkMissing or LinkRecreated.", ""}},
 }
@@ -189,10 +190,13 @@ var causes = []Cause{
 		"BadAnnotation", All, Failed, 0, "An annotation is invalid.",
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
-	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "For details:"},
+	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "Correct the IP or the pool that the pod or its network asks for. If that is right, correct the pool. For details:"},
 	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Ask for another IP, and delete the waiting pod. To list the pools and their ranges:"},
 	{"AddressCooling", All, Warning, 0, "A static IP was just released, and is still in cooldown.", "The pod starts by itself when the cooldown ends, at the time in the error."},
-	{"AddressInUse", All, Failed, 0, "A static IP has another owner.", "Ask for another IP, and delete the waiting pod. To see the owner:"},
+	{
+		"AddressInUse", All, Failed, 0, "A static IP has another owner.",
+		"Ask for another IP, and delete the waiting pod. Or take the IP from its owner (docs/static-ips.md#give-an-ip-to-another-workload). To see the owner:",
+	},
 	{
 		"AddressKept", All, Failed, 0, "A static IP is kept for an absent pod or a stopped VM.",
 		"If its owner no longer needs the IP, release it. Unless forced, a release is refused while that pod or VM exists:",
