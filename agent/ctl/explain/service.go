@@ -164,15 +164,18 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	case svc.Condition.Waits():
 		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), result)
 	case e.Reason != "":
+		if _, remarks, hasRemarks := strings.Cut(e.Message, "; "); hasRemarks { // The first part names the IPs.
+			e.Findings.add(remarks, "")
+		}
 		e.setResult(state, result)
 	case svc.Class != config.DefaultLoadBalancerClass:
-		result.Action = fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's load-balancer-classes.", config.DefaultLoadBalancerClass, svc.Class)
+		result.Action = fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's setting ALLOD_LOAD_BALANCER_CLASSES.", config.DefaultLoadBalancerClass, svc.Class)
 		e.setResult(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")), result)
 	case collector.Presence == gc.Absent:
 		result = explainMissingCollector(state + ", and no collector (allod-gc) is running to assign IPs to Services")
 		e.setResult(result.What, result)
 	default:
-		result.Action = "Check the Service's Events, the collector's log, and the collector's settings load-balancer-classes and load-balancer-withdraw."
+		result.Action = "Check the Service's Events, the collector's log, and the collector's settings ALLOD_LOAD_BALANCER_CLASSES and ALLOD_LOAD_BALANCER_WITHDRAW."
 		e.setResult(state+" and "+lacks+": it is new, or the collector does not serve it or cannot write its status", result)
 	}
 }

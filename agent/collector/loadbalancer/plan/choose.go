@@ -86,7 +86,7 @@ func (d *decision) chooseAddress(m *member, f pool.Family) (netip.Addr, Conditio
 	eligible, skipped := d.eligiblePools(m, f)
 	switch {
 	case len(eligible) == 0:
-		return netip.Addr{}, noPoolCondition(f, w, skipped)
+		return netip.Addr{}, d.explainNoPool(m, f, skipped)
 	case w.addr.IsValid():
 		if why := d.whyUnavailable(m, eligible[0], w.addr); why.Waits() {
 			return netip.Addr{}, why

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/health/advice"
 )
 
 // ConditionType is the type of our condition in the status of a Service.
@@ -48,7 +51,7 @@ const maxCause = 2000
 
 // because returns a condition with this reason.
 func (r Reason) because(format string, args ...any) Condition {
-	return Condition{r, sanitizeMessage(fmt.Sprintf(format, args...))}
+	return Condition{r, sanitizeMessage(advice.Program(config.PluginName).Quote(fmt.Sprintf(format, args...)))}
 }
 
 // sanitizeMessage returns a text that the API server stores unchanged. The API server reads a write as YAML, which

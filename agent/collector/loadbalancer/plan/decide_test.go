@@ -56,6 +56,22 @@ func TestPreferDualStack(t *testing.T) {
 	}.run(t)
 }
 
+// The advice for a pool that must be named is a request that works.
+func TestPendingServiceIsToldWhatToName(t *testing.T) {
+	s := stateOf(service("a"))
+	spec := &s.Pools[0].Spec
+	spec.AssignmentMode, spec.AllowedUses = pool.Manual, []pool.Use{pool.UseWorkload}
+	spec.Ranges = []pool.AddressRange{{Name: "services", Addresses: []pool.Interval{pool.Interval(spec.CIDR.String())}, AllowedUses: []pool.Use{pool.UseLoadBalancer}}}
+	*spec = spec.WithDefaults()
+	conditionsWritten(&s)
+	_, name, _ := strings.Cut(s.Services[0].Condition.Message, annotation.IPv4PoolsKey+": ")
+	advised := stateOf(service("a", fromPool(name)))
+	advised.Pools = s.Pools
+	if conditionsWritten(&advised); name == "" || advised.Services[0].Condition.Reason != Assigned {
+		t.Errorf("%q leads to %+v", s.Services[0].Condition.Message, advised.Services[0].Condition)
+	}
+}
+
 // The condition tells reserved IPs from used ones, because the remedies differ.
 func TestFullPoolCountsItsReservedAddresses(t *testing.T) {
 	s := stateOf(service("a"), reserved("r", 0), pod(1), pod(2), pod(3))

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -120,12 +121,46 @@ func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skip
 	return eligible, skipped
 }
 
-// noPoolCondition explains that no pool is eligible.
-func noPoolCondition(f pool.Family, w wish, skipped []string) Condition {
-	what := fmt.Sprintf("an %s address", f)
+// listNamable returns the pools and ranges from which m could get an address, if it named them.
+func (d *decision) listNamable(m *member, f pool.Family) (names []string) {
+	asker := d.requestOf(m)
+	for _, p := range d.pools {
+		candidates := []string{p.Name}
+		for _, r := range p.Spec.Ranges {
+			if r.Name != "" {
+				candidates = append(candidates, p.Name+"/"+r.Name)
+			}
+		}
+		for _, name := range candidates {
+			r := pool.Request{Family: f, Use: asker.Use, Requested: []string{name}, Namespace: asker.Namespace, Owner: asker.Owner}
+			if len(pool.Select(d.pools, r).Pools) > 0 {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// explainNoPool explains that no pool is eligible. It advises another request if one would work, and never a change of
+// a pool's uses, which could stop the pods of that pool.
+func (d *decision) explainNoPool(m *member, f pool.Family, skipped []string) Condition {
+	w, namable := m.owner.wishes[f], d.listNamable(m, f)
+	what, key := fmt.Sprintf("an %s address", f), annotation.IPv4PoolsKey
+	if f == pool.V6 {
+		key = annotation.IPv6PoolsKey
+	}
 	if w.addr.IsValid() {
 		what = w.addr.String()
 	}
-	return NoPool.because("no IP pool can allocate %s (%s); create or correct an IPPool with allowedUses [LoadBalancer], or change the request",
-		what, cmp.Or(joinFirst(skipped, "; "), "no pool for Services has such an address"))
+	var remedy string
+	switch {
+	case len(namable) == 0:
+		remedy = "If a pool is meant for this Service, remove that cause. Otherwise add a pool or a range for Services (docs/load-balancer.md)"
+	case w.addr.IsValid():
+		remedy = "Ask for an IP of " + joinFirst(namable, " or ")
+	default:
+		remedy = fmt.Sprintf("Annotate the Service with %s: %s", key, joinFirst(namable, " or "))
+	}
+	return NoPool.because("no IP pool can allocate %s (%s). %s", what, cmp.Or(joinFirst(skipped, "; "), "no pool for Services has such an address"), remedy)
 }
