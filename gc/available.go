@@ -17,21 +17,26 @@ func (p *pass) describePool(i int) PoolUse {
 	for _, r := range q.Spec.Ranges {
 		use.Ranges = append(use.Ranges, RangeUse{Range: r, Usage: p.tallies[i].UsageIn(r)})
 	}
-	if fullness.HasFewLeft(use.Usage) || slices.ContainsFunc(use.Ranges, func(r RangeUse) bool { return fullness.HasFewLeft(r.Usage) }) {
-		use.Taken = p.listTaken(q.Spec.CIDR)
+	dependsOnRouters := func(r RangeUse) bool { return fullness.DependsOnRouters(q, r.Usage) }
+	if fullness.DependsOnRouters(q, use.Usage) || slices.ContainsFunc(use.Ranges, dependsOnRouters) {
+		use.Taken = p.listTaken(i, q.Spec.CIDR)
+	} else {
+		for _, end := range fullness.ListEnds(q) {
+			use.Taken = append(use.Taken, p.listTaken(i, netip.PrefixFrom(end, end.BitLen()))...)
+		}
 	}
 	rest := fullness.NewRemainder(q, use.Usage, use.Unassignable, use.Taken)
-	use.OnlyBroadcastLeft = rest.IsUnusable(fullness.Networks{})
+	use.OnlyBroadcastLeft = rest.HasOnlyBroadcastLeft()
 	for j, r := range use.Ranges {
-		use.Ranges[j].OnlyBroadcastLeft = rest.In(r.Range, r.Usage).IsUnusable(fullness.Networks{})
+		use.Ranges[j].OnlyBroadcastLeft = rest.In(r.Range, r.Usage).HasOnlyBroadcastLeft()
 	}
 	return use
 }
 
-// listTaken returns the addresses that are allocated or cooling in the blocks that overlap cidr, in no particular order.
-func (p *pass) listTaken(cidr netip.Prefix) (taken []netip.Addr) {
+// listTaken returns the addresses in cidr that are allocated or cooling in the blocks of pool number i, in no particular order.
+func (p *pass) listTaken(i int, cidr netip.Prefix) (taken []netip.Addr) {
 	for _, r := range p.state.blocks.Items {
-		if !r.cidr.Overlaps(cidr) {
+		if !r.cidr.Overlaps(cidr) || p.poolOf(r) != i {
 			continue
 		}
 		for _, h := range r.held {
@@ -43,5 +48,5 @@ func (p *pass) listTaken(cidr netip.Prefix) (taken []netip.Addr) {
 			}
 		}
 	}
-	return taken
+	return slices.DeleteFunc(taken, func(addr netip.Addr) bool { return !cidr.Contains(addr) })
 }

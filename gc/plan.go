@@ -113,8 +113,8 @@ type PoolUse struct {
 	// OnlyBroadcastLeft says that the only available address is the pool's broadcast address. No pod gets it
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool
-	// Taken has the allocated and cooling addresses, in no particular order, but only while the pool or one of its ranges
-	// has at most four available ones. It tells which these are: a network may be unable to use them.
+	// Taken has the allocated and cooling addresses, in no particular order. It tells whether those are available that a
+	// network may be unable to use. Of a pool of the pod network it has only the two ends, while more than four are available.
 	Taken  []netip.Addr
 	Ranges []RangeUse // in the order of the spec
 	// Strangers are the addresses that probes have found in use, in no particular order.

@@ -33,10 +33,10 @@ func TestUseIsTheUtilization(t *testing.T) {
 	}
 }
 
-func TestTakenAddressesAreListedOnlyIfFewAreLeft(t *testing.T) {
+func TestOnlyTakenEndsAreListedWhileManyAreLeft(t *testing.T) {
 	c := newCluster(t)
 	c.pool("v4", "10.0.0.0/29", 29)
-	for i, want := range []int{0, 0, 0, 4, 5} {
+	for i, want := range []int{1, 1, 1, 4, 5} {
 		c.run("node-a", fmt.Sprint("web-", i))
 		if _, s := c.collect(); len(s.Pools[0].Taken) != want {
 			t.Errorf("%d pods: %+v", i+1, s.Pools[0])

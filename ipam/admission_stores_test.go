@@ -99,7 +99,7 @@ func TestStrangerHoldsUpNoEdit(t *testing.T) {
 	}
 }
 
-// The commands and the collector call a pool full exactly when an ADD does.
+// The commands and the collector call a pool full exactly when an ADD does, unless that gets the network address.
 func TestFullnessAgreesWithTheADD(t *testing.T) {
 	cidr := netip.MustParsePrefix("10.0.0.0/30")
 	for taken := range 1 << 4 {
@@ -121,7 +121,8 @@ func TestFullnessAgreesWithTheADD(t *testing.T) {
 			r := request(pod("node-a", "u1", "c1"), 1, 0)
 			r.SpareLast, r.Segment, r.Routers = true, on.IsSegment, on.Routers
 			_, err := w.attach(w.c, r)
-			if (free.Sign() == 0) != (err != nil) {
+			getsNetworkAddress := !on.IsSegment && !isTaken(cidr.Addr())
+			if (free.Sign() == 0 && !getsNetworkAddress) != (err != nil) {
 				t.Errorf("%v are taken on %+v; %v count as free, and the ADD ends with %v", allocated, on, free, err)
 			}
 		}

@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/ipam/wake"
 )
 
-// poolNetworks knows from the NodeReports which networks use a pool. That matters only for a pool that has few
-// addresses left, so the watch starts with the first question.
+// poolNetworks knows from the NodeReports which networks use a pool. That matters only for some pools
+// (fullness.DependsOnRouters), so the watch starts with the first question.
 type poolNetworks struct {
 	needed wake.Signal
 	byNode *kubewatch.Objects[string, []v1alpha1.NetworkReport]

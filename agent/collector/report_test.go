@@ -113,7 +113,7 @@ func TestStatusCountsNoAddressThatNoPodGets(t *testing.T) {
 			return fullness.Networks{Routers: []netip.Addr{netip.MustParseAddr("10.0.1.2")}}
 		}
 		d.sees(time.Second, routed, lan, last)
-		for name, want := range map[string]string{"routed": "OK 2/4 2", "lan": "Full 2/2 0", "last": "Full 3/3 0"} {
+		for name, want := range map[string]string{"routed": "OK 2/3 1", "lan": "Full 2/2 0", "last": "Full 3/3 0"} {
 			if s := d.pools[name]; s.State+" "+s.Used+" "+s.Available != want {
 				t.Errorf("pool %s has the status %+v, want %s", name, s, want)
 			}

@@ -18,7 +18,9 @@ func use(name, cidr string, allocated, cooling int) gc.PoolUse {
 	p := pool.Pool{Name: name, UID: "uid-" + name, Generation: 2, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}.WithDefaults()}
 	u := pool.NewUnassignable(p, nil)
 	t, a := pool.NewTally(p.Spec.CIDR, u), p.Spec.CIDR.Addr()
+	var taken []netip.Addr
 	for i := range allocated + cooling {
+		taken = append(taken, a)
 		if i < allocated {
 			t.Allocated(a)
 		} else {
@@ -26,7 +28,7 @@ func use(name, cidr string, allocated, cooling int) gc.PoolUse {
 		}
 		a = a.Next()
 	}
-	return gc.PoolUse{Pool: p, Unassignable: u, Usage: t.Usage()}
+	return gc.PoolUse{Pool: p, Unassignable: u, Usage: t.Usage(), Taken: taken}
 }
 
 func TestStatusOf(t *testing.T) {

@@ -41,11 +41,11 @@ func runWithFormat(t *testing.T, s *clustertest.Server, command, format string) 
 	return out.String()
 }
 
-// INV-13: only the NodeReports tell that the ends of a pool and its router serve no pod, so each command has to read them.
+// INV-13: only the NodeReports tell that the router of a pool serves no pod, so each command has to read them.
 func TestCommandsAgreeOnAPoolWithOnlyItsEndsAndItsRouterLeft(t *testing.T) {
-	for isOnSegment, want := range map[bool]string{false: "3", true: "0"} {
+	for router, want := range map[string]string{"192.168.99.1": "1", "192.168.10.1": "0"} {
 		s, nodes := clustertest.NewHealthyCluster(t, 2)
-		nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"lan"}, Segment: isOnSegment, Routers: []string{"192.168.10.1"}}}
+		nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"lan"}, Segment: true, Routers: []string{router}}}
 		s.PutNodes(nodes)
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("192.168.10.0/30"), BlockSize: 30, AssignmentMode: pool.Manual}
 		lan := v1alpha1.FromPool(pool.Admit([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)[0])
@@ -56,11 +56,11 @@ func TestCommandsAgreeOnAPoolWithOnlyItsEndsAndItsRouterLeft(t *testing.T) {
 
 		for _, command := range []string{"show pools lan", "map lan", "explain pool lan"} {
 			if out := runOn(t, s, command); !regexp.MustCompile(`"available": *"` + want + `"`).MatchString(out) {
-				t.Errorf("on a segment: %t; %s does not count %s free IPs:\n%s", isOnSegment, command, want, out)
+				t.Errorf("router %s: %s does not count %s free IPs:\n%s", router, command, want, out)
 			}
 		}
-		if out := runOn(t, s, "status"); strings.Contains(out, "PoolReserved") != isOnSegment {
-			t.Errorf("on a segment: %t; status differs:\n%s", isOnSegment, out)
+		if out := runOn(t, s, "status"); strings.Contains(out, "PoolReserved") != (want == "0") {
+			t.Errorf("router %s: status differs:\n%s", router, out)
 		}
 	}
 }

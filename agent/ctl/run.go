@@ -78,6 +78,7 @@ func reportError(cmd *cobra.Command, err error) int {
 	}
 	w := cmd.ErrOrStderr()
 	fmt.Fprintf(w, "%s: %s\n", cmd.CommandPath(), plaintext.Lines(err.Error()))
+	fmt.Fprint(w, adviseRole(cmd, err))
 	if code == ExitUsage {
 		fmt.Fprintf(w, "Run '%s --help' for usage.\n", cmd.CommandPath())
 	}

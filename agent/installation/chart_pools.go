@@ -84,7 +84,7 @@ func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Se
 			old = rangeOf(&stored.Items[i])
 		}
 		if exists && isPodPool(o.Unstructured) && !p.cidr.Overlaps(old.cidr) {
-			return fmt.Errorf("pool %s cannot move from %s to %s, so set podPool or podPoolv6 to a new name too (docs/pools.md); %w", p.name, old.cidr, p.cidr, errPoolRefused)
+			return fmt.Errorf("pool %s cannot move from %s to %s, so set podPool or podPoolv6 to a new name too, and then disable the old pool, which otherwise goes on serving (docs/pools.md#change-the-pod-range); %w", p.name, old.cidr, p.cidr, errPoolRefused)
 		}
 		if err := checkGatewayStays(old, p); err != nil {
 			return err

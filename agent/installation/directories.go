@@ -161,7 +161,7 @@ func (r *run) removeRuntimeDirs() error {
 			continue
 		}
 		// EBUSY means that the directory is a mount point, which the kubelet did not create.
-		if err := r.removeFile(dir); err != nil && !errors.Is(err, syscall.EBUSY) {
+		if err := r.removeAs(dir, dir+", an empty directory that only the agent's pod has needed"); err != nil && !errors.Is(err, syscall.EBUSY) {
 			return err
 		}
 	}

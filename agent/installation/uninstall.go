@@ -121,7 +121,10 @@ func (r *run) removeReadyFile() error {
 }
 
 // removeFile removes a file or an empty directory, and reports that. It does nothing if the file is missing.
-func (r *run) removeFile(file string) error {
+func (r *run) removeFile(file string) error { return r.removeAs(file, file) }
+
+// removeAs is removeFile with another description of the file.
+func (r *run) removeAs(file, description string) error {
 	if !exists(file) {
 		return nil
 	}
@@ -131,7 +134,7 @@ func (r *run) removeFile(file string) error {
 		}
 	}
 	r.removed = append(r.removed, file)
-	r.sayRemoved(file)
+	r.sayRemoved(description)
 	return nil
 }
 

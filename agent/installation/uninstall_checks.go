@@ -36,7 +36,7 @@ func (r *run) checkNothingInUse(ctx context.Context) error {
 	case err != nil:
 		return fmt.Errorf("--purge: cannot check whether containers still have addresses: %w; leave out --purge to keep the store", err)
 	case n > 0:
-		return fmt.Errorf(`--purge: addresses in use in %s: %d; remove their containers ("allod-agent show --addresses" lists them), or run "allod-agent release --stopped"`, store, n)
+		return fmt.Errorf(`--purge: addresses in use in %s: %d; remove their containers ("allod-agent show addresses -A" lists them), or run "allod-agent release --stopped"`, store, n)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (r *run) warnOfAllocatedAddresses(ctx context.Context) error {
 	n, err := countAllocated(ctx, store)
 	advice := "to fix this, install Allod again, remove the containers, and uninstall"
 	if r.settings.DryRun {
-		advice = `remove the containers first ("allod-agent show --addresses" lists them)`
+		advice = `remove the containers first ("allod-agent show addresses -A" lists them)`
 	}
 	switch {
 	case errors.Is(err, boltstore.ErrNoStore):

@@ -98,7 +98,7 @@ func (p Pool) validateResize(old Spec) error {
 	case next.CIDR == old.CIDR:
 		return nil
 	case !next.CIDR.Overlaps(old.CIDR):
-		return fmt.Errorf("spec.cidr: cannot change from %v to %v; choose a CIDR that contains the old one or lies in it, or create another pool",
+		return fmt.Errorf("spec.cidr: cannot change from %v to %v; choose a CIDR that contains the old one or lies in it, or create another pool. For a LAN, see docs/pools.md#move-a-lan-to-another-subnet",
 			old.CIDR, next.CIDR)
 	case old.Gateway.Addr.IsValid() && next.Gateway != old.Gateway:
 		return fmt.Errorf("spec.gateway: cannot change together with spec.cidr, because running pods keep their gateway; set it to %v", old.Gateway.Addr)
@@ -229,7 +229,7 @@ func (s Spec) validateGateway() error {
 	case g.First, g.Second:
 		return nil
 	case !s.CIDR.Contains(g.Addr): // nor does it contain an address with a zone
-		return fmt.Errorf("spec.gateway: %v is not in spec.cidr %v; choose an address of the pool, \"first\" or \"second\"", g.Addr, s.CIDR)
+		return fmt.Errorf("spec.gateway: %v is not in spec.cidr %v; correct one of them, or for a router outside the subnet remove spec.gateway, and name it as \"gw\" in the network's routes", g.Addr, s.CIDR)
 	}
 	return nil
 }

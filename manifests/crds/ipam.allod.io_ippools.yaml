@@ -528,7 +528,8 @@ spec:
                 == 4 ? 32 : 128)'
             - fieldPath: .gateway
               messageExpression: self.gateway + ' is not in spec.cidr ' + self.cidr
-                + '; choose an address of the pool, "first" or "second"'
+                + "; correct one of them, or for a router outside the subnet remove
+                spec.gateway, and name it as \"gw\" in the network's routes"
               rule: '!has(self.gateway) || !isIP(self.gateway) || !isCIDR(self.cidr)
                 || cidr(self.cidr).containsIP(self.gateway)'
             - fieldPath: .allowedUses
@@ -793,7 +794,7 @@ spec:
         - fieldPath: .spec.cidr
           messageExpression: '''cannot change from '' + oldSelf.spec.cidr + '' to
             '' + self.spec.cidr + ''; choose a CIDR that contains the old one or lies
-            in it, or create another pool'''
+            in it, or create another pool. For a LAN, see docs/pools.md#move-a-lan-to-another-subnet'''
           rule: self.spec.cidr == oldSelf.spec.cidr || self.spec.cidr == oldSelf.?status.?activeCIDR.orValue("")
             || (isCIDR(self.spec.cidr) && isCIDR(oldSelf.spec.cidr) && (cidr(self.spec.cidr).containsIP(cidr(oldSelf.spec.cidr).ip())
             || cidr(oldSelf.spec.cidr).containsIP(cidr(self.spec.cidr).ip())))

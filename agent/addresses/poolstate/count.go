@@ -19,27 +19,31 @@ import (
 
 // CountAddresses returns the figures of the pools of one address space, with their ranges and blocks.
 func CountAddresses(s snapshot.Snapshot, findNetworks func(poolName string) fullness.Networks) ipam.Utilization {
-	reserved := s.Reserved()
-	all := s.Utilization(reserved)
+	all := s.Utilization(s.Reserved())
 	for i, p := range s.Pools {
-		// Pools can overlap, so it must be p that decides whether an address is reserved.
-		isAvailable := func(addr netip.Addr) bool {
-			isTaken := slices.ContainsFunc(s.Find(addr), func(at snapshot.Place) bool { return at.Slot.State != block.Free })
-			return !isTaken && !pool.NewUnassignable(p, reserved).Contains(addr)
-		}
 		u := &all.Pools[i]
-		rest := fullness.Remainder{Pool: p, Usage: u.Usage, IsAvailable: isAvailable}
+		rest := findRemainder(s, p, u.Usage)
 		u.Usage = rest.Count(findNetworks)
 		for j, r := range u.Ranges {
 			u.Ranges[j].Usage = rest.In(r.Range, r.Usage).Count(findNetworks)
 		}
-		if u.Available.Sign() == 0 {
-			for j, b := range u.Blocks {
-				u.Blocks[j].Usage = fullness.ReserveRest(b.Usage)
+		for _, addr := range rest.ListUnusable(findNetworks) {
+			if j := slices.IndexFunc(u.Blocks, func(b ipam.BlockUtilization) bool { return b.CIDR.Contains(addr) }); j >= 0 {
+				u.Blocks[j].Usage = fullness.Reserve(u.Blocks[j].Usage, 1)
 			}
 		}
 	}
 	return all
+}
+
+// findRemainder returns what the records leave of p, whose figures are u.
+func findRemainder(s snapshot.Snapshot, p pool.Pool, u pool.Usage) fullness.Remainder {
+	unassignable := pool.NewUnassignable(p, s.Reserved())
+	// Pools can overlap. As in u, only the blocks of p count.
+	isTaken := func(at snapshot.Place) bool { return at.Slot.State != block.Free && at.Pool.Name == p.Name }
+	return fullness.Remainder{Pool: p, Usage: u, IsAvailable: func(addr netip.Addr) bool {
+		return !unassignable.Contains(addr) && !slices.ContainsFunc(s.Find(addr), isTaken)
+	}}
 }
 
 // CountUses returns the pools of a collector's pass with the figures for their status and the metrics.

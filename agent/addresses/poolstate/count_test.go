@@ -33,17 +33,12 @@ type lan struct {
 
 func addrOf(n int) netip.Addr { return netip.AddrFrom4([4]byte{192, 168, 10, byte(n)}) }
 
-// countFree is the oracle. It counts the free addresses of a part, or none if no pod gets any of them.
-func (l lan) countFree(part [2]int) (free int64) {
-	hasRoom := false
+// listFree is the oracle. It lists the addresses of a part that every pod can get.
+func (l lan) listFree(part [2]int) (free []netip.Addr) {
 	for n := part[0]; n <= part[1]; n++ {
-		if l.isFree[n] {
-			free++
-			hasRoom = hasRoom || (n != 15 && n != l.router && (n != 0 || !l.isOnSegment))
+		if l.isFree[n] && n != 0 && n != 15 && n != l.router {
+			free = append(free, addrOf(n))
 		}
-	}
-	if !hasRoom {
-		return 0
 	}
 	return free
 }
@@ -153,11 +148,24 @@ func TestCommandsAndCollectorCountTheFreeAddressesOfALAN(t *testing.T) {
 			if i > 0 {
 				command, collector = ofCommands.Ranges[i-1].Usage, ofCollector.Ranges[i-1].Usage
 			}
-			if want := l.countFree(part); command.Available.Int64() != want || fmt.Sprint(command) != fmt.Sprint(collector) {
+			if want := int64(len(l.listFree(part))); command.Available.Int64() != want || fmt.Sprint(command) != fmt.Sprint(collector) {
 				t.Fatalf("%v has %d free addresses; the commands count %v, and the collector %v", part, want, command, collector)
 			}
 			if Usable(command).Int64() != Taken(command).Int64()+command.Available.Int64() {
 				t.Fatalf("the figures of %v do not add up: %v", part, command)
+			}
+		}
+		for i, part := range l.parts {
+			var listed []netip.Addr
+			for run := range ListFree(l.AsOf(now), l.Pools[0], "", networks) {
+				if i == 0 || run.Range == l.Pools[0].Spec.Ranges[i-1].Name {
+					for addr := run.From(); run.Contains(addr); addr = addr.Next() {
+						listed = append(listed, addr)
+					}
+				}
+			}
+			if slices.SortFunc(listed, netip.Addr.Compare); !slices.Equal(listed, l.listFree(part)) {
+				t.Fatalf("%v has the free addresses %v, but %v are listed", part, l.listFree(part), listed)
 			}
 		}
 		var inBlocks int64
@@ -180,7 +188,22 @@ func TestOverlappingPoolIsCountedByItsOwnSettings(t *testing.T) {
 		}, nil),
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.PrefixFrom(addrOf(2), 32)}}},
 	}
-	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{IsSegment: true} }).Pools[1]; got.Available.Int64() != 2 {
-		t.Errorf("%v addresses are free, want 2", got.Available)
+	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{IsSegment: true} }).Pools[1]; got.Available.Int64() != 1 {
+		t.Errorf("%v addresses are free, want 1", got.Available)
+	}
+}
+
+func TestFreeAddressesOfAHugePoolAreFewRuns(t *testing.T) {
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("fd00::1")}}
+	s := snapshot.Snapshot{
+		Pools:        []pool.Pool{{Name: "v6", Spec: spec.WithDefaults()}},
+		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.MustParsePrefix("fd00::1:0/112")}}},
+	}
+	var got []string
+	for run := range ListFree(s, s.Pools[0], "", nil) {
+		got = append(got, fmt.Sprint(run.IPRange, " ", run.Size()))
+	}
+	if want := []string{"fd00::2-fd00::ffff 65534", "fd00::2:0-fd00::ffff:ffff:ffff:ffff 18446744073709420544"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

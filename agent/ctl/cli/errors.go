@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/allod/allod/gc/snapshot"
 )
@@ -14,13 +16,23 @@ import (
 var ErrProblems = errors.New("check found problems")
 
 // NothingChanged says that the command changed nothing, and why. One error follows on the same
-// line, several errors on a line each.
+// line, several errors on a line each. The indented lines of [WithSteps] belong to their error.
 func NothingChanged(err error) error {
 	sep := " "
-	if strings.Contains(err.Error(), "\n") {
+	if text := err.Error(); strings.Count(text, "\n") > strings.Count(text, "\n  ") {
 		sep = "\n"
 	}
 	return fmt.Errorf("nothing was changed:%s%w", sep, err)
+}
+
+// WithSteps returns err with what the user can do about it, one step on each further line.
+func WithSteps(err error, steps ...string) error {
+	var lines strings.Builder
+	for _, step := range steps {
+		first, size := utf8.DecodeRuneInString(step)
+		lines.WriteString("\n  " + string(unicode.ToUpper(first)) + step[size:] + ".")
+	}
+	return fmt.Errorf("%w%s", err, &lines)
 }
 
 // PrefixErrors puts name before each of the errors that err joins, so that each line is complete.

@@ -192,10 +192,9 @@ func TestJudge(t *testing.T) {
 				delete(f.agents.value, "n3")
 				f.reports.value["n3"].CreationTimestamp.Time = now.Add(-time.Hour)
 				f.tunnels.value.Tunnels[0].Blocks = []string{"10.64.0.0/26", "10.64.0.64/26"}
-				f.snapshot.value.Blocks = []snapshot.Block{
-					{Block: block.Block{CIDR: netip.MustParsePrefix("10.64.0.0/26"), ClaimedAt: now.Add(-2 * time.Hour)}},
-					{Block: block.Block{CIDR: netip.MustParsePrefix("10.64.0.64/26"), ClaimedAt: now}},
-				}
+				older, _ := block.New(netip.MustParsePrefix("10.64.0.0/26"), block.Host("n1"), 1, now.Add(-2*time.Hour))
+				newer, _ := block.New(netip.MustParsePrefix("10.64.0.64/26"), block.Host("n1"), 1, now)
+				f.snapshot.value.Blocks = []snapshot.Block{{Block: older}, {Block: newer}}
 				f.tunnels.value.Problems = []tunnels.Problem{{Code: "EndpointOutdated", Severity: audit.SeverityProblem, Nodes: []string{"n3"}}}
 			},
 			parts: "Agents=failed Network=unknown", findings: "AgentMissing", words: []string{"node n3", "11:00:00Z", "may have no route to block 10.64.0.64/26 of n1"},
@@ -366,8 +365,8 @@ func TestJudge(t *testing.T) {
 			healthy: true, parts: "Pools=warning", findings: "PoolFull BroadcastInUse", words: []string{"(7/7)"},
 		},
 		"a pool is nearly full": {
-			change:  func(t *testing.T, f *Facts) { f.fillPool(t, f.addPool("small", "10.80.0.0/27"), 28) },
-			healthy: true, parts: "Pools=warning", findings: "PoolNearlyFull", words: []string{"90%", "3 of 31"},
+			change:  func(t *testing.T, f *Facts) { f.fillPool(t, f.addPool("small", "10.80.0.0/27"), 27) },
+			healthy: true, parts: "Pools=warning", findings: "PoolNearlyFull", words: []string{"90%", "3 of 30"},
 		},
 		"the only range that pods get unasked is full": {
 			change: func(t *testing.T, f *Facts) {
@@ -606,7 +605,9 @@ func TestParseSandboxError(t *testing.T) {
 		multus     = `[shop/web/u1:lan]: error adding container to network "lan": `
 	)
 	for message, want := range map[string]string{
-		cause:              cause,
+		cause: cause,
+		cause + " (requested by pod annotation ipam.allod.io/ipAddrs; " + add:                                  cause + " (requested by pod annotation ipam.allod.io/ipAddrs)",
+		`assign 10.0.0.1: IP address is in use by pod a/b on node c, interface net1 of container "81e7"; wait`: "10.0.0.1 is in use by pod a/b on node c; wait",
 		cause + " (" + add: cause,
 		cause + " (requested by MAC address M in IPReservation r; " + add:                                                                                                            cause + " (the IP is reserved for its MAC address M in IPReservation r)",
 		cause + " (IPv4 for node n1, namespace shop) (requested by annotation a (of the pod); " + add:                                                                                cause,

@@ -41,8 +41,9 @@ func (f Facts) isWithin(patience time.Duration, since time.Time) bool {
 // isPodChanging reports whether a pod is about to run, or to be replaced.
 func (f Facts) isPodChanging(pod agents.Agent) bool {
 	switch {
-	case isAfterBoot(pod):
-		return f.isWithin(arrivalPatience, pod.Since)
+	case isAfterBoot(pod): // The time for which its node was off does not count.
+		hasJustReturned := func(n node) bool { return n.name == pod.Node && f.isWithin(arrivalPatience, n.readySince) }
+		return f.isWithin(arrivalPatience, pod.Since) || slices.ContainsFunc(f.nodes.value, hasJustReturned)
 	case pod.HasFailed:
 		return false
 	case pod.Terminating:

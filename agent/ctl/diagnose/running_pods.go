@@ -70,7 +70,9 @@ func (f Facts) addMisfittingIPs(p *Part) {
 		}
 		for _, a := range pod.report.Annotated {
 			network := f.definitions.value[a.Network]
-			if network.IsServed() && slices.Contains(f.added[pod.uid], a.Interface) && !podrequest.IsInPoolsOf(network.Request, a.Addr, f.snapshot.value.AllPools()) {
+			// If none of the network's pools exists, the network is at fault, and has its own finding.
+			lacksPools := len(network.Request.Pools4)+len(network.Request.Pools6) > 0 && len(f.describePoolsOf(a.Network)) == 0
+			if network.IsServed() && !lacksPools && slices.Contains(f.added[pod.uid], a.Interface) && !podrequest.IsInPoolsOf(network.Request, a.Addr, f.snapshot.value.AllPools()) {
 				p.add(Finding{
 					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: advice.Own("explain pod %s", pod.name),
 					Cause: fmt.Sprintf("Pod %s has %s, which is outside the pools of its network, and so may not work there.", pod.name, a.Addr),

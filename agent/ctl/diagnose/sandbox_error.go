@@ -38,6 +38,15 @@ var requestSuffix = regexp.MustCompile(`( \(IPv[46] for [^()]*\))? \((requested 
 // reservationClause matches the part of requestSuffix that names a MAC reservation.
 var reservationClause = regexp.MustCompile(` \(requested by (.* IPReservation [^\s;]+); ADD `)
 
+// annotationClause matches the part of requestSuffix that names an annotation.
+var annotationClause = regexp.MustCompile(` \(requested by ([^;]*annotation [^\s;]+); ADD `)
+
+// These match the parts of the error about an IP in use that its reader does not need.
+var (
+	inUsePrefix   = regexp.MustCompile(`\bassign (\S+): IP address is in use`)
+	holderSandbox = regexp.MustCompile(`, interface \S+ of container \\*"[^"\\]*\\*"`)
+)
+
 // findReservation returns the MAC reservation from which the interface was to get its IP, or "".
 func (e SandboxError) findReservation() string {
 	if match := reservationClause.FindStringSubmatch(e.Cause); match != nil {
@@ -68,8 +77,12 @@ func (e SandboxError) IsAbout(subject string) bool {
 // Summary returns the network and the cause, without the details of the request.
 func (e SandboxError) Summary() string {
 	cause := requestSuffix.ReplaceAllString(e.Cause, "")
+	cause = holderSandbox.ReplaceAllString(cause, "")
+	cause = inUsePrefix.ReplaceAllString(cause, "$1 is in use")
 	if reservation := e.findReservation(); reservation != "" {
 		cause += " (the IP is reserved for its " + reservation + ")"
+	} else if match := annotationClause.FindStringSubmatch(e.Cause); match != nil {
+		cause += " (requested by " + match[1] + ")"
 	}
 	if e.Network == "" {
 		return cause

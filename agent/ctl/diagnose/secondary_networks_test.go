@@ -137,6 +137,12 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"a reboot": {func(f *Facts) {
 			f.changeAgent("n1", func(a *agents.Agent) { a.Running, a.HasFailed, a.State = false, true, "Unknown" })
 		}, "note AgentStarting [] status --wait"},
+		"a node was off for an hour": {func(f *Facts) {
+			f.changeAgent("n1", func(a *agents.Agent) {
+				a.Running, a.HasFailed, a.State, a.Node, a.Since = false, true, "Unknown", "n1", now.Add(-time.Hour)
+			})
+			f.nodes.value[0].readySince = now
+		}, "note AgentStarting [] status --wait"},
 		"a node is left out":   {func(f *Facts) { f.leaveOutNode(); f.addPod("db", "n1", "unable to connect to Cilium agent") }, ""},
 		"it had an agent once": {func(f *Facts) { delete(f.agents.value, "n1") }, ""},
 		"it is switched off":   {func(f *Facts) { f.leaveOutNode(); f.nodes.value[0].isDown = true }, ""},
@@ -257,6 +263,12 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.addPool("lna", "10.9.0.0/24")
 			f.defineLAN(wrongPool + `, "routes": []`)
 		}, "warning AddressOutsideNetwork [] explain"},
+		"a static IP, and the network's pool is missing": {func(f *Facts) {
+			f.runPod(own, has)
+			f.runningPods[0].ours = []string{annotation.AddrsKey}
+			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
+			f.defineLAN(wrongPool + `, "routes": []`)
+		}, "warning NoPoolForNetwork []"},
 		"an unused family":    {func(f *Facts) { f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
 		"Calico's range":      {func(f *Facts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
 		"an eth0 from an ADD": {func(f *Facts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},

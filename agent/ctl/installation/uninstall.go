@@ -198,6 +198,6 @@ func joinInUseErrors(reasons []error) error {
 		return nil
 	}
 	const most = 10
-	return fmt.Errorf("%s %s in use; end the owners first (docs/upgrade.md#uninstall; \"allod-agent show --addresses\" lists all):\n%w",
+	return fmt.Errorf("%s %s in use; end the owners first (docs/upgrade.md#uninstall; \"allod-agent show addresses -A\" lists all):\n%w",
 		output.CountIrregular(len(reasons), "address", "addresses"), output.IsOrAre(len(reasons)), errors.Join(reasons[:min(len(reasons), most)]...))
 }

@@ -60,7 +60,7 @@ func TestPicture(t *testing.T) {
 		addBlock(t, &s, netip.MustParsePrefix(fmt.Sprintf("10.0.0.%d/29", 8*i)), fmt.Sprint("node-", i/2), []string{"shop", "till"}[i%2], allocated)
 	}
 	got := summarizePools(s, view.Surroundings{})[0].text(output.Terminal{Width: 80}, "allod-agent")
-	for _, want := range []string{"22 of 52", "\n10.0.0.0 _░▒▓█··x\n", "shop (13), till (9)", "node-1 (12), node-2 (8), node-0 (2)", "2 of 8 blocks", "1 more node", "Unknown"} {
+	for _, want := range []string{"22 of 51", "\n10.0.0.0 _░▒▓█··x\n", "shop (13), till (9)", "node-1 (12), node-2 (8), node-0 (2)", "2 of 8 blocks", "1 more node", "Unknown"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, got)
 		}
@@ -86,8 +86,8 @@ func TestBlocksDoNotShowOnALAN(t *testing.T) {
 		want   []string // nil if the blocks matter
 	}{
 		"ranges":              {"192.168.8.0/24", setRanges, view.Surroundings{}, []string{"147 IPs free", "\n192.168.8.0   ███·", "\n192.168.8.192 xxx"}},
-		"a segment":           {"192.168.8.0/22", keep, onSegment, []string{"1021 IPs free", "1 cell = 1 IP", "\n192.168.11.192 ·"}},
-		"a large segment":     {"192.168.0.0/16", keep, onSegment, []string{"65533 IPs free", "1 cell = 64 IPs", "61440 IPs"}},
+		"a segment":           {"192.168.8.0/22", keep, onSegment, []string{"1020 IPs free", "1 cell = 1 IP", "\n192.168.11.192 ·"}},
+		"a large segment":     {"192.168.0.0/16", keep, onSegment, []string{"65531 IPs free", "1 cell = 64 IPs", "61440 IPs"}},
 		"a routed pool":       {"192.168.8.0/24", keep, view.Surroundings{}, nil},
 		"a tunnel":            {"192.168.8.0/24", func(s *snapshot.Snapshot) { s.Pools[0].Spec.VXLANMode = pool.Always }, onSegment, nil},
 		"subnets of nodes":    {"192.168.8.0/24", func(s *snapshot.Snapshot) { s.Pools[0].Spec.NodeSubnets = true }, onSegment, nil},

@@ -159,9 +159,8 @@ func mergeWithStored(ctx context.Context, st store.Store, converter *convert.Con
 	return converter.MergeWithStored(objects, s.AllPools())
 }
 
-// toolDomains are the domains of the annotations that kubectl and Allod add by themselves, and of those
-// in default-pool.yaml.
-var toolDomains = []string{"kubectl.kubernetes.io", v1alpha1.Group, "argocd.argoproj.io", "kustomize.toolkit.fluxcd.io"}
+// toolDomains are the domains of the annotations that kubectl and Allod add by themselves.
+var toolDomains = []string{"kubectl.kubernetes.io", v1alpha1.Group}
 
 // warnOfLabels warns about objects with labels or annotations: apply does not store them. It ignores
 // the annotations of toolDomains.

@@ -30,8 +30,9 @@ ipamconfig.
 A pool can be deleted when none of its addresses is allocated or cooling. To retire a
 pool that is in use, apply it with "disabled: true", wait until its pods are gone, then
 delete it. To change a pool's blockSize or addressSpace, delete it and apply the new one.
-Addresses that are recorded only because pods of another CNI plugin report them do not keep
-a pool: delete releases them.
+To rename a pool, first create one with the new name and the same CIDR: delete then hands
+all addresses over to it. Addresses that are recorded only because pods of another CNI
+plugin report them do not keep a pool: delete releases them.
 
 A VM keeps its address of a disabled pool, also through a restart. To move a VM to another
 pool, stop it, release its address with "allod-agent release --force", and start it.

@@ -81,7 +81,8 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 			case row.State == snapshot.StateAllocated:
 				namedUnits[unitInSpace{at.AddressSpace, gc.UnitOf(at.Slot)}] = true
 			default:
-				r.Say("%s%s is not in use: %s%s", a, output.InSpace(at.AddressSpace), row.State, r.describeWithheld(ctx, s.In(at.AddressSpace), at))
+				r.Say("%s%s is not in use: %s", a, output.InSpace(at.AddressSpace), row.State)
+				r.warn(r.describeWithheld(ctx, s.In(at.AddressSpace), at))
 			}
 		}
 	}
@@ -105,13 +106,7 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 		}
 		batches = append(batches, leaked)
 		for _, why := range refused {
-			advice := "--force releases it anyway"
-			if errors.Is(why, errVMExists) {
-				advice = audit.NewVMAddress
-			} else if errors.Is(why, errServiceHasIt) {
-				advice = audit.NewServiceAddress
-			}
-			errs = append(errs, fmt.Errorf("%w; %s", why, advice))
+			errs = append(errs, cli.WithSteps(why, adviseAfterRefusal(why)))
 		}
 	}
 	for _, id := range handles {
@@ -154,6 +149,22 @@ func checkOneSpace(places []snapshot.Place) error {
 		places[0].Addr, strings.Join(names, ", "))
 }
 
+// adviseAfterRefusal says what to do about an address that SelectLeaked has refused. It offers --force only with its risk.
+func adviseAfterRefusal(why error) string {
+	switch {
+	case errors.Is(why, errVMExists):
+		return audit.NewVMAddress + ". If the VM still runs, two pods can then have the same IP"
+	case errors.Is(why, errServiceHasIt):
+		return audit.NewServiceAddress
+	case errors.Is(why, errPodExists):
+		return "to give this IP to another workload, see docs/static-ips.md#give-an-ip-to-another-workload"
+	}
+	return "if you are sure that nothing uses the IP, add --force. Otherwise two pods can then have the same IP"
+}
+
+// errPodExists is the reason to keep the address of a pod that is not being deleted.
+var errPodExists = errors.New("the pod exists")
+
 // errVMExists is the reason to keep the address of a VM that exists; only --force takes it away. That holds
 // also if the VM runs without the address, because every VM seems to do so for a moment while it shuts down.
 var errVMExists = errors.New("its VM exists")
@@ -193,6 +204,10 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 			continue
 		}
 		_, reason := j.Classify(space, a.Block, a.Addr, a.Slot)
+		if reason == gc.OwnerExists && a.Slot.Active.Pod != "" {
+			refused = append(refused, fmt.Errorf("%s is kept: %w", DescribeAllocation(space, a), errPodExists))
+			continue
+		}
 		if reason == gc.Retained && a.Slot.IsSticky() {
 			if why := checkRetainedIsUnwanted(space, a, o); why != nil {
 				refused = append(refused, why)
@@ -258,10 +273,12 @@ func (r *Releaser) releaseBatch(ctx context.Context, b Batch, total int) error {
 				failed = cmp.Or(failed, f.Err)
 			case r.dryRun:
 				r.released++
-				r.Say("%s would be released%s", DescribeAllocation(space, f.Leak), r.describeWarnings(ctx, b.space, f.Leak))
+				r.Say("%s would be released", DescribeAllocation(space, f.Leak))
+				r.warn(r.listWarnings(ctx, b.space, f.Leak)...)
 			case f.Outcome == block.Released:
 				r.released++
-				r.Say("%s released%s", DescribeAllocation(space, f.Leak), r.describeWarnings(ctx, b.space, f.Leak))
+				r.Say("%s released", DescribeAllocation(space, f.Leak))
+				r.warn(r.listWarnings(ctx, b.space, f.Leak)...)
 			default:
 				r.reportSkipped(space, f.Leak, f.Outcome.String())
 			}
@@ -278,6 +295,20 @@ func (r *Releaser) releaseBatch(ctx context.Context, b Batch, total int) error {
 func (r *Releaser) reportSkipped(space string, l gc.Leak, why string) {
 	r.Skipped++
 	r.Say("%s skipped: %s", DescribeAllocation(space, l), why)
+}
+
+// warn writes the warnings that are not empty below the last line, with a line for each sentence.
+func (r *Releaser) warn(warnings ...string) {
+	for _, warning := range warnings {
+		if warning == "" {
+			continue
+		}
+		lead := "  warning: "
+		for _, sentence := range strings.SplitAfter(warning+".", ". ") {
+			r.Say("%s%s", lead, strings.TrimSpace(sentence))
+			lead = strings.Repeat(" ", len(lead))
+		}
+	}
 }
 
 // Say writes a line of the result.

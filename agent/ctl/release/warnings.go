@@ -21,9 +21,9 @@ import (
 
 const soonWithheld = "is withheld within half a minute unless another pod gets it first"
 
-// describeWarnings says why the release of an allocation of s may not do what the operator wants. The result continues the
-// line about that release. A failed read is only a warning, because the address is released already.
-func (r *Releaser) describeWarnings(ctx context.Context, s snapshot.Snapshot, l gc.Leak) string {
+// listWarnings says why the release of an allocation of s may not do what the operator wants. Some warnings may be empty.
+// A failed read is only a warning, because the address is released already.
+func (r *Releaser) listWarnings(ctx context.Context, s snapshot.Snapshot, l gc.Leak) []string {
 	at := s.Find(l.Addr)[0]
 	at.Slot = block.Slot{} // as it is after the release
 	c, isCluster := r.Store.Cluster()
@@ -43,22 +43,21 @@ func (r *Releaser) describeWarnings(ctx context.Context, s snapshot.Snapshot, l 
 	if isCluster && (mayBeReported || withheld.Has(s.Reservations, l.Addr)) {
 		ofOthers, othersErr = r.warnOfReporters(ctx, c, s, at)
 	}
-	const label = "; warning: "
-	text := output.Prefixed(label, ofOwner) + output.Prefixed(label, ofOthers)
+	warnings := []string{ofOwner, ofOthers}
 	if err := errors.Join(ownerErr, othersErr); err != nil {
-		text += label + "it is not known whether a pod or VM still has it, and so keeps it from others until it ends: " + output.OneLine(err)
+		warnings = append(warnings, "it is not known whether a pod or VM still has it, and so keeps it from others until it ends: "+output.OneLine(err))
 	}
-	return text
+	return warnings
 }
 
-// describeWithheld continues the line about an address without a record, if no pod can get it all the same.
+// describeWithheld returns the warning about an address without a record that no pod can get all the same, or "".
 func (r *Releaser) describeWithheld(ctx context.Context, s snapshot.Snapshot, at snapshot.Place) string {
 	c, isCluster := r.Store.Cluster()
 	if !isCluster || !withheld.Has(s.Reservations, at.Addr) {
 		return ""
 	}
 	why, _ := r.warnOfReporters(ctx, c, s, at) // who-has reports a failed read
-	return "; warning: " + cmp.Or(why, "it is withheld")
+	return cmp.Or(why, "it is withheld")
 }
 
 // warnOfLiveOwner says so if the owner in the record keeps the address at from others although the record is gone.
@@ -91,20 +90,20 @@ func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 		return end
 	}
 	for _, pod := range pods {
-		start := "pod " + pod.Pod + " may still use it, so "
-		again := "the agent of node " + pod.Node + " records it again if the pod's sandbox runs"
+		start := "pod " + pod.Pod + " may still use it, so two pods can now have the same IP. "
+		again := "The agent of node " + pod.Node + " records it again if the pod's sandbox runs"
 		if record.Type == block.DRA {
-			again = "the collector may record it again from the pod's ResourceClaim"
+			again = "The collector may record it again from the pod's ResourceClaim"
 		}
 		switch is := o.Owners(pod)[0]; {
 		case slices.ContainsFunc(withholders, func(w block.Owner) bool { return w.PodUID == pod.PodUID }):
-			return start + "it " + soonWithheld + ", and " + again + describeEnd(pod.Node), nil
+			return start + "It " + soonWithheld + ". " + again + describeEnd(pod.Node), nil
 		case mayRun(pod.Node) && (is == gc.Present || is == gc.Terminating):
 			return start + again + describeEnd(pod.Node), nil
 		}
 	}
 	if mayRun(guestNode) {
-		return "the running guest may still use it, so the agent of node " + guestNode + " records it again" + describeEnd(guestNode), nil
+		return "the running guest may still use it, so a pod can now get the same IP. The agent of node " + guestNode + " records it again" + describeEnd(guestNode), nil
 	}
 	return "", guestErr
 }

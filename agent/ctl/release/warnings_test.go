@@ -164,6 +164,16 @@ func TestRefusalNamesTheTaintForADeadNode(t *testing.T) {
 	}
 }
 
+func TestRefusalOffersForceOnlyWithItsRisk(t *testing.T) {
+	running := strings.Replace(terminating, "deletionTimestamp", "creationTimestamp", 1)
+	for pod, offersForce := range map[string]bool{running: false, terminating: true} {
+		got := try(t, newCluster(t, ofPod, readyNode, pod), address)
+		if strings.Contains(got, "--force") != offersForce || strings.Contains(got, "two pods") != offersForce || strings.Contains(got, "docs/static-ips.md#") == offersForce {
+			t.Errorf("%s: %s", pod, got)
+		}
+	}
+}
+
 func TestForcedReleaseSaysThatAStickyAddressIsLost(t *testing.T) {
 	const sticky = "net.shop.old 5 type=sticky net=net pod=shop/old uid=" + podUID + " cid=c if=eth0 node=x keeper=StatefulSet.apps/db"
 	if got := rehearse(t, newCluster(t, sticky, node, terminating), true); !strings.Contains(got, "gets a new address") {

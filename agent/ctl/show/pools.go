@@ -18,8 +18,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -55,11 +53,6 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 	if c, ok := st.Cluster(); ok && c.NodesError() != nil {
 		l.notes = append(l.notes, "note: a pool that is shown as OK may overlap the nodes, because they cannot be listed: "+c.NodesError().Error())
 	}
-	ifOnSegment := snapshot.Gather(s, func(space snapshot.Snapshot) []ipam.PoolUtilization {
-		return poolstate.CountAddresses(space, func(name string) fullness.Networks {
-			return fullness.Networks{IsSegment: true, Routers: around.FindNetworks(name).Routers}
-		}).Pools
-	})
 	asksForNetwork := false
 	for _, r := range rows {
 		if advice := r.Advice(cli.Program(cmd)); advice != "" && o.format.isForPeople() {
@@ -68,7 +61,6 @@ func (o *showOptions) listPools(cmd *cobra.Command, st store.Store, s snapshot.S
 		if edit := r.DescribeEdit(); edit != "" {
 			l.notes = append(l.notes, edit)
 		}
-		l.notes = append(l.notes, notesOnEnds(r, ifOnSegment)...)
 		asksForNetwork = asksForNetwork || r.NATOutgoing || r.Tunnel != poolstate.NoTunnel
 	}
 	isNetworkOff := !s.Embedded && s.Settings().NodeNetwork != datastore.NetworkEnabled
@@ -196,23 +188,6 @@ func formatCount(f format, decimal string) string {
 		return decimal
 	}
 	return poolstate.Count(n)
-}
-
-// notesOnEnds returns a note for the pool, or else for each of its ranges, that would be full on a layer-2 segment, but
-// is not known to serve one. ifOnSegment has the figures that all pools would have there.
-func notesOnEnds(row view.PoolRow, ifOnSegment []ipam.PoolUtilization) (notes []string) {
-	const isFull = "is full for containers on a bridge, macvlan or ipvlan"
-	u := ifOnSegment[slices.IndexFunc(ifOnSegment, func(u ipam.PoolUtilization) bool { return u.Name == row.Name })]
-	if u.Available.String() != row.Available {
-		return []string{fmt.Sprintf("note: pool %s %s: only its network or broadcast address is free", row.Name, isFull)}
-	}
-	for i, r := range u.Ranges {
-		if r.Available.String() != row.Ranges[i].Available {
-			notes = append(notes, fmt.Sprintf("note: range %s of pool %s %s: only the pool's network or broadcast address is free",
-				ipam.DescribeRange(r.Range), row.Name, isFull))
-		}
-	}
-	return notes
 }
 
 // BlockList is the document of "show blocks" in JSON and YAML.

@@ -127,7 +127,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		}
 		if r.GuardOf != "" && o.format.isForPeople() {
 			name += " (Allod's own)"
-			notes = append(notes, "note: "+r.Name+" only limits what older versions of Allod assign from pool "+r.GuardOf+". This version ignores it.")
+			notes = append(notes, "note: "+r.Name+" needs no attention. It keeps the ranges of pool "+r.GuardOf+" in force after a rollback of Allod.")
 		}
 		isOfWithheld := pool.Reservation{Name: r.Name}.IsPartOf(withheld.ReservationName(r.AddressSpace))
 		if isOfWithheld {

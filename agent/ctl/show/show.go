@@ -60,7 +60,7 @@ func findSubject(word string) string {
 type showOptions struct {
 	ds                    store.Opener
 	format                format
-	noHeaders             bool
+	noHeaders, free       bool
 	ip                    string
 	pool, node, namespace string
 	allNamespaces         bool
@@ -85,6 +85,7 @@ show never changes anything.
 
   pools [NAME...]         each pool and its ranges, how full they are, its tunnel and NAT
   addresses [IP...]       each address that is in use or cooling down, and its owner
+  addresses --free        the free addresses, as runs; --pool selects a pool or POOL/RANGE
   blocks                  each block, and the node that has claimed it
   borrowed                each address that a node has from another node's block
   reservations [NAME...]  how many addresses of each pool a reservation covers, and its hosts
@@ -100,9 +101,8 @@ value. -o csv has these columns for a spreadsheet. -o netbox is CSV for the bulk
 NetBox: addresses as IP addresses, and pools, blocks and reservations as prefixes.
 
 USABLE is the sum of IN USE, COOLING and FREE. TOTAL, for blocks and in CSV, also counts
-RESERVED. FREE includes the first and the last address of an IPv4 pool. Under ptp a container
-can get only the first, and on a bridge or macvlan neither. The STATUS of a pool says whether
-it assigns addresses:
+RESERVED, which includes the pool's network and broadcast address. The STATUS of a pool says
+whether it assigns addresses:
 
 ` + statusHelp() + `
 
@@ -125,6 +125,7 @@ receives, during a change of mode. More: docs/networking.md.`,
   allod-agent show addresses -n shop
   allod-agent show addresses --pool default-v4 -o wide
   allod-agent show addresses -A -o csv
+  allod-agent show addresses --free --pool lan/static
   allod-agent show address 10.64.0.70
   allod-agent show blocks --node node-a
   allod-agent show tunnels`,
@@ -141,6 +142,7 @@ receives, during a change of mode. More: docs/networking.md.`,
 	fs.StringVar(&o.node, "node", "", "list only the addresses, blocks or tunnels of this node")
 	fs.StringVarP(&o.namespace, "namespace", "n", "", "list only the addresses of this namespace; default: that of the context")
 	fs.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "list the addresses of all namespaces, and those without one")
+	fs.BoolVar(&o.free, "free", false, "list the free addresses instead of those in use")
 	fs.BoolVar(&o.noHeaders, "no-headers", false, "leave out the header of a table or of CSV")
 	fs.VarP(&o.format, "output", "o", "table, wide, json, yaml, csv or netbox")
 	cmd.MarkFlagsMutuallyExclusive("pools", "blocks", "addresses", "borrowed", "reservations", "tunnels", "configuration")
@@ -184,6 +186,9 @@ func (o *showOptions) parse(cmd *cobra.Command, args []string) error {
 	o.isFlagForm = len(args) == 0
 	if !o.isFlagForm {
 		o.subject, o.names = findSubject(args[0]), args[1:]
+		if strings.EqualFold(args[0], "free") {
+			return errors.New(`free IPs are listed by "allod-agent show addresses --free"`)
+		}
 		if o.subject == "" {
 			return fmt.Errorf("cannot show %q; choose one of %s", args[0], strings.Join(slices.Sorted(maps.Keys(subjects)), ", "))
 		}
@@ -222,6 +227,9 @@ func (o *showOptions) parse(cmd *cobra.Command, args []string) error {
 		}
 		o.ips = append(o.ips, ip)
 	}
+	if o.free {
+		return o.checkFreeFlags()
+	}
 	return o.checkFilters()
 }
 
@@ -256,7 +264,11 @@ func (o *showOptions) run(cmd *cobra.Command) error {
 	if err := o.checkNodeExists(cmd, st, s); err != nil {
 		return err
 	}
-	l, err := subjects[o.subject].list(o, cmd, st, s)
+	list := subjects[o.subject].list
+	if o.free {
+		list = (*showOptions).listFree
+	}
+	l, err := list(o, cmd, st, s)
 	if err != nil {
 		return errors.Join(err, cli.CheckComplete(s))
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -100,6 +101,39 @@ func checkDeletable(s snapshot.Snapshot, r Ref) error {
 			return fmt.Errorf("%s cannot be read, and may be of this pool: %w (see \"allod-agent check\")", u.Object, u.Err)
 		}
 	}
+	heir, isRenamed := predictHeir(s, p)
+	if isRenamed {
+		return nil
+	}
+	err := checkEmpty(s, p)
+	if err != nil && heir.Name != "" {
+		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), heir.Status.Message)
+	}
+	return err
+}
+
+// predictHeir returns the pool that has the CIDR of p, as admission will decide it once p is deleted. isRenamed says that it
+// takes over the addresses of p. Of several such pools, that one is returned.
+func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bool) {
+	isCandidate := func(q pool.Pool) bool { return q.Name != p.Name && q.Spec.CIDR == p.Spec.CIDR && !q.Deleting }
+	if !p.Status.Finalizer || !slices.ContainsFunc(s.Pools, isCandidate) {
+		return pool.Pool{}, false
+	}
+	pools := slices.Clone(s.Pools)
+	pools[slices.IndexFunc(pools, func(q pool.Pool) bool { return q.Name == p.Name })].Deleting = true
+	for _, q := range predictAdmission(s, pools, nil) {
+		if admission.IsRename(p, q) {
+			return q, true
+		}
+		if isCandidate(q) {
+			heir = q
+		}
+	}
+	return heir, false
+}
+
+// checkEmpty returns an error that says which addresses keep p.
+func checkEmpty(s snapshot.Snapshot, p pool.Pool) error {
 	cfg := s.Settings()
 	var blocks []block.Block
 	for _, b := range s.Blocks {
@@ -114,15 +148,8 @@ func checkDeletable(s snapshot.Snapshot, r Ref) error {
 	if err := checkOnlyTunnelsLeft(p, blocks); err != nil {
 		return err
 	}
-	if !p.Deleting {
-		return checkPoolUnused(p, blocks, s.At, cfg.IPCooldown)
-	}
-	allocated, cooling, err := countUsed(blocks, s.At, cfg.IPCooldown)
-	if err != nil || allocated+cooling == 0 {
-		return err
-	}
-	return fmt.Errorf("it is marked as deleted and allocates no new IPs, but %d of its addresses %s allocated and %d cooling "+
-		"(see \"allod-agent show --addresses\"): %s, then delete it again%s", allocated, output.IsOrAre(allocated), cooling, adviceToWait(p), adviceForLastingOwners(blocks))
+	const isOnCluster = true
+	return checkPoolUnused(p, blocks, s.At, cfg.IPCooldown, isOnCluster)
 }
 
 // releasesOfReported returns a release for each address in b that Allod did not assign, but recorded because a pod
@@ -167,8 +194,8 @@ func checkOnlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
 	case p.Spec.Disabled:
 		advice = fmt.Sprintf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
 	}
-	return fmt.Errorf("only tunnel addresses are left in it (%s): %s; when the node agents have released them, delete it again. "+
-		"For a node whose agent is gone: \"allod-agent release --force ADDRESS\"", listing.FirstFew(left), advice)
+	return cli.WithSteps(fmt.Errorf("only tunnel addresses are left in it (%s)", listing.FirstFew(left)), advice,
+		"when the node agents have released them, delete it again", `for a node whose agent is gone, run "allod-agent release --force ADDRESS"`)
 }
 
 // rehearseDelete asks the API server for a dry run of the deletion, unless the pool is marked as deleted
@@ -249,7 +276,10 @@ func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name
 	if err := markCheckedPoolDeleted(ctx, c.Records.Store(), name, checked.UID); err != nil {
 		return err
 	}
-	if err := c.releaseReported(ctx, before, checked); err != nil {
+	empty := c.releaseMarkedPool
+	if _, isRenamed := predictHeir(before, checked); isRenamed {
+		empty = c.handOverMarkedPool
+	} else if err := c.releaseReported(ctx, before, checked); err != nil {
 		return fmt.Errorf("it is marked as deleted, but not gone: %w; delete it again to complete that", err)
 	}
 
@@ -259,7 +289,7 @@ func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name
 	defer poll.Stop()
 	lastReason := ""
 	for {
-		if err := c.emptyMarkedPool(ctx, name, checked.UID); err != nil {
+		if err := c.finishDeletion(ctx, checked, empty); err != nil {
 			return fmt.Errorf("it is marked as deleted, but not gone: %w; delete it again to complete that", err)
 		}
 		marked, err := c.getMarkedPool(ctx, name, checked.UID)
@@ -284,17 +314,34 @@ func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name
 	}
 }
 
-// emptyMarkedPool releases the affinities and the empty blocks of a pool that is marked as deleted, and removes
-// Allod's finalizer if none are left. It does nothing if the pool is gone.
-func (c *Cluster) emptyMarkedPool(ctx context.Context, name, uid string) error {
-	marked, err := c.getMarkedPool(ctx, name, uid)
+// finishDeletion takes the blocks from a pool that is marked as deleted, and removes Allod's finalizer if none are left.
+// It does nothing if the pool is gone.
+func (c *Cluster) finishDeletion(ctx context.Context, p pool.Pool, empty func(context.Context, pool.Pool) error) error {
+	marked, err := c.getMarkedPool(ctx, p.Name, p.UID)
 	if err != nil || marked == nil {
 		return err
 	}
-	if err := c.client.ReleasePoolAffinities(ctx, name); err != nil && !errors.Is(err, ipam.ErrNoPool) {
+	if err := empty(ctx, p); err != nil {
 		return err
 	}
 	_, err = c.client.ReconcilePools(ctx)
+	return err
+}
+
+// releaseMarkedPool releases the affinities and the empty blocks of p.
+func (c *Cluster) releaseMarkedPool(ctx context.Context, p pool.Pool) error {
+	if err := c.client.ReleasePoolAffinities(ctx, p.Name); !errors.Is(err, ipam.ErrNoPool) {
+		return err
+	}
+	return nil
+}
+
+// handOverMarkedPool activates the pool to which p is renamed, and writes its name into the blocks and affinities.
+func (c *Cluster) handOverMarkedPool(ctx context.Context, p pool.Pool) error {
+	if _, err := c.client.ReconcilePools(ctx); err != nil {
+		return err
+	}
+	_, err := c.client.RelabelBlocks(ctx, []netip.Prefix{p.Spec.CIDR})
 	return err
 }
 

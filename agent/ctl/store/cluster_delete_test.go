@@ -38,3 +38,21 @@ func TestRemovable(t *testing.T) {
 		}
 	}
 }
+
+func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
+	now, cidr := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC), netip.MustParsePrefix("10.64.0.0/26")
+	b, err := block.New(cidr, block.Host("a"), 1, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, got := b.Allocate(block.Request{N: 1, Handle: "h", Type: block.Workload, Now: now})
+	for gateway, isDeletable := range map[netip.Addr]bool{got[0].Addr: false, got[0].Addr.Next(): true} {
+		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.Admit([]pool.Pool{
+			{Name: "lan", UID: "1", Spec: pool.Spec{CIDR: cidr}.WithDefaults()},
+			{Name: "office", UID: "2", Spec: pool.Spec{CIDR: cidr, Gateway: pool.Gateway{Addr: gateway}}.WithDefaults()},
+		}, nil)}
+		if err := checkDeletable(s, Ref{KindPool, "lan"}); (err == nil) != isDeletable {
+			t.Errorf("the new pool has the gateway %s: %v", gateway, err)
+		}
+	}
+}

@@ -6,9 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -34,11 +36,15 @@ func (c *Cluster) RehearseSplit(ctx context.Context, name string, parts []pool.P
 // checkNotSplitting returns an error if p takes part in an unfinished split: as the pool that is being split, or
 // as a part of a pool that is marked as deleted already.
 func checkNotSplitting(s snapshot.Snapshot, p pool.Pool) error {
-	if parts := s.Successors(p); len(parts) > 0 {
+	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return admission.IsRename(p, q) })
+	if parts := s.Successors(p); len(parts) > 0 && !isRenamed {
 		return fmt.Errorf(`it is being split: to complete the split, which deletes it, run "allod-agent split %s --into N" again with the same flags; to cancel the split, first delete: %s`,
 			Ref{Kind: KindPool, Name: p.Name}, strings.Join(parts, ", "))
 	}
 	for _, whole := range s.Pools {
+		if admission.IsRename(whole, p) {
+			return fmt.Errorf(`it takes over from pool %s: complete that rename first, with "allod-agent delete ippool/%[1]s"`, whole.Name)
+		}
 		if whole.Deleting && p.SuccessorOf(whole) {
 			return fmt.Errorf("it takes over from pool %s: complete that split first, with the same command", whole.Name)
 		}

@@ -8,16 +8,17 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
+	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -50,17 +51,29 @@ func listBlocksAndAffinities(ctx context.Context, s datastore.Store, p pool.Pool
 }
 
 // checkPoolUnused returns an error if any address in the blocks of a pool is allocated or cooling.
-func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown time.Duration) error {
+func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown time.Duration, isOnCluster bool) error {
 	allocated, cooling, err := countUsed(blocks, now, cooldown)
 	if err != nil || allocated+cooling == 0 {
 		return err
 	}
-	first := "apply it with disabled: true, "
-	if p.Spec.Disabled {
-		first = "it is disabled already: "
+	var steps []string
+	if !p.Deleting && !p.Spec.Disabled {
+		steps = append(steps, "to retire the pool, first apply it with disabled: true")
 	}
-	return fmt.Errorf("%d of its addresses %s allocated and %d cooling (see \"allod-agent show --addresses\"): "+
-		"%s%s, then delete it%s", allocated, output.IsOrAre(allocated), cooling, first, adviceToWait(p), adviceForLastingOwners(blocks))
+	steps = append(steps, fmt.Sprintf(`%s, and delete it again. To list its IPs, run "allod-agent show addresses --pool %s"`, adviceToWait(p), plaintext.Argument(p.Name)))
+	steps = append(steps, adviceForLastingOwners(blocks)...)
+	if isOnCluster {
+		steps = append(steps, "to rename the pool instead, or to move a LAN to another subnet, see docs/pools.md#change-a-pool")
+	}
+	state := "it is still in use"
+	if p.Deleting {
+		state = "it is marked as deleted and allocates no new IPs, but is still in use"
+	}
+	what := output.Count(allocated, "IP") + " " + output.IsOrAre(allocated) + " allocated"
+	if cooling > 0 {
+		what += fmt.Sprintf(", and %d %s in cooldown", cooling, output.IsOrAre(cooling))
+	}
+	return cli.WithSteps(fmt.Errorf("%s: %s", state, what), steps...)
 }
 
 // countUsed counts the allocated addresses of blocks, and those that are still cooling at now. It returns an error
@@ -89,8 +102,8 @@ func adviceToWait(p pool.Pool) string {
 }
 
 // adviceForLastingOwners returns advice for the addresses in blocks whose owners outlive their pods, such as VMs
-// and Services, or "". Owners with the same advice share one sentence.
-func adviceForLastingOwners(blocks []block.Block) string {
+// and Services. Owners with the same advice share two steps.
+func adviceForLastingOwners(blocks []block.Block) (steps []string) {
 	type advice struct{ stays, newAddress string }
 	var kinds []advice
 	owners := map[advice]map[string]bool{}
@@ -108,9 +121,8 @@ func adviceForLastingOwners(blocks []block.Block) string {
 			owners[a][slot.Owner().String()] = true
 		}
 	}
-	var text strings.Builder
 	for _, a := range kinds {
-		fmt.Fprintf(&text, ". %s (%s); %s", a.stays, listing.FirstFew(slices.Sorted(maps.Keys(owners[a]))), a.newAddress)
+		steps = append(steps, fmt.Sprintf("%s: %s", a.stays, listing.FirstFew(slices.Sorted(maps.Keys(owners[a])))), a.newAddress)
 	}
-	return text.String()
+	return steps
 }

@@ -75,7 +75,7 @@ func ParsePoolName(s string) (string, error) {
 	}
 	r, err := ParseRef(s)
 	if err != nil || r.Kind != KindPool {
-		return "", fmt.Errorf("%q: want ippool/NAME", s)
+		return "", fmt.Errorf("%q: want ippool/NAME; to see a range, run \"allod-agent show addresses --pool POOL/RANGE\", with or without --free", s)
 	}
 	return r.Name, nil
 }

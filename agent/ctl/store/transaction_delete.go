@@ -54,7 +54,8 @@ func deletePoolInTransaction(ctx context.Context, s datastore.Store, name string
 	for _, e := range blocks {
 		values = append(values, e.Value)
 	}
-	if err := checkPoolUnused(p.Value, values, time.Now(), cfg.IPCooldown); err != nil {
+	const isOnCluster = false
+	if err := checkPoolUnused(p.Value, values, time.Now(), cfg.IPCooldown, isOnCluster); err != nil {
 		return err
 	}
 	c := ipam.New(s, ipam.Options{SoleHost: true})

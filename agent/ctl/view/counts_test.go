@@ -25,7 +25,7 @@ import (
 )
 
 // INV-13: for any store the commands and the collector count the addresses of a pool alike, and each address once. The
-// library differs only in that it counts the ends of a full pool as available.
+// library differs only in that it counts the ends of a pool as available.
 func TestEverybodyCountsAlike(t *testing.T) {
 	now := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 	rapid.Check(t, func(rt *rapid.T) {
@@ -45,8 +45,11 @@ func TestEverybodyCountsAlike(t *testing.T) {
 		for i, row := range PoolRows(s.AsOf(now), around) {
 			want := fmt.Sprint(row.Name, row.Blocks, row.Usage)
 			p, u := library.Pools[i], uses[i]
-			if row.Available == "0" && p.Available.Int64() <= fullness.MostUnusable {
-				p.Usage = fullness.ReserveRest(p.Usage)
+			if ends := int(p.Available.Int64() - u.Usage.Available.Int64()); ends > 0 && ends <= len(fullness.ListEnds(u.Pool)) {
+				p.Usage = fullness.Reserve(p.Usage, ends)
+			}
+			if u.Usage.Available.Sign() < 0 {
+				rt.Errorf("%v addresses of %s are free", u.Usage.Available, row.Name)
 			}
 			if got := fmt.Sprint(p.Name, len(p.Blocks), formatUsage(p.Usage)); got != want {
 				rt.Errorf("the library counts %s, show %s", got, want)

@@ -49,7 +49,7 @@ func NewSurroundings(ctx context.Context, st store.Store) Surroundings {
 		return Surroundings{}
 	}
 	return Surroundings{ListNetworks: sync.OnceValue(func() []v1alpha1.NetworkReport {
-		reports, _ := agents.Reports(ctx, c) // Without them, show notes for whom a pool with only its ends left is full.
+		reports, _ := agents.Reports(ctx, c) // Without them, the IP of a router may count as free.
 		return nodecheck.ListNetworks(reports)
 	})}
 }

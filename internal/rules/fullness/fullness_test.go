@@ -3,45 +3,48 @@
 package fullness
 
 import (
+	"fmt"
 	"math/big"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/allod/allod/ipam/pool"
 )
 
-func TestIsUnusable(t *testing.T) {
-	routed, segment := Networks{}, Networks{IsSegment: true}
+func TestListUnusable(t *testing.T) {
 	router := netip.MustParseAddr("10.0.0.1")
-	withRouter := Networks{IsSegment: true, Routers: []netip.Addr{router, router, netip.MustParseAddr("10.9.9.9")}}
+	networks := func(string) Networks {
+		return Networks{Routers: []netip.Addr{router, router, netip.MustParseAddr("10.9.9.9")}}
+	}
+	forPods := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
+	lan, forServices := forPods, forPods
+	lan.AssignmentMode, forServices.AllowedUses = pool.Manual, []pool.Use{pool.UseLoadBalancer}
+	const many = "10.0.0.0 10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.255"
 	for name, tt := range map[string]struct {
-		cidr      string
-		use       pool.Use
-		available []string
-		on        Networks
-		want      bool
+		spec             pool.Spec
+		available, want  string
+		hasOnlyBroadcast bool
 	}{
-		"nothing":                    {"10.0.0.0/24", pool.UseWorkload, nil, segment, false},
-		"one":                        {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7"}, segment, false},
-		"the broadcast address":      {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.255"}, routed, true},
-		"that and another":           {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7", "10.0.0.255"}, segment, false},
-		"both ends, routed":          {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.255"}, routed, false},
-		"both ends, on a segment":    {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.255"}, segment, true},
-		"both ends and the router":   {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.0", "10.0.0.1", "10.0.0.255"}, withRouter, true},
-		"the router and another":     {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.1", "10.0.0.7"}, withRouter, false},
-		"another, the router is had": {"10.0.0.0/24", pool.UseWorkload, []string{"10.0.0.7"}, withRouter, false},
-		"the last, for Services":     {"10.0.0.0/24", pool.UseLoadBalancer, []string{"10.0.0.255"}, segment, false},
-		"the last of two":            {"10.0.0.0/31", pool.UseWorkload, []string{"10.0.0.1"}, segment, false},
-		"the last of IPv6":           {"fd00::/120", pool.UseWorkload, []string{"fd00::ff"}, segment, false},
+		"nothing":                {forPods, "", "[]", false},
+		"one":                    {forPods, "10.0.0.7", "[]", false},
+		"the broadcast address":  {forPods, "10.0.0.255", "[10.0.0.255]", true},
+		"the router and another": {forPods, "10.0.0.1 10.0.0.7", "[10.0.0.1]", false},
+		"many of a pod network":  {forPods, many, "[10.0.0.0 10.0.0.255]", false},
+		"many of a LAN":          {lan, many, "[10.0.0.0 10.0.0.1 10.0.0.255]", false},
+		"the last, for Services": {forServices, "10.0.0.255", "[]", false},
+		"the last of two":        {pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.2/31")}, "10.0.0.3", "[]", false},
+		"the ends of IPv6":       {pool.Spec{CIDR: netip.MustParsePrefix("fd00::/120")}, "fd00:: fd00::ff", "[fd00::]", false},
 	} {
+		available := strings.Fields(tt.available)
 		r := Remainder{
-			Pool:        pool.Pool{Spec: pool.Spec{CIDR: netip.MustParsePrefix(tt.cidr), AllowedUses: []pool.Use{tt.use}}},
-			Usage:       pool.Usage{Available: big.NewInt(int64(len(tt.available)))},
-			IsAvailable: func(addr netip.Addr) bool { return slices.Contains(tt.available, addr.String()) },
+			Pool:        pool.Pool{Spec: tt.spec.WithDefaults()},
+			Usage:       pool.Usage{Available: big.NewInt(int64(len(available)))},
+			IsAvailable: func(addr netip.Addr) bool { return slices.Contains(available, addr.String()) },
 		}
-		if got := r.IsUnusable(tt.on); got != tt.want {
-			t.Errorf("%s: got %t", name, got)
+		if got := fmt.Sprint(r.ListUnusable(networks)); got != tt.want || r.HasOnlyBroadcastLeft() != tt.hasOnlyBroadcast {
+			t.Errorf("%s: got %s and %t", name, got, r.HasOnlyBroadcastLeft())
 		}
 	}
 }
@@ -52,7 +55,7 @@ func TestCountOfARange(t *testing.T) {
 	for _, tt := range []struct {
 		addresses  pool.Interval
 		free, want int64
-	}{{"10.0.0.7", 1, 1}, {"10.0.0.255", 1, 0}, {"10.0.0.128/25", 128, 128}} {
+	}{{"10.0.0.7", 1, 1}, {"10.0.0.255", 1, 0}, {"10.0.0.128/25", 128, 127}} {
 		isAsked := false
 		part := whole.In(pool.AddressRange{Addresses: []pool.Interval{tt.addresses}}, pool.Usage{Available: big.NewInt(tt.free), Reserved: new(big.Int)})
 		got := part.Count(func(string) Networks { isAsked = true; return Networks{} })

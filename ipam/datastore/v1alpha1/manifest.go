@@ -390,6 +390,8 @@ func newObject(j []byte, t metav1.TypeMeta) (Object, error) {
 		return nil, fmt.Errorf("kind: missing; apply takes %s of %s", ours, APIVersion)
 	case t.APIVersion == "" && slices.Contains(kinds, t.Kind):
 		return nil, fmt.Errorf("apiVersion: missing; want %s", APIVersion)
+	case t.APIVersion != "" && !slices.Contains(kinds, t.Kind) && !strings.HasPrefix(t.APIVersion, Group+"/"):
+		return nil, fmt.Errorf(`apiVersion: %q: %s cannot be applied, because it is not Allod's; apply this file with "kubectl apply"`, t.APIVersion, describeObject(t.Kind, fields))
 	case t.APIVersion != APIVersion:
 		return nil, fmt.Errorf("apiVersion: %q: %s cannot be applied; this version reads %s of %s", t.APIVersion, describeObject(t.Kind, fields), ours, APIVersion)
 	}

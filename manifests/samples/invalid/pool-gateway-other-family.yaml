@@ -1,5 +1,5 @@
 # Rule: the gateway is an address of the pool
-# API server: fd00::1 is not in spec.cidr 10.64.0.0/16; choose an address of the pool, "first" or "second"
+# API server: fd00::1 is not in spec.cidr 10.64.0.0/16; correct one of them, or for a router outside the subnet remove spec.gateway, and name it as "gw" in the network's routes
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata:

@@ -129,7 +129,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 	r.awaitMetric(`ipam_allocations_in_use{ippool="small",node="node-a"}`, "1")
 	c.await(t, "the figures are right", func() bool { // the figures are written once a minute
 		s := c.poolOf(t, "small").Status
-		return slices.Equal([]string{s.Capacity, s.Allocated, s.Cooling, s.Reserved, s.Available}, []string{"8", "1", "0", "0", "7"})
+		return slices.Equal([]string{s.Capacity, s.Allocated, s.Cooling, s.Reserved, s.Available}, []string{"8", "1", "0", "2", "5"})
 	}, func() string { return fmt.Sprintf("%+v", c.poolOf(t, "small").Status) })
 
 	c.grace(t, "1h")

@@ -40,7 +40,7 @@ func TestDeletePool(t *testing.T) {
 	attach(t, "node-b", "db", 1)
 	through, p := o.through(nil)
 	through.run("", "delete", "ipreservation/r", "ippool/v4").ends(1, "nothing was changed",
-		"ippool/v4: 2 of its addresses are allocated and 0 cooling", "apply it with disabled: true")
+		"ippool/v4: it is still in use: 2 IPs are allocated", "apply it with disabled: true")
 	if _, writes := p.take(); len(writes) != 0 {
 		t.Errorf("it wrote %q", writes)
 	}
@@ -71,7 +71,7 @@ func TestDeleteCompletes(t *testing.T) {
 	o.apply(v4).ends(0)
 	attach(t, "node-a", "web", 1)
 	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
-	o.run("", "delete", "ippool/v4").ends(1, "it is marked as deleted and allocates no new IPs, but 1 of its addresses is allocated")
+	o.run("", "delete", "ippool/v4").ends(1, "it is marked as deleted and allocates no new IPs, but is still in use: 1 IP is allocated")
 	o.apply(v4).ends(1, "nothing was changed: ippool/v4: it is being deleted")
 	o.apply(poolManifest("next", "cidr: 10.64.0.0/16")).ends(0, "warning: ippool/next is not active and assigns no IP addresses: CIDROverlap")
 	detach(t, "node-a", "web")

@@ -248,7 +248,7 @@ func TestExplainNodeAndPool(t *testing.T) {
 	o.explain("node node-a").lacks("4789") // the report of node-b is outdated, and the other direction only a consequence
 	o.explain("node node-b").ends(0, "no agent runs", "node-a to node-b").lacks("4789", "v9.9.9")
 
-	o.explain("ippool/v4").startsWith("Pool v4 is active: 1 of 251 IPs").
+	o.explain("ippool/v4").startsWith("Pool v4 is active: 1 of 250 IPs").
 		ends(0, "Gateway: 10.64.0.1", "natOutgoing true", "no tunnel", "2 of 2 nodes", "printers: 10.64.0.8/30", "by namespace: shop (1)").lacks("10.99.")
 	o.explain("pool blue").ends(0, "matches no node", "0 of 2 nodes")
 	o.explain("pool v6 -o json").ends(0, `"status": "OK"`, `"total": 2`)

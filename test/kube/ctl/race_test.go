@@ -117,7 +117,7 @@ func TestDeleteAgainstNodes(t *testing.T) {
 	for end := time.Now().Add(2 * time.Minute); !gone && !t.Failed() && time.Now().Before(end); {
 		r := o.run("", "delete", "ippool/v4", "--timeout", "20s")
 		if gone = r.code == 0; !gone {
-			r.ends(1, "of its addresses ", " allocated and ") // at that moment
+			r.ends(1, "still in use: ", " allocated") // at that moment
 		}
 	}
 	if !gone {

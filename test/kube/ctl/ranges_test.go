@@ -145,7 +145,7 @@ func TestAddressSpaces(t *testing.T) {
 	o.explain("pod shop/db").ends(0, "from pool blue in address space blue")
 	o.run("", "release", "10.9.0.10").ends(1, "choose one with --address-space")
 	o.run("", "release", "10.9.0.10", "--address-space", "blue").ends(1, "in address space blue", "is kept")
-	o.run("", "delete", "ippool/blue").ends(1, "1 of its addresses is allocated")
+	o.run("", "delete", "ippool/blue").ends(1, "1 IP is allocated")
 
 	vanish(t, db)
 	file := filepath.Join(t.TempDir(), "report.json")

@@ -34,7 +34,7 @@ func TestShowAndCheck(t *testing.T) {
 	}
 	r := through.run("", "show", "-o", "json").ends(0)
 	must(t, json.Unmarshal([]byte(r.out), &pools))
-	if len(pools.Pools) != 1 || pools.Pools[0].Allocated != "3" || pools.Pools[0].Available != "252" || pools.Pools[0].Status != "OK" {
+	if len(pools.Pools) != 1 || pools.Pools[0].Allocated != "3" || pools.Pools[0].Available != "250" || pools.Pools[0].Status != "OK" {
 		t.Errorf("pools: %+v", pools)
 	}
 	for _, r := range []result{
@@ -112,7 +112,7 @@ func TestPoolUnprotected(t *testing.T) {
 	patch(t, v1alpha1.KindPool, "v4", `{"metadata":{"finalizers":null}}`)
 	o.apply(disabled).ends(0, "configured").lacks("warning")
 	o.run("", "show").ends(0, " Disabled")
-	o.run("", "delete", "ippool/v4").ends(1, "it is disabled already: wait until its pods are gone")
+	o.run("", "delete", "ippool/v4").ends(1, "it is still in use: 1 IP is allocated").lacks("disabled: true")
 	o.run("", "check").ends(3, "PoolUnprotected: pool v4", "its finalizer ipam.allod.io/pool is missing and blocks of it exist")
 	o.apply(v4).ends(0, "configured")
 	wantCondition(t, "v4", admitted)

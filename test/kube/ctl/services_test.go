@@ -101,9 +101,9 @@ var _ = Describe("the commands with LoadBalancer Services and the operator's rol
 		run("show tunnels").ends(0).lacks("load-balancer")
 		o.explain("svc/udp -n shop").ends(0, "Sharing group: tcp, udp", "External IPs: 192.0.2.2", "class (none) is not served", "No collector runs")
 		run("release 192.0.2.2 192.0.2.3 192.0.2.4").ends(1, "nothing was changed", "has it (shop/tcp, shop/udp)", "has it (shop/new)", "it is unknown whether")
-		run("delete ippool/lb").ends(1, "A Service keeps its IP when its pool changes (Service shop/new, Service shop/web, ").lacks("pods")
+		run("delete ippool/lb").ends(1, "A Service keeps its IP when its pool changes: Service shop/new, Service shop/web, ").lacks("pods")
 		run("split ippool/lb --into 2").ends(0, "Services keep their addresses")
-		run("release --force 192.0.2.1").ends(0, "(Service shop/web) released; warning")
+		run("release --force 192.0.2.1").ends(0, "(Service shop/web) released\n  warning")
 		run("who-has 192.0.2.1").ends(0, "shown by Service shop/web")
 	})
 

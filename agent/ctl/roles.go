@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package ctl
+
+import (
+	"regexp"
+
+	"github.com/spf13/cobra"
+
+	"github.com/allod/allod/agent/ctl/store"
+)
+
+var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource "`)
+
+// adviseRole returns the line that follows an error about a missing permission, or "". The error names only the first of the
+// permissions that the command needs.
+func adviseRole(cmd *cobra.Command, err error) string {
+	if !store.IsForbidden(err) || !deniedByRBAC.MatchString(err.Error()) { // An admission policy also answers Forbidden.
+		return ""
+	}
+	for cmd.Parent() != nil && cmd.Parent() != cmd.Root() {
+		cmd = cmd.Parent()
+	}
+	const more = " (docs/security.md#roles-for-people).\n"
+	switch cmd.Name() {
+	case "status", "show", "map", "who-has", "explain", "check", "ping", "bugreport":
+		return "Ask an administrator to bind the ClusterRole allod-viewer to your account" + more
+	case "apply", "delete", "split", "configure", "release":
+		return "Ask an administrator to bind the ClusterRole allod-operator to your account" + more
+	case "preflight", "migrate", "uninstall-cluster":
+		return "This command needs a cluster administrator" + more
+	}
+	return ""
+}
