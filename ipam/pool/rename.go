@@ -57,7 +57,7 @@ func findRenamed(pools []Pool, i int) (old Pool, exists bool) {
 // findRenameObstacle returns why old could not be edited to the spec of p.
 func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
 	if p.Spec.BlockSize != old.Spec.BlockSize {
-		return Obstacle{ReasonBlockSizeConflict, fmt.Sprintf("it has another block size; set spec.blockSize to %d", old.Spec.BlockSize)}
+		return Obstacle{ReasonBlockSizeConflict, fmt.Sprintf("it has another block size; set spec.blockSize to %d, or wait until the old pool is empty", old.Spec.BlockSize)}
 	}
 	old.Deleting, old.Edit = false, &Edit{Spec: p.Spec}
 	return findEditObstacle(old, nil, ev) // The CIDR stays, so no other pool can be in the way.
