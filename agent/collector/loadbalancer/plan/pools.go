@@ -156,7 +156,7 @@ func (d *decision) explainNoPool(m *member, f pool.Family, skipped []string) Con
 	var remedy string
 	switch {
 	case len(namable) == 0:
-		remedy = "If a pool is meant for this Service, remove that cause. Otherwise add a pool or a range for Services (docs/load-balancer.md)"
+		remedy = "If a pool is meant for this Service, remove that cause. Otherwise add a new pool or a new range with allowedUses [LoadBalancer] (docs/load-balancer.md)"
 	case w.addr.IsValid():
 		remedy = "Ask for an IP of " + joinFirst(namable, " or ")
 	default:
