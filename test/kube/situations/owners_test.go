@@ -92,7 +92,7 @@ var _ = Describe("The owners of addresses:", func() {
 		for i := range 8 {
 			startPod(ctx, node1, fmt.Sprint("g", i), fromPool("growing"))
 		}
-		awaitText(ctx, "map growing", "8 of 63 IPs", "3 more nodes", "Forecast Unknown", "four days")
+		awaitText(ctx, "map growing", "8 of 61 IPs", "3 more nodes", "Forecast Unknown", "four days")
 
 		By("dating the allocations back, to one a day")
 		since := regexp.MustCompile(`since=\S+`)
