@@ -15,11 +15,11 @@ import (
 	"github.com/allod/allod/test/fixture/suite"
 )
 
-// pendingService names no pool of Allod, but one of MetalLB.
+// pendingService names no pool, and has an annotation that Allod ignores.
 const pendingService = `
 apiVersion: v1
 kind: Service
-metadata: { name: shop, annotations: { metallb.io/address-pool: old } }
+metadata: { name: shop, annotations: { metallb.io/loadBalancerIPs: 192.168.10.240 } }
 spec: { type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports: [{ port: 80 }] }
 `
 
@@ -103,6 +103,6 @@ var _ = Describe("kubeadm makes a cluster with the README's LAN, where", func() 
 		admin.await(ctx, "kubectl allod explain service shop | tr -s ' \\n' ' ' | grep -F 'ipam.allod.io/ipv4pools: lan20/services'")
 		admin.run(ctx, "kubectl annotate service shop ipam.allod.io/ipv4pools=lan20/services")
 		admin.await(ctx, "kubectl allod explain service shop | grep -F 192.168.20.24")
-		Expect(admin.run(ctx, "kubectl allod explain service shop")).To(ContainSubstring("metallb.io/address-pool"))
+		Expect(admin.run(ctx, "kubectl allod explain service shop")).To(ContainSubstring("metallb.io/loadBalancerIPs"))
 	})
 })
