@@ -92,7 +92,7 @@ var layers = []layer{
 	{pkg: "gc", own: append([]string{"internal/rules/subnets", "internal/records/usage", "internal/watch/watchmap", "internal/records/withheld", "gc/internal/owner", "internal/rules/admission", "internal/rules/fullness", "internal/records/rebuilt", "ipam", "ipam/backoff", "ipam/datastore/follow", "ipam/wake", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"internal/records/usage", "ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"internal/text/subject", "internal/rules/macreserved", "internal/rules/permit", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"internal/text/subject", "internal/rules/admission", "internal/rules/macreserved", "internal/rules/permit", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"internal/kubeobjects/guest", "internal/rules/kept", "internal/kubeobjects/nodestatus", "internal/kubeobjects/podstatus", "internal/records/rebuilt", "gc", "gc/internal/owner", "gc/kubewatch", "internal/kubeobjects/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "internal/cni/agentapi"},
@@ -113,7 +113,7 @@ var layers = []layer{
 	{pkg: "tunnel/kernel", own: []string{"ipam/plaintext", "ipam/pool", "tunnel"}, libs: []string{"github.com/google/nftables/...", "github.com/mdlayher/netlink", "github.com/vishvananda/netlink/...", "go4.org/netipx", "golang.org/x/sys/unix", "golang.zx2c4.com/wireguard/wgctrl/..."}},
 
 	{pkg: "install", own: []string{"internal/host/hostpaths", "internal/text/input", "internal/host/tmpfs"}, libs: []string{"github.com/google/renameio/v2"}},
-	{pkg: "agent/collector/loadbalancer/plan", own: append([]string{"agent/kube/annotation", "internal/rules/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
+	{pkg: "agent/collector/loadbalancer/plan", own: append([]string{"agent/health/advice", "agent/kube/annotation", "internal/rules/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},

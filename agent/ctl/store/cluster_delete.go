@@ -42,7 +42,7 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 	errs := []error{checkNoGuards(refs, before.AllPools())}
 	for _, r := range refs {
 		space := findSpaceOf(before, r)
-		if err := errors.Join(checkDeletable(space, r), c.rehearseDelete(ctx, space, r)); err != nil {
+		if err := errors.Join(checkDeletable(space, r, refs...), c.rehearseDelete(ctx, space, r)); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", r, c.Diagnose(err)))
 		}
 	}
@@ -85,7 +85,8 @@ func joinRefs(refs []Ref) string {
 }
 
 // checkDeletable returns an error that says what prevents the deletion of r. Only a pool can be in use.
-func checkDeletable(s snapshot.Snapshot, r Ref) error {
+// together are the objects that the same command deletes.
+func checkDeletable(s snapshot.Snapshot, r Ref, together ...Ref) error {
 	if r.Kind != KindPool {
 		return nil
 	}
@@ -102,6 +103,9 @@ func checkDeletable(s snapshot.Snapshot, r Ref) error {
 		}
 	}
 	heir, isRenamed := predictHeir(s, p)
+	if slices.Contains(together, Ref{KindPool, heir.Name}) {
+		return checkEmpty(s, p)
+	}
 	if isRenamed {
 		return nil
 	}

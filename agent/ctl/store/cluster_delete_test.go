@@ -54,5 +54,8 @@ func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 		if err := checkDeletable(s, Ref{KindPool, "lan"}); (err == nil) != isDeletable {
 			t.Errorf("the new pool has the gateway %s: %v", gateway, err)
 		}
+		if err := checkDeletable(s, Ref{KindPool, "lan"}, Ref{KindPool, "office"}); err == nil {
+			t.Error("both pools can be deleted together while an address is in use")
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,7 +16,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/internal/record"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -61,8 +61,8 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 	if finalizers != nil {
 		meta["finalizers"] = finalizers
 	}
-	if succeeds := e.Value.Succeeds; succeeds != "" && succeeds != readSucceeds(from) {
-		meta["annotations"] = map[string]any{record.AnnotationSucceeds: succeeds}
+	if annotations := planSuccession(from, e.Value.Succeeds); len(annotations) > 0 {
+		meta["annotations"] = annotations
 	}
 	if len(meta) == 0 && !needsStatusWrite {
 		// There is nothing to store. But the revision has to change, so that no delayed write at e.Rev
@@ -82,11 +82,13 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 	return t.patch(ctx, e, "status", nil, status)
 }
 
-// readSucceeds returns the stored value of [pool.Pool.Succeeds].
-func readSucceeds(from *origin) string {
-	var annotations map[string]string
-	_ = json.Unmarshal(from.meta["annotations"], &annotations) // an object may have none
-	return annotations[record.AnnotationSucceeds]
+// planSuccession returns the annotation that stores [pool.Pool.Succeeds], unless the object has it or needs none.
+func planSuccession(from *origin, succeeds string) map[string]string {
+	var have map[string]string
+	_ = json.Unmarshal(from.meta["annotations"], &have) // an object may have none
+	want := v1alpha1.FromPool(pool.Pool{Succeeds: succeeds}).Annotations
+	maps.DeleteFunc(want, func(key, value string) bool { return have[key] == value })
+	return want
 }
 
 // planActiveSpec returns the fields of a patch that stores the last active spec of want, and what belongs to

@@ -72,6 +72,15 @@ func TestPendingServiceIsToldWhatToName(t *testing.T) {
 	}
 }
 
+func TestConditionAdvisesThePlugin(t *testing.T) {
+	s := stateOf(service("a"))
+	s.Pools[0].Generation++ // The advice for a pool that is not active yet names a command.
+	conditionsWritten(&s)
+	if got := s.Services[0].Condition.Message; !strings.Contains(got, "kubectl allod status") {
+		t.Errorf("got %q", got)
+	}
+}
+
 // The condition tells reserved IPs from used ones, because the remedies differ.
 func TestFullPoolCountsItsReservedAddresses(t *testing.T) {
 	s := stateOf(service("a"), reserved("r", 0), pod(1), pod(2), pod(3))
