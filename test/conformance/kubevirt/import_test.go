@@ -129,6 +129,6 @@ func (s *site) importVMs(ctx context.Context) {
 		v.expectImported(ctx)
 	}
 	s.followPage(ctx, importPage, "Start VMs from another hypervisor")
-	s.run(ctx, "kubectl -n shop delete --cascade=foreground --timeout 5m vm erp files print", "kubectl delete -f vm-dns.yaml -f imported.yaml -f running.yaml")
+	s.run(ctx, "kubectl -n shop delete --cascade=foreground --timeout 5m vm erp files print", "kubectl delete -f old-lan.yaml -f vm-dns.yaml -f imported.yaml -f running.yaml")
 	s.startDHCPServer(ctx, suite.ManualBlock(s.readSection(tutorial, stepVM), "text"))
 }
