@@ -40,7 +40,9 @@ func CountAddresses(s snapshot.Snapshot, findNetworks func(poolName string) full
 func findRemainder(s snapshot.Snapshot, p pool.Pool, u pool.Usage) fullness.Remainder {
 	unassignable := pool.NewUnassignable(p, s.Reserved())
 	// Pools can overlap. As in u, only the blocks of p count.
-	isTaken := func(at snapshot.Place) bool { return at.Slot.State != block.Free && at.Pool.Name == p.Name }
+	isTaken := func(at snapshot.Place) bool {
+		return at.Slot.State != block.Free && s.InPool(p, at.Block.Pool, at.Block.CIDR)
+	}
 	return fullness.Remainder{Pool: p, Usage: u, IsAvailable: func(addr netip.Addr) bool {
 		return !unassignable.Contains(addr) && !slices.ContainsFunc(s.Find(addr), isTaken)
 	}}

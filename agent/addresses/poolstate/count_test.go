@@ -193,6 +193,22 @@ func TestOverlappingPoolIsCountedByItsOwnSettings(t *testing.T) {
 	}
 }
 
+// The block has the pool's name, but it is larger than the pool, and so belongs to none.
+func TestBlockOfNoPoolTakesNoEndOfAPool(t *testing.T) {
+	b, err := block.New(netip.PrefixFrom(addrOf(0), 29), block.Host("a"), 1, now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, _ = b.Allocate(block.Request{N: 8, Handle: "h", Type: block.Workload, Owner: block.Owner{Node: "a"}, Now: now})
+	s := snapshot.Snapshot{
+		Pools:  []pool.Pool{{Name: "small", Spec: pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 30), BlockSize: 30}.WithDefaults()}},
+		Blocks: []snapshot.Block{{Block: b.Relabel("small", nil)}},
+	}
+	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{} }).Pools[0]; got.Available.Int64() != 2 {
+		t.Errorf("%v addresses are free, want 2", got.Available)
+	}
+}
+
 func TestFreeAddressesOfAHugePoolAreFewRuns(t *testing.T) {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("fd00::1")}}
 	s := snapshot.Snapshot{
