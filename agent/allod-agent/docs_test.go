@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/show"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/test/reference"
 )
@@ -57,7 +58,7 @@ func commandSections(parent, plugin *cobra.Command) string {
 		b.WriteString("\n\n")
 		if usage := strings.TrimSuffix(cmd.UseLine(), " [flags]"); usage != cmd.CommandPath() {
 			if inPlugin != nil {
-				usage = strings.Replace(usage, "allod-agent", config.PluginName, 1)
+				usage = strings.Replace(usage, "allod-agent", string(advice.Plugin), 1)
 			}
 			fmt.Fprintf(&b, "```text\n%s\n```\n\n", usage)
 		}

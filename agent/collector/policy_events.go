@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/ipam/plaintext"
@@ -118,5 +117,5 @@ func describeGaps(gaps []enforcement.Problem) string {
 	if len(gaps) > 1 {
 		next, command = "Other nodes do not enforce them either. To see all causes:", advice.Own("status")
 	}
-	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(config.PluginName), maxEventLength)
+	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(advice.Plugin), maxEventLength)
 }

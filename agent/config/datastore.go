@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
 )
@@ -29,9 +30,6 @@ const (
 
 // DefaultPath is the file of the embedded store.
 const DefaultPath = "/var/lib/allod/ipam.db"
-
-// PluginName is the name of allod-agent as a plugin of kubectl.
-const PluginName = "kubectl allod"
 
 // The flags and environment variables of a datastore.
 const (
@@ -89,7 +87,7 @@ func (d *Datastore) Load(cmd *cobra.Command) error {
 		from:    d.typeFrom,
 		path:    settingOrigin{changed(FlagDatastorePath), os.Getenv(EnvDatastorePath) != ""},
 		cluster: settingOrigin{changed(FlagKubeconfig) || changed(FlagContext), os.Getenv(EnvKubeconfig) != ""},
-		plugin:  cmd.Root().DisplayName() == PluginName,
+		plugin:  cmd.Root().DisplayName() == string(advice.Plugin),
 		exists:  exists,
 	}
 	var err error

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/health/advice"
 )
 
@@ -18,7 +17,7 @@ type adviceWriter struct {
 }
 
 func (w adviceWriter) Write(p []byte) (int, error) {
-	if _, err := w.file.WriteString(advice.Program(config.PluginName).Quote(string(p))); err != nil {
+	if _, err := w.file.WriteString(advice.Plugin.Quote(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil

@@ -36,6 +36,7 @@ import (
 	"github.com/allod/allod/agent/ctl/show"
 	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/health/advice"
 )
 
 // addOperatorCommands adds the commands that both programs have.
@@ -126,7 +127,7 @@ func NewRoot(p Program) *cobra.Command {
 		},
 	})
 	if p.IsPlugin {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: config.PluginName}
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: string(advice.Plugin)}
 		advisePlugin(root)
 	}
 	if p.OpenEmbedded == nil {

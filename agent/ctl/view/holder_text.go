@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/listing"
@@ -202,7 +203,7 @@ func (p paragraphs) writeDetail(label, text string) {
 // clauses, so that a command stays in one piece.
 func (p paragraphs) writeSentences(prefix, text string) {
 	const leastWidth = 40
-	const spare = len("kubectl allod") - len("allod-agent") // The name of the program may be replaced later.
+	const spare = len(advice.Plugin) - len("allod-agent") // The name of the program may be replaced later.
 	width := max(p.width-len(prefix)-spare, leastWidth)
 	var lines []string
 	for _, clause := range splitClauses(plaintext.Line(text)) {

@@ -19,6 +19,9 @@ const agentProgram = "allod-agent"
 // Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent".
 type Program string
 
+// Plugin is the program that the operator of a cluster has.
+const Plugin Program = "kubectl allod"
+
 // Command is a command line that an operator can copy. The zero value is no command.
 type Command struct {
 	isOwn bool
@@ -76,6 +79,9 @@ var hostOnlyFlag = regexp.MustCompile(`^[^"\n;]*--(stopped|datastore)`)
 // Quote returns the text of a library or an agent with the commands in it named after p. Their authors cannot know how
 // the program is called, and released ones have no other way to advise a command.
 func (p Program) Quote(text string) string {
+	if !strings.Contains(text, agentProgram) {
+		return text
+	}
 	var out strings.Builder
 	copied := 0
 	for _, m := range quoted.FindAllStringSubmatchIndex(text, -1) {

@@ -48,12 +48,9 @@ func (c Condition) Waits() bool { return c.Reason != "" && c.Reason != Assigned 
 // maxCause limits a text that quotes annotations. The API server refuses a message above 32 KiB.
 const maxCause = 2000
 
-// onCluster is the program that the reader of a Service's condition has.
-const onCluster advice.Program = "kubectl allod"
-
 // because returns a condition with this reason.
 func (r Reason) because(format string, args ...any) Condition {
-	return Condition{r, sanitizeMessage(onCluster.Quote(fmt.Sprintf(format, args...)))}
+	return Condition{r, sanitizeMessage(advice.Plugin.Quote(fmt.Sprintf(format, args...)))}
 }
 
 // sanitizeMessage returns a text that the API server stores unchanged. The API server reads a write as YAML, which
