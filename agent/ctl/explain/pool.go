@@ -409,12 +409,28 @@ func (e *PoolExplanation) writeTo(p page) {
 	p.writeField("Pool", e.Name+", "+row.CIDR+output.InSpace(row.AddressSpace))
 	p.writeField("IPs", fmt.Sprintf("%s in use, %s free, %s cooling down, %s reserved", row.Allocated, row.Available, row.Cooling, row.Reserved))
 	for _, r := range row.Ranges {
-		p.writeField("Range", r.Describe(), fmt.Sprintf("for %s, assignmentMode %s", view.JoinUses(r.AllowedUses, ", "), r.AssignmentMode), r.DescribeSelectors())
+		p.writeField("Range", r.Describe(), describeUsers(r.AllowedUses, r.AssignmentMode), r.DescribeSelectors())
 	}
 	p.writeField("Networks", strings.Join(e.Networks, ", "))
 	p.writeField("Overlaps", e.Overlaps...)
 	e.writeDetails(p.details())
 	p.writeFindings(e.Findings[1:])
+}
+
+// describeUsers says who gets the addresses of a range. The use Tunnel is a default that a LAN has too, so it is named only alone.
+func describeUsers(uses []pool.Use, mode pool.AssignmentMode) string {
+	var users []string
+	if slices.Contains(uses, pool.UseWorkload) {
+		users = append(users, "pods")
+	}
+	if slices.Contains(uses, pool.UseLoadBalancer) {
+		users = append(users, "Services")
+	}
+	text := "for " + cmp.Or(strings.Join(users, " and "), "the nodes' tunnels")
+	if mode == pool.Manual {
+		text += " that ask for it"
+	}
+	return text
 }
 
 func (e *PoolExplanation) writeDetails(p page) {

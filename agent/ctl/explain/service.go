@@ -164,7 +164,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	case svc.Condition.Waits():
 		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), result)
 	case e.Reason != "":
-		if _, remarks, hasRemarks := strings.Cut(e.Message, "; "); hasRemarks { // The first part names the IPs.
+		if remarks := svc.Remarks(); remarks != "" {
 			e.Findings.add(remarks, "")
 		}
 		e.setResult(state, result)

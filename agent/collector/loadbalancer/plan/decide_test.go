@@ -72,6 +72,18 @@ func TestPendingServiceIsToldWhatToName(t *testing.T) {
 	}
 }
 
+func TestRemarksAreOnlyTheNotes(t *testing.T) {
+	const ignored = "metallb.io/address-pool"
+	s := stateOf(service("a", shares), service("b", shares, func(s *Service) { s.Annotations[ignored] = "k" }))
+	conditionsWritten(&s)
+	if got := s.Services[0].Remarks(); got != "" {
+		t.Errorf("a Service without notes has the remarks %q", got)
+	}
+	if got := s.Services[1].Remarks(); !strings.Contains(got, ignored) || strings.Contains(got, "checksum") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestConditionAdvisesThePlugin(t *testing.T) {
 	s := stateOf(service("a"))
 	s.Pools[0].Generation++ // The advice for a pool that is not active yet names a command.

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -146,10 +145,7 @@ func (d *decision) listNamable(m *member, f pool.Family) (names []string) {
 // a pool's uses, which could stop the pods of that pool.
 func (d *decision) explainNoPool(m *member, f pool.Family, skipped []string) Condition {
 	w, namable := m.owner.wishes[f], d.listNamable(m, f)
-	what, key := fmt.Sprintf("an %s address", f), annotation.IPv4PoolsKey
-	if f == pool.V6 {
-		key = annotation.IPv6PoolsKey
-	}
+	what := fmt.Sprintf("an %s address", f)
 	if w.addr.IsValid() {
 		what = w.addr.String()
 	}
@@ -160,7 +156,7 @@ func (d *decision) explainNoPool(m *member, f pool.Family, skipped []string) Con
 	case w.addr.IsValid():
 		remedy = "Ask for an IP of " + joinFirst(namable, " or ")
 	default:
-		remedy = fmt.Sprintf("Annotate the Service with %s: %s", key, joinFirst(namable, " or "))
+		remedy = fmt.Sprintf("Annotate the Service with %s: %s", poolsKey[f], joinFirst(namable, " or "))
 	}
 	return NoPool.because("no IP pool can allocate %s (%s). %s", what, cmp.Or(joinFirst(skipped, "; "), "no pool for Services has such an address"), remedy)
 }

@@ -132,7 +132,7 @@ func (r *request) noteMissingPools(f pool.Family, names []string, among pools) {
 		case slices.ContainsFunc(among, func(p pool.Pool) bool { return p.Named([]string{name}) }):
 		case len(among.findRanges(name, f)) > 0:
 		case among.hasName(name):
-			r.addNote("IP pool %s was split; name its parts in annotation %s", name, key)
+			r.addNote("IP pool %s was split or renamed; name what replaced it in annotation %s", name, key)
 		default:
 			r.addNote("annotation %s names %q, which is not an IP pool", key, name)
 		}

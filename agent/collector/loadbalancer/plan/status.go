@@ -67,6 +67,13 @@ func (d *decision) statusOf(m *member) Status {
 	return s
 }
 
+// Remarks returns the notes in the condition of a Service that has its addresses, such as that an annotation has no effect.
+func (s *Service) Remarks() string {
+	withoutTerms := strings.TrimSuffix(s.Condition.Message, "; "+s.sharingTerms(s.Owner().SharingKey))
+	_, remarks, _ := strings.Cut(withoutTerms, "; ") // The first part names the addresses.
+	return remarks
+}
+
 // waitForFormerMembers returns s, unless s gives m an address that a Service outside m's group still shows. Then
 // it returns a status in which m waits. The other Service has just left the group and loses the address in this
 // pass, so m gets it in the next one (INV-1).
