@@ -54,7 +54,7 @@ var layers = []layer{
 	{pkg: "internal/host/tmpfs"},
 	{pkg: "internal/host/hostpaths", own: []string{"internal/text/input"}},
 	{pkg: "internal/rules/admission", own: []string{"ipam/block", "ipam/pool"}},
-	{pkg: "internal/rules/fullness", own: []string{"ipam/pool"}, libs: []string{"go4.org/netipx"}},
+	{pkg: "internal/rules/fullness", own: []string{"internal/rules/subnets", "ipam/pool"}, libs: []string{"go4.org/netipx"}},
 	{pkg: "internal/rules/subnets", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "internal/rules/macreserved", own: []string{"ipam/pool"}},
 	{pkg: "internal/rules/permit", own: []string{"internal/rules/macreserved", "internal/text/macaddr", "ipam/pool"}},

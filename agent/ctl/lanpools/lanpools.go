@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -31,13 +32,13 @@ type Networks struct {
 // ReadFor lists the definitions if p may be a LAN pool, and n does not have them yet. A command calls it when it is about to
 // advise a tunnel for p.
 func (n *Networks) ReadFor(ctx context.Context, api dynamic.Interface, p pool.Pool) {
-	if n.Definitions == nil && n.Err == nil && podnetwork.MayBeLANPool(p) {
+	if n.Definitions == nil && n.Err == nil && subnets.MayBeLANPool(p) {
 		n.Definitions, n.Err = podnetwork.ListDefinitions(ctx, api)
 	}
 }
 
 // IsUnknown reports whether p may be a LAN pool, and the definitions could not be listed.
-func (n Networks) IsUnknown(p pool.Pool) bool { return n.Err != nil && podnetwork.MayBeLANPool(p) }
+func (n Networks) IsUnknown(p pool.Pool) bool { return n.Err != nil && subnets.MayBeLANPool(p) }
 
 // CanAdviseTunnel reports whether p is known not to be a LAN pool.
 func (n Networks) CanAdviseTunnel(p pool.Pool) bool {

@@ -4,22 +4,17 @@ package podnetwork
 
 import (
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // This file recognizes LAN pools. The gateway of such a pool is a router, so no node may take it, and a tunnel for the pool
 // would cut the nodes off from the LAN.
 
-// MayBeLANPool reports whether p is a Manual pool without a tunnel and without NAT. Only for such a pool does
-// [IsLANPool] depend on the networks.
-func MayBeLANPool(p pool.Pool) bool {
-	return p.Spec.AssignmentMode == pool.Manual && !p.Spec.HasTunnel() && !p.Spec.NATOutgoing
-}
-
 // IsLANPool reports whether p may be a LAN pool, and one of the definitions names it for a shared segment. A typo
 // elsewhere in that definition does not matter. definitions is the result of [ListDefinitions].
 func IsLANPool(p pool.Pool, definitions map[string]Network) bool {
-	if !MayBeLANPool(p) {
+	if !subnets.MayBeLANPool(p) {
 		return false
 	}
 	for _, n := range definitions {

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
@@ -56,7 +57,7 @@ func (rd Reader) readLANPools(ctx context.Context, pod kube.Meta, space string, 
 			break
 		}
 	}
-	if dropOtherPools(matched, space, podnetwork.MayBeLANPool); len(matched) == 0 {
+	if dropOtherPools(matched, space, subnets.MayBeLANPool); len(matched) == 0 {
 		return lans, nil
 	}
 	var err error

@@ -11,6 +11,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -28,7 +29,7 @@ const MostUnusable = 4
 // DependsOnRouters reports whether the routers of the networks are looked up to count u, the figures of p or of a part of it.
 // The lookup is expensive in a large cluster, so a pool of the pod network gets it only when it is nearly full.
 func DependsOnRouters(p pool.Pool, u pool.Usage) bool {
-	mayBeLAN := p.Spec.AssignmentMode == pool.Manual && !p.Spec.HasTunnel() && p.Spec.Allows(pool.UseWorkload)
+	mayBeLAN := subnets.MayBeLANPool(p) && p.Spec.Allows(pool.UseWorkload)
 	return u.Available.Sign() > 0 && (mayBeLAN || u.Available.Cmp(big.NewInt(MostUnusable)) <= 0)
 }
 
