@@ -22,12 +22,12 @@ func (f Facts) hasMultus() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
 }
 
-// HasSecondaryNetworks reports whether the cluster has both another CNI plugin and Multus, or Allod is installed for that.
+// HasSecondaryNetworks reports whether the cluster has both Multus and a sign of another CNI plugin, or Allod is installed for that.
 func (f Facts) HasSecondaryNetworks() bool {
 	isInstalledBeside := slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
 		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
 	})
-	hasOtherPlugin := slices.ContainsFunc(f.checkOtherPlugins(f.detectDistribution()), func(o Finding) bool { return o.Severity == Problem })
+	hasOtherPlugin := len(f.checkOtherPlugins(f.detectDistribution())) > 0
 	return isInstalledBeside || (hasOtherPlugin && f.hasMultus())
 }
 

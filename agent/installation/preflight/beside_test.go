@@ -42,6 +42,14 @@ func TestMultusAloneIsNoPodNetwork(t *testing.T) {
 	}
 }
 
+func TestAnUnknownPluginStaysToo(t *testing.T) {
+	f := Facts{Nodes: make([]corev1.Node, 1)}
+	f.Nodes[0].Name, f.Nodes[0].Status.Conditions = "node-a", []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+	if f.addDaemonSet("kube-multus-ds", "multus"); !f.HasSecondaryNetworks() {
+		t.Error("Allod would become the pod network of nodes that have one")
+	}
+}
+
 func TestAnInstallationWithoutPodNetworkIsCheckedAsOne(t *testing.T) {
 	for namespace, want := range map[string]bool{Namespace: true, "shop": false} {
 		var set appsv1.DaemonSet
