@@ -10,18 +10,22 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 )
 
-var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource "`)
+var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource "([^"]*)"`)
 
 // adviseRole returns the line that follows an error about a missing permission, or "". The error names only the first of the
 // permissions that the command needs.
 func adviseRole(cmd *cobra.Command, err error) string {
-	if !store.IsForbidden(err) || !deniedByRBAC.MatchString(err.Error()) { // An admission policy also answers Forbidden.
+	const more = " (docs/security.md#roles-for-people).\n"
+	denied := deniedByRBAC.FindStringSubmatch(err.Error())
+	if !store.IsForbidden(err) || denied == nil { // An admission policy also answers Forbidden.
 		return ""
+	}
+	if resource := denied[1]; resource == "pods/exec" || resource == "pods/log" {
+		return "Ask an administrator to bind the Role allod-troubleshooter to your account" + more
 	}
 	for cmd.Parent() != nil && cmd.Parent() != cmd.Root() {
 		cmd = cmd.Parent()
 	}
-	const more = " (docs/security.md#roles-for-people).\n"
 	switch cmd.Name() {
 	case "status", "show", "map", "who-has", "explain", "check", "ping", "bugreport":
 		return "Ask an administrator to bind the ClusterRole allod-viewer to your account" + more

@@ -24,6 +24,7 @@ func TestMissingPermissionNamesTheRole(t *testing.T) {
 		want    string
 	}{
 		{"explain pod", ofRBAC, "allod-viewer"},
+		{"ping", forbid(`User "tenant" cannot create resource "pods/exec"`), "allod-troubleshooter"},
 		{"release", ofRBAC, "allod-operator"},
 		{"release", forbid("a policy says that a block cannot be deleted"), ""},
 		{"show", errors.New("no route to host"), ""},
@@ -36,7 +37,7 @@ func TestMissingPermissionNamesTheRole(t *testing.T) {
 			t.Fatal(err)
 		}
 		reportError(cmd, c.err)
-		if got := regexp.MustCompile(`allod-(viewer|operator)`).FindString(said.String()); got != c.want {
+		if got := regexp.MustCompile(`allod-(viewer|operator|troubleshooter)`).FindString(said.String()); got != c.want {
 			t.Errorf("%s names the role %q, want %q: %s", c.command, got, c.want, &said)
 		}
 	}

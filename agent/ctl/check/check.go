@@ -193,9 +193,8 @@ func writeReport(w io.Writer, r view.Report, program string) {
 		fmt.Fprintf(w, "%s\n", plaintext.Line(r.Collector))
 	}
 	s := r.Summary
-	fmt.Fprintf(w, "%s, %s: %s, %s, %s, %s, %d allocated, %d cooling\n",
+	fmt.Fprintf(w, "%s, %s: %s, %s, %s in use, %d cooling down\n",
 		output.Count(s.Problems, "problem"), output.Count(s.Notices, "notice"),
-		output.Count(s.Pools, "pool"), output.Count(s.Reservations, "reservation"),
-		output.Count(s.Blocks, "block"), output.CountIrregular(s.Affinities, "affinity", "affinities"), s.Allocated, s.Cooling)
+		output.Count(s.Pools, "pool"), output.Count(s.Reservations, "reservation"), output.Count(s.Allocated, "IP"), s.Cooling)
 	fmt.Fprintf(w, "This covers only the records. For the health of Allod as a whole, run: %s status\n", program)
 }

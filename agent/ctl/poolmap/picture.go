@@ -32,9 +32,10 @@ var (
 	glyphInUse    = glyph{"█", "in use", output.Green}
 	glyphCooling  = glyph{"~", "cooling down", output.Yellow}
 	glyphReserved = glyph{"x", "reserved", output.Faint}
+	glyphOutside  = glyph{"-", "outside the ranges", output.Faint}
 	glyphStranger = glyph{"!", "another machine", output.Red}
 
-	legendOrder = []glyph{glyphFree, glyphEmpty, glyphLow, glyphMedium, glyphHigh, glyphFull, glyphInUse, glyphCooling, glyphReserved, glyphStranger}
+	legendOrder = []glyph{glyphFree, glyphEmpty, glyphLow, glyphMedium, glyphHigh, glyphFull, glyphInUse, glyphCooling, glyphReserved, glyphOutside, glyphStranger}
 )
 
 const (
@@ -174,6 +175,8 @@ func (p *Pool) glyphOf(cell netip.Prefix, use cellUse) glyph {
 	}
 	isAddress := cell.IsSingleIP()
 	switch {
+	case isAddress && taken == 0 && p.spec.IsOutsideRanges(cell.Addr()):
+		return glyphOutside
 	case usable.Sign() == 0, taken == 0 && p.usage.Available.Sign() == 0: // No pod gets what is left of a full pool.
 		return glyphReserved
 	case taken == 0 && use.isClaimed && !isAddress && !p.isLAN:

@@ -85,7 +85,7 @@ func TestBlocksDoNotShowOnALAN(t *testing.T) {
 		around view.Surroundings
 		want   []string // nil if the blocks matter
 	}{
-		"ranges":              {"192.168.8.0/24", setRanges, view.Surroundings{}, []string{"147 IPs free", "\n192.168.8.0   ███·", "\n192.168.8.192 xxx"}},
+		"ranges":              {"192.168.8.0/24", setRanges, view.Surroundings{}, []string{"147 IPs free", "\n192.168.8.0   ███·", "\n192.168.8.192 ---"}},
 		"a segment":           {"192.168.8.0/22", keep, onSegment, []string{"1020 IPs free", "1 cell = 1 IP", "\n192.168.11.192 ·"}},
 		"a large segment":     {"192.168.0.0/16", keep, onSegment, []string{"65531 IPs free", "1 cell = 64 IPs", "61440 IPs"}},
 		"a routed pool":       {"192.168.8.0/24", keep, view.Surroundings{}, nil},

@@ -139,7 +139,7 @@ func TestAddressSpaces(t *testing.T) {
 	web, db := start(t, "n1", "web"), start(t, "n1", "db")
 	report(t, web, corev1.PodRunning, addFrom(t, "", "lan", web))
 	report(t, db, corev1.PodRunning, addFrom(t, "blue", "blue", db))
-	o.run("", "check").ends(0, "0 problems, 0 notices: 2 pools", "2 allocated")
+	o.run("", "check").ends(0, "0 problems, 0 notices: 2 pools", "2 IPs in use")
 	o.run("", "who-has", "10.9.0.10").onOneLine().ends(0,
 		"10.9.0.10 is allocated to pod shop/web", "10.9.0.10 in address space blue is allocated to pod shop/db").lacks("also")
 	o.explain("pod shop/db").ends(0, "from pool blue in address space blue")
@@ -153,10 +153,11 @@ func TestAddressSpaces(t *testing.T) {
 	must(t, os.WriteFile(file, []byte(leak.out), 0o600))
 	o.run("", "release", "--from-report", file).ends(0, "10.9.0.10 in address space blue", "1 released")
 	o.run("", "delete", "ippool/blue").ends(0, "ippool/blue deleted")
-	o.run("", "check").ends(0, "0 problems, 0 notices: 1 pool", "1 block", "1 allocated")
+	o.run("", "check").ends(0, "0 problems, 0 notices: 1 pool", "1 IP in use")
+	o.run("", "check", "-o", "json").ends(0, `"blocks": 1,`)
 
 	o.apply(poolManifest("red", "cidr: 10.9.0.0/24, addressSpace: red, assignmentMode: Manual")).ends(0).lacks("warning")
 	addFrom(t, "red", "red", start(t, "n1", "cache"))
 	o.run("", "split", "ippool/red", "--into", "2").ends(0, "red-0", "red-1")
-	o.run("", "check").ends(0, "0 problems, 0 notices: 3 pools", "2 allocated")
+	o.run("", "check").ends(0, "0 problems, 0 notices: 3 pools", "2 IPs in use")
 }

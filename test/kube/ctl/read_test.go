@@ -42,7 +42,7 @@ func TestShowAndCheck(t *testing.T) {
 		through.run("", "show", "--blocks").ends(0, got[0].Block.String(), "host:node-a"),
 		through.run("", "show", "--addresses").ends(0, got[0].Addr.String(), "shop/web", "node-a"),
 		through.run("", "show", "--ip", got[1].Addr.String()).ends(0, "allocated", "shop/web"),
-		through.run("", "check").ends(0, "0 problems, 0 notices: 1 pool, 0 reservations, 1 block, 1 affinity, 3 allocated"),
+		through.run("", "check").ends(0, "0 problems, 0 notices: 1 pool, 0 reservations, 3 IPs in use"),
 	} {
 		if r.err != "" {
 			t.Errorf("stderr: %s", r.err)
