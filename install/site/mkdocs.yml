@@ -17,9 +17,17 @@ theme:
   features: [navigation.top, search.highlight]
 extra_css: [allod.css]
 
+extra:
+  # Where a search leads first, for words that are in several headings or in none. It also does if the search has more words.
+  first_hits:
+    - [install, install.html]
+    - [uninstall, upgrade.html#uninstall]
+    - [rename, pools.html#rename-a-pool]
+    - [RVTools, vm-import.html]
+
 markdown_extensions:
   - tables
-  - pymdownx.highlight
+  - pymdownx.highlight: { pygments_lang_class: true }
   - pymdownx.superfences
   - toc:
       permalink: true
