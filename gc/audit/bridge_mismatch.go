@@ -4,15 +4,15 @@ package audit
 
 import (
 	"cmp"
-	"strings"
 
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/internal/text/subject"
 )
 
 // Bridge returns the finding for a bridge whose gateway does not fit the blocks of its node. Only that node can see it.
 // The first sentence of description has the cause, and the rest says what to do.
 func Bridge(object, description string) Finding {
-	cause, action, _ := strings.Cut(description, ". ")
+	cause, action := steps.Cut(description)
 	found := *new(audit).add(BridgeMismatch, subject.Parse(object), "%s", cause)
 	found.Action = cmp.Or(action, found.Action)
 	return found

@@ -330,8 +330,7 @@ var objectCases = []struct {
 		},
 		want: []finding{{
 			PoolNotAllocatable, "pool late",
-			"CIDROverlap: 10.64.128.0/17 overlaps pool default-v4 (10.64.0.0/16), which goes first. " +
-				"To share a subnet, delete this pool, and give default-v4 spec.ranges: [{name: late, addresses: [FIRST-LAST]}, …]. On isolated networks, set spec.addressSpace",
+			"CIDROverlap: 10.64.128.0/17 overlaps pool default-v4 (10.64.0.0/16), which goes first",
 		}},
 	},
 	{

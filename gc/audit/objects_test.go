@@ -125,6 +125,17 @@ func TestActionsNameTheCommand(t *testing.T) {
 	}
 }
 
+func TestInactivePoolHasTheAdviceOfItsStatus(t *testing.T) {
+	s := snapshottest.Sound(t)
+	twin := s.Pools[0]
+	twin.Name, twin.UID, twin.Status = "twin", "twin", pool.Status{}
+	s.Pools = pool.Admit(append(s.Pools, twin), nil)
+	found := Objects(s, nil)
+	if len(found) != 1 || found[0].What+". "+found[0].Action != pool.ReasonCIDROverlap+": "+s.Pools[1].Status.Message {
+		t.Errorf("got %+v", found)
+	}
+}
+
 func TestBridgeFindingHasTheNodesAdvice(t *testing.T) {
 	got := Bridge("node a", "the bridge has 10.0.0.1/24. Delete it. Then wait")
 	if got.Code != BridgeMismatch || got.Severity != SeverityProblem || got.What != "the bridge has 10.0.0.1/24" || got.Action != "Delete it. Then wait" {

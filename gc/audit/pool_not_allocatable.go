@@ -3,7 +3,10 @@
 package audit
 
 import (
+	"cmp"
+
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -13,7 +16,9 @@ func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
 	if standing.Intended() || standing.Status == snapshot.NotAdmitted { // checkPoolStatus reports NotAdmitted
 		return
 	}
-	found := a.add(PoolNotAllocatable, subject.Pool(p.Name), "%s: %s", standing.Status, standing.Message)
+	cause, todo := steps.Cut(standing.Message)
+	found := a.add(PoolNotAllocatable, subject.Pool(p.Name), "%s: %s", standing.Status, cause)
+	found.Action = cmp.Or(todo, found.Action)
 	if standing.Status == pool.ReasonWaitingForAgents || standing.Status == snapshot.UnknownFeature {
 		found.Action = "complete the upgrade of Allod: its agents, its collector and this program"
 	}

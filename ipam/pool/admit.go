@@ -111,10 +111,14 @@ func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, messa
 
 // explainOverlap advises the operator of p, which overlaps an active pool.
 func explainOverlap(p, winner Pool) string {
-	toShare := fmt.Sprintf("To share a subnet, delete this pool, and give %s spec.ranges: [{name: %s, addresses: [FIRST-LAST]}, …]. "+
-		"On isolated networks, set spec.addressSpace", winner.Name, p.Name)
+	uses := ""
+	if slices.Equal(p.Spec.AllowedUses, []Use{UseLoadBalancer}) {
+		uses = ", allowedUses: [LoadBalancer]"
+	}
+	toShare := fmt.Sprintf("To share a subnet, delete this pool, and give %s spec.ranges: [{name: %s, addresses: [FIRST-LAST]%s}, …]. "+
+		"On isolated networks, set spec.addressSpace", winner.Name, p.Name, uses)
 	if p.Spec.CIDR == winner.Spec.CIDR {
-		return fmt.Sprintf("pool %s has the same CIDR. To rename it, see docs/pools.md#rename-a-pool. %s", winner.Name, toShare)
+		return fmt.Sprintf("pool %[1]s has the same CIDR. To finish a rename, delete %[1]s as in docs/pools.md#rename-a-pool. %s", winner.Name, toShare)
 	}
 	return fmt.Sprintf("%v overlaps pool %s (%v), which goes first. %s", p.Spec.CIDR, winner.Name, winner.Spec.CIDR, toShare)
 }

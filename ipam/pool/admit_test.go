@@ -136,6 +136,7 @@ func TestAdmitMessages(t *testing.T) {
 		valid("fourth", "10.2.0.0/16", born(4), spec(func(s *Spec) { s.NodeSelector, s.IPIPMode, s.VXLANMode = "all()", Always, Always })),
 		valid("old", "10.3.0.0/24", born(5), was(ReasonOK), deleting),
 		valid("renamed", "10.3.0.0/24", born(6)),
+		valid("services", "10.0.0.240/28", born(7), spec(func(s *Spec) { s.BlockSize, s.AllowedUses = 28, []Use{UseLoadBalancer} })),
 	}, cidrs("10.1.9.0/28", "10.1.0.16/28", "10.1.3.0/26"))
 	for i, want := range [][]string{
 		{"hands out"},
@@ -144,6 +145,7 @@ func TestAdmitMessages(t *testing.T) {
 		{"spec.nodeSelector", "leave it empty", "; spec.ipipMode"},
 		{"being deleted"},
 		{"pool old (10.3.0.0/24), which is being deleted"},
+		{"name: services", "allowedUses: [LoadBalancer]"},
 	} {
 		for _, part := range want {
 			if m := pools[i].Status.Message; !strings.Contains(m, part) || strings.Contains(m, "\n") {

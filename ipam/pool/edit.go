@@ -136,9 +136,9 @@ func FindObstacle(p Pool, next Spec, pools []Pool, blocks []netip.Prefix, isAllo
 	}
 	outside := slices.DeleteFunc(slices.Clone(blocks), func(b netip.Prefix) bool { return !p.contains(b) || edited.contains(b) })
 	if len(outside) > 0 {
-		return Obstacle{ReasonAddressesInUse, fmt.Sprintf("block %v is in use, and does not lie inside %v (such blocks: %d); "+
-			"free their IPs, including the tunnel IPs of nodes, or set spec.cidr back to %v",
-			slices.MinFunc(outside, netip.Prefix.Compare), next.CIDR, len(outside), p.Spec.CIDR)}
+		return Obstacle{ReasonAddressesInUse, fmt.Sprintf("block %v is in use, and does not lie inside %v. "+
+			"Set spec.cidr back to %v, and first empty the rest of the pool (docs/pools.md#widen-or-narrow-a-pool)",
+			slices.MinFunc(outside, netip.Prefix.Compare), next.CIDR, p.Spec.CIDR)}
 	}
 	if other, n := findOtherSize(edited, blocks); n > 0 {
 		return Obstacle{ReasonBlockSizeConflict, explainOtherSize(edited, other, n)}

@@ -43,6 +43,7 @@ var layers = []layer{
 	{pkg: "internal/records/occupied", own: []string{"ipam/block"}},
 	{pkg: "internal/kubeobjects/guest"},
 	{pkg: "internal/text/refusal"},
+	{pkg: "internal/text/steps"},
 	{pkg: "internal/watch/relist"},
 	{pkg: "internal/watch/paging", libs: []string{"k8s.io/apimachinery/..."}},
 	{pkg: "internal/text/listing"},
@@ -92,7 +93,7 @@ var layers = []layer{
 	{pkg: "gc", own: append([]string{"internal/rules/subnets", "internal/records/usage", "internal/watch/watchmap", "internal/records/withheld", "gc/internal/owner", "internal/rules/admission", "internal/rules/fullness", "internal/records/rebuilt", "ipam", "ipam/backoff", "ipam/datastore/follow", "ipam/wake", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot", own: append([]string{"internal/records/usage", "ipam", "ipam/plaintext", "ipam/datastore/codec", "ipam/datastore/kv", "ipam/datastore/memstore", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
 	{pkg: "gc/snapshot/snapshottest", own: append([]string{"gc", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"internal/text/subject", "internal/rules/admission", "internal/rules/macreserved", "internal/rules/permit", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"internal/text/steps", "internal/text/subject", "internal/rules/admission", "internal/rules/macreserved", "internal/rules/permit", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"internal/kubeobjects/guest", "internal/rules/kept", "internal/kubeobjects/nodestatus", "internal/kubeobjects/podstatus", "internal/records/rebuilt", "gc", "gc/internal/owner", "gc/kubewatch", "internal/kubeobjects/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "internal/cni/agentapi"},

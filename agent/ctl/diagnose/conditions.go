@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -81,7 +81,7 @@ func (f Facts) addConditions(p *Part, earlier causes, isWanted func(metav1.Condi
 		}
 	}
 	for cause, messages := range explained.all {
-		first, _, _ := strings.Cut(messages[0].text, ". ") // the advice follows
+		first, _ := steps.Cut(messages[0].text)
 		p.explain(cause, fmt.Sprintf("The agent of %s says: %s", messages[0].node, withFullStop(first)))
 	}
 	for key, messages := range byCause.all {

@@ -609,6 +609,7 @@ func TestParseSandboxError(t *testing.T) {
 		cause + " (requested by pod annotation ipam.allod.io/ipAddrs; " + add:                                  cause + " (requested by pod annotation ipam.allod.io/ipAddrs)",
 		`assign 10.0.0.1: IP address is in use by pod a/b on node c, interface net1 of container "81e7"; wait`: "10.0.0.1 is in use by pod a/b on node c; wait",
 		cause + " (" + add: cause,
+		"assign 10.0.0.1: IP address is reserved: it is in no range":                                                                                                                 "10.0.0.1 is reserved: it is in no range",
 		cause + " (requested by MAC address M in IPReservation r; " + add:                                                                                                            cause + " (the IP is reserved for its MAC address M in IPReservation r)",
 		cause + " (IPv4 for node n1, namespace shop) (requested by annotation a (of the pod); " + add:                                                                                cause,
 		runtime + `plugin type="multus" name="multus-cni-network" failed (add): ` + multus + `plugin type="macvlan" failed (add): ` + cause:                                          "network lan fails: " + cause,

@@ -41,9 +41,9 @@ var reservationClause = regexp.MustCompile(` \(requested by (.* IPReservation [^
 // annotationClause matches the part of requestSuffix that names an annotation.
 var annotationClause = regexp.MustCompile(` \(requested by ([^;]*annotation [^\s;]+); ADD `)
 
-// These match the parts of the error about an IP in use that its reader does not need.
+// These match the parts of the error about a static IP that its reader does not need.
 var (
-	inUsePrefix   = regexp.MustCompile(`\bassign (\S+): IP address is in use`)
+	assignPrefix  = regexp.MustCompile(`\bassign (\S+): IP address is `)
 	holderSandbox = regexp.MustCompile(`, interface \S+ of container \\*"[^"\\]*\\*"`)
 )
 
@@ -78,7 +78,7 @@ func (e SandboxError) IsAbout(subject string) bool {
 func (e SandboxError) Summary() string {
 	cause := requestSuffix.ReplaceAllString(e.Cause, "")
 	cause = holderSandbox.ReplaceAllString(cause, "")
-	cause = inUsePrefix.ReplaceAllString(cause, "$1 is in use")
+	cause = assignPrefix.ReplaceAllString(cause, "$1 is ")
 	if reservation := e.findReservation(); reservation != "" {
 		cause += " (the IP is reserved for its " + reservation + ")"
 	} else if match := annotationClause.FindStringSubmatch(e.Cause); match != nil {

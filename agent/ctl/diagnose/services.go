@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -107,7 +108,11 @@ func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Serv
 			found.State = Warning
 		}
 	default:
-		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(plaintext.Shorten(first.Condition.Message, maxEventLength)))
+		cause, todo := steps.Cut(plaintext.Shorten(first.Condition.Message, maxEventLength))
+		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(cause))
+		if todo != "" {
+			found.Next = withFullStop(todo) + " " + found.Next
+		}
 		if first.ForAudit().Brief {
 			found.State = Warning
 		}

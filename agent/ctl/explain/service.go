@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -162,7 +163,11 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	const lacks = "lacks the condition " + plan.ConditionType
 	switch {
 	case svc.Condition.Waits():
-		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, e.Message), result)
+		cause, todo := steps.Cut(e.Message)
+		if todo != "" {
+			result.Action = toSentence(todo)
+		}
+		e.setResult(fmt.Sprintf("is waiting for an IP address (%s): %s", e.Reason, cause), result)
 	case e.Reason != "":
 		if remarks := svc.Remarks(); remarks != "" {
 			e.Findings.add(remarks, "")

@@ -187,7 +187,7 @@ func (k stickyCase) explainNotKept(a agentapi.Attachment, keeping podrequest.Kee
 		action = "To keep the current IPs, annotate the pod too, before it is replaced."
 	case k.controller != nil && hasStickyAnnotation(k.controller): // case K14
 		what += ": the annotation " + annotation.StickyKey + " is on " + k.owner.KeeperName() + " itself, where it has no effect"
-		action = "Move it to spec.template.metadata.annotations."
+		action = "Move it to spec.template.metadata.annotations. That replaces the pods, so to keep their present IPs, annotate them first."
 	case len(earlier) > 0, k.controller != nil:
 		what += ": neither the pod nor its namespace has the annotation " + annotation.StickyKey
 		if len(earlier) > 0 { // otherwise no IP is known to have changed

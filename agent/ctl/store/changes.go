@@ -71,9 +71,9 @@ func nameField(v reflect.Value, i int) string {
 
 // joinItems formats one side of a change. Of a long list it names only the items that the other side lacks.
 func joinItems(items, other []string) string {
-	const maxListed = 8
-	if len(items) <= maxListed {
-		return cmp.Or(strings.Join(items, ", "), "unset")
+	const maxLength = 120
+	if all := strings.Join(items, ", "); len(items) <= 1 || len(all) <= maxLength {
+		return cmp.Or(all, "unset")
 	}
 	own := slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(other, item) })
 	return output.Count(len(items), "item") + output.Prefixed(" with ", listing.FirstFew(own))

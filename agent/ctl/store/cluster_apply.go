@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -68,7 +69,9 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Name == next.Name }); i >= 0 {
 			old := pools[i]
 			if old.Deleting {
-				errs = append(errs, fmt.Errorf("%[1]s: it is being deleted; wait until it is gone (\"allod-agent delete %[1]s\" says what holds it), then apply it. If it was deleted by mistake, see docs/troubleshooting.md", ref))
+				errs = append(errs, cli.WithSteps(fmt.Errorf("%s: it is being deleted", ref),
+					fmt.Sprintf(`wait until it is gone, and apply it again. To see what holds it, run "allod-agent delete %s"`, ref),
+					"if it was deleted by mistake, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"))
 			}
 			isGatewayNew = old.Spec.Gateway != next.Spec.Gateway
 			pools[i] = withNewSpec(old, next.Spec)
@@ -94,7 +97,12 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		}
 		// An edit may wait for the agents, and the write refuses an invalid one.
 		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonWaitingForAgents, pool.ReasonInvalid}, p.Edit.Reason) {
-			errs = append(errs, fmt.Errorf("%s: the edit cannot take effect: %s", ref, p.Edit.Message))
+			cause, todo := steps.Cut(p.Edit.Message)
+			err := fmt.Errorf("%s: %s", ref, cause)
+			if todo != "" {
+				err = cli.WithSteps(err, todo)
+			}
+			errs = append(errs, err)
 		}
 	}
 	errs = append(errs, checkBlockSizeChanges(pools, poolsByName(before)))

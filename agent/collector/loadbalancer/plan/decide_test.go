@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -69,6 +70,18 @@ func TestPendingServiceIsToldWhatToName(t *testing.T) {
 	advised.Pools = s.Pools
 	if conditionsWritten(&advised); name == "" || advised.Services[0].Condition.Reason != Assigned {
 		t.Errorf("%q leads to %+v", s.Services[0].Condition.Message, advised.Services[0].Condition)
+	}
+}
+
+// To open the pods' pool to Services would stop all new pods.
+func TestAdviceNamesOnlyPoolsForServices(t *testing.T) {
+	for _, use := range []pool.Use{pool.UseWorkload, pool.UseLoadBalancer} {
+		s := stateOf(service("a"))
+		s.Pools[0].Name, s.Pools[0].Spec.AllowedUses, s.Pools[0].Spec.Disabled = "office", []pool.Use{use}, true
+		conditionsWritten(&s)
+		if _, todo := steps.Cut(s.Services[0].Condition.Message); todo == "" || strings.Contains(todo, "office") != (use == pool.UseLoadBalancer) {
+			t.Errorf("with a pool for %s: %q", use, s.Services[0].Condition.Message)
+		}
 	}
 }
 

@@ -149,10 +149,19 @@ func (d *decision) explainNoPool(m *member, f pool.Family, skipped []string) Con
 	if w.addr.IsValid() {
 		what = w.addr.String()
 	}
+	var forServices []string
+	for _, p := range d.pools {
+		if p.Family() == f && ForServices(p) {
+			forServices = append(forServices, p.Name)
+		}
+	}
+	const add = "a new range or a new pool with allowedUses [LoadBalancer] (docs/load-balancer.md)"
 	var remedy string
 	switch {
+	case len(forServices) == 0:
+		remedy = "Give Services " + add
 	case len(namable) == 0:
-		remedy = "If a pool is meant for this Service, remove that cause. Otherwise add a new pool or a new range with allowedUses [LoadBalancer] (docs/load-balancer.md)"
+		remedy = fmt.Sprintf("Remove what keeps the Service from pool %s, or add %s", joinFirst(forServices, " or "), add)
 	case w.addr.IsValid():
 		remedy = "Ask for an IP of " + joinFirst(namable, " or ")
 	default:

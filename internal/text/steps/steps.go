@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package steps reads the message of a condition, which is one text: its first sentence is the cause, and the others say what to do.
+package steps
+
+import "strings"
+
+// Cut returns the cause and the steps of a message. A sentence in parentheses belongs to the cause.
+func Cut(message string) (cause, steps string) {
+	depth := 0
+	for i, r := range message {
+		switch {
+		case r == '(':
+			depth++
+		case r == ')':
+			depth--
+		case depth == 0 && strings.HasPrefix(message[i:], ". "):
+			return message[:i], message[i+len(". "):]
+		}
+	}
+	return message, ""
+}
