@@ -120,7 +120,7 @@ func (r Reservation) ValidateChange(old Reservation) error {
 func (r Reservation) Validate() error {
 	errs := []error{labels.ValidateName(r.Name), ValidateAddressSpace("spec.addressSpace", r.AddressSpace)}
 	if len(r.CIDRs) == 0 && len(r.Hosts) == 0 {
-		errs = append(errs, errors.New("spec.reservedCIDRs: empty; name at least one CIDR, or a host in spec.hosts"))
+		errs = append(errs, errors.New("spec.reservedCIDRs: empty; name at least one CIDR, or a MAC reservation in spec.hosts"))
 	}
 	for i, h := range r.Hosts {
 		if err := h.validate(); err != nil {

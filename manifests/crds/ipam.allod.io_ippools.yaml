@@ -347,8 +347,8 @@ spec:
                         rule: '!(''LoadBalancer'' in self) || self.all(u, u == ''LoadBalancer'')'
                     assignmentMode:
                       description: |-
-                        AssignmentMode says which requests use the range. A Manual range serves only requests that name it. The
-                        default is Manual if the range has a name, and otherwise Automatic.
+                        AssignmentMode says which requests use the range. A Manual range serves only requests that name the range or one
+                        of its IPs. The default is Manual if the range has a name, and otherwise Automatic.
                       maxLength: 64
                       type: string
                       x-kubernetes-validations:

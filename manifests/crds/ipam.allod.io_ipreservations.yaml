@@ -130,8 +130,8 @@ spec:
                 x-kubernetes-list-type: atomic
             type: object
             x-kubernetes-validations:
-            - message: 'spec.reservedCIDRs: empty; name at least one CIDR, or a host
-                in spec.hosts'
+            - message: 'spec.reservedCIDRs: empty; name at least one CIDR, or a MAC
+                reservation in spec.hosts'
               rule: (has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0) || (has(self.hosts)
                 && size(self.hosts) > 0)
             - fieldPath: .addressSpace

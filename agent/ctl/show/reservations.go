@@ -157,10 +157,10 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 			spacesOfCells = append(spacesOfCells, r.AddressSpace)
 		}
 		for _, h := range r.Hosts {
-			row := make([]string, len(titles)) // A host's row has no counts, because those of its reservation include it.
+			row := make([]string, len(titles)) // A MAC reservation's row has no counts, because those of its reservation include it.
 			row[0], row[1] = name, h.Pool
 			cells, spacesOfCells = append(cells, append(row, h.Name, h.MAC, h.Address.String())), append(spacesOfCells, r.AddressSpace)
-			description := "Allod reservation " + r.Name + ", host " + h.MAC + output.Prefixed(" ", h.Name)
+			description := "Allod reservation " + r.Name + ", MAC address " + h.MAC + output.Prefixed(" ", h.Name)
 			prefixes = append(prefixes, []string{netip.PrefixFrom(h.Address, h.Address.BitLen()).String(), "reserved", description})
 			spacesOfPrefixes = append(spacesOfPrefixes, r.AddressSpace)
 		}
@@ -170,7 +170,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		l.ifEmpty = "No reservations found" + o.describeFilters() + "."
 	}
 	if slices.ContainsFunc(list.Reservations, func(r ReservationRow) bool { return len(r.Hosts) > 0 }) {
-		titles = append(titles, "HOST", "MAC", "ADDRESS")
+		titles = append(titles, "MACHINE", "MAC", "ADDRESS")
 		for i, row := range cells {
 			cells[i] = append(row, make([]string, len(titles)-len(row))...)
 		}

@@ -311,7 +311,7 @@ type IPReservation struct {
 
 // IPReservationSpec has the reserved CIDRs, which may overlap, and the hosts.
 //
-// +kubebuilder:validation:XValidation:rule=`(has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0) || (has(self.hosts) && size(self.hosts) > 0)`,message="spec.reservedCIDRs: empty; name at least one CIDR, or a host in spec.hosts"
+// +kubebuilder:validation:XValidation:rule=`(has(self.reservedCIDRs) && size(self.reservedCIDRs) > 0) || (has(self.hosts) && size(self.hosts) > 0)`,message="spec.reservedCIDRs: empty; name at least one CIDR, or a MAC reservation in spec.hosts"
 // +kubebuilder:validation:XValidation:rule=`(has(self.addressSpace) ? self.addressSpace : "") == (has(oldSelf.addressSpace) ? oldSelf.addressSpace : "")`,message=`cannot change; create another reservation`,fieldPath=.addressSpace
 type IPReservationSpec struct {
 	// ReservedCIDRs are IPv4 and IPv6 CIDRs that Allod does not allocate automatically.

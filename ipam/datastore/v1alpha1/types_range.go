@@ -66,8 +66,8 @@ type IPRange struct {
 	// +kubebuilder:validation:XValidation:rule=`self.all(u, self.filter(v, v == u).size() == 1)`,messageExpression=`self.filter(u, self.filter(v, v == u).size() > 1)[0] + ' is listed twice; remove one'`
 	// +kubebuilder:validation:XValidation:rule=`!('LoadBalancer' in self) || self.all(u, u == 'LoadBalancer')`,message=`LoadBalancer cannot be combined with other uses; give it a pool or a range of its own`
 	AllowedUses []Use `json:"allowedUses,omitempty"`
-	// AssignmentMode says which requests use the range. A Manual range serves only requests that name it. The
-	// default is Manual if the range has a name, and otherwise Automatic.
+	// AssignmentMode says which requests use the range. A Manual range serves only requests that name the range or one
+	// of its IPs. The default is Manual if the range has a name, and otherwise Automatic.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string
