@@ -62,7 +62,7 @@ jobs:
       with:
         fetch-depth: 0 # some suites build a released version from the history
         persist-credentials: false
-    - uses: actions/cache@v4
+    - uses: actions/cache@v5
       with:
         path: ~/tools
         key: tools-${{ matrix.command }}-${{ hashFiles('go.mod', 'go.tools.mod', 'test/tools/**') }}
@@ -103,7 +103,7 @@ jobs:
         VERSION: ${{ github.ref_type == 'tag' && github.ref_name || format('v0.0.0-g{0}', github.sha) }}
       run: |
         make release VERSION="$VERSION" IMAGE="ghcr.io/${GITHUB_REPOSITORY,,}" REPOSITORY="$GITHUB_REPOSITORY"
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v6
       with:
         name: release-${{ matrix.runner }}
         path: bin/release
@@ -115,7 +115,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-    - uses: actions/download-artifact@v5
+    - uses: actions/download-artifact@v7
       with:
         pattern: release-*
     - run: |
@@ -145,7 +145,7 @@ jobs:
       run: |
         docker run --rm --volume "$PWD:/src" --workdir /src \
           "golang:$(sed -n 's/^go //p' go.mod)-bookworm" make site REPOSITORY="$GITHUB_REPOSITORY"
-    - uses: actions/upload-pages-artifact@v4
+    - uses: actions/upload-pages-artifact@v5
       with:
         path: bin/site
 
@@ -163,7 +163,7 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
     - id: deploy
-      uses: actions/deploy-pages@v4
+      uses: actions/deploy-pages@v5
 
   # A tag publishes the files that two machines have built alike, once all suites have passed.
   publish:
@@ -178,7 +178,7 @@ jobs:
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
-    - uses: actions/download-artifact@v5
+    - uses: actions/download-artifact@v7
       with:
         name: release-ubuntu-24.04
         path: bin/release
