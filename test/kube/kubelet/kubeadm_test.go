@@ -66,7 +66,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 	const tutorial, check, install, twoPods = "pod-network.md", "1. Check the cluster", "2. Install Allod", "3. Start two pods"
 	followTutorial := func(ctx context.Context) {
 		GinkgoHelper()
-		takeRelease(ctx, tutorial, "Before you begin", admin, worker)
+		takeRelease(ctx, admin, worker)
 		Expect(admin.follow(ctx, tutorial, check)).To(ContainSubstring("kubeadm"))
 		admin.follow(ctx, tutorial, install)
 		admin.follow(ctx, tutorial, twoPods)

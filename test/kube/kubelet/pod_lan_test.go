@@ -42,14 +42,15 @@ func connectLAN(ctx SpecContext, admin, worker kubeadmHost) *fixture.Netns {
 // followReadme runs the README's example on a new LAN. It returns the LAN's router and the pod's IP.
 func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, netip.Addr) {
 	router := connectLAN(ctx, admin, worker)
-	takeRelease(ctx, readme, "Build", admin, worker)
+	takeRelease(ctx, admin, worker)
 	return router, findLANAddress(admin.follow(ctx, readme, lanSection))
 }
 
 // followLANTutorial runs the tutorial from its first command to its last.
 func (h kubeadmHost) followLANTutorial(ctx SpecContext, router *fixture.Netns) {
 	const page, install = "pod-lan.md", "1. Install Allod"
-	Expect(h.run(ctx, "kubectl allod preflight --pod-network=false")).To(ContainSubstring(listCommands(page, install)[0] + "\n"))
+	commands := listCommands(page, install)
+	Expect(h.run(ctx, commands[0])).To(ContainSubstring(commands[1]+"\n"), "preflight must print the page's Helm command")
 	h.follow(ctx, page, install)
 	h.follow(ctx, page, "2. Create the pool and the network")
 	ip := findLANAddress(h.follow(ctx, page, "3. Start a pod"))
@@ -72,7 +73,7 @@ func (h kubeadmHost) deleteAndApplyAgain(ctx SpecContext) netip.Addr {
 	podEnded := time.Now()
 	h.run(ctx, "kubectl wait --for delete ippools.ipam.allod.io/lan --timeout 5m")
 	AddReportEntry("figures", fmt.Sprintf("the deleted pool ends %.0f s after its pod", time.Since(podEnded).Seconds()))
-	return findLANAddress(h.run(ctx, listCommands(readme, lanSection)[1:]...))
+	return findLANAddress(h.run(ctx, listCommands(readme, lanSection)[2:]...))
 }
 
 // `make test-kubeadm` selects this spec by the first word of its name.
@@ -84,11 +85,11 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 		admin.initCluster(ctx, worker)
 		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
-		takeRelease(ctx, "pod-lan.md", "Before you begin", admin, worker)
+		takeRelease(ctx, admin, worker)
 		admin.followLANTutorial(ctx, router)
 
 		admin.saveFile(readme, lanSection)
-		admin.run(ctx, listCommands(readme, lanSection)[1:]...) // Allod is installed already.
+		admin.run(ctx, listCommands(readme, lanSection)[2:]...) // Allod is installed already.
 		ip := admin.deleteAndApplyAgain(ctx)
 		Expect(admin.run(ctx, "kubectl get events --field-selector type=Warning,involvedObject.kind=Pod --ignore-not-found")).To(BeEmpty())
 		explanation := admin.run(ctx, "kubectl allod explain pod web-0")

@@ -68,10 +68,10 @@ func (h kubeadmHost) follow(ctx context.Context, page, heading string) (out stri
 	return out
 }
 
-// takeRelease gives the hosts the image, and the first host the kubectl plugin, with the last command of a section about building.
-func takeRelease(ctx context.Context, page, heading string, hosts ...kubeadmHost) {
+// takeRelease gives the hosts the image, and the first host the kubectl plugin, with the last command of the steps that build a release.
+func takeRelease(ctx context.Context, hosts ...kubeadmHost) {
 	GinkgoHelper()
 	importRelease(ctx, hosts...)
-	build := listCommands(page, heading)
+	build := listCommands("install.md", "Build a release")
 	hosts[0].run(ctx, build[len(build)-1])
 }

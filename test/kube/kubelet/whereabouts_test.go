@@ -104,7 +104,7 @@ var _ = Describe("kubeadm makes a cluster with whereabouts, where", func() {
 		admin.initCluster(ctx, worker)
 		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
-		takeRelease(ctx, whereaboutsPage, "Before you begin", admin, worker)
+		takeRelease(ctx, admin, worker)
 		installWhereabouts(ctx, admin, worker)
 		admin.write("/var/lib/release/lan.yaml", manualExample(whereaboutsPage, before))
 		admin.run(ctx, "kubectl apply -f lan.yaml", "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-")
