@@ -4,6 +4,7 @@ package audit
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -125,11 +126,36 @@ func TestActionsNameTheCommand(t *testing.T) {
 	}
 }
 
-func TestInactivePoolHasTheAdviceOfItsStatus(t *testing.T) {
+// withTwin returns a sound store in which a second pool has the CIDR of the first.
+func withTwin(t *testing.T) snapshot.Snapshot {
 	s := snapshottest.Sound(t)
 	twin := s.Pools[0]
 	twin.Name, twin.UID, twin.Status = "twin", "twin", pool.Status{}
 	s.Pools = pool.Admit(append(s.Pools, twin), nil)
+	return s
+}
+
+func TestRenameIsNoSplit(t *testing.T) {
+	s := withTwin(t)
+	s.Pools[0].Deleting, s.Pools[1].Succeeds = true, s.Pools[0].UID
+	s.Pools = pool.Admit(s.Pools, nil)
+	if found := Objects(s, nil); len(found) > 0 {
+		t.Errorf("got %+v", found)
+	}
+}
+
+func TestRenameThatWaitsForAgentsHasNoOutdatedStatus(t *testing.T) {
+	s := withTwin(t)
+	s.Pools[0].Deleting = true
+	s.Pools = pool.Admit(s.Pools, nil)
+	s.Pools[1].Status.Reason = pool.ReasonWaitingForAgents
+	if found := Objects(s, nil); slices.ContainsFunc(found, func(f Finding) bool { return f.Code == PoolStatusOutdated }) {
+		t.Errorf("got %+v", found)
+	}
+}
+
+func TestInactivePoolHasTheAdviceOfItsStatus(t *testing.T) {
+	s := withTwin(t)
 	found := Objects(s, nil)
 	if len(found) != 1 || found[0].What+". "+found[0].Action != pool.ReasonCIDROverlap+": "+s.Pools[1].Status.Message {
 		t.Errorf("got %+v", found)

@@ -13,6 +13,22 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
+// Admission decides that a renamed pool succeeds the old one, so the status carries that.
+func TestStatusStoresTheSuccession(t *testing.T) {
+	s := memstore.New(memstore.Options{AdmitLater: true}).Store()
+	e, err := s.Pools.Create(t.Context(), "new", pool.Pool{Spec: pool.Spec{CIDR: cidr("10.0.0.0/24")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.Value.Succeeds = "uid-of-old"
+	if _, err := s.PoolStatus(t.Context(), e); err != nil {
+		t.Fatal(err)
+	}
+	if e, err = s.Pools.Get(t.Context(), "new"); err != nil || e.Value.Succeeds != "uid-of-old" {
+		t.Errorf("got %+v, %v", e.Value, err)
+	}
+}
+
 // With AdmitLater the tables decide as little as an API server's: nothing of a pool but
 // its generation, no label, and a pool with a finalizer goes only without it.
 func TestAdmitLater(t *testing.T) {

@@ -137,7 +137,7 @@ func TestLines(t *testing.T) {
 	}
 	for name, tt := range map[string]struct{ in, want string }{
 		"field in a list":             {strings.Replace(exported, "10.0.0.0/30", "10.0.0.1/30", 1), "line 27: IPReservation/r: spec.reservedCIDRs[0]: 10.0.0.1/30 has host bits set"},
-		"Pod in a list":               {strings.Replace(exported, "ipam.allod.io/v1alpha1\n  kind: IPPool", "v1\n  kind: Pod", 1), `line 3: apiVersion: "v1": Pod/a cannot be applied`},
+		"Pod in a list":               {strings.Replace(exported, "ipam.allod.io/v1alpha1\n  kind: IPPool", "v1\n  kind: Pod", 1), `line 3: apiVersion: "v1": Pod/a cannot be applied, because it is not Allod's`},
 		"JSON value in a row":         {pool + wrong, `line 11: IPPool/b: spec.cidr: "10.0.0.0/33"`},
 		"after a marker":              {pool + "---\n" + wrong, `line 12: IPPool/b: spec.cidr`},
 		"syntax of JSON":              {pool + strings.Replace(wrong, `"kind":`, `"kind"`, 1), "line 9: not JSON: invalid character"},

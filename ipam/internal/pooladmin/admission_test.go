@@ -137,3 +137,11 @@ func TestSplitPoolOutlivesItsBlocks(t *testing.T) {
 		t.Errorf("got %+v, %v", w.get("v4").Value, err)
 	}
 }
+
+// Without its blocks, admission would not see that the gateway of a disabled successor is in use.
+func TestBlocksOfANewDisabledPoolAreRead(t *testing.T) {
+	p := pool.Pool{Name: "new", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Disabled: true}.WithDefaults()}
+	if got := findRangesToRead([]pool.Pool{p}); !slices.Equal(got, []netip.Prefix{p.Spec.CIDR}) {
+		t.Errorf("got %v", got)
+	}
+}
