@@ -299,7 +299,7 @@ test-upgrade: root $(KUBE_TOOLS) released ## from the released version to this o
 	@$(call suite,upgrade)
 
 .PHONY: test-release
-test-release: root helm ## `make release` twice gives the same bytes; `make publish` to a local registry; the packages and podman on a host without systemctl
+test-release: root helm build-base ## `make release` twice gives the same bytes; `make publish` to a local registry; the packages and podman on a host without systemctl; the Dockerfile with buildah
 	$(need-net)
 	$(call need-daemon,hash docker-registry skopeo gh htpasswd openssl,docker-registry skopeo gh apache2-utils openssl,docker-registry)
 	@apt-cache show podman >/dev/null 2>&1 || $(APT) update -q </dev/null

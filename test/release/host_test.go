@@ -19,7 +19,7 @@ import (
 )
 
 // debianPackages are installed on the host, not on the machine.
-const debianPackages = "podman netavark runc containernetworking-plugins golang-github-containernetworking-plugin-dnsname iptables busybox-static rpm skopeo"
+const debianPackages = "podman buildah netavark runc containernetworking-plugins golang-github-containernetworking-plugin-dnsname iptables busybox-static rpm skopeo"
 
 // setUpHost turns a booted host into a Debian with podman and without systemctl. All changes go to
 // the folder $1, which has the downloaded packages in debs.

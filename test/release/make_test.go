@@ -35,7 +35,10 @@ var _ = BeforeSuite(func(ctx context.Context) { first = release(ctx, "umask 022;
 func try(ctx context.Context, dir, script string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "bash", append([]string{"-euo", "pipefail", "-c", script, "script"}, args...)...)
 	cmd.Dir = dir
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(e string) bool { return strings.HasPrefix(e, "MAKE") || strings.HasPrefix(e, "MFLAGS") })
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(e string) bool {
+		// GOFLAGS has the tests' build tag, which Go would record in the released programs.
+		return strings.HasPrefix(e, "MAKE") || strings.HasPrefix(e, "MFLAGS") || strings.HasPrefix(e, "GOFLAGS=")
+	})
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
@@ -84,14 +87,6 @@ var _ = Describe("make release", func() {
 		}
 		slices.Sort(listed)
 		Expect(strings.Fields(sh(ctx, first, "ls"))).To(ConsistOf(slices.Compact(listed)))
-	})
-
-	// make test-chart follows the whole Dockerfile, but only for this machine's architecture.
-	It("has the files for arm64 that the Dockerfile's build step makes", func(ctx context.Context) {
-		sh(ctx, checkOut(ctx, ""), `rm .git; TARGETARCH=arm64 VERSION="$1" REPOSITORY="$2" sh -c "$(sed -n 's/^RUN //p' Dockerfile)"
-			skopeo --override-arch arm64 copy oci-archive:"$3/allod_${1#v}_image.tar" dir:blobs
-			layer=$(skopeo inspect --format '{{index .Layers 0}}' dir:blobs)
-			mkdir released; tar -xzf "blobs/${layer#sha256:}" -C released; diff -r released bin/image`, version, repository, first)
 	})
 
 	DescribeTable("refuses before it builds", func(ctx context.Context, argument, cause string) {

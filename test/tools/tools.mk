@@ -67,6 +67,7 @@ CONDA_KUBE     := $(TOOLS)/conda-kubernetes-$(CONDA_KUBE_VER)/bin
 CONDA_HELM     := $(TOOLS)/conda-helm-$(CONDA_HELM_VER)/bin
 CONDA_LINT     := $(TOOLS)/conda-golangci-lint-$(CONDA_LINT_VER)/bin
 CONDA_PROM     := $(TOOLS)/conda-prometheus-$(CONDA_PROM_VER)/bin
+BUILD_BASE_DIR := $(TOOLS)/build-base-$(call sum,test/release/base.sh)
 CILIUM_DIR     := $(TOOLS)/cilium-$(CILIUM_VER)/bin
 CNI_DIR        := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 CONTAINERD_DIR := $(TOOLS)/containerd-$(CTRD_VER)/bin
@@ -103,6 +104,7 @@ $(call program,KUBE_E2E,$(KUBE_DIR)/e2e-$(call sum,test/tools/kubernetes/suite/s
 $(call program,HELM,$(call choose,helm,$(CONDA_HELM),$(HELM_DIR))/helm)
 $(call program,GOLANGCI_LINT,$(call choose,golangci-lint,$(CONDA_LINT),$(LINT_DIR))/golangci-lint)
 $(call program,ALLOD_KERNEL,$(KERNEL_DIR))
+$(call program,BUILD_BASE,$(BUILD_BASE_DIR)/base.tar)
 $(call program,CILIUM_BIN,$(CILIUM_DIR))
 $(call program,CNI_BIN,$(CNI_DIR))
 $(call program,CONTAINERD_BIN,$(CONTAINERD_DIR))
@@ -304,6 +306,14 @@ golangci-lint: $(GOLANGCI_LINT) ## the linter, 2.5 min from source
 
 .PHONY: kernel
 kernel: $(ALLOD_KERNEL)/vmlinuz ## Debian's cloud kernel for `make test-kernel`, a download of 30 MB
+
+.PHONY: build-base
+build-base: $(BUILD_BASE) ## a minimal system in which `make test-release` builds the Dockerfile, 1 min (root)
+
+$(BUILD_BASE_DIR)/base.tar: | root
+	$(need-debootstrap)
+	@echo "building $(@F) (once; kept in $(@D))"
+	@test/release/base.sh $@
 
 $(ALLOD_RELEASED_CHART)/SHA256SUMS:
 	$(MAKE) --no-print-directory released RELEASED=$(CHART_RELEASED)
