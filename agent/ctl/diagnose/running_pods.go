@@ -3,6 +3,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -19,7 +20,9 @@ import (
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
@@ -69,16 +72,50 @@ func (f Facts) addMisfittingIPs(p *Part) {
 			continue
 		}
 		for _, a := range pod.report.Annotated {
-			network := f.definitions.value[a.Network]
-			// If none of the network's pools exists, the network is at fault, and has its own finding.
-			lacksPools := len(network.Request.Pools4)+len(network.Request.Pools6) > 0 && len(f.describePoolsOf(a.Network)) == 0
-			if network.IsServed() && !lacksPools && slices.Contains(f.added[pod.uid], a.Interface) && !podrequest.IsInPoolsOf(network.Request, a.Addr, f.snapshot.value.AllPools()) {
+			if slices.Contains(f.added[pod.uid], a.Interface) && f.isOutsideNetwork(a.Network, a.Addr) {
 				p.add(Finding{
 					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: advice.Own("explain pod %s", pod.name),
 					Cause: fmt.Sprintf("Pod %s has %s, which is outside the pools of its network, and so may not work there.", pod.name, a.Addr),
 				})
 			}
 		}
+	}
+}
+
+// isOutsideNetwork reports whether addr lies in none of the pools of a network that Allod serves. If none of these pools
+// exists, the network is at fault, and has its own finding.
+func (f Facts) isOutsideNetwork(definition string, addr netip.Addr) bool {
+	network := f.definitions.value[definition]
+	lacksPools := len(network.Request.Pools4)+len(network.Request.Pools6) > 0 && len(f.describePoolsOf(definition)) == 0
+	return network.IsServed() && !lacksPools && !podrequest.IsInPoolsOf(network.Request, addr, f.snapshot.value.AllPools())
+}
+
+// addMisfittingReservations warns of the interfaces whose MAC reservation lies outside the pools of their network, as after a
+// move to another subnet. An ADD gives them an automatic IP.
+func (f Facts) addMisfittingReservations(p *Part) {
+	reserved := map[string][]macreserved.Entry{} // by MAC address
+	for _, e := range macreserved.ListAll(f.snapshot.value.AllReservations()...) {
+		reserved[e.MAC] = append(reserved[e.MAC], e)
+	}
+	var pods groups[string, string] // by definition
+	examples := map[string]macreserved.Entry{}
+	for _, pod := range f.runningPods {
+		for _, n := range pod.networks {
+			mac, _ := macaddr.Parse(n.MAC) // Multus starts no pod with a malformed one.
+			entries := reserved[mac]
+			fits := func(e macreserved.Entry) bool { return !f.isOutsideNetwork(n.Definition(), e.Addr) }
+			if len(entries) > 0 && slices.Contains(f.added[pod.uid], n.Interface) && !pod.mayAskForIP() && !slices.ContainsFunc(entries, fits) {
+				pods.add(n.Definition(), pod.name)
+				examples[n.Definition()] = cmp.Or(examples[n.Definition()], entries[0])
+			}
+		}
+	}
+	for name, pods := range pods.all {
+		p.add(Finding{
+			Code: "ReservationOutsideNetwork", Pods: pods, Command: advice.Own("explain pod %s", pods[0]),
+			Cause:    fmt.Sprintf("The MAC reservation of %s does not apply, because its IP is outside the pools of network %s.", nameAll("pod", pods), name),
+			Evidence: append([]string{fmt.Sprintf("%s is reserved for %s.", examples[name].Addr, examples[name])}, f.describePoolsOf(name)...),
+		})
 	}
 }
 

@@ -47,6 +47,7 @@ func (f Facts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
 	f.addMissingNetworks(p)
 	f.addSecondDefaultRoutes(p)
 	f.addMisfittingIPs(p)
+	f.addMisfittingReservations(p)
 	return summary
 }
 
