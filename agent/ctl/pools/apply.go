@@ -58,8 +58,8 @@ status in a manifest are ignored; those of the stored object stay. --dry-run lis
 each field that would change, with its old and its new value.
 
 On Kubernetes apply also activates the pools, and updates the labels of the affected blocks.
-It warns if a pool with IPs in use loses its tunnel or NAT, and if a pool contains
-addresses of nodes or Services.
+It warns if a pool with IPs in use loses its tunnel, its NAT or its use for pods, and if a pool
+contains addresses of nodes or Services.
 
 The cidr of a pool can be widened if that overlaps no other pool, and narrowed if no IP
 outside is in use. Its ranges can change at any time; no owner loses its IP. On Kubernetes

@@ -41,7 +41,7 @@ func reservationsAfter(before snapshot.Snapshot, objects []v1alpha1.Object) []po
 	return all
 }
 
-// warnOfLostNetwork warns about pools that lose their tunnel or NAT while they have allocated addresses.
+// warnOfLostNetwork warns about pools that lose their tunnel, their NAT or their use for pods while they have allocated addresses.
 func (c *Cluster) warnOfLostNetwork(ctx context.Context, done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
 	var lans lanpools.Networks
 	for _, p := range poolsAmong(objects) {
@@ -66,6 +66,10 @@ func (c *Cluster) warnOfLostNetwork(ctx context.Context, done []Applied, before 
 				risk += fmt.Sprintf(". To keep the tunnel, apply the manifest with %q", setting)
 			}
 			a.Risks = append(a.Risks, risk)
+		}
+		if old.Spec.Allows(pool.UseWorkload) && !p.Spec.Allows(pool.UseWorkload) {
+			a.Risks = append(a.Risks, fmt.Sprintf("no longer serves pods, and has %s: no new pod or VM gets an IP from it. "+
+				"To serve both pods and Services, keep spec.allowedUses, and add a range with allowedUses [LoadBalancer]", inUse))
 		}
 		if old.Spec.NATOutgoing && !p.Spec.NATOutgoing {
 			a.Risks = append(a.Risks, fmt.Sprintf("loses its NAT with %s: its pods cannot reach the outside unless your routers have a route back. "+

@@ -51,6 +51,16 @@ func TestWarnOfLostNetwork(t *testing.T) {
 	}
 }
 
+func TestWarnOfPoolThatNoLongerServesPods(t *testing.T) {
+	next := snapshottest.Pool()
+	next.Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+	done := []Applied{{Ref: Ref{KindPool, next.Name}}}
+	new(Cluster).warnOfLostNetwork(t.Context(), done, snapshottest.Sound(t), []v1alpha1.Object{v1alpha1.FromPool(next)})
+	if !slices.EqualFunc(done[0].Risks, []string{"allowedUses"}, strings.Contains) {
+		t.Errorf("got %q", done[0].Risks)
+	}
+}
+
 func TestLANPoolIsNotToKeepItsTunnel(t *testing.T) {
 	for name, tc := range map[string]struct {
 		plugin    string
