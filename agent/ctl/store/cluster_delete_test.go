@@ -3,7 +3,9 @@
 package store
 
 import (
+	"fmt"
 	"net/netip"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +37,24 @@ func TestRemovable(t *testing.T) {
 		}
 		if err := checkDeletable(s, Ref{KindPool, "elsewhere"}); err != nil {
 			t.Errorf("a block names %q: another pool cannot be deleted: %v", name, err)
+		}
+	}
+}
+
+// The advice leaves out what is not in the way: Services that the pool merely allows, and other machines.
+func TestRefusalNamesOnlyWhatHoldsThePool(t *testing.T) {
+	now, cidr := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC), netip.MustParsePrefix("10.64.0.0/26")
+	p := pool.Pool{Name: "lan", Spec: pool.Spec{CIDR: cidr, AllowedUses: []pool.Use{pool.UseLoadBalancer}}.WithDefaults()}
+	for holder, namesServices := range map[block.Type]bool{block.Workload: false, block.LoadBalancer: true} {
+		b, err := block.New(cidr, block.Host("a"), 1, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b, _ = b.Allocate(block.Request{N: 1, Handle: "h", Type: holder, Now: now})
+		b, _ = b.Allocate(block.Request{N: 1, Handle: "other", Type: block.Foreign, Now: now})
+		text := fmt.Sprint(checkPoolUnused(p, []block.Block{b}, now, 0, true))
+		if !strings.Contains(text, "1 IP") || strings.Contains(text, "Service") != namesServices || strings.Contains(text, "--force") {
+			t.Errorf("%s: %s", holder, text)
 		}
 	}
 }

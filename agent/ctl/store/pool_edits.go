@@ -52,10 +52,10 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 		}
 		var until string
 		if p.Spec.RangesOnly {
-			until = ", but a pod that is not sticky only until it restarts"
+			until = ". But with rangesOnly, a pod that asks for such an IP cannot start again, unless it is sticky"
 		}
 		if outside > 0 {
-			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs%s; "allod-agent check" lists them`, output.Count(outside, "IP"), until))
+			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs%s. To list them, run "allod-agent check"`, output.Count(outside, "IP"), until))
 		}
 	}
 }

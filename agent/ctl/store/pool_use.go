@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/audit"
@@ -60,7 +59,7 @@ func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown 
 	if !p.Deleting && !p.Spec.Disabled {
 		steps = append(steps, "to retire the pool, first apply it with disabled: true")
 	}
-	steps = append(steps, fmt.Sprintf(`%s, and delete it again. To list its IPs, run "allod-agent show addresses --pool %s"`, adviceToWait(p), plaintext.Argument(p.Name)))
+	steps = append(steps, fmt.Sprintf(`%s, and delete it again. To list its IPs, run "allod-agent show addresses --pool %s"`, adviceToWait(blocks), plaintext.Argument(p.Name)))
 	steps = append(steps, adviceForLastingOwners(blocks)...)
 	if isOnCluster {
 		steps = append(steps, "to rename the pool instead, or to move a LAN to another subnet, see docs/pools.md#change-a-pool")
@@ -93,10 +92,14 @@ func countUsed(blocks []block.Block, now time.Time, cooldown time.Duration) (all
 	return allocated, cooling, nil
 }
 
-// adviceToWait says what to wait for before a pool can be deleted.
-func adviceToWait(p pool.Pool) string {
-	if plan.ForServices(p) {
-		return "wait until no Service has an address of it and the cooldown is over"
+// adviceToWait says what to wait for before the pool of these blocks can be deleted.
+func adviceToWait(blocks []block.Block) string {
+	for _, b := range blocks {
+		for _, slot := range b.All() {
+			if slot.Type == block.LoadBalancer {
+				return "wait until no pod or Service has an IP of it and the cooldown is over"
+			}
+		}
 	}
 	return "wait until its pods are gone"
 }
@@ -111,7 +114,7 @@ func adviceForLastingOwners(blocks []block.Block) (steps []string) {
 		for _, slot := range b.All() {
 			var a advice
 			a.stays, a.newAddress = audit.AdviceFor(slot)
-			if a.stays == "" {
+			if a.stays == "" || slot.IsForeign() { // Another machine does not keep the pool from being deleted.
 				continue
 			}
 			if owners[a] == nil {

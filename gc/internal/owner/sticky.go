@@ -23,7 +23,7 @@ var stickyPod = Kind{
 	Explain:      explainStickyPod,
 	DescribeLeak: describeStickyLeak,
 	Advice: Advice{
-		Stays:      "Sticky addresses stay without a pod",
+		Stays:      "Sticky IPs stay even after their pod has ended",
 		Restart:    "A sticky pod keeps its address through a restart",
 		NewAddress: NewStickyAddress,
 	},
