@@ -171,7 +171,7 @@ func (a *assigner) poolOf(h holding) (pool.Pool, bool) { return a.home.View.Pool
 // judgeHolding decides whether the request may have h again in this way.
 func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.Verdict {
 	r := a.search.PermitFor(p.Family())
-	r.HadRequested = strings.Contains(h.slot.Active.Named, p.Family().String())
+	r.HadRequested, r.Pools = strings.Contains(h.slot.Active.Named, p.Family().String()), a.home.View.Pools
 	return r.Judge(p, h.Addr, way)
 }
 

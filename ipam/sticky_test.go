@@ -172,6 +172,17 @@ func TestStickyAddressInASpaceNeedsNoName(t *testing.T) {
 	}
 }
 
+func TestStickyAddressStaysWhileItsPoolIsRenamed(t *testing.T) {
+	w := stickyWorld(t)
+	had := w.left(inSet("node-a", 1))
+	w.pool("z-new", "10.0.0.0/24", size(28))
+	next := inSet("node-b", 2)
+	next.Pools4 = []string{"z-new", "blue"}
+	if got := w.mustGet(New(w.mem.Store(), Options{Clock: w.clock}), next); !slices.Equal(got, had) {
+		t.Errorf("got %v after %v", got, had)
+	}
+}
+
 // Case K18: the pool of a retained address was removed by force.
 func TestStickyAddressWithoutAPool(t *testing.T) {
 	w := stickyWorld(t)

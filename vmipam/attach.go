@@ -51,6 +51,11 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 	if a.reservations, err = c.readReservations(ctx); err != nil {
 		return ipam.Assigned{}, err
 	}
+	if len(r.Pools4) > 1 || len(r.Pools6) > 1 {
+		if a.pools, err = c.readPools(ctx); err != nil {
+			return ipam.Assigned{}, err
+		}
+	}
 	isFirstAdd := len(held) == 0
 	got, err = c.attachToVM(ctx, k, a, isFirstAdd)
 	if err != nil {

@@ -79,6 +79,18 @@ func (c *Client) readReservations(ctx context.Context) (reservations []pool.Rese
 	return reservations, nil
 }
 
+// readPools returns the pools, from the cache if there is one.
+func (c *Client) readPools(ctx context.Context) (pools []pool.Pool, err error) {
+	list, err := c.store.Pools.List(ctx, datastore.Query{MayBeStale: true})
+	if err != nil {
+		return nil, fmt.Errorf("list IP pools: %w", err)
+	}
+	for _, e := range list {
+		pools = append(pools, e.Value)
+	}
+	return pools, nil
+}
+
 // readInstance reads the VMI of a launcher.
 func readInstance(ctx context.Context, k Cluster, namespace string, l Launcher) (Instance, error) {
 	vmi, err := k.Instance(ctx, namespace, l.VMI)

@@ -68,3 +68,14 @@ func TestMigrationsReleaseNoAddressOfTheGuest(t *testing.T) {
 		}
 	})
 }
+
+func TestAddressStaysWhileItsPoolIsRenamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, v, had := vmOnLAN(t)
+		w.pool("office", pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual})
+		w.do(w.stop(v))
+		if got, err := w.attach(w.plain, w.start(v, nodeC), "old", inPools("office", "v4")); err != nil || got[0] != had {
+			t.Errorf("after a restart: %v, %v", got, err)
+		}
+	})
+}

@@ -29,10 +29,10 @@ func factsOf(r podrequest.Request) choice.Facts {
 
 // judgeKept says whether the pools and ranges of r allow an address that it has. With hadRequested, a Manual pool must
 // still be named.
-func judgeKept(r podrequest.Request, at snapshot.Place, hadRequested bool) permit.Verdict {
+func (k requestCase) judgeKept(r podrequest.Request, at snapshot.Place, hadRequested bool) permit.Verdict {
 	request := permit.Request{
 		Requested: r.Pools6, HadRequested: hadRequested, Use: pool.UseWorkload, Namespace: r.Namespace,
-		Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},
+		Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels}, Pools: k.s.In(at.AddressSpace).Pools,
 	}
 	if at.Addr.Is4() {
 		request.Requested = r.Pools4
@@ -58,7 +58,7 @@ func (k requestCase) decideNextStart(i interfaceCase) choice.Decision {
 		if k.isKeptForNextStart(i.request, at) {
 			hadRequested := strings.Contains(at.Slot.Active.Named, pool.FamilyOf(at.Addr).String())
 			facts.Held = append(facts.Held, choice.Held{
-				Addr: at.Addr, IsOfInterface: true, IsSurelyOwn: true, Verdict: judgeKept(i.request, at, hadRequested),
+				Addr: at.Addr, IsOfInterface: true, IsSurelyOwn: true, Verdict: k.judgeKept(i.request, at, hadRequested),
 				IsForOtherInterface: choice.Covers(i.request.ForOtherInterfaces, at.Addr),
 			})
 		}
@@ -82,7 +82,7 @@ func (k requestCase) findSource(i interfaceCase, at snapshot.Place) choice.Sourc
 	ip := findIP(k.decideNextStart(i), at.Addr)
 	const hadRequested = true // an automatic IP comes from a Manual pool only if that is named
 	isPossibleByChance := ip.Source == choice.Automatic && !k.isKeptForNextStart(i.request, at) &&
-		judgeKept(i.request, at, hadRequested).Outcome == permit.Granted
+		k.judgeKept(i.request, at, hadRequested).Outcome == permit.Granted
 	if ip.Addr == at.Addr || isPossibleByChance {
 		return ip.Source
 	}

@@ -21,10 +21,12 @@ type Request struct {
 	Requested []string
 	// HadRequested says that the owner named a pool or an address when it got the address that it has.
 	HadRequested bool
-	Use          pool.Use
-	Namespace    pool.Namespace
-	Owner        pool.Owner
-	MAC          string // of the interface, or ""
+	// Pools are all pools of the address space. They are needed only for an address that the owner has, if several are requested.
+	Pools     []pool.Pool
+	Use       pool.Use
+	Namespace pool.Namespace
+	Owner     pool.Owner
+	MAC       string // of the interface, or ""
 	// Segment, BlockMask, SpareFirst and SpareLast describe the interface, as in ipam.AutoAssignRequest.
 	Segment, BlockMask, SpareFirst, SpareLast bool
 

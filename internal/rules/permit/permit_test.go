@@ -194,3 +194,28 @@ func TestIsAdmitted(t *testing.T) {
 		}
 	}
 }
+
+// A network names two pools, and one of them is renamed. The owner of one of its addresses must not move to the other.
+func TestRenameMovesNoOwnerToAnotherPool(t *testing.T) {
+	of := func(name, cidr, succeeds string) pool.Pool {
+		return pool.Pool{Name: name, Succeeds: succeeds, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}.WithDefaults()}
+	}
+	old, waiting, renamed := of("old", "10.0.0.0/24", ""), of("new", "10.0.0.0/24", ""), of("new", "10.0.0.0/24", "uid")
+	more, third := of("more", "10.1.0.0/24", ""), of("third", "10.2.0.0/24", "")
+	for name, tt := range map[string]struct {
+		pools     []pool.Pool // the first has the address
+		requested []string
+		want      Outcome
+	}{
+		"the network is changed first": {[]pool.Pool{old, waiting, more}, []string{"new/static", "more"}, Granted},
+		"the network is changed last":  {[]pool.Pool{renamed, more}, []string{"old", "more"}, Granted},
+		"only the old name":            {[]pool.Pool{renamed, more}, []string{"old"}, Another},
+		"a move to other pools":        {[]pool.Pool{renamed, more, third}, []string{"third", "more"}, Another},
+		"a move with a typo":           {[]pool.Pool{old, more}, []string{"thrid", "more"}, Another},
+	} {
+		r := Request{Requested: tt.requested, Pools: tt.pools, Use: pool.UseWorkload}
+		if got := r.Judge(tt.pools[0], netip.MustParseAddr("10.0.0.7"), Kept); got.Outcome != tt.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

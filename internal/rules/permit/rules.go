@@ -43,10 +43,25 @@ var rules = []rule{
 
 func checkPool(r Request, p pool.Pool, _ netip.Addr) string {
 	hasLeftManualPool := len(r.Requested) == 0 && r.HadRequested && p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == ""
-	if hasLeftManualPool || (!p.Named(r.Requested) && !slices.ContainsFunc(r.Requested, p.PartOf)) {
+	if hasLeftManualPool || (!p.Named(r.Requested) && !slices.ContainsFunc(r.Requested, p.PartOf) && !r.hasOtherNameOf(p)) {
 		return fmt.Sprintf("it is in IP pool %s, which the request does not name", p.Name)
 	}
 	return ""
+}
+
+// hasOtherNameOf reports whether the request may mean p by its future or its former name. Without this, a rename would move the
+// owner to another of the requested pools. A request with a single name fails instead, which takes no address away.
+func (r Request) hasOtherNameOf(p pool.Pool) bool {
+	if len(r.Requested) < 2 || len(r.Pools) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(r.Requested, func(name string) bool {
+		i := slices.IndexFunc(r.Pools, func(q pool.Pool) bool { return q.Named([]string{name}) })
+		if i < 0 {
+			return p.Succeeds != ""
+		}
+		return r.Pools[i].Spec.CIDR == p.Spec.CIDR
+	})
 }
 
 // checkNamedRange objects if the request names only other ranges, although that of addr would admit it. So the owner
