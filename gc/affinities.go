@@ -119,6 +119,12 @@ func (p *pass) isPoolDeleting(r *blockRecord) bool {
 	return i >= 0 && p.pools[i].Deleting
 }
 
+// mayGetAnotherPool reports whether a pool that is not being deleted contains a block. A pass can see the deletion of a
+// renamed pool before admission has made the new one its successor.
+func (p *pass) mayGetAnotherPool(r *blockRecord) bool {
+	return slices.ContainsFunc(p.pools, func(q pool.Pool) bool { return !q.Deleting && q.Spec.CIDR.Contains(r.cidr.Addr()) })
+}
+
 // hostFamily is a node and an address family. For each a node keeps one block.
 type hostFamily struct {
 	host block.Affinity

@@ -63,7 +63,7 @@ func (p *pass) judgeOutliving(h slotInBlock, holder *Holder, kind *owner.Kind) {
 	}
 	// With the retention Release, only the grace period tells another controller's restart of a pod from its end.
 	mayBeRestarting := s.Active.Retention == block.ReleaseWhenScaled && s.Active.Keeper.Kind() != block.StatefulSetKind
-	if seen.Owner == Absent && s.Retained() && !mayBeRestarting && p.isPoolDeleting(h.in) {
+	if seen.Owner == Absent && s.Retained() && !mayBeRestarting && p.isPoolDeleting(h.in) && !p.mayGetAnotherPool(h.in) {
 		// The grace period lets a keeper come back. With its pool deleted too, it would only hold the deletion up.
 		absent.since = p.now.Add(-p.policy.GraceOf(s.Type))
 	}

@@ -5,6 +5,7 @@ package gc
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -46,5 +47,20 @@ func TestRenameIsCompleted(t *testing.T) {
 			c.run("node-b", "next")
 			c.must(c.verify())
 		}
+	}
+}
+
+func TestRenameKeepsTheGracePeriodOfAStickyAddress(t *testing.T) {
+	m := newMember(t, time.Hour, web)
+	m.del(m.pod)
+	m.vanish(m.pod)
+	m.keeping = Keeping{Keeper: Absent, Successor: Absent}
+	pools := m.mem.Store().Pools
+	old, err := pools.Get(t.Context(), "v4")
+	m.must(err)
+	_, err = pools.Create(t.Context(), "new", pool.Pool{Name: "new", Spec: old.Value.Spec})
+	m.must(errors.Join(err, pools.Delete(t.Context(), old)))
+	if m.passes(time.Second); m.state() != "retained" {
+		t.Errorf("it is %s", m.state())
 	}
 }
