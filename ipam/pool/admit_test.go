@@ -155,6 +155,23 @@ func TestAdmitMessages(t *testing.T) {
 	}
 }
 
+// To delete the active pool would stop all new pods, unless the waiting one can take its place.
+func TestDeletionIsAdvisedOnlyForARename(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change    func(*Spec)
+		isAdvised bool
+	}{
+		"the same spec":      {func(*Spec) {}, true},
+		"for Services":       {func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} }, false},
+		"another block size": {func(s *Spec) { s.BlockSize = 28 }, false},
+	} {
+		pools := Admit([]Pool{valid("lan", "10.0.0.0/24", born(1)), valid("next", "10.0.0.0/24", born(2), spec(tt.change))}, nil)
+		if m := pools[1].Status.Message; strings.Contains(m, "delete lan") != tt.isAdvised {
+			t.Errorf("%s: %s", name, m)
+		}
+	}
+}
+
 // drawPools returns up to six valid pools in one small space, with any past.
 func drawPools(t *rapid.T) []Pool {
 	var out []Pool

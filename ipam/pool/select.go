@@ -160,18 +160,23 @@ func (s *Selection) avoidPoolsOfOtherNetworks(network string) {
 // the parts. Otherwise it names the pools that r could have meant.
 func explainMissingPool(pools []Pool, want string, r Request) string {
 	var parts, others []string
+	isAnyRenamed := false
 	for _, p := range pools {
 		if p.PartOf(want) {
 			parts = append(parts, p.Name)
 		}
-		if p.Family() == r.Family && p.Spec.AddressSpace == r.AddressSpace && p.Spec.Allows(r.Use) {
+		isActive := !p.Deleting && p.Status.Allocatable
+		if isActive && p.Family() == r.Family && p.Spec.AddressSpace == r.AddressSpace && p.Spec.Allows(r.Use) {
 			others = append(others, p.Name)
+			isAnyRenamed = isAnyRenamed || p.Succeeds != ""
 		}
 	}
 	const none = "there is no such pool"
 	switch {
 	case len(parts) > 1: // A single successor comes from a rename.
 		return none + "; if it was split, name its parts: " + listNames(parts)
+	case isAnyRenamed:
+		return fmt.Sprintf("%s; if it was renamed, use its new name. The %s pools are %s", none, r.Family, listNames(others))
 	case len(others) > 0:
 		return fmt.Sprintf("%s; create it, or use one of the %s pools: %s", none, r.Family, listNames(others))
 	}

@@ -95,7 +95,7 @@ func TestSelect(t *testing.T) {
 			[]string{
 				"v4: there is no such pool; if it was split, name its parts: v4-0-0, v4-1",
 				"10.0.0.0/16: there is no such pool; if it was split, name its parts: v4-0-0, v4-1",
-				"v: there is no such pool",
+				"v: there is no such pool; if it was renamed, use its new name",
 			},
 		},
 		{"an empty name", two, request(requested("")), nil, []string{": there is no such pool"}},

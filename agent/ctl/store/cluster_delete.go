@@ -106,12 +106,18 @@ func checkDeletable(s snapshot.Snapshot, r Ref, together ...Ref) error {
 	if slices.Contains(together, Ref{KindPool, heir.Name}) {
 		return checkEmpty(s, p)
 	}
-	if isRenamed {
+	why := heir.Status.Message
+	switch {
+	case isRenamed && heir.Spec.Disabled && !p.Spec.Disabled && !p.Deleting:
+		why = "enable or delete pool " + heir.Name + ", which would take over, but is disabled"
+	case isRenamed && !heir.Spec.Allows(pool.UseWorkload) && p.Spec.Allows(pool.UseWorkload) && !p.Deleting:
+		why = "correct or delete pool " + heir.Name + ", which would take over, but serves no pods"
+	case isRenamed:
 		return nil
 	}
 	err := checkEmpty(s, p)
 	if err != nil && heir.Name != "" {
-		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), heir.Status.Message)
+		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), why)
 	}
 	return err
 }
@@ -281,7 +287,11 @@ func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name
 		return err
 	}
 	empty := c.releaseMarkedPool
-	if _, isRenamed := predictHeir(before, checked); isRenamed {
+	if heir, isRenamed := predictHeir(before, checked); isRenamed {
+		p.Say("pool %s takes over the IPs of pool %s. A network or an annotation that names only %[2]s must now name %[1]s.", heir.Name, name)
+		if checked.Spec.Gateway.Addr.IsValid() && heir.Spec.Gateway != checked.Spec.Gateway {
+			p.Say("warning: running pods keep the old gateway %s, which a new pod can now get; reserve it until they have restarted", checked.Spec.Gateway.Addr)
+		}
 		empty = c.handOverMarkedPool
 	} else if err := c.releaseReported(ctx, before, checked); err != nil {
 		return fmt.Errorf("it is marked as deleted, but not gone: %w; delete it again to complete that", err)

@@ -78,4 +78,12 @@ func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 			t.Error("both pools can be deleted together while an address is in use")
 		}
 	}
+	for _, useless := range []pool.Spec{{CIDR: cidr, Disabled: true}, {CIDR: cidr, AllowedUses: []pool.Use{pool.UseLoadBalancer}}} {
+		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.Admit([]pool.Pool{
+			{Name: "lan", UID: "1", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}, {Name: "office", UID: "2", Spec: useless.WithDefaults()},
+		}, nil)}
+		if err := checkDeletable(s, Ref{KindPool, "lan"}); err == nil {
+			t.Errorf("no pod could start after the deletion: %+v", useless)
+		}
+	}
 }

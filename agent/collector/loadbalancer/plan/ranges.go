@@ -85,7 +85,7 @@ func (ps pools) whyMustStay(w wish, a netip.Addr) Condition {
 			return NoPool.because("range %s is in another IP pool than %s; to move the Service, write %s in annotation %s",
 				name, a, joinFirst(meanings, " or "), poolsKey[f])
 		case !ps.hasName(name):
-			return NoPool.because("IP pool %s does not exist; create it, or correct annotation %s", name, poolsKey[f])
+			return NoPool.because("IP pool %s does not exist; correct annotation %s if the pool was renamed, and otherwise create it", name, poolsKey[f])
 		}
 	}
 	return Condition{}
