@@ -92,7 +92,7 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 		case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM:
 			return Finding{
 				What:   what + ", but " + snapshot.OwnerOf(holder) + " has that IP",
-				Action: "Do not restart before that owner has given the IP up, or the start will wait for it (docs/static-ips.md).",
+				Action: "Give that owner or the MAC reservation another IP. Until then, a start has to wait (docs/static-ips.md).",
 			}
 		case isListed:
 			return Finding{

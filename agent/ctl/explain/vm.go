@@ -52,6 +52,8 @@ type VMExplanation struct {
 	SurvivesRestart   survival `json:"survivesRestart,omitempty"`
 	SurvivesMigration survival `json:"survivesMigration,omitempty"`
 	Findings          findings `json:"findings"`
+
+	whyItWaits Finding // the one of Findings with which the text begins, or zero
 }
 
 // VMAddressRow is an address in the output of "explain vm".
@@ -261,6 +263,12 @@ func (e *VMExplanation) writeTo(p page) {
 		where = " from node " + e.Node + output.Prefixed(" to node ", e.TargetNode)
 	}
 	p.writeWrapped("", "VM "+path.Join(e.Namespace, e.VM)+", "+e.State+where+output.Prefixed(", UID ", cmp.Or(e.VMUID, e.VMIUID)), 0)
+	others := e.Findings
+	if i := slices.Index(others, e.whyItWaits); i >= 0 {
+		p.writeResult(others[i:])
+		fmt.Fprintln(p.w)
+		others = slices.Delete(slices.Clone(others), i, i+1)
+	}
 	if e.SurvivesRestart != "" {
 		fmt.Fprintf(p.w, "IPs survive a restart: %s\nIPs survive a migration: %s\n", e.SurvivesRestart, e.SurvivesMigration)
 	}
@@ -277,7 +285,7 @@ func (e *VMExplanation) writeTo(p page) {
 			output.Prefixed("traffic goes to ", a.describeTrafficTarget()), a.Why)
 	}
 	p.writeAllocations("Deleted VM", e.Earlier)
-	p.writeFindings(e.Findings)
+	p.writeFindings(others)
 }
 
 // readVMCase reads the input of "explain vm" into v, which has only the name. If the API server

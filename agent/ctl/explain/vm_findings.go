@@ -70,6 +70,9 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 			What:   "the VM's launcher pod has no IP address from Allod",
 			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.Kubectl("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
 		}))
+		if v.ofLauncher != (Finding{}) {
+			e.whyItWaits = e.Findings[len(e.Findings)-1]
+		}
 	case len(own) == 0:
 		e.Findings.add("the VM has no IP address yet, and gets one when it starts", "")
 	}

@@ -176,3 +176,13 @@ func TestExplainVM(t *testing.T) {
 		})
 	}
 }
+
+func TestWhyAVMWaitsComesFirst(t *testing.T) {
+	const cause = "Pod shop/next has no IP address."
+	e := stageVM(t, snapshottest.LineWeb0, "", func(v *vmStage) { v.VMI.UID, v.ofLauncher = "i2", Finding{What: cause} }).buildExplanation()
+	var out strings.Builder
+	e.writeTo(page{w: &out, width: 1000})
+	if lines := strings.Split(out.String(), "\n"); lines[1] != cause || strings.Count(out.String(), cause) != 1 {
+		t.Errorf("got\n%s", &out)
+	}
+}
