@@ -7,19 +7,29 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/allod/allod/ipam/datastore"
 )
 
 // Within returns a DB inside an open transaction, so that several writes of a store become one.
-func Within(tx Tx) DB { return openTx{tx} }
+func Within(tx Tx) DB { return &openTx{tx: tx} }
 
-type openTx struct{ tx Tx }
+// openTx lets its callers take turns. The library writes several blocks at once, and a transaction is not safe for that.
+type openTx struct {
+	mu sync.Mutex
+	tx Tx
+}
 
-func (d openTx) View(_ context.Context, fn func(Tx) error) error   { return fn(d.tx) }
-func (d openTx) Update(_ context.Context, fn func(Tx) error) error { return fn(d.tx) }
+func (d *openTx) View(ctx context.Context, fn func(Tx) error) error { return d.Update(ctx, fn) }
 
-func (d openTx) Wait(ctx context.Context, _ uint64) error {
+func (d *openTx) Update(_ context.Context, fn func(Tx) error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return fn(d.tx)
+}
+
+func (d *openTx) Wait(ctx context.Context, _ uint64) error {
 	<-ctx.Done()
 	return ctx.Err()
 }

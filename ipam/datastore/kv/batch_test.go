@@ -3,13 +3,17 @@
 package kv_test
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"net/netip"
 	"reflect"
+	"runtime"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/allod/allod/ipam/datastore"
@@ -69,6 +73,27 @@ func TestBatchEqualsSingleWrites(t *testing.T) {
 	got := outcome(func(tx kv.Tx) error { return kv.Batch(tx, o, write) })
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("a batch leaves\n%v\nand single writes leave\n%v", got, want)
+	}
+}
+
+func TestCallersInOneTransactionTakeTurns(t *testing.T) {
+	db := kv.Within(nil)
+	var inside atomic.Int32
+	use := func(kv.Tx) error {
+		defer inside.Add(-1)
+		inside.Add(1)
+		runtime.Gosched()
+		if n := inside.Load(); n > 1 {
+			return fmt.Errorf("%d callers use the transaction at once", n)
+		}
+		return nil
+	}
+	var callers errgroup.Group
+	for range 100 {
+		callers.Go(func() error { return errors.Join(db.View(t.Context(), use), db.Update(t.Context(), use)) })
+	}
+	if err := callers.Wait(); err != nil {
+		t.Error(err)
 	}
 }
 
