@@ -24,6 +24,8 @@ extra:
     - [uninstall, upgrade.html#uninstall]
     - [rename, pools.html#rename-a-pool]
     - [RVTools, vm-import.html]
+    - [ContainerCreating, troubleshooting.html#a-pod-has-no-ip]
+    - [architecture, how-it-works.html]
 
 markdown_extensions:
   - tables
