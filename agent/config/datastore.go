@@ -17,7 +17,6 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
 )
@@ -87,7 +86,7 @@ func (d *Datastore) Load(cmd *cobra.Command) error {
 		from:    d.typeFrom,
 		path:    settingOrigin{changed(FlagDatastorePath), os.Getenv(EnvDatastorePath) != ""},
 		cluster: settingOrigin{changed(FlagKubeconfig) || changed(FlagContext), os.Getenv(EnvKubeconfig) != ""},
-		plugin:  cmd.Root().DisplayName() == string(advice.Plugin),
+		plugin:  cmd.Root().DisplayName() != cmd.Root().Name(), // Only the plugin shows another name, with a blank in it.
 		exists:  exists,
 	}
 	var err error
