@@ -54,10 +54,13 @@ func findRenamed(pools []Pool, i int) (old Pool, exists bool) {
 	return Pool{}, false
 }
 
-// findRenameObstacle returns why old could not be edited to the spec of p.
+// findRenameObstacle returns why old could not be edited to the spec of p, or why p is hardly meant as its new name.
 func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
 	if p.Spec.BlockSize != old.Spec.BlockSize {
 		return Obstacle{ReasonBlockSizeConflict, fmt.Sprintf("it has another block size; set spec.blockSize to %d, or wait until the old pool is empty", old.Spec.BlockSize)}
+	}
+	if old.Spec.Allows(UseWorkload) && !p.Spec.Allows(UseWorkload) {
+		return Obstacle{ReasonCIDROverlap, "it serves no pods; correct spec.allowedUses, or delete it"}
 	}
 	old.Deleting, old.Edit = false, &Edit{Spec: p.Spec}
 	return findEditObstacle(old, nil, ev) // The CIDR stays, so no other pool can be in the way.

@@ -37,6 +37,7 @@ func TestRename(t *testing.T) {
 		"a feature that nodes lack":  {same, withRanges, ReasonWaitingForAgents},
 		"an invalid spec":            {same, withGateway("10.9.0.1"), ReasonCIDROverlap},
 		"another block size":         {same, spec(func(s *Spec) { s.BlockSize = 27 }), ReasonCIDROverlap},
+		"a pool for Services":        {same, spec(func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} }), ReasonCIDROverlap},
 		"a part of the CIDR":         {same, spec(toCIDR("10.0.0.0/25")), ReasonCIDROverlap},
 		"the old pool still serves":  {func(p *Pool) { p.Deleting = false }, same, ReasonCIDROverlap},
 		"the old one is from future": {func(p *Pool) { p.Features = []Feature{"Later"} }, same, ReasonCIDROverlap},

@@ -110,8 +110,6 @@ func checkDeletable(s snapshot.Snapshot, r Ref, together ...Ref) error {
 	switch {
 	case isRenamed && heir.Spec.Disabled && !p.Spec.Disabled && !p.Deleting:
 		why = "enable or delete pool " + heir.Name + ", which would take over, but is disabled"
-	case isRenamed && !heir.Spec.Allows(pool.UseWorkload) && p.Spec.Allows(pool.UseWorkload) && !p.Deleting:
-		why = "correct or delete pool " + heir.Name + ", which would take over, but serves no pods"
 	case isRenamed:
 		return nil
 	}
