@@ -59,6 +59,22 @@ func TestRefusalNamesOnlyWhatHoldsThePool(t *testing.T) {
 	}
 }
 
+func TestRefusalNamesTheRetainedIPsIfOnlyTheyAreLeft(t *testing.T) {
+	now, cidr := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC), netip.MustParsePrefix("10.64.0.0/26")
+	for node, isRetained := range map[string]bool{"": true, "a": false} {
+		b, err := block.New(cidr, block.Host("a"), 1, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pod := block.Owner{Namespace: "shop", Pod: "db-2", Node: node, Keeper: block.NewKeeper(block.StatefulSetKind, "db")}
+		b, got := b.Allocate(block.Request{N: 1, Handle: "h", Type: block.Sticky, Owner: pod, Now: now})
+		text := fmt.Sprint(checkPoolUnused(pool.Pool{Name: "lan"}, []block.Block{b}, now, 0, true))
+		if strings.Contains(text, "release "+got[0].Addr.String()) != isRetained || strings.Contains(text, "disabled") == isRetained {
+			t.Errorf("on node %q: %s", node, text)
+		}
+	}
+}
+
 func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 	now, cidr := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC), netip.MustParsePrefix("10.64.0.0/26")
 	b, err := block.New(cidr, block.Host("a"), 1, now)

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/agent/ctl/cli"
@@ -56,11 +57,16 @@ func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown 
 		return err
 	}
 	var steps []string
-	if !p.Deleting && !p.Spec.Disabled {
-		steps = append(steps, "to retire the pool, first apply it with disabled: true")
+	if addrs, pods := listRetained(blocks); len(addrs) == allocated && 0 < allocated && allocated <= maxNamedRetained {
+		steps = append(steps, "only sticky IPs are left, whose pods do not exist now: "+listing.FirstFew(pods),
+			fmt.Sprintf(`if these pods may get other IPs, run "allod-agent release %s", and delete the pool again`, strings.Join(addrs, " ")))
+	} else {
+		if !p.Deleting && !p.Spec.Disabled {
+			steps = append(steps, "to retire the pool, first apply it with disabled: true")
+		}
+		steps = append(steps, fmt.Sprintf(`%s, and delete it again. To list its IPs, run "allod-agent show addresses --pool %s"`, adviceToWait(blocks), plaintext.Argument(p.Name)))
+		steps = append(steps, adviceForLastingOwners(blocks)...)
 	}
-	steps = append(steps, fmt.Sprintf(`%s, and delete it again. To list its IPs, run "allod-agent show addresses --pool %s"`, adviceToWait(blocks), plaintext.Argument(p.Name)))
-	steps = append(steps, adviceForLastingOwners(blocks)...)
 	if isOnCluster {
 		steps = append(steps, "to rename the pool instead, or to move a LAN to another subnet, see docs/pools.md#change-a-pool")
 	}
@@ -73,6 +79,21 @@ func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown 
 		what += fmt.Sprintf(", and %d %s in cooldown", cooling, output.IsOrAre(cooling))
 	}
 	return cli.WithSteps(fmt.Errorf("%s: %s", state, what), steps...)
+}
+
+// maxNamedRetained limits the addresses in an advised command.
+const maxNamedRetained = 8
+
+// listRetained returns the sticky addresses that wait for their next pod, and the names of those pods. Waiting does not free them.
+func listRetained(blocks []block.Block) (addrs, pods []string) {
+	for _, b := range blocks {
+		for addr, slot := range b.All() {
+			if slot.Retained() {
+				addrs, pods = append(addrs, addr.String()), append(pods, slot.Owner().String())
+			}
+		}
+	}
+	return addrs, pods
 }
 
 // countUsed counts the allocated addresses of blocks, and those that are still cooling at now. It returns an error
