@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -63,5 +65,19 @@ func TestOnlyARefusedEditGetsTheRemedyForAnObstacle(t *testing.T) {
 		if got := p.findings[0]; (got.Next == catalog.Find(got.Code).Remedy) != want {
 			t.Errorf("reason %q: %s", reason, got.Next)
 		}
+	}
+}
+
+// One pool is to be deleted, and the other one is being renamed.
+func TestEachInactivePoolHasItsOwnAdvice(t *testing.T) {
+	var f Facts
+	for _, name := range []string{"services", "office"} {
+		f.audit.value.Problems = append(f.audit.value.Problems, view.Problem{
+			Code: audit.PoolNotAllocatable, Severity: audit.SeverityProblem, Object: "pool " + name, Why: "it overlaps", Action: "correct " + name,
+		})
+	}
+	p := Part{Name: Pools}
+	if f.addAuditFindings(&p, causes{}); len(p.findings) != 2 || p.findings[0].Next == p.findings[1].Next {
+		t.Errorf("got %+v", p.findings)
 	}
 }

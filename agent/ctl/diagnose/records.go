@@ -65,13 +65,18 @@ func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
 	type key struct {
 		code     audit.Code
 		severity audit.Severity
+		object   string // of a finding whose advice fits no other object
 	}
 	var byCode groups[key, view.Problem]
 	for _, problem := range f.audit.value.Problems {
 		isOfInterest := problem.Severity == audit.SeverityProblem || problem.UsedBy != nil ||
 			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating, audit.ForeignAddresses}, problem.Code)
 		if isOfInterest && f.partOfProblem(problem) == p.Name && !f.isConsequence(problem, earlier) {
-			byCode.add(key{problem.Code, problem.Severity}, problem)
+			k := key{code: problem.Code, severity: problem.Severity}
+			if problem.Code == audit.PoolNotAllocatable {
+				k.object = problem.Object
+			}
+			byCode.add(k, problem)
 		}
 	}
 	for k, group := range byCode.all {

@@ -108,10 +108,10 @@ func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Serv
 			found.State = Warning
 		}
 	default:
-		cause, todo := steps.Cut(plaintext.Shorten(first.Condition.Message, maxEventLength))
-		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(cause))
+		cause, todo := steps.Cut(first.Condition.Message)
+		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(plaintext.Shorten(cause, maxEventLength)))
 		if todo != "" {
-			found.Next = withFullStop(todo) + " " + found.Next
+			found.Next = withFullStop(plaintext.Shorten(todo, maxEventLength)) + " " + found.Next
 		}
 		if first.ForAudit().Brief {
 			found.State = Warning

@@ -51,7 +51,7 @@ var _ = Describe("Addresses:", func() {
 		createPool(ctx, "over", "cidr: 10.64.8.0/24, gateway: 10.64.8.1")
 		awaitRootCause(ctx, answer{
 			code: "PoolNotAllocatable", state: "failed",
-			cause: []string{"over (10.64.8.0/24)", "default-v4", "10.64.0.0/16", "spec.ranges"}, evidence: []string{"pool"}, next: []string{"that cause"},
+			cause: []string{"over (10.64.8.0/24)", "default-v4", "10.64.0.0/16"}, evidence: []string{"pool"}, next: []string{"spec.ranges"},
 		})
 	})
 

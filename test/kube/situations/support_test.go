@@ -40,7 +40,7 @@ var _ = Describe("Services, installation and support:", func() {
 		createService(ctx, "ours", "loadBalancerClass: ipam.allod.io/loadbalancer")
 		awaitRootCause(ctx, answer{
 			code: "ServiceNoPool", state: "failed",
-			cause: []string{"default/ours", "pool", "LoadBalancer"}, next: []string{"explain service default/ours"},
+			cause: []string{"default/ours", "pool"}, next: []string{"LoadBalancer", "explain service default/ours"},
 		})
 	})
 
