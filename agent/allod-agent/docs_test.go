@@ -163,7 +163,7 @@ func TestReferenceHasAllExitCodes(t *testing.T) {
 func jsonNames(typ reflect.Type) []string {
 	var names []string
 	for i := range typ.NumField() {
-		if f := typ.Field(i); !f.Anonymous && f.Tag.Get("json") != "-" {
+		if f := typ.Field(i); f.IsExported() && !f.Anonymous && f.Tag.Get("json") != "-" {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 			names = append(names, name)
 		}
