@@ -211,7 +211,7 @@ func TestRenameMovesNoOwnerToAnotherPool(t *testing.T) {
 		"the network is changed last":  {[]pool.Pool{renamed, more}, []string{"old", "more"}, Granted},
 		"only the old name":            {[]pool.Pool{renamed, more}, []string{"old"}, Another},
 		"a move to other pools":        {[]pool.Pool{renamed, more, third}, []string{"third", "more"}, Another},
-		"a move with a typo":           {[]pool.Pool{old, more}, []string{"thrid", "more"}, Another},
+		"a move with a typo":           {[]pool.Pool{old, more}, []string{"unknown", "more"}, Another},
 	} {
 		r := Request{Requested: tt.requested, Pools: tt.pools, Use: pool.UseWorkload}
 		if got := r.Judge(tt.pools[0], netip.MustParseAddr("10.0.0.7"), Kept); got.Outcome != tt.want {
