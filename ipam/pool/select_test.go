@@ -396,3 +396,11 @@ func TestOfOneNode(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingPoolIsNotToBeReplacedByAnInactiveOne(t *testing.T) {
+	pools := admitted(valid("serving", "10.0.0.0/24"), valid("off", "10.1.0.0/24", disabled), valid("ending", "10.2.0.0/24", was(ReasonOK), deleting))
+	got := explainMissingPool(pools, "gone", request())
+	if !strings.HasSuffix(got, ": serving") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // hostileName has an escape sequence, a line end, a C1 control, a change of direction and an invisible tag.
@@ -109,6 +110,14 @@ func TestAdvisedCommandQuotesTheOwner(t *testing.T) {
 		e.addLauncherFinding(vm)
 		if got := e.Findings[0].Command.String(); got != "allod-agent explain vm "+want {
 			t.Errorf("%q", got)
+		}
+	}
+}
+
+func TestTunnelsAreNamedOnlyIfARangeHasNoOtherUse(t *testing.T) {
+	for _, uses := range [][]pool.Use{{pool.UseWorkload, pool.UseTunnel}, {pool.UseLoadBalancer}, {pool.UseTunnel}} {
+		if got := describeUsers(uses, pool.Automatic); strings.Contains(got, "tunnel") != (uses[0] == pool.UseTunnel) {
+			t.Errorf("%v: %s", uses, got)
 		}
 	}
 }

@@ -80,9 +80,9 @@ func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 	}
 	mayRun := func(node string) bool { return o.Node(node) == gc.Present || o.Node(node) == gc.Silent }
 	describeEnd := func(node string) string {
-		end := ". The IP becomes free when the pod ends"
+		end := ". That ends when the pod ends"
 		if record.OfVM() {
-			end = ". The IP becomes free when you stop the VM"
+			end = ". That ends when you stop the VM"
 		}
 		if o.Node(node) == gc.Silent {
 			end += ". Node " + node + " is not Ready. " + withheld.AdviceForDeadNode

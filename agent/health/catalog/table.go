@@ -183,7 +183,7 @@ var causes = []Cause{
 	// Pods, and the reasons why they wait
 	{"AddressWithheld", All, Failed, 0, "Allod withholds an IP, because another pod has it in its status although it is not recorded for that pod.", "See that pod, and what ends the wait:"},
 	{
-		"ReservationOutsideNetwork", SecondNetwork, Warning, 0, "A MAC reservation is outside the pools of its interface's network, so each start gets an automatic IP.",
+		"ReservationOutsideNetwork", SecondNetwork, Warning, 0, "A MAC reservation is outside the pools of its interface's network, so it does not apply.",
 		"Correct the IP in the IPReservation before the pod or the VM restarts. For details:",
 	},
 	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template. For details:"},
