@@ -22,63 +22,63 @@ const (
 // Code names a kind of finding. Codes are stable: scripts may rely on them.
 type Code string
 
-// The codes. The file that decides a code has the name of the code.
+// The codes. The file that decides a code has the name of the code. The comment on its line goes into docs/findings.md.
 const (
-	UnreadableObject       Code = "UnreadableObject"
-	UnreadableLine         Code = "UnreadableLine"
-	BlockInvalid           Code = "BlockInvalid"
-	NewerFormat            Code = "NewerFormat"
-	UnknownOwner           Code = "UnknownOwner"
-	OverlappingBlocks      Code = "OverlappingBlocks"
-	DuplicateAddress       Code = "DuplicateAddress"
-	PoolMissing            Code = "PoolMissing"
-	BlockOutsidePool       Code = "BlockOutsidePool"
-	LabelsDisagree         Code = "LabelsDisagree"
-	AffinityMissing        Code = "AffinityMissing"
-	AffinityReleasing      Code = "AffinityReleasing"
-	AffinityAhead          Code = "AffinityAhead"
-	AffinityAmbiguous      Code = "AffinityAmbiguous"
-	AffinityPool           Code = "AffinityPool"
-	BlockMissing           Code = "BlockMissing"
-	AffinityPending        Code = "AffinityPending"
-	AffinityStale          Code = "AffinityStale"
-	GatewayInUse           Code = "GatewayInUse"
-	BridgeMismatch         Code = "BridgeMismatch"
-	OutsideRanges          Code = "OutsideRanges"
-	HostAddressInPool      Code = "HostAddressInPool"
-	OccupiedAddress        Code = "OccupiedAddress"
-	PoolInvalid            Code = "PoolInvalid"
-	PoolNotAllocatable     Code = "PoolNotAllocatable"
-	PoolRefused            Code = "PoolRefused"
-	PoolStatusOutdated     Code = "PoolStatusOutdated"
-	PoolTerminating        Code = "PoolTerminating"
-	PoolUnprotected        Code = "PoolUnprotected"
-	PoolSplit              Code = "PoolSplit"
-	ReservationInvalid     Code = "ReservationInvalid"
-	HostConflict           Code = "HostConflict"
-	HostOutsidePools       Code = "HostOutsidePools"
-	ConfigurationFaulty    Code = "ConfigurationFaulty"
-	LeakedAddress          Code = "LeakedAddress"
-	UsedNotAllocated       Code = "UsedNotAllocated"
-	UsedByAnother          Code = "UsedByAnother"
-	UsedTwice              Code = "UsedTwice"
-	NodeMissing            Code = "NodeMissing"
-	DeadOwner              Code = "DeadOwner"
-	HandleIncomplete       Code = "HandleIncomplete"
-	OwnersNotSwapped       Code = "OwnersNotSwapped"
-	UnknownVirtualMachines Code = "UnknownVirtualMachines"
-	RetainedAddresses      Code = "RetainedAddresses"
-	UnknownKeepers         Code = "UnknownKeepers"
-	ForeignAddresses       Code = "ForeignAddresses"
+	UnreadableObject       Code = "UnreadableObject"       // A stored object cannot be read.
+	UnreadableLine         Code = "UnreadableLine"         // The record of one IP in a block cannot be read.
+	BlockInvalid           Code = "BlockInvalid"           // A block's records contradict each other.
+	NewerFormat            Code = "NewerFormat"            // A newer version of Allod has written a block.
+	UnknownOwner           Code = "UnknownOwner"           // An IP is allocated, but its record names no owner.
+	OverlappingBlocks      Code = "OverlappingBlocks"      // One block lies inside another.
+	DuplicateAddress       Code = "DuplicateAddress"       // An IP is allocated in two blocks.
+	PoolMissing            Code = "PoolMissing"            // The pool of a block does not exist.
+	BlockOutsidePool       Code = "BlockOutsidePool"       // A block is outside its pool, or has the wrong size.
+	LabelsDisagree         Code = "LabelsDisagree"         // A block's labels do not match its records.
+	AffinityMissing        Code = "AffinityMissing"        // A block names a node that has no affinity for it.
+	AffinityReleasing      Code = "AffinityReleasing"      // A block names a node whose affinity is being deleted.
+	AffinityAhead          Code = "AffinityAhead"          // An affinity refers to a later state of its block than the stored one.
+	AffinityAmbiguous      Code = "AffinityAmbiguous"      // Two nodes have a confirmed affinity for one block.
+	AffinityPool           Code = "AffinityPool"           // An affinity and its block name different pools.
+	BlockMissing           Code = "BlockMissing"           // The block of a confirmed affinity is missing, or is being restored.
+	AffinityPending        Code = "AffinityPending"        // An affinity is not confirmed yet.
+	AffinityStale          Code = "AffinityStale"          // The block of an affinity is gone, or belongs to another node.
+	GatewayInUse           Code = "GatewayInUse"           // A pool's gateway IP is allocated, or a pod uses it.
+	BridgeMismatch         Code = "BridgeMismatch"         // The gateway on a node's bridge does not fit the node's blocks.
+	OutsideRanges          Code = "OutsideRanges"          // An allocated IP is outside the ranges of its pool.
+	HostAddressInPool      Code = "HostAddressInPool"      // A pool can assign IPs that belong to a machine or to the Service CIDR.
+	OccupiedAddress        Code = "OccupiedAddress"        // An IP of a node or of the Service CIDR has a second owner.
+	PoolInvalid            Code = "PoolInvalid"            // A pool has an invalid field.
+	PoolNotAllocatable     Code = "PoolNotAllocatable"     // A pool is not active, for example because it overlaps another.
+	PoolRefused            Code = "PoolRefused"            // A pool with a tunnel overlaps a node's IP or the Service CIDR.
+	PoolStatusOutdated     Code = "PoolStatusOutdated"     // A pool's status does not match its spec.
+	PoolTerminating        Code = "PoolTerminating"        // A pool is being deleted.
+	PoolUnprotected        Code = "PoolUnprotected"        // A pool has blocks, but lacks its finalizer.
+	PoolSplit              Code = "PoolSplit"              // A pool is being split into smaller pools.
+	ReservationInvalid     Code = "ReservationInvalid"     // An IPReservation has an invalid entry.
+	HostConflict           Code = "HostConflict"           // A MAC reservation contradicts another, or has an address that no machine on the LAN may have.
+	HostOutsidePools       Code = "HostOutsidePools"       // The IP of a MAC reservation is in no pool.
+	ConfigurationFaulty    Code = "ConfigurationFaulty"    // The IPAMConfiguration is invalid.
+	LeakedAddress          Code = "LeakedAddress"          // An IP is still allocated, although its owner is gone or no longer uses it.
+	UsedNotAllocated       Code = "UsedNotAllocated"       // A pod uses an IP that is not allocated.
+	UsedByAnother          Code = "UsedByAnother"          // A pod uses an IP that is allocated to another owner.
+	UsedTwice              Code = "UsedTwice"              // Several pods report one IP in their status.
+	NodeMissing            Code = "NodeMissing"            // A deleted Node still owns blocks.
+	DeadOwner              Code = "DeadOwner"              // The record of a sticky IP or a VM's IP names a pod that has ended.
+	HandleIncomplete       Code = "HandleIncomplete"       // The IPAMHandle of a VM is missing, or lacks one of its IPs.
+	OwnersNotSwapped       Code = "OwnersNotSwapped"       // After a live migration, the record of a VM's IP still names the old pod as the active one.
+	UnknownVirtualMachines Code = "UnknownVirtualMachines" // VMs have IPs, but KubeVirt's objects cannot be read.
+	RetainedAddresses      Code = "RetainedAddresses"      // IPs are kept for pods that do not exist now.
+	UnknownKeepers         Code = "UnknownKeepers"         // The controllers or claims that own sticky IPs cannot be read.
+	ForeignAddresses       Code = "ForeignAddresses"       // The probe has found other machines that use IPs of a pool.
 
-	ServiceWaits             Code = "ServiceWaits"
-	ServiceAddressConflict   Code = "ServiceAddressConflict"
-	ServiceAddressUnrecorded Code = "ServiceAddressUnrecorded"
-	UnknownServices          Code = "UnknownServices"
+	ServiceWaits             Code = "ServiceWaits"             // A LoadBalancer Service is pending.
+	ServiceAddressConflict   Code = "ServiceAddressConflict"   // A Service shows an IP that has another owner.
+	ServiceAddressUnrecorded Code = "ServiceAddressUnrecorded" // A Service shows an IP that is not allocated to it.
+	UnknownServices          Code = "UnknownServices"          // The Services cannot be read.
 
-	MoveUnderWay    Code = "MoveUnderWay"
-	MoveInterrupted Code = "MoveInterrupted"
-	MoveConflict    Code = "MoveConflict"
+	MoveUnderWay    Code = "MoveUnderWay"    // A migration from another allocator is not finished, and the records of that allocator were not compared.
+	MoveInterrupted Code = "MoveInterrupted" // A migration has stopped the old allocator, and has not yet started Allod.
+	MoveConflict    Code = "MoveConflict"    // During a migration, Allod and the old allocator disagree about an IP.
 )
 
 // advice has the texts that all findings of a code share.

@@ -18,8 +18,8 @@ import (
 
 // The reasons for a pending Service that has no condition from Allod.
 const (
-	notServed plan.Reason = "NotServed"    // No collector has processed a LoadBalancer Service.
-	noClass   plan.Reason = "WithoutClass" // A LoadBalancer Service has no IP and no loadBalancerClass.
+	notServed plan.Reason = "NotServed"    // failed: No collector has processed a LoadBalancer Service.
+	noClass   plan.Reason = "WithoutClass" // warning: A LoadBalancer Service has no IP and no loadBalancerClass.
 )
 
 // judgeServices reports the LoadBalancer Services that wait for an IP, unless they ask for another controller, and the

@@ -22,13 +22,13 @@ import (
 // The problems that no agent reports about its own node. Scripts may rely on these codes. Their comments are
 // rows of docs/findings.md.
 const (
-	NetworkOff       tunnel.Reason = "NetworkOff"       // The field nodeNetwork is not Enabled, so nodes set up no tunnels and no NAT.
-	noTunnelledPool  tunnel.Reason = "NoTunnelledPool"  // No active pool asks for a tunnel.
-	nothingEncrypted tunnel.Reason = "NothingEncrypted" // WireGuard is on, but there are no tunnels for it to encrypt.
-	NodeMissing      tunnel.Reason = "NodeMissing"      // A deleted Node still has blocks or a TunnelEndpoint.
-	NodeNotReady     tunnel.Reason = "NodeNotReady"     // The Node is not Ready, so its report may be out of date.
-	NoEndpoint       tunnel.Reason = "NoEndpoint"       // The node has no TunnelEndpoint, so other nodes cannot reach its pods.
-	EndpointOutdated tunnel.Reason = "EndpointOutdated" // The node's agent has not yet applied a change of the pools or settings.
+	NetworkOff       tunnel.Reason = "NetworkOff"       // notice: The field nodeNetwork is not Enabled, so nodes set up no tunnels and no NAT.
+	noTunnelledPool  tunnel.Reason = "NoTunnelledPool"  // notice: No active pool asks for a tunnel.
+	nothingEncrypted tunnel.Reason = "NothingEncrypted" // problem: WireGuard is on, but there are no tunnels for it to encrypt.
+	NodeMissing      tunnel.Reason = "NodeMissing"      // problem: A deleted Node still has blocks or a TunnelEndpoint.
+	NodeNotReady     tunnel.Reason = "NodeNotReady"     // problem: The Node is not Ready, so its report may be out of date.
+	NoEndpoint       tunnel.Reason = "NoEndpoint"       // problem: The node has no TunnelEndpoint, so other nodes cannot reach its pods.
+	EndpointOutdated tunnel.Reason = "EndpointOutdated" // problem: The node's agent has not yet applied a change of the pools or settings.
 )
 
 const seeAgent = "check that allod-agent runs on the node, and read its log"

@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/reference"
 	"github.com/allod/allod/tunnel"
 )
@@ -74,32 +76,33 @@ func TestReferenceOfFindings(t *testing.T) {
 		}
 		add(c.Code, command, string(state), c.Meaning)
 	}
+	meanings := readCodes(t, "gc/audit/kinds.go")
 	for _, kind := range audit.Kinds() {
-		add(string(kind.Code), "`check`", string(kind.Severity), strings.ToUpper(kind.Why[:1])+kind.Why[1:]+".")
+		consequence := strings.ToUpper(kind.Why[:1]) + kind.Why[1:] + "."
+		add(string(kind.Code), "`check`", string(kind.Severity), meanings[string(kind.Code)]+" "+consequence)
 	}
+	severityOf := map[bool]string{true: string(audit.SeverityProblem), false: string(audit.SeverityNotice)}
 	for code, meaning := range readCodes(t, "tunnel/problem.go") {
-		severity := "warning"
-		if (tunnel.Problem{Reason: tunnel.Reason(code)}).IsFault() {
-			severity = "problem"
-		}
-		add(code, "`show tunnels`", severity, meaning)
+		add(code, "`show tunnels`", severityOf[tunnel.Problem{Reason: tunnel.Reason(code)}.IsFault()], meaning)
 	}
-	isSuccess := func(code string) bool { return code == "OK" || code == "Assigned" }
-	for file, command := range map[string]string{
-		"agent/ctl/tunnels/view.go":                      "`show tunnels`",
-		"ipam/datastore/v1alpha1/types_report.go":        "`show tunnels` (probe)",
-		"agent/health/enforcement/problem.go":            "`status`",
-		"agent/collector/loadbalancer/plan/condition.go": "`explain service`",
-		"agent/installation/preflight/codes.go":          "`preflight`",
+	for code, meaning := range readCodes(t, "ipam/datastore/v1alpha1/types_report.go") {
+		add(code, "`show tunnels` (probe)", severityOf[probe.IsFault(v1alpha1.PathResult(code))], meaning)
+	}
+	// The severity of these codes depends on the facts, so their comments begin with the usual one.
+	for _, source := range []struct{ file, command, prefix string }{
+		{"agent/ctl/tunnels/view.go", "`show tunnels`", ""},
+		{"agent/health/enforcement/problem.go", "`status`", ""},
+		{"agent/ctl/diagnose/services.go", "`status`", "Service"},
+		{"agent/collector/loadbalancer/plan/condition.go", "`explain service`", ""},
+		{"agent/installation/preflight/codes.go", "`preflight`", ""},
 	} {
-		for code, meaning := range readCodes(t, file) {
-			if !isSuccess(code) {
-				add(code, command, "", meaning)
+		for code, comment := range readCodes(t, source.file) {
+			severity, meaning, ok := strings.Cut(comment, ": ")
+			if !ok {
+				t.Errorf(`%s: the comment of %s lacks the severity: begin it like "warning: "`, source.file, code)
 			}
+			add(source.prefix+code, source.command, severity, meaning)
 		}
-	}
-	for reason, meaning := range readCodes(t, "agent/ctl/diagnose/services.go") {
-		add("Service"+reason, "`status`", "", meaning)
 	}
 	slices.SortFunc(rows, slices.Compare)
 	rows = slices.Insert(rows, 0, []string{"Code", "Reported by", "Severity", "Meaning"})
@@ -109,7 +112,7 @@ func TestReferenceOfFindings(t *testing.T) {
 // codeLine matches an indented line that defines a code, with its comment.
 var codeLine = regexp.MustCompile(`(?m)^\t.*(?:Reason =|Code =|PathResult =|return) "([A-Z]\w+)"(?: +// (.*))?$`)
 
-// readCodes returns the codes that a Go file defines, each with the comment on its line.
+// readCodes returns the codes that a Go file defines, each with the comment on its line. It leaves out those for success.
 func readCodes(t *testing.T, file string) map[string]string {
 	t.Helper()
 	meanings := map[string]string{}
@@ -117,7 +120,9 @@ func readCodes(t *testing.T, file string) map[string]string {
 		if !strings.HasSuffix(m[2], ".") {
 			t.Errorf("%s: the code %s needs a sentence for the manual as the comment on its line", file, m[1])
 		}
-		meanings[m[1]] = m[2]
+		if m[1] != "OK" && m[1] != "Assigned" {
+			meanings[m[1]] = m[2]
+		}
 	}
 	if len(meanings) == 0 {
 		t.Errorf("%s defines no code", file)

@@ -43,13 +43,13 @@ type Problem struct {
 func (p Problem) Code() string {
 	switch p.Kind {
 	case NotInstalled:
-		return "PoliciesNotEnforced" // No node runs Allod's policy enforcer, so NetworkPolicies have no effect.
+		return "PoliciesNotEnforced" // warning: No node runs Allod's policy enforcer, so NetworkPolicies have no effect.
 	case Missing:
-		return "EnforcerMissing" // The policy enforcer does not run on some nodes.
+		return "EnforcerMissing" // failed: The policy enforcer does not run on some nodes.
 	case Bypassed:
-		return "EnforcerBypassed" // The packets of the main CNI plugin bypass the policy enforcer.
+		return "EnforcerBypassed" // warning: The packets of the main CNI plugin bypass the policy enforcer.
 	case Starting:
-		return "EnforcerStarting" // The policy enforcer is starting on a node.
+		return "EnforcerStarting" // note: The policy enforcer is starting on a node.
 	case Broken, Caution:
 	}
 	return p.Reason

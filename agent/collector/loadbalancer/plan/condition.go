@@ -28,15 +28,15 @@ type Reason string
 // The reasons. The condition is true only for Assigned. Their comments are rows of docs/findings.md.
 const (
 	Assigned        Reason = "Assigned"        // The Service has its IPs.
-	InvalidRequest  Reason = "InvalidRequest"  // An annotation of the Service is wrong.
-	NoPool          Reason = "NoPool"          // No pool or range is eligible for the Service.
-	PoolExhausted   Reason = "PoolExhausted"   // All pools that are eligible for the Service are full.
-	AddressInUse    Reason = "AddressInUse"    // The IP that the Service asks for has another owner.
-	AddressCooling  Reason = "AddressCooling"  // The IP that the Service asks for was just released, and is still in cooldown.
-	Restoring       Reason = "Restoring"       // The Service was restored before Allod's records, and waits up to five minutes for them.
-	SharingConflict Reason = "SharingConflict" // The Service breaks a rule for sharing an IP.
-	StatusConflict  Reason = "StatusConflict"  // Another program has written the Service's IPs, and Allod does not overwrite them.
-	Terminating     Reason = "Terminating"     // The Service is being deleted.
+	InvalidRequest  Reason = "InvalidRequest"  // failed: An annotation of the Service is wrong.
+	NoPool          Reason = "NoPool"          // failed: No pool or range is eligible for the Service.
+	PoolExhausted   Reason = "PoolExhausted"   // failed: All pools that are eligible for the Service are full.
+	AddressInUse    Reason = "AddressInUse"    // failed: The IP that the Service asks for has another owner.
+	AddressCooling  Reason = "AddressCooling"  // warning: The IP that the Service asks for was just released, and is still in cooldown.
+	Restoring       Reason = "Restoring"       // warning: The Service was restored before Allod's records, and waits up to five minutes for them.
+	SharingConflict Reason = "SharingConflict" // failed: The Service breaks a rule for sharing an IP.
+	StatusConflict  Reason = "StatusConflict"  // failed: Another program has written the Service's IPs, and Allod does not overwrite them.
+	Terminating     Reason = "Terminating"     // note: The Service is being deleted, so status does not count it.
 )
 
 // Pending counts the Services whose status has yet to be written. No condition has this reason.
