@@ -83,6 +83,20 @@ func TestDatastoreLoad(t *testing.T) {
 	}
 }
 
+// A user of kubectl means the cluster, whatever stores the workstation has.
+func TestPluginOfKubectlChoosesTheCluster(t *testing.T) {
+	for _, name := range []string{EnvDatastore, EnvDatastorePath, EnvKubeconfig, "KUBERNETES_SERVICE_HOST"} {
+		t.Setenv(name, "")
+	}
+	t.Setenv("KUBECONFIG", filepath.Join(t.TempDir(), "missing"))
+	var d Datastore
+	plugin := &cobra.Command{Use: "kubectl-allod", Annotations: map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl allod"}}
+	d.AddFlags(plugin)
+	if err := d.Load(plugin); err != nil || d.Type != Kubernetes {
+		t.Errorf("got the type %q, %v", d.Type, err)
+	}
+}
+
 func TestDatastoreValidateWithoutLoad(t *testing.T) {
 	d := Datastore{Type: "x"}
 	want := "--datastore: unknown datastore type \"x\"; use \"bolt\" or \"kubernetes\"\n--datastore-path: the value is empty; set it to the path of a file"

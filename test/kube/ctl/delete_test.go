@@ -80,6 +80,38 @@ func TestDeleteCompletes(t *testing.T) {
 	wantCondition(t, "next", admitted)
 }
 
+// A pool with the same CIDR takes over the addresses, wherever the command is killed.
+func TestDeleteRenamesAPool(t *testing.T) {
+	o := administrator(t)
+	for write, killed := 1, true; killed; write++ {
+		empty(t)
+		o.apply(poolManifest("old", "cidr: 10.64.0.0/24, blockSize: 28")).ends(0)
+		web := attach(t, "node-a", "web", 1).V4[0].Addr.String()
+		o.apply(poolManifest("new", "cidr: 10.64.0.0/24, blockSize: 28")).ends(0)
+		killed = o.killedAt(write, "delete", "ippool/old")
+		if left(t, v1alpha1.KindPool) > 1 {
+			o.run("", "delete", "ippool/old").ends(0, "pool new takes over")
+		}
+		wantGone(t, v1alpha1.KindPool, "old")
+		wantCondition(t, "new", admitted)
+		o.run("", "who-has", web).ends(0, "shop/web", "new")
+		if t.Failed() {
+			t.Fatalf("killed before write %d", write)
+		}
+	}
+}
+
+func TestRenameWarnsOfAnotherGateway(t *testing.T) {
+	o := administrator(t)
+	const spec = "cidr: 10.64.0.0/24, blockSize: 28, gateway: "
+	o.apply(poolManifest("a", spec+"10.64.0.1")).ends(0)
+	attach(t, "node-a", "web", 1)
+	o.apply(poolManifest("b", spec+"10.64.0.1")).ends(0)
+	o.run("", "delete", "ippool/a").ends(0, "pool b takes over").lacks("warning")
+	o.apply(poolManifest("c", spec+"10.64.0.254")).ends(0)
+	o.run("", "delete", "ippool/b").ends(0, "pool c takes over", "warning", "10.64.0.1,")
+}
+
 // If another writer's finalizer holds a pool, delete waits up to its time limit and names the
 // finalizer. A pool that lost its own finalizer is not removed before its blocks.
 func TestDeleteHeld(t *testing.T) {
