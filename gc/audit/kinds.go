@@ -67,9 +67,9 @@ const (
 	HandleIncomplete       Code = "HandleIncomplete"       // The IPAMHandle of a VM is missing, or lacks one of its IPs.
 	OwnersNotSwapped       Code = "OwnersNotSwapped"       // After a live migration, the record of a VM's IP still names the old pod as the active one.
 	UnknownVirtualMachines Code = "UnknownVirtualMachines" // VMs have IPs, but KubeVirt's objects cannot be read.
-	RetainedAddresses      Code = "RetainedAddresses"      // IPs are kept for pods that do not exist now.
+	RetainedAddresses      Code = "RetainedAddresses"      // Sticky IPs are kept for pods that do not exist now.
 	UnknownKeepers         Code = "UnknownKeepers"         // The controllers or claims that own sticky IPs cannot be read.
-	ForeignAddresses       Code = "ForeignAddresses"       // The probe has found other machines that use IPs of a pool.
+	ForeignAddresses       Code = "ForeignAddresses"       // The probe has found other machines that use IPs of a pool. Allod skips these IPs for an hour.
 
 	ServiceWaits             Code = "ServiceWaits"             // A LoadBalancer Service is pending.
 	ServiceAddressConflict   Code = "ServiceAddressConflict"   // A Service shows an IP that has another owner.

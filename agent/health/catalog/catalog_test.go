@@ -78,8 +78,7 @@ func TestReferenceOfFindings(t *testing.T) {
 	}
 	meanings := readCodes(t, "gc/audit/kinds.go")
 	for _, kind := range audit.Kinds() {
-		consequence := strings.ToUpper(kind.Why[:1]) + kind.Why[1:] + "."
-		add(string(kind.Code), "`check`", string(kind.Severity), meanings[string(kind.Code)]+" "+consequence)
+		add(string(kind.Code), "`check`", string(kind.Severity), meanings[string(kind.Code)])
 	}
 	severityOf := map[bool]string{true: string(audit.SeverityProblem), false: string(audit.SeverityNotice)}
 	for code, meaning := range readCodes(t, "tunnel/problem.go") {
