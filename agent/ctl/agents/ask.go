@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/klog/v2"
 	"k8s.io/streaming/pkg/httpstream"
 
 	"github.com/allod/allod/agent/ctl/store"
@@ -42,7 +43,8 @@ func (a Agent) Ask(ctx context.Context, c *store.Cluster, args ...string) ([]byt
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var stdout, stderr limitedBuffer
-	err = executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdout: &stdout, Stderr: &stderr})
+	// client-go would print an error for each stream of a cancelled question. It also returns every failure that matters.
+	err = executor.StreamWithContext(klog.NewContext(ctx, klog.Logger{}), remotecommand.StreamOptions{Stdout: &stdout, Stderr: &stderr})
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
 		// The streams may still be writing, so the buffers must not be read.
