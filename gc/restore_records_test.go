@@ -32,6 +32,7 @@ type reportingCluster struct {
 	stop  func() // ends the collector
 	// leavesPodsToAgents says that InUse yields no sandboxes, as in allod-agent.
 	leavesPodsToAgents bool
+	arePodsEnding      bool
 
 	mu    sync.Mutex
 	pods  map[string]Holder // by name, which is also the UID
@@ -77,6 +78,9 @@ func (c *reportingCluster) Node(string) Presence { return Present }
 func (c *reportingCluster) Owners(of ...Holder) []Presence {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.arePodsEnding {
+		return same{Present, Terminating}.Owners(of...)
+	}
 	return Each(of, func(h Holder) Presence { return presence(c.pods[h.Pod].Addr.IsValid()) })
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -29,7 +30,7 @@ const (
 type withholder struct {
 	*Runner
 	// These are the results of the last search.
-	seen   map[withheld.ReportID]bool
+	seen   map[withheld.ReportID]time.Time // since when
 	closed map[datastore.AffinityKey]bool
 	signs  int
 }
@@ -41,13 +42,14 @@ func (r *Runner) withholdReported(ctx context.Context) error {
 	}
 	w := withholder{Runner: r}
 	for interval := alertInterval; ; {
+		isSecondLook := false
 		select {
 		case <-r.reportsDue:
 		case <-time.After(interval):
+			isSecondLook = interval == alertInterval
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		isSecondLook := interval == alertInterval
 		interval = alertInterval
 		var found withheld.Findings
 		var toTouch []datastore.AffinityKey
@@ -75,7 +77,9 @@ func (r *Runner) withholdReported(ctx context.Context) error {
 // search compares the reports with the records. It also returns the affinities of the blocks that are newly closed.
 //
 // A pod's report lags behind each ADD and DEL. So it is passed on only if the last search has found it too, or if
-// there was a sign of a loss since.
+// there was a sign of a loss since. The report of a pod that is ending must last for alertInterval in any case, unless
+// its address is withheld already. Otherwise a drain that also starts a new collector would keep a fixed address from
+// the pod's successor.
 func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datastore.AffinityKey, isCurrent bool) {
 	if s.Synced() != nil {
 		return found, nil, false
@@ -91,11 +95,19 @@ func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datast
 	if !isCurrent {
 		return found, nil, false
 	}
-	seen := map[withheld.ReportID]bool{}
+	seen, now := map[withheld.ReportID]time.Time{}, time.Now()
 	isAfterSign := w.signs != s.losses.signs
 	for _, r := range reports {
-		seen[r.ID()] = true
-		if w.seen[r.ID()] || isAfterSign {
+		since, wasSeen := w.seen[r.ID()]
+		if !wasSeen {
+			since = now
+		}
+		seen[r.ID()] = since
+		counts := wasSeen || isAfterSign
+		if w.isEnding(r.Pod) && !withheld.Has(found.Reservations, r.Addr) {
+			counts = now.Sub(since) >= alertInterval
+		}
+		if counts {
 			found.Reports = append(found.Reports, r)
 		}
 	}
@@ -108,6 +120,12 @@ func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datast
 	}
 	w.seen, w.closed, w.signs = seen, closed, s.losses.signs
 	return found, toTouch, true
+}
+
+// isEnding reports whether a pod is being deleted, or has ended since its report was read.
+func (w *withholder) isEnding(pod block.Owner) bool {
+	is := w.Facts.Owners(Holder{Type: block.Workload, Owner: pod})[0]
+	return is == Terminating || is == Absent
 }
 
 // listUnrecordedReports returns the addresses in the pools that pods report, and that are not recorded for them. It

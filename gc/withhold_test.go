@@ -102,7 +102,7 @@ func TestSearchForReports(t *testing.T) {
 	c := newCluster(t)
 	c.pool("v4", "10.0.0.0/28", 28)
 	c.hear()
-	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client()})}
+	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{Present, Present}})}
 	for i, step := range []struct {
 		isCurrent bool
 		reports   int
@@ -116,6 +116,52 @@ func TestSearchForReports(t *testing.T) {
 	if _, _, isCurrent := w.search(c.state); isCurrent {
 		t.Error("a search counts while the blocks are being listed")
 	}
+}
+
+// A new collector starts with a sign of a loss, and searches several times in a row.
+func TestReportOfAnEndingPodMustLast(t *testing.T) {
+	for _, is := range []Presence{Terminating, Absent} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newCluster(t)
+			c.pool("v4", "10.0.0.0/28", 28)
+			c.hear()
+			c.state.losses.addAllRanges()
+			r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{Present, is}})
+			r.Reports = reporting{holders: []Holder{{Addr: addrAt(1)}}, current: true}
+			expect := func(w *withholder, when string, reports int) {
+				t.Helper()
+				if found, _, _ := w.search(c.state); len(found.Reports) != reports {
+					t.Errorf("%v, %s: %+v", is, when, found.Reports)
+				}
+			}
+			first := &withholder{Runner: r}
+			expect(first, "after the sign", 0)
+			time.Sleep(alertInterval - time.Millisecond)
+			expect(first, "just too early", 0)
+			time.Sleep(time.Millisecond)
+			expect(first, "when it has lasted", 1)
+
+			name := withheld.ReservationName("")
+			c.state.ApplyReservation(put(name, "r", pool.Reservation{Name: name, CIDRs: []netip.Prefix{netip.PrefixFrom(addrAt(1), 32)}}))
+			expect(&withholder{Runner: r}, "the next collector", 1)
+		})
+	}
+}
+
+// A pod that is being deleted can run for a long time, so its report must not wait for the next calm search (INV-1).
+func TestEndingPodIsProtectedSoonAfterALoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newWithholdingCluster(t)
+		addr := c.run("node-a", "slow")
+		c.stop()
+		c.arePodsEnding = true
+		deleteAll(c, c.store.Blocks)
+		c.startCollector()
+		after(time.Second)
+		c.wantWithheld()
+		after(alertInterval)
+		c.wantWithheld(addr)
+	})
 }
 
 func TestWhichReportsAreUnrecorded(t *testing.T) {
