@@ -401,7 +401,7 @@ bench-starts: root $(KUBELET_TOOLS) flannel ## 100 pods until all are Running on
 	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark of pod starts ' -ginkgo.fail-on-empty
 
 .PHONY: bench-moves
-bench-moves: root bed-packages $(BED_TOOLS) whereabouts ## how long a fixed IP is dead when its pod is replaced, MOVES (20) times in four ways, against the real whereabouts (root)
+bench-moves: root bed-packages $(BED_TOOLS) whereabouts ## how long a fixed IP is dead when its pod is replaced, MOVES (20) times in five ways, against the real whereabouts (root)
 	$(need-containerd)
 	$(OPT_IN_TEST) $(kubelet.packages) -run '^TestKubelet$$' -ginkgo.focus='^kubelet The benchmark of moves ' -ginkgo.fail-on-empty \
 	  -ginkgo.timeout=24h -moves=$(MOVES)

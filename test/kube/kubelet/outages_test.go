@@ -143,6 +143,16 @@ func (b moveBed) measureMoves(ctx context.Context, title, set string, ips [2]net
 	}
 }
 
+// measureDrains drains the whole node of a set, so that each drain also ends the leading collector.
+func (b moveBed) measureDrains(ctx context.Context, title, set string, ips [2]netip.Addr) {
+	GinkgoHelper()
+	drain := "node=$(kubectl get pods -l set=" + set + " -o jsonpath={.items[0].spec.nodeName}) && " +
+		"kubectl drain $node --ignore-daemonsets --delete-emptydir-data && kubectl uncordon $node"
+	b.run(ctx, drain) // From now on, both pods and the leader are on one node.
+	b.awaitReplaced(ctx, set, nil)
+	b.measureMoves(ctx, title, set, ips, drain)
+}
+
 // measureBursts prints the time from the creation of many pods until all are Running.
 func (b moveBed) measureBursts(ctx context.Context) {
 	GinkgoHelper()
@@ -184,19 +194,16 @@ var _ = Describe("The benchmark of moves", func() {
 		admin.run(ctx, "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-", "kubectl delete statefulset web")
 		b := moveBed{admin, router}
 
-		// A drain leaves both pods on the other node.
-		const drain = `node=$(kubectl get pods -l set=dns -o jsonpath={.items[0].spec.nodeName}) && ` +
-			`kubectl drain $node --pod-selector set=dns && kubectl uncordon $node`
 		ips := b.startPair(ctx, "Deployment", "dns", 53, "strategy: { type: Recreate }", "")
 		fmt.Println()
 		b.measureMoves(ctx, "deletion", "dns", ips, "kubectl delete pods -l set=dns --wait=false")
 		b.measureMoves(ctx, "Recreate", "dns", ips, "kubectl rollout restart deployment -l set=dns")
-		b.run(ctx, drain)
-		b.awaitReplaced(ctx, "dns", nil)
-		b.measureMoves(ctx, "drain", "dns", ips, drain)
+		b.measureDrains(ctx, "drain", "dns", ips)
+		b.run(ctx, "kubectl delete deployment -l set=dns")
 
 		ips = b.startPair(ctx, "StatefulSet", "db", 60, "", ", ipam.allod.io/sticky: Retain")
 		b.measureMoves(ctx, "StatefulSet", "db", ips, "kubectl delete pods -l set=db --wait=false")
+		b.measureDrains(ctx, "its drain", "db", ips)
 
 		b.measureBursts(ctx)
 		b.run(ctx, "kubectl allod check")
