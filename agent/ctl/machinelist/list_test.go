@@ -54,6 +54,13 @@ type readCase struct {
 var tables = []readCase{
 	{name: "misleading columns", want: "db M1 @31 fd00::31 / skipped 3 / skipped 4", file: "VM,Network,Mac Address,IPv4 Address,IPv6 Address,Annotation,Host,Gateway IP\n" +
 		`db,@0,M1,"@31, 169.254.7.9","fe80::1%12, FD00:0::31","was @99, with M3",@5,@1` + "\noff,@0,M2,,,@98,@5,@1\ntemplate,@0,M3,unknown,,,@5,@1"},
+	{name: "RVTools 4.8", want: "db M1 @31", file: "VM,Powerstate,Template,SRM Placeholder,NIC label,Adapter,Network,Switch,Connected,Starts Connected," +
+		"Mac Address,Type,IPv4 Address,IPv6 Address,Host,VI SDK Server\n" +
+		"db,poweredOn,False,False,Network adapter 1,Vmxnet3,LAN,dvs1,True,True,M1,assigned,@31,fe80::1,@5,@6"},
+	{name: "RVTools before 4.1.2", want: "db M1 @31", file: "VM;Powerstate;Adapter;Network;Mac Address;Type;IP Address\n" +
+		"db;poweredOn;E1000;LAN;M1;assigned;@31, fe80::1"},
+	{name: "RVTools with -DBColumnNames", want: "db M1 @31 fd00::31", file: "vNetworkVMName,vNetworkMacAddress,vNetworkMacAddressType,vNetworkIP4Address,vNetworkIP6Address\n" +
+		"db,M1,assigned,@31,fd00::31"},
 	{name: "a cell with several lines", file: "Name,MAC,IP,Note\n\"d\nb\",M1,\"@31\n@32\",\nweb,M2,,", want: "d b M1 @31 @32 / skipped 5"},
 	{name: "titles above the header", file: "sep=;\nIP plan;2027\n#TYPE x\n\n#;IP-Adresse;MAC-Adresse\n1;@31;M1\n;;\n2;@32;", want: "M1 @31 / skipped 8"},
 	{name: "empty cells between tabs", file: "Name\tNote\tMAC\tIP\tGateway\n\t\tM1\t\t@1\nweb\t\tM2\t@32/24\t@1", want: "web M2 @32 / skipped 2"},
