@@ -136,9 +136,9 @@ func TestReportOfAnEndingPodMustLast(t *testing.T) {
 			}
 			first := &withholder{Runner: r}
 			expect(first, "after the sign", 0)
-			time.Sleep(alertInterval - time.Millisecond)
+			after(alertInterval - time.Millisecond)
 			expect(first, "just too early", 0)
-			time.Sleep(time.Millisecond)
+			after(time.Millisecond)
 			expect(first, "when it has lasted", 1)
 
 			name := withheld.ReservationName("")
