@@ -274,7 +274,8 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 
 func (f collectorFacts) MayLackSandbox(_, name string) bool {
 	o, _ := f.read()
-	return o.pods[name].isDeleting || o.pods[name].state().LacksSandbox
+	p, exists := o.pods[name]
+	return !exists || p.isDeleting || p.state().LacksSandbox
 }
 
 func (collectorFacts) NodeUID(string) string                    { return "" }

@@ -234,11 +234,11 @@ type Pod struct {
 	Apart map[string][]netip.Addr
 }
 
-// MayLackSandbox reports whether a pod is being deleted or has no sandbox, so that it may have given up the addresses
-// that it reports.
+// MayLackSandbox reports whether a pod is being deleted, is gone or has no sandbox, so that it may have given up the
+// addresses that it has reported.
 func (f *Facts) MayLackSandbox(namespace, name string) bool {
-	p, _, _ := f.pods.Get(keyOf(namespace, name))
-	return p.deleting || p.lacksSandbox
+	p, exists, _ := f.pods.Get(keyOf(namespace, name))
+	return !exists || p.deleting || p.lacksSandbox
 }
 
 // Used returns the cached pods, in no order. Finished pods are left out, because they use no

@@ -334,6 +334,9 @@ func TestMayLackSandbox(t *testing.T) {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
+	if !still(t, nil).MayLackSandbox("shop", "web") {
+		t.Error("a pod that has gone since its report was read has a sandbox")
+	}
 }
 
 func TestAnnotationIsInUseWhileThePodMayHaveASandbox(t *testing.T) {
