@@ -61,7 +61,7 @@ func (c *cluster) tryStart(ctx context.Context, n *lab.Node, object *corev1.Pod)
 // passing refusal it removes the sandbox, and tries a new one.
 func (c *cluster) attach(ctx context.Context, n *lab.Node, object *corev1.Pod) (*pod, error) {
 	p := &pod{}
-	var final error
+	var final, earlier error
 	late := fixture.Retry(ctx, func(ctx context.Context) error {
 		if p.Pod, final = n.Sandbox(ctx, object); final != nil {
 			return nil
@@ -71,10 +71,11 @@ func (c *cluster) attach(ctx context.Context, n *lab.Node, object *corev1.Pod) (
 			return nil
 		}
 		if err := errors.Join(p.Del(ctx), p.Netns.Delete()); err != nil || !passes(refusal) {
-			final = errors.Join(refusal, err)
+			final = errors.Join(refusal, err, earlier)
 			return nil
 		}
 		p.refusals++
+		earlier = fmt.Errorf("refusal %d before that: %w", p.refusals, refusal) // The time limit may end the next attempt.
 		return refusal
 	})
 	if err := errors.Join(late, final); err != nil {
