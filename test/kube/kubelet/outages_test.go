@@ -110,6 +110,12 @@ func (b moveBed) countFailedSandboxes(ctx context.Context, prefix string) (faile
 	return failed
 }
 
+// describeFailedSandboxes returns the Events of those failures.
+func (b moveBed) describeFailedSandboxes(ctx context.Context, prefix string) string {
+	GinkgoHelper()
+	return b.run(ctx, "kubectl get events --field-selector reason=FailedCreatePodSandBox | grep pod/"+prefix+"; true")
+}
+
 // measureMoves lets a command line replace both pods of a set at once, and prints how long their IPs do not answer the router.
 func (b moveBed) measureMoves(ctx context.Context, title, set string, ips [2]netip.Addr, line string) {
 	GinkgoHelper()
@@ -138,7 +144,7 @@ func (b moveBed) measureMoves(ctx context.Context, title, set string, ips [2]net
 		fmt.Printf("%-12s %-12s outage: median %5.2f s, longest %5.2f s; %d failed sandboxes in %d moves\n",
 			title, peer, median(outages[i]).Seconds(), slices.Max(outages[i]).Seconds(), failed, *moves)
 		if peer == "allod" {
-			Expect(failed).To(BeZero(), b.run(ctx, "kubectl get events --field-selector reason=FailedCreatePodSandBox | grep allod-; true"))
+			Expect(failed).To(BeZero(), b.describeFailedSandboxes(ctx, set+"-"+peer))
 		}
 	}
 }
@@ -173,6 +179,7 @@ func (b moveBed) measureBursts(ctx context.Context) {
 	for i, peer := range peers {
 		fmt.Printf("%d pods      %-12s until all are Running: median %.1f s, longest %.1f s; %d failed sandboxes in %d rounds\n",
 			burstPods, peer, median(times[i]).Seconds(), slices.Max(times[i]).Seconds(), b.countFailedSandboxes(ctx, "burst-"+peer), burstRounds)
+		fmt.Println(b.describeFailedSandboxes(ctx, "burst-"+peer))
 	}
 }
 
