@@ -34,5 +34,8 @@ func (o *operator) killedAt(n int, args ...string) bool {
 	if err != nil && int(writes.Load()) < n {
 		o.t.Fatalf("it failed before write %d: %v", n, err)
 	}
+	if writes.Load() == 0 && n == 1 {
+		o.t.Fatal("it made no write, so the test kills nothing")
+	}
 	return err != nil
 }
