@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -116,7 +117,13 @@ func (v *vm) moveGuest(p *pod) {
 	v.guest, p.hasGuest, v.promised = p, true, maps.Clone(p.persistent)
 }
 
+// migrate never turns the hashed name of a link into an ordinal one. KubeVirt gives a target those only if its source has them.
 func (c *cluster) migrate(v *vm, node string) *pod {
+	for network, link := range v.guest.interfaces {
+		if guest.IsOrdinal(v.interfaces[network]) {
+			v.interfaces[network] = link
+		}
+	}
 	v.source, v.target = v.guest, c.launch(v, node)
 	v.target.MigrationUID = c.id("migration")
 	return v.target
