@@ -34,12 +34,11 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 	if err != nil {
 		return got, err
 	}
-	held, err := c.ipam.OwnHoldings(ctx, r.Host.Name)
+	r.Owner.Node = r.Host.Name
+	held, err := c.listPodHoldings(ctx, r.Owner, config.KubeVirtVMAddressPersistence)
 	if err != nil {
 		return got, err
 	}
-	r.Owner.Node = r.Host.Name
-	held = filter(held, func(h ipam.Holding) bool { return ownersOf(h.Slot).has(r.Owner.SamePod) })
 	if !config.KubeVirtVMAddressPersistence && !r.AddrsOfHost && !needsPersistence(r.Owner, held) {
 		// The launcher is an ordinary pod. But a requested address that is in use may be the VM's own.
 		got, err = c.ipam.Attach(ctx, r)
@@ -62,6 +61,17 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 		return ipam.Assigned{}, fmt.Errorf("VM %s/%s: %w", r.Owner.Namespace, l.VMI, err)
 	}
 	return got, nil
+}
+
+// listPodHoldings returns the addresses of a launcher. Without persistence, a repeated ADD must know whether a migration's
+// target has made them the VM's meanwhile, which the agent's cache may not show.
+func (c *Client) listPodHoldings(ctx context.Context, launcher block.Owner, hasPersistence bool) ([]ipam.Holding, error) {
+	held, err := c.ipam.OwnHoldings(ctx, launcher.Node)
+	isRepeated := slices.ContainsFunc(held, func(h ipam.Holding) bool { return isSandbox(launcher)(h.Active) })
+	if err == nil && isRepeated && !hasPersistence {
+		held, err = c.ipam.HostHoldings(ctx, launcher.Node)
+	}
+	return filter(held, func(h ipam.Holding) bool { return ownersOf(h.Slot).has(launcher.SamePod) }), err
 }
 
 // attachToVM is Attach for a launcher whose addresses belong to its VM. If the pod had no address before,

@@ -176,6 +176,14 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
 		{"target after a target on a deleted node", func(s *secondADD) { s.targetByForce(gc.Absent) }, "old old", 2},
 		{"target after a sandbox without persistence", func(s *secondADD) { s.target(); s.leaveOrdinarySandbox() }, "old old", 2},
+		{"repeated ADD of a target that began without persistence", func(s *secondADD) {
+			s.target()
+			s.togglePersistence()
+			s.do(s.add(s.pod))
+			s.togglePersistence()
+			s.vm.switchOver()
+			s.had = s.pod.uses[podNet]
+		}, "old old", 4},
 		{"restart after a sandbox without persistence", func(s *secondADD) { s.restart(); s.leaveOrdinarySandbox() }, "old old", 2},
 		{"target of an ordinary source (case K35)", func(s *secondADD) { s.runWithoutPersistence(); s.target() }, "old old", 2},
 		{"target that renames the interface back (case K35)", func(s *secondADD) {
@@ -388,6 +396,23 @@ func TestLauncherKeepsItsAddressesWithoutPersistence(t *testing.T) {
 		w.newSandbox(guest)
 		if got, err := w.attach(w.plain, guest, podNet); err != nil || !slices.Equal(got, had) {
 			t.Errorf("got %v, %v; want %v", got, err, had)
+		}
+	})
+}
+
+// The target of a migration has made the source's addresses the VM's, which the source's agent has not seen.
+func TestRepeatedADDWithoutPersistenceRereadsItsAddresses(t *testing.T) {
+	inWorld(t, func(w *world) {
+		agent, v := w.agent(nodeA), w.create("a", "b-c")
+		w.togglePersistence()
+		w.must(w.add(w.start(v, nodeA))(agent))
+		v.boot()
+		w.togglePersistence()
+		w.do(w.add(w.migrate(v, nodeB)))
+		w.togglePersistence()
+		had := v.source.uses[podNet]
+		if got, err := w.attach(agent, v.source, podNet); err != nil || !slices.Equal(got, had) {
+			t.Errorf("%v, %v after %v", got, err, had)
 		}
 	})
 }

@@ -267,7 +267,7 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 		"another link is to get it": {
 			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true, IsForOtherInterface: true},
 		},
-		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true}},
+		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true, IsOfTarget: true}},
 	} {
 		a, last := arrivalOnNodeB("m"), launcherOn("node-a", "source", "vmi")
 		a.MAC, a.Owner.IfName, last.IfName = mac, "podA", "podA"

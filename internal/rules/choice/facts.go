@@ -46,6 +46,9 @@ type Held struct {
 	IsSurelyOwn bool
 	// IsInGuest says that the source of the migration has it, on this interface or on another.
 	IsInGuest bool
+	// IsOfTarget says that the target of the migration has it from an earlier ADD of this interface. The guest may have
+	// arrived since.
+	IsOfTarget bool
 	// IsReservedForOtherMAC says that a reservation lists it for another MAC address than that of the interface.
 	IsReservedForOtherMAC bool
 	// IsForOtherInterface says that another interface of the pod is to get it: it is reserved for that interface's MAC
@@ -64,7 +67,7 @@ type Held struct {
 }
 
 // isGuestsOwn reports whether the running guest has h on this interface.
-func (h Held) isGuestsOwn() bool { return h.IsInGuest && h.IsOfInterface }
+func (h Held) isGuestsOwn() bool { return h.IsOfTarget || (h.IsInGuest && h.IsOfInterface) }
 
 // WithRequest returns f with the IPs in a request to the library, which has either named IPs or reserved ones.
 func (f Facts) WithRequest(addrs []netip.Addr, areReserved bool) Facts {
