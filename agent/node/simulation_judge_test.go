@@ -478,8 +478,7 @@ func (w *world) isAboutForeignInterface(f audit.Finding) bool {
 	}
 	for _, n := range w.nodes {
 		for _, s := range n.sandboxes {
-			hasAddr := slices.ContainsFunc(s.interfaces, func(i *iface) bool { return i.isForeign && slices.Contains(i.addrs, f.Addr) })
-			if hasAddr && !s.isStopped && (f.UsedBy == nil || f.UsedBy.PodUID == s.pod.uid) {
+			if s.hasFromAnotherPlugin(f.Addr) && !s.isStopped && (f.UsedBy == nil || f.UsedBy.PodUID == s.pod.uid) {
 				return true
 			}
 		}

@@ -135,10 +135,25 @@ func (w *world) isWithheldByCollector(holds map[hold]bool) bool {
 	w.must(err)
 	for h := range holds {
 		for _, e := range entries {
-			if withheld.IsListedIn(e.Value, h.addr) {
+			if withheld.IsListedIn(e.Value, h.addr) && w.isFromAnotherPlugin(h) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+func (w *world) isFromAnotherPlugin(h hold) bool {
+	for _, n := range w.nodes {
+		for _, s := range n.sandboxes {
+			if s.pod.uid == h.podUID && s.hasFromAnotherPlugin(h.addr) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s *sandbox) hasFromAnotherPlugin(addr netip.Addr) bool {
+	return slices.ContainsFunc(s.interfaces, func(i *iface) bool { return i.isForeign && slices.Contains(i.addrs, addr) })
 }
