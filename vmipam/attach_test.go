@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -415,6 +416,26 @@ func TestRepeatedADDWithoutPersistenceRereadsItsAddresses(t *testing.T) {
 			t.Errorf("%v, %v after %v", got, err, had)
 		}
 	})
+}
+
+// Only a repeated ADD without persistence pays for a list of the node's blocks. For the others, the agent's cache is enough.
+func TestOtherADDsListNoBlocks(t *testing.T) {
+	for name, prepare := range map[string]func(*world, process, *pod){
+		"the first, without persistence":   func(w *world, _ process, _ *pod) { w.togglePersistence() },
+		"a repeated one, with persistence": func(w *world, agent process, p *pod) { w.must(w.add(p)(agent)) },
+	} {
+		inWorld(t, func(w *world) {
+			agent, p := w.agent(nodeA), w.start(w.create("a", "b-c"), nodeA)
+			w.must(w.add(w.newPod(nodeA))(agent)) // fills the cache
+			prepare(w, agent, p)
+			before := len(agent.faults.Ops())
+			w.must(w.add(p, podNet)(agent))
+			calls := agent.faults.Ops()[before:]
+			if slices.ContainsFunc(calls, func(op memstore.Op) bool { return op.Verb == memstore.List && op.Table == "blocks" }) {
+				t.Errorf("%s: %v", name, calls)
+			}
+		})
+	}
 }
 
 // A stopped VM has addresses on another network and interface. The ADD neither gets nor releases them (INV-2).

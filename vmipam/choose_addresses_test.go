@@ -268,6 +268,9 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true, IsForOtherInterface: true},
 		},
 		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true, IsOfTarget: true}},
+		"on a link that is being added": {
+			func(a *arrival, o *block.Owner) { *o, a.vmi.GuestLinks = a.Owner, []string{"podB", "net1"} }, held{IsOfInterface: true, IsSurelyOwn: true},
+		},
 	} {
 		a, last := arrivalOnNodeB("m"), launcherOn("node-a", "source", "vmi")
 		a.MAC, a.Owner.IfName, last.IfName = mac, "podA", "podA"

@@ -17,7 +17,8 @@ import (
 
 // Decide returns the IPs of an interface. For each family the first of these rows that applies wins:
 //
-//  1. Guest: what the running guest has on this interface, in a migration, whether or not it is recorded.
+//  1. Guest: what the running guest has on this interface, in a migration, whether or not it is recorded. If the
+//     target repeats its ADD, that is first of all what its earlier ADD has returned.
 //  2. Named: the IP that the interface names. It decides both families.
 //  3. Reserved: the IP that is reserved for its MAC address.
 //  4. Kept: the IP that is kept for this interface.
