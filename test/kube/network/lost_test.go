@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -75,6 +76,9 @@ var _ = Describe("after records were lost under running pods (INV-1)", Ordered, 
 		}
 		return addrs, err
 	}
+	reservations := func(ctx context.Context) (string, error) {
+		return p.Operator.Must(ctx, "", "show", "reservations", "-o", "json")
+	}
 
 	BeforeAll(func(ctx SpecContext) {
 		p = newCluster(ctx, fixture.IPv4).pair(ctx)
@@ -104,15 +108,32 @@ var _ = Describe("after records were lost under running pods (INV-1)", Ordered, 
 	It("the collector restores the block, the affinity and the tunnel address of a node whose agent is down, and withholds its pods' addresses", func(ctx SpecContext) {
 		p.a.Agent.Kill()
 		tunnelIP := must(p.a.TunnelIPs())[0]
+		p.Collector.Signal(syscall.SIGSTOP) // or it might restore the affinity between the deletions, as in the next spec
 		deleteAll(ctx, v1alpha1.KindAffinity, v1alpha1.KindBlock)
+		p.Collector.Signal(syscall.SIGCONT)
 		Eventually(ctx, recorded).Should(ContainElements(p.podB.IPs[0], tunnelIP))
-		Eventually(ctx, func() (string, error) {
-			return p.Operator.Must(ctx, "", "show", "reservations", "-o", "json")
-		}).Should(ContainSubstring(p.podA.IPs[0].String() + "/32"))
+		Eventually(ctx, reservations).Should(ContainSubstring(p.podA.IPs[0].String() + "/32"))
 		Expect(recorded(ctx)).NotTo(ContainElement(p.podA.IPs[0]), "only its agent may record it")
 		startPods(ctx, p.a, p.b)
 		Expect(p.a.StartAgent(ctx)).To(Succeed())
 		Eventually(ctx, recorded).Should(ContainElement(p.podA.IPs[0]))
+		Expect(p.a.TunnelIPs()).To(ConsistOf(tunnelIP))
+	})
+
+	It("the collector leaves that block closed, and withholds the tunnel address too, if it has restored the affinity before the block is lost", func(ctx SpecContext) {
+		p.a.Agent.Kill()
+		tunnelIP := must(p.a.TunnelIPs())[0]
+		deleteAll(ctx, v1alpha1.KindAffinity)
+		Eventually(ctx, func(ctx context.Context) []string {
+			return strings.Fields(p.kubectl(ctx, "get", "blockaffinities.ipam.allod.io", "-o", "jsonpath={.items[*].spec.state}"))
+		}).Should(ConsistOf("confirmed", "confirmed"))
+		deleteAll(ctx, v1alpha1.KindBlock)
+		Eventually(ctx, reservations).Should(And(ContainSubstring(tunnelIP.String()+"/32"), ContainSubstring(p.podA.IPs[0].String()+"/32")))
+		Eventually(ctx, recorded).Should(ContainElement(p.podB.IPs[0]))
+		Expect(recorded(ctx)).NotTo(ContainElement(tunnelIP), "its record would open the block")
+		startPods(ctx, p.b)
+		Expect(p.a.StartAgent(ctx)).To(Succeed())
+		Eventually(ctx, recorded).Should(ContainElements(p.podA.IPs[0], tunnelIP))
 		Expect(p.a.TunnelIPs()).To(ConsistOf(tunnelIP))
 	})
 
