@@ -17,16 +17,7 @@ import (
 
 // intendedAdditions has the exported names that the next release adds, each with the reason why users
 // of the library need it. A key has the form "ipam/pool.Spec.CIDR".
-var intendedAdditions = map[string]string{
-	"cni/direct.Locked.AddUnderLock":            "a program that runs the steps of an ADD itself still needs the host lock and the queue of DELs",
-	"ipam.AutoAssignRequest.ForOtherInterfaces": "without it an interface keeps the address that the pod's next interface needs",
-	"ipam.AssignRequest.ForOtherInterfaces":     "it embeds AutoAssignRequest",
-	"ipam.AssignIPRequest.ForOtherInterfaces":   "it embeds AutoAssignRequest",
-	"ipam.AttachRequest.ForOtherInterfaces":     "it embeds AutoAssignRequest",
-	"ipam.AttachRequest.ListGuestAddrs":         "without it a migration replaces an address that the guest has from another IPAM plugin",
-	"vmipam.Instance.GuestLinks":                "it tells an interface that a migration adds from one that the guest has",
-	"vmipam.Launcher.GuestHasLink":              "a caller that probes must not do so for such an interface",
-}
+var intendedAdditions = map[string]string{}
 
 // The Go API does not grow by accident, because a released name can never be removed.
 func TestGoAPIDoesNotGrow(t *testing.T) {

@@ -131,13 +131,13 @@ ACTIONLINT := $(TOOLS)/actionlint-$(ACTIONLINT_VER)/bin/actionlint
 CRDGEN    := $(TOOLS)/controller-gen-$(CRDGEN_VER)/bin/controller-gen
 
 # test/kube/upgrade starts from the released version: its manifests, and its programs in bin.
-RELEASED := d36cc775
+RELEASED := 04ad5e65
 ifneq ($(shell [[ '$(RELEASED)' =~ ^[0-9a-f]{7,40}$$ ]] || echo no),)
 $(error RELEASED=$(RELEASED) is not the hash of a commit, so the cache could not tell its versions apart: give the hash)
 endif
 export ALLOD_RELEASED := $(TOOLS)/allod-$(RELEASED)
-# test/kube/kubelet upgrades from the files of the first release that has a chart.
-CHART_RELEASED := 186699b
+# test/kube/kubelet upgrades from the chart and the image of this release.
+CHART_RELEASED := 04ad5e65
 export ALLOD_RELEASED_CHART := $(TOOLS)/allod-$(CHART_RELEASED)/bin/release-native
 
 # The reference plugins are those that test/tools/cniplugins/tools.go imports.

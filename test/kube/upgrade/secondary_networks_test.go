@@ -69,7 +69,7 @@ func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.Kub
 	s.blue, s.red = c.join(ctx, n, inBlue), c.join(ctx, n, inRed)
 	Expect(s.blue.IPs).To(Equal(s.red.IPs))
 	s.vm = must(kubevirt.CreateVM(ctx, lab.Namespace, "tenant"))
-	s.launcher = launchVM(ctx, n, s.vm, inBlue)
+	s.launcher = launchVM(ctx, n, s.vm, inBlue, "eth0")
 
 	By("widening a pool, and asking for a CIDR with which another would overlap the pool spare")
 	join(networkWith("widened", fixture.Object{"ipv4Pools": []string{"10.75.0.0/25"}}))
@@ -111,7 +111,7 @@ func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.Kub
 		viaRouter := []fixture.Object{{"dst": "198.51.100.0/24", "gw": "10.73.0.254"}}
 		onLink := networkWith("red-link", fixture.Object{"addressSpace": "red", "routes": viaRouter})
 		onLink.Main = probed.Main
-		launchVM(ctx, n, must(kubevirt.CreateVM(ctx, lab.Namespace, "on-link")), onLink)
+		launchVM(ctx, n, must(kubevirt.CreateVM(ctx, lab.Namespace, "on-link")), onLink, "net1")
 	}
 
 	if !fromBeforeHosts {
@@ -126,10 +126,10 @@ func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.Kub
 }
 
 // launchVM starts a VM with its only interface on a network.
-func launchVM(ctx context.Context, n *lab.Node, machine *virt.VM, network lab.Network) *lab.Pod {
+func launchVM(ctx context.Context, n *lab.Node, machine *virt.VM, network lab.Network, ifName string) *lab.Pod {
 	GinkgoHelper()
 	p := must(n.Sandbox(ctx, must(machine.Start(ctx, n.Name))))
-	Expect(p.Use(network, "eth0")).To(Succeed())
+	Expect(p.Use(network, ifName)).To(Succeed())
 	Expect(p.Add(ctx)).To(Succeed())
 	return p
 }
@@ -183,6 +183,6 @@ func (s *secondaryNetworks) findAndRelease(ctx context.Context) {
 		Expect(p.Delete(ctx)).To(Succeed())
 	}
 	Expect(s.vm.Stop(ctx)).To(Succeed())
-	Expect(launchVM(ctx, c.Nodes[0], s.vm, inBlue).IPs).To(Equal(s.launcher.IPs), "address of the VM in an address space, on another node")
+	Expect(launchVM(ctx, c.Nodes[0], s.vm, inBlue, "eth0").IPs).To(Equal(s.launcher.IPs), "address of the VM in an address space, on another node")
 	Eventually(ctx, c.Operator.Holdings).ShouldNot(ContainElement(And(HaveField("Address", s.blue.IPs[0]), HaveField("State", fixture.Allocated))))
 }

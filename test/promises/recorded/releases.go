@@ -67,6 +67,11 @@ func Releases() []Release {
 			Owners:   []OwnerKind{Pod, StickyPod, Claim, VM, MigratingVM, Service, SharingGroup, Tunnel, Device, Stranger},
 			Features: []Feature{Ranges, WidenedPool, AddressSpaces, Journal, DeviceQueue, NodeReports, NodeSubnets, QueuedNetns, RangesOnly, Ledger, Hosts},
 		},
+		{
+			Commit:   "04ad5e65",
+			Owners:   []OwnerKind{Pod, StickyPod, Claim, VM, MigratingVM, Service, SharingGroup, Tunnel, Device, Stranger},
+			Features: []Feature{Ranges, WidenedPool, AddressSpaces, Journal, DeviceQueue, NodeReports, NodeSubnets, QueuedNetns, RangesOnly, Ledger, Hosts},
+		},
 	}
 }
 
