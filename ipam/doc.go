@@ -26,6 +26,9 @@
 // succeeded, repeat it or release the owner's addresses. Share one [Client] between your goroutines, so that their
 // writes do not conflict, but do not run two calls for the same owner at once.
 //
+// The names that this comment and the examples show keep working in later versions, with the types of their arguments
+// and results. All other names may change.
+//
 // Some types are aliases of internal ones. To see their fields, ask go doc for the right side of the alias, as in
 // "go doc search.ExhaustedError". The types of cni/agentapi are in internal/cni/agentapi.
 //

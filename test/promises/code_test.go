@@ -74,8 +74,7 @@ func findConstants(t *testing.T, v version, pattern *regexp.Regexp) []string {
 
 var socketPath = regexp.MustCompile(`^/v\d+/\w+$`)
 
-// protocol lists the paths and the JSON fields of the protocol between plugin and agent. TestGoAPI
-// covers the types of the fields, but not their JSON names.
+// protocol lists the paths and the JSON fields of the protocol between plugin and agent.
 func protocol(t *testing.T, v version) []string {
 	all := findConstants(t, v, socketPath)
 	for _, pkg := range code(t, v).pkgs {

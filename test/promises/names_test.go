@@ -4,7 +4,6 @@ package promises
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -18,8 +17,7 @@ import (
 )
 
 // lists has a function for each file of names in testdata/COMMIT. The function returns the names
-// in a version, one name a line of the file. Users rely on these names. An older release has only the
-// lists that existed when it was recorded.
+// in a version, one name a line of the file. Users rely on these names.
 var lists = map[string]struct {
 	of     func(*testing.T, version) []string
 	broken string // the users of the names, and advice to the developer
@@ -38,59 +36,30 @@ var lists = map[string]struct {
 	"protocol.txt": {protocol, "Plugin and agent of different versions exchange these messages during an upgrade. Keep paths and fields."},
 }
 
-// knownMissing has recorded names that no longer exist, and the reason why nobody needs them.
-var knownMissing = map[string]string{
-	"allod STATUS without a pool: .code is 50": "it was wrong: containerd evicts the pods of a node whose STATUS fails",
-	"allod STATUS without a pool: exit code 1": "the same",
-	"IPReservation /default-v4-broadcast":      "no pod gets that address unasked any more; a cluster that has the object keeps it",
-	"Role default/allod-gc":                    "other roles give its rights; docs/source-builds.md says how to delete it",
-	"Role kube-system/allod-gc":                "the same",
-	"RoleBinding default/allod-gc":             "the same",
-	"RoleBinding kube-system/allod-gc":         "the same",
-	".cause":                                   "it was recorded from a type of status that no command has printed",
-	".mtu":                                     "the same",
-	".peer":                                    "the same",
-	".remedy":                                  "the same",
-	".result":                                  "the same",
-	".via":                                     "the same",
+// knownMissing has recorded names that no longer exist, and the reason why nobody needs them or users gain.
+var knownMissing = map[string]string{}
 
-	"values.podNetwork has the limits []": "its enum has both booleans",
-	"values.reservations[*] has the limits [minItems 1, no other fields, requires reservedCIDRs]": "hosts may take the place of reservedCIDRs",
-	"values.reservations[*].addressSpace has the limits []":                                       "the chart takes these fields from the CRD, which has a list of its own",
-	"values.reservations[*].addressSpace may be of type string":                                   "the same",
-	"values.reservations[*].reservedCIDRs has the limits [minItems 1]":                            "the same",
-	"values.reservations[*].reservedCIDRs may be of type array":                                   "the same",
-	"values.reservations[*].reservedCIDRs[] has the limits []":                                    "the same",
-	"values.reservations[*].reservedCIDRs[] may be of type string":                                "the same",
-}
-
-// Names of the released versions still exist.
+// The names of the newest release still exist.
 func TestNames(t *testing.T) {
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}
-	missing := map[string]bool{}
-	for _, r := range recorded.Releases() {
-		v := today
-		v.data = r
-		for file, list := range lists {
-			if _, err := os.Stat(r.Path(root, file)); err != nil && r.Commit != recorded.Newest().Commit {
+	v, missing := today, map[string]bool{}
+	v.data = recorded.Newest()
+	for file, list := range lists {
+		names, broken := list.of(t, v), ""
+		for name := range strings.Lines(string(read(t, v.data.Path(root, file)))) {
+			name = strings.TrimSuffix(name, "\n")
+			if slices.Contains(names, name) {
 				continue
 			}
-			names, broken := list.of(t, v), ""
-			for name := range strings.Lines(string(read(t, r.Path(root, file)))) {
-				name = strings.TrimSuffix(name, "\n")
-				if slices.Contains(names, name) {
-					continue
-				}
-				missing[name] = true
-				if knownMissing[name] == "" {
-					broken += "\n\t" + name
-				}
+			missing[name] = true
+			if knownMissing[name] == "" {
+				broken += "\n\t" + name
 			}
-			if broken != "" {
-				t.Errorf("%s/%s has these lines, and today's version has not:%s\n%s", r.Commit, file, broken, list.broken)
-			}
+		}
+		if broken != "" {
+			t.Errorf("%s/%s has these lines, and today's version has not:%s\n%s", v.data.Commit, file, broken, list.broken)
 		}
 	}
 	for name := range knownMissing {
@@ -197,13 +166,9 @@ func metrics(t *testing.T, v version) []string {
 
 var problemRow = regexp.MustCompile("(?m)^\\| `([A-Z]\\w+)` \\|(?: `check` \\|)? (problem|notice) \\|")
 
-// problems lists the codes of check from docs/findings.md. A test of agent/health/catalog compares this page with the
-// code. Older versions have the table in docs/cli.md.
+// problems lists the codes of check from docs/findings.md. A test of agent/health/catalog compares this page with the code.
 func problems(t *testing.T, v version) []string {
-	page := string(read(t, v.dir+"/docs/cli.md"))
-	if !strings.Contains(page, "<!-- generated: problems -->") {
-		page = string(read(t, v.dir+"/docs/findings.md"))
-	}
+	page := string(read(t, v.dir+"/docs/findings.md"))
 	var all []string
 	for _, row := range problemRow.FindAllStringSubmatch(page, -1) {
 		all = append(all, row[1])

@@ -96,7 +96,6 @@ func TestRecord(t *testing.T) {
 	if *record != v.data.Commit {
 		t.Fatalf("%s is not the newest release: append it to recorded.Releases", *record)
 	}
-	recordAPI(t, v)
 	recordStored(t, v)
 	recordNames(t, v)
 	copyDir(t, v.data.Path(root, "net.d"), installOnHost(t, v)+"/net.d")

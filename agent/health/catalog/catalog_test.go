@@ -30,6 +30,9 @@ PoolSelectsNoNode PoolSharedWithPlugin PoolWithoutGateway PoolWithoutNAT ProbesO
 ReadFailed ReportMissing ReservationOutsideNetwork RolloutUnfinished RouterIPInUse RuntimeHasNoNetwork RuntimeNotFound SecondDefaultRoute
 ServicesUnreachable SeveralInstallations StoreUnreadable VersionSkew`
 
+// retired are the released codes whose cause can no longer occur, each with the reason.
+var retired = map[string]string{}
+
 // Scripts rely on a released code, so it keeps its row and its rule.
 func TestReleasedCodesStay(t *testing.T) {
 	rules, _ := filepath.Glob("../../ctl/diagnose/*.go")
@@ -45,8 +48,12 @@ func TestReleasedCodesStay(t *testing.T) {
 		}
 	}
 	for code := range strings.FieldsSeq(released) {
-		if Find(code).Code == "" || !strings.Contains(string(source), `"`+code+`"`) {
-			t.Errorf("the released code %s is gone", code)
+		exists := Find(code).Code != "" && strings.Contains(string(source), `"`+code+`"`)
+		if !exists && retired[code] == "" {
+			t.Errorf("the released code %s is gone: if its cause can no longer occur, add it to retired", code)
+		}
+		if exists && retired[code] != "" {
+			t.Errorf("the retired code %s is in use", code)
 		}
 	}
 	for _, m := range regexp.MustCompile(`(?:\bCode:|\.Code(?:, [\w.]+)* =) "(\w+)"[,\n]`).FindAllSubmatch(source, -1) {
