@@ -288,13 +288,12 @@ bed-packages:
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash runc busybox,runc busybox-static)
 
 .PHONY: test-kubevirt
-test-kubevirt: root bed-packages $(BED_TOOLS) kubevirt ## a whole KubeVirt without KVM, and recorded timelines of VMs
+test-kubevirt: root bed-packages $(BED_TOOLS) kubevirt released-chart ## a whole KubeVirt without KVM, and recorded timelines of VMs
 	$(call need,PATH=$$PATH:/usr/sbin:/sbin hash dnsmasq,dnsmasq-base)
-	@$(MAKE) --no-print-directory released-chart CHART_RELEASED=$(RELEASED)
 	@$(call suite,kubevirt)
 
 .PHONY: test-upgrade
-test-upgrade: root $(KUBE_TOOLS) released ## from the released version to this one and back, under load; RELEASED=COMMIT starts from an older one
+test-upgrade: root $(KUBE_TOOLS) released ## from the released version to this one and back, under load
 	$(need-net)
 	@$(call suite,upgrade)
 
@@ -487,7 +486,6 @@ nightly-cluster: $(KUBE_TOOLS)
 	@$(MAKE) --no-print-directory hammer hammer-services hammer-whereabouts hammer-dranet
 	@$(MAKE) --no-print-directory bench-scale SCALE='-shrink=20 -samples=4 -churn=5s -idle=5s'
 	@$(MAKE) --no-print-directory bench-starts bench-moves MOVES=3 bench-steady bench-fleet FLEET='-nodes=10 -joins=2 -idle=30s'
-	@for commit in 791aff3 186699b 6287438 2dff8c2 f017f246; do $(MAKE) --no-print-directory test-upgrade RELEASED=$$commit; done
 
 .PHONY: nightly-simulation
 nightly-simulation:

@@ -37,7 +37,7 @@ type cluster struct {
 	ledger    fixture.Ledger
 	steady    []*pod // one on each node, for as long as the cluster runs
 	load      *load
-	agentArgs map[*lab.Node][]string // of today's agent
+	agentArgs map[*lab.Node][]string
 }
 
 // running is the cluster of the present spec, or nil.
@@ -82,32 +82,18 @@ func (c *cluster) apply(ctx context.Context, manifest string) {
 }
 
 // install replaces the plugin and the network configuration, with the settings of the DaemonSet.
-// The first release does not know the last two, and ignores them.
-func (c *cluster) install(ctx context.Context, n *lab.Node, v *version, env ...string) {
+func (c *cluster) install(ctx context.Context, n *lab.Node, v *version) {
 	GinkgoHelper()
 	daemonSet := []string{"ALLOD_FAMILIES=IPv4,IPv6", "ALLOD_NODE_ADDRESSES=" + n.IPs[0].String(), "ALLOD_READY_FILE=" + n.ReadyFile()}
-	Expect(n.Install(ctx, v.Bin, append(daemonSet, env...)...)).To(Succeed())
+	Expect(n.Install(ctx, v.Bin, daemonSet...)).To(Succeed())
 }
 
 // startAgent returns when the agent of a version is ready.
 func (c *cluster) startAgent(ctx context.Context, n *lab.Node, v *version) {
 	GinkgoHelper()
 	n.Agent.Binary, n.Agent.Args = v.agent(), c.agentArgs[n]
-	if v.isFirstRelease() {
-		n.Agent.Args = without(n.Agent.Args, "--ready-file", "--cni-conf-dir")
-	}
 	Expect(n.Agent.Start()).To(Succeed())
 	Expect(n.Agent.AwaitReady(ctx)).To(Succeed())
-}
-
-// without returns args without some flags and their values.
-func without(args []string, flags ...string) []string {
-	args = slices.Clone(args)
-	for _, flag := range flags {
-		i := slices.Index(args, flag)
-		args = slices.Delete(args, i, i+2)
-	}
-	return args
 }
 
 // sum adds the series of a metric that have a label.

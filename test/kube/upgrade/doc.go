@@ -3,6 +3,5 @@
 // Package upgrade tests the way from a released version to this one, and back.
 //
 // `make test-upgrade` runs the tests. `make test` does not, because they need the history of the
-// repository. They start from the newest release, or from RELEASED=COMMIT. Some specs apply only to older
-// releases, which they recognize by the name of the directory in ALLOD_RELEASED: allod-COMMIT.
+// repository. They start from the newest release, which is RELEASED in test/tools/tools.mk.
 package upgrade

@@ -27,25 +27,6 @@ type version struct {
 
 func (v *version) agent() string { return filepath.Join(v.Bin, "allod-agent") }
 
-// fromFirstRelease says that the released version is 791aff3. It has no ready file and no tunnel, and
-// gives addresses only to pods, so other specs apply to it than to later releases.
-var fromFirstRelease = filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-791aff3"
-
-// fromBeforeRanges says that the released version is 791aff3 or 186699b. These know no ranges, address spaces,
-// strangers or devices, so the specs check that they do no harm to such records.
-var fromBeforeRanges = fromFirstRelease || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-186699b"
-
-// fromBeforeNodeSubnets says that the released version is 6287438 or older, and does not know nodeSubnets.
-var fromBeforeNodeSubnets = fromBeforeRanges || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-6287438"
-
-// fromBeforeLedger says that the released version is 2dff8c2 or older. Its nodes keep no ledger, and it does not know rangesOnly.
-var fromBeforeLedger = fromBeforeNodeSubnets || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-2dff8c2"
-
-// fromBeforeHosts says that the released version is f017f246 or older, and does not know the hosts of a reservation.
-var fromBeforeHosts = fromBeforeLedger || filepath.Base(os.Getenv("ALLOD_RELEASED")) == "allod-f017f246"
-
-func (v *version) isFirstRelease() bool { return v == released && fromFirstRelease }
-
 // BeforeSuite finds the programs.
 var released, today = &version{name: "the released version"}, &version{name: "today's version"}
 

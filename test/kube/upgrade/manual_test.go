@@ -19,17 +19,7 @@ import (
 
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// commands returns the lines with these words in the shell blocks of the upgrade instructions. The commands that
-// apply install.yaml are in docs/upgrade.md, and the steps for particular versions are in docs/source-builds.md.
-func commands(words string) string {
-	GinkgoHelper()
-	if strings.Contains(words, "install.yaml") {
-		return commandsIn("upgrade.md", words)
-	}
-	return commandsIn("source-builds.md", words)
-}
-
-// commandsIn is commands for one page of the manual.
+// commandsIn returns the lines with these words in the shell blocks of a page of the manual.
 func commandsIn(name, words string) (script string) {
 	GinkgoHelper()
 	page := must(os.ReadFile(filepath.Join(today.Root, "docs", name)))
@@ -65,8 +55,8 @@ func (w workstation) download(ctx context.Context, v *version) {
 	w.run(ctx, `kubectl kustomize "$ROOT/manifests" >install.yaml`, "ROOT="+v.Root)
 }
 
-// follow runs the commands of the manual that have these words.
+// follow runs the commands of docs/upgrade.md that have these words.
 func (w workstation) follow(ctx context.Context, words string) string {
 	GinkgoHelper()
-	return w.run(ctx, commands(words))
+	return w.run(ctx, commandsIn("upgrade.md", words))
 }

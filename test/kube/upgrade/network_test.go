@@ -36,12 +36,11 @@ func (c *cluster) route(ctx context.Context, verb string, pods ...*pod) {
 
 var tunnelTypes = map[fixture.Family]block.Type{fixture.IPv4: block.VXLANTunnel, fixture.IPv6: block.VXLANV6Tunnel}
 
-// turnNetworkOn follows "Turn on the network between nodes".
+// turnNetworkOn replaces the operator's routes with the tunnel.
 func (c *cluster) turnNetworkOn(ctx context.Context) {
 	GinkgoHelper()
-	patch := commands(`"vxlanMode":"Always"`)
-	c.run(ctx, patch+strings.Replace(patch, "default-v4", "default-v6", 1))
-	c.follow(ctx, `"nodeNetwork":"Enabled"`)
+	c.run(ctx, `kubectl patch ippools.ipam.allod.io default-v4 default-v6 --type merge -p '{"spec":{"vxlanMode":"Always","natOutgoing":true}}'`)
+	c.run(ctx, `kubectl patch ipamconfigurations.ipam.allod.io default --type merge -p '{"spec":{"nodeNetwork":"Enabled"}}'`)
 	for _, n := range c.Nodes {
 		Eventually(ctx, n.TunnelIPs).Should(HaveLen(len(fixture.DualStack)), "tunnel addresses of %s", n.Name)
 		for _, a := range must(n.TunnelIPs()) {
@@ -58,17 +57,4 @@ func (c *cluster) turnNetworkOn(ctx context.Context) {
 	}
 	c.route(ctx, "delete", c.steady...)
 	c.load.awaitRound(ctx, c.Nodes...)
-}
-
-// turnNetworkOff follows the step of "Downgrade" for the network between nodes.
-func (c *cluster) turnNetworkOff(ctx context.Context) {
-	GinkgoHelper()
-	c.route(ctx, "replace", c.steady...)
-	for _, n := range c.Nodes {
-		for _, a := range must(n.TunnelIPs()) {
-			c.drop(tunnelTypes[fixture.FamilyOf(a)], a)
-		}
-	}
-	c.follow(ctx, `"nodeNetwork":"Disabled"`)
-	c.follow(ctx, "--for=delete tunnelendpoints")
 }

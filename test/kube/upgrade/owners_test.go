@@ -25,7 +25,7 @@ import (
 
 var record = flag.String("record", "", "save the custom resources and the files of a node of the released version in test/promises, under this commit")
 
-var _ = !fromFirstRelease && It("Every kind of owner keeps the addresses that the released version gave it", func(ctx SpecContext) {
+var _ = It("Every kind of owner keeps the addresses that the released version gave it", func(ctx SpecContext) {
 	c := newCluster(ctx, released)
 	a, b := c.Nodes[0], c.Nodes[1]
 	kubevirt := must(virt.Install(ctx, c.Server))
@@ -62,15 +62,10 @@ spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports:
 		c.keep(block.LoadBalancer, services[name])
 	}
 	Eventually(ctx, b.Endpoint).Should(HaveField("Spec.HostRoutes", Not(BeEmpty())))
-	var second *secondaryNetworks
-	if !fromBeforeRanges {
-		second = c.startSecondaryNetworks(ctx, kubevirt)
-	}
+	second := c.startSecondaryNetworks(ctx, kubevirt)
 	c.judge(ctx)
 	c.load.paused(func() {
-		if second != nil {
-			second.queueReleaseAndCrash(ctx)
-		}
+		second.queueReleaseAndCrash(ctx)
 		if *record != "" {
 			r := recorded.Release{Commit: *record}
 			c.saveResources(ctx, r.Path(today.Root, "resources.yaml"))
@@ -78,10 +73,8 @@ spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports:
 		}
 	})
 
-	if second != nil {
-		c.applyManifests(ctx, today)
-		second.completeQueuedRelease(ctx)
-	}
+	c.applyManifests(ctx, today)
+	second.completeQueuedRelease(ctx)
 	c.changeTo(ctx, today, collectorFirst)
 	Expect(c.startSticky(ctx, b, 1).IPs).To(Equal(retained.IPs), "addresses of the sticky pod on another node")
 	Expect(c.startClaimant(ctx, b, "next", "printer").IPs).To(Equal(claimant.IPs), "addresses of the claim on another node")
@@ -89,9 +82,7 @@ spec: {type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports:
 	for name, addr := range services {
 		Expect(c.serviceAddress(ctx, name)).To(Equal(addr), "address of Service %s", name)
 	}
-	if second != nil {
-		second.findAndRelease(ctx)
-	}
+	second.findAndRelease(ctx)
 	c.judge(ctx)
 })
 

@@ -33,9 +33,6 @@ func (c *cluster) changeTo(ctx context.Context, v *version, o order) {
 	first(ctx, v)
 	c.judge(ctx)
 	second(ctx, v)
-	if v == today {
-		c.follow(ctx, "delete role,rolebinding allod-gc")
-	}
 	c.judge(ctx)
 }
 
@@ -87,18 +84,15 @@ func (c *cluster) replacePod(ctx context.Context, n *lab.Node, v *version) {
 	Expect(n.Agent.Stop()).To(Succeed())
 	c.load.awaitRound(ctx, n)
 	c.install(ctx, n, v)
-	if v.isFirstRelease() || n.Open() { // in the first upgrade pods wait for the first start of today's agent
-		c.load.awaitRound(ctx, n)
-	}
+	c.load.awaitRound(ctx, n)
 	c.startAgent(ctx, n, v)
 	c.awaitServed(ctx, n)
 }
 
-// replacePluginFirst installs beside the running agent. The network configuration has no readyFile,
-// which the agent of the first release would never create.
+// replacePluginFirst installs beside the running agent.
 func (c *cluster) replacePluginFirst(ctx context.Context, n *lab.Node, v *version) {
 	GinkgoHelper()
-	c.install(ctx, n, v, "ALLOD_READY_FILE=")
+	c.install(ctx, n, v)
 	c.awaitServed(ctx, n)
 	n.Agent.Kill() // the next version finds what a crash leaves
 	c.startAgent(ctx, n, v)

@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/test/kube/virt"
 )
 
-// secondaryNetworks has the owners that releases from 6287438 on can store: pods in a range, in a widened pool and in
+// secondaryNetworks has the owners on secondary networks: pods in a range, in a widened pool and in
 // address spaces, a VM in an address space, a stranger, and devices. All are on one node.
 type secondaryNetworks struct {
 	c    *cluster
@@ -79,19 +79,17 @@ func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.Kub
 	Eventually(ctx, c.run).WithArguments(`kubectl get ippools.ipam.allod.io refused -o jsonpath='{.status.conditions[?(@.type=="EditPending")].reason}'`).
 		Should(Equal("CIDROverlap"))
 
-	if !fromBeforeNodeSubnets {
-		By("using a subnet of the node, and widening a pool of Services for pods")
-		c.apply(ctx, lab.Pool("subnets", "10.78.0.0/24", "assignmentMode: Manual, nodeSubnets: true")+
-			lab.Pool("shared", "10.77.0.0/25", "assignmentMode: Manual, allowedUses: [LoadBalancer]"))
-		for _, pool := range []string{"subnets", "shared"} {
-			Eventually(ctx, c.reasonOf).WithArguments(pool).Should(Equal("OK"), "pool %s", pool)
-		}
-		c.run(ctx, `kubectl patch ippools.ipam.allod.io shared --type merge -p '{"spec":{"cidr":"10.77.0.0/24","allowedUses":["Workload"],
-			"ranges":[{"addresses":["10.77.0.128/25"]},{"name":"vips","addresses":["10.77.0.0/25"],"allowedUses":["LoadBalancer"]}]}}'`)
-		Eventually(ctx, c.run).WithArguments("kubectl get ippools.ipam.allod.io shared -o jsonpath={.status.activeCIDR}").Should(Equal("10.77.0.0/24"))
-		join(networkWith("subnets", fixture.Object{"ipv4Pools": []string{"subnets"}}))
-		join(networkWith("shared", fixture.Object{"ipv4Pools": []string{"shared"}}))
+	By("using a subnet of the node, and widening a pool of Services for pods")
+	c.apply(ctx, lab.Pool("subnets", "10.78.0.0/24", "assignmentMode: Manual, nodeSubnets: true")+
+		lab.Pool("shared", "10.77.0.0/25", "assignmentMode: Manual, allowedUses: [LoadBalancer]"))
+	for _, pool := range []string{"subnets", "shared"} {
+		Eventually(ctx, c.reasonOf).WithArguments(pool).Should(Equal("OK"), "pool %s", pool)
 	}
+	c.run(ctx, `kubectl patch ippools.ipam.allod.io shared --type merge -p '{"spec":{"cidr":"10.77.0.0/24","allowedUses":["Workload"],
+			"ranges":[{"addresses":["10.77.0.128/25"]},{"name":"vips","addresses":["10.77.0.0/25"],"allowedUses":["LoadBalancer"]}]}}'`)
+	Eventually(ctx, c.run).WithArguments("kubectl get ippools.ipam.allod.io shared -o jsonpath={.status.activeCIDR}").Should(Equal("10.77.0.0/24"))
+	join(networkWith("subnets", fixture.Object{"ipv4Pools": []string{"subnets"}}))
+	join(networkWith("shared", fixture.Object{"ipv4Pools": []string{"shared"}}))
 
 	By("probing an address that a printer has")
 	printer := must(c.NewNetns("printer"))
@@ -103,21 +101,17 @@ func (c *cluster) startSecondaryNetworks(ctx context.Context, kubevirt *virt.Kub
 	Expect(join(probed).IPs).To(ConsistOf(strangerIP.Next()))
 	c.keep(block.Foreign, strangerIP)
 
-	if !fromBeforeLedger {
-		By("using a pool with rangesOnly, and starting a VM whose entry in the ledger has a copy")
-		c.apply(ctx, lab.Pool("office", "10.79.0.0/24", "assignmentMode: Manual, rangesOnly: true, ranges: [{addresses: [10.79.0.100-10.79.0.199]}]"))
-		Eventually(ctx, c.reasonOf).WithArguments("office").Should(Equal("OK"))
-		join(networkWith("office", fixture.Object{"ipv4Pools": []string{"office"}}))
-		viaRouter := []fixture.Object{{"dst": "198.51.100.0/24", "gw": "10.73.0.254"}}
-		onLink := networkWith("red-link", fixture.Object{"addressSpace": "red", "routes": viaRouter})
-		onLink.Main = probed.Main
-		launchVM(ctx, n, must(kubevirt.CreateVM(ctx, lab.Namespace, "on-link")), onLink, "net1")
-	}
+	By("using a pool with rangesOnly, and starting a VM whose entry in the ledger has a copy")
+	c.apply(ctx, lab.Pool("office", "10.79.0.0/24", "assignmentMode: Manual, rangesOnly: true, ranges: [{addresses: [10.79.0.100-10.79.0.199]}]"))
+	Eventually(ctx, c.reasonOf).WithArguments("office").Should(Equal("OK"))
+	join(networkWith("office", fixture.Object{"ipv4Pools": []string{"office"}}))
+	viaRouter := []fixture.Object{{"dst": "198.51.100.0/24", "gw": "10.73.0.254"}}
+	onLink := networkWith("red-link", fixture.Object{"addressSpace": "red", "routes": viaRouter})
+	onLink.Main = probed.Main
+	launchVM(ctx, n, must(kubevirt.CreateVM(ctx, lab.Namespace, "on-link")), onLink, "net1")
 
-	if !fromBeforeHosts {
-		By("reserving an address for a MAC address")
-		c.apply(ctx, apiserver.Manifest(v1alpha1.KindReservation, "vms", `hosts: [{name: db, mac: "02:00:00:00:10:21", addresses: [10.79.0.199]}]`))
-	}
+	By("reserving an address for a MAC address")
+	c.apply(ctx, apiserver.Manifest(v1alpha1.KindReservation, "vms", `hosts: [{name: db, mac: "02:00:00:00:10:21", addresses: [10.79.0.199]}]`))
 
 	By("preparing two devices, and leaving a refusal in the journal")
 	s.kept, s.queued = c.startDevice(ctx, n, "trainer", "lan"), c.startDevice(ctx, n, "leaver", "lan")

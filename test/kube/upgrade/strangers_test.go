@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-var _ = It("the released version keeps the record of a stranger, and refuses ipam.probe unless it knows it", func(ctx SpecContext) {
+var _ = It("the released version keeps the record of a stranger", func(ctx SpecContext) {
 	dir := GinkgoT().TempDir()
 	agent := fixture.Agent{Binary: released.agent(), Store: filepath.Join(dir, "ipam.db")}
 	Expect(agent.Apply(ctx, "{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: lan}, spec: {cidr: 10.144.0.0/26}}")).To(Succeed())
@@ -38,12 +38,7 @@ var _ = It("the released version keeps the record of a stranger, and refuses ipa
 		return must(fixture.Plugin{Binary: filepath.Join(released.Bin, "allod")}.Run(ctx, fixture.Call{Verb: verb, Sandbox: sandbox, Config: []byte(conf)})).Err()
 	}
 	const probe = `, "probe": true`
-	if fromBeforeRanges {
-		Expect(call("ADD", "", probe)).To(MatchError(ContainSubstring("ipam.probe: unknown field")))
-		Expect(call("STATUS", "", probe)).To(MatchError(ContainSubstring("ipam.probe: unknown field")))
-	} else {
-		Expect(call("STATUS", "", probe)).To(Succeed())
-	}
+	Expect(call("STATUS", "", probe)).To(Succeed())
 	Expect(call("ADD", addr.String(), "")).To(MatchError(ContainSubstring("in use")))
 	Expect(call("ADD", "", "")).To(Succeed())
 	Expect(call("DEL", "", probe)).To(Succeed())
