@@ -131,6 +131,7 @@ type Spec struct {
 	IPIPMode          TunnelMode
 	VXLANMode         TunnelMode
 	NATOutgoing       bool
+	PodNetwork        bool           // see [Spec.IsMadeForPodNetwork]
 	Ranges            []AddressRange // nil: all of CIDR, for all who may use the pool
 	// AddressSpace names the isolated network of the pool. Pools of different spaces may overlap. It is ""
 	// for the default space, and cannot change.

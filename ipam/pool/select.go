@@ -53,6 +53,7 @@ type Request struct {
 	Addr netip.Addr
 	// AddressSpace is the space of the network. A request in a space needs not name its Manual pools.
 	AddressSpace string
+	Routing      Routing
 }
 
 // Skipped says why a pool, or a requested name or CIDR, serves nothing.
@@ -77,11 +78,11 @@ type Selection struct {
 // The first of these checks that fails is the reason for skipping a pool: family; address space; known features; not being
 // deleted; not disabled; admitted for its generation; no overlap with a pool that goes first,
 // decided again over the pools given, because a new pool may not have been judged yet (case D10);
-// assignmentMode; allowedUses; gateway; no tunnels below a segment that nodes share; room in a
+// assignmentMode; allowedUses; no LAN pool for a routed interface; gateway; no tunnels below a segment that nodes share; room in a
 // block beside the ordinals that the node reserves; nodeSelector; namespaceSelector; ranges. The checks that
 // need labels come last: the caller may have to look the labels up, see [Selection].
 func Select(pools []Pool, r Request) Selection {
-	winner := overlapWinners(pools, nil)
+	winner, lans := overlapWinners(pools, nil), FindLANs(pools)
 	byName := make([]int, len(pools))
 	for i := range byName {
 		byName[i] = i
@@ -91,7 +92,7 @@ func Select(pools []Pool, r Request) Selection {
 	var s Selection
 	judge := func(i int) {
 		p := pools[i]
-		reason := checkEligible(p, winner[i], r)
+		reason := checkEligible(p, winner[i], lans, r)
 		if reason == "" {
 			reason = s.checkSelectors(p, r)
 		}
@@ -220,7 +221,7 @@ const collectorActivates = `the collector (allod-gc) activates new and changed p
 
 // checkEligible returns why p cannot serve r, or "". It ignores the selectors. winner is the overlapping
 // pool that goes before p, or nil.
-func checkEligible(p Pool, winner *Pool, r Request) string {
+func checkEligible(p Pool, winner *Pool, lans LANs, r Request) string {
 	switch s := p.Spec; {
 	case p.Family() != r.Family:
 		return fmt.Sprintf("it is an %v pool, but the request is for %v", p.Family(), r.Family)
@@ -248,6 +249,8 @@ func checkEligible(p Pool, winner *Pool, r Request) string {
 		return "it is used only by requests that name it (spec.assignmentMode Manual)"
 	case !s.Allows(r.Use):
 		return fmt.Sprintf("it does not allow the use %s (spec.allowedUses %v)", r.Use, s.AllowedUses)
+	case r.Routing.Excludes(lans, p):
+		return "it is a LAN pool, which the network does not name; if it is for the pod network, set spec.podNetwork to true"
 	}
 	return checkNetwork(p, r)
 }

@@ -265,7 +265,7 @@ spec:
                   rule: '!self.matches(r''[a-z0-9.-]{254}/'')'
               natOutgoing:
                 description: NATOutgoing gives packets the node's IP as their source
-                  if their destination is outside all pools.
+                  if their destination is outside the pod network.
                 type: boolean
               nodeSelector:
                 description: |-
@@ -294,6 +294,11 @@ spec:
                 description: |-
                   NodeSubnets gives each node exactly one block of this pool, which the node keeps while it exists. No node
                   borrows an IP from another node's block.
+                type: boolean
+              podNetwork:
+                description: |-
+                  PodNetwork says that the pool is made for the pod network, and not for a LAN. A pool with a tunnel or NAT
+                  does not need it.
                 type: boolean
               ranges:
                 description: |-

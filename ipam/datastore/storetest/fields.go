@@ -175,7 +175,7 @@ func poolSamples() []pool.Pool {
 		func(s *pool.Spec) { s.AllowedUses = []pool.Use{pool.UseLoadBalancer} },
 		func(s *pool.Spec) { s.AssignmentMode, s.Disabled = pool.Manual, true },
 		func(s *pool.Spec) { s.IPIPMode, s.NATOutgoing = pool.CrossSubnet, true },
-		func(s *pool.Spec) { s.VXLANMode = pool.Always },
+		func(s *pool.Spec) { s.VXLANMode, s.PodNetwork = pool.Always, true },
 	} {
 		s := base
 		change(&s)

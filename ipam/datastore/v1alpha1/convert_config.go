@@ -22,7 +22,7 @@ func FromPool(p pool.Pool) *IPPool {
 		CIDR: s.CIDR, BlockSize: s.BlockSize, Gateway: s.Gateway,
 		NodeSelector: Selector(s.NodeSelector), NamespaceSelector: Selector(s.NamespaceSelector),
 		AllowedUses: convertStrings[Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
-		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
+		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, PodNetwork: s.PodNetwork,
 		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}}
 	for _, r := range s.Ranges {
@@ -54,7 +54,7 @@ func (o *IPPool) Pool() (pool.Pool, error) {
 		CIDR: s.CIDR, BlockSize: s.BlockSize, Gateway: s.Gateway,
 		NodeSelector: string(s.NodeSelector), NamespaceSelector: string(s.NamespaceSelector),
 		AllowedUses: convertStrings[pool.Use](s.AllowedUses), AssignmentMode: s.AssignmentMode,
-		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing,
+		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, PodNetwork: s.PodNetwork,
 		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}}
 	if s.Ranges != nil {

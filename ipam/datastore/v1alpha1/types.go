@@ -162,10 +162,15 @@ type IPPoolSpec struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self in ['', 'Never', 'Always', 'CrossSubnet']`,messageExpression=`'unknown mode "' + self + '"; use Never, Always or CrossSubnet'`
 	VXLANMode pool.TunnelMode `json:"vxlanMode,omitempty"`
-	// NATOutgoing gives packets the node's IP as their source if their destination is outside all pools.
+	// NATOutgoing gives packets the node's IP as their source if their destination is outside the pod network.
 	//
 	// +optional
 	NATOutgoing bool `json:"natOutgoing,omitempty"`
+	// PodNetwork says that the pool is made for the pod network, and not for a LAN. A pool with a tunnel or NAT
+	// does not need it.
+	//
+	// +optional
+	PodNetwork bool `json:"podNetwork,omitempty"`
 	// Ranges are the parts of the CIDR from which Allod allocates IPs. They must not overlap, and their lists of
 	// addresses can have 128 entries in total. The default is the whole CIDR.
 	//

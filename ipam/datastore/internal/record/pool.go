@@ -35,6 +35,7 @@ type PoolSpec struct {
 	IPIPMode          pool.TunnelMode     `json:"ipipMode,omitempty"`
 	VXLANMode         pool.TunnelMode     `json:"vxlanMode,omitempty"`
 	NATOutgoing       bool                `json:"natOutgoing,omitempty"`
+	PodNetwork        bool                `json:"podNetwork,omitempty"`
 	Ranges            []PoolRange         `json:"ranges,omitempty"`
 	AddressSpace      string              `json:"addressSpace,omitempty"`
 	NodeSubnets       bool                `json:"nodeSubnets,omitempty"`
@@ -155,7 +156,8 @@ func formatSpec(s pool.Spec) PoolSpec {
 		NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
 		AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode,
 		Disabled: s.Disabled, IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode,
-		NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
+		NATOutgoing: s.NATOutgoing, PodNetwork: s.PodNetwork,
+		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}
 	for _, r := range s.Ranges {
 		r.Addresses, r.AllowedUses = slices.Clone(r.Addresses), slices.Clone(r.AllowedUses)
@@ -169,7 +171,8 @@ func (s PoolSpec) parse() (pool.Spec, error) {
 	out := pool.Spec{
 		BlockSize: s.BlockSize, NodeSelector: s.NodeSelector, NamespaceSelector: s.NamespaceSelector,
 		AllowedUses: slices.Clone(s.AllowedUses), AssignmentMode: s.AssignmentMode, Disabled: s.Disabled,
-		IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
+		IPIPMode: s.IPIPMode, VXLANMode: s.VXLANMode, NATOutgoing: s.NATOutgoing, PodNetwork: s.PodNetwork,
+		AddressSpace: s.AddressSpace, NodeSubnets: s.NodeSubnets, RangesOnly: s.RangesOnly,
 	}
 	if s.Ranges != nil { // an empty list is invalid, and must not read as "the whole CIDR"
 		out.Ranges = make([]pool.AddressRange, len(s.Ranges))
