@@ -96,3 +96,5 @@ func (c Conf) lockBridges(ctx context.Context) (*filelock.Lock, error) {
 func warnOfGateway(err error) {
 	slog.Warn("the pool was resized, but the bridge's address could not be updated", "err", err)
 }
+
+func listHostAddrs() ([]netip.Addr, error) { return linkaddr.ListHost() }

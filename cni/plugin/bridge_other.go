@@ -6,6 +6,7 @@ package plugin
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/allod/allod/internal/cni/agentapi"
 )
@@ -14,3 +15,5 @@ import (
 func (Conf) addAndResizeGateway(_ context.Context, add func() (agentapi.AddReply, error)) (agentapi.AddReply, error) {
 	return add()
 }
+
+func listHostAddrs() ([]netip.Addr, error) { return nil, nil }

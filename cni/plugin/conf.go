@@ -36,8 +36,10 @@ type Conf struct {
 	// AddressSpace is the address space of the network's pools, "" for the default space.
 	AddressSpace string
 
-	// Probe is true if an ADD asks the segment whether its addresses are in use.
+	// Probe is true if an ADD asks the segment whether its addresses are in use. Without ipam.probe, the main plugin decides.
 	Probe bool
+	// isProbeTyped is true if the configuration has ipam.probe.
+	isProbeTyped bool
 
 	// NeedGateway is true if the main plugin requires a gateway.
 	NeedGateway bool

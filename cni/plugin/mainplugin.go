@@ -24,6 +24,11 @@ func (c *Conf) noteMainPlugin(n netconf) {
 	// address of its segment reaches nobody.
 	isRoutedIPVLAN := c.Type == "ipvlan" && (mode == "l3" || mode == "l3s")
 	c.Segment = c.Type != "ptp" && !isRoutedIPVLAN
+	if !c.isProbeTyped {
+		// Other main plugins may create the interface later, or share no segment after all.
+		canProbe := c.Segment && slices.Contains([]string{"bridge", "macvlan", "ipvlan", "vlan", "host-device"}, c.Type)
+		c.Probe = canProbe && !c.NeedGateway
+	}
 	c.addsDefaultRoute = isBridge && isTrue(n.IsDefaultGateway)
 	c.copiesDeviceRoutes = c.Type == "host-device" && isTrue(n.UseInterfaceNetwork)
 	if isBridge {

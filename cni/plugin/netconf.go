@@ -231,7 +231,7 @@ func (c *Conf) parseIPAM(raw json.RawMessage) error {
 		"ipv6Pools":    newSetter(&c.IPv6Pools, newPoolsParser(IPv6)),
 		"addressSpace": newSetter(&c.AddressSpace, parseAddressSpace),
 		"mask":         newSetter(&c.Mask, oneOf(MaskPool, MaskBlock, MaskHost)),
-		"probe":        newSetter(&c.Probe, func(b bool) (bool, error) { return b, nil }),
+		"probe":        newSetter(&c.Probe, c.parseProbe),
 		"routes":       newSetter(&c.Routes, parseRoutes),
 		"dns":          c.DNS.parse,
 		"socket":       newSetter(&c.Socket, parseSocketPath),

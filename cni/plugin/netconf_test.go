@@ -40,7 +40,7 @@ func addrs(list ...string) []netip.Addr {
 
 func defaults() Conf {
 	return Conf{
-		CNIVersion: "1.1.0", Name: "net", Type: "macvlan", Segment: true, usesDefaultLink: true, names: []string{"net"}, Families: []Family{IPv4}, Mask: MaskPool,
+		CNIVersion: "1.1.0", Name: "net", Type: "macvlan", Segment: true, Probe: true, usesDefaultLink: true, names: []string{"net"}, Families: []Family{IPv4}, Mask: MaskPool,
 		Socket: "/run/allod/agent.sock", LockFile: "/run/allod/host.lock",
 		Datastore: Datastore{Path: "/var/lib/allod/ipam.db", Kubeconfig: "/etc/cni/net.d/allod.d/kubeconfig"},
 	}
@@ -103,25 +103,31 @@ func TestConf(t *testing.T) {
 			"families":["IPv4"],"ipv4Pools":["default-v4"],"ipv6Pools":[],"mask":"pool","routes":[{"dst":"0.0.0.0/0"}],
 			"socket":"/run/allod/agent.sock","datastore":{"type":"kubernetes","kubeconfig":"/etc/cni/net.d/allod.d/kubeconfig"}}}`, func(c *Conf) {
 			c.Name, c.names, c.Type, c.IPv4Pools = "k8s-pod-network", []string{"k8s-pod-network"}, "ptp", []string{"default-v4"}
-			c.NeedGateway, c.Segment = true, false
+			c.NeedGateway, c.Segment, c.Probe = true, false, false
 			c.Routes = []Route{{Dst: netip.MustParsePrefix("0.0.0.0/0")}}
 			c.Datastore.Type, c.Datastore.Kubeconfig, c.Datastore.NamesKubeconfig = StoreKubernetes, "/etc/cni/net.d/allod.d/kubeconfig", true
 		}},
-		"ptp needs a gateway": {strings.Replace(conf(""), "macvlan", "ptp", 1), func(c *Conf) { c.Type, c.NeedGateway, c.Segment = "ptp", true, false }},
+		"ptp needs a gateway": {strings.Replace(conf(""), "macvlan", "ptp", 1), func(c *Conf) { c.Type, c.NeedGateway, c.Segment, c.Probe = "ptp", true, false, false }},
 		"a bridge that is gateway needs one": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":true`, 1),
-			func(c *Conf) { c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "cni0"; c.hostLink = "cni0" },
+			func(c *Conf) {
+				c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "cni0"
+				c.hostLink, c.Probe = "cni0", false
+			},
 		},
 		"a bridge that is default gateway needs one": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isDefaultGateway":true`, 1),
 			func(c *Conf) {
 				c.Type, c.NeedGateway, c.addsDefaultRoute, c.gatewayLink = "bridge", true, true, "cni0"
-				c.hostLink = "cni0"
+				c.hostLink, c.Probe = "cni0", false
 			},
 		},
 		"the gateway of a VLAN is on a link of its own": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":true,"bridge":"br1","vlan":7`, 1),
-			func(c *Conf) { c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "br1.7"; c.hostLink = "br1" },
+			func(c *Conf) {
+				c.Type, c.NeedGateway, c.gatewayLink = "bridge", true, "br1.7"
+				c.hostLink, c.Probe = "br1", false
+			},
 		},
 		"a plain bridge needs none": {
 			strings.Replace(conf(""), `"macvlan"`, `"bridge","isGateway":false,"isDefaultGateway":"maybe"`, 1),

@@ -23,6 +23,7 @@ import (
 	"github.com/containernetworking/cni/pkg/types"
 	"github.com/containernetworking/cni/pkg/version"
 
+	"github.com/allod/allod/cni/internal/probe"
 	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -101,7 +102,7 @@ func Refuse(err error) int {
 
 // serveAdd serves ADD. The result has the configuration's version. If the reader of stdout
 // goes away, the backend's context ends with the cause ErrUnread.
-func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
+func (p Plugin) serveAdd(ctx context.Context, call call) (_ types.Result, err error) {
 	ctx, stop := cancelWhenUnread(ctx, os.Stdout)
 	defer stop()
 	if ctx.Err() != nil {
@@ -121,16 +122,21 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 	if err := conf.checkReady(); err != nil {
 		return nil, err
 	}
+	link := probe.NewLink(conf.Netns, r.IfName)
+	defer func() {
+		if closeErr := link.Close(); err == nil && closeErr != nil {
+			err = tryAgainError(closeErr.Error(), "check the interface and its network")
+		}
+	}()
 	var reply agentapi.AddReply
 	err = p.withBackend(ctx, conf, requestTimeout, func(ctx context.Context, b agentapi.Backend) error {
 		var err error
-		reply, err = conf.addAndResizeGateway(ctx, func() (agentapi.AddReply, error) {
-			if conf.Probe {
-				return conf.addAndProbe(ctx, b, r)
-			}
-			return addInSpace(ctx, b, r)
-		})
+		reply, err = conf.addAndResizeGateway(ctx, func() (agentapi.AddReply, error) { return conf.allocate(ctx, b, r, link) })
 		if err != nil {
+			return err
+		}
+		if err := conf.checkGatewaysAreFree(ctx, r.IfName, link, reply, listHostAddrs); err != nil {
+			releaseRefused(ctx, b, r)
 			return err
 		}
 		return conf.releaseUnlessReady(ctx, b, r)
@@ -151,6 +157,7 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (types.Result, error) {
 		return nil, err
 	}
 	conf.silenceTarget(r.IfName, reply)
+	conf.announce(ctx, r.IfName, link, reply)
 	return res.GetAsVersion(conf.CNIVersion)
 }
 

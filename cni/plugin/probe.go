@@ -6,11 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
+	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/allod/allod/cni/internal/probe"
 	"github.com/allod/allod/internal/cni/agentapi"
 )
 
@@ -18,9 +18,14 @@ const (
 	// maxProbeRounds limits the addresses of each family that one ADD tries. The records stay, so the runtime's
 	// next ADD goes on from there.
 	maxProbeRounds = 16
-	// releaseTimeout limits the release after a failed ADD, whose own time may be over.
-	releaseTimeout = 10 * time.Second
+	// proxyAdvice follows each error that another machine's answer has caused.
+	proxyAdvice = `on a LAN where a proxy answers for every IP, set "probe": false in ipam`
 )
+
+func (c *Conf) parseProbe(isOn bool) (bool, error) {
+	c.isProbeTyped = true
+	return isOn, nil
+}
 
 // checkCanProbe refuses ipam.probe for a main plugin without a shared segment.
 func (c Conf) checkCanProbe() error {
@@ -30,9 +35,24 @@ func (c Conf) checkCanProbe() error {
 	return nil
 }
 
-// addAndProbe is addInSpace for a network with ipam.probe. It returns only addresses for which nobody has answered.
-// If it fails after the backend has allocated addresses, it releases them.
-func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
+// allocate is addInSpace, with a probe if the network has one. A probe that is only implied must not stop a pod that
+// would start without it. So it is left out if the link is not connected.
+func (c Conf) allocate(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, link podLink) (agentapi.AddReply, error) {
+	if !c.Probe {
+		return addInSpace(ctx, b, r)
+	}
+	if !c.isProbeTyped {
+		if err := link.CheckConnected(); err != nil {
+			warnOfSkip("the IPs are not probed", r.IfName, err)
+			return addInSpace(ctx, b, r)
+		}
+	}
+	return c.addAndProbe(ctx, b, r, link)
+}
+
+// addAndProbe returns only addresses for which nobody has answered. If it fails after the backend has allocated
+// addresses, it releases them.
+func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, link podLink) (reply agentapi.AddReply, err error) {
 	marker := c.probeMarkerOf(r.Attachment, r.Pod)
 	unfinished, mustRelease := marker.read()
 	r.Probe = &agentapi.ProbeReport{WasInterrupted: mustRelease, Unprobed: unfinished.New}
@@ -40,26 +60,22 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 		if err == nil {
 			marker.remove()
 		} else if mustRelease {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
-			defer cancel()
 			releaseRefused(ctx, b, r)
-		}
-	}()
-	link := probe.NewLink(c.Netns, r.IfName)
-	defer func() {
-		if closeErr := link.Close(); err == nil && closeErr != nil {
-			err = probeError(closeErr)
 		}
 	}()
 
 	for round := 0; ; round++ {
-		if reply, err = addInSpace(ctx, b, r); err != nil {
+		reply, err = addInSpace(ctx, b, r)
+		if err != nil && len(r.Probe.Found) > 0 {
+			return reply, addProxyAdvice(err)
+		}
+		if err != nil || reply.Probe == nil {
 			return reply, err
 		}
-		order := orderOf(reply)
+		order := *reply.Probe
 		targets := slices.Concat(order.New, order.Kept)
-		if err := checkStrangersAreGone(r.Probe.Found, reply); err != nil || len(targets) == 0 {
-			return reply, err
+		if len(targets) == 0 {
+			return reply, nil
 		}
 		mustRelease = true
 		if round == maxProbeRounds {
@@ -68,11 +84,21 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 				`the next attempt tries other addresses; "`+c.nameOperatorProgram(r.Pod)+` check" prints an IPReservation for those that were found`)
 		}
 		if err := marker.write(unfinishedProbe{ContainerID: r.ContainerID, New: order.New}); err != nil {
-			return reply, err
+			if c.isProbeTyped {
+				return reply, err
+			}
+			slog.Warn("the probe will not be repeated if this ADD is killed", "err", err)
+		}
+		if err := link.Await(ctx, c.limitWaitForProbe()); err != nil {
+			if c.isProbeTyped || ctx.Err() != nil {
+				return reply, probeError(r.IfName, err)
+			}
+			warnOfSkip("the IPs are not probed", r.IfName, err)
+			return reply, nil
 		}
 		macs, err := link.Probe(ctx, targets)
 		if err != nil {
-			return reply, probeError(err)
+			return reply, probeError(r.IfName, err)
 		}
 		if len(macs) == 0 {
 			return reply, nil
@@ -84,12 +110,10 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			stranger := agentapi.Stranger{Addr: addr, MAC: mac.String()}
 			isNew := slices.Contains(order.New, addr)
 			switch {
-			case isInUse && reply.Probe == nil:
-				return reply, oldAgentError(stranger)
 			case isInUse && !isNew:
 				return reply, tryAgainError(stranger.String(),
 					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
-						`that machine, or give the address up with "`+c.nameOperatorProgram(r.Pod)+` release --force `+addr.String()+`"`)
+						`that machine, or give the address up with "`+c.nameOperatorProgram(r.Pod)+` release --force `+addr.String()+`"; `+proxyAdvice)
 			case isInUse:
 				next.Found = append(next.Found, stranger)
 			case isNew:
@@ -100,28 +124,11 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 	}
 }
 
-// orderOf returns the addresses to probe. An older agent names none, so all are probed.
-func orderOf(reply agentapi.AddReply) agentapi.ProbeOrder {
-	if reply.Probe != nil {
-		return *reply.Probe
+func (c Conf) limitWaitForProbe() time.Duration {
+	if c.isProbeTyped {
+		return longLinkWait
 	}
-	var all []netip.Addr
-	for _, a := range reply.Addresses {
-		all = append(all, a.Addr)
-	}
-	return agentapi.ProbeOrder{Kept: all}
-}
-
-// checkStrangersAreGone returns an error if the reply still has the address of a reported stranger, and does not
-// ask for another probe of it. The agent may have been replaced by an older one since the last reply.
-func checkStrangersAreGone(reported []agentapi.Stranger, reply agentapi.AddReply) error {
-	for _, s := range reported {
-		isInReply := slices.ContainsFunc(reply.Addresses, func(a agentapi.Address) bool { return a.Addr == s.Addr })
-		if isInReply && !slices.Contains(orderOf(reply).New, s.Addr) {
-			return oldAgentError(s)
-		}
-	}
-	return nil
+	return shortLinkWait
 }
 
 // nameOperatorProgram returns the program with which the reader of an error runs Allod's commands.
@@ -132,12 +139,14 @@ func (c Conf) nameOperatorProgram(p agentapi.Pod) string {
 	return "kubectl allod"
 }
 
-func oldAgentError(s agentapi.Stranger) error {
-	return tryAgainError(s.String(), "the node agent is too old to record that and take another address; upgrade allod-agent on this node")
+func addProxyAdvice(err error) error {
+	e := *agentapi.AsError(err)
+	e.Details = strings.TrimPrefix(e.Details+"; "+proxyAdvice, "; ")
+	return &e
 }
 
-func probeError(err error) error {
-	return tryAgainError("ipam.probe: "+err.Error(), "check the interface and its network, or remove ipam.probe")
+func probeError(ifName string, err error) error {
+	return tryAgainError(fmt.Sprintf("ipam.probe: interface %s: %v", ifName, err), `check the interface and its network, or set "probe": false in ipam`)
 }
 
 func tryAgainError(msg, details string) error {

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/allod/allod/internal/cni/agentapi"
 )
@@ -116,8 +117,13 @@ func releaseUnlessInSpace(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 	}
 }
 
+// releaseTimeout limits the release after a failed ADD, whose own time may be over.
+const releaseTimeout = 10 * time.Second
+
 // releaseRefused releases the addresses of an ADD that the backend has served and the plugin refuses.
 func releaseRefused(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
 	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
 		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
 	}

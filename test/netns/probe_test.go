@@ -10,12 +10,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"net/http"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/containernetworking/cni/libcni"
@@ -97,8 +94,9 @@ func (l *switchedLAN) addMachine(n int, addrs ...netip.Addr) *fixture.Netns {
 	return m
 }
 
+// probed returns the LAN's network, which implies the probe.
 func (l *switchedLAN) probed(ipam object) *libcni.NetworkConfigList {
-	return l.network("lan", l.main, fixture.Merge(object{"probe": true, "families": bothKinds, "routes": []object{}}, ipam))
+	return l.network("lan", l.main, fixture.Merge(object{"families": bothKinds, "routes": []object{}}, ipam))
 }
 
 func (l *switchedLAN) newPod(name string) (fixture.Sandbox, *fixture.Netns) {
@@ -282,9 +280,11 @@ var _ = Describe("ipam.probe", func() {
 		l.sh(l.addMachine(1, lanAddrs(1)...), "ip link set lo up; ip route add local 10.141.0.0/24 dev lo")
 		for _, attempt := range []string{"first-", "retry-"} {
 			_, errs := l.startPods(attempt, 6, l.probed(nil))
-			Expect(errs).To(HaveEach(MatchError(And(ContainSubstring("proxy ARP"), ContainSubstring(lanMAC(1))))))
+			Expect(errs).To(HaveEach(MatchError(And(ContainSubstring("proxy ARP"), ContainSubstring(lanMAC(1)), ContainSubstring(`"probe": false`)))))
 			l.counts(0, 0)
 		}
+		_, errs := l.startPods("unprobed-", 1, l.probed(object{"probe": false}))
+		Expect(errs).To(HaveEach(Succeed()))
 	})
 
 	It("leaves a pool of two addresses free if one machine answers for both", func() {
@@ -295,14 +295,36 @@ var _ = Describe("ipam.probe", func() {
 		l.counts(0, 0)
 	})
 
-	It("lets the kernel announce the address to a neighbour that knows an older MAC address", func() {
+	DescribeTable("is left out where it cannot run, unless it is typed:", func(main object, onNode string) {
+		l := newLAN(lanPools, main)
+		l.sh(l.node.net, onNode)
+		take := l.capture()
+		addrs, errs := l.startPods("web-", 1, l.probed(nil))
+		Expect(errs).To(HaveEach(Succeed()))
+		Expect(addrs).To(ConsistOf(lanAddrs(10)))
+		Expect(probesFor(lanAddrs(10)[0], take())).To(BeZero())
+		Expect(l.node.log.String()).To(ContainSubstring("not probed"))
+		l.counts(2, 0)
+	},
+		Entry("the parent is down", onMacvlan, "ip link set up0 down"),
+		Entry("the port waits for the spanning tree", onBridge, "ip link set br0 type bridge forward_delay 3000 stp_state 1"),
+	)
+
+	// Only a bridge of Linux 7 answers probes from its table.
+	It("ignores a switch that answers for a pod that has ended", func() {
 		l := newLAN(lanPools, onMacvlan)
-		neighbour := l.addMachine(1, lanAddrs(1)...)
-		l.sh(neighbour, "ip neighbour add 10.141.0.10 dev eth0 nud stale lladdr "+lanMAC(99))
-		s, own := l.newPod("web-0")
-		suite.Must(l.node.Add(l.ctx, l.probed(nil), s))
-		mac := strings.Fields(l.sh(own, "ip -brief link show eth0"))[2]
-		Eventually(func() string { return l.sh(neighbour, "ip neighbour show 10.141.0.10") }).WithTimeout(fixture.Patience).Should(ContainSubstring(mac))
+		ended := l.addMachine(99, lanAddrs(10)...)
+		for _, a := range lanAddrs(1) {
+			Expect(l.hub.AddAddr("sw", netip.PrefixFrom(a, a.BitLen()-8))).To(Succeed())
+		}
+		for _, a := range lanAddrs(10) {
+			ping(l.hub, a)
+		}
+		l.sh(ended, "ip address flush dev eth0")
+		l.sh(l.hub, "bridge link set dev port2 neigh_suppress on")
+		addrs, errs := l.startPods("web-", 1, l.probed(nil))
+		Expect(errs).To(HaveEach(Succeed()))
+		Expect(addrs).To(ConsistOf(lanAddrs(10)))
 	})
 
 	Describe("called directly", func() {
@@ -341,12 +363,13 @@ var _ = Describe("ipam.probe", func() {
 			Expect(l.sh(own, state)).To(Equal(before))
 			mac := strings.Fields(l.sh(own, "ip -brief link show eth0"))[2]
 			ofPod := func() []question { return slices.DeleteFunc(take(), func(q question) bool { return q.mac != mac }) }
-			Expect(ofPod()).To(And(HaveLen(3), HaveEach(question{mac, netip.IPv4Unspecified(), lanAddrs(10)[0]})))
+			probe, announcement := question{mac, netip.IPv4Unspecified(), lanAddrs(10)[0]}, question{mac, lanAddrs(10)[0], lanAddrs(10)[0]}
+			Expect(ofPod()).To(HaveExactElements(probe, probe, probe, announcement))
 
 			Expect(addOnNode(conf(nil), s).Err()).To(Succeed())
 			s.ContainerID = "next"
 			Expect(addOnNode(conf(nil), s).Err()).To(Succeed())
-			Expect(ofPod()).To(BeEmpty())
+			Expect(ofPod()).To(HaveExactElements(announcement, announcement))
 		})
 
 		DescribeTable("finds the source of an imported VM, which has the interface's own MAC address:", func(addr netip.Addr) {
@@ -415,35 +438,5 @@ var _ = Describe("ipam.probe", func() {
 				_ = l.refused("ADD", l.conf(object{"probe": true}, main), s, agentapi.CodeBadConfig, "ipam.probe")
 			}
 		})
-
-		It("hands out no address that has answered if the agent is older", func() {
-			l.addMachine(10, lanAddrs(10)[0])
-			connect()
-			old := &oldAgent{}
-			listener := suite.Must(net.Listen("unix", filepath.Join(l.dir, "agent.sock")))
-			server := &http.Server{Handler: agentapi.Handler(old)}
-			go func() { _ = server.Serve(listener) }()
-			DeferCleanup(server.Close)
-			ofCluster := conf(object{"datastore": object{"type": "kubernetes"}})
-			Expect(addOnNode(ofCluster, s).Err()).To(MatchError(And(ContainSubstring(lanMAC(10)), ContainSubstring("upgrade allod-agent"))))
-			Expect(old.released.Load()).To(BeEquivalentTo(1))
-			Expect(addOnNode(ofCluster, s).Err()).To(Succeed())
-		})
 	})
 })
-
-// oldAgent ignores AddRequest.Probe. After each DEL it gives the next address.
-type oldAgent struct {
-	agentapi.Backend
-	released atomic.Int32
-}
-
-func (a *oldAgent) Add(context.Context, agentapi.AddRequest) (agentapi.AddReply, error) {
-	subnet := netip.MustParsePrefix("10.141.0.0/24")
-	return agentapi.AddReply{Addresses: []agentapi.Address{{Addr: lanAddrs(10 + int(a.released.Load()))[0], Block: subnet, Pool: subnet}}}, nil
-}
-
-func (a *oldAgent) Del(context.Context, agentapi.DelRequest) error {
-	a.released.Add(1)
-	return nil
-}

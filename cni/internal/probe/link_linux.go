@@ -16,10 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// The pause between two looks at the link doubles from firstPause to lastPause.
 const (
-	// readyTimeout limits the wait for the link. A bridge with the spanning tree protocol forwards after 30 seconds.
-	readyTimeout = 40 * time.Second
-	// The pause between two looks at the link doubles from firstPause to lastPause.
 	firstPause = time.Millisecond
 	lastPause  = 100 * time.Millisecond
 )
@@ -27,27 +25,88 @@ const (
 // Link is the interface of a pod, before its main plugin has configured it.
 type Link struct {
 	netns, name string
-	socket      *packetSocket  // nil before the first probe
+	host, pod   routeSocket
+	state       linkState      // as the main plugin has left it; zero until open has succeeded
+	socket      *packetSocket  // set by Await
+	awaitErr    error          // the result of Await
 	undo        []func() error // for Close, in the order of the changes
 }
 
 // NewLink returns the interface with this name in the network namespace at the path netns. It is left alone until
-// the first probe.
+// [Link.Await].
 func NewLink(netns, name string) *Link { return &Link{netns: netns, name: name} }
 
-// Probe returns those of addrs that another machine has, each with that machine's MAC address. After an error,
-// only Close may be called.
+// CheckConnected returns an error if there is no point in waiting for the link: it does not exist, is no Ethernet
+// interface, or has a parent without a carrier.
+func (l *Link) CheckConnected() error {
+	if err := l.open(); err != nil {
+		return err
+	}
+	if !slices.Contains([]string{"macvlan", "ipvlan", "vlan"}, l.state.kind) {
+		return nil
+	}
+	side := l.pod
+	if l.state.isLowerFar {
+		side = l.host
+	}
+	parent, err := side.readLink(l.state.lower)
+	if err == nil && parent.flags&unix.IFF_LOWER_UP == 0 {
+		return errors.New("its parent has no carrier")
+	}
+	return err
+}
+
+// Await sets the link up, and waits until its frames reach the segment. It must succeed before the link probes or
+// announces. Only the first call waits, and later calls return its result.
+func (l *Link) Await(ctx context.Context, limit time.Duration) error {
+	if l.socket == nil && l.awaitErr == nil {
+		l.awaitErr = l.makeReady(ctx, limit)
+	}
+	return l.awaitErr
+}
+
+// Probe returns those of addrs that another machine has or is probing for, each with that machine's MAC address.
 func (l *Link) Probe(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]MAC, error) {
-	if l.socket == nil {
-		if err := l.makeReady(ctx); err != nil {
-			return nil, fmt.Errorf("interface %s: %w", l.name, err)
+	return l.ask(ctx, inquiry{addrs: addrs, own: l.state.mac})
+}
+
+// FindRouters returns those of the gateways that a machine has, each with its MAC address. With hidesMAC the questions
+// come from a MAC address other than the link's, so that no switch learns that one.
+func (l *Link) FindRouters(ctx context.Context, gateways []netip.Addr, hidesMAC bool) (map[netip.Addr]MAC, error) {
+	own := l.state.mac
+	if hidesMAC {
+		own = MAC{0x02, 'a', 'l', ^own[3], ^own[4], ^own[5]}
+	}
+	return l.ask(ctx, inquiry{addrs: gateways, own: own, isForGateways: true})
+}
+
+func (l *Link) ask(ctx context.Context, q inquiry) (map[netip.Addr]MAC, error) {
+	for _, addr := range q.addrs {
+		if !addr.Is6() {
+			continue
+		}
+		if err := l.socket.joinGroups(addr); err != nil {
+			return nil, err
 		}
 	}
-	found, err := l.socket.findOwners(ctx, addrs)
-	if err != nil {
-		return nil, fmt.Errorf("interface %s: %w", l.name, err)
+	q.getsAllFrames = l.state.kind == "veth"
+	return q.findOwners(ctx, l.socket)
+}
+
+// Announce makes the neighbours replace the MAC address that they have cached for each of addrs by the link's.
+func (l *Link) Announce(addrs []netip.Addr) error {
+	for _, addr := range addrs {
+		if err := l.socket.send(encodeAnnouncement(l.state.mac, addr)); err != nil {
+			return fmt.Errorf("announce %s: %w", addr, err)
+		}
 	}
-	return found, nil
+	return nil
+}
+
+// EnableIPv6Announcements makes the pod's kernel announce the link's IPv6 addresses whenever its MAC address changes.
+// Close does not undo that.
+func (l *Link) EnableIPv6Announcements() error {
+	return l.runInPod(func() error { return os.WriteFile(l.ipv6Sysctl("ndisc_notify"), []byte("1"), 0) })
 }
 
 // Close puts the link back as it was. That matters, because the kernel announces the pod's address to its
@@ -66,33 +125,43 @@ func (l *Link) Close() error {
 
 func (l *Link) closeLater(fd int) { l.undo = append(l.undo, func() error { return unix.Close(fd) }) }
 
-// makeReady waits until the link can send, and opens l.socket.
-func (l *Link) makeReady(ctx context.Context) error {
-	host, err := openRouteSocket()
-	if err != nil {
-		return err
+// open reads the link's state, and opens the sockets for it, unless it has done so already.
+func (l *Link) open() error {
+	if l.state.index != 0 {
+		return nil
 	}
-	l.undo = append(l.undo, host.Close)
-	var pod routeSocket
-	err = l.runInPod(func() (err error) {
-		pod, err = openRouteSocket()
+	err := l.runInPod(func() (err error) {
+		l.pod, err = openRouteSocket()
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	l.undo = append(l.undo, pod.Close)
-	index, err := pod.findIndex(l.name)
+	l.undo = append(l.undo, l.pod.Close)
+	index, err := l.pod.findIndex(l.name)
 	if err != nil {
-		return fmt.Errorf("the main plugin has not created it: %w", err)
+		return err
 	}
-	link, err := pod.readLink(index)
+	link, err := l.pod.readLink(index)
 	if err != nil {
 		return err
 	}
 	if !link.isEthernet {
 		return errors.New("it is not an Ethernet interface")
 	}
+	if l.host, err = openRouteSocket(); err != nil {
+		return err
+	}
+	l.undo, l.state = append(l.undo, l.host.Close), link
+	return nil
+}
+
+// makeReady waits until the link can send, and opens l.socket.
+func (l *Link) makeReady(ctx context.Context, limit time.Duration) error {
+	if err := l.open(); err != nil {
+		return err
+	}
+	host, pod, link, index := l.host, l.pod, l.state, l.state.index
 
 	// ipvlan delivers an ARP reply by its target IP, and that of a probe is 0.0.0.0. So only the parent gets the
 	// reply. The parent has the same MAC address, and is up already.
@@ -101,40 +170,40 @@ func (l *Link) makeReady(ctx context.Context) error {
 		if parent, err := host.readLink(link.lower); err != nil || parent.mac != link.mac {
 			return errors.New("its parent is not in the network namespace of the host")
 		}
-		return errors.Join(awaitLink(ctx, host, link.lower), l.openSocket(link.lower, link))
+		return errors.Join(awaitLink(ctx, host, link.lower, limit), l.openSocket(link.lower))
 	case link.kind == "ipvlan":
 		index = link.lower
 	case link.flags&unix.IFF_UP == 0:
 		if err := l.runInPod(l.suspendIPv6); err != nil {
-			return fmt.Errorf("turn IPv6 off for the probe: %w", err)
+			return fmt.Errorf("turn IPv6 off: %w", err)
 		}
 		if err := pod.setFlag(index, unix.IFF_UP, true); err != nil {
 			return fmt.Errorf("set it up: %w", err)
 		}
 		l.undo = append(l.undo, func() error { return pod.setFlag(index, unix.IFF_UP, false) })
 	}
-	if err := awaitLink(ctx, pod, index); err != nil {
+	if err := awaitLink(ctx, pod, index, limit); err != nil {
 		return err
 	}
 	if link.kind == "veth" && link.isLowerFar {
 		// The index means another link, or none, if the peer is not on the host.
 		if peer, err := host.readLink(link.lower); err == nil && peer.kind == "veth" && peer.lower == index {
-			if err := awaitLink(ctx, host, link.lower); err != nil {
+			if err := awaitLink(ctx, host, link.lower, limit); err != nil {
 				return err
 			}
 		}
 	}
-	return l.runInPod(func() error { return l.openSocket(index, link) })
+	return l.runInPod(func() error { return l.openSocket(index) })
 }
 
 // openSocket opens l.socket for the pod's link, on that link or its parent in the namespace of the calling thread.
-func (l *Link) openSocket(index int, link linkState) error {
+func (l *Link) openSocket(index int) error {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return fmt.Errorf("open a packet socket, which needs CAP_NET_RAW: %w", err)
 	}
 	l.closeLater(fd)
-	l.socket = &packetSocket{fd: fd, index: index, own: link.mac, getsAllFrames: link.kind == "veth"}
+	l.socket = &packetSocket{fd: fd, index: index}
 	return l.socket.startReceiving()
 }
 
@@ -167,7 +236,7 @@ func (l *Link) runOnLink(fn func(pod routeSocket, index int) error) error {
 		defer pod.Close()
 		index, err := pod.findIndex(l.name)
 		if err != nil {
-			return fmt.Errorf("the main plugin has not created it: %w", err)
+			return err
 		}
 		return fn(pod, index)
 	})
@@ -207,9 +276,10 @@ func (l *Link) runInPod(fn func() error) error {
 
 // awaitLink waits until a link has a carrier and, if it is the port of a bridge, forwards. Probes that are sent
 // earlier get lost, and the address would seem to be free.
-func awaitLink(ctx context.Context, s routeSocket, index int) error {
-	timeout := time.After(readyTimeout)
+func awaitLink(ctx context.Context, s routeSocket, index int, limit time.Duration) error {
+	deadline := time.Now().Add(limit)
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+		isLastLook := time.Now().After(deadline) // on a busy host, an earlier look may be long out of date
 		link, err := s.readLink(index)
 		if err != nil {
 			return err
@@ -217,10 +287,11 @@ func awaitLink(ctx context.Context, s routeSocket, index int) error {
 		if link.flags&unix.IFF_RUNNING != 0 && !link.isBlocked {
 			return nil
 		}
+		if isLastLook {
+			return fmt.Errorf("it has no carrier, or its bridge port does not forward, after %v", limit)
+		}
 		select {
 		case <-time.After(pause):
-		case <-timeout:
-			return fmt.Errorf("it has no carrier, or its bridge port does not forward, after %v", readyTimeout)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"time"
 )
 
 // Link cannot probe, because the plugin runs only on Linux.
@@ -16,10 +17,27 @@ type Link struct{}
 // NewLink returns a Link.
 func NewLink(_, _ string) *Link { return &Link{} }
 
+// CheckConnected fails.
+func (*Link) CheckConnected() error { return errors.ErrUnsupported }
+
+// Await fails.
+func (*Link) Await(context.Context, time.Duration) error { return errors.ErrUnsupported }
+
 // Probe fails.
 func (*Link) Probe(context.Context, []netip.Addr) (map[netip.Addr]MAC, error) {
 	return nil, errors.ErrUnsupported
 }
+
+// FindRouters fails.
+func (*Link) FindRouters(context.Context, []netip.Addr, bool) (map[netip.Addr]MAC, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// Announce fails.
+func (*Link) Announce([]netip.Addr) error { return errors.ErrUnsupported }
+
+// EnableIPv6Announcements fails.
+func (*Link) EnableIPv6Announcements() error { return errors.ErrUnsupported }
 
 // Close does nothing.
 func (*Link) Close() error { return nil }

@@ -3,6 +3,8 @@
 package probe
 
 import (
+	"fmt"
+
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
@@ -34,7 +36,10 @@ func openRouteSocket() (routeSocket, error) {
 
 func (s routeSocket) findIndex(name string) (int, error) {
 	link, err := s.FindLink(name)
-	return int(link.Index), err
+	if err != nil {
+		return 0, fmt.Errorf("the main plugin has not created it: %w", err)
+	}
+	return int(link.Index), nil
 }
 
 func (s routeSocket) readLink(index int) (linkState, error) {

@@ -19,53 +19,60 @@ func withBytes(frame []byte, at int, b ...byte) []byte {
 	return frame
 }
 
+func broadcastProbe(from, replyTo MAC, addr netip.Addr) []byte {
+	return encodeProbe(listenersOf(addr), from, replyTo, addr)
+}
+
+// encodeAnswer returns the answer that source sends in the name of the machine by.
+func encodeAnswer(source, by MAC, addr netip.Addr) []byte {
+	frame := withBytes(encodeAnnouncement(by, addr), 6, source[:]...)
+	if addr.Is4() {
+		return withBytes(frame, 21, arpReply)
+	}
+	return frame
+}
+
 func TestDecodeClaim(t *testing.T) {
-	arp, ndp := encodeProbe(other, other, v4), encodeProbe(other, other, v6)
+	arp, ndp := broadcastProbe(other, other, v4), broadcastProbe(other, other, v6)
+	relay := MAC{2, 0, 0, 0, 0, 3}
 	for name, tt := range map[string]struct {
 		frame []byte
-		want  netip.Addr
+		want  claim
 	}{
-		"another machine's ARP probe":        {arp, v4},
-		"another machine's IPv6 probe":       {ndp, v6},
-		"the echo of an ARP probe":           {frame: encodeProbe(own, own, v4)},
-		"the echo of an IPv6 probe":          {frame: encodeProbe(own, own, v6)},
-		"a probe for a reply to all ports":   {encodeProbe(other, unknownMAC, v4), v4},
-		"the echo of such a probe":           {frame: encodeProbe(own, unknownMAC, v4)},
-		"a request claims only its sender":   {withBytes(arp, 28, 192, 0, 2, 9), netip.MustParseAddr("192.0.2.9")},
+		"another machine's ARP probe":        {arp, claim{v4, other, byProbe}},
+		"another machine's IPv6 probe":       {ndp, claim{v6, other, byProbe}},
+		"the echo of an ARP probe":           {frame: broadcastProbe(own, own, v4)},
+		"the echo of an IPv6 probe":          {frame: broadcastProbe(own, own, v6)},
+		"a probe for a reply to all ports":   {broadcastProbe(other, unknownMAC, v4), claim{v4, other, byProbe}},
+		"the echo of such a probe":           {frame: broadcastProbe(own, unknownMAC, v4)},
+		"a request claims only its sender":   {withBytes(arp, 28, 192, 0, 2, 9), claim{netip.MustParseAddr("192.0.2.9"), other, byUse}},
 		"a reply from 0.0.0.0":               {frame: withBytes(arp, 21, 2)},
-		"an advertisement":                   {withBytes(withBytes(ndp, 22, 0xfe, 0x80), 54, ndpAdvertisement), v6},
-		"a solicitation that is no probe":    {frame: withBytes(ndp, 22, 0xfe, 0x80)},
+		"a reply in another's name":          {encodeAnswer(relay, other, v4), claim{v4, other, byAnswer}},
+		"an advertisement in another's name": {encodeAnswer(relay, other, v6), claim{v6, other, byAnswer}},
+		"an advertisement without options":   {withBytes(withBytes(ndp, 22, 0xfe, 0x80), 54, ndpAdvertisement), claim{v6, other, byAnswer}},
+		"a reply of a machine with own MAC":  {encodeAnswer(own, own, v4), claim{v4, own, byAnswer}},
+		"its advertisement":                  {encodeAnswer(own, own, v6), claim{v6, own, byAnswer}},
+		"a solicitation that is no probe":    {frame: encodeLookup(listenersOf(v6), other, v6)},
 		"a packet that a router has relayed": {frame: withBytes(ndp, 21, 254)},
 		"a short frame":                      {frame: arp[:len(arp)-1]},
 	} {
-		addr, by, ok := decodeClaim(own, tt.frame)
-		if ok != tt.want.IsValid() || (ok && (addr != tt.want || by != other)) {
-			t.Errorf("%s: %v by %v (%t), want %v", name, addr, by, ok, tt.want)
-		}
-	}
-}
-
-func TestDecodeClaimOfMachineWithOwnMAC(t *testing.T) {
-	for want, answer := range map[netip.Addr][]byte{
-		v4: withBytes(withBytes(encodeProbe(own, own, v4), 21, 2), 28, v4.AsSlice()...),
-		v6: withBytes(withBytes(encodeProbe(own, own, v6), 22, 0xfe, 0x80), 54, ndpAdvertisement),
-	} {
-		if addr, by, ok := decodeClaim(own, answer); !ok || addr != want || by != own {
-			t.Errorf("%v by %v (%t), want %v by %v", addr, by, ok, want, own)
+		if got := decodeClaim(own, tt.frame); got != tt.want {
+			t.Errorf("%s: %v, want %v", name, got, tt.want)
 		}
 	}
 }
 
 func FuzzDecodeClaim(f *testing.F) {
-	f.Add(encodeProbe(other, other, v4))
-	f.Add(encodeProbe(other, other, v6))
+	f.Add(broadcastProbe(other, other, v4))
+	f.Add(broadcastProbe(other, other, v6))
+	f.Add(encodeAnswer(other, other, v6))
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		addr, by, ok := decodeClaim(own, frame)
-		if !ok || by == own {
+		c := decodeClaim(own, frame)
+		if c.kind == noClaim || c.by == own {
 			return
 		}
-		if again, againBy, ok := decodeClaim(own, encodeProbe(by, by, addr)); !ok || again != addr || againBy != by {
-			t.Errorf("the probe of %v for %v is read as that of %v for %v", by, addr, againBy, again)
+		if again := decodeClaim(own, broadcastProbe(c.by, c.by, c.addr)); again != (claim{c.addr, c.by, byProbe}) {
+			t.Errorf("the probe of %v for %v is read as %v", c.by, c.addr, again)
 		}
 	})
 }

@@ -3,33 +3,20 @@
 package probe
 
 import (
-	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// Each address is probed probeCount times, and answers are awaited for probeInterval after each probe. The RFCs
-	// wait for seconds, which is too long for a pod.
-	probeCount    = 3
-	probeInterval = 80 * time.Millisecond
-	// maxLateFrames limits the frames that are read after the wait, so that a flood cannot hold up the ADD.
-	maxLateFrames = 1024
-)
+// maxLateFrames limits the frames that are read after a wait, so that a flood cannot hold up the ADD.
+const maxLateFrames = 1024
 
-// packetSocket sends probes on one link, and receives its ARP and neighbour discovery packets.
-type packetSocket struct {
-	fd, index int
-	own       MAC
-	// getsAllFrames says that the link also receives frames for other MAC addresses than its own.
-	getsAllFrames bool
-}
+// packetSocket sends frames on one link, and receives its ARP and neighbour discovery packets.
+type packetSocket struct{ fd, index int }
 
 // startReceiving binds the socket. The filter keeps the other traffic of a busy link from filling the socket's buffer.
 // It also drops tagged frames, because the same address on another VLAN is no conflict.
@@ -52,7 +39,7 @@ func (s *packetSocket) startReceiving() error {
 		{Code: loadByte, K: ethernetHeader + ipv6Header},
 		{Code: ifEqual, K: ndpSolicitation, Jt: 1},
 		{Code: ifEqual, K: ndpAdvertisement, Jf: 1},
-		{Code: unix.BPF_RET, K: ethernetHeader + ipv6Header + ndpLength},
+		{Code: unix.BPF_RET, K: maxFrame},
 		{Code: unix.BPF_RET, K: 0},
 	}
 	if err := unix.SetsockoptSockFprog(s.fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}); err != nil {
@@ -78,52 +65,17 @@ func (s *packetSocket) joinGroups(addr netip.Addr) error {
 	return nil
 }
 
-// findOwners asks for all addresses at once. It ends early if all are in use.
-func (s *packetSocket) findOwners(ctx context.Context, addrs []netip.Addr) (map[netip.Addr]MAC, error) {
-	for _, addr := range addrs {
-		if !addr.Is6() {
-			continue
-		}
-		if err := s.joinGroups(addr); err != nil {
-			return nil, err
-		}
-	}
-	found := map[netip.Addr]MAC{}
-	for round := range probeCount {
-		for _, addr := range addrs {
-			if _, isInUse := found[addr]; isInUse {
-				continue
-			}
-			if _, err := unix.Write(s.fd, encodeProbe(s.own, s.chooseReplyTo(round), addr)); err != nil {
-				return nil, fmt.Errorf("send a probe for %s: %w", addr, err)
-			}
-		}
-		if err := s.collectAnswers(addrs, found); err != nil {
-			return nil, fmt.Errorf("receive the answers to a probe: %w", err)
-		}
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
-	}
-	return found, nil
+func (s *packetSocket) send(frame []byte) error {
+	_, err := unix.Write(s.fd, frame)
+	return err
 }
 
-// chooseReplyTo returns the destination for the ARP replies of a round. If the machine that replies has the link's own MAC
-// address, no switch forwards its reply to that address. So one round asks for a reply to all ports. The others do
-// not, because some switches drop such a probe or its reply.
-func (s *packetSocket) chooseReplyTo(round int) MAC {
-	if s.getsAllFrames && round == 1 {
-		return unknownMAC
-	}
-	return s.own
-}
-
-// collectAnswers adds to found for probeInterval. On a busy host this process may not run during that time, so it
-// also reads the frames that are still queued afterwards.
-func (s *packetSocket) collectAnswers(addrs []netip.Addr, found map[netip.Addr]MAC) error {
-	deadline := time.Now().Add(probeInterval)
-	frame := make([]byte, ethernetHeader+ipv6Header+ndpLength)
-	for late := 0; len(found) < len(addrs) && late < maxLateFrames; {
+// receive implements segment. On a busy host this process may not run during the wait, so it also reads the frames
+// that are still queued afterwards.
+func (s *packetSocket) receive(wait time.Duration, take func(frame []byte) (isDone bool)) error {
+	deadline := time.Now().Add(wait)
+	frame := make([]byte, maxFrame)
+	for late := 0; late < maxLateFrames; {
 		left := time.Until(deadline)
 		if left <= 0 {
 			late++
@@ -131,8 +83,8 @@ func (s *packetSocket) collectAnswers(addrs []netip.Addr, found map[netip.Addr]M
 		n, err := unix.Read(s.fd, frame)
 		switch {
 		case err == nil:
-			if addr, by, ok := decodeClaim(s.own, frame[:n]); ok && slices.Contains(addrs, addr) {
-				found[addr] = by
+			if take(frame[:n]) {
+				return nil
 			}
 		case errors.Is(err, unix.EAGAIN) && left <= 0:
 			return nil
