@@ -64,6 +64,7 @@ type Instance struct {
 	Decentralized        bool              // its guest is to come from another VMI; false for the VMI that sends a guest
 	Finished             bool              // its guest has stopped for good
 	BridgedLinks         []string          // the links of a launcher that the guest takes over
+	FirstLinks           []string          // the names that the link of the guest's first network can have
 	LacksPodIP           bool              // the guest does not have the address of the launcher's first link
 	MACs                 map[string]string // the macAddress of the guest's interfaces as it is written, by the link of a launcher
 	// GuestLinks are the links whose interfaces the status lists, so that the running guest has them. It is nil if the status

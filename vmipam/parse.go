@@ -124,6 +124,7 @@ func ParseInstance(text []byte) (Instance, error) {
 		Finished:      phase == "Succeeded" || phase == "Failed",
 		BridgedLinks:  o.Spec.ListLinks(guest.Interface.IsBridged),
 		GuestLinks:    o.Spec.ListLinks(func(i guest.Interface) bool { return slices.Contains(o.Status.Interfaces, guestInterface{i.Name}) }),
+		FirstLinks:    o.Spec.ListFirstLinks(),
 		MACs:          o.Spec.MapMACs(),
 		LacksPodIP:    o.Spec.LacksPodIP(),
 		Migration:     m.parse(),

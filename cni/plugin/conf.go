@@ -23,7 +23,7 @@ type Conf struct {
 	IPv4Pools   []string // names, pool/range, or canonical CIDRs
 	IPv6Pools   []string
 	Mask        Mask
-	Routes      []Route // nil: a default route for each family of the result
+	Routes      []Route // nil: see listImpliedRoutes
 	DNS         DNS
 	Socket      string
 	AgentBinary string // "": allod-agent in the directory of allod
@@ -80,6 +80,17 @@ const (
 	IPv4 Family = "IPv4"
 	IPv6 Family = "IPv6"
 )
+
+// listImpliedFamilies returns the families of a network without ipam.families: those of the pools that it names, or else IPv4.
+func (c Conf) listImpliedFamilies() []Family {
+	switch {
+	case len(c.IPv6Pools) == 0:
+		return []Family{IPv4}
+	case len(c.IPv4Pools) == 0:
+		return []Family{IPv6}
+	}
+	return []Family{IPv4, IPv6}
+}
 
 // Mask selects the prefix length of an address in the result.
 type Mask string

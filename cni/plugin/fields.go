@@ -123,7 +123,7 @@ type jsonRoute struct {
 }
 
 // parseRoutes never returns nil: an empty list in the configuration means no routes, and nil
-// means the default routes.
+// means the implied routes.
 func parseRoutes(rs []jsonRoute) ([]Route, error) {
 	out := make([]Route, 0, len(rs))
 	for i, r := range rs {

@@ -14,8 +14,8 @@ import (
 const launcherPrefix = "virt-launcher-"
 
 // isLauncher reports whether the pod may run a KubeVirt VM. The name is known with every datastore and
-// with an agent of any version. A false match is harmless, because guestRoutes only repeat a route
-// that the pod has anyway, and deleteGuestLink finds no link.
+// with an agent of any version. A false match is harmless, because guestRoutes only repeat a route that the pod
+// has anyway, deleteGuestLink finds no link, and the agent reports its further interfaces as not first.
 func isLauncher(pod agentapi.Pod) bool { return strings.HasPrefix(pod.Name, launcherPrefix) }
 
 // guestRoutes returns the extra routes that the guest of a VM needs to reach the other pods of its

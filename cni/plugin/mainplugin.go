@@ -55,18 +55,10 @@ func gatewayLinkOf(bridge string, n netconf) string {
 	return fmt.Sprintf("%s.%d", bridge, vlan)
 }
 
-// resultRoutes returns the routes of a result. gateways has the gateway of the first address
-// of each family. If the configuration has no routes, the result has a default route for each
-// family, without a gateway: the main plugin then uses the gateway of the address.
+// resultRoutes returns the configured routes in the form that the main plugin needs. gateways has the gateway of the first
+// address of each family.
 func (c Conf) resultRoutes(gateways map[Family]netip.Addr) []Route {
-	defaults := map[Family]netip.Prefix{
-		IPv4: netip.PrefixFrom(netip.IPv4Unspecified(), 0),
-		IPv6: netip.PrefixFrom(netip.IPv6Unspecified(), 0),
-	}
 	routes := slices.Clone(c.Routes)
-	if c.Routes == nil && !c.copiesDeviceRoutes {
-		routes = []Route{{Dst: defaults[IPv4]}, {Dst: defaults[IPv6]}}
-	}
 	if !c.addsDefaultRoute {
 		return routes
 	}
@@ -77,9 +69,9 @@ func (c Conf) resultRoutes(gateways map[Family]netip.Addr) []Route {
 		if !ok {
 			continue
 		}
-		i := slices.IndexFunc(routes, func(r Route) bool { return r.Dst == defaults[f] && r.isInMainTable() })
+		i := slices.IndexFunc(routes, func(r Route) bool { return r.Dst == defaultDestinationOf(f) && r.isInMainTable() })
 		if i < 0 {
-			routes = append(routes, Route{Dst: defaults[f]})
+			routes = append(routes, Route{Dst: defaultDestinationOf(f)})
 			i = len(routes) - 1
 		}
 		if !routes[i].Gateway.IsValid() {

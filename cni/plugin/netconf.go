@@ -78,7 +78,6 @@ func parseConf(stdin []byte, how strictness) (Conf, error) {
 		return Conf{}, &agentapi.Error{Code: agentapi.CodeUndecodable, Msg: "network configuration", Details: describeJSONError(err)}
 	}
 	c := Conf{
-		Families:  []Family{IPv4},
 		Mask:      MaskPool,
 		Socket:    DefaultSocket,
 		LockFile:  DefaultLockFile,
@@ -94,6 +93,9 @@ func parseConf(stdin []byte, how strictness) (Conf, error) {
 		c.parseArgsObject(n.Args),
 	}
 	c.CNIVersion = cmp.Or(c.CNIVersion, "0.1.0") // version 0.1.0 had no key cniVersion
+	if c.Families == nil {
+		c.Families = c.listImpliedFamilies()
+	}
 	c.noteMainPlugin(n)
 	errs = append(errs, c.checkCanProbe())
 	for _, key := range duplicateKeys(stdin, topKeys()) {

@@ -63,7 +63,10 @@ func TestConf(t *testing.T) {
 		"families": {conf(`"families":["IPv6","IPv4"]`), func(c *Conf) { c.Families = []Family{IPv6, IPv4} }},
 		"pools by name and CIDR": {conf(`"ipv4Pools":["default-v4","10.0.0.0/8"],"ipv6Pools":["FD00:0::/64"]`), func(c *Conf) {
 			c.IPv4Pools, c.IPv6Pools = []string{"default-v4", "10.0.0.0/8"}, []string{"fd00::/64"}
+			c.Families = []Family{IPv4, IPv6}
 		}},
+		"only IPv6 pools":               {conf(`"ipv4Pools":[],"ipv6Pools":["lab"]`), func(c *Conf) { c.Families, c.IPv6Pools = []Family{IPv6}, []string{"lab"} }},
+		"typed families win over pools": {conf(`"families":["IPv4"],"ipv6Pools":["lab"]`), func(c *Conf) { c.IPv6Pools = []string{"lab"} }},
 		"ranges in an address space": {conf(`"addressSpace":"blue","ipv4Pools":["lan/team-a","lan.2/10"]`), func(c *Conf) {
 			c.AddressSpace, c.IPv4Pools = "blue", []string{"lan/team-a", "lan.2/10"}
 		}},

@@ -119,6 +119,10 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (_ types.Result, err er
 	if err != nil {
 		return nil, err
 	}
+	takenRoutes, err := conf.readTakenRoutes(r)
+	if err != nil {
+		return nil, err
+	}
 	if err := conf.checkReady(); err != nil {
 		return nil, err
 	}
@@ -152,7 +156,7 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (_ types.Result, err er
 			return nil, err
 		}
 	}
-	res, err := buildResult(conf, r.Pod, reply)
+	res, err := buildResult(conf, r.Pod, reply, takenRoutes)
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func buildAddRequest(call call, c Conf, args cniArgs) (agentapi.AddRequest, erro
 		NeedGateway: want.NeedGateway, BlockMask: want.BlockMask, HostMask: c.Mask == MaskHost, Segment: want.Segment,
 		Gateways: asked.gateways, Routers: c.listRouters(), AddressSpace: c.AddressSpace,
 		MainPlugin: c.Type, HostLink: c.hostLink, UsesDefaultLink: c.usesDefaultLink,
-		ImpliesRoutes: c.Routes == nil && !c.copiesDeviceRoutes && !c.addsDefaultRoute,
+		ImpliesRoutes: c.impliesRoutes(),
 	}, nil
 }
 

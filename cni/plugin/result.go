@@ -14,8 +14,8 @@ import (
 )
 
 // buildResult converts the backend's reply to the CNI result. Masks are chosen only here. The
-// result of an IPAM plugin has no interfaces: the main plugin adds them.
-func buildResult(c Conf, pod agentapi.Pod, reply agentapi.AddReply) (*types100.Result, error) {
+// result of an IPAM plugin has no interfaces: the main plugin adds them. takenRoutes is the result of readTakenRoutes.
+func buildResult(c Conf, pod agentapi.Pod, reply agentapi.AddReply, takenRoutes []netip.Prefix) (*types100.Result, error) {
 	if len(reply.Addresses) == 0 {
 		return nil, badReply("no address")
 	}
@@ -46,7 +46,7 @@ func buildResult(c Conf, pod agentapi.Pod, reply agentapi.AddReply) (*types100.R
 			firstIPv4 = prefixOf(ip)
 		}
 	}
-	routes := c.resultRoutes(gateways)
+	routes := append(c.resultRoutes(gateways), c.listImpliedRoutes(pod, reply, takenRoutes)...)
 	if isLauncher(pod) {
 		routes = append(routes, c.guestRoutes(firstIPv4)...)
 	}

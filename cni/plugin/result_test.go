@@ -34,7 +34,7 @@ func TestResultGolden(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			res, err := buildResult(c, pod, reply)
+			res, err := buildResult(c, pod, reply, nil)
 			if err != nil {
 				return "error: " + err.Error()
 			}
@@ -89,7 +89,7 @@ func TestResultRefusesNonsense(t *testing.T) {
 		"mapped":             {{Addr: a("::ffff:10.0.0.5"), Block: p("::ffff:10.0.0.0/122"), Pool: p("::ffff:10.0.0.0/112")}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := buildResult(Conf{Mask: MaskPool}, agentapi.Pod{}, agentapi.AddReply{Addresses: addresses})
+			_, err := buildResult(Conf{Mask: MaskPool}, agentapi.Pod{}, agentapi.AddReply{Addresses: addresses}, nil)
 			if e, ok := errors.AsType[*agentapi.Error](err); !ok || e.Code != agentapi.CodeInternal {
 				t.Errorf("got %v", err)
 			}

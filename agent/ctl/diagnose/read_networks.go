@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/netip"
 	"slices"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -35,7 +34,6 @@ type runningPod struct {
 	networks        []selection.Network
 	lacking         []selection.Network
 	report          podstatus.Report
-	choosesRoute    bool
 	statefulSet     string   // NAMESPACE/NAME
 	ours, misspelt  []string // the keys of its annotations for Allod
 	unmet           string   // the key by which it asks another product for an IP of our pools, and has not got it
@@ -49,7 +47,7 @@ func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters 
 	p = runningPod{
 		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
 		networks: listNetworks(pod), lacking: podstatus.ListLacking(pod), report: podstatus.Read(pod),
-		ours: listOurKeys(pod.Annotations), choosesRoute: ChoosesDefaultRoute(pod),
+		ours: listOurKeys(pod.Annotations),
 	}
 	for _, key := range annotation.NearMisses(pod.Annotations) {
 		if annotation.HasMisspeltPrefix(key) {
@@ -73,11 +71,6 @@ func (p runningPod) lacksAnyOf(addrs []netip.Addr, pools []pool.Pool) bool {
 		isReported := slices.Contains(p.report.IPs, addr) || slices.ContainsFunc(p.report.Annotated, func(a podstatus.Address) bool { return a.Addr == addr })
 		return !isReported && slices.ContainsFunc(pools, func(of pool.Pool) bool { return of.Spec.CIDR.Contains(addr) })
 	})
-}
-
-// ChoosesDefaultRoute reports whether a pod asks Multus to move its default route.
-func ChoosesDefaultRoute(pod *corev1.Pod) bool {
-	return strings.Contains(pod.Annotations[multus.NetworksKey], `"default-route"`)
 }
 
 func listOurKeys(annotations map[string]string) (keys []string) {

@@ -46,25 +46,6 @@ func (f Finding) forPod(name string) Finding {
 
 func isLauncher(pod string) bool { return strings.Contains(pod, "/virt-launcher-") }
 
-// addSecondDefaultRoutes leaves out VMs, whose guests may have no other route, and pods that choose their default route.
-func (f Facts) addSecondDefaultRoutes(p *Part) {
-	var pods groups[string, string] // by definition
-	for _, pod := range f.runningPods {
-		for _, n := range pod.networks {
-			hasInterface := n.Interface != podstatus.FirstInterface && slices.Contains(f.added[pod.uid], n.Interface)
-			if hasInterface && f.definitions.value[n.Definition()].Request.ImpliesRoutes && !pod.choosesRoute && !isLauncher(pod.name) {
-				pods.add(n.Definition(), pod.name)
-			}
-		}
-	}
-	for name, pods := range pods.all {
-		p.add(Finding{
-			Code: "SecondDefaultRoute", Pods: pods, Command: editDefinitionCommand(name),
-			Cause: fmt.Sprintf("Network %s gives %s a second default route, which can take the packets to Services and the cluster's DNS.", name, nameAll("pod", pods)),
-		})
-	}
-}
-
 // addMisfittingIPs warns of static IPs outside the pools of their networks, which an ADD accepts.
 func (f Facts) addMisfittingIPs(p *Part) {
 	for _, pod := range f.runningPods {

@@ -45,7 +45,6 @@ func (f Facts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
 		f.addUnsearchedPlugins(p)
 	}
 	f.addMissingNetworks(p)
-	f.addSecondDefaultRoutes(p)
 	f.addMisfittingIPs(p)
 	f.addMisfittingReservations(p)
 	return summary

@@ -181,7 +181,7 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"no routes": {func(f *Facts) {
 			f.runPod(own, has)
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
-		}, "warning SecondDefaultRoute [shop/web] edit"},
+		}, ""},
 		"a network that Multus adds": {func(f *Facts) { f.failOnLAN("Link not found").networks = nil }, "failed LinkMissing []"},
 		"a kept IP is in use again": {func(f *Facts) {
 			f.fillPool(t, f.defaultPool(), 1)
@@ -196,20 +196,6 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.failOnLAN("kept [allod:AddressKept ::ffff:192.168.10.5]")
 		}, "failed PodsWaiting [] explain"},
 		"a kept IP that is no IP": {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5/32]") }, "failed PodsWaiting [] explain"},
-		"a VM needs its default route": {func(f *Facts) {
-			f.runPod(own, has)
-			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
-			f.runningPods[0].name = "shop/virt-launcher-db-x"
-		}, ""},
-		"a chosen default route": {func(f *Facts) {
-			f.runPod(own, has)
-			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
-			f.runningPods[0].choosesRoute = true
-		}, ""},
-		"the default route of eth0": {func(f *Facts) {
-			f.runPod(own, map[string]string{multus.NetworksKey: "lan@eth0"})
-			f.fillPool(t, f.defaultPool(), 1)
-		}, ""},
 		"a served network that Multus has not reported": {func(f *Facts) {
 			f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"], "routes": []`)
 			f.runPod(own, asks)
@@ -284,7 +270,11 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
 			f.defineLAN(wrongPool + `, "routes": []`)
 		}, "warning NoPoolForNetwork []"},
-		"an unused family":    {func(f *Facts) { f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
+		"an implied family": {func(f *Facts) {
+			f.addPool("six", "fd00:10::/64")
+			f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`)
+		}, ""},
+		"an unused family":    {func(f *Facts) { f.defineLAN(`"type": "allod", "families": ["IPv4"], "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
 		"Calico's range":      {func(f *Facts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
 		"an eth0 from an ADD": {func(f *Facts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
 		"another IPAM":        {func(f *Facts) { f.runPod(own, has); f.defineLAN(other) }, "warning PoolSharedWithPlugin [shop/web]"},

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -227,7 +228,7 @@ func (k podCase) explainUnseen(own []snapshot.Place) (all findings) {
 	}) {
 		return nil
 	}
-	if diagnose.ChoosesDefaultRoute(k.pod) {
+	if strings.Contains(k.pod.Annotations[multus.NetworksKey], `"default-route"`) {
 		all.add(`the pod asks Multus for a "default-route", so its packets to Services and the cluster's DNS leave by a secondary network, unless eth0 has routes for them`, "")
 	}
 	all.addAll(Finding{What: diagnose.Unseen, isDetail: true})

@@ -31,7 +31,9 @@ ReadFailed ReportMissing ReservationOutsideNetwork RolloutUnfinished RouterIPInU
 ServicesUnreachable SeveralInstallations StoreUnreadable VersionSkew`
 
 // retired are the released codes whose cause can no longer occur, each with the reason.
-var retired = map[string]string{}
+var retired = map[string]string{
+	"SecondDefaultRoute": "a network implies no default route for a sandbox that has one",
+}
 
 // Scripts rely on a released code, so it keeps its row and its rule.
 func TestReleasedCodesStay(t *testing.T) {

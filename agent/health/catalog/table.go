@@ -169,11 +169,7 @@ var causes = []Cause{
 	{"NoPoolForNetwork", SecondNetwork, Warning, 0, "No pool is eligible for a network.", ""},
 	{
 		"NetworkIgnoresPools", SecondNetwork, Warning, 0, "A network names pools of an IP family that is missing from its list of families.",
-		`List each wanted family in "families" of the network's ipam section, and restart its pods:`,
-	},
-	{
-		"SecondDefaultRoute", SecondNetwork, Warning, 0, "A network does not set ipam.routes, so its pods get a second default route.",
-		`Add "routes": [] to the network's ipam section, or list the routes that you want, and restart its pods:`,
+		`Remove "families" from the network's ipam section, or list each wanted family there, and restart its pods:`,
 	},
 	{
 		"PoolSharedWithPlugin", SecondNetwork, Warning, 0, "Another IPAM plugin also allocates IPs from a pool.",

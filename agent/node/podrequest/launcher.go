@@ -14,17 +14,17 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// readInstance returns the instance of a launcher, if the decision needs it: for the MAC addresses, or because the pod is
+// readInstance returns the instance of a launcher, if the decision needs it: because isRequired, or because the pod is
 // the target of a migration on a shared segment or with a probe. Otherwise it returns the zero value.
 //
-// Only the MAC addresses are indispensable. A target that is not silenced merely disturbs its guest for a while.
-func (rd Reader) readInstance(ctx context.Context, r Request, needsMACs bool) (vmipam.Instance, error) {
+// Only with isRequired is a failure an error. A target that is not silenced merely disturbs its guest for a while.
+func (rd Reader) readInstance(ctx context.Context, r Request, isRequired bool) (vmipam.Instance, error) {
 	switch l := r.Meta.Launcher; {
 	case l == nil || rd.Live == nil:
 		return vmipam.Instance{}, nil
 	case l.MigrationUID != "" && (r.Segment || r.Probe != nil):
 		vmi, err := rd.Live.InstanceWithTaps(ctx, r.Pod.Namespace, l.VMI)
-		if err != nil && vmi.UID == "" && needsMACs {
+		if err != nil && vmi.UID == "" && isRequired {
 			return vmi, err
 		}
 		if err != nil && !l.AwaitsGuestOn(r.IfName, vmi, rd.Node) {
@@ -32,7 +32,7 @@ func (rd Reader) readInstance(ctx context.Context, r Request, needsMACs bool) (v
 				"namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", err)
 		}
 		return vmi, nil
-	case needsMACs:
+	case isRequired:
 		return rd.Live.Instance(ctx, r.Pod.Namespace, l.VMI)
 	}
 	return vmipam.Instance{}, nil

@@ -24,7 +24,41 @@ func (o *oneInstance) InstanceWithTaps(context.Context, string, string) (vmipam.
 	if o.reads++; o.err != nil {
 		return vmipam.Instance{}, o.err
 	}
-	return vmipam.Instance{Node: "source", BridgedLinks: []string{"net1"}, GuestLinks: []string{"net1"}}, nil
+	return vmipam.Instance{Node: "source", BridgedLinks: []string{"net1"}, GuestLinks: []string{"net1"}, FirstLinks: []string{"net1"}}, nil
+}
+
+func (o *oneInstance) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+	return o.InstanceWithTaps(ctx, namespace, name)
+}
+
+func TestWhichInterfacesAreNotFirst(t *testing.T) {
+	started, target, down := &vmipam.Launcher{}, &vmipam.Launcher{MigrationUID: "m1"}, errors.New("down")
+	for name, tt := range map[string]struct {
+		launcher      *vmipam.Launcher
+		link          string
+		impliesRoutes bool
+		err           error
+		want          bool
+		wantReads     int
+	}{
+		"the guest's first network":          {started, "net1", true, nil, false, 1},
+		"its second":                         {started, "net2", true, nil, true, 1},
+		"the first in a target":              {target, "net1", true, nil, false, 1},
+		"one that a migration adds":          {target, "net2", true, nil, true, 1},
+		"the launcher's own":                 {started, "eth0", true, nil, false, 0},
+		"typed routes":                       {started, "net2", false, nil, false, 0},
+		"a pod that is no launcher":          {nil, "net1", true, nil, true, 0},
+		"an unreadable instance":             {started, "net1", true, down, false, 1},
+		"an unreadable instance of a target": {target, "net1", true, down, false, 1},
+	} {
+		live := &oneInstance{err: tt.err}
+		rd := Reader{Node: "target", Facts: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
+		r := requestOn(tt.link)
+		r.ImpliesRoutes, r.Segment = tt.impliesRoutes, tt.launcher == target
+		if got, err := rd.Read(t.Context(), r); !errors.Is(err, tt.err) || got.IsNotFirst != tt.want || live.reads != tt.wantReads {
+			t.Errorf("%s: got %t after %d reads, %v", name, got.IsNotFirst, live.reads, err)
+		}
+	}
 }
 
 func TestOnlyATargetOnASegmentAsksForItsGuest(t *testing.T) {

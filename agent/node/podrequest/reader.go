@@ -129,9 +129,12 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	if err != nil {
 		return none, err
 	}
-	if r.VMI, err = rd.readInstance(ctx, r, len(reservations) > 0); err != nil {
+	// The instance has the MAC addresses of a guest, and the order of its networks.
+	mayBeNotFirst := r.ImpliesRoutes && r.IfName != vmipam.FirstInterface
+	if r.VMI, err = rd.readInstance(ctx, r, len(reservations) > 0 || mayBeNotFirst); err != nil {
 		return none, err
 	}
+	r.IsNotFirst = mayBeNotFirst && !slices.Contains(r.VMI.FirstLinks, r.IfName)
 	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
 	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
 	if r.ForOtherInterfaces, err = rd.listReservedForSiblings(ctx, r, reservations); err != nil {

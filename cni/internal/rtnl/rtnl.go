@@ -100,8 +100,9 @@ func (c *Conn) ReadQueued() (all []netlink.Message, err error) {
 	}
 }
 
-// Dump returns all links (RTM_GETLINK) or all addresses (RTM_GETADDR). It repeats a dump that the kernel marks as
-// interrupted, because that may lack objects. If all tries are, it returns their messages together, and false.
+// Dump returns all links (RTM_GETLINK), addresses (RTM_GETADDR) or routes (RTM_GETROUTE). It repeats a dump that the kernel
+// marks as interrupted, because that may lack objects. If all tries are, it returns their messages together,
+// and false.
 func Dump(kind, tries int) (messages []netlink.Message, isComplete bool, err error) {
 	for range tries {
 		// A Conn would hide the last message, which may be the only one with the mark.

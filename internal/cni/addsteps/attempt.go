@@ -41,6 +41,7 @@ type Request struct {
 	PodLabels   map[string]string // for the podSelector of ranges; nil if they are unknown
 	By          string            // what chose the pools or addresses, for messages; "" for the network's configuration
 	AwaitsGuest bool              // see agentapi.AddReply
+	IsNotFirst  bool              // see agentapi.AddReply
 	MAC         string            // as in ipam.AutoAssignRequest
 	AddrsOfHost bool              // as in ipam.AutoAssignRequest
 	// ForOtherInterfaces is as in ipam.AutoAssignRequest.
@@ -125,6 +126,7 @@ func (a *Attempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got ipa
 	}
 	reply := agentapi.AddReply{
 		Addresses: toReplyAddresses(got), Asked: r.Differs(asSent), AddressSpace: a.node.AddressSpace, Probe: order, AwaitsGuest: r.AwaitsGuest,
+		IsNotFirst: r.IsNotFirst,
 	}
 	for _, assigned := range got.All() {
 		reply.SetFormerCIDRs(assigned.Pool.Spec.CIDR, assigned.Pool.FormerCIDRs)

@@ -95,10 +95,11 @@ type AddRequest struct {
 	// no AddReply.Probe.
 	Probe *ProbeReport `json:"probe,omitempty"`
 	// MainPlugin is the type of the plugin that calls Allod, and HostLink the link of the host that its configuration names.
-	// ImpliesRoutes says that it has no ipam.routes, and so gives a default route. The three only serve the diagnosis.
-	MainPlugin    string `json:"mainPlugin,omitempty"`
-	HostLink      string `json:"hostLink,omitempty"`
-	ImpliesRoutes bool   `json:"impliesRoutes,omitempty"`
+	// Both only serve the diagnosis.
+	MainPlugin string `json:"mainPlugin,omitempty"`
+	HostLink   string `json:"hostLink,omitempty"`
+	// ImpliesRoutes says that the network leaves its routes to Allod, so that the plugin needs AddReply.IsNotFirst.
+	ImpliesRoutes bool `json:"impliesRoutes,omitempty"`
 	// UsesDefaultLink says that HostLink is empty because the main plugin takes the link of the host's default route.
 	UsesDefaultLink bool `json:"usesDefaultLink,omitempty"`
 }
@@ -142,6 +143,9 @@ type AddReply struct {
 	// AwaitsGuest says that the pod is the target of a live migration, and that the guest will take the interface
 	// over. Until then the guest has the addresses on another node. An older agent never sets it.
 	AwaitsGuest bool `json:"awaitsGuest,omitempty"`
+	// IsNotFirst answers AddRequest.ImpliesRoutes. It says that the interface is the first neither of the pod nor of its
+	// guest. An older agent never sets it, and a guest then gets a default route on each network, instead of on none.
+	IsNotFirst bool `json:"notFirst,omitempty"`
 }
 
 // SetFormerCIDRs records the former CIDRs of a pool, if it has any.

@@ -74,6 +74,21 @@ func (s Spec) ListLinks(matches func(Interface) bool) (links []string) {
 	return links
 }
 
+// ListFirstLinks returns the names that the link of the guest's first network can have. That is the pod network if the guest
+// is on it, and otherwise the first one that is plugged in. An instance without any network has none.
+func (s Spec) ListFirstLinks() []string {
+	if slices.ContainsFunc(s.Networks, Network.isOnFirstLink) {
+		return []string{FirstLink}
+	}
+	for _, network := range s.Networks {
+		isPluggedIn := func(i Interface) bool { return i.Name == network.Name && i.State != "absent" }
+		if slices.ContainsFunc(s.Domain.Devices.Interfaces, isPluggedIn) {
+			return s.ListLinks(isPluggedIn)
+		}
+	}
+	return nil
+}
+
 // MapMACs returns the macAddress of each interface that has one, by the names that its link can have.
 func (s Spec) MapMACs() (macs map[string]string) {
 	for _, i := range s.Domain.Devices.Interfaces {

@@ -31,6 +31,25 @@ func TestOnlyNATOnThePodNetworkHidesThePodIP(t *testing.T) {
 	}
 }
 
+func TestLinksOfTheFirstNetwork(t *testing.T) {
+	const lan, b, old = `{"name": "lan", "multus": {}}`, `{"name": "b", "multus": {}}`, `{"name": "old", "multus": {}}`
+	for networks, want := range map[string][]string{
+		lan + "," + b:                        {"pod094a367b026", "net1"},
+		b + "," + lan:                        {"pod3e23e816003", "net1"},
+		old + "," + lan:                      {"pod094a367b026", "net2"},
+		lan + `, {"name": "nat", "pod": {}}`: {FirstLink},
+		lan + `, {"name": "b", "multus": {"default": true}}`: {FirstLink},
+		`{"name": "b", "resourceClaim": {}},` + lan:          nil,
+	} {
+		var s Spec
+		err := json.Unmarshal([]byte(`{"networks": [`+networks+`], "domain": {"devices": {
+			"interfaces": [{"name": "nat", "masquerade": {}}, {"name": "old", "state": "absent"}, {"name": "lan"}, {"name": "b"}]}}}`), &s)
+		if got := s.ListFirstLinks(); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, %v", networks, got, err)
+		}
+	}
+}
+
 func TestResourceClaimIsNotThePodNetwork(t *testing.T) {
 	const claim, lan = `{"name": "vf", "resourceClaim": {"claimName": "c", "requestName": "r"}}`, `{"name": "lan", "multus": {}}`
 	for _, networks := range []string{claim + "," + lan, claim + `, {"name": "nat", "pod": {}},` + lan} {

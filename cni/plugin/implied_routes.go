@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plugin
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/cni/internal/probe"
+	"github.com/allod/allod/internal/cni/agentapi"
+)
+
+// A network without ipam.routes gives a default route for each family, unless the interface's user has one already. A second
+// one could take a pod's packets to Services and the cluster's DNS.
+//
+// For a container, the routes of its sandbox say what it has. For the guest of a VM they do not: a launcher always has the
+// default route of the pod network, but its guest learns only the routes of its own interfaces. So the agent tells which of
+// these is the first.
+
+// impliesRoutes reports whether the network leaves its routes to Allod.
+func (c Conf) impliesRoutes() bool {
+	return c.Routes == nil && !c.copiesDeviceRoutes && !c.addsDefaultRoute
+}
+
+// readTakenRoutes returns the destinations of the default routes that a container has from its other interfaces. It
+// returns none if they do not matter.
+func (c Conf) readTakenRoutes(r agentapi.AddRequest) ([]netip.Prefix, error) {
+	if !c.impliesRoutes() || isLauncher(r.Pod) {
+		return nil, nil
+	}
+	taken, err := probe.NewLink(c.Netns, r.IfName).ListOtherDefaultRoutes()
+	if err != nil {
+		return nil, &agentapi.Error{
+			Code:    agentapi.CodeTryAgain,
+			Msg:     fmt.Sprintf("the routes of the sandbox cannot be read: %v", err),
+			Details: "if this lasts, set ipam.routes, so that Allod need not know them",
+		}
+	}
+	return taken, nil
+}
+
+// listImpliedRoutes returns the routes of a network without ipam.routes. taken is the result of readTakenRoutes. The routes
+// have no gateway, so the main plugin uses that of the address.
+func (c Conf) listImpliedRoutes(pod agentapi.Pod, reply agentapi.AddReply, taken []netip.Prefix) (routes []Route) {
+	if !c.impliesRoutes() || (isLauncher(pod) && reply.IsNotFirst) {
+		return nil
+	}
+	for _, f := range []Family{IPv4, IPv6} {
+		if dst := defaultDestinationOf(f); !slices.Contains(taken, dst) {
+			routes = append(routes, Route{Dst: dst})
+		}
+	}
+	return routes
+}
+
+func defaultDestinationOf(f Family) netip.Prefix {
+	if f == IPv4 {
+		return netip.PrefixFrom(netip.IPv4Unspecified(), 0)
+	}
+	return netip.PrefixFrom(netip.IPv6Unspecified(), 0)
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package plugin
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/allod/allod/internal/cni/agentapi"
+)
+
+func TestDefaultRoutesOfAResult(t *testing.T) {
+	v4, v6 := defaultDestinationOf(IPv4), defaultDestinationOf(IPv6)
+	withDefaultGateway := strings.Replace(conf(""), `"macvlan"`, `"bridge","isDefaultGateway":true`, 1)
+	for name, tt := range map[string]struct {
+		stdin, pod string
+		isNotFirst bool
+		taken      []netip.Prefix
+		want       string
+	}{
+		"a first interface":             {stdin: conf(""), want: "0.0.0.0/0 ::/0"},
+		"beside a dual-stack interface": {stdin: conf(""), isNotFirst: true, taken: []netip.Prefix{v4, v6}},
+		"beside IPv4":                   {stdin: conf(""), isNotFirst: true, taken: []netip.Prefix{v4}, want: "::/0"},
+		"beside IPv6":                   {stdin: conf(""), isNotFirst: true, taken: []netip.Prefix{v6}, want: "0.0.0.0/0"},
+		"a guest's first network":       {stdin: conf(""), pod: "virt-launcher-db-x", want: "0.0.0.0/0 ::/0"},
+		"a guest's second network":      {stdin: conf(""), pod: "virt-launcher-db-x", isNotFirst: true},
+		"typed routes":                  {stdin: conf(`"routes":[{"dst":"0.0.0.0/0"}]`), taken: []netip.Prefix{v4}, want: "0.0.0.0/0"},
+		"typed routes of a guest":       {stdin: conf(`"routes":[{"dst":"0.0.0.0/0"}]`), pod: "virt-launcher-db-x", isNotFirst: true, want: "0.0.0.0/0"},
+		"isDefaultGateway":              {stdin: withDefaultGateway, taken: []netip.Prefix{v4}, want: "0.0.0.0/0 ::/0"},
+	} {
+		c, err := parseConf([]byte(tt.stdin), strict)
+		if err != nil {
+			t.Fatal(err)
+		}
+		reply := agentapi.AddReply{Addresses: []agentapi.Address{given(t, "v4"), given(t, "v6")}, IsNotFirst: tt.isNotFirst}
+		res, err := buildResult(c, agentapi.Pod{Name: tt.pod}, reply, tt.taken)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, r := range res.Routes {
+			got = append(got, r.Dst.String())
+		}
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%s: got the routes %q, want %q", name, got, tt.want)
+		}
+	}
+}
