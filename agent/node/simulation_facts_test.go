@@ -429,17 +429,6 @@ func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network
 	return config, err
 }
 
-// formatConfig returns the present configuration of a secondary network. The caller holds the mutex.
-func (w *world) formatConfig(n *network) string {
-	section := `{"type": "host-local", "subnet": "10.0.0.0/8"}`
-	if w.isServed(n) {
-		section = fmt.Sprintf(`{"type": "allod", "addressSpace": %q, "ipv4Pools": [%q], "probe": %t}`, n.space, w.listPoolsOf(n)[0], n == dockNetwork)
-	} else if n == dockNetwork && !w.options.has(dockWithOtherIPAM) {
-		section = "{}"
-	}
-	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, "type": "macvlan", "ipam": %s}`, w.nameOf(n), section)
-}
-
 func (f nodeFacts) ListDefinitions(ctx context.Context) (map[string]podnetwork.Network, error) {
 	if _, err := f.readLive(ctx); err != nil {
 		return nil, err

@@ -120,7 +120,7 @@ type judge struct {
 	lease           lease
 	excused         map[place]time.Time // when two pods have last had each address under an exception
 	givenUpAt       map[place]time.Time // since when the pod of a retained address has run on the renamed network
-	answered        map[netip.Addr]bool // a machine has answered a probe for each
+	answered        map[place]bool      // a machine has answered a probe for each
 	violation       *violation
 }
 

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"strconv"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
@@ -25,25 +27,60 @@ func (s *sandbox) describe(i *iface) (agentapi.Attachment, agentapi.Pod) {
 	return agentapi.Attachment{Network: s.node.w.nameOf(i.network), ContainerID: s.id, IfName: i.name}, agentapi.Pod{Namespace: namespace, Name: s.pod.name, UID: s.pod.uid}
 }
 
+// formatConfig returns the present configuration of a network. It has only the fields that it needs, so that the plugin's
+// defaults apply. Most have the mask "host", with which the small pools lose no address. The caller holds the mutex.
+func (w *world) formatConfig(n *network) string {
+	main, section := `"type": "macvlan"`, `"type": "allod"`
+	addIf := func(applies bool, format string, args ...any) {
+		if applies {
+			section += ", " + fmt.Sprintf(format, args...)
+		}
+	}
+	if n == podNetwork { // its node routes it, and unlike ptp it needs no gateway
+		main = `"type": "ipvlan", "mode": "l3"`
+	}
+	addIf(n == podNetwork && w.options.has("dual-stack"), `"families": ["IPv4", "IPv6"]`)
+	addIf(n.space != "", `"addressSpace": %q`, n.space)
+	addIf(n != podNetwork && !w.isProbed(n), `"probe": false`)
+	addIf(n != dockNetwork && (n != lanNetwork || !w.options.has("crowd")), `"mask": "host"`)
+	if pools := w.listPoolsOf(n); pools != nil {
+		section += fmt.Sprintf(`, "ipv4Pools": [%q]`, pools[0])
+	}
+	if n.routers != nil {
+		section += fmt.Sprintf(`, "routes": [{"dst": "198.51.100.0/24", "gw": %q}]`, n.routers[0])
+	}
+	switch {
+	case w.isServed(n):
+	case n == dockNetwork && !w.options.has(dockWithOtherIPAM):
+		section = ""
+	default:
+		section = `"type": "host-local", "subnet": "10.0.0.0/8"`
+	}
+	return fmt.Sprintf(`{"cniVersion": "1.0.0", "name": %q, %s, "ipam": {%s}}`, w.nameOf(n), main, section)
+}
+
+// previewAdd returns the request that the real plugin makes of a network's configuration. The caller holds the mutex.
+func (w *world) previewAdd(n *network) agentapi.AddRequest {
+	r, err := plugin.PreviewAdd([]byte(w.formatConfig(n)))
+	w.must(err)
+	r.UsesDefaultLink = false // the agent would look for it on the machine of the test
+	return r
+}
+
 // add sends the ADD of an interface, and reports whether it has succeeded.
 func (n *simNode) add(s *sandbox, i *iface) bool {
 	w := n.w
 	if w.locked(func() { w.addIfForeign(s, i) }); i.isForeign {
 		return true
 	}
-	r := agentapi.AddRequest{Num4: 1, Pools4: w.listPoolsOf(i.network), AddressSpace: i.network.space, HostMask: true, Routers: i.network.routers}
-	if i.network == podNetwork && w.options.has("dual-stack") {
-		r.Num6 = 1
-	}
-	if i.network == dockNetwork || (i.network == lanNetwork && w.options.has("crowd")) {
-		r.HostMask, r.Segment = false, true
-	}
+	var r agentapi.AddRequest
 	w.locked(func() {
+		r = w.previewAdd(i.network)
 		r.Attachment, r.Pod = s.describe(i)
 		i.addedAs = r.Attachment
 	})
 	send := n.sendAdd
-	if i.network == dockNetwork {
+	if w.isProbed(i.network) {
 		send = n.addAndProbe
 	}
 	began := time.Now()
@@ -59,6 +96,9 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 			i.addrs = append(i.addrs, a.Addr)
 		}
 		w.note("ADD %s of %s by %s: %v", i.name, s, by.name, i.addrs)
+		if reply.IsNotFirst != (r.ImpliesRoutes && i.name != "eth0") { // the guest is on the pod network
+			w.fail(wrongIP, s.pod.name, "the reply for %s of %s has IsNotFirst %t", i.name, s, reply.IsNotFirst)
+		}
 		w.counts.adds++
 		w.noteAdd(s, i, r, began)
 		isAdded = true

@@ -4,7 +4,7 @@
 
 package node_test
 
-// This file has the dock, a LAN on which the plugin probes each new IP.
+// This file has the probe, which each secondary network implies, and the dock, a LAN with a machine that Allod does not know.
 
 import (
 	"context"
@@ -27,6 +27,9 @@ const (
 
 // namedRange is the option with which the dock takes its automatic IPs from a range that it names.
 const namedRange = "named-range"
+
+// noProbe is the option with which only the dock is probed. A probe can avert the duplicate IP that would show a fault.
+const noProbe = "no-probe"
 
 const probeTime = 300 * time.Millisecond
 
@@ -60,6 +63,11 @@ func (w *world) isServed(n *network) bool {
 	return n != foreignNetwork && (n != dockNetwork || w.isDockServed)
 }
 
+// isProbed reports whether the plugin probes the IPs of a network.
+func (w *world) isProbed(n *network) bool {
+	return n == dockNetwork || (n != podNetwork && !w.options.has(noProbe))
+}
+
 // serveDock reserves the IPs of all interfaces for their MAC addresses, and then gives the dock's configuration Allod and the probe.
 func (w *world) serveDock() {
 	if w.isDockServed {
@@ -76,13 +84,13 @@ func (w *world) serveDock() {
 	})
 }
 
-// findAnswer returns the MAC address that answers a probe for addr, or "". guest is the interface that has it, if it is the guest's.
-// A launcher does not answer itself, because KubeVirt takes the address off its link.
-func (w *world) findAnswer(addr netip.Addr) (mac string, guest *iface) {
-	if addr == camera.Addr {
+// findAnswer returns the MAC address that answers a probe for an address, or "". guest is the interface that has it, if it is
+// the guest's. A launcher does not answer itself, because KubeVirt takes the address off its link.
+func (w *world) findAnswer(at place) (mac string, guest *iface) {
+	if at.addr == camera.Addr {
 		return camera.MAC, nil
 	}
-	for _, u := range w.judge.listUses(place{"", addr}) {
+	for _, u := range w.judge.listUses(at) {
 		if u.sandbox.pod.launcher == nil {
 			return fmt.Sprintf("02:00:00:01:%02x:%02x", byte(u.sandbox.netns>>8), byte(u.sandbox.netns)), nil
 		}
@@ -90,9 +98,12 @@ func (w *world) findAnswer(addr netip.Addr) (mac string, guest *iface) {
 	for _, n := range w.nodes {
 		for _, s := range n.sandboxes {
 			for _, i := range s.interfaces {
-				isOnDock := s.hasGuest && !s.isStopped && i.network == dockNetwork && !i.isUnplugged
-				if isOnDock && (slices.Contains(i.addrs, addr) || (i.isForeign && i.nic.addrs[0] == addr)) {
+				switch {
+				case !s.hasGuest || s.isStopped || i.isUnplugged || i.network.space != at.space:
+				case i.network == dockNetwork && (slices.Contains(i.addrs, at.addr) || (i.isForeign && i.nic.addrs[0] == at.addr)):
 					return i.nic.mac, i
+				case i.name == guestLink && i.network.contains(at.addr) && w.hasLease() && w.judge.lease.at == at:
+					return macOf[vmName], i
 				}
 			}
 		}
@@ -144,7 +155,8 @@ func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agen
 	const maxAnswers = 16
 	next := &agentapi.ProbeReport{Earlier: slices.Concat(last.Earlier, last.Found), Unanswered: last.Unanswered}
 	for _, addr := range slices.Concat(order.New, order.Kept) {
-		mac, guest := w.findAnswer(addr)
+		at := place{i.network.space, addr}
+		mac, guest := w.findAnswer(at)
 		if mac == "" {
 			if slices.Contains(order.New, addr) {
 				next.Unanswered = append(next.Unanswered, addr)
@@ -152,7 +164,7 @@ func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agen
 			continue
 		}
 		w.note("%s answers the probe of %s for %s", mac, s, addr)
-		w.judge.answered[addr] = true
+		w.judge.answered[at] = true
 		if guest != nil && guest == w.findInterfaceOfGuest(s.pod, i.name) {
 			w.fail(ownGuest, addr.String(), "%s has probed %s, which its guest has on %s", s, addr, i.name)
 		}
@@ -176,5 +188,5 @@ func (w *world) checkProbed(s *sandbox, i *iface) {
 
 // isOfAnswer reports whether a record is that of a machine which has answered a probe. It lasts for an hour.
 func (w *world) isOfAnswer(at place, s block.Slot) bool {
-	return s.IsForeign() && w.judge.answered[at.addr]
+	return s.IsForeign() && w.judge.answered[at]
 }

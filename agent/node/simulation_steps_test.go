@@ -30,7 +30,7 @@ import (
 // options are the settings of a run. A script names them in its line "with".
 type options []string
 
-var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store", "crowd", namedRange, dockWithoutIPAM, dockWithOtherIPAM}
+var allOptions = options{"dual-stack", "no-runtime", "on-host", "cooldown", "lag", "skew", "overlap", "large", "sick-collector", "slow-store", "crowd", noProbe, namedRange, dockWithoutIPAM, dockWithOtherIPAM}
 
 // These are options of written scripts only.
 const (

@@ -118,7 +118,8 @@ func TestSimulation(t *testing.T) {
 	t.Log(total)
 }
 
-// TestSimulationScripts runs the scripts that have once broken a promise.
+// TestSimulationScripts runs the scripts that have once broken a promise. It runs them without the implied probe, which
+// could hide the fault, and in the full form also with it.
 func TestSimulationScripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/simulation/*")
 	if err != nil || len(files) == 0 {
@@ -134,12 +135,18 @@ func TestSimulationScripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			times := replays
-			if testing.Short() {
-				times = 1
+			unprobed := s
+			if !s.options.has(noProbe) {
+				unprobed.options = append(slices.Clone(s.options), noProbe)
 			}
-			if w := findFailure(t, s, "", times); w != nil {
-				t.Fatal(w.explain())
+			times, variants := replays, []script{unprobed, s}
+			if testing.Short() {
+				times, variants = 1, variants[:1]
+			}
+			for _, variant := range variants {
+				if w := findFailure(t, variant, "", times); w != nil {
+					t.Fatalf("with %v: %s", variant.options, w.explain())
+				}
 			}
 		})
 	}
@@ -194,7 +201,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 		hosts: map[string]host{}, isDockServed: !s.options.has(dockWithoutIPAM) && !s.options.has(dockWithOtherIPAM),
 		judge: judge{
 			records: map[place]block.Slot{}, lastUser: map[place]string{}, subnets: map[string]netip.Prefix{}, excused: map[place]time.Time{},
-			answered: map[netip.Addr]bool{}, givenUpAt: map[place]time.Time{},
+			answered: map[place]bool{}, givenUpAt: map[place]time.Time{},
 		},
 	}
 	w.change(func() {
