@@ -200,7 +200,7 @@ func (d usageDescs) collect(out chan<- prometheus.Metric, u pool.Usage, hasOnlyB
 var (
 	poolUsage       = newUsageDescs("ipam_ippool_", "pool", "ippool")
 	rangeUsage      = newUsageDescs("ipam_ippool_range_", "range", "ippool", "range")
-	poolEditPending = poolDesc("ipam_ippool_edit_pending", "1 if a change of cidr, ranges, rangesOnly, gateway or nodeSubnets is not in effect yet, or a new pool waits for the agents.")
+	poolEditPending = poolDesc("ipam_ippool_edit_pending", "1 if a change of cidr, ranges, gateway or nodeSubnets is not in effect yet, or a new pool waits for the agents.")
 	poolServes      = poolDesc("ipam_ippool_allocatable", "1 if the pool allocates addresses, 0 if it is disabled, deleted or refused.")
 
 	nodeBlocks     = nodeDesc("ipam_blocks", "Blocks, by the node that has them.")

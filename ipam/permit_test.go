@@ -37,7 +37,7 @@ func TestAllWaysToAnUnfitAddress(t *testing.T) {
 		want  string
 	}{
 		"nothing is wrong":          {func(*world, *AttachRequest) {}, "===="},
-		"outside all ranges":        {ranges(low, func(r *pool.AddressRange) { r.Addresses = []pool.Interval{"10.0.0.11"} }), "≠=≠="},
+		"outside all ranges":        {ranges(low, func(r *pool.AddressRange) { r.Addresses = []pool.Interval{"10.0.0.11"} }), "≠!≠="},
 		"in a range for Services":   {ranges(low, func(r *pool.AddressRange) { r.AllowedUses = []pool.Use{pool.UseLoadBalancer} }), "≠!≠="},
 		"in another tenant's range": {ranges(low, func(r *pool.AddressRange) { r.NamespaceSelector = "team=other" }), "≠!≠="},
 		"reserved":                  {widened(func(w *world, _ *AttachRequest) { w.reserve("printer", "10.0.0.10/32") }), "≠=≠="},

@@ -130,7 +130,7 @@ func TestStaticAddressStaysOutOfOtherRanges(t *testing.T) {
 	for _, c := range []struct {
 		asks, addr string
 		isAllowed  bool
-	}{{"lan/a", "10.0.0.10", true}, {"lan/a", "10.0.0.20", false}, {"lan/a", "10.0.0.30", true}, {"lan", "10.0.0.20", true}} {
+	}{{"lan/a", "10.0.0.10", true}, {"lan/a", "10.0.0.20", false}, {"lan/a", "10.0.0.30", false}, {"lan", "10.0.0.20", true}} {
 		w := newWorld(t)
 		w.pool("lan", "10.0.0.0/24", withRanges(26, rangeOf("a", "10.0.0.10"), rangeOf("b", "10.0.0.20")))
 		r := request(pod("node-a", "web", "web"), 1, 0)

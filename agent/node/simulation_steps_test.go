@@ -258,7 +258,7 @@ var stepKinds = []stepKind{
 	}},
 	{"close-fixed", 1, true, nil, func(w *world, _ []string) { // the running pod must keep 10.2.0.5
 		w.editPool("fixed", func(s *pool.Spec) {
-			s.Ranges, s.RangesOnly = []pool.AddressRange{{Addresses: []pool.Interval{"10.2.0.0/30"}}}, true
+			s.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.2.0.0/30"}}}
 		})
 	}},
 	{"intrude", 1, true, []argument{aNode}, func(w *world, a []string) {
@@ -567,9 +567,9 @@ func (w *world) install() {
 		libraryNode: {CIDR: libraryCIDR, AssignmentMode: pool.Manual},
 		"v6":        {CIDR: podNetwork.cidrs[2]},
 		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
-		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges, RangesOnly: true},
+		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
 		"yard":      {CIDR: yardNetwork.cidrs[0], AssignmentMode: pool.Manual},
-		"dock":      {CIDR: dockCIDR, AssignmentMode: pool.Manual, Ranges: w.listDockRanges(), RangesOnly: true},
+		"dock":      {CIDR: dockCIDR, AssignmentMode: pool.Manual, Ranges: w.listDockRanges()},
 		"rail":      {CIDR: railNetwork.cidrs[0], AssignmentMode: pool.Manual, NodeSubnets: true},
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {

@@ -333,8 +333,8 @@ func (w *world) enablePools() {
 		if e.Value.Spec.Disabled {
 			w.editPool(e.Key, func(s *pool.Spec) { s.Disabled = false })
 		}
-		if e.Key == "fixed" && e.Value.Written().RangesOnly {
-			w.editPool(e.Key, func(s *pool.Spec) { s.RangesOnly = false })
+		if e.Key == "fixed" && len(e.Value.Written().Ranges) > 0 {
+			w.editPool(e.Key, func(s *pool.Spec) { s.Ranges = nil })
 		}
 	}
 	if len(w.commands) > 0 {

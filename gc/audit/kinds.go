@@ -224,7 +224,7 @@ var kinds = map[Code]advice{
 	},
 	OutsideRanges: {
 		severity: SeverityNotice,
-		why:      "the IP is static, or older than the ranges; whoever manages the rest of the subnet may use it too",
+		why:      "the IP is older than the ranges, or an earlier version has granted it as a static IP; whoever manages the rest of the subnet may use it too",
 		action:   "nothing: its owner may keep the IP, if nobody else uses it", // reportOutsideRanges adds how the owner moves
 		lasting:  true,
 	},

@@ -25,8 +25,8 @@ func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 		}
 		found := a.add(OutsideRanges, subject.Address(at.Addr), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
-		if p.Spec.RangesOnly && at.Slot.Active.HasPod() && !at.Slot.Outlives() {
-			found.Action = "if the pod asks for this IP, add it to a range, because rangesOnly refuses it to the pod's next sandbox"
+		if at.Slot.Active.HasPod() && !at.Slot.Outlives() {
+			found.Action = "if the pod asks for this IP, add it to a range for pods, or the pod cannot start again. Otherwise nothing; or, " + adviseOnLeaving(at)
 			continue
 		}
 		found.Action += ". Otherwise add the IP to a range for its owner; or, " + adviseOnLeaving(at)

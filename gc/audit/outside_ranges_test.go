@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -30,10 +31,8 @@ func TestAdviceOutsideRangesFitsTheOwner(t *testing.T) {
 			if name != "pod" && strings.Contains(found[0].Action, "delete the pod") {
 				t.Errorf("deleting a pod does not move this owner: %s", found[0].Action)
 			}
-			s.Pools[0].Spec.RangesOnly = true // It may refuse the IP to a recreated pod.
-			strict := slices.DeleteFunc(Objects(s, nil), func(f Finding) bool { return f.Code != OutsideRanges })
-			if len(strict) != 1 || (strict[0].Action != found[0].Action) != (name == "pod") {
-				t.Errorf("with rangesOnly: %+v", strict)
+			if loses := strings.Contains(found[0].Action, "cannot start again"); loses != (name == "pod") {
+				t.Errorf("only an ordinary pod loses the IP with its sandbox: %s", found[0].Action)
 			}
 		})
 	}
@@ -47,6 +46,18 @@ func TestPodInARangeForServicesIsReported(t *testing.T) {
 		}
 		if got := slices.ContainsFunc(Objects(s, nil), func(f Finding) bool { return f.Code == OutsideRanges }); got != want {
 			t.Errorf("a pod in a range for %s is reported: %v, want %v", use, got, want)
+		}
+	}
+}
+
+// The pool may have recorded another plugin's pod before it got its ranges. That plugin then gives the IP to its next pod.
+func TestSecondUserOutsideTheRangesNeedsAnOwnerOfAllod(t *testing.T) {
+	for handle, want := range map[string]bool{"net.c1": true, "shop.web-0": false} {
+		s, _ := snapshottest.WithVM(t, "1 allocated "+handle+" 5 type=workload pod=shop/web-0 uid=u1 if=eth0 node=node-a")
+		s.Pools[0].Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.64.0.66-10.64.0.255"}}}
+		c := snapshottest.Cast{Pods: []kubefacts.Pod{snapshottest.Running("web-1", "77", "10.64.0.65")}}
+		if got := slices.ContainsFunc(Owners(s, c), func(f Finding) bool { return f.Code == UsedByAnother }); got != want {
+			t.Errorf("a record with the handle %s is a conflict: %t", handle, got)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/rules/permit"
@@ -22,19 +23,33 @@ import (
 )
 
 // checkUsedAddresses reports the addresses that a pod uses although they are not allocated to it. Addresses outside
-// all pools come from somewhere else, and are left out. Then it reports the addresses that several pods use.
+// the pools and their ranges come from somewhere else, and are left out. Then it reports the addresses that several pods use.
 func (a *audit) checkUsedAddresses(f Facts) {
 	finder := snapshot.NewFinder(a.Snapshot)
 	pods := a.findDoubtfulPods(f, finder)
 	slices.SortFunc(pods, func(x, y kubefacts.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
 	for _, p := range pods {
 		for _, addr := range p.Addrs {
-			if places := finder.Find(addr); len(places) > 0 {
+			if places := a.findOwnPlaces(finder, addr); len(places) > 0 {
 				a.checkUsedAddress(f, p, addr, places)
 			}
 		}
 	}
 	a.checkUsedTwice(f, pods, finder)
+}
+
+// findOwnPlaces returns the places of an address, unless its pool leaves it to other allocators and has not given it to
+// anybody. A record that only repeats the report of a pod does not make it Allod's.
+func (a *audit) findOwnPlaces(finder snapshot.Finder, addr netip.Addr) []snapshot.Place {
+	places := finder.Find(addr)
+	isOwn := func(at snapshot.Place) bool {
+		isGiven := at.Slot.State == block.Allocated && !rebuilt.Is(at.Slot) && !at.Slot.IsForeign()
+		return isGiven || !permit.IsLeftToOthers(at.Pool, addr, a.Reservations)
+	}
+	if !slices.ContainsFunc(places, isOwn) {
+		return nil
+	}
+	return places
 }
 
 // findDoubtfulPods returns the pods with an address that is not allocated to them, or that another pod reports too.
@@ -120,8 +135,6 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 		found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", pod, other.Slot.DescribeOwner())
 	case a.isBlockUnreadable(addr, places[0].Pool):
 		return // the block may contain the allocation
-	case permit.IsLeftToOthers(places[0].Pool, addr):
-		return
 	case permit.Request{}.Judge(places[0].Pool, addr, permit.InUse).Cause == permit.Gateway:
 		found = a.addReportedGateway(p, addr, places[0].Pool)
 	case isWithheld:

@@ -19,15 +19,15 @@ import (
 // launcherPrefix begins the name of each pod that runs a KubeVirt VM.
 const launcherPrefix = "virt-launcher-"
 
-// checkUsedTwice reports addresses that several pods report, whatever the store says. Outside the pools only
-// the pods' status counts: secondary networks of other plugins may use one range on every node.
+// checkUsedTwice reports addresses that several pods report, whatever the store says. Outside the pools and their ranges
+// only the pods' status counts: secondary networks of other plugins may use one range on every node.
 func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Finder) {
 	first := map[netip.Addr]int{} // the index of the first pod that reports the address
 	shared := map[netip.Addr][]kubefacts.Pod{}
 	for i, p := range pods {
 		for n, addr := range p.Addrs {
 			isOnlyInAnnotation := n >= len(p.Addrs)-p.Annotated
-			if isOnlyInAnnotation && len(finder.Find(addr)) == 0 {
+			if isOnlyInAnnotation && len(a.findOwnPlaces(finder, addr)) == 0 {
 				continue
 			}
 			earlier, seen := first[addr]

@@ -12,7 +12,7 @@ import (
 	"go4.org/netipx"
 )
 
-// Edit is a new spec with another CIDR, gateway, ranges, rangesOnly or nodeSubnets that admission has not accepted yet. Until it does,
+// Edit is a new spec with another CIDR, gateway, ranges or nodeSubnets that admission has not accepted yet. Until it does,
 // and for ever if it refuses the edit, the pool serves with its last active spec.
 type Edit struct {
 	Spec       Spec

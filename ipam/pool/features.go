@@ -20,7 +20,8 @@ const (
 	FeatureRanges        Feature = "Ranges"
 	FeatureAddressSpaces Feature = "AddressSpaces"
 	FeatureNodeSubnets   Feature = "NodeSubnets"
-	featureRangesOnly    Feature = "RangesOnly"
+	// No spec needs featureRangesOnly. But stored pools list it, and the collector of 04ad5e65 waits until all agents report it.
+	featureRangesOnly Feature = "RangesOnly"
 )
 
 // KnownFeatures returns the features that this version supports.
@@ -39,9 +40,6 @@ func (s Spec) Features() []Feature {
 	}
 	if len(s.Ranges) > 0 {
 		used = append(used, FeatureRanges)
-	}
-	if s.RangesOnly {
-		used = append(used, featureRangesOnly)
 	}
 	return used
 }

@@ -138,7 +138,7 @@ type Spec struct {
 	AddressSpace string
 	// NodeSubnets gives each node one block, which it keeps while the Node exists. No node borrows an address.
 	NodeSubnets bool
-	// RangesOnly refuses a new static address outside Ranges.
+	// RangesOnly has no effect, because Ranges always bind. It is stored for a rollback to a version in which it has one.
 	RangesOnly bool
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // AddressRange is a part of a pool with its own rules for who gets its addresses. If a pool has ranges,
-// automatic assignment hands out no address outside them. Mask, gateway and blocks are the pool's, and the
+// it hands out no address outside them, except those of MAC reservations. Mask, gateway and blocks are the pool's, and the
 // pool's selectors apply in addition to those of the range.
 type AddressRange struct {
 	Name      string // requests ask for the range as "pool/name"; may be empty

@@ -50,8 +50,8 @@ func (s *Selection) selectRanges(p Pool, names []string, r Request) (ranges []Ad
 	return nil, strings.Join(reasons, "; ")
 }
 
-// checkGivenAddr returns why r may not have the address that it names, or "". An address outside the
-// ranges is allowed like a reserved one: the operator who names it knows the network.
+// checkGivenAddr returns why r may not have the address that it names, or "". Package permit judges an address
+// outside the ranges, because that depends on the MAC reservations and on who has the address.
 // A request that names only ranges may not have an address of another range.
 func (s *Selection) checkGivenAddr(p Pool, names []string, r Request) string {
 	if inRange, ok := p.Spec.RangeOf(r.Addr); ok {

@@ -22,7 +22,7 @@ func (s Spec) validateRanges() []error {
 	if s.Ranges != nil && len(s.Ranges) == 0 {
 		return []error{errors.New("spec.ranges: empty; name at least one range, or leave the field out to use all of spec.cidr")}
 	}
-	if s.RangesOnly && len(s.Ranges) == 0 {
+	if s.RangesOnly && len(s.Ranges) == 0 { // Such a pool would stop serving after a rollback.
 		return []error{errors.New("spec.rangesOnly: the pool has no ranges; list them in spec.ranges, or remove rangesOnly")}
 	}
 	total := 0

@@ -101,8 +101,14 @@ func (c Cluster) listOfSources(ctx context.Context, facts Facts, pools []pool.Po
 }
 
 func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool) (iter.Seq[usage.Use], error) {
+	reservations, err := c.listReservations(ctx, pools)
+	if err != nil {
+		return nil, err
+	}
 	holders, _ := facts.Reported(func(addr netip.Addr) bool { // find has checked the watch
-		return slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
+		return slices.ContainsFunc(pools, func(p pool.Pool) bool {
+			return p.Spec.CIDR.Contains(addr) && !permit.IsLeftToOthers(p, addr, reservations)
+		})
 	})
 	reports := func(yield func(withheld.Report) bool) {
 		for h := range holders {
@@ -134,6 +140,21 @@ func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool)
 	}, nil
 }
 
+// listReservations returns the reservations of the pools' address space, if they can matter for [permit.IsLeftToOthers].
+func (c Cluster) listReservations(ctx context.Context, pools []pool.Pool) (reservations []pool.Reservation, _ error) {
+	if !slices.ContainsFunc(pools, func(p pool.Pool) bool { return len(p.Spec.Ranges) > 0 }) {
+		return nil, nil
+	}
+	entries, err := c.Spaces.Open(pools[0].Spec.AddressSpace).Reservations.List(ctx, datastore.Query{})
+	if err != nil {
+		return nil, fmt.Errorf("list IP reservations: %w", err)
+	}
+	for _, e := range entries {
+		reservations = append(reservations, e.Value)
+	}
+	return reservations, nil
+}
+
 // mayHaveSandbox is false if a working kubelet says that the pod has no sandbox.
 func mayHaveSandbox(facts Facts, pod block.Owner) bool {
 	if !facts.MayLackSandbox(pod.Namespace, pod.Pod) || facts.Node(pod.Node) != gc.Present {
@@ -153,9 +174,9 @@ func FindPool(pools []pool.Pool, addr netip.Addr) (_ pool.Pool, ok bool) {
 }
 
 // MayBeRecorded reports whether addr is in the pool, and may get a record. A router may run in a pod, and has the
-// gateway then.
+// gateway then. The ranges do not matter, because an owner keeps its address when they change.
 func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
-	return p.Spec.CIDR.Contains(addr) && !permit.IsLeftToOthers(p, addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
+	return p.Spec.CIDR.Contains(addr) && permit.Request{}.Judge(p, addr, permit.InUse).Outcome == permit.Granted
 }
 
 // ListAllPools returns the pools of all address spaces.

@@ -39,10 +39,12 @@ func (f onePod) MayLackSandbox(_, _ string) bool        { return f.lacksSandbox 
 func (onePod) NodeUID(string) string                    { return "" }
 func (onePod) Fault() error                             { return nil }
 
-func (f onePod) Reported(func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
+func (f onePod) Reported(isWanted func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
 	var holders []gc.Holder
 	for _, addr := range f.pod.Addrs {
-		holders = append(holders, gc.Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{PodUID: f.pod.UID}})
+		if isWanted(addr) {
+			holders = append(holders, gc.Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{PodUID: f.pod.UID}})
+		}
 	}
 	return slices.Values(holders), !f.isStale
 }
@@ -121,17 +123,25 @@ func TestTunnelUsesNeedTheNode(t *testing.T) {
 	}
 }
 
-func TestPoolForServicesLeavesTheRestToOthers(t *testing.T) {
-	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), AllowedUses: []pool.Use{pool.UseLoadBalancer}}
+// A record would outlast the pod of another plugin, and make that plugin's next pod look like a second user.
+func TestActivationRecordsOnlyWhatThePoolCanGive(t *testing.T) {
+	spec := lan().Spec
 	spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.80/28"}}}
-	inRange, outside := netip.MustParseAddr("10.0.0.81"), netip.MustParseAddr("10.0.0.30")
-	if !MayBeRecorded(inRange, pool.Pool{Spec: spec}) || MayBeRecorded(outside, pool.Pool{Spec: spec}) {
-		t.Error("exactly the address that a Service could get must be recorded")
+	inRange, ofMAC, outside := netip.MustParseAddr("10.0.0.81"), netip.MustParseAddr("10.0.0.20"), netip.MustParseAddr("10.0.0.30")
+	c := clusterOf(&onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{inRange, ofMAC, outside}}})
+	if _, err := c.Spaces.Open("").Reservations.Create(t.Context(), "vms", reservationFor(ofMAC)); err != nil {
+		t.Fatal(err)
 	}
-	spec.Ranges[0].AllowedUses = []pool.Use{pool.UseWorkload}
+	if got := find(t, c.Find, spec); !slices.Equal(got, []netip.Addr{inRange, ofMAC}) {
+		t.Errorf("the activation records %v", got)
+	}
 	if !MayBeRecorded(outside, pool.Pool{Spec: spec}) {
-		t.Error("a pool with pods must record all its addresses")
+		t.Error("a ledger's entry from before the ranges gets no record after a loss")
 	}
+}
+
+func reservationFor(addr netip.Addr) pool.Reservation {
+	return pool.Reservation{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{addr}}}}
 }
 
 func TestActivationNeedsAllCurrentReports(t *testing.T) {

@@ -52,7 +52,9 @@ func ListReportsToJudge(p kube.PodState) (reports []withheld.Report) {
 // all ask it.
 type Judge struct {
 	Space string
-	Pools []pool.Pool // of that space
+	// Pools and Reservations are those of that space.
+	Pools        []pool.Pool
+	Reservations []pool.Reservation
 	// ReadPod returns the zero value for a pod that does not exist.
 	ReadPod  func(ctx context.Context, namespace, name string) (kube.PodState, error)
 	ReadNode func(ctx context.Context, name string) gc.Presence
@@ -88,6 +90,9 @@ func (j Judge) Select(ctx context.Context, reports []withheld.Report) []withheld
 func (j Judge) decide(ctx context.Context, r withheld.Report) verdict {
 	p, isInPool := FindPool(j.Pools, r.Addr)
 	if !isInPool || r.HasOtherAddress {
+		return verdict{}
+	}
+	if !r.HasRecord && permit.IsLeftToOthers(p, r.Addr, j.Reservations) {
 		return verdict{}
 	}
 	pod, err := j.ReadPod(ctx, r.Pod.Namespace, r.Pod.Pod)

@@ -35,6 +35,7 @@ func lan() pool.Pool {
 // scene has what a Judge reads. At first the pod asks for the network that it reports, and Allod serves that network.
 type scene struct {
 	pool       pool.Pool
+	reserved   []pool.Reservation
 	report     withheld.Report
 	pod        kube.PodState
 	errOfPod   error
@@ -58,7 +59,7 @@ func newScene() *scene {
 
 func (s *scene) judge() Judge {
 	return Judge{
-		Space: s.pool.Spec.AddressSpace, Pools: []pool.Pool{s.pool},
+		Space: s.pool.Spec.AddressSpace, Pools: []pool.Pool{s.pool}, Reservations: s.reserved,
 		ReadPod: func(context.Context, string, string) (kube.PodState, error) {
 			s.reads++
 			return s.pod, s.errOfPod
@@ -120,6 +121,9 @@ func TestWhichReportsCount(t *testing.T) {
 			s.pool.Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.0/28"}, PodSelector: selector}}
 		}
 	}
+	outsideRanges := func(s *scene) {
+		s.pool.Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.128/25"}}}
+	}
 	follows := func(addr string) edit {
 		return func(s *scene) {
 			s.pod.Secondary = slices.Insert(s.pod.Secondary, 0, kubefacts.ReportedAddress{Addr: netip.MustParseAddr(addr), Interface: "net1"})
@@ -131,6 +135,10 @@ func TestWhichReportsCount(t *testing.T) {
 	}{
 		"a network that it asks for":      {nil, true},
 		"outside the pools":               {[]edit{func(s *scene) { s.report.Addr = netip.MustParseAddr("10.9.0.5") }}, false},
+		"outside the ranges":              {[]edit{outsideRanges}, false},
+		"the same, but in the status":     {[]edit{outsideRanges, inStatus}, false},
+		"the same, and another keeps it":  {[]edit{outsideRanges, func(s *scene) { s.report.HasRecord = true }}, true},
+		"the same, for a MAC address":     {[]edit{outsideRanges, func(s *scene) { s.reserved = append(s.reserved, reservationFor(reported.Addr)) }}, true},
 		"the interface has a record":      {[]edit{hasOther}, false},
 		"the same, in the status":         {[]edit{hasOther, inStatus}, false},
 		"the network is not requested":    {[]edit{unasked}, false},

@@ -19,7 +19,7 @@ const verdictLasts = 20 * time.Second
 // Reserver is the withheld.Reserver of one address space. It is not safe for concurrent use.
 type Reserver struct {
 	Cluster Cluster
-	Judge   Judge // without Space, Pools and ReadNode
+	Judge   Judge // without Space, Pools, Reservations and ReadNode
 	Log     *slog.Logger
 
 	verdicts map[withheld.Report]datedVerdict
@@ -95,6 +95,7 @@ func (r *Reserver) judgeReports(ctx context.Context, facts Facts, found withheld
 	}
 	judge := r.Judge
 	judge.Space, judge.ReadNode = found.Space, func(_ context.Context, name string) gc.Presence { return facts.Node(name) }
+	judge.Reservations = found.Reservations
 	if judge.Pools, err = r.Cluster.withoutMigrating(ctx, found.Pools); err != nil {
 		return nil, err
 	}

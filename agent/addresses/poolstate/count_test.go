@@ -49,13 +49,13 @@ func drawLAN(t *rapid.T) lan {
 	l := lan{Snapshot: snapshot.Snapshot{Config: &config, At: now}, isOnSegment: rapid.Bool().Draw(t, "on a segment")}
 	l.router = rapid.IntRange(1, 16).Draw(t, "router") // the last is outside the pool
 	l.parts = append([][2]int{{0, 15}}, rapid.SampledFrom([][][2]int{nil, {{8, 13}, {2, 5}}, {{12, 15}, {0, 3}}}).Draw(t, "ranges")...)
-	spec := pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 28), BlockSize: 30, AssignmentMode: pool.Manual, RangesOnly: len(l.parts) > 1}
+	spec := pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 28), BlockSize: 30, AssignmentMode: pool.Manual}
 	for i, r := range l.parts[1:] {
 		interval := pool.Interval(fmt.Sprint(addrOf(r[0]), "-", addrOf(r[1])))
 		spec.Ranges = append(spec.Ranges, pool.AddressRange{Name: []string{"", "static"}[i], Addresses: []pool.Interval{interval}})
 	}
 	for n := range l.isFree {
-		l.isFree[n] = !spec.RangesOnly || slices.ContainsFunc(l.parts[1:], func(r [2]int) bool { return r[0] <= n && n <= r[1] })
+		l.isFree[n] = len(l.parts) == 1 || slices.ContainsFunc(l.parts[1:], func(r [2]int) bool { return r[0] <= n && n <= r[1] })
 	}
 	if rapid.Bool().Draw(t, "has a gateway") {
 		spec.Gateway.Addr, l.isFree[1] = addrOf(1), false

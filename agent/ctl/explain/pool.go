@@ -438,9 +438,6 @@ func (e *PoolExplanation) writeDetails(p page) {
 	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", view.JoinUses(spec.AllowedUses, ", "), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
-	if spec.RangesOnly {
-		p.writeField("Static IPs", "only inside the ranges (rangesOnly)")
-	}
 	blocks := fmt.Sprintf("%d of /%d in use", row.Blocks, row.BlockSize)
 	if spec.NodeSubnets {
 		blocks += ", one for each node (nodeSubnets)"

@@ -19,7 +19,7 @@ import (
 
 // FindWithholders returns those pods of o whose reports withhold the address of at, sorted by name. It compares the
 // reports with the stored records of these address spaces.
-func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, at snapshot.Place, spaces []string) (pods []block.Owner, _ error) {
+func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place, spaces []string) (pods []block.Owner, _ error) {
 	var reports []withheld.Report
 	for p := range o.Used() {
 		if p.HostNetwork || !slices.Contains(p.Addrs, at.Addr) {
@@ -41,7 +41,8 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, at snapsho
 		return nil, err
 	}
 	judge := inuse.Judge{
-		Space: at.AddressSpace, Pools: []pool.Pool{at.Pool}, ReadPod: c.Reader.ReadPod, Networks: newNetworks(ctx, c),
+		Space: at.AddressSpace, Pools: []pool.Pool{at.Pool}, Reservations: s.In(at.AddressSpace).Reservations,
+		ReadPod: c.Reader.ReadPod, Networks: newNetworks(ctx, c),
 		ReadNode: func(_ context.Context, name string) gc.Presence { return o.Node(name) },
 		NamespaceLabels: func(ctx context.Context, name string) map[string]string {
 			namespace, _ := c.Reader.Namespace(ctx, name) // without its labels the report counts
@@ -63,7 +64,7 @@ func (o Facts) ExplainWithheld(ctx context.Context, c *store.Cluster, s snapshot
 		return nil, fmt.Sprintf(unknown, at.Addr, o.Unknown), ""
 	}
 	spaces := append(inuse.ListOtherSpaces(s.AllPools(), at.AddressSpace), at.AddressSpace)
-	pods, err := o.FindWithholders(ctx, c, at, spaces)
+	pods, err := o.FindWithholders(ctx, c, s, at, spaces)
 	switch {
 	case err != nil:
 		return nil, fmt.Sprintf(unknown, at.Addr, err), ""

@@ -74,7 +74,7 @@ func TestBlocksDoNotShowOnALAN(t *testing.T) {
 	}}
 	setRanges := func(s *snapshot.Snapshot) {
 		spec := &s.Pools[0].Spec
-		spec.AssignmentMode, spec.RangesOnly = pool.Manual, true
+		spec.AssignmentMode = pool.Manual
 		spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.8.0-192.168.8.99"}}, {Name: "static", Addresses: []pool.Interval{"192.168.8.120-192.168.8.169"}}}
 		*spec = spec.WithDefaults()
 	}

@@ -74,7 +74,7 @@ func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 	if err = cmp.Or(err, o.Refusal); err != nil {
 		return "", err
 	}
-	withholders, err := o.FindWithholders(ctx, c, at, nil)
+	withholders, err := o.FindWithholders(ctx, c, s, at, nil)
 	if err != nil {
 		return "", err
 	}

@@ -29,7 +29,7 @@ type Applied struct {
 	Warning string   // why the pool allocates nothing
 	Risks   []string // how the pool may harm the traffic of pods
 	Notes   []string // what to do on the hosts, and what was not checked
-	// HasNewAddresses is true for a new pool, and for one whose CIDR or ranges change, or that gets rangesOnly.
+	// HasNewAddresses is true for a new pool, and for one whose CIDR or ranges change.
 	HasNewAddresses bool
 
 	resize string // "from CIDR to CIDR", if the CIDR changes

@@ -50,12 +50,9 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 				outside += len(slices.DeleteFunc(b.OutsideRanges(p), isOfHost))
 			}
 		}
-		var until string
-		if p.Spec.RangesOnly {
-			until = ". But with rangesOnly, a pod that asks for such an IP cannot start again, unless it is sticky"
-		}
 		if outside > 0 {
-			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs%s. To list them, run "allod-agent check"`, output.Count(outside, "IP"), until))
+			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs. `+
+				`But a pod that asks for such an IP cannot start again, unless it is sticky. To list them, run "allod-agent check"`, output.Count(outside, "IP")))
 		}
 	}
 }

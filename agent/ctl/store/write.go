@@ -34,7 +34,7 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 			if reflect.DeepEqual(old.Written(), p.Spec) {
 				return old, nil // with its edit, if that still waits
 			}
-			a.HasNewAddresses = !old.Written().HasSameAddresses(p.Spec) || (p.Spec.RangesOnly && !old.Written().RangesOnly)
+			a.HasNewAddresses = !old.Written().HasSameAddresses(p.Spec)
 			if p.Spec.CIDR != old.Spec.CIDR && p.Spec.CIDR != old.Written().CIDR {
 				a.resize = fmt.Sprintf("from %v to %v", old.Spec.CIDR, p.Spec.CIDR)
 			}

@@ -151,7 +151,7 @@ var causes = []Cause{
 	{"BridgeIsolated", SecondNetwork, Note, 0, "A bridge has no port to the LAN, so its pods reach only each other.", "If the pods must reach other nodes, make each node's interface to the LAN a port of the bridge."},
 	{
 		"PoolHasNodeIP", SecondNetwork, Warning, 0, "A pod can get the IP that a node has on the network.",
-		"List only the free IPs of that network in the pool's ranges, and set rangesOnly. Then give each pod that has a node's IP another one.",
+		"List only the free IPs of that network in the pool's ranges. Then give each pod that has a node's IP another one.",
 	},
 	{
 		"PoolNarrowerThanLink", SecondNetwork, Note, 0, "A pool without a gateway covers only a part of the subnet of the node's link.",

@@ -71,7 +71,7 @@ func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.Host) Attacher {
 		"closed": {CIDR: netip.MustParsePrefix("10.2.0.0/24"), AssignmentMode: pool.Manual, Ranges: []pool.AddressRange{
 			{Name: "x", Addresses: []pool.Interval{"10.2.0.9"}}, {Name: "y", Addresses: []pool.Interval{"10.2.0.20"}},
 		}},
-		"lan": {CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual, RangesOnly: true, Ranges: []pool.AddressRange{
+		"lan": {CIDR: netip.MustParsePrefix("10.1.0.0/24"), AssignmentMode: pool.Manual, Ranges: []pool.AddressRange{
 			{Addresses: []pool.Interval{"10.1.0.100-10.1.0.101"}}, {Addresses: []pool.Interval{"10.1.0.200"}, NamespaceSelector: "team=other"},
 		}},
 	} {

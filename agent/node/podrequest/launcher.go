@@ -49,10 +49,10 @@ func (rd Reader) ListGuestAddrs(ctx context.Context, r Request) (addrs []netip.A
 		return nil, err
 	}
 	pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
-	// With rangesOnly Allod gives an address outside the ranges to nobody, so the guest can go on using it.
+	// Allod gives an address outside the ranges to nobody, so the guest can go on using it.
 	isUsable := func(addr netip.Addr) bool {
 		isOutside := func(p pool.Pool) bool {
-			return p.Spec.AddressSpace == r.AddressSpace && p.Spec.CIDR.Contains(addr) && p.Spec.RangesOnly && p.Spec.IsOutsideRanges(addr)
+			return p.Spec.AddressSpace == r.AddressSpace && p.Spec.CIDR.Contains(addr) && p.Spec.IsOutsideRanges(addr)
 		}
 		return IsInPoolsOf(r.withoutAddrs(), addr, pools) && (slices.Contains(r.Addrs, addr) || !slices.ContainsFunc(pools, isOutside))
 	}

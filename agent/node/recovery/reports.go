@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -71,8 +73,9 @@ func (s *Space) selectCounted(ctx context.Context, reports []withheld.Report, po
 	}
 	agent := s.node.agent
 	pools, err := s.listPools(ctx, datastore.Query{MayBeStale: true})
+	reservations, errReservations := s.Recorder.listReservations(ctx, datastore.Query{MayBeStale: true})
 	return inuse.Judge{
-		Space: s.name, Pools: pools, NamespaceLabels: agent.Host.NamespaceLabels, Networks: agent.Networks,
+		Space: s.name, Pools: pools, Reservations: reservations, NamespaceLabels: agent.Host.NamespaceLabels, Networks: agent.Networks,
 		ReadPod: func(_ context.Context, namespace, name string) (kube.PodState, error) {
 			return findPod(pods, func(p kube.PodState) bool { return p.Namespace == namespace && p.Name == name }), nil
 		},
@@ -82,7 +85,7 @@ func (s *Space) selectCounted(ctx context.Context, reports []withheld.Report, po
 			}
 			return agent.Cluster.ReadNode(ctx, node)
 		},
-	}.Select(ctx, reports), err
+	}.Select(ctx, reports), cmp.Or(err, errReservations)
 }
 
 // findPod returns the first pod that matches, or the zero value.
@@ -155,7 +158,8 @@ func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holdin
 	}
 	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true})
 	p, ok := inuse.FindPool(pools, h.Addr)
-	if !ok || !inuse.IsAdmitted(p, h.Addr, pod, s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace)) {
+	reservations, _ := s.Recorder.listReservations(ctx, datastore.Query{MayBeStale: true})
+	if !ok || permit.IsLeftToOthers(p, h.Addr, reservations) || !inuse.IsAdmitted(p, h.Addr, pod, s.node.agent.Host.NamespaceLabels(ctx, pod.Namespace)) {
 		return false
 	}
 	if !slices.Contains(pod.ListReported(), h.Addr) { // only the report tells the network

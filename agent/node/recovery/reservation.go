@@ -19,15 +19,20 @@ import (
 // an address is exempt for a pod whose own report may be the reason.
 
 // listReserved returns the addresses that the collector withholds.
-func (rec *Recorder) listReserved(ctx context.Context, q datastore.Query) (addrs []netip.Addr, _ error) {
+func (rec *Recorder) listReserved(ctx context.Context, q datastore.Query) ([]netip.Addr, error) {
+	reservations, err := rec.listReservations(ctx, q)
+	return withheld.List(reservations), err
+}
+
+func (rec *Recorder) listReservations(ctx context.Context, q datastore.Query) (reservations []pool.Reservation, _ error) {
 	entries, err := rec.Store.Reservations.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
 	}
 	for _, e := range entries {
-		addrs = append(addrs, withheld.List([]pool.Reservation{e.Value})...)
+		reservations = append(reservations, e.Value)
 	}
-	return addrs, nil
+	return reservations, nil
 }
 
 // checkNotReserved returns errWithheld if the collector withholds one of the addresses from the applicant. The cache may

@@ -6,7 +6,7 @@ import "github.com/allod/allod/ipam/pool"
 
 // IsEdit reports whether a change of a spec is a [pool.Edit]: the pool serves with active until admission accepts next.
 func IsEdit(active, next pool.Spec) bool {
-	return !active.HasSameAddresses(next) || active.Gateway != next.Gateway || active.NodeSubnets != next.NodeSubnets || active.RangesOnly != next.RangesOnly
+	return !active.HasSameAddresses(next) || active.Gateway != next.Gateway || active.NodeSubnets != next.NodeSubnets
 }
 
 // IsRename reports whether next takes over all addresses of old. The parts of a split each take over some.

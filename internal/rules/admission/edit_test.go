@@ -11,7 +11,7 @@ import (
 
 func TestIsEdit(t *testing.T) {
 	for want, specs := range map[bool][]pool.Spec{
-		true:  {{CIDR: netip.MustParsePrefix("10.0.0.0/8")}, {Ranges: []pool.AddressRange{{}}}, {Gateway: pool.Gateway{First: true}}, {NodeSubnets: true}, {RangesOnly: true}},
+		true:  {{CIDR: netip.MustParsePrefix("10.0.0.0/8")}, {Ranges: []pool.AddressRange{{}}}, {Gateway: pool.Gateway{First: true}}, {NodeSubnets: true}},
 		false: {{Disabled: true}, {NodeSelector: "a"}},
 	} {
 		for _, s := range specs {

@@ -101,6 +101,8 @@ func (r Request) Judge(p pool.Pool, addr netip.Addr, way Way) Verdict {
 		switch {
 		case reason == "":
 			continue
+		case rule.cause == OutsideRanges:
+			reason += "; request an address of the ranges, or add this one to spec.ranges"
 		case outcome == Refused && way == Static:
 			reason += "; request another address"
 		case outcome == Refused && way == KeptStatic:
@@ -124,17 +126,20 @@ func (r Request) Skipped(selected pool.Pool, unassignable pool.Unassignable) poo
 	return unassignable
 }
 
-// IsLeftToOthers reports whether nobody can get addr from p, so that another allocator may assign it. That holds outside
-// the ranges of a pool that serves only Services.
-func IsLeftToOthers(p pool.Pool, addr netip.Addr) bool {
-	return slices.Contains(p.Spec.AllowedUses, pool.UseLoadBalancer) && !p.Spec.Allows(pool.UseWorkload) && p.Spec.IsOutsideRanges(addr)
+// IsLeftToOthers reports whether no new owner can get addr from p, so that another allocator may assign it. That holds
+// outside the ranges, except for a MAC reservation in a pool of pods. An owner from before the ranges may still have addr.
+func IsLeftToOthers(p pool.Pool, addr netip.Addr, reservations []pool.Reservation) bool {
+	if !slices.Contains(p.Spec.AllowedUses, pool.UseWorkload) {
+		reservations = nil
+	}
+	return checkInRanges(Request{Reservations: reservations}, p, addr) != ""
 }
 
 // IsAdmitted reports whether the selectors of p and of the range of addr admit the namespace and the owner of r,
-// whatever the state of the pool is. With rangesOnly nobody is admitted outside the ranges.
+// whatever the state of the pool is.
 func (r Request) IsAdmitted(p pool.Pool, addr netip.Addr) bool {
 	open := openPool(p)
 	open.Spec.NamespaceSelector = p.Spec.NamespaceSelector
 	request := pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
-	return len(pool.Select([]pool.Pool{open}, request).Pools) > 0 && checkInRanges(r, p, addr) == ""
+	return len(pool.Select([]pool.Pool{open}, request).Pools) > 0
 }

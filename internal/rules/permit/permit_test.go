@@ -60,7 +60,7 @@ func TestJudge(t *testing.T) {
 		"another range is named":        {"10.0.0.2", names("lan/db"), [6]Outcome{a, g, a, g, g, g}},
 		"that and the pool as such":     {"10.0.0.2", names("lan/db", "lan"), [6]Outcome{g, g, g, g, g, g}},
 		"its range is no longer named":  {"10.0.0.10", nil, [6]Outcome{a, g, g, g, g, g}},
-		"outside all ranges":            {"10.0.0.50", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"outside all ranges":            {"10.0.0.50", names("lan/db"), [6]Outcome{a, r, g, g, g, g}},
 		"in another tenant's range":     {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
 		"in a range for Services":       {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
 		"the gateway":                   {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
@@ -90,15 +90,21 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestHostIsExemptFromRangesOnly(t *testing.T) {
+func TestMACReservationIsExemptFromTheRanges(t *testing.T) {
 	p, addr := lan(), netip.MustParseAddr("10.0.0.50")
-	p.Spec.RangesOnly = true
 	r := Request{MAC: "own", Use: pool.UseWorkload}
 	for _, want := range []Outcome{Refused, Granted} {
 		if got := r.Judge(p, addr, Static); got.Outcome != want {
 			t.Errorf("with %v: got %+v", r.Reservations, got)
 		}
+		if got := IsLeftToOthers(p, addr, r.Reservations); got != (want == Refused) {
+			t.Errorf("with %v it is left to others: %t", r.Reservations, got)
+		}
 		r.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{MAC: "own", Addrs: []netip.Addr{addr}}}}}
+	}
+	p.Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
+	if !IsLeftToOthers(p, addr, r.Reservations) {
+		t.Error("a pool for Services gives nobody the IP of a MAC reservation")
 	}
 }
 

@@ -35,8 +35,6 @@ var rules = []rule{
 	{Spare, checkSpare, map[Way]Outcome{Automatic: Another}, skipSpare},
 	{OfNode, checkNodes, map[Way]Outcome{Automatic: Another, Static: Refused, Kept: Refused, KeptStatic: Refused}, skipHost},
 	{OfOtherMAC, checkOtherMAC, map[Way]Outcome{Static: Refused}, nil},
-	// Without rangesOnly a pod may name such an address, because its author knows the network. The IP of a Service takes
-	// over the traffic of all pods to that address.
 	{OutsideRanges, checkInRanges, map[Way]Outcome{Static: Refused}, nil},
 	{Reserved, checkReserved, map[Way]Outcome{Automatic: Another}, nil},
 }
@@ -206,7 +204,7 @@ func checkOtherMAC(r Request, _ pool.Pool, addr netip.Addr) string {
 
 // checkInRanges exempts the address of a MAC reservation, because an administrator has listed it. checkOtherMAC keeps it from others.
 func checkInRanges(r Request, p pool.Pool, addr netip.Addr) string {
-	if (p.Spec.RangesOnly || r.Use == pool.UseLoadBalancer) && p.Spec.IsOutsideRanges(addr) && len(macreserved.WithAddr(r.Reservations, addr)) == 0 {
+	if p.Spec.IsOutsideRanges(addr) && len(macreserved.WithAddr(r.Reservations, addr)) == 0 {
 		return fmt.Sprintf("it is in none of the ranges of IP pool %s, so another machine may have it", p.Name)
 	}
 	return ""

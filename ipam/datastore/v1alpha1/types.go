@@ -195,8 +195,8 @@ type IPPoolSpec struct {
 	//
 	// +optional
 	NodeSubnets bool `json:"nodeSubnets,omitempty"`
-	// RangesOnly refuses new static IPs outside the ranges, where other machines may use them. Existing IPs stay
-	// allocated. The pool must have ranges.
+	// RangesOnly has no effect, because a pool with ranges always refuses new static IPs outside them. Only a pool
+	// with ranges may have it.
 	//
 	// +optional
 	RangesOnly bool `json:"rangesOnly,omitempty"`

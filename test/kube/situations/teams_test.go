@@ -61,7 +61,7 @@ func (t team) tryPod(ctx context.Context, annotation string) error {
 	return pod.TryAdd(ctx)
 }
 
-const teamsPool = `cidr: 10.85.0.0/24, gateway: 10.85.0.254, assignmentMode: Manual, vxlanMode: Always, natOutgoing: true, allowedUses: [Workload], rangesOnly: true,
+const teamsPool = `cidr: 10.85.0.0/24, gateway: 10.85.0.254, assignmentMode: Manual, vxlanMode: Always, natOutgoing: true, allowedUses: [Workload],
   ranges: [{addresses: [10.85.0.100-10.85.0.199]}, {name: red, addresses: [10.85.0.10], namespaceSelector: kubernetes.io/metadata.name=red}]`
 
 var _ = Describe("In a shared cluster", Ordered, ContinueOnFailure, func() {
