@@ -68,9 +68,11 @@ func (r Remainder) ListUnusable(findNetworks func(poolName string) Networks) []n
 	return slices.DeleteFunc(slices.Compact(addrs), func(addr netip.Addr) bool { return !r.isAvailableOnlyToPods(addr) })
 }
 
-// isAvailableOnlyToPods is false in a range for Services, which can use any address.
+// isAvailableOnlyToPods is false if a Service can get addr. It gets any address but the ends of a subnet with a gateway.
 func (r Remainder) isAvailableOnlyToPods(addr netip.Addr) bool {
-	return r.Pool.Spec.CIDR.Contains(addr) && !r.Pool.Spec.AllowsAt(addr, pool.UseLoadBalancer) && r.IsAvailable(addr)
+	isEndOfSegment := r.Pool.HasGateway() && pool.Role(r.Pool.Spec.CIDR, addr) != ""
+	isForServices := r.Pool.Spec.AllowsAt(addr, pool.UseLoadBalancer) && !isEndOfSegment
+	return r.Pool.Spec.CIDR.Contains(addr) && !isForServices && r.IsAvailable(addr)
 }
 
 // HasOnlyBroadcastLeft reports whether the one available address is the broadcast address, which no pod gets unasked.

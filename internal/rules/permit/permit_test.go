@@ -54,29 +54,30 @@ func TestJudge(t *testing.T) {
 		set  func(*Request)
 		want [6]Outcome // Automatic, Static, Kept, KeptStatic, Repeated, InUse
 	}{
-		"nothing is wrong":              {"10.0.0.2", nil, [6]Outcome{g, g, g, g, g, g}},
-		"its range is named":            {"10.0.0.10", names("lan/db"), [6]Outcome{g, g, g, g, g, g}},
-		"another pool is named":         {"10.0.0.2", names("wan"), [6]Outcome{a, g, a, g, a, g}},
-		"another range is named":        {"10.0.0.2", names("lan/db"), [6]Outcome{a, g, a, g, g, g}},
-		"that and the pool as such":     {"10.0.0.2", names("lan/db", "lan"), [6]Outcome{g, g, g, g, g, g}},
-		"its range is no longer named":  {"10.0.0.10", nil, [6]Outcome{a, g, g, g, g, g}},
-		"outside all ranges":            {"10.0.0.50", names("lan/db"), [6]Outcome{a, r, g, g, g, g}},
-		"in another tenant's range":     {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
-		"in a range for Services":       {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
-		"the gateway":                   {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
-		"the gateway of a route":        {"10.0.0.6", nil, [6]Outcome{a, g, g, g, g, g}},
-		"this node's":                   {"10.0.0.3", nil, [6]Outcome{a, r, r, r, g, g}},
-		"another node's":                {"10.0.0.4", nil, [6]Outcome{a, r, r, r, g, g}},
-		"a node's, in an unnamed pool":  {"10.0.0.4", names("wan"), [6]Outcome{a, r, a, r, a, g}},
-		"reserved":                      {"10.0.0.5", nil, [6]Outcome{a, g, g, g, g, g}},
-		"its own host's":                {"10.0.0.2", withHosts("own"), [6]Outcome{a, g, g, g, g, g}},
-		"another host's":                {"10.0.0.2", withHosts("other"), [6]Outcome{a, r, g, g, g, g}},
-		"a host's, without a MAC":       {"10.0.0.2", withHosts(""), [6]Outcome{a, r, g, g, g, g}},
-		"the broadcast address":         {"10.0.0.63", func(r *Request) { r.Segment = true }, [6]Outcome{a, r, g, g, g, g}},
-		"that of its block":             {"10.0.0.7", func(r *Request) { r.Segment, r.BlockMask = true, true }, [6]Outcome{a, r, g, g, g, g}},
-		"the last of a routed prefix":   {"10.0.0.63", func(r *Request) { r.SpareLast = true }, [6]Outcome{a, g, g, g, g, g}},
-		"a Service, in its range":       {"10.0.0.30", func(r *Request) { r.Use, r.Requested = pool.UseLoadBalancer, []string{"lan/services"} }, [6]Outcome{g, g, g, g, g, g}},
-		"a Service, outside all ranges": {"10.0.0.50", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
+		"nothing is wrong":               {"10.0.0.2", nil, [6]Outcome{g, g, g, g, g, g}},
+		"its range is named":             {"10.0.0.10", names("lan/db"), [6]Outcome{g, g, g, g, g, g}},
+		"another pool is named":          {"10.0.0.2", names("wan"), [6]Outcome{a, g, a, g, a, g}},
+		"another range is named":         {"10.0.0.2", names("lan/db"), [6]Outcome{a, g, a, g, g, g}},
+		"that and the pool as such":      {"10.0.0.2", names("lan/db", "lan"), [6]Outcome{g, g, g, g, g, g}},
+		"its range is no longer named":   {"10.0.0.10", nil, [6]Outcome{a, g, g, g, g, g}},
+		"outside all ranges":             {"10.0.0.50", names("lan/db"), [6]Outcome{a, r, g, g, g, g}},
+		"in another tenant's range":      {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"in a range for Services":        {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"the gateway":                    {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
+		"the gateway of a route":         {"10.0.0.6", nil, [6]Outcome{a, g, g, g, g, g}},
+		"this node's":                    {"10.0.0.3", nil, [6]Outcome{a, r, r, r, g, g}},
+		"another node's":                 {"10.0.0.4", nil, [6]Outcome{a, r, r, r, g, g}},
+		"a node's, in an unnamed pool":   {"10.0.0.4", names("wan"), [6]Outcome{a, r, a, r, a, g}},
+		"reserved":                       {"10.0.0.5", nil, [6]Outcome{a, g, g, g, g, g}},
+		"its own host's":                 {"10.0.0.2", withHosts("own"), [6]Outcome{a, g, g, g, g, g}},
+		"another host's":                 {"10.0.0.2", withHosts("other"), [6]Outcome{a, r, g, g, g, g}},
+		"a host's, without a MAC":        {"10.0.0.2", withHosts(""), [6]Outcome{a, r, g, g, g, g}},
+		"the broadcast address":          {"10.0.0.63", func(r *Request) { r.Segment = true }, [6]Outcome{a, r, g, g, g, g}},
+		"that of its block":              {"10.0.0.7", func(r *Request) { r.Segment, r.BlockMask = true, true }, [6]Outcome{a, r, g, g, g, g}},
+		"the last of a routed prefix":    {"10.0.0.63", func(r *Request) { r.SpareLast = true }, [6]Outcome{a, g, g, g, g, g}},
+		"a Service, in its range":        {"10.0.0.30", func(r *Request) { r.Use, r.Requested = pool.UseLoadBalancer, []string{"lan/services"} }, [6]Outcome{g, g, g, g, g, g}},
+		"a Service, at the subnet's end": {"10.0.0.63", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
+		"a Service, outside all ranges":  {"10.0.0.50", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
 	} {
 		request := ofPod()
 		if tt.set != nil {
@@ -128,6 +129,9 @@ func TestSkippedAgreesWithJudge(t *testing.T) {
 		}
 		if rapid.Bool().Draw(t, "IPv6") {
 			p = activePool("lan", pool.Spec{CIDR: netip.MustParsePrefix("fd00::/122"), BlockSize: 125})
+		}
+		if rapid.Bool().Draw(t, "a Service") {
+			r.Use, p.Spec.AllowedUses = pool.UseLoadBalancer, []pool.Use{pool.UseLoadBalancer}
 		}
 		r.Requested = rapid.SliceOfN(rapid.SampledFrom([]string{"lan", "lan/db", "lan/other", "wan"}), 0, 2).Draw(t, "requested")
 		for _, flag := range []*bool{&r.Segment, &r.BlockMask, &r.SpareFirst, &r.SpareLast} {

@@ -141,13 +141,19 @@ func (r Request) subnetOf(p pool.Pool, addr netip.Addr) netip.Prefix {
 	return p.Spec.CIDR
 }
 
+// isOnSegment reports whether the owner shares a layer-2 segment with other machines. A Service does if its subnet has a
+// gateway. Without one, its addresses may be routed one by one.
+func (r Request) isOnSegment(p pool.Pool) bool {
+	return r.Segment || (r.Use == pool.UseLoadBalancer && p.HasGateway())
+}
+
 func checkSegment(r Request, p pool.Pool, addr netip.Addr) string {
-	if !r.Segment {
+	if !r.isOnSegment(p) {
 		return ""
 	}
 	subnet := r.subnetOf(p, addr)
 	if role := pool.Role(subnet, addr); role != "" {
-		return fmt.Sprintf("it is %s of %s, the interface's subnet", role, subnet)
+		return fmt.Sprintf("it is %s of %s", role, subnet)
 	}
 	if role := p.FormerRole(addr); role != "" && !r.BlockMask {
 		return fmt.Sprintf("it is %s, the subnet of the pods that started before the pool was widened", role)
@@ -155,8 +161,8 @@ func checkSegment(r Request, p pool.Pool, addr netip.Addr) string {
 	return ""
 }
 
-func skipSegment(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
-	if !r.Segment {
+func skipSegment(r Request, selected pool.Pool, u pool.Unassignable) pool.Unassignable {
+	if !r.isOnSegment(selected) {
 		return u
 	}
 	return u.And(pool.Excluded{First: true, Last: true, OfBlock: r.BlockMask})
