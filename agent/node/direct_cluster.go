@@ -178,6 +178,9 @@ func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.R
 // newGuard returns the Guard of an applicant. A pod from another plugin or an older version has no entry, and direct
 // mode may not list pods. So it also avoids the addresses on the interfaces of the node's containers, which it reads once,
 // and those that the agent has named in a handover.
+//
+// A container does not show its network. A named address space is isolated, so there an interface without an entry is taken
+// to be on another network, and does not keep a static address from the applicant. Any other address can be skipped in doubt.
 func (n directNode) newGuard(router *direct.Router, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
 	listUsed := func(ctx context.Context) []netip.Addr {
 		var elsewhere []ipam.Holding
@@ -189,7 +192,11 @@ func (n directNode) newGuard(router *direct.Router, recorder *recovery.Recorder,
 			elsewhere = append(elsewhere, held...)
 			return err
 		})
-		return n.machine.listContainerAddresses(ctx, elsewhere)
+		used := n.machine.listContainerAddresses(ctx, elsewhere)
+		if recorder.Space != "" {
+			return slices.DeleteFunc(used, who.AsksFor)
+		}
+		return used
 	}
 	ofPods, errOfPods := config.InUse()
 	var once sync.Once

@@ -85,6 +85,24 @@ func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
 	}
 }
 
+// The agent ignores another plugin's pod in a named address space, so a static IP must not depend on whether the agent runs.
+func TestContainerBlocksAStaticAddressOnlyInTheDefaultSpace(t *testing.T) {
+	static, other := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("10.0.0.6")
+	look := func(context.Context, []string) (containers.Signs, error) {
+		return containers.Signs{Interfaces: []containers.Interface{{Addr: static}, {Addr: other}}}, nil
+	}
+	for space, want := range map[string][]netip.Addr{"": {static, other}, "blue": {other}} {
+		b, _ := directModeOn(t, "node-a")
+		d := b.(*direct.Locked)
+		recorder := d.Checker.(*recovery.Recorder)
+		recorder.Space, recorder.Store = space, memstore.New(memstore.Options{}).Store()
+		guard := directNode{name: "node-a", machine: machine{look: look}}.newGuard(d.Router, recorder, recovery.ApplicantFor([]netip.Addr{static}))
+		if got, err := guard.Withheld(t.Context(), netip.MustParsePrefix("10.0.0.0/26"), ""); err != nil || !slices.Equal(got, want) {
+			t.Errorf("space %q: withheld are %v, %v", space, got, err)
+		}
+	}
+}
+
 func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 	spaces := memstore.New(memstore.Options{}).Store().Spaces
 	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: direct.HostAddrs}, permits: new(podCIDRCheck).checkAddress}

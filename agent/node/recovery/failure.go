@@ -31,7 +31,7 @@ func ApplicantFor(static []netip.Addr) Applicant { return Applicant{static: stat
 // mayBeDueTo is false if the request has failed on a static address other than that of r.
 func (f Failure) mayBeDueTo(r withheld.Report) bool {
 	isAboutAnyAddress := errors.Is(f.Err, ipam.ErrExhausted) || errors.Is(f.Err, ipam.ErrBlockLimit) || errors.Is(f.Err, errWithheld)
-	return isAboutAnyAddress || len(f.Applicant.static) == 0 || slices.Contains(f.Applicant.static, r.Addr)
+	return isAboutAnyAddress || len(f.Applicant.static) == 0 || f.Applicant.AsksFor(r.Addr)
 }
 
 // isAllAllocated reports whether every address of the pools has an owner. Then no retry can help.

@@ -71,6 +71,9 @@ type Applicant struct {
 	guestIPs []ledger.GuestIP
 }
 
+// AsksFor reports whether addr is a static address of the applicant.
+func (who Applicant) AsksFor(addr netip.Addr) bool { return slices.Contains(who.static, addr) }
+
 // awaitsGuest reports whether the applicant is the target of a migration.
 func (who Applicant) awaitsGuest() bool {
 	return who.launcher != nil && who.launcher.MigrationUID != "" && !who.launcher.Arrived
@@ -86,7 +89,7 @@ func (who Applicant) hasMade(r withheld.Report) bool {
 		return false
 	}
 	isUnplugged := !slices.Contains(who.launcher.Interfaces, r.Pod.IfName)
-	return guest.MayBeSameLink(r.Pod.IfName, who.entry.IfName) || (isUnplugged && slices.Contains(who.static, r.Addr))
+	return guest.MayBeSameLink(r.Pod.IfName, who.entry.IfName) || (isUnplugged && who.AsksFor(r.Addr))
 }
 
 // BeginAdd brings the ledger up to date for an ADD.
@@ -207,7 +210,7 @@ func (rec *Recorder) ListWithheld(ctx context.Context, who Applicant, cidr netip
 	addrs := rec.Ledger.ListTaken(who.entry, cidr)
 	reports, err := rec.listReportsOfOthers(ctx, who, blockQuery{cidr: cidr, uid: uid})
 	for _, r := range reports {
-		if slices.Contains(who.static, r.Addr) && !r.HasRecord && !rec.hasAlready(who.entry, r.Addr) {
+		if who.AsksFor(r.Addr) && !r.HasRecord && !rec.hasAlready(who.entry, r.Addr) {
 			return nil, reportedError(r)
 		}
 		addrs = append(addrs, r.Addr)
