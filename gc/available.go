@@ -11,11 +11,20 @@ import (
 )
 
 // describePool returns the use of the pass's pool number i.
-func (p *pass) describePool(i int) PoolUse {
+func (p *pass) describePool(i int, isActive bool) PoolUse {
 	q := p.pools[i]
 	use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
 	for _, r := range q.Spec.Ranges {
 		use.Ranges = append(use.Ranges, RangeUse{Range: r, Usage: p.tallies[i].UsageIn(r)})
+	}
+	// The admission of a new or changed pool follows this pass, and its figures are reported after that.
+	isDecided := q.Status.Reason != "" && q.Status.ObservedGeneration == q.Generation
+	if !isActive && isDecided {
+		use.IsInactive, use.Usage = true, fullness.ReserveRest(use.Usage)
+		for j, r := range use.Ranges {
+			use.Ranges[j].Usage = fullness.ReserveRest(r.Usage)
+		}
+		return use
 	}
 	dependsOnRouters := func(r RangeUse) bool { return fullness.DependsOnRouters(q, r.Usage) }
 	if fullness.DependsOnRouters(q, use.Usage) || slices.ContainsFunc(use.Ranges, dependsOnRouters) {

@@ -183,8 +183,8 @@ func (d usageDescs) describe(out chan<- *prometheus.Desc) {
 	}
 }
 
-func (d usageDescs) collect(out chan<- prometheus.Metric, u pool.Usage, hasOnlyBroadcastLeft bool, labels ...string) {
-	if hasOnlyBroadcastLeft {
+func (d usageDescs) collect(out chan<- prometheus.Metric, u pool.Usage, isRestUnusable bool, labels ...string) {
+	if isRestUnusable {
 		u = fullness.ReserveRest(u)
 	}
 	for desc, n := range map[*prometheus.Desc]*big.Int{
@@ -287,16 +287,17 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 // collectPool sends the series of a pool and of its ranges.
 func collectPool(out chan<- prometheus.Metric, p PoolUse) {
 	name := p.Pool.Name
-	poolUsage.collect(out, p.Usage, p.OnlyBroadcastLeft, name)
+	isActive := p.Pool.Status.Allocatable && !p.IsInactive // The admission that a pass expects may keep failing.
+	poolUsage.collect(out, p.Usage, !isActive || p.OnlyBroadcastLeft, name)
 	seen := map[string]bool{} // An invalid pool can have a range twice, and a repeated series fails the whole scrape.
 	for _, r := range p.Ranges {
 		if label := r.Range.String(); !seen[label] {
 			seen[label] = true
-			rangeUsage.collect(out, r.Usage, r.OnlyBroadcastLeft, name, label)
+			rangeUsage.collect(out, r.Usage, !isActive || r.OnlyBroadcastLeft, name, label)
 		}
 	}
 	for d, isTrue := range map[*prometheus.Desc]bool{
-		poolServes:      p.Pool.Status.Allocatable,
+		poolServes:      isActive,
 		poolEditPending: p.Pool.Edit != nil || IsWaitingForAgents(p.Pool),
 	} {
 		v := 0.0

@@ -110,6 +110,8 @@ type PoolUse struct {
 	Unassignable pool.Unassignable
 	Usage        pool.Usage
 	Blocks       int
+	// IsInactive says that the pool allocates nothing. It then has no available addresses, but is not full.
+	IsInactive bool
 	// OnlyBroadcastLeft says that the only available address is the pool's broadcast address. No pod gets it
 	// unasked, so the pool counts as exhausted.
 	OnlyBroadcastLeft bool

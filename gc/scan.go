@@ -460,8 +460,8 @@ func (p *pass) buildSnapshot() Snapshot {
 		NodeNetwork: p.state.Config().NodeNetwork == datastore.NetworkEnabled,
 		IsEmpty:     len(p.pools)+len(p.state.blocks.Items)+len(p.state.affinities.Items)+len(p.state.intents.Items) == 0,
 	}
-	for i := range p.pools {
-		s.Pools = append(s.Pools, p.describePool(i))
+	for i, isActive := range pool.AreActive(p.pools) {
+		s.Pools = append(s.Pools, p.describePool(i, isActive))
 	}
 	for _, u := range p.use {
 		s.Nodes = append(s.Nodes, *u)

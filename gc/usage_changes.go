@@ -48,6 +48,9 @@ func (u *usageChanges) noteBlock(cidr netip.Prefix, before, after *blockRecord) 
 func (u *usageChanges) noteSnapshot(s Snapshot) {
 	*u = usageChanges{}
 	for _, p := range s.Pools {
+		if p.IsInactive {
+			continue
+		}
 		room := poolRoom{cidr: p.Pool.Spec.CIDR, left: math.MaxInt64}
 		if p.Usage.Available.IsInt64() {
 			room.left = p.Usage.Available.Int64()

@@ -81,12 +81,17 @@ func (c *Client) Utilization(ctx context.Context, pools ...string) (Utilization,
 // UtilizationOf counts the addresses of pools that are in use in blocks, and returns the pools
 // in the given order. reserved has all reservations and [pool.SuccessorGateways]. An address whose
 // cooldown has passed still counts as cooling, unless [block.Block.Collect] was called before.
+// A pool that is not active has no available addresses. Those that are not in use count as reserved.
 func UtilizationOf(pools []pool.Pool, reserved []pool.Reservation, blocks []block.Block) Utilization {
 	var out Utilization
 	unassignable := make([]pool.Unassignable, len(pools))
 	tallies := make([]pool.Tally, len(pools))
+	isActive := pool.AreActive(pools)
 	for i, p := range pools {
 		unassignable[i] = pool.NewUnassignable(p, reserved)
+		if !isActive[i] {
+			unassignable[i] = allUnassignable(p.Spec.CIDR)
+		}
 		tallies[i] = pool.NewTally(p.Spec.CIDR, unassignable[i])
 		out.Pools = append(out.Pools, PoolUtilization{Name: p.Name, CIDR: p.Spec.CIDR})
 	}
@@ -124,7 +129,7 @@ func tallyBlock(b block.Block, u pool.Unassignable, ofPool *pool.Tally) pool.Usa
 	return own.Usage()
 }
 
-// allUnassignable returns the unassignable addresses of a block from which nothing is handed out:
+// allUnassignable returns the unassignable addresses of a block or a pool from which nothing is handed out:
 // all of them.
 func allUnassignable(cidr netip.Prefix) pool.Unassignable {
 	return pool.NewUnassignable(pool.Pool{Spec: pool.Spec{CIDR: cidr, BlockSize: cidr.Bits()}},

@@ -227,7 +227,7 @@ func (r *reporter) updateStatus(ctx context.Context, last *poolReport, p pool.Po
 		switch {
 		case begun && c.Type != v1alpha1.ConditionOverlapping: // the condition Allocatable has an Event already
 			r.emitEvent(ctx, p, corev1.EventTypeWarning, c.Type, c.Message)
-		case ended && c.Type == v1alpha1.ConditionExhausted:
+		case ended && c.Type == v1alpha1.ConditionExhausted && c.Reason == reasonLeft:
 			r.emitEvent(ctx, p, corev1.EventTypeNormal, "Recovered", c.Message)
 		}
 	}

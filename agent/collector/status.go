@@ -21,6 +21,7 @@ const (
 	reasonNoneLeft  = "NoAddressLeft"
 	reasonCooling   = "AddressesCooling" // no address is free, but some are cooling
 	reasonLeft      = "AddressesLeft"
+	reasonInactive = "NotActive"
 	reasonOverlap   = pool.ReasonCIDROverlap
 	reasonNoOverlap = "NoOverlap"
 	reasonCluster   = "ClusterAddresses"
@@ -75,6 +76,8 @@ func exhaustedCondition(p gc.PoolUse) metav1.Condition {
 		return newCondition(p.Pool, v1alpha1.ConditionExhausted, true, reason, message)
 	}
 	switch {
+	case p.IsInactive:
+		return newCondition(p.Pool, v1alpha1.ConditionExhausted, false, reasonInactive, "the pool is not active, so it allocates no IP addresses")
 	case p.Usage.Available.Sign() > 0:
 		return newCondition(p.Pool, v1alpha1.ConditionExhausted, false, reasonLeft, "the pool has free IP addresses")
 	case p.Usage.Cooling.Sign() > 0 && plan.ForServices(p.Pool): // ipCooldownSeconds cannot shorten the one-minute cooldown of Services

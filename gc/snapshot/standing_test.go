@@ -45,8 +45,8 @@ func TestStandings(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v", name, got, tc.want)
 		}
 		s := snapshot.Snapshot{Pools: []pool.Pool{p}}
-		if u := s.Utilization(s.Reserved()).Pools[0]; u.Available.Sign() == 0 {
-			t.Errorf("%s: no address is available, %+v", name, u.Usage)
+		if u := s.Utilization(s.Reserved()).Pools[0]; (u.Available.Sign() > 0) != got.Serves() {
+			t.Errorf("%s: exactly an active pool has available addresses, but it has %+v", name, u.Usage)
 		}
 	}
 }

@@ -216,12 +216,10 @@ func parsePoolReference(want string) (match func(Pool) bool, reason string) {
 	return func(p Pool) bool { return p.Spec.CIDR == c.Masked() || slices.Contains(p.FormerCIDRs, c.Masked()) }, ""
 }
 
-// collectorActivates is the advice for a pool that nobody has activated.
-const collectorActivates = `the collector (allod-gc) activates new and changed pools; if this lasts, run "allod-agent status"`
-
 // checkEligible returns why p cannot serve r, or "". It ignores the selectors. winner is the overlapping
 // pool that goes before p, or nil.
 func checkEligible(p Pool, winner *Pool, lans LANs, r Request) string {
+	whyInactive := checkActive(p, winner)
 	switch s := p.Spec; {
 	case p.Family() != r.Family:
 		return fmt.Sprintf("it is an %v pool, but the request is for %v", p.Family(), r.Family)
@@ -229,22 +227,8 @@ func checkEligible(p Pool, winner *Pool, lans LANs, r Request) string {
 		return fmt.Sprintf("it is in the default address space, but the network has ipam.addressSpace %q", r.AddressSpace)
 	case s.AddressSpace != r.AddressSpace:
 		return fmt.Sprintf(`it is in address space %s; it serves only networks whose configuration has "addressSpace": %[1]q under "ipam"`, s.AddressSpace)
-	case p.CheckFeatures() != nil:
-		return p.CheckFeatures().Error()
-	case p.Deleting:
-		return "it is being deleted, and applying it again does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"
-	case s.Disabled:
-		return "it is disabled (spec.disabled)"
-	case p.Status.ObservedGeneration != p.Generation:
-		return "it is not active yet: " + collectorActivates
-	case !p.Status.Allocatable:
-		return fmt.Sprintf("it is not active (%s: %s)", p.Status.Reason, p.Status.Message)
-	case !p.Status.Finalizer:
-		return "it is not active yet (its finalizer is missing): " + collectorActivates
-	case winner != nil && p.SuccessorOf(*winner):
-		return fmt.Sprintf("it takes over from pool %s when that is deleted", winner.Name)
-	case winner != nil:
-		return fmt.Sprintf("it overlaps pool %s (%v), which takes precedence", winner.Name, winner.Spec.CIDR)
+	case whyInactive != "":
+		return whyInactive
 	case len(r.Requested) == 0 && s.AssignmentMode == Manual && s.AddressSpace == "":
 		return "it is used only by requests that name it (spec.assignmentMode Manual)"
 	case !s.Allows(r.Use):

@@ -178,8 +178,8 @@ func TestCommandsAndCollectorCountTheFreeAddressesOfALAN(t *testing.T) {
 	})
 }
 
-// The first address is the gateway of the pool inner, although it is free in the pool that goes first.
-func TestOverlappingPoolIsCountedByItsOwnSettings(t *testing.T) {
+// The second pool waits, as during a rename. The addresses that it does not use may be in use in the first.
+func TestInactivePoolHasNoFreeAddresses(t *testing.T) {
 	cidr := netip.PrefixFrom(addrOf(0), 30)
 	s := snapshot.Snapshot{
 		Pools: pool.Admit([]pool.Pool{
@@ -188,8 +188,8 @@ func TestOverlappingPoolIsCountedByItsOwnSettings(t *testing.T) {
 		}, nil),
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.PrefixFrom(addrOf(2), 32)}}},
 	}
-	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{IsSegment: true} }).Pools[1]; got.Available.Int64() != 1 {
-		t.Errorf("%v addresses are free, want 1", got.Available)
+	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{IsSegment: true} }).Pools[1]; got.Available.Sign() != 0 || got.Reserved.Int64() != 4 {
+		t.Errorf("got %+v, want only reserved addresses", got.Usage)
 	}
 }
 
@@ -201,7 +201,7 @@ func TestBlockOfNoPoolTakesNoEndOfAPool(t *testing.T) {
 	}
 	b, _ = b.Allocate(block.Request{N: 8, Handle: "h", Type: block.Workload, Owner: block.Owner{Node: "a"}, Now: now})
 	s := snapshot.Snapshot{
-		Pools:  []pool.Pool{{Name: "small", Spec: pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 30), BlockSize: 30}.WithDefaults()}},
+		Pools:  pool.Admit([]pool.Pool{{Name: "small", Spec: pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 30), BlockSize: 30}.WithDefaults()}}, nil),
 		Blocks: []snapshot.Block{{Block: b.Relabel("small", nil)}},
 	}
 	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{} }).Pools[0]; got.Available.Int64() != 2 {
@@ -212,7 +212,7 @@ func TestBlockOfNoPoolTakesNoEndOfAPool(t *testing.T) {
 func TestFreeAddressesOfAHugePoolAreFewRuns(t *testing.T) {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("fd00::1")}}
 	s := snapshot.Snapshot{
-		Pools:        []pool.Pool{{Name: "v6", Spec: spec.WithDefaults()}},
+		Pools:        pool.Admit([]pool.Pool{{Name: "v6", Spec: spec.WithDefaults()}}, nil),
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.MustParsePrefix("fd00::1:0/112")}}},
 	}
 	var got []string

@@ -29,7 +29,7 @@ func (r Run) Size() *big.Int {
 	return size.Add(size, big.NewInt(1))
 }
 
-// ListFree yields the addresses of p that [CountAddresses] calls available, range by range. s is the address space of p.
+// ListFree yields the addresses of p that [CountAddresses] calls available, range by range. p is active, and s is its address space.
 // onlyRange may be the name of a range. The work depends on the number of runs, and not on their size.
 func ListFree(s snapshot.Snapshot, p pool.Pool, onlyRange string, findNetworks func(poolName string) fullness.Networks) iter.Seq[Run] {
 	return func(yield func(Run) bool) {

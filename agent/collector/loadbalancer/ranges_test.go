@@ -150,6 +150,17 @@ func TestRanges(t *testing.T) {
 			w.apply("blue", asksFor(""))
 			w.expectPlain("blue", "10.9.1.2")
 		},
+		"a Service keeps an end of a subnet that gets a gateway, and no other gets one": func(w *world) {
+			w.pool("lan", "10.9.0.0/30")
+			w.serve("old")
+			w.expectPlain("old", "10.9.0.0")
+			w.pool("lan", "10.9.0.0/30", func(s *pool.Spec) { s.Gateway.Addr = netip.MustParseAddr("10.9.0.1") })
+			w.serve("second")
+			w.serve("third")
+			w.expectPlain("old", "10.9.0.0")
+			w.expectPlain("second", "10.9.0.2")
+			w.expect("third", "", plan.PoolExhausted)
+		},
 		"a Service that is created again leaves an address outside its range": func(w *world) {
 			w.pool("lan", lanCIDR, ranges(named("blue", "10.9.0.1")))
 			w.serve("web", fromPool("lan/blue"))

@@ -110,8 +110,9 @@ whether it assigns addresses:
 avoid it while they can use another pool. After you have removed network lan, apply the pool
 again to remove the name.
 
-Addresses outside the ranges of a pool count as RESERVED. The column ADDRESS SPACE appears if
-a row is not in the default space; for NetBox it is the VRF.
+Addresses outside the ranges of a pool count as RESERVED, and so do the unused ones of a pool
+that is not active. The column ADDRESS SPACE appears if a row is not in the default space; for
+NetBox it is the VRF.
 
 A reserved address is IN USE if it was assigned before the reservation, or as a static address.
 The OWNER of an address that Services share is "group NAMESPACE/KEY", followed by their names.

@@ -117,7 +117,10 @@ func drawSnapshot(rt *rapid.T, now time.Time) snapshot.Snapshot {
 		if i > 0 {
 			p.Succeeds = rapid.SampledFrom([]string{"", "u0"}).Draw(rt, "succeeds")
 		}
-		p.Status.Allocatable = rapid.Bool().Draw(rt, "allocatable")
+		p.Status = pool.Status{Finalizer: true, Allocatable: true, Reason: pool.ReasonOK, ObservedGeneration: p.Generation}
+		if rapid.Bool().Draw(rt, "refused") {
+			p.Status.Allocatable, p.Status.Reason = false, pool.ReasonInvalid
+		}
 		s.Pools = append(s.Pools, p)
 	}
 	for i := range rapid.IntRange(0, 2).Draw(rt, "reservations") {

@@ -17,7 +17,7 @@ import (
 func TestPoolRowHasTheStanding(t *testing.T) {
 	p := snapshottest.Pool() // which nobody has admitted
 	row, want := PoolRows(snapshot.Snapshot{Pools: []pool.Pool{p}}, Surroundings{})[0], snapshot.Standings([]pool.Pool{p})[p.Name]
-	if row.Status != want.Status || row.Message != want.Message || row.Message == "" || row.Available == "0" {
+	if row.Status != want.Status || row.Message != want.Message || row.Message == "" || row.Available != "0" {
 		t.Errorf("row %+v, want %+v", row, want)
 	}
 }

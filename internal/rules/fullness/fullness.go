@@ -60,6 +60,9 @@ func (r Remainder) In(part pool.AddressRange, u pool.Usage) Remainder {
 // ListUnusable returns the available addresses that do not count as free. The network address is one of them, although a pod
 // under ptp can get it, because no record says whether the next pod will be on a LAN.
 func (r Remainder) ListUnusable(findNetworks func(poolName string) Networks) []netip.Addr {
+	if r.Usage.Available.Sign() == 0 { // A pool that is not active has none, whatever its records leave.
+		return nil
+	}
 	addrs := ListEnds(r.Pool)
 	if DependsOnRouters(r.Pool, r.Usage) {
 		addrs = append(addrs, findNetworks(r.Pool.Name).Routers...)

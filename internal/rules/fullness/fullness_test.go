@@ -21,6 +21,8 @@ func TestListUnusable(t *testing.T) {
 	forPods := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	lan, forServices := forPods, forPods
 	lan.AssignmentMode, forServices.AllowedUses = pool.Manual, []pool.Use{pool.UseLoadBalancer}
+	besideRouter := forServices
+	besideRouter.Gateway.Addr = netip.MustParseAddr("10.0.0.254")
 	const many = "10.0.0.0 10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.255"
 	for name, tt := range map[string]struct {
 		spec             pool.Spec
@@ -34,6 +36,7 @@ func TestListUnusable(t *testing.T) {
 		"many of a pod network":  {forPods, many, "[10.0.0.0 10.0.0.255]", false},
 		"many of a LAN":          {lan, many, "[10.0.0.0 10.0.0.1 10.0.0.255]", false},
 		"the last, for Services": {forServices, "10.0.0.255", "[]", false},
+		"the same, with a gateway": {besideRouter, "10.0.0.1 10.0.0.255", "[10.0.0.255]", false},
 		"the last of two":        {pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.2/31")}, "10.0.0.3", "[]", false},
 		"the ends of IPv6":       {pool.Spec{CIDR: netip.MustParsePrefix("fd00::/120")}, "fd00:: fd00::ff", "[fd00::]", false},
 	} {
