@@ -50,11 +50,6 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 	if a.reservations, err = c.readReservations(ctx); err != nil {
 		return ipam.Assigned{}, err
 	}
-	if len(r.Pools4) > 1 || len(r.Pools6) > 1 {
-		if a.pools, err = c.readPools(ctx); err != nil {
-			return ipam.Assigned{}, err
-		}
-	}
 	isFirstAdd := len(held) == 0
 	got, err = c.attachToVM(ctx, k, a, isFirstAdd)
 	if err != nil {
@@ -228,6 +223,15 @@ func (a arrival) mayLackRecord(chosen selection) bool {
 func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.Located) (selection, error) {
 	for _, s := range slots {
 		if err := a.LookUpLabelsFor(ctx, s.Pool); err != nil {
+			return selection{}, err
+		}
+	}
+	isInUnnamedPool := func(s ipam.Located) bool {
+		return a.findTie(s.Addr, s.Slot) != kept.None && !s.Pool.Named(slices.Concat(a.Pools4, a.Pools6))
+	}
+	if a.pools == nil && slices.ContainsFunc(slots, isInUnnamedPool) { // The request may have another name for that pool.
+		var err error
+		if a.pools, err = c.readPools(ctx); err != nil {
 			return selection{}, err
 		}
 	}

@@ -21,7 +21,7 @@ const (
 	reasonNoneLeft  = "NoAddressLeft"
 	reasonCooling   = "AddressesCooling" // no address is free, but some are cooling
 	reasonLeft      = "AddressesLeft"
-	reasonInactive = "NotActive"
+	reasonInactive  = "NotActive"
 	reasonOverlap   = pool.ReasonCIDROverlap
 	reasonNoOverlap = "NoOverlap"
 	reasonCluster   = "ClusterAddresses"

@@ -46,7 +46,7 @@ func TestStatusOf(t *testing.T) {
 	}{
 		"some are left":      {use("a", "10.0.0.0/30", 2, 1), nil, "4 2 1 0 1 Exhausted=False/AddressesLeft Overlapping=False/NoOverlap", ""},
 		"none is left":       {use("a", "10.0.0.0/30", 4, 0), nil, "4 4 0 0 0 Exhausted=True/NoAddressLeft Overlapping=False/NoOverlap", "add a pool"},
-		"it is not active": {inactive, nil, "4 4 0 0 0 Exhausted=False/NotActive Overlapping=False/NoOverlap", ""},
+		"it is not active":   {inactive, nil, "4 4 0 0 0 Exhausted=False/NotActive Overlapping=False/NoOverlap", ""},
 		"the last ones cool": {use("a", "10.0.0.0/30", 3, 1), nil, "4 3 1 0 0 Exhausted=True/AddressesCooling Overlapping=False/NoOverlap", "ipCooldownSeconds"},
 		"more than 64 bits":  {use("a", "fd00::/48", 1, 0), nil, "1208925819614629174706176 1 0 0 1208925819614629174706175 Exhausted=False/AddressesLeft Overlapping=False/NoOverlap", ""},
 		"others overlap":     {wide[0], wide, "16777216 0 0 0 16777216 Exhausted=False/AddressesLeft Overlapping=True/CIDROverlap", "p0 (10.0.0.0/16), p1 (10.1.0.0/16), p2 (10.2.0.0/16), p3 (10.3.0.0/16), p4 (10.4.0.0/16), 2 more;"},

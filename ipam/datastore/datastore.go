@@ -268,7 +268,7 @@ type Store struct {
 	// Spaces is nil in a store that has only the default address space.
 	Spaces *Spaces
 
-	// PoolStatus stores what admission has decided for e.Value ([pool.Decide]), including Succeeds, but not its
+	// PoolStatus stores what admission has decided for e.Value ([pool.Decide]), including Succeeds and FormerNames, but not its
 	// spec, with the preconditions and errors of Update. If it removes the finalizer of a pool that is marked as deleted, the
 	// pool is deleted, unless another writer's finalizer holds it. The returned entry is then
 	// the last one.

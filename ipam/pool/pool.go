@@ -98,6 +98,8 @@ type Pool struct {
 	Created    time.Time // given by the store
 	Deleting   bool      // deletion has been asked for
 	Succeeds   string    // UID of the pool whose range it takes over, see [Pool.SuccessorOf]
+	// FormerNames are the names of the pools from which it has taken over, directly or not, the oldest first; see [FindMeant].
+	FormerNames []string
 	// NamedBy lists the networks that name the pool in their configuration, sorted. Only networks
 	// that have asked for an address are known. Other networks avoid the pool, see [Select].
 	NamedBy []string

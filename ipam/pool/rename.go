@@ -26,7 +26,7 @@ func decideRenames(pools []Pool, ev Evidence) map[string]rename {
 		r := rename{old.Name, findRenameObstacle(old, *p, ev)}
 		renames[p.Name] = r
 		if r.obstacle == (Obstacle{}) {
-			p.Succeeds = old.UID
+			p.Succeeds, p.FormerNames = old.UID, old.formerNamesOfSuccessor()
 			p.FormerCIDRs, p.FormerCIDRsWithoutPods = old.FormerCIDRs, old.FormerCIDRsWithoutPods // Its pods still run.
 		}
 	}

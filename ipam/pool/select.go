@@ -157,27 +157,25 @@ func (s *Selection) avoidPoolsOfOtherNetworks(network string) {
 	}
 }
 
-// explainMissingPool says that no pool has a name or CIDR. If a pool had it and was split, the text names
-// the parts. Otherwise it names the pools that r could have meant.
+// explainMissingPool says that no pool has a name or CIDR. If a pool had it and was renamed or split, the text names
+// the successors. Otherwise it names the pools that r could have meant.
 func explainMissingPool(pools []Pool, want string, r Request) string {
-	var parts, others []string
-	isAnyRenamed := false
+	var successors, others []string
+	for _, p := range FindMeant(pools, want) {
+		successors = append(successors, p.Name)
+	}
 	for _, p := range pools {
-		if p.PartOf(want) {
-			parts = append(parts, p.Name)
-		}
 		isActive := !p.Deleting && p.Status.Allocatable
 		if isActive && p.Family() == r.Family && p.Spec.AddressSpace == r.AddressSpace && p.Spec.Allows(r.Use) {
 			others = append(others, p.Name)
-			isAnyRenamed = isAnyRenamed || p.Succeeds != ""
 		}
 	}
 	const none = "there is no such pool"
 	switch {
-	case len(parts) > 1: // A single successor comes from a rename.
-		return none + "; if it was split, name its parts: " + listNames(parts)
-	case isAnyRenamed:
-		return fmt.Sprintf("%s; if it was renamed, use its new name. The %s pools are %s", none, r.Family, listNames(others))
+	case len(successors) > 1:
+		return none + "; it was split, so name its parts: " + listNames(successors)
+	case len(successors) == 1:
+		return fmt.Sprintf("%s; it was renamed to %s, so name that", none, successors[0])
 	case len(others) > 0:
 		return fmt.Sprintf("%s; create it, or use one of the %s pools: %s", none, r.Family, listNames(others))
 	}
@@ -192,15 +190,6 @@ func listNames(names []string) string {
 		names = append(names[:most], "…")
 	}
 	return strings.Join(names, ", ")
-}
-
-// PartOf reports whether p has come from a split of the pool with the name or CIDR want. That pool may be
-// gone, so p counts if it is a successor and either is named like a part of want or begins inside want.
-func (p Pool) PartOf(want string) bool {
-	cidr, _ := netip.ParsePrefix(want) // for a name this is the zero Prefix, which contains nothing
-	number, named := strings.CutPrefix(p.Name, want+"-")
-	named = named && strings.Trim(number, "-0123456789") == "" // a part may have been split again
-	return p.Succeeds != "" && (named || cidr.Contains(p.Spec.CIDR.Addr()))
 }
 
 // parsePoolReference returns a function that matches the pool that want names: by its name, by its present

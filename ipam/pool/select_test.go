@@ -93,10 +93,14 @@ func TestSelect(t *testing.T) {
 			"requested and split", admitted(valid("v4-1", "10.0.128.0/17", succeeds), valid("v4-0-0", "10.0.0.0/18", succeeds), valid("v4-2", "10.3.0.0/16"), valid("v4-b-0", "10.4.0.0/16", succeeds)),
 			request(requested("v4", "10.0.0.0/16", "v")), nil,
 			[]string{
-				"v4: there is no such pool; if it was split, name its parts: v4-0-0, v4-1",
-				"10.0.0.0/16: there is no such pool; if it was split, name its parts: v4-0-0, v4-1",
-				"v: there is no such pool; if it was renamed, use its new name",
+				"v4: there is no such pool; it was split, so name its parts: v4-0-0, v4-1",
+				"10.0.0.0/16: there is no such pool; it was split, so name its parts: v4-0-0, v4-1",
+				"v: there is no such pool; create it",
 			},
+		},
+		{
+			"requested and renamed", onePool(succeeds, func(p *Pool) { p.FormerNames = []string{"old"} }), request(requested("old/static")), nil,
+			[]string{"old/static: there is no such pool; it was renamed to a"},
 		},
 		{"an empty name", two, request(requested("")), nil, []string{": there is no such pool"}},
 

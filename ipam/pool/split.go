@@ -40,7 +40,7 @@ func Split(p Pool, n int, gateways []netip.Addr) ([]Pool, error) {
 	parts := make([]Pool, n)
 	var errs []error
 	for i := range parts {
-		part := Pool{Name: fmt.Sprintf("%s-%d", p.Name, i), Succeeds: p.UID, Spec: p.Spec}
+		part := Pool{Name: fmt.Sprintf("%s-%d", p.Name, i), Succeeds: p.UID, FormerNames: p.formerNamesOfSuccessor(), Spec: p.Spec}
 		part.Spec.AllowedUses = slices.Clone(p.Spec.AllowedUses)
 		part.Spec.CIDR = grid.block(u128{lo: uint64(i)})
 		if fixed := p.Spec.Gateway.Addr; fixed.IsValid() {

@@ -29,16 +29,16 @@ func TestListUnusable(t *testing.T) {
 		available, want  string
 		hasOnlyBroadcast bool
 	}{
-		"nothing":                {forPods, "", "[]", false},
-		"one":                    {forPods, "10.0.0.7", "[]", false},
-		"the broadcast address":  {forPods, "10.0.0.255", "[10.0.0.255]", true},
-		"the router and another": {forPods, "10.0.0.1 10.0.0.7", "[10.0.0.1]", false},
-		"many of a pod network":  {forPods, many, "[10.0.0.0 10.0.0.255]", false},
-		"many of a LAN":          {lan, many, "[10.0.0.0 10.0.0.1 10.0.0.255]", false},
-		"the last, for Services": {forServices, "10.0.0.255", "[]", false},
+		"nothing":                  {forPods, "", "[]", false},
+		"one":                      {forPods, "10.0.0.7", "[]", false},
+		"the broadcast address":    {forPods, "10.0.0.255", "[10.0.0.255]", true},
+		"the router and another":   {forPods, "10.0.0.1 10.0.0.7", "[10.0.0.1]", false},
+		"many of a pod network":    {forPods, many, "[10.0.0.0 10.0.0.255]", false},
+		"many of a LAN":            {lan, many, "[10.0.0.0 10.0.0.1 10.0.0.255]", false},
+		"the last, for Services":   {forServices, "10.0.0.255", "[]", false},
 		"the same, with a gateway": {besideRouter, "10.0.0.1 10.0.0.255", "[10.0.0.255]", false},
-		"the last of two":        {pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.2/31")}, "10.0.0.3", "[]", false},
-		"the ends of IPv6":       {pool.Spec{CIDR: netip.MustParsePrefix("fd00::/120")}, "fd00:: fd00::ff", "[fd00::]", false},
+		"the last of two":          {pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.2/31")}, "10.0.0.3", "[]", false},
+		"the ends of IPv6":         {pool.Spec{CIDR: netip.MustParsePrefix("fd00::/120")}, "fd00:: fd00::ff", "[fd00::]", false},
 	} {
 		available := strings.Fields(tt.available)
 		r := Remainder{

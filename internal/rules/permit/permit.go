@@ -21,7 +21,7 @@ type Request struct {
 	Requested []string
 	// HadRequested says that the owner named a pool or an address when it got the address that it has.
 	HadRequested bool
-	// Pools are all pools of the address space. They are needed only for an address that the owner has, if several are requested.
+	// Pools are all pools of the address space. They are needed only for an address that the owner has in a pool that it does not name.
 	Pools     []pool.Pool
 	Use       pool.Use
 	Namespace pool.Namespace

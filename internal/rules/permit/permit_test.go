@@ -211,6 +211,7 @@ func TestRenameMovesNoOwnerToAnotherPool(t *testing.T) {
 		return pool.Pool{Name: name, Succeeds: succeeds, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}.WithDefaults()}
 	}
 	old, waiting, renamed := of("old", "10.0.0.0/24", ""), of("new", "10.0.0.0/24", ""), of("new", "10.0.0.0/24", "uid")
+	renamed.FormerNames = []string{"old"}
 	more, third := of("more", "10.1.0.0/24", ""), of("third", "10.2.0.0/24", "")
 	for name, tt := range map[string]struct {
 		pools     []pool.Pool // the first has the address
@@ -219,7 +220,9 @@ func TestRenameMovesNoOwnerToAnotherPool(t *testing.T) {
 	}{
 		"the network is changed first": {[]pool.Pool{old, waiting, more}, []string{"new/static", "more"}, Granted},
 		"the network is changed last":  {[]pool.Pool{renamed, more}, []string{"old", "more"}, Granted},
-		"only the old name":            {[]pool.Pool{renamed, more}, []string{"old"}, Another},
+		"only the old name":            {[]pool.Pool{renamed, more}, []string{"old"}, Granted},
+		"the old name is another's":    {[]pool.Pool{renamed, more, of("old", "10.2.0.0/24", "")}, []string{"old", "more"}, Another},
+		"a typo after a rename":        {[]pool.Pool{renamed, more}, []string{"unknown", "more"}, Another},
 		"a move to other pools":        {[]pool.Pool{renamed, more, third}, []string{"third", "more"}, Another},
 		"a move with a typo":           {[]pool.Pool{old, more}, []string{"unknown", "more"}, Another},
 	} {

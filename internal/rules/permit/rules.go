@@ -39,26 +39,23 @@ var rules = []rule{
 	{Reserved, checkReserved, map[Way]Outcome{Automatic: Another}, nil},
 }
 
-func checkPool(r Request, p pool.Pool, _ netip.Addr) string {
+func checkPool(r Request, p pool.Pool, addr netip.Addr) string {
 	hasLeftManualPool := len(r.Requested) == 0 && r.HadRequested && p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == ""
-	if hasLeftManualPool || (!p.Named(r.Requested) && !slices.ContainsFunc(r.Requested, p.PartOf) && !r.hasOtherNameOf(p)) {
+	if hasLeftManualPool || (!p.Named(r.Requested) && !r.meansPoolWith(p, addr)) {
 		return fmt.Sprintf("it is in IP pool %s, which the request does not name", p.Name)
 	}
 	return ""
 }
 
-// hasOtherNameOf reports whether the request may mean p by its future or its former name. Without this, a rename would move the
-// owner to another of the requested pools. A request with a single name fails instead, which takes no address away.
-func (r Request) hasOtherNameOf(p pool.Pool) bool {
-	if len(r.Requested) < 2 || len(r.Pools) == 0 {
-		return false
+// meansPoolWith reports whether the request means a pool that contains the address addr of p: p by a former name, or a pool
+// that is about to take over from p. Without this, a rename or a split would move the owner to another of the requested pools.
+func (r Request) meansPoolWith(p pool.Pool, addr netip.Addr) bool {
+	pools := r.Pools
+	if len(pools) == 0 {
+		pools = []pool.Pool{p}
 	}
-	return slices.ContainsFunc(r.Requested, func(name string) bool {
-		i := slices.IndexFunc(r.Pools, func(q pool.Pool) bool { return q.Named([]string{name}) })
-		if i < 0 {
-			return p.Succeeds != ""
-		}
-		return r.Pools[i].Spec.CIDR == p.Spec.CIDR
+	return slices.ContainsFunc(r.Requested, func(want string) bool {
+		return slices.ContainsFunc(pool.FindMeant(pools, want), func(meant pool.Pool) bool { return meant.Spec.CIDR.Contains(addr) })
 	})
 }
 

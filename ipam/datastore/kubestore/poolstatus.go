@@ -61,7 +61,7 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 	if finalizers != nil {
 		meta["finalizers"] = finalizers
 	}
-	if annotations := planSuccession(from, e.Value.Succeeds); len(annotations) > 0 {
+	if annotations := planSuccession(from, e.Value); len(annotations) > 0 {
 		meta["annotations"] = annotations
 	}
 	if len(meta) == 0 && !needsStatusWrite {
@@ -82,11 +82,11 @@ func (t poolStatus) storeStatus(ctx context.Context, e poolEntry) (poolEntry, er
 	return t.patch(ctx, e, "status", nil, status)
 }
 
-// planSuccession returns the annotation that stores [pool.Pool.Succeeds], unless the object has it or needs none.
-func planSuccession(from *origin, succeeds string) map[string]string {
+// planSuccession returns the annotations that store from which pools p has taken over, unless the object has them or needs none.
+func planSuccession(from *origin, p pool.Pool) map[string]string {
 	var have map[string]string
 	_ = json.Unmarshal(from.meta["annotations"], &have) // an object may have none
-	want := v1alpha1.FromPool(pool.Pool{Succeeds: succeeds}).Annotations
+	want := v1alpha1.FromPool(pool.Pool{Succeeds: p.Succeeds, FormerNames: p.FormerNames}).Annotations
 	maps.DeleteFunc(want, func(key, value string) bool { return have[key] == value })
 	return want
 }

@@ -106,7 +106,7 @@ func TestPoolStatus(t *testing.T) {
 
 // A pool that takes over from a deleted one says so in the write of its finalizer, and only once.
 func TestPoolStatusStoresTheSuccession(t *testing.T) {
-	const annotations = `"annotations":{"ipam.allod.io/succeeds":"old"}`
+	const annotations = `"annotations":{"ipam.allod.io/former-names":"[\"lan\"]","ipam.allod.io/succeeds":"old"}`
 	before := poolText("1", "", "")
 	after := strings.Replace(poolText("2", ours, ""), `"uid"`, annotations+`,"uid"`, 1)
 	for stored, want := range map[string]bool{before: true, after: false} {
@@ -121,6 +121,7 @@ func TestPoolStatusStoresTheSuccession(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		e.Value.FormerNames = []string{"lan"}
 		e.Value.Succeeds, e.Value.Status = "old", pool.Status{Finalizer: true, Allocatable: true, Reason: "OK"}
 		if _, err := s.Store().PoolStatus(t.Context(), e); err != nil {
 			t.Fatal(err)

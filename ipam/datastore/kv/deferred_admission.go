@@ -98,7 +98,7 @@ func (t deferredPools) storeStatus(ctx context.Context, e datastore.Entry[string
 		if e.Value.Succeeds != "" {
 			annotations := map[string]string{}
 			maps.Copy(annotations, toStore.Annotations)
-			annotations[record.AnnotationSucceeds] = e.Value.Succeeds
+			maps.Copy(annotations, record.FromPool(pool.Pool{Succeeds: e.Value.Succeeds, FormerNames: e.Value.FormerNames}).Annotations)
 			toStore.Annotations = annotations
 		}
 		if toStore.DeletionTimestamp != nil && len(toStore.Finalizers) == 0 {

@@ -20,11 +20,11 @@ func TestStatusStoresTheSuccession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.Value.Succeeds = "uid-of-old"
+	e.Value.Succeeds, e.Value.FormerNames = "uid-of-old", []string{"old"}
 	if _, err := s.PoolStatus(t.Context(), e); err != nil {
 		t.Fatal(err)
 	}
-	if e, err = s.Pools.Get(t.Context(), "new"); err != nil || e.Value.Succeeds != "uid-of-old" {
+	if e, err = s.Pools.Get(t.Context(), "new"); err != nil || e.Value.Succeeds != "uid-of-old" || len(e.Value.FormerNames) != 1 {
 		t.Errorf("got %+v, %v", e.Value, err)
 	}
 }

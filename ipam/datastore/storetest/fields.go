@@ -179,7 +179,7 @@ func poolSamples() []pool.Pool {
 	} {
 		s := base
 		change(&s)
-		out = append(out, pool.Pool{Name: "p", Spec: withDefaults(s), Succeeds: "the UID of another", NamedBy: []string{"back", "front, or \"lan\""}})
+		out = append(out, pool.Pool{Name: "p", Spec: withDefaults(s), Succeeds: "the UID of another", FormerNames: []string{"oldest", "old"}, NamedBy: []string{"back", "front, or \"lan\""}})
 	}
 	return out
 }

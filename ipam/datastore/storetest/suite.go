@@ -184,10 +184,10 @@ func withDefaults(s pool.Spec) pool.Spec { return s.WithDefaults() }
 // fields.
 func givenPool(p pool.Pool) any {
 	return struct {
-		Name, Succeeds string
-		NamedBy        []string
-		Spec           pool.Spec
-	}{p.Name, p.Succeeds, p.NamedBy, p.Written()}
+		Name, Succeeds       string
+		FormerNames, NamedBy []string
+		Spec                 pool.Spec
+	}{p.Name, p.Succeeds, p.FormerNames, p.NamedBy, p.Written()}
 }
 
 func poolFixture() fixture[string, pool.Pool] {

@@ -67,7 +67,7 @@ func TestRecordsHaveEveryField(t *testing.T) {
 func TestRecordsAreTheSameText(t *testing.T) {
 	created := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 	p := pool.Pool{
-		Name: "lan", UID: "u", Generation: 3, Created: created, Succeeds: "older",
+		Name: "lan", UID: "u", Generation: 3, Created: created, Succeeds: "older", FormerNames: []string{"old"},
 		Spec:   pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{First: true}, NodeSelector: "zone=a", NATOutgoing: true}.WithDefaults(),
 		Status: pool.Status{Finalizer: true, Allocatable: true, Reason: "Ready", Message: "<&>", ObservedGeneration: 3},
 	}

@@ -42,11 +42,13 @@ func (ps pools) canAdopt(a netip.Addr) bool {
 	return slices.ContainsFunc(around, isForServices) && !slices.ContainsFunc(around, isActiveForOtherUse)
 }
 
-// hasName reports whether a pool has this name or CIDR, or was split off the pool that had it. Of
+// hasName reports whether a pool has this name or CIDR, or has taken over from the pool that had it. Of
 // "pool/range" only the pool counts.
-func (ps pools) hasName(name string) bool {
-	poolName, _ := pool.SplitReference(name)
-	return slices.ContainsFunc(ps, func(p pool.Pool) bool { return p.Named([]string{name}) || p.PartOf(poolName) })
+func (ps pools) hasName(name string) bool { return len(pool.FindMeant(ps, name)) > 0 }
+
+// isNameOfPoolWith is hasName for a pool that contains a.
+func (ps pools) isNameOfPoolWith(name string, a netip.Addr) bool {
+	return len(pools(pool.FindMeant(ps, name)).containing(a)) > 0
 }
 
 // satisfies reports whether a satisfies w. Neither the state of a pool nor the addresses of its ranges count:
@@ -62,7 +64,7 @@ func (ps pools) satisfies(w wish, a netip.Addr) bool {
 	}
 	around := ps.containing(a)
 	return slices.ContainsFunc(w.pools, func(name string) bool {
-		return around.hasName(name) || len(around.findRanges(name, pool.FamilyOf(a))) > 0
+		return ps.isNameOfPoolWith(name, a) || len(around.findRanges(name, pool.FamilyOf(a))) > 0
 	})
 }
 

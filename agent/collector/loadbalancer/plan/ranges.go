@@ -108,7 +108,7 @@ func (ps pools) isOutsideRequestedRanges(w wish, a netip.Addr) bool {
 		}
 		return slices.ContainsFunc(w.pools, func(name string) bool {
 			_, rangeName := pool.SplitReference(name)
-			isPoolNamed := pools{p}.hasName(name)
+			isPoolNamed := ps.isNameOfPoolWith(name, a)
 			switch {
 			case !isPoolNamed:
 				return annotation.IsServiceRangeNamed(r.Name, name)

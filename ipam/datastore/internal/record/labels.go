@@ -38,6 +38,10 @@ const (
 	// pool was deleted.
 	AnnotationSucceeds = Group + "/succeeds"
 
+	// annotationFormerNames is written together with AnnotationSucceeds, and has a JSON list. A field of the status would
+	// not outlast a rollback of the CRDs, or a restore by a backup tool.
+	annotationFormerNames = Group + "/former-names"
+
 	// annotationNamedBy is set on a pool and has the names of the networks that name the pool,
 	// as a JSON list. It is not a field of the spec, because the networks write it, not the
 	// operator who applies the pool.
@@ -49,7 +53,7 @@ const (
 )
 
 // ownKeys are the labels and annotations that this version writes, except the labels of nodes, VMs and sticky addresses.
-var ownKeys = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, LabelAddressSpace, annotationPool, AnnotationSucceeds, annotationNamedBy, AnnotationFence}
+var ownKeys = []string{LabelPool, LabelSpace, LabelEmpty, LabelOwner, LabelAddressSpace, annotationPool, AnnotationSucceeds, annotationFormerNames, annotationNamedBy, AnnotationFence}
 
 // NodeLabel returns a label key for a node. Each block with the node's affinity, or with an
 // allocation of the node, has this label. The key has a hash of the node's name, because the

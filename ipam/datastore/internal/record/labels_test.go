@@ -83,7 +83,7 @@ func TestOwnIsWhatIsWritten(t *testing.T) {
 	b := block.Block{CIDR: netip.MustParsePrefix("10.0.0.0/30"), Affinity: owner}.Relabel(strings.Repeat("p", 64), nil)
 	written := map[string]bool{AnnotationFence: true, LabelAddressSpace: true} // by kubestore
 	for _, o := range []Object{
-		FromBlock(b), FromAffinity(datastore.AffinityKey{Owner: owner, CIDR: b.CIDR}, datastore.Affinity{Pool: "v4"}), FromPool(pool.Pool{Succeeds: "u", NamedBy: []string{"front"}}),
+		FromBlock(b), FromAffinity(datastore.AffinityKey{Owner: owner, CIDR: b.CIDR}, datastore.Affinity{Pool: "v4"}), FromPool(pool.Pool{Succeeds: "u", FormerNames: []string{"old"}, NamedBy: []string{"front"}}),
 	} {
 		for _, keys := range []map[string]string{o.Metadata().Labels, o.Metadata().Annotations} {
 			for k := range keys {

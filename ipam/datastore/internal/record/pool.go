@@ -194,30 +194,33 @@ func (s PoolSpec) parse() (pool.Spec, error) {
 
 // formatPoolAnnotations returns the annotations of a pool, nil for none.
 func formatPoolAnnotations(p pool.Pool) map[string]string {
-	var m map[string]string
+	m := map[string]string{}
 	if p.Succeeds != "" {
-		m = map[string]string{AnnotationSucceeds: p.Succeeds}
+		m[AnnotationSucceeds] = p.Succeeds
 	}
-	if names, err := json.Marshal(p.NamedBy); err == nil && len(p.NamedBy) > 0 {
-		if m == nil {
-			m = map[string]string{}
+	for key, names := range map[string][]string{annotationFormerNames: p.FormerNames, annotationNamedBy: p.NamedBy} {
+		if list, err := json.Marshal(names); err == nil && len(names) > 0 {
+			m[key] = string(list)
 		}
-		m[annotationNamedBy] = string(names)
+	}
+	if len(m) == 0 {
+		return nil
 	}
 	return m
 }
 
-// parseNamedBy returns the sorted names of the networks that name a pool. An annotation that cannot be
-// read counts as empty, because the networks write their names again.
-func parseNamedBy(annotations map[string]string) []string {
-	list, ok := annotations[annotationNamedBy]
-	if !ok {
-		return nil
-	}
+// parseNames returns the names in an annotation. One that cannot be read counts as empty, so that the pool still serves.
+func parseNames(list string) []string {
 	var names []string
-	if json.Unmarshal([]byte(list), &names) != nil || len(names) == 0 {
+	if list == "" || json.Unmarshal([]byte(list), &names) != nil || len(names) == 0 {
 		return nil
 	}
+	return names
+}
+
+// parseNamedBy returns the sorted names of the networks that name a pool.
+func parseNamedBy(annotations map[string]string) []string {
+	names := parseNames(annotations[annotationNamedBy])
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -231,7 +234,8 @@ func (o *Pool) Pool() (pool.Pool, error) {
 	}
 	p := pool.Pool{
 		Name: o.Name, UID: o.UID, Generation: o.Generation, Deleting: o.DeletionTimestamp != nil,
-		Succeeds: o.Annotations[AnnotationSucceeds], NamedBy: parseNamedBy(o.Annotations), Spec: spec,
+		Succeeds: o.Annotations[AnnotationSucceeds], FormerNames: parseNames(o.Annotations[annotationFormerNames]),
+		NamedBy: parseNamedBy(o.Annotations), Spec: spec,
 		Status: pool.Status{Finalizer: slices.Contains(o.Finalizers, FinalizerOf(spec.AddressSpace))},
 	}
 	if !o.CreationTimestamp.IsZero() {
