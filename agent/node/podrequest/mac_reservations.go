@@ -3,6 +3,7 @@
 package podrequest
 
 import (
+	"strings"
 	"cmp"
 	"context"
 	"errors"
@@ -153,7 +154,25 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []macre
 }
 
 // hasPoolFor reports whether addr lies in a pool that would serve the request with an automatic address, or with addr.
+// Each pool that the request names is judged alone and under its present name, because during a rename one of the two names
+// is that of a pool which loses the overlap, or which is gone.
 func hasPoolFor(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
+	if len(request.Requested) == 0 {
+		return isInSelectedPool(addr, pools, request)
+	}
+	for _, want := range request.Requested {
+		_, rangeName := pool.SplitReference(want)
+		for _, p := range pool.FindMeant(pools, want) {
+			request.Requested = []string{strings.TrimSuffix(p.Name+"/"+rangeName, "/")}
+			if isInSelectedPool(addr, []pool.Pool{p}, request) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func isInSelectedPool(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
 	serving := pool.Select(pools, request).Pools
 	request.Addr, request.Requested = addr, withoutRanges(request.Requested)
 	serving = append(serving, pool.Select(pools, request).Pools...)

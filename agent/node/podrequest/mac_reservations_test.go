@@ -120,3 +120,24 @@ func TestWarningNamesTheUnusedReservation(t *testing.T) {
 		t.Errorf("without a reservation it logs %q", log)
 	}
 }
+
+// The ADD must fail until the rename is complete. Otherwise the VM would get an automatic IP of the network's other pool.
+func TestRenameSkipsNoReservation(t *testing.T) {
+	old, waiting, renamed := lanPool(), lanPool(), lanPool()
+	waiting.Name = "office"
+	renamed.Name, renamed.Succeeds, renamed.FormerNames = "office", "the UID of lan", []string{"lan"}
+	for name, tt := range map[string]struct {
+		pools     []pool.Pool
+		requested string
+		want      bool
+	}{
+		"the network is changed first": {[]pool.Pool{old, waiting}, "office/low", true},
+		"the network is changed last":  {[]pool.Pool{renamed}, "lan/low", true},
+		"an unknown name":              {[]pool.Pool{renamed}, "wan", false},
+	} {
+		request := pool.Request{Family: pool.V4, Use: pool.UseWorkload, Requested: []string{"dmz", tt.requested}}
+		if got := hasPoolFor(netip.MustParseAddr("10.1.0.5"), tt.pools, request); got != tt.want {
+			t.Errorf("%s: the reservation applies: %t", name, got)
+		}
+	}
+}
