@@ -79,3 +79,26 @@ func TestAddressStaysWhileItsPoolIsRenamed(t *testing.T) {
 		}
 	})
 }
+
+// The old name of a pool keeps the VM's address only until another pool has that name.
+func TestAddressFollowsTheFormerNameOfItsPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, v, had := vmOnLAN(t)
+		_, err := w.plain.lib.SplitPool(t.Context(), ipam.SplitRequest{Pool: "lan", Into: 2})
+		w.must(err)
+		isKept := func(pools ...string) bool {
+			w.do(w.stop(v))
+			got, err := w.attach(w.plain, w.start(v, nodeC), "old", inPools(pools...))
+			w.must(err)
+			v.boot()
+			return got[0] == had
+		}
+		if !isKept("lan") || !isKept("v4", "lan") {
+			t.Error("the former name has lost the address")
+		}
+		w.pool("lan", pool.Spec{CIDR: netip.MustParsePrefix("10.2.0.0/24"), AssignmentMode: pool.Manual})
+		if isKept("lan") {
+			t.Error("the VM keeps an address of another subnet than that of its pool")
+		}
+	})
+}

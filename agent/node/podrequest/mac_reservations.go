@@ -3,7 +3,6 @@
 package podrequest
 
 import (
-	"strings"
 	"cmp"
 	"context"
 	"errors"
@@ -11,6 +10,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/internal/kubeobjects/selection"
