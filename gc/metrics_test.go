@@ -21,7 +21,7 @@ import (
 
 // useOf returns a Snapshot of one pool and its use by these nodes.
 func useOf(name, cidr string, nodes ...NodeUse) Snapshot {
-	p := pool.Pool{Name: name, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}.WithDefaults()}
+	p := pool.Pool{Name: name, Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr)}.WithDefaults(), Status: pool.Status{Allocatable: true}}
 	s := Snapshot{At: epoch, Nodes: nodes}
 	s.Pools = []PoolUse{{Pool: p, Usage: pool.UsageOf(p.Spec.CIDR, pool.NewUnassignable(p, nil), []netip.Addr{p.Spec.CIDR.Addr()}, nil)}}
 	return s
@@ -37,6 +37,17 @@ func compare(t *testing.T, m *Metrics, want string, names ...string) {
 	if err := testutil.CollectAndCompare(m, strings.NewReader(want), names...); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestPoolWithoutAdmissionHasNoAvailableAddresses(t *testing.T) {
+	m, s := NewMetrics(), useOf("v4", "10.0.0.0/24")
+	s.Pools[0].Pool.Status = pool.Status{}
+	m.Scanned(s, time.Second)
+	compare(t, m, `
+# HELP ipam_ippool_available Addresses of the pool that can be allocated.
+# TYPE ipam_ippool_available gauge
+ipam_ippool_available{ippool="v4"} 0
+`, "ipam_ippool_available")
 }
 
 // Case C9: values are numbers, and labels are bounded. Deleted pools and nodes have no series. Only

@@ -11,12 +11,13 @@ import (
 
 // renamed returns the pool that takes over from old under this name.
 func renamed(old Pool, name string) Pool {
-	old.Deleting, old.Status.Finalizer = true, true
+	old.UID, old.Deleting, old.Status.Finalizer = "the UID of "+old.Name, true, true
 	return Decide([]Pool{old, valid(name, old.Spec.CIDR.String())}, Evidence{})[1]
 }
 
 func TestFindMeant(t *testing.T) {
 	hq := renamed(renamed(valid("lan", "10.0.0.0/24"), "office"), "hq")
+	hq.UID = "the UID of hq"
 	parts, err := Split(hq, 2, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -491,8 +491,8 @@ spec:
                     <= y[2] && y[2] <= x[size(x) - 1])))'
               rangesOnly:
                 description: |-
-                  RangesOnly refuses new static IPs outside the ranges, where other machines may use them. Existing IPs stay
-                  allocated. The pool must have ranges.
+                  RangesOnly has no effect, because a pool with ranges always refuses new static IPs outside them. Only a pool
+                  with ranges may have it.
                 type: boolean
               vxlanMode:
                 description: |-

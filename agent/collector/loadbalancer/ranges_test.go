@@ -152,11 +152,11 @@ func TestRanges(t *testing.T) {
 		},
 		"a Service keeps an end of a subnet that gets a gateway, and no other gets one": func(w *world) {
 			w.pool("lan", "10.9.0.0/30")
-			w.serve("old")
+			w.serve("old", fromPool("lan"))
 			w.expectPlain("old", "10.9.0.0")
 			w.pool("lan", "10.9.0.0/30", func(s *pool.Spec) { s.Gateway.Addr = netip.MustParseAddr("10.9.0.1") })
-			w.serve("second")
-			w.serve("third")
+			w.serve("second", fromPool("lan"))
+			w.serve("third", fromPool("lan"))
 			w.expectPlain("old", "10.9.0.0")
 			w.expectPlain("second", "10.9.0.2")
 			w.expect("third", "", plan.PoolExhausted)
