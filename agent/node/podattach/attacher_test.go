@@ -165,7 +165,7 @@ func TestTargetGetsTheIPThatItsSourceReports(t *testing.T) {
 		want                 string // the IP, or a part of the error
 	}{
 		"an IP of another range":   {"10.2.0.20", "n0", "eth0", "10.2.0.20"},
-		"an IP of no range":        {"10.2.0.77", "n0", "eth0", "10.2.0.77"},
+		"an IP of no range":        {"10.2.0.77", "n0", "eth0", "10.2.0.9"},
 		"an IP of another network": {"10.4.0.7", "n0", "eth0", "10.2.0.9"},
 		"an IP that no pod gets":   {"10.1.0.7", "n0", "eth0", "10.2.0.9"},
 		"the IP of another MAC":    {"10.1.0.100", "n0", "eth0", "reserved for"},
