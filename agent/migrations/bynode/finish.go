@@ -170,6 +170,7 @@ func (p *planner) withFlannelRouting(changed pool.Pool) pool.Pool {
 	if p.flannel == nil || p.direction != migration.Finish {
 		return changed
 	}
+	changed.Spec.PodNetwork = true
 	changed.Spec.VXLANMode, changed.Spec.NATOutgoing = pool.Always, p.flannel.Masquerades
 	if p.flannel.Direct {
 		changed.Spec.VXLANMode = pool.CrossSubnet

@@ -63,6 +63,7 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	spec := pool.Spec{
 		CIDR: r.Subnet, BlockSize: onnode.BlockSize(r.Subnet), Gateway: pool.Gateway{Addr: r.Gateway}, AssignmentMode: pool.Manual,
 		AllowedUses: []pool.Use{pool.UseWorkload, pool.UseTunnel}, IPIPMode: pool.Never, VXLANMode: pool.Never,
+		PodNetwork: p.cluster != nil, // A single host has no pod network.
 	}
 	switch {
 	case p.hasSharedPools:
