@@ -21,6 +21,9 @@
 // If the pods of a host have the network of another CNI plugin, no new network configuration is
 // written, because the runtime might prefer it. The record stores this decision for the next runs.
 //
+// The caller can also say that a first network configuration is not due yet. Its text then waits in the
+// record, and [InstallPending] installs it later, unless another CNI plugin has come meanwhile.
+//
 // Talos keeps Host.ConfDir in memory, so every reboot deletes the record. A copy in Host.BinDir then
 // takes its place. The copy is written on every host, because an upgrade of the host can move the
 // directory into memory. It is not read on other hosts, where deleting the record means a new start.

@@ -26,6 +26,9 @@ type Options struct {
 	// HeldBack, if set, protects the network of another CNI plugin: no new Conflist is written
 	// beside that plugin's configurations, and HeldBack is called with their names.
 	HeldBack func(beside []string)
+	// IsDue, if set, is asked before the host gets its first Conflist. If it returns false, the text goes
+	// only into the record, for InstallPending.
+	IsDue func() bool
 	// RequirePlugins makes Install fail before it writes a file, if a new or changed Conflist calls a
 	// plugin that is neither in BinDir nor among the sources.
 	RequirePlugins bool
@@ -37,6 +40,8 @@ type Options struct {
 	// Last, if set, is the caller's own step of an Uninstall. It is called once the runtime can no
 	// longer call the plugin, but before Agent is removed, so that Uninstall can run again if it fails.
 	Last func() error
+
+	isBinDirReadOnly bool // the record's copy is left to the next Install
 
 	after      func(step) error      // for tests: called after each step; an error ends the run
 	isInMemory func(dir string) bool // for tests: replaces tmpfs.Contains
@@ -57,20 +62,40 @@ func Install(ctx context.Context, o Options, sources map[string]Source) error {
 			}
 		}
 	}
-	return o.run(ctx, sources, func(s state) []step {
-		if sources[Conflist] == nil {
-			return planInstall(s, nil)
-		}
-		if beside := s.findBlockingConfs(); o.HeldBack != nil && len(beside) > 0 {
-			o.HeldBack(beside)
-			return planInstall(s, beside)
-		}
-		if o.Replace {
-			return append(planInstall(s, nil), planSetAside(s)...)
-		}
-		o.warnOfForeignConfs(s)
-		return planInstall(s, nil)
-	})
+	return o.run(ctx, sources, func(s state) []step { return o.chooseSteps(s, sources[Conflist]) })
+}
+
+// chooseSteps decides whether the host gets the network configuration, which may be nil, and returns the steps
+// of the installation.
+func (o Options) chooseSteps(s state, network Source) []step {
+	if network == nil {
+		return planInstall(s, omission{})
+	}
+	beside := s.findBlockingConfs()
+	if text, isText := network.(Text); isText && o.IsDue != nil && !s.hasConflist() && !o.IsDue() {
+		return planInstall(s, omission{beside: beside, pending: string(text)})
+	}
+	if o.HeldBack != nil && len(beside) > 0 {
+		o.HeldBack(beside)
+		return planInstall(s, omission{beside: beside})
+	}
+	if o.Replace {
+		return append(planInstall(s, omission{}), planSetAside(s)...)
+	}
+	o.warnOfForeignConfs(s)
+	return planInstall(s, omission{})
+}
+
+// InstallPending completes an Install whose Conflist was not due, and does nothing after any other. It writes
+// only to ConfDir. Like Install, it respects o.HeldBack, and the next run completes one that was killed.
+func InstallPending(ctx context.Context, o Options) error {
+	r, err := readRecord(o.Path(recordFile))
+	if err != nil || r.Pending == "" {
+		return err
+	}
+	o.isBinDirReadOnly = true
+	network := Text(r.Pending)
+	return o.run(ctx, map[string]Source{Conflist: network}, func(s state) []step { return o.chooseSteps(s, network) })
 }
 
 // targetDirs returns the folders that an installation writes to.
@@ -188,7 +213,7 @@ func (o Options) applyStep(ctx context.Context, st step, sources map[string]Sour
 		}
 	case opWriteRecord:
 		path = o.Path(recordFile)
-		err = writeRecord(o.Host, st.record)
+		err = o.writeRecord(st.record)
 	case opCopyEdit:
 		err = saveEditedCopy(ctx, path)
 	case opPut:

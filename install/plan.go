@@ -3,6 +3,7 @@
 package install
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -31,12 +32,17 @@ type step struct {
 	record record // the new record, only for opWriteRecord
 }
 
+// hasConflist reports whether Conflist is installed, or a run has begun to install it.
+func (s state) hasConflist() bool {
+	exists := slices.ContainsFunc(s.files, func(f file) bool { return f.name == Conflist && f.exists })
+	return exists || slices.Contains(s.record, Conflist)
+}
+
 // findBlockingConfs returns the configurations of another CNI plugin that prevent the installation of
 // Conflist, which would move new pods to a different network. It returns nil if Conflist is installed
 // already, because Allod then keeps it up to date.
 func (s state) findBlockingConfs() []string {
-	hasConflist := slices.ContainsFunc(s.files, func(f file) bool { return f.name == Conflist && f.exists })
-	if hasConflist || slices.Contains(s.record, Conflist) {
+	if s.hasConflist() {
 		return nil
 	}
 	var podNetworks []string
@@ -51,14 +57,20 @@ func (s state) findBlockingConfs() []string {
 	return podNetworks
 }
 
-// planInstall returns the steps of an Install. If heldBack is not empty, Conflist is not installed.
+// omission has the reasons why a run leaves Conflist out, as the record stores them. The zero value has none.
+type omission struct {
+	beside  []string // see record.Beside
+	pending string   // see record.Pending
+}
+
+// planInstall returns the steps of an Install.
 //
 // The order of the steps lets a run be killed at any point. A file of another program that has one of
 // Allod's names is saved first, then the name is added to the record, and only then is the file replaced.
 // So the saved file is always the original, even after upgrades. While an editable file is replaced, the
 // record holds both its old and its new digest, so that neither text is mistaken for an edit. A second
-// write of the record then drops the old digest.
-func planInstall(s state, heldBack []string) []step {
+// write of the record then drops the old digest, and a pending text that is no longer needed.
+func planInstall(s state, omit omission) []step {
 	var steps, puts []step
 	beside := s.beside
 	ours := slices.Clone(s.record)
@@ -74,8 +86,8 @@ func planInstall(s state, heldBack []string) []step {
 			continue
 		}
 		if f.name == Conflist {
-			beside = heldBack
-			if len(heldBack) > 0 {
+			beside = omit.beside
+			if len(omit.beside) > 0 || omit.pending != "" {
 				continue
 			}
 		}
@@ -99,15 +111,16 @@ func planInstall(s state, heldBack []string) []step {
 			puts = append(puts, step{op: opPut, name: f.name})
 		}
 	}
+	pendingDuring := cmp.Or(omit.pending, s.pending)
 	isRecordCurrent := s.isCopyCurrent && len(ours) == len(s.record) &&
 		maps.EqualFunc(digestsDuring, s.wrote, slices.Equal) &&
-		slices.Equal(beside, s.beside)
+		slices.Equal(beside, s.beside) && pendingDuring == s.pending
 	if !isRecordCurrent {
-		steps = append(steps, step{op: opWriteRecord, record: record{ours, digestsDuring, beside}})
+		steps = append(steps, step{op: opWriteRecord, record: record{ours, digestsDuring, beside, pendingDuring}})
 	}
 	steps = append(steps, puts...)
-	if !maps.EqualFunc(digestsDuring, digestsAfter, slices.Equal) {
-		steps = append(steps, step{op: opWriteRecord, record: record{ours, digestsAfter, beside}})
+	if !maps.EqualFunc(digestsDuring, digestsAfter, slices.Equal) || pendingDuring != omit.pending {
+		steps = append(steps, step{op: opWriteRecord, record: record{ours, digestsAfter, beside, omit.pending}})
 	}
 	return steps
 }
@@ -151,7 +164,7 @@ func planUninstall(s state) []step {
 		return slices.ContainsFunc(s.files, func(f file) bool { return f.name == name && f.saved })
 	})
 	if len(ours) < len(s.record) {
-		steps = append(steps, step{op: opWriteRecord, record: record{ours, s.wrote, s.beside}})
+		steps = append(steps, step{op: opWriteRecord, record: record{Files: ours, Wrote: s.wrote, Beside: s.beside}})
 	}
 	for _, f := range slices.Backward(s.files) {
 		switch {

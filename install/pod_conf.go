@@ -52,3 +52,10 @@ func (h Host) IsWithoutNetwork() bool {
 	}
 	return len(r.Beside) == 0 && !slices.Contains(r.Files, Conflist)
 }
+
+// HasPendingNetwork reports whether the network configuration waits for InstallPending. It is false if the host
+// has no readable record.
+func (h Host) HasPendingNetwork() bool {
+	r, _ := readRecord(h.Path(recordFile))
+	return r.Pending != ""
+}

@@ -27,6 +27,7 @@ type state struct {
 	record    []string            // record.Files; nil: no record exists
 	wrote     map[string][]string // record.Wrote
 	beside    []string            // record.Beside
+	pending   string              // record.Pending
 	files     []file              // one for each name in installOrder
 	plugins   []string            // the ReferencePlugins that this run must write
 	others    []foreignConf       // network configurations of other programs
@@ -87,7 +88,7 @@ func readState(ctx context.Context, h Host, sources map[string]Source, isConfDir
 		s.lostMigrations = slices.DeleteFunc(slices.Clone(r.Beside), func(name string) bool { return !isMigration(name) })
 		r.Beside = slices.DeleteFunc(r.Beside, isMigration)
 	}
-	s.record, s.wrote, s.beside = r.Files, r.Wrote, r.Beside
+	s.record, s.wrote, s.beside, s.pending = r.Files, r.Wrote, r.Beside, r.Pending
 	for _, name := range unrecorded {
 		switch found, err := exists(h.Path(name)); {
 		case err != nil:
@@ -193,6 +194,8 @@ type record struct {
 	// because of them. Conflist is not installed even after these files disappear: some plugins
 	// remove their configuration at every start.
 	Beside []string `json:"beside,omitempty"`
+	// Pending is the text of Conflist, if that was not due yet. InstallPending takes it from here.
+	Pending string `json:"pending,omitempty"`
 }
 
 // recoverRecord returns the record that a reboot has deleted. If Allod is not installed, the result has no Files.
@@ -240,7 +243,7 @@ func readRecord(path string) (record, error) {
 }
 
 // writeRecord writes r and its copy, with the Files in installOrder. It leaves out the unrecorded ones.
-func writeRecord(h Host, r record) error {
+func (o Options) writeRecord(r record) error {
 	r.Files = slices.DeleteFunc(slices.Clone(installOrder), func(name string) bool {
 		return slices.Contains(unrecorded, name) || !slices.Contains(r.Files, name)
 	})
@@ -248,16 +251,20 @@ func writeRecord(h Host, r record) error {
 	if err != nil {
 		return err
 	}
-	// An Uninstall writes the record too, and may not find these directories.
-	if err := errors.Join(os.MkdirAll(h.Path(privateDir), 0o700), os.MkdirAll(h.BinDir, 0o755)); err != nil {
-		return err
-	}
-	for _, name := range []string{recordFile, recordCopy} {
-		if err := writeAtomically(h.Path(name), bytes.NewReader(append(text, '\n')), 0o600); err != nil {
+	write := func(name string, dirMode fs.FileMode) error {
+		// An Uninstall writes the record too, and may not find its directory.
+		if err := os.MkdirAll(filepath.Dir(o.Path(name)), dirMode); err != nil {
 			return err
 		}
+		return writeAtomically(o.Path(name), bytes.NewReader(append(text, '\n')), 0o600)
 	}
-	return syncDir(h.BinDir)
+	if err := write(recordFile, 0o700); err != nil || o.isBinDirReadOnly {
+		return err
+	}
+	if err := write(recordCopy, 0o755); err != nil {
+		return err
+	}
+	return syncDir(o.BinDir)
 }
 
 // temporaryFiles lists the temporary files of interrupted writes. Their names are like .allod123,

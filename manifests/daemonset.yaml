@@ -1,5 +1,5 @@
 # The node agent on every node: `install` installs the plugin on the host, then `node` serves its
-# requests. With default-pool.yaml it also connects the node to the other nodes.
+# requests. Allod becomes a node's pod network only once a pool is made for that, as in default-pool.yaml.
 #
 # Settings go into an optional ConfigMap "allod" in this namespace. Its keys ALLOD_… are the
 # environment of both containers. Its key network.conflist is the network configuration of all nodes.
@@ -92,7 +92,7 @@ spec:
         # Runtimes mount their pods' file systems here. With HostToContainer, an unmount also happens in this pod.
         - { name: containerd, mountPath: /run/containerd, readOnly: true, mountPropagation: HostToContainer }
         - { name: settings, mountPath: /etc/allod, readOnly: true }
-        - { name: cni-conf, mountPath: /etc/cni/net.d, readOnly: true }
+        - { name: cni-conf, mountPath: /etc/cni/net.d }    # for the network configuration, if its pool comes after `install`
         - { name: k3s, mountPath: /run/k3s/containerd, readOnly: true, mountPropagation: HostToContainer }
         - { name: crio, mountPath: /run/crio, readOnly: true, mountPropagation: HostToContainer }
         - { name: sysctls, mountPath: /host/proc/sys/net }

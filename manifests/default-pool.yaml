@@ -19,5 +19,6 @@ metadata:
 spec:
   cidr: 10.64.0.0/16
   gateway: 10.64.0.1
+  podNetwork: true
   vxlanMode: Always
   natOutgoing: true

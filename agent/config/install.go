@@ -54,6 +54,7 @@ type Install struct {
 	Conflist   string   // file with the network configuration; "": the default configuration; or NoNetwork
 	Families   []string // of the default network configuration
 	Replace    bool
+	PodNetwork bool   // the default network configuration does not wait for a pool
 	Node       string // name of the Node object
 	Kubeconfig string // of the account that requests the node's token; "": the account of this pod
 	InCluster  bool   // this process runs in a pod
@@ -79,6 +80,7 @@ const (
 	flagConflist     = "conflist"
 	flagFamilies     = "families"
 	flagReplace      = "replace"
+	flagPodNetwork   = "pod-network"
 	flagNode         = "node-name"
 	flagFrom         = "from"
 	flagBootUnit     = "boot-unit"
@@ -100,6 +102,7 @@ var installEnv = [][2]string{
 	{flagConflist, "ALLOD_CONFLIST"},
 	{flagFamilies, "ALLOD_FAMILIES"},
 	{flagReplace, "ALLOD_REPLACE"},
+	{flagPodNetwork, "ALLOD_POD_NETWORK"},
 	{flagNode, "ALLOD_NODE_NAME"},
 	{FlagKubeconfig, EnvKubeconfig},
 	{flagDirectAccount, "ALLOD_DIRECT_ACCOUNT"},
@@ -137,6 +140,7 @@ func (s *Install) AddFlags(cmd *cobra.Command) {
 	fs.StringVar(&s.Conflist, flagConflist, "", "file with the network configuration, or \""+NoNetwork+"\" to install none (env ALLOD_CONFLIST); default: "+DefaultNetwork+" if it exists, else ptp and portmap")
 	fs.StringSliceVar(&s.Families, flagFamilies, []string{"IPv4"}, "IP families of pods: IPv4, IPv6 or both, for the default network configuration (env ALLOD_FAMILIES)")
 	fs.BoolVar(&s.Replace, flagReplace, false, "take over the pod network from another CNI plugin, by renaming the network configurations that would override Allod's (env ALLOD_REPLACE)")
+	fs.BoolVar(&s.PodNetwork, flagPodNetwork, false, "on a cluster, install the default network configuration even if no pool is made for the pod network (env ALLOD_POD_NETWORK)")
 	fs.StringVar(&s.Node, flagNode, "", "name of this host's Node object (env ALLOD_NODE_NAME)")
 	fs.StringVar(&s.Kubeconfig, FlagKubeconfig, "", "kubeconfig of an account that may create the node's token (env "+EnvKubeconfig+"); default: the service account of this pod")
 	fs.StringVar(&s.DirectAccount, flagDirectAccount, DefaultDirectAccount, usageDirectAccount+" (env ALLOD_DIRECT_ACCOUNT)")
@@ -150,7 +154,7 @@ func (s *Install) AddFlags(cmd *cobra.Command) {
 		return err
 	})
 	fs.BoolVar(&s.BootUnit, flagBootUnit, false, "write only the systemd unit that runs \"release --stopped\" at boot (one host, embedded store)")
-	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagUnderlay, flagMTU, flagAllowedPaths} {
+	for _, other := range []string{flagFrom, flagConflist, flagFamilies, flagReplace, flagPodNetwork, flagNode, FlagKubeconfig, flagDirectAccount, flagReadyFile, flagNodeAddresses, flagUnderlay, flagMTU, flagAllowedPaths} {
 		cmd.MarkFlagsMutuallyExclusive(flagBootUnit, other)
 	}
 }
@@ -253,6 +257,9 @@ func (s *Install) Cluster() bool { return s.Kubeconfig != "" || s.InCluster }
 // a network configuration wants pods to use it. Without a cluster there is no other plugin to
 // protect.
 func (s *Install) MayReplace() bool { return s.Replace || s.Conflist != "" || !s.Cluster() }
+
+// WaitsForPool reports whether nothing but a pool can tell that Allod is meant to be the pod network.
+func (s *Install) WaitsForPool() bool { return !s.PodNetwork && !s.MayReplace() }
 
 // Validate returns everything that is wrong with s.
 func (s *Install) Validate() error {

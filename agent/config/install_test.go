@@ -32,6 +32,7 @@ func TestInstallLoad(t *testing.T) {
 			},
 			want: Install{BinDir: "/b", ConfDir: "/c", UnitDir: DefaultUnitDir, Datastore: "/d.db", Conflist: "/n", Families: []string{"IPv6", "IPv4"}, Replace: true, Node: "node-a", Kubeconfig: "/k", DirectAccount: "lab/node"},
 		},
+		"the pod network without a pool": {env: map[string]string{"ALLOD_POD_NETWORK": "true"}, want: with(func(s *Install) { s.PodNetwork = true })},
 		"flag over environment": {
 			args: []string{"--cni-bin-dir=/f", "--families=IPv6", "--replace=false"},
 			env:  map[string]string{"ALLOD_CNI_BIN_DIR": "e", "ALLOD_FAMILIES": "IPv5", "ALLOD_REPLACE": "true"},

@@ -47,9 +47,9 @@ func (v podNetworkValues) checkObject(o *unstructured.Unstructured) error {
 	network, _, _ := unstructured.NestedString(o.Object, "status", "cni", "config")
 	switch kind := o.GetKind(); {
 	case kind == "TunnelEndpoint":
-		return fmt.Errorf("podNetwork=false would disconnect the nodes of this cluster: first move the pods to another CNI plugin, and set nodeNetwork to Disabled; %w", errValuesRefused)
+		return fmt.Errorf("the values would disconnect the nodes of this cluster: set podNetwork=true, or first move the pods to another CNI plugin, and set nodeNetwork to Disabled; %w", errValuesRefused)
 	case kind == "NodeReport" && strings.Contains(network, `"type":"allod"`):
-		return fmt.Errorf("the pod network of node %s uses Allod, so podNetwork must stay true; %w", o.GetName(), errValuesRefused)
+		return fmt.Errorf("the pod network of node %s uses Allod, but the values do not ask for it: set podNetwork=true; %w", o.GetName(), errValuesRefused)
 	case kind == "IPPool" && o.GetName() == v.unusedIPv4Pool:
 		return fmt.Errorf("podCIDRv6 alone would give new pods no IPv4 address, but the cluster has the pool %s: set podCIDR too, or set agent.settings.ALLOD_FAMILIES; %w", o.GetName(), errValuesRefused)
 	}

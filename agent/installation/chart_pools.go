@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -89,6 +90,11 @@ func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Se
 		if err := checkGatewayStays(old, p); err != nil {
 			return err
 		}
+		if exists {
+			if err := checkNothingInheritedIsLost(&stored.Items[i], o.Unstructured); err != nil {
+				return err
+			}
+		}
 		hadTunnelOrNAT := exists && hasTunnelOrNAT(&stored.Items[i])
 		isWidened := p.cidr.Bits() < old.cidr.Bits()
 		if hasTunnelOrNAT(o.Unstructured) && (!hadTunnelOrNAT || isWidened) {
@@ -125,6 +131,32 @@ func checkGatewayStays(old, p poolRange) error {
 	}
 	return fmt.Errorf("pool %s (%s) would lose the gateway %s of its pods unless you set pools.%[1]s.gateway=%[3]s; %[4]w",
 		p.name, p.cidr, old.gateway, errUnusablePool)
+}
+
+// checkNothingInheritedIsLost refuses a pool with its own gateway and ranges that would lose its tunnel or NAT only because
+// the values do not name them. The chart adds neither to such a pool, but may have done so earlier. Pods may depend on
+// them, or the pool is a LAN's, and only the operator can tell.
+func checkNothingInheritedIsLost(stored, wanted *unstructured.Unstructured) error {
+	isTyped := func(field string) bool {
+		_, found, _ := unstructured.NestedFieldNoCopy(wanted.Object, "spec", field)
+		return found
+	}
+	if !isTyped("gateway") || !isTyped("ranges") {
+		return nil
+	}
+	var keep, drop []string
+	for _, f := range []struct{ field, off string }{{"vxlanMode", "Never"}, {"ipipMode", "Never"}, {"natOutgoing", "false"}} {
+		value, found, _ := unstructured.NestedFieldNoCopy(stored.Object, "spec", f.field)
+		if text := fmt.Sprint(value); found && text != "" && text != f.off && !isTyped(f.field) {
+			name := fmt.Sprintf("pools.%s.%s=", wanted.GetName(), f.field)
+			keep, drop = append(keep, name+text), append(drop, name+f.off)
+		}
+	}
+	if keep == nil {
+		return nil
+	}
+	return fmt.Errorf("pool %s would lose its tunnel or NAT, because the chart adds nothing to a pool with its own gateway and ranges: if it is for the pod network, add --set %s; if it is a LAN's, add --set %s; %w",
+		wanted.GetName(), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
 }
 
 func hasTunnelOrNAT(ipPool *unstructured.Unstructured) bool {

@@ -40,6 +40,10 @@ The image and the tarball have the reference plugins ptp, portmap and loopback. 
 copies those that the host lacks or that are too old for the network, and updates its own
 copies. On a cluster it refuses a new network configuration if another plugin is missing.
 
+A cluster's node gets its first 10-allod.conflist only if an Automatic pool has a tunnel, NAT
+or podNetwork: true. Otherwise the node agent installs the file when such a pool appears.
+--pod-network, --replace and a --conflist of your own do not wait for a pool.
+
 If the pods of a cluster's node have the network of another CNI plugin, they keep that
 network: 10-allod.conflist is left out. With --replace or a --conflist of your own Allod
 becomes their network. --conflist none leaves the file out on every node, also where the
@@ -110,7 +114,7 @@ type run struct {
 	settings config.Install
 	options  install.Options
 	changes  int // number of reported changes
-	// isHeldBack is true if the network configuration is left out, because another CNI plugin has one.
+	// isHeldBack is true if the network configuration is left out, because another CNI plugin has one, or it has no pool.
 	isHeldBack bool
 	// hasOldRuntime is true if the node's container runtime may not know CNI 1.1.0.
 	hasOldRuntime bool
@@ -219,6 +223,9 @@ func (r *run) prepareNode(ctx context.Context, sources map[string]install.Source
 	}
 	if err := r.readNode(ctx, cfg); err != nil {
 		return err
+	}
+	if r.settings.WaitsForPool() {
+		r.options.IsDue = func() bool { return r.isNetworkDue(ctx, cfg) }
 	}
 	r.warnOfDroppedPaths()
 	sources[hostpaths.File] = r.renderHostPaths()

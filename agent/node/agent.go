@@ -85,13 +85,15 @@ type Agent struct {
 	reporter *report.Reporter
 	prober   *probe.Prober
 	enforcer *networkpolicy.Observer
+
+	cacheChanged wake.Signal // for installPendingNetwork
 }
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
 	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: kube.NewPace(), connections: kube.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
-	a.metrics = monitoring.NewMetrics(a.registry, version)
+	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), wake.New()
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
 	}
@@ -277,7 +279,10 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	}
 	if name == "" { // The tunnels and routes belong to the default space. a.network is made after it.
 		o.Cache.Changed = func() { a.network.NoteBlockChange() }
-		o.Cache.Watched = func() { a.network.Hurry() }
+		o.Cache.Watched = func() {
+			a.network.Hurry()
+			a.cacheChanged.Notify()
+		}
 		o.Cache.AffinityChanged = func(key datastore.AffinityKey) { a.network.NoteAffinityChange(key) }
 		o.Cache.Vanished = func(netip.Prefix) { a.network.NoteLostAffinity() }
 		o.IsUsedByPeer = func(cidr netip.Prefix) bool { return a.network.HasPeerAddressIn(cidr) }
@@ -389,7 +394,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, part := range append(a.listAllocatorParts(),
 		a.facts.Run, a.rights.Run,
 		withCause(journal.ByTunnel, a.network.Run),
-		a.reporter.Run, a.prober.Run, a.enforcer.Run,
+		a.reporter.Run, a.prober.Run, a.enforcer.Run, a.installPendingNetwork,
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
 			return agentapi.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)

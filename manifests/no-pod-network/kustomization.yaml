@@ -1,4 +1,4 @@
-# Installs Allod only for secondary networks and Services, like the chart value podNetwork: false (docs/install.md#install-beside-another-cni-plugin).
+# Installs Allod only for secondary networks and Services, like the chart without values (docs/install.md#install-beside-another-cni-plugin).
 # Add it to your overlay, before any other component:
 #
 #   resources: [../manifests]
@@ -11,6 +11,8 @@ patches:
     - { op: remove, path: /spec/template/spec/containers/0/securityContext/capabilities/add }
     - { op: test, path: /spec/template/spec/containers/0/env/5/name, value: ALLOD_SYSCTL_DIR }
     - { op: remove, path: /spec/template/spec/containers/0/env/5 }
+    - { op: test, path: /spec/template/spec/containers/0/volumeMounts/5/name, value: cni-conf }
+    - { op: add, path: /spec/template/spec/containers/0/volumeMounts/5/readOnly, value: true }
     - { op: test, path: /spec/template/spec/containers/0/volumeMounts/8/name, value: sysctls }
     - { op: remove, path: /spec/template/spec/containers/0/volumeMounts/8 }
     - { op: test, path: /spec/template/spec/volumes/8/name, value: sysctls }

@@ -4,4 +4,4 @@
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata: { name: default-v4 }
-spec: { cidr: 10.64.0.0/16, gateway: 10.64.0.1 }
+spec: { cidr: 10.64.0.0/16, gateway: 10.64.0.1, podNetwork: true }

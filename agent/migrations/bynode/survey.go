@@ -157,7 +157,8 @@ func (s *survey) checkNodeObject(n *node) {
 	case n.agent == nil:
 		n.addObstacle("install Allod (docs/migrate.md), and wait until its pods run", "no pod of the node agent runs on it")
 	case nodepod.IsWithoutPodNetwork(n.agent.Spec):
-		n.addObstacle("install Allod with agent.settings.ALLOD_CONFLIST=none in place of podNetwork=false", "its agent is installed only for secondary networks")
+		n.addObstacle("upgrade the Helm release with agent.settings.ALLOD_CONFLIST=none and without podNetwork=false, or remove the component no-pod-network",
+			"its agent is installed only for secondary networks")
 	case !n.ready:
 		n.addObstacle("bring the node back, or delete its Node if the machine is gone for good; --node serves the other nodes", "it is not Ready")
 	}

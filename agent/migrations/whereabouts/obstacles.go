@@ -47,7 +47,7 @@ func (w *world) reviewForward() migrations.Plan {
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
 		if !w.agents[node] && w.findNotReadyNode(node) == "" && !slices.Contains(w.offNodes, node) {
 			plan.Refuse("node "+node, "it has pods with addresses of whereabouts, and no running agent of Allod",
-				"install Allod on the node (docs/install.md#install-beside-another-cni-plugin), with ALLOD_CONFLIST=none")
+				"install Allod on the node (docs/install.md#install-beside-another-cni-plugin)")
 		}
 	}
 	w.reviewIPPools(&plan)

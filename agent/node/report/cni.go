@@ -43,6 +43,7 @@ type CNI struct {
 type cniFacts struct {
 	host        install.Host
 	isSecondary bool
+	lacksPool   bool // Allod's network configuration waits for a pool of the pod network
 	hasPods     bool
 	wasCalled   bool // as in Reporter
 	// runtime is nil if no container runtime has answered yet.
@@ -69,7 +70,8 @@ func (r *Reporter) readCNIFacts(ctx context.Context) cniFacts {
 			r.runtime = &answer
 		}
 	}
-	f := cniFacts{host: c.Host, isSecondary: c.IsSecondary || c.Host.IsWithoutNetwork(), hasPods: c.HasRunningPods(), runtime: r.runtime}
+	f := cniFacts{host: c.Host, lacksPool: c.Host.HasPendingNetwork(), hasPods: c.HasRunningPods(), runtime: r.runtime}
+	f.isSecondary = c.IsSecondary || f.lacksPool || c.Host.IsWithoutNetwork()
 	if _, f.confErr = os.Stat(c.Host.ConfDir); f.confErr == nil {
 		f.conf, f.confErr = c.Host.ReadPodConf()
 	}
@@ -180,7 +182,7 @@ func (f cniFacts) judgeBeside(hasNetwork bool) metav1.Condition {
 		return newCNICondition(metav1.ConditionTrue, nodecheck.PluginNotSearched,
 			"Allod's plugin is in %s, but the container runtime has other CNI directories: its pod network is not in %s.", f.host.BinDir, f.host.ConfDir)
 	}
-	return newCNICondition(metav1.ConditionTrue, nodecheck.OtherPodNetwork, "Another CNI plugin provides the pods' main network, as configured by ALLOD_CONFLIST=none.")
+	return newCNICondition(metav1.ConditionTrue, nodecheck.OtherPodNetwork, "Another CNI plugin provides the pods' main network.")
 }
 
 func newCNICondition(status metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
@@ -247,10 +249,14 @@ func (f cniFacts) judgeOtherNetwork(network conflist, file string) metav1.Condit
 	case !hasNetwork && f.confErr != nil:
 		return newCNICondition(metav1.ConditionUnknown, "NotVisible",
 			"The agent cannot read the CNI configuration: %v. Set ALLOD_CNI_CONF_DIR to the container runtime's directory, and mount it in the agent's pod.", f.confErr)
+	case !hasNetwork && f.lacksPool:
+		return newCNICondition(metav1.ConditionFalse, "NoConfiguration",
+			"There is no CNI configuration in %s, so new pods cannot start. Allod installs its own once an Automatic pool has a tunnel, NAT or podNetwork: true. "+
+				"Set that field in the pool for pods, apply default-pool.yaml, or install another CNI plugin. If there is such a pool, read the agent's log.", f.host.ConfDir)
 	case !hasNetwork && f.isSecondary:
 		return newCNICondition(metav1.ConditionFalse, "NoConfiguration",
-			"There is no CNI configuration in %s, so new pods cannot start. With ALLOD_CONFLIST=none Allod installs none. "+
-				"Install the main CNI plugin, or remove that setting.", f.host.ConfDir)
+			"There is no CNI configuration in %s, so new pods cannot start. Allod is not installed as the pod network. "+
+				"Install the main CNI plugin, or make Allod the pod network: set the Helm value podCIDR or podNetwork=true, and remove ALLOD_CONFLIST=none if you have set it.", f.host.ConfDir)
 	case !hasNetwork:
 		return newCNICondition(metav1.ConditionFalse, "NoConfiguration",
 			"There is no CNI configuration in %s, so new pods cannot start. Delete the node's agent pod to install it again. "+

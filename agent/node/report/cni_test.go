@@ -60,6 +60,15 @@ func TestCNIConfigured(t *testing.T) {
 			status: "False", reason: "NotLoaded", file: install.Conflist, words: []string{"/other/"},
 		},
 		{name: "no configuration", confs: files{}, status: "False", reason: "NoConfiguration"},
+		{
+			name: "no pool is made for the pod network", confs: files{"allod.d/installed.json": `{"files":["allod"],"pending":"{}"}`},
+			status: "False", reason: "NoConfiguration", words: []string{"podNetwork: true"},
+		},
+		{
+			name:   "no such pool beside another plugin",
+			confs:  files{"10-calico.conflist": calicoConf, "allod.d/installed.json": `{"files":["allod"],"beside":["10-calico.conflist"],"pending":"{}"}`},
+			status: "True", reason: "OtherPodNetwork", file: "10-calico.conflist",
+		},
 		{name: "the configuration directory is not mounted", status: "Unknown", reason: "NotVisible"},
 		{
 			name: "containerd refuses the directory", confs: allodOnly, runtime: &sweep.Network{ConfDir: same, LoadError: "invalid 00-bad.conf"},

@@ -26,11 +26,12 @@ func TestNotesSuggestAPoolOnlyToANewPodNetwork(t *testing.T) {
 		isUpgrade    bool
 		hasCommand   bool
 	}{
-		{name: "an installation without a pool", values: "{}", hasCommand: true},
+		{name: "an installation without values", values: "{}"},
+		{name: "a pod network without a pool", values: "podNetwork: true", hasCommand: true},
 		{name: "an installation with a pool", values: "{podCIDR: 10.64.0.0/16}"},
 		{name: "no pod network", values: "podNetwork: false"},
 		{name: "beside another CNI plugin", values: "{agent: {settings: {ALLOD_CONFLIST: none}}}"},
-		{name: "an upgrade", values: "{}", isUpgrade: true},
+		{name: "an upgrade", values: "podNetwork: true", isUpgrade: true},
 	} {
 		notes := fmt.Sprint(render(t, chart, "kube-system", c.values, fmt.Sprint("--is-upgrade=", c.isUpgrade))["Notes/notes"]["text"])
 		if strings.Contains(strings.ToLower(notes), "ippool") != c.hasCommand || strings.Contains(notes, "--set podCIDR") != c.hasCommand {

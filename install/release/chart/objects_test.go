@@ -6,6 +6,7 @@ package chart
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -15,26 +16,35 @@ import (
 	"github.com/allod/allod/install/release/archive"
 )
 
+// askForPodNetwork is the part of an overlay with which no node waits for a pool.
+const askForPodNetwork = `patches:
+- target: { kind: DaemonSet, name: allod-agent }
+  patch: |-
+    - { op: add, path: /spec/template/spec/initContainers/0/env/-, value: { name: ALLOD_POD_NETWORK, value: "true" } }
+    - { op: add, path: /spec/template/spec/containers/0/volumeMounts/5/readOnly, value: true }`
+
 func TestChartHasTheObjectsOfTheManifests(t *testing.T) {
 	folder := realManifests(t)
 	chart := pack(t, folder)
+	const beside = "components: [../manifests/no-pod-network]"
 	for name, tt := range map[string]struct {
 		namespace, values string
 		overlay           []string
 	}{
-		"defaults":                  {namespace: "kube-system"},
-		"a namespace like a number": {namespace: "123"},
+		"defaults":                  {namespace: "kube-system", overlay: []string{beside}},
+		"a namespace like a number": {namespace: "123", overlay: []string{beside}},
 		"monitoring": {
 			namespace: "ipam", values: "monitoring: {enabled: true}",
-			overlay: []string{"components: [../manifests/monitoring]"},
+			overlay: []string{"components: [../manifests/no-pod-network, ../manifests/monitoring]"},
 		},
 		"enforcer and monitoring": {
 			namespace: "ipam", values: "{networkPolicy: {enabled: true}, monitoring: {enabled: true}}",
 			overlay: []string{"resources: [../manifests, ../manifests/network-policy]", "components: [../manifests/monitoring]"},
 		},
-		"no pod network":                    {namespace: "ipam", values: "podNetwork: false", overlay: []string{"components: [../manifests/no-pod-network]"}},
-		"DRANET":                            {namespace: "ipam", values: "agent: {dranet: {enabled: true}}", overlay: []string{"components: [../manifests/dranet]"}},
-		"values of an enforcer that is off": {namespace: "ipam", values: "networkPolicy: {failOpen: false}"},
+		"no pod network":                    {namespace: "ipam", values: "podNetwork: false", overlay: []string{beside}},
+		"the pod network":                   {namespace: "ipam", values: "podNetwork: true", overlay: []string{askForPodNetwork}},
+		"DRANET":                            {namespace: "ipam", values: "{podNetwork: true, agent: {dranet: {enabled: true}}}", overlay: []string{"components: [../manifests/dranet]", askForPodNetwork}},
+		"values of an enforcer that is off": {namespace: "ipam", values: "networkPolicy: {failOpen: false}", overlay: []string{beside}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if diff := cmp.Diff(kustomize(t, folder, tt.namespace, tt.overlay...), render(t, chart, tt.namespace, tt.values)); diff != "" {
@@ -44,6 +54,40 @@ func TestChartHasTheObjectsOfTheManifests(t *testing.T) {
 	}
 	if _, err := tool(t, "HELM", "lint", "--strict", chart); err != nil {
 		t.Error(err)
+	}
+}
+
+// test/kube/kubelet shows that an upgrade keeps the role, which needs a cluster.
+func TestOnlySomeValuesAskForThePodNetwork(t *testing.T) {
+	const never, withPool, atOnce = "ALLOD_WITHOUT_POD_NETWORK", "", "ALLOD_POD_NETWORK"
+	chart := pack(t, realManifests(t))
+	for values, want := range map[string]string{
+		"{}":               never,
+		"podNetwork: null": never,
+		"{encryption: Disabled, configuration: {nodeNetwork: Disabled}, agent: {settings: {ALLOD_REPLACE: false}}}": never,
+		"pools: {lan: {cidr: 192.0.2.0/24, gateway: 192.0.2.1, ranges: [addresses: [192.0.2.128/25]]}, gone: null}": never,
+		"pools: {lan: {cidr: 192.0.2.0/24, assignmentMode: Manual, vxlanMode: Never, natOutgoing: false}}":          never,
+
+		"podNetwork: true":           atOnce,
+		"podCIDR: 10.64.0.0/16":      atOnce,
+		"podCIDRv6: 'fd00:64::/104'": atOnce,
+
+		"pools: {a: {cidr: 10.64.0.0/16, podNetwork: true}}":  withPool,
+		"pools: {a: {cidr: 10.64.0.0/16, ipipMode: Always}}":  withPool,
+		"pools: {a: {cidr: 10.64.0.0/16, natOutgoing: true}}": withPool,
+		"configuration: {nodeNetwork: Enabled}":               withPool,
+		"encryption: Required":                                withPool,
+		"networkPolicy: {enabled: true}":                      withPool,
+		"agent: {networkConfig: '{}'}":                        withPool,
+		"agent: {settings: {ALLOD_CONFLIST: none}}":           withPool,
+		"agent: {settings: {ALLOD_REPLACE: true}}":            withPool,
+	} {
+		pod := fmt.Sprint(render(t, chart, "ipam", values)[agent])
+		for _, variable := range []string{never, atOnce} {
+			if has := strings.Contains(pod, variable); has != (variable == want) {
+				t.Errorf("%s: the agent's pod has %s: %t", values, variable, has)
+			}
+		}
 	}
 }
 
@@ -76,7 +120,7 @@ func TestChartFollowsTheKustomization(t *testing.T) {
 	if got["ValidatingAdmissionPolicy/added"] == nil {
 		t.Error("the chart lacks the added policy")
 	}
-	if diff := cmp.Diff(kustomize(t, folder, "ipam"), got); diff != "" {
+	if diff := cmp.Diff(kustomize(t, folder, "ipam", "components: [../manifests/no-pod-network]"), got); diff != "" {
 		t.Errorf("-kubectl kustomize +helm template:\n%s", diff)
 	}
 }

@@ -38,23 +38,23 @@ func TestPoolsFollowTheValues(t *testing.T) {
 	}{
 		{values: "podCIDR: 10.244.0.0/16", want: `
 values.yaml IPAMConfiguration/default: {}
-values.yaml IPPool/default-v4: {cidr: 10.244.0.0/16, gateway: 10.244.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/default-v4: {cidr: 10.244.0.0/16, gateway: 10.244.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true, podNetwork: true}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
 
 		{values: "{podCIDR: 172.28.0.0/16, podPool: new, pools: {default-v4: null, new: {cidr: 172.28.0.0/16}}}", want: `
 values.yaml IPAMConfiguration/default: {}
-values.yaml IPPool/new: {cidr: 172.28.0.0/16, gateway: 172.28.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/new: {cidr: 172.28.0.0/16, gateway: 172.28.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true, podNetwork: true}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
 
 		{values: "{podCIDR: 10.1.2.128/25, podCIDRv6: 'fd00::100/120', tunnelMode: IPIPCrossSubnet, encryption: Required, natExcept: [10.9.0.0/16]}", families: "IPv4,IPv6", want: `
 values.yaml IPAMConfiguration/default: {wireguard: Required, natExcept: [10.9.0.0/16]}
-values.yaml IPPool/default-v4: {cidr: 10.1.2.128/25, gateway: 10.1.2.129, vxlanMode: Never, ipipMode: CrossSubnet, natOutgoing: true}
-values.yaml IPPool/default-v6: {cidr: "fd00::100/120", gateway: "fd00::101", vxlanMode: CrossSubnet, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/default-v4: {cidr: 10.1.2.128/25, gateway: 10.1.2.129, vxlanMode: Never, ipipMode: CrossSubnet, natOutgoing: true, podNetwork: true}
+values.yaml IPPool/default-v6: {cidr: "fd00::100/120", gateway: "fd00::101", vxlanMode: CrossSubnet, ipipMode: Never, natOutgoing: true, podNetwork: true}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
 
 		{values: "{podCIDRv6: 'fd00:64::/104', tunnelMode: None, natOutgoing: false, pools: {default-v6: {blockSize: 120}}}", families: "IPv6", want: `
 values.yaml IPAMConfiguration/default: {}
-values.yaml IPPool/default-v6: {cidr: "fd00:64::/104", gateway: "fd00:64::1", vxlanMode: Never, ipipMode: Never, natOutgoing: false, blockSize: 120}`},
+values.yaml IPPool/default-v6: {cidr: "fd00:64::/104", gateway: "fd00:64::1", vxlanMode: Never, ipipMode: Never, natOutgoing: false, blockSize: 120, podNetwork: true}`},
 
 		{values: `
 podCIDR: 10.64.0.0/16
@@ -68,10 +68,10 @@ pools:
   lan: {cidr: 192.0.2.0/25, assignmentMode: Manual}
   services: {cidr: 192.0.2.128/25, allowedUses: [LoadBalancer]}`, families: "IPv4,IPv6", want: `
 values.yaml IPAMConfiguration/default: {}
-values.yaml IPPool/default-v4: {cidr: 10.64.0.0/16, gateway: 10.64.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true}
-values.yaml IPPool/more: {cidr: 10.65.0.0/16, gateway: 10.65.0.1, vxlanMode: Never, ipipMode: Always, natOutgoing: true}
-values.yaml IPPool/more-v6: {cidr: "fd00:65::/104", gateway: "fd00:65::1", vxlanMode: Always, ipipMode: Never, natOutgoing: true}
-values.yaml IPPool/routed: {cidr: 10.66.0.0/16, gateway: first, vxlanMode: Never, ipipMode: Never, natOutgoing: false}
+values.yaml IPPool/default-v4: {cidr: 10.64.0.0/16, gateway: 10.64.0.1, vxlanMode: Always, ipipMode: Never, natOutgoing: true, podNetwork: true}
+values.yaml IPPool/more: {cidr: 10.65.0.0/16, gateway: 10.65.0.1, vxlanMode: Never, ipipMode: Always, natOutgoing: true, podNetwork: true}
+values.yaml IPPool/more-v6: {cidr: "fd00:65::/104", gateway: "fd00:65::1", vxlanMode: Always, ipipMode: Never, natOutgoing: true, podNetwork: true}
+values.yaml IPPool/routed: {cidr: 10.66.0.0/16, gateway: first, vxlanMode: Never, ipipMode: Never, natOutgoing: false, podNetwork: true}
 values.yaml IPPool/lan: {cidr: 192.0.2.0/25, assignmentMode: Manual}
 values.yaml IPPool/services: {cidr: 192.0.2.128/25, allowedUses: [LoadBalancer]}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
@@ -85,12 +85,27 @@ pools:
   lan: {cidr: 192.0.2.0/24, ranges: [{name: a, addresses: [192.0.2.8]}, {addresses: [192.0.2.9], allowedUses: [LoadBalancer]}]}
   blue: {cidr: 192.0.2.0/24, addressSpace: blue, assignmentMode: Manual}`, want: `
 values.yaml IPAMConfiguration/default: {}
-values.yaml IPPool/default-v4: {cidr: 10.64.0.0/16, gateway: 10.64.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true}
-values.yaml IPPool/more: {cidr: 10.65.0.0/16, ranges: [addresses: [10.65.1.0/24]], gateway: 10.65.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true}
+values.yaml IPPool/default-v4: {cidr: 10.64.0.0/16, gateway: 10.64.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true, podNetwork: true}
+values.yaml IPPool/more: {cidr: 10.65.0.0/16, ranges: [addresses: [10.65.1.0/24]], gateway: 10.65.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true, podNetwork: true}
 values.yaml IPPool/team: {cidr: 10.66.0.0/16, ranges: [{name: a, addresses: [10.66.1.0/24], assignmentMode: Automatic}],
-  gateway: 10.66.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true}
+  gateway: 10.66.0.1, vxlanMode: Never, ipipMode: Never, natOutgoing: true, podNetwork: true}
 values.yaml IPPool/lan: {cidr: 192.0.2.0/24, ranges: [{name: a, addresses: [192.0.2.8]}, {addresses: [192.0.2.9], allowedUses: [LoadBalancer]}]}
 values.yaml IPPool/blue: {cidr: 192.0.2.0/24, addressSpace: blue, assignmentMode: Manual}
+network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
+
+		{values: `
+podCIDR: 10.64.0.0/16
+pools:
+  default-v4: {gateway: 10.64.0.9, ranges: [addresses: [10.64.1.0/24]]}
+  lan: {cidr: 192.0.2.0/24, gateway: 192.0.2.1, ranges: [addresses: [192.0.2.128/25]]}
+  lan6: {cidr: "fd00::/64", gateway: "fd00::1", ranges: [addresses: ["fd00::100/120"]]}
+  other: {cidr: 10.65.0.0/16, podNetwork: false}`, want: `
+values.yaml IPAMConfiguration/default: {}
+values.yaml IPPool/default-v4: {cidr: 10.64.0.0/16, gateway: 10.64.0.9, ranges: [addresses: [10.64.1.0/24]],
+  vxlanMode: Always, ipipMode: Never, natOutgoing: true, podNetwork: true}
+values.yaml IPPool/lan: {cidr: 192.0.2.0/24, gateway: 192.0.2.1, ranges: [addresses: [192.0.2.128/25]]}
+values.yaml IPPool/lan6: {cidr: "fd00::/64", gateway: "fd00::1", ranges: [addresses: ["fd00::100/120"]]}
+values.yaml IPPool/other: {cidr: 10.65.0.0/16, podNetwork: false}
 network.yaml IPAMConfiguration/default: {nodeNetwork: Enabled}`},
 
 		{values: "{pools: {lan: {cidr: 192.0.2.0/24}}, reservations: {routers: [192.0.2.0/29]}, configuration: {vxlanVNI: 16000000}}", want: `
@@ -155,8 +170,9 @@ func TestArgoCDChecksBeforeItChangesAnything(t *testing.T) {
 	chart := pack(t, realManifests(t))
 	const files = "/objects/values.yaml /objects/network.yaml "
 	for values, want := range map[string]string{
-		"podNetwork: false":                                                       "--before-upgrade --refuse-pod-network",
-		"podCIDRv6: fd00:64::/104":                                                files + "--before-upgrade --refuse-ipv4-pool=default-v4",
+		"{}":                       "--before-upgrade --refuse-pod-network",
+		"podNetwork: false":        "--before-upgrade --refuse-pod-network",
+		"podCIDRv6: fd00:64::/104": files + "--before-upgrade --refuse-ipv4-pool=default-v4",
 		"{podCIDRv6: 'fd00:64::/104', podPool: pods}":                             files + "--before-upgrade --refuse-ipv4-pool=pods",
 		"{podCIDRv6: 'fd00:64::/104', podCIDR: 10.0.0.0/16}":                      files + "--before-upgrade",
 		"{podCIDRv6: 'fd00:64::/104', agent: {settings: {ALLOD_FAMILIES: IPv6}}}": files + "--before-upgrade",

@@ -146,7 +146,11 @@ func TestReleasedValues(t *testing.T) {
 			for name, want := range effects {
 				got := listChanges(defaults, renderValues(t, chart, want.Values))
 				for _, change := range want.Changes {
-					if !slices.Contains(got, change) {
+					// The pools of the pod network have gained this field.
+					isKept := func(now string) bool {
+						return now == change || strings.ReplaceAll(now, `    podNetwork: true\n`, "") == change
+					}
+					if !slices.ContainsFunc(got, isKept) {
 						t.Errorf("the value %s has lost this effect: %s", name, change)
 					}
 				}
@@ -229,13 +233,14 @@ func setValue(values map[string]any, name string, value any) {
 	setValue(values[key].(map[string]any), rest, value)
 }
 
-// renderValues gives every chart the same default image, because the real one changes with each release.
+// renderValues gives every chart the same default image, because the real one changes with each release. Unless the
+// values say otherwise, Allod is the pod network, which a cluster would show to an upgrade.
 func renderValues(t *testing.T, chart string, values map[string]any) objects {
 	t.Helper()
 	image := map[string]any{"repository": testEdition.Repository, "tag": testEdition.Tag}
 	given, _ := values["image"].(map[string]any)
 	maps.Copy(image, given)
-	all := map[string]any{}
+	all := map[string]any{"podNetwork": true}
 	maps.Copy(all, values)
 	all["image"] = image
 	return render(t, chart, "ipam", string(must[[]byte](t)(json.Marshal(all))))

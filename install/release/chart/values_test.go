@@ -254,6 +254,9 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"{podNetwork: false, networkPolicy: {enabled: true}}":            "networkPolicy.enabled needs",
 		"{podNetwork: false, agent: {settings: {ALLOD_CONFLIST: /own}}}": "ALLOD_CONFLIST needs",
 
+		"{podNetwork: false, pools: {a: {cidr: 10.64.0.0/16, podNetwork: true}}}": "pools.a needs",
+		"agent: {settings: {ALLOD_POD_NETWORK: true}}":                            "set podNetwork instead",
+
 		"networkPolicy: {enable: true}":                           "enable",
 		"networkPolicy: {failOpen: 'false'}":                      "failOpen",
 		"networkPolicy: {nriDir: run/nri}":                        "nriDir",

@@ -26,13 +26,14 @@ func TestVMEndpointsPolicy(t *testing.T) {
 	folder := realManifests(t)
 	chart := pack(t, folder)
 	for name, tt := range map[string]struct{ values, cluster, version string }{
-		"both versions":       {"", anyCluster + stable + beta + kubeVirt, "v1"},
-		"only beta":           {"", anyCluster + beta + kubeVirt, "v1beta1"},
-		"reused values":       {"vmEndpointsPolicy: null", anyCluster + stable + kubeVirt, "v1"},
-		"no policies":         {"", anyCluster + kubeVirt, ""},
-		"no KubeVirt":         {"", anyCluster + stable, ""},
+		"both versions":       {"podNetwork: true", anyCluster + stable + beta + kubeVirt, "v1"},
+		"only beta":           {"podNetwork: true", anyCluster + beta + kubeVirt, "v1beta1"},
+		"reused values":       {"{podNetwork: true, vmEndpointsPolicy: null}", anyCluster + stable + kubeVirt, "v1"},
+		"no policies":         {"podNetwork: true", anyCluster + kubeVirt, ""},
+		"no KubeVirt":         {"podNetwork: true", anyCluster + stable, ""},
 		"another pod network": {"podNetwork: false", anyCluster + stable + kubeVirt, ""},
-		"off":                 {"vmEndpointsPolicy: false", anyCluster + stable + kubeVirt, ""},
+		"no values":           {"", anyCluster + stable + kubeVirt, ""},
+		"off":                 {"{podNetwork: true, vmEndpointsPolicy: false}", anyCluster + stable + kubeVirt, ""},
 		"on before KubeVirt":  {"vmEndpointsPolicy: true", anyCluster + beta, "v1beta1"},
 		"on with labels":      {"{vmEndpointsPolicy: true, commonLabels: {team: a}}", noCluster, "v1"},
 	} {

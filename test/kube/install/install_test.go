@@ -83,6 +83,8 @@ func (n *node) files(paths ...string) map[string]string {
 // mode serves the plugin with the installed credential. uninstall leaves nothing.
 func TestFromNodeToPod(t *testing.T) {
 	n := unpacked(t, "node-new")
+	n.waitsForPool = true
+	n.addPodPool("installed", "cidr: 10.77.0.0/24, gateway: 10.77.0.1")
 	n.folder("/etc/cni/net.d")
 	before := n.files("/opt", "/etc")
 	n.folder("/etc/cni/net.d/allod.d") // with the mode that a kubelet gives it
@@ -104,7 +106,6 @@ func TestFromNodeToPod(t *testing.T) {
 		}
 	}
 
-	n.admin("kind: IPPool\nmetadata: {name: installed}\nspec: {cidr: 10.77.0.0/24, gateway: 10.77.0.1}\n")
 	s := n.workload("web")
 	if err := n.cni("ADD", s).Err(); err == nil || !strings.Contains(err.Error(), readyFile+" does not exist") {
 		t.Errorf("ADD before the first start of the agent: %v", err)
@@ -124,6 +125,62 @@ func TestFromNodeToPod(t *testing.T) {
 	}
 }
 
+// The manifests take over no node for a plain pool, which may be a LAN's. Once a pool is made for the pod network, the
+// running agent completes the installation, unless another CNI plugin has come meanwhile.
+func TestManifestsWaitForAPoolOfThePodNetwork(t *testing.T) {
+	for _, tt := range []struct{ name, otherPlugin, before, after string }{
+		{"alone", "", "NoConfiguration", "OK"},
+		{"beside", flannelList, "OtherPodNetwork", "OtherPluginPreferred"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			n := unpacked(t, "node-waits-"+tt.name)
+			n.waitsForPool = true
+			n.folder(etcNetD)
+			before := n.files("/opt", "/etc")
+			const spec = "cidr: 10.76.0.0/24, gateway: 10.76.0.1, nodeSelector: no-node"
+			n.admin("kind: IPPool\nmetadata: {name: late}\nspec: {" + spec + "}\n")
+			n.mustInstall()
+			if tt.otherPlugin != "" {
+				const file = etcNetD + "/10-flannel.conflist"
+				n.write(file, tt.otherPlugin)
+				before[file] = n.files(file)[file]
+			}
+			n.agent(func() {
+				n.awaitCNIReason(tt.before)
+				n.addPodPool("late", spec)
+				n.awaitCNIReason(tt.after)
+			})
+			if _, err := os.Stat(n.path(conflist)); (err == nil) != (tt.otherPlugin == "") {
+				t.Errorf("our configuration: %v", err)
+			}
+			if stdout, stderr, err := n.host("", nil, agent, "uninstall"); err != nil {
+				t.Fatalf("uninstall: %v\n%s%s", err, stdout, stderr)
+			}
+			if diff := cmp.Diff(before, n.files("/opt", "/etc")); diff != "" {
+				t.Errorf("after uninstall (-before +after):\n%s", diff)
+			}
+		})
+	}
+}
+
+// addPodPool applies a pool that is made for the pod network until the test ends. All tests share the cluster.
+func (n *node) addPodPool(name, spec string) {
+	n.t.Helper()
+	n.admin("kind: IPPool\nmetadata: {name: " + name + "}\nspec: {" + spec + ", podNetwork: true}\n")
+	n.t.Cleanup(func() {
+		_, err := server.Kubectl(context.WithoutCancel(n.t.Context()), "patch", "ippool", name, "--type=merge", "-p", `{"spec": {"podNetwork": null}}`)
+		must(n.t, err)
+	})
+}
+
+func (n *node) awaitCNIReason(want string) {
+	n.t.Helper()
+	fixture.Await(n.t, "CNIConfigured has the reason "+want, func() bool {
+		got, _ := server.Kubectl(n.t.Context(), "get", "nodereport", n.name, "-o", `jsonpath={.status.conditions[?(@.type=="CNIConfigured")].reason}`)
+		return got == want
+	}, nil)
+}
+
 func (n *node) awaitReadyFile() {
 	n.t.Helper()
 	fixture.Await(n.t, "the agent has created "+readyFile, func() bool {
@@ -135,11 +192,10 @@ func (n *node) awaitReadyFile() {
 // admin applies an object of Allod as an administrator.
 func (n *node) admin(object string) {
 	n.t.Helper()
-	must(n.t, server.Kubeconfig(n.path("/admin.conf"), server.AdminToken()))
-	out, errs, err := n.host("apiVersion: ipam.allod.io/v1alpha1\n"+object, nil, agent, "apply", "-f", "-", "--kubeconfig", "/admin.conf")
-	if err != nil {
-		n.t.Fatalf("apply: %v\n%s%s", err, out, errs)
-	}
+	admin := fixture.Agent{Binary: filepath.Join(binDir, "allod-agent"), Kubeconfig: n.path("/admin.conf")}
+	must(n.t, server.Kubeconfig(admin.Kubeconfig, server.AdminToken()))
+	_, err := admin.Must(n.t.Context(), "apiVersion: ipam.allod.io/v1alpha1\n"+object, "apply", "-f", "-")
+	must(n.t, err)
 }
 
 // workload returns a sandbox of a pod on this node.

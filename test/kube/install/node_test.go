@@ -29,6 +29,8 @@ type node struct {
 	name string
 	root string
 	ds   *appsv1.DaemonSet // its pod runs on this node
+	// waitsForPool leaves out the setting with which the chart asks for the pod network, as the manifests do.
+	waitsForPool bool
 }
 
 const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -115,6 +117,9 @@ func (n *node) pod(c corev1.Container) container {
 	}
 	out.Env = environment(n.t, n.ds.Namespace, c, map[string]string{"spec.nodeName": n.name, "metadata.uid": "pod-uid"})
 	out.Env = append(out.Env, "ALLOD_MTU=1440") // this node has no network card; test/kube/kubelet has real ones
+	if !n.waitsForPool {
+		out.Env = append(out.Env, "ALLOD_POD_NETWORK=true")
+	}
 	inside := func(path string) { must(n.t, os.MkdirAll(filepath.Join(root, path), 0o755)) }
 	shortFirst := func(a, b corev1.VolumeMount) int { return len(a.MountPath) - len(b.MountPath) } // runtimes mount a folder before the folders in it
 	for _, m := range slices.SortedStableFunc(slices.Values(c.VolumeMounts), shortFirst) {

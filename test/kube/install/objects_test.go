@@ -5,6 +5,7 @@
 package install
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -123,6 +124,34 @@ func TestChartResizesPools(t *testing.T) {
 	apply("blue", "cidr: 10.85.2.0/24, addressSpace: blue", "")
 	apply("green", "cidr: 10.85.2.0/25, addressSpace: blue", "overlaps pool blue")
 	apply("green", "cidr: 10.96.4.0/24, addressSpace: green", "") // Services have these addresses in the default space.
+}
+
+// A pool with its own gateway and ranges loses a tunnel or NAT that it has inherited only if the values say so.
+func TestChartKeepsWhatAPoolHasInherited(t *testing.T) {
+	dir := t.TempDir()
+	job := fixture.Agent{Binary: filepath.Join(binDir, "allod-agent"), Kubeconfig: filepath.Join(dir, "kubeconfig")}
+	must(t, server.Kubeconfig(job.Kubeconfig, server.AdminToken()))
+	t.Cleanup(func() {
+		_, err := server.Kubectl(context.WithoutCancel(t.Context()), "delete", "ippool", "own", "--wait=false")
+		must(t, err)
+	})
+	for _, step := range []struct{ fields, refusal string }{
+		{fields: "vxlanMode: Always, ipipMode: Never, natOutgoing: true"},
+		{refusal: "--set pools.own.vxlanMode=Always,pools.own.natOutgoing=true;"},
+		{fields: "vxlanMode: Never", refusal: "--set pools.own.natOutgoing=false;"},
+		{fields: "vxlanMode: Always, natOutgoing: true"},
+		{fields: "vxlanMode: Never, natOutgoing: false"},
+		{},
+	} {
+		const form = "- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: own}, spec: {cidr: 10.89.0.0/24, gateway: 10.89.0.1, ranges: [addresses: [10.89.0.128/25]], %s}}"
+		file := filepath.Join(dir, "values.yaml")
+		must(t, os.WriteFile(file, fmt.Appendf(nil, form, step.fields), 0o600))
+		out, err := job.Run(t.Context(), "", "install", "objects", file, "--before-upgrade")
+		must(t, err)
+		if strings.Contains(out.Stdout, "IPPool own is applied") != (step.refusal == "") || (out.Exit == 0) != (step.refusal == "") || !strings.Contains(out.Stderr, step.refusal) {
+			t.Errorf("{%s}: got %+v, want the error %q", step.fields, out, step.refusal)
+		}
+	}
 }
 
 // On Talos the Job puts no new range on the nodes that is outside podSubnets, and leaves old ones alone.

@@ -145,6 +145,31 @@ var _ = It("The manual's change of the pod range drops default-v4 for good", fun
 	expectPath(ctx, a.web, underlay.Outside, a.net)
 })
 
+var _ = It("The chart is the pod network only once a value has asked for it, and then stays so", func(ctx SpecContext) {
+	c := newControlPlane(newSpecTB())
+	admin := c.workstation()
+	c.startRealControllers(admin)
+	a := newMember(c, suite.Must(workspace.NewUnderlay(ctx, "role")), nodeName)
+	c.kubectl("wait", "--for=create", "--timeout="+patience.String(), "node/"+nodeName)
+	helm := func(verb, flags string) (agent string) {
+		GinkgoHelper()
+		admin.run(ctx, "helm "+verb+" allod "+release.chart+" -n kube-system --wait "+flags, "kubectl -n kube-system rollout status daemonset/allod-agent")
+		return c.kubectl("-n", "kube-system", "get", "daemonset/allod-agent", "-o", "jsonpath={.spec.template}")
+	}
+	const lan = "--set pools.lan.cidr=192.168.10.0/24,pools.lan.gateway=192.168.10.1,pools.lan.ranges[0].addresses[0]=192.168.10.128/25"
+
+	beside := helm("install", "")
+	Expect(beside).NotTo(ContainSubstring("NET_ADMIN"))
+	Expect(helm("upgrade", "--set podNetwork=false")).To(Equal(beside))
+	Expect(helm("upgrade", lan)).To(Equal(beside))
+	Expect(a.path(confDir, "10-allod.conflist")).NotTo(BeAnExistingFile())
+
+	asPodNetwork := helm("upgrade", "--reset-then-reuse-values --set podCIDR=10.64.0.0/16")
+	a.scheduleWeb(ctx)
+	Expect(a.web.IPs[0].String()).To(HavePrefix("10.64."))
+	Expect(helm("upgrade", "--reset-values")).To(Equal(asPodNetwork))
+})
+
 var _ = It("On Talos the chart refuses a range outside podSubnets before it installs anything", func(ctx SpecContext) {
 	c := newControlPlane(newSpecTB())
 	admin := c.workstation()

@@ -42,12 +42,12 @@ spec: { leakGracePeriod: 5s, ipCooldownSeconds: 2 }
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata: { name: v4 }
-spec: { cidr: 10.64.0.0/24, gateway: 10.64.0.1 }
+spec: { cidr: 10.64.0.0/24, gateway: 10.64.0.1, podNetwork: true }
 ---
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPPool
 metadata: { name: v6 }
-spec: { cidr: "fd00:64::/112", gateway: "fd00:64::1" }
+spec: { cidr: "fd00:64::/112", gateway: "fd00:64::1", podNetwork: true }
 `
 
 // cluster is an API server and one of its nodes.

@@ -58,7 +58,7 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 	}
 
 	It("starts agents and collectors with helm install", func(ctx SpecContext) {
-		admin.run(ctx, "helm install allod "+release.chart+" -n kube-system")
+		admin.run(ctx, "helm install allod "+release.chart+" -n kube-system --set podNetwork=true")
 		Expect(a.awaitRollout()).To(HaveLen(4))
 	})
 

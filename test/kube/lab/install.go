@@ -34,6 +34,7 @@ func (n *Node) Install(ctx context.Context, bin string, env ...string) error {
 	cmd.Env = append([]string{
 		"ALLOD_SOCKET=" + n.path(socketFile), "ALLOD_LOCK_FILE=" + n.path(lockFile), "ALLOD_STATE_DIR=" + n.path(stateDir),
 		"ALLOD_ALLOWED_PATHS=datastore.kubeconfig=" + n.path(directAccount),
+		"ALLOD_POD_NETWORK=true", // as the chart sets it for the pod network
 	}, env...)
 	return n.Do(func() error {
 		if out, err := cmd.CombinedOutput(); err != nil {

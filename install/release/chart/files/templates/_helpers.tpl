@@ -87,6 +87,7 @@ must accept that.
 {{- range $name, $value := dict "ALLOD_CNI_BIN_DIR" "cniBinDir" "ALLOD_CNI_CONF_DIR" "cniConfDir" }}
 {{- if hasKey $data $name }}{{ fail (printf "agent.settings.%s would name a folder that is not mounted: set agent.%s instead" $name $value) }}{{ end }}
 {{- end }}
+{{- if hasKey $data "ALLOD_POD_NETWORK" }}{{ fail "agent.settings.ALLOD_POD_NETWORK is set by the chart: set podNetwork instead" }}{{ end }}
 {{- if ne $agent.cniBinDir "/opt/cni/bin" }}{{ $_ := set $data "ALLOD_CNI_BIN_DIR" $agent.cniBinDir }}{{ end }}
 {{- if ne $agent.cniConfDir "/etc/cni/net.d" }}{{ $_ := set $data "ALLOD_CNI_CONF_DIR" $agent.cniConfDir }}{{ end }}
 {{- with $agent.networkConfig }}{{ $_ := set $data "network.conflist" . }}{{ end }}

@@ -19,7 +19,8 @@
 (root): the spec of each pool by its name, as JSON.
 
 If the chart makes the pod network, every pool that a pod can get unasked must work in it. Such a pool gets a
-gateway, the tunnel and NAT, unless its own values set these fields. A pool without ranges counts as one range.
+gateway, the tunnel, NAT and podNetwork: true, unless its own values set these fields. A pool without ranges counts as
+one range. A further pool with its own gateway and ranges describes a LAN, and gets nothing.
 */}}
 {{- define "allod.pools" }}
 {{- $values := .Values }}{{ $pools := deepCopy ($values.pools | default dict) }}{{ $tunnel := $values.tunnelMode | default "VXLAN" }}
@@ -40,11 +41,13 @@ gateway, the tunnel and NAT, unless its own values set these fields. A pool with
 {{- if and (eq $mode "Automatic") (has "Workload" $uses) }}{{ $hasAutomaticRange = true }}{{ end }}
 {{- end }}
 {{- $isAutomatic := and (ne (toString $spec.assignmentMode) "Manual") $hasAutomaticRange }}
-{{- if or (get $defaults $name) (and $isAutomatic (or $values.podCIDR $values.podCIDRv6)) }}
+{{- $isLAN := or (and $spec.gateway $spec.ranges) (eq (toString $spec.podNetwork) "false") }}
+{{- if or (get $defaults $name) (and $isAutomatic (not $isLAN) (or $values.podCIDR $values.podCIDRv6)) }}
 {{- $familyValue := contains ":" $spec.cidr | ternary "podCIDRv6" "podCIDR" }}
 {{- if not (or (get $values $familyValue) $values.agent.networkConfig (hasKey ($values.agent.settings | default dict) "ALLOD_FAMILIES")) }}
 {{- fail (printf "no pod would ask for an address of pools.%s, because %s is not set: move the range to %s" $name $familyValue $familyValue) }}
 {{- end }}
+{{- if not (hasKey $spec "podNetwork") }}{{ $_ := set $spec "podNetwork" true }}{{ end }}
 {{- if not (hasKey $spec "gateway") }}{{ $_ := set $spec "gateway" (include "allod.gateway" $spec.cidr) }}{{ end }}
 {{- if not (hasKey $spec "natOutgoing") }}{{ $_ := set $spec "natOutgoing" (ne (toString $values.natOutgoing) "false") }}{{ end }}
 {{- if and (ne $tunnel "None") (not $spec.vxlanMode) (not $spec.ipipMode) }}
@@ -55,6 +58,21 @@ gateway, the tunnel and NAT, unless its own values set these fields. A pool with
 {{- end }}
 {{- end }}
 {{- toJson $pools }}
+{{- end }}
+
+{{- /* (root): fails if the Job could not apply the pools, because the cluster keeps a CRD that lacks their field podNetwork. */}}
+{{- define "allod.refuseOlderCRD" }}
+{{- if not .Values.crds.enabled }}
+{{- range dig "spec" "versions" list (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "ippools.ipam.allod.io") }}
+{{- if not (hasKey .schema.openAPIV3Schema.properties.spec.properties "podNetwork") }}
+{{- range $name, $spec := include "allod.pools" $ | fromJson }}
+{{- if hasKey $spec "podNetwork" }}
+{{- fail (printf "the cluster's CRDs are older than this chart, and lack the field podNetwork of pool %s: apply the new CRDs first, or set crds.enabled=true" $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- /* (object): fails for an object of Allod, also inside a List. */}}

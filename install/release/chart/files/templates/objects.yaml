@@ -1,10 +1,10 @@
 {{- /* All objects of the manifests except the CRDs. Objects without values are printed as they are. */}}
-{{- include "allod.refuseUnaskedPodNetwork" . }}
-{{- $lacksPodNetwork := include "allod.lacksPodNetwork" . }}
+{{- $role := include "allod.role" . }}
 {{- range $path, $_ := .Files.Glob (ternary "objects/monitored/*" "objects/plain/*" (not (not .Values.monitoring.enabled))) }}
 {{- $text := include "allod.object" (list $ $path) }}
 {{- if eq (base $path) "daemonset_allod-agent.yaml" }}
 {{- $text = include "allod.agent" (list $ $text) }}
+{{- if ne $role "auto" }}{{ $text = include "allod.withFixedRole" (list $role $text) }}{{ end }}
 {{- else if eq (base $path) "deployment_allod-gc.yaml" }}
 {{- $text = include "allod.collector" (list $ $text) }}
 {{- else if eq (base $path) "podmonitor_allod.yaml" }}
@@ -12,7 +12,7 @@
 {{- else if eq (base $path) "prometheusrule_allod.yaml" }}
 {{- $text = include "allod.alerts" (list $ $text) }}
 {{- end }}
-{{- if $lacksPodNetwork }}{{ $text = include "allod.withoutPodNetwork" (list (base $path) $text) }}{{ end }}
+{{- if eq $role "false" }}{{ $text = include "allod.withoutPodNetwork" (list (base $path) $text) }}{{ end }}
 ---
 {{ include "allod.labelled" (list $ $text) }}
 {{- end }}

@@ -2,6 +2,7 @@
 A Job creates the pools, the reservations and the configuration. They cannot be templates: Helm refuses
 objects whose CRD is in the same release, and would delete them while they are in use.
 */}}
+{{- include "allod.refuseOlderCRD" . }}
 {{- $files := include "allod.hookFiles" . | fromJson }}
 {{- /*
 Argo CD only renders the chart, always as an installation, and lookup finds nothing. It does pass the cluster's API

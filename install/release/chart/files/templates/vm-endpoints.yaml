@@ -8,7 +8,7 @@
 {{- if and (eq $value "true") (not $version) ($served.Has (printf "%s/v1/ValidatingAdmissionPolicy" $group)) }}
 {{- fail "the cluster serves no MutatingAdmissionPolicies, which vmEndpointsPolicy=true needs: upgrade to Kubernetes 1.36, or set the value to auto" }}
 {{- end }}
-{{- $isNeeded := and $version ($served.Has "kubevirt.io/v1") (ne (toString .Values.podNetwork) "false") }}
+{{- $isNeeded := and $version ($served.Has "kubevirt.io/v1") (not (include "allod.lacksPodNetwork" .)) }}
 {{- if or (eq $value "true") (and (ne $value "false") $isNeeded) }}
 {{- range .Files.Get "vm-endpoints.yaml" | splitList "\n---\n" }}
 {{- $object := set (fromYaml .) "apiVersion" (printf "%s/%s" $group ($version | default "v1")) }}
