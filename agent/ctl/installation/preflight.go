@@ -37,12 +37,12 @@ It checks the versions of Kubernetes and containerd, the distribution and its CN
 directories, other CNI plugins, overlaps of the pod CIDR with nodes and Services, and
 whether kube-proxy's clusterCIDR covers the pod CIDR.
 
-If your CNI plugin stays the pod network, add --pod-network=false. Without --pod-cidr, that
-is the default on a cluster with another CNI plugin and Multus, and if Allod is installed in
-kube-system with podNetwork=false.
+If the cluster has another CNI plugin, or Allod is installed in kube-system to run beside one,
+preflight assumes that this plugin stays the pod network. To replace it or to migrate from it,
+add --pod-network.
 
-Without --pod-cidr it proposes the cluster's own pod CIDR. If the cluster has IPPools for
-pods already, it checks these.
+For the pod network, preflight checks --pod-cidr, or proposes the cluster's own pod CIDR. If the
+cluster has IPPools for pods already, it checks these.
 
 Exit code 3 when there is a problem, 0 when there is none or there are only warnings.
 More: docs/pod-network.md.`,
@@ -68,13 +68,13 @@ More: docs/pod-network.md.`,
 				return err
 			}
 			if !isChosen {
-				isPodNetwork = len(wanted) > 0 || !facts.HasSecondaryNetworks()
+				isPodNetwork = len(wanted) > 0 || !facts.HasOtherPodNetwork()
 			}
 			r := preflight.CheckBeside(facts)
 			if isPodNetwork {
 				r = preflight.Check(facts, wanted)
 			}
-			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writePreflight(w, c.Name, r) }); err != nil {
+			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writePreflight(w, c.Name, r, isPodNetwork) }); err != nil {
 				return err
 			}
 			if r.Count(preflight.Problem) > 0 {
@@ -99,7 +99,7 @@ func readPreflightFacts(ctx context.Context, c *store.Cluster) (preflight.Facts,
 	return facts, err
 }
 
-func writePreflight(w io.Writer, cluster string, r preflight.Report) {
+func writePreflight(w io.Writer, cluster string, r preflight.Report, isPodNetwork bool) {
 	fmt.Fprintf(w, "cluster          %s\n", plaintext.Line(cluster))
 	fmt.Fprintf(w, "Kubernetes       %s\n", plaintext.Line(r.Kubernetes))
 	fmt.Fprintf(w, "distribution     %s\n", r.Distribution)
@@ -116,8 +116,8 @@ func writePreflight(w io.Writer, cluster string, r preflight.Report) {
 	case r.PoolsExist:
 		fmt.Fprintln(w, "Allod was installed before: keep the values of that installation.")
 		return
-	case r.Values[preflight.BesideValue] != "", r.Values[preflight.PodNetworkValue] != "" && problems == 0:
-		fmt.Fprint(w, "These values install Allod beside the other CNI plugin, which stays the pod network:")
+	case r.Values[preflight.BesideValue] != "", !isPodNetwork && problems == 0:
+		fmt.Fprint(w, "This installs Allod beside the other CNI plugin, which stays the pod network:")
 	case problems > 0:
 		fmt.Fprint(w, "Solve the problems before you install with:")
 	case len(r.Findings) > 0:
@@ -130,4 +130,7 @@ func writePreflight(w io.Writer, cluster string, r preflight.Report) {
 		fmt.Fprintf(w, " --set %s=%s", name, plaintext.Argument(r.Values[name]))
 	}
 	fmt.Fprintln(w)
+	if !isPodNetwork {
+		fmt.Fprintln(w, "\nTo make Allod the pod network instead, run preflight with --pod-network.")
+	}
 }

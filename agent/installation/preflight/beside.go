@@ -15,27 +15,24 @@ import (
 
 // This file checks a cluster whose CNI plugin stays the pod network.
 
-// PodNetworkValue is the chart value that is false for such a cluster.
-const PodNetworkValue = "podNetwork"
-
 func (f Facts) hasMultus() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
 }
 
-// HasSecondaryNetworks reports whether the cluster has both Multus and a sign of another CNI plugin, or Allod is installed for that.
-func (f Facts) HasSecondaryNetworks() bool {
+// HasOtherPodNetwork reports whether the cluster has a sign of another CNI plugin, or Allod is installed to run beside one.
+func (f Facts) HasOtherPodNetwork() bool {
 	isInstalledBeside := slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
 		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
 	})
 	hasOtherPlugin := len(f.checkOtherPlugins(f.detectDistribution())) > 0
-	return isInstalledBeside || (hasOtherPlugin && f.hasMultus())
+	return isInstalledBeside || hasOtherPlugin
 }
 
 // CheckBeside is Check for an installation that serves only secondary networks and Services.
 func CheckBeside(f Facts) Report {
 	d := f.detectDistribution()
 	r := newReport(f, d, f.checkMultus(), f.checkCilium(), f.checkNodeVersions(), f.checkWebhooks(false))
-	r.PodCIDRs, r.PoolsExist, r.Values[PodNetworkValue] = []netip.Prefix{}, len(f.Pools) > 0, "false"
+	r.PodCIDRs, r.PoolsExist = []netip.Prefix{}, len(f.Pools) > 0
 	return r
 }
 

@@ -3,7 +3,6 @@
 package preflight
 
 import (
-	"maps"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -14,21 +13,21 @@ import (
 
 func TestTheOtherPluginStays(t *testing.T) {
 	f := Facts{Nodes: make([]corev1.Node, 1)}
-	expect := func(hasSecondaryNetworks bool, problems, warnings int) {
+	expect := func(problems, warnings int) {
 		t.Helper()
 		r := CheckBeside(f)
-		if f.HasSecondaryNetworks() != hasSecondaryNetworks || r.Count(Problem) != problems || r.Count(Warning) != warnings || !maps.Equal(r.Values, map[string]string{"podNetwork": "false"}) {
+		if !f.HasOtherPodNetwork() || r.Count(Problem) != problems || r.Count(Warning) != warnings || len(r.Values) > 0 {
 			t.Errorf("got %+v", r)
 		}
 	}
 	f.addDaemonSet("cilium", "cilium")
-	expect(false, 0, 1)
+	expect(0, 1)
 	f.addDaemonSet("kube-multus-ds", "multus")
-	expect(true, 0, 0)
+	expect(0, 0)
 	f.ConfigMaps = map[string]map[string]string{ciliumConfig: {"cni-exclusive": "true"}}
-	expect(true, 1, 0)
+	expect(1, 0)
 	f.Nodes[0].Name, f.Nodes[0].Status.NodeInfo.ContainerRuntimeVersion = "node-a", "docker://28.3.2"
-	expect(true, 1, 1)
+	expect(1, 1)
 	f.Nodes[0].Labels = map[string]string{"node.openshift.io/os_id": "rhcos"}
 	if got := CheckBeside(f).Values; got["agent.cniBinDir"] != "/var/lib/cni/bin" {
 		t.Errorf("on OpenShift: %v", got)
@@ -37,7 +36,7 @@ func TestTheOtherPluginStays(t *testing.T) {
 
 func TestMultusAloneIsNoPodNetwork(t *testing.T) {
 	f := Facts{Nodes: make([]corev1.Node, 1)}
-	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasSecondaryNetworks() {
+	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasOtherPodNetwork() {
 		t.Error("the cluster would stay without a pod network")
 	}
 }
@@ -45,7 +44,7 @@ func TestMultusAloneIsNoPodNetwork(t *testing.T) {
 func TestAnUnknownPluginStaysToo(t *testing.T) {
 	f := Facts{Nodes: make([]corev1.Node, 1)}
 	f.Nodes[0].Name, f.Nodes[0].Status.Conditions = "node-a", []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
-	if f.addDaemonSet("kube-multus-ds", "multus"); !f.HasSecondaryNetworks() {
+	if !f.HasOtherPodNetwork() {
 		t.Error("Allod would become the pod network of nodes that have one")
 	}
 }
@@ -55,7 +54,7 @@ func TestAnInstallationWithoutPodNetworkIsCheckedAsOne(t *testing.T) {
 		var set appsv1.DaemonSet
 		set.Namespace, set.Labels = namespace, map[string]string{nodepod.NameLabel: "allod"}
 		set.Spec.Template.Spec.Containers = []corev1.Container{{Env: []corev1.EnvVar{{Name: "ALLOD_WITHOUT_POD_NETWORK", Value: "true"}}}}
-		if got := (Facts{DaemonSets: []appsv1.DaemonSet{set}}).HasSecondaryNetworks(); got != want {
+		if got := (Facts{DaemonSets: []appsv1.DaemonSet{set}}).HasOtherPodNetwork(); got != want {
 			t.Errorf("in %s: got %v", namespace, got)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 const flannelName = "Flannel"
 
-const adviseKeeping = "To keep it, and use Allod only for secondary networks or Services, run preflight with --pod-network=false."
+const adviseKeeping = "To keep it, and use Allod only for secondary networks or Services, run preflight without --pod-network and --pod-cidr."
 
 // knownPlugins has the names by which a CNI plugin's DaemonSet, one of its containers or its image is known.
 // The first match counts: Canal contains both Calico and Flannel.

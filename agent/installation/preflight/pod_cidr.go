@@ -90,9 +90,10 @@ func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kub
 // listPodPools returns the CIDRs of the stored pools of the pod network. It leaves out the pools of Services
 // and of secondary networks, whose packets kube-proxy does not see.
 func (f Facts) listPodPools() (cidrs []netip.Prefix) {
+	lans := pool.FindLANs(f.Pools)
 	for _, p := range f.Pools {
 		spec := p.Spec.WithDefaults()
-		if servesPodsUnasked(spec) || (spec.HasTunnel() && spec.Allows(pool.UseWorkload)) {
+		if (servesPodsUnasked(spec) && !lans.Has(p)) || (spec.IsMadeForPodNetwork() && spec.Allows(pool.UseWorkload)) {
 			cidrs = append(cidrs, spec.CIDR)
 		}
 	}

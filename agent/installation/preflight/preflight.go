@@ -48,7 +48,7 @@ type Report struct {
 	Values map[string]string `json:"values"`
 }
 
-// BesideValue is the chart value that keeps Allod from becoming the pod network.
+// BesideValue is the chart value with which Allod has the privileges of a pod network, but leaves the nodes to the other plugin.
 const BesideValue = "agent.settings.ALLOD_CONFLIST"
 
 // Count returns the number of findings with a severity.

@@ -62,7 +62,7 @@ func (f *Facts) addStaticPod(command ...string) {
 
 func (f *Facts) addPool(name string, spec pool.Spec, cidr string) {
 	spec.CIDR = netip.MustParsePrefix(cidr)
-	f.Pools = append(f.Pools, pool.Pool{Name: name, Spec: spec})
+	f.Pools = append(f.Pools, pool.Pool{Name: name, Spec: spec.WithDefaults()})
 }
 
 func (f *Facts) setCondition(kind corev1.NodeConditionType) {

@@ -34,13 +34,12 @@ func IsControllerManager(pod *corev1.Pod) bool {
 // ListPoolsOnNodes returns the pools that put a gateway or a tunnel's address on the nodes. That leaves out the pools
 // of LANs and of Services. isPodNetwork says that Allod serves the first interface of pods.
 func ListPoolsOnNodes(pools []pool.Pool, isPodNetwork bool) []pool.Pool {
-	// Beside a pool with a tunnel, one without is most likely meant for a LAN.
-	hasTunnels := slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.HasTunnel() })
+	lans := pool.FindLANs(pools)
 	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool {
 		spec := p.Spec.WithDefaults()
-		isRoutedByOthers := isPodNetwork && !hasTunnels && servesPodsUnasked(spec) && p.HasGateway() && spec.AddressSpace == ""
+		isRoutedByOthers := isPodNetwork && !lans.Has(p) && servesPodsUnasked(spec) && p.HasGateway() && spec.AddressSpace == ""
 		isForServices := !spec.Allows(pool.UseWorkload) && !spec.Allows(pool.UseTunnel)
-		return isForServices || (!spec.HasTunnel() && !spec.NATOutgoing && !isRoutedByOthers)
+		return isForServices || (!spec.IsMadeForPodNetwork() && !isRoutedByOthers)
 	})
 }
 

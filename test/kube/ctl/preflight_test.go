@@ -89,6 +89,7 @@ func TestPreflightNamesEachObstacle(t *testing.T) {
 	}
 
 	setUp(t).run("", "preflight").ends(0, "kubeadm", "0 problems, 0 warnings", " --set podCIDR=10.244.0.0/16\n")
+	setUp(t, "node-exporter", "quay.io/cilium/cilium:v1.18.0").run("", "preflight").ends(0, "0 problems", " -n kube-system --wait\n")
 
 	for name, tt := range map[string]struct {
 		change []string
@@ -97,7 +98,7 @@ func TestPreflightNamesEachObstacle(t *testing.T) {
 		code   string
 		names  string
 	}{
-		"Cilium":                   {change: []string{"node-exporter", "quay.io/cilium/cilium:v1.18.0"}, exit: 3, code: "OtherCNIPlugin", names: "default/other"},
+		"Cilium":                   {change: []string{"node-exporter", "quay.io/cilium/cilium:v1.18.0"}, flags: []string{"--pod-network"}, exit: 3, code: "OtherCNIPlugin", names: "default/other"},
 		"a node in the pod CIDR":   {change: []string{"192.0.2.11", "10.244.0.11"}, exit: 3, code: "PodCIDROverlap", names: "10.244.0.11 of node node-a"},
 		"Services in the pod CIDR": {change: []string{"10.244.0.0/16", "10.96.0.0/12"}, exit: 3, code: "PodCIDROverlap", names: "10.96.0.0/16 of ServiceCIDR kubernetes"},
 		"kube-proxy's clusterCIDR": {flags: []string{"--pod-cidr", "10.64.0.0/16"}, exit: 3, code: "KubeProxyClusterCIDR", names: "10.244.0.0/16"},
