@@ -3,6 +3,7 @@
 package vmipam
 
 import (
+	"slices"
 	"testing"
 )
 
@@ -36,6 +37,13 @@ func TestWhichLinksAwaitTheGuest(t *testing.T) {
 		if got := tt.pod.AwaitsGuestOn(tt.link, tt.vmi, tt.node); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+}
+
+func TestInstanceHasItsFirstLinks(t *testing.T) {
+	vmi, err := ParseInstance([]byte(`{"spec": {"networks": [{"name": "lan", "multus": {}}], "domain": {"devices": {"interfaces": [{"name": "lan"}]}}}}`))
+	if err != nil || !slices.Equal(vmi.FirstLinks, []string{"pod094a367b026", "net1"}) {
+		t.Errorf("got %v, %v", vmi.FirstLinks, err)
 	}
 }
 
