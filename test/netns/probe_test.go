@@ -295,22 +295,22 @@ var _ = Describe("ipam.probe", func() {
 		l.counts(0, 0)
 	})
 
-	DescribeTable("is left out where it cannot run, unless it is typed:", func(main object, onNode string) {
+	DescribeTable("is left out where it cannot run, unless it is typed:", func(main object, onNode, onSwitch, reason string) {
 		l := newLAN(lanPools, main)
 		l.sh(l.node.net, onNode)
-		take := l.capture()
+		l.sh(l.hub, onSwitch)
 		addrs, errs := l.startPods("web-", 1, l.probed(nil))
 		Expect(errs).To(HaveEach(Succeed()))
 		Expect(addrs).To(ConsistOf(lanAddrs(10)))
-		Expect(probesFor(lanAddrs(10)[0], take())).To(BeZero())
-		Expect(l.node.log.String()).To(ContainSubstring("not probed"))
+		Expect(l.node.log.String()).To(ContainSubstring(reason))
 		l.counts(2, 0)
 	},
-		Entry("the parent is down", onMacvlan, "ip link set up0 down"),
-		Entry("the port waits for the spanning tree", onBridge, "ip link set br0 type bridge forward_delay 3000 stp_state 1"),
+		Entry("the parent has no carrier", onMacvlan, "", "ip link set port1 down", "parent has no carrier"),
+		Entry("the device has no carrier", onDevice, "", "ip link set port1 down", "after 1.5s"),
+		Entry("the port waits for the spanning tree", onBridge, "ip link set br0 type bridge forward_delay 3000 stp_state 1", "", "after 1.5s"),
 	)
 
-	// Only a bridge of Linux 7 answers probes from its table.
+	// An older kernel's bridge answers no probe from its table, so there the spec shows nothing.
 	It("ignores a switch that answers for a pod that has ended", func() {
 		l := newLAN(lanPools, onMacvlan)
 		ended := l.addMachine(99, lanAddrs(10)...)

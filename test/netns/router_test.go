@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -33,6 +34,17 @@ var _ = Describe("a bridge whose node is the gateway", func() {
 		Entry("with a probe", withGateway, object{"probe": true}, lanAddrs(1)[0], ""),
 		Entry("with the spanning tree protocol", withGateway, nil, lanAddrs(1)[0], "ip link set br0 type bridge forward_delay 200 stp_state 1"),
 	)
+
+	It("asks for a migration's target without showing the guest's MAC address", func() {
+		l := newLAN(pools, withGateway)
+		l.addMachine(1, lanAddrs(1)[0])
+		subnet := netip.PrefixFrom(lanAddrs(0)[0], 24)
+		reply := agentapi.AddReply{AwaitsGuest: true, Addresses: []agentapi.Address{{Addr: lanAddrs(10)[0], Block: subnet, Pool: subnet, Gateway: lanAddrs(1)[0]}}}
+		main := fixture.Merge(withGateway, object{"args": object{"cni": object{"mac": lanMAC(10)}}})
+		_, errs := l.startPods("target-", 1, l.network("lan", main, l.serveReplies(lans[0], reply)))
+		Expect(errs).To(HaveEach(MatchError(ContainSubstring(lanMAC(1)))))
+		Expect(l.sh(l.hub, "bridge fdb show")).NotTo(ContainSubstring(lanMAC(10)))
+	})
 
 	// The pods see each other's questions, and the later ones get the node's answer, or meet its duplicate address detection.
 	It("takes a free gateway while pods start together", Label(withDAD), func() {
