@@ -32,7 +32,7 @@ var _ = Describe("ipam.probe", func() {
 	}
 	configure := func(main string) []byte {
 		return fmt.Appendf(nil, `{"cniVersion": "1.1.0", "name": "lan", %s, "master": "up0", "ipam": {
-			"type": "allod", "probe": true, "families": ["IPv4", "IPv6"], "routes": [], "lockFile": %q, "datastore": {"path": %q}}}`,
+			"type": "allod", "families": ["IPv4", "IPv6"], "routes": [], "lockFile": %q, "datastore": {"path": %q}}}`,
 			main, filepath.Join(dir, "host.lock"), filepath.Join(dir, "ipam.db"))
 	}
 	// The pools have the 20 addresses from 1 to 20.
