@@ -38,8 +38,8 @@ directories, other CNI plugins, overlaps of the pod CIDR with nodes and Services
 whether kube-proxy's clusterCIDR covers the pod CIDR.
 
 If the cluster has another CNI plugin, or Allod is installed in kube-system to run beside one,
-preflight assumes that this plugin stays the pod network. To replace it or to migrate from it,
-add --pod-network.
+preflight assumes that this plugin stays the pod network, unless a pool is made for Allod's.
+To replace the plugin or to migrate from it, add --pod-network.
 
 For the pod network, preflight checks --pod-cidr, or proposes the cluster's own pod CIDR. If the
 cluster has IPPools for pods already, it checks these.

@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/agent/kube/podnetwork"
 )
 
 // This file checks a cluster whose CNI plugin stays the pod network.
@@ -19,13 +20,14 @@ func (f Facts) hasMultus() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
 }
 
-// HasOtherPodNetwork reports whether the cluster has a sign of another CNI plugin, or Allod is installed to run beside one.
+// HasOtherPodNetwork reports whether Allod is installed to run beside another CNI plugin, or the cluster has a sign of
+// one and no pool that asks for Allod's pod network.
 func (f Facts) HasOtherPodNetwork() bool {
 	isInstalledBeside := slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
 		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
 	})
 	hasOtherPlugin := len(f.checkOtherPlugins(f.detectDistribution())) > 0
-	return isInstalledBeside || hasOtherPlugin
+	return isInstalledBeside || (hasOtherPlugin && !podnetwork.HasPool(f.Pools))
 }
 
 // CheckBeside is Check for an installation that serves only secondary networks and Services.

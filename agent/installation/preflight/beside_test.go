@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/ipam/pool"
 )
 
 func TestTheOtherPluginStays(t *testing.T) {
@@ -46,6 +47,9 @@ func TestAnUnknownPluginStaysToo(t *testing.T) {
 	f.Nodes[0].Name, f.Nodes[0].Status.Conditions = "node-a", []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	if !f.HasOtherPodNetwork() {
 		t.Error("Allod would become the pod network of nodes that have one")
+	}
+	if f.addPool("pods", pool.Spec{PodNetwork: true}, "10.64.0.0/16"); f.HasOtherPodNetwork() {
+		t.Error("the pool of the pod network would not be checked")
 	}
 }
 

@@ -119,7 +119,7 @@ func TestPreflightNamesEachObstacle(t *testing.T) {
 func TestPreflightChecksStoredPools(t *testing.T) {
 	o := administrator(t)
 	node(t, "node-a", "machine-1", true)
-	o.apply(poolManifest("pods", "cidr: 10.77.0.0/16")).ends(0)
+	o.apply(poolManifest("pods", "cidr: 10.77.0.0/16, podNetwork: true")).ends(0)
 	o.run("", "preflight").ends(0, "10.77.0.0/16").lacks("--set podCIDR")
 	o.run("", "preflight", "--pod-cidr", "10.77.0.0/17").ends(3, "PodCIDROverlap", "IPPool pods")
 }
