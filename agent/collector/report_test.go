@@ -106,6 +106,17 @@ func TestFiguresAreWrittenNowAndThen(t *testing.T) {
 	})
 }
 
+func TestFullPoolDoesNotRecoverByBeingDisabled(t *testing.T) {
+	testReporter(t, func(d *reporterTest) {
+		full := use("a", "10.0.0.0/29", 8, 0)
+		d.sees(10*time.Second, full)
+		full.IsInactive = true
+		d.sees(0, full)
+		d.want("0s a has 8 in use", "0s Warning Exhausted of a: the pool is full; add a pool, or see who uses its IPs: kubectl allod show addresses --pool a",
+			"10s a has 8 in use")
+	})
+}
+
 func TestStatusCountsNoAddressThatNoPodGets(t *testing.T) {
 	testReporter(t, func(d *reporterTest) {
 		routed, lan, last := use("routed", "10.0.0.0/30", 2, 0), use("lan", "10.0.1.0/30", 2, 0), use("last", "10.0.2.0/30", 3, 0)

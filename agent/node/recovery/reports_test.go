@@ -88,6 +88,7 @@ func TestMayOutlive(t *testing.T) {
 	must(t, taken.Recorder.Ledger.Put(entryOf("u2", "10.0.0.2")))
 	own := newSpace(t)
 	must(t, own.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")), own.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)))
+	narrow := newSpace(t, func(s *pool.Spec) { s.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.3"}}} })
 	added := heldBy("u1", "10.0.0.2")
 	reported := with(added, func(h *ipam.Holding) { h.Slot = reportedSlot() })
 	for _, tt := range []struct {
@@ -99,6 +100,8 @@ func TestMayOutlive(t *testing.T) {
 		{"from an ADD", closed, added, true},
 		{"from a report", open, reported, true},
 		{"from a report, in another team's pool", closed, reported, false},
+		{"from an ADD, outside the ranges", narrow, added, true},
+		{"from a report, outside the ranges", narrow, reported, false},
 		{"another sandbox has it", taken, added, false},
 		{"its own entry, and one in another space", own, added, true},
 	} {
