@@ -10,8 +10,8 @@ import (
 )
 
 // planNAT fills in the fields of t that say which packets get the node's address. Packets between pools keep their
-// source. The exception is a pool that has no tunnel mode and contains a node. Such a pool is taken for the nodes'
-// network, whose other machines have no route to pods, so it counts as outside.
+// source. The exceptions are a LAN pool, and a pool that has no tunnel mode and contains a node. The other machines in
+// their subnets have no route to pods, so these pools count as outside.
 func (p *planner) planNAT(t *Table) {
 	scope := p.needs // a copy that also gets the inactive pools
 	if more := p.cluster.inactivePodPools(p.live); len(more) > 0 {
@@ -22,7 +22,10 @@ func (p *planner) planNAT(t *Table) {
 	if len(t.Masquerade) == 0 {
 		return
 	}
-	isOutside := func(of pool.Pool) bool { return !isRouted(of) && len(scope.machinesIn(of.Spec.CIDR)) > 0 }
+	lans := pool.FindLANs(p.cluster.Pools)
+	isOutside := func(of pool.Pool) bool {
+		return lans.Has(of) || (!isRouted(of) && len(scope.machinesIn(of.Spec.CIDR)) > 0)
+	}
 	inside := scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return !isOutside(of) })
 	t.Exempt = append(scope.Pools.withoutServiceRanges(inside), multicastRange(t.Family))
 	t.ExemptWithin = scope.Pools.mergedRanges(t.Family, func(of pool.Pool) bool { return isOutside(of) && hasNATOutgoing(of) })

@@ -205,9 +205,10 @@ func TestProblems(t *testing.T) {
 // nodes' own segment.
 func TestMasquerade(t *testing.T) {
 	in := newInput()
-	for _, cidr := range []string{"172.16.0.0/24", "172.17.0.0/24", "192.0.2.0/24"} {
+	for _, cidr := range []string{"172.16.0.0/24", "172.17.0.0/24", "192.0.2.0/24", "192.168.10.0/24"} {
 		p := tunneltest.Pool(cidr, cidr)
 		p.Spec.VXLANMode, p.Spec.NATOutgoing = pool.Never, false
+		p.Spec.PodNetwork = cidr != "192.168.10.0/24" // that is a LAN
 		in.Pools = append(in.Pools, p)
 	}
 	in.Pools[2].Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
