@@ -62,9 +62,16 @@ func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
 	if old.Spec.Allows(UseWorkload) && !p.Spec.Allows(UseWorkload) {
 		return Obstacle{ReasonCIDROverlap, "it serves no pods; correct spec.allowedUses, or delete it"}
 	}
+	if p.Spec.LacksMarkOf(old.Spec) {
+		return Obstacle{ReasonCIDROverlap, "it is not made for the pod network; set spec.podNetwork to true"}
+	}
 	old.Deleting, old.Edit = false, &Edit{Spec: p.Spec}
 	return findEditObstacle(old, nil, ev) // The CIDR stays, so no other pool can be in the way.
 }
+
+// LacksMarkOf reports whether old says that it is for the pod network, and nothing in s does. A rename to s could close the pool
+// to its pods, or open a LAN pool to them.
+func (s Spec) LacksMarkOf(old Spec) bool { return old.PodNetwork && !s.IsMadeForPodNetwork() }
 
 // explain returns the status of the waiting pool p with the obstacle in it. The reason stays that of [Admit], unless it
 // is the one that only admission can know.

@@ -23,24 +23,26 @@ func TestRename(t *testing.T) {
 	withGateway := func(addr string) func(*Pool) {
 		return spec(func(s *Spec) { s.Gateway.Addr = netip.MustParseAddr(addr) })
 	}
-	same := func(*Pool) {}
+	same, marked := func(*Pool) {}, spec(func(s *Spec) { s.PodNetwork = true })
 	for name, c := range map[string]struct {
 		old, next func(*Pool)
 		want      string
 	}{
-		"the same spec":              {same, same, ReasonOK},
-		"a free gateway":             {same, withGateway("10.0.0.1"), ReasonOK},
-		"a feature that is in use":   {withRanges, withRanges, ReasonOK},
-		"a copy with its metadata":   {same, func(p *Pool) { p.Succeeds, p.Status.Finalizer = "an older pool", true }, ReasonOK},
-		"both are disabled":          {disabled, disabled, ReasonDisabled},
-		"a gateway in use":           {same, withGateway("10.0.0.7"), ReasonCIDROverlap},
-		"a feature that nodes lack":  {same, withRanges, ReasonWaitingForAgents},
-		"an invalid spec":            {same, withGateway("10.9.0.1"), ReasonCIDROverlap},
-		"another block size":         {same, spec(func(s *Spec) { s.BlockSize = 27 }), ReasonCIDROverlap},
-		"a pool for Services":        {same, spec(func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} }), ReasonCIDROverlap},
-		"a part of the CIDR":         {same, spec(toCIDR("10.0.0.0/25")), ReasonCIDROverlap},
-		"the old pool still serves":  {func(p *Pool) { p.Deleting = false }, same, ReasonCIDROverlap},
-		"the old one is from future": {func(p *Pool) { p.Features = []Feature{"Later"} }, same, ReasonCIDROverlap},
+		"the same spec":                {same, same, ReasonOK},
+		"a free gateway":               {same, withGateway("10.0.0.1"), ReasonOK},
+		"a feature that is in use":     {withRanges, withRanges, ReasonOK},
+		"a copy with its metadata":     {same, func(p *Pool) { p.Succeeds, p.Status.Finalizer = "an older pool", true }, ReasonOK},
+		"both are disabled":            {disabled, disabled, ReasonDisabled},
+		"both are for the pod network": {marked, marked, ReasonOK},
+		"only the old one is":          {marked, same, ReasonCIDROverlap},
+		"a gateway in use":             {same, withGateway("10.0.0.7"), ReasonCIDROverlap},
+		"a feature that nodes lack":    {same, withRanges, ReasonWaitingForAgents},
+		"an invalid spec":              {same, withGateway("10.9.0.1"), ReasonCIDROverlap},
+		"another block size":           {same, spec(func(s *Spec) { s.BlockSize = 27 }), ReasonCIDROverlap},
+		"a pool for Services":          {same, spec(func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} }), ReasonCIDROverlap},
+		"a part of the CIDR":           {same, spec(toCIDR("10.0.0.0/25")), ReasonCIDROverlap},
+		"the old pool still serves":    {func(p *Pool) { p.Deleting = false }, same, ReasonCIDROverlap},
+		"the old one is from future":   {func(p *Pool) { p.Features = []Feature{"Later"} }, same, ReasonCIDROverlap},
 	} {
 		old := deletedLAN()
 		c.old(&old)

@@ -129,6 +129,11 @@ func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bo
 	}
 	pools := slices.Clone(s.Pools)
 	pools[slices.IndexFunc(pools, func(q pool.Pool) bool { return q.Name == p.Name })].Deleting = true
+	for i, q := range pools {
+		if isCandidate(q) && q.Spec.LacksMarkOf(p.Spec) { // see carryMarkOver
+			pools[i].Spec.PodNetwork = true
+		}
+	}
 	for _, q := range predictAdmission(s, pools, nil) {
 		if admission.IsRename(p, q) {
 			return q, true
@@ -281,11 +286,18 @@ func (c *Cluster) releaseReported(ctx context.Context, before snapshot.Snapshot,
 // each round checks that the name still belongs to the marked pool.
 func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name string, timeout time.Duration, p *output.Progress) error {
 	checked, _ := before.Pool(name)
+	heir, isRenamed := predictHeir(before, checked)
+	if stored, _ := before.Pool(heir.Name); isRenamed && stored.Spec.LacksMarkOf(checked.Spec) {
+		if err := carryMarkOver(ctx, c.Records.Store(), heir.Name); err != nil {
+			return fmt.Errorf("set spec.podNetwork of pool %s, which is to take over: %w", heir.Name, err)
+		}
+		p.Say("pool %s now has podNetwork: true, like pool %s. Add that to its manifest.", heir.Name, name)
+	}
 	if err := markCheckedPoolDeleted(ctx, c.Records.Store(), name, checked.UID); err != nil {
 		return err
 	}
 	empty := c.releaseMarkedPool
-	if heir, isRenamed := predictHeir(before, checked); isRenamed {
+	if isRenamed {
 		p.Say("pool %s takes over the IPs of pool %s. A network or an annotation that names only %[2]s must now name %[1]s.", heir.Name, name)
 		if checked.Spec.Gateway.Addr.IsValid() && heir.Spec.Gateway != checked.Spec.Gateway {
 			p.Say("warning: running pods keep the old gateway %s, which a new pod can now get; reserve it until they have restarted", checked.Spec.Gateway.Addr)
@@ -324,6 +336,19 @@ func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name
 			return fmt.Errorf("it is marked as deleted and not gone: %w; delete it again to complete that", context.Cause(ctx))
 		}
 	}
+}
+
+// carryMarkOver marks the new pool of a rename as one for the pod network.
+func carryMarkOver(ctx context.Context, s datastore.Store, name string) error {
+	return retryOnConflict(func() error {
+		e, err := s.Pools.Get(ctx, name)
+		if err != nil {
+			return err
+		}
+		e.Value.Spec.PodNetwork = true
+		_, err = s.Pools.Update(ctx, e)
+		return err
+	})
 }
 
 // finishDeletion takes the blocks from a pool that is marked as deleted, and removes Allod's finalizer if none are left.
