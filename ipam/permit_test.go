@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -108,28 +107,28 @@ func TestServiceGetsNoAddressOutsideTheRanges(t *testing.T) {
 	}
 }
 
-// The pool of a LAN lacks assignmentMode Manual, comes first by name, and the node has one of its blocks.
-func TestPoolsWithATunnelComeFirst(t *testing.T) {
-	for network, want := range map[datastore.NodeNetwork]string{datastore.NetworkEnabled: "tunnel tunnel lan ", datastore.NetworkDisabled: "lan lan lan "} {
-		w := newWorld(t)
-		w.config(func(c *datastore.Config) { c.NodeNetwork = network })
-		w.pool("lan", "192.168.0.0/24", nil)
-		w.pool("tunnel", "10.0.0.0/31", func(s *pool.Spec) { s.BlockSize, s.VXLANMode = 31, pool.Always })
-		camera := request(pod("node-a", "camera", "camera"), 1, 0)
-		camera.Pools4 = []string{"lan"}
-		w.mustGet(w.c, camera)
-		got := ""
-		for _, uid := range []string{"u1", "u2", "u3"} {
-			assigned, err := w.c.Attach(t.Context(), request(pod("node-a", uid, uid), 1, 0))
-			if err != nil {
-				t.Fatal(err)
-			}
-			got += assigned.V4[0].Pool.Name + " "
-		}
-		if got != want {
-			t.Errorf("nodeNetwork %s: the pods are in %s", network, got)
-		}
+func TestRoutedInterfaceGetsNoAddressOfALAN(t *testing.T) {
+	w := newWorld(t)
+	w.pool("lan", "192.168.0.0/24", nil)
+	w.pool("pods", "10.0.0.0/32", func(s *pool.Spec) { s.BlockSize, s.PodNetwork = 32, true })
+	routed := func(uid string, named ...string) AttachRequest {
+		r := request(pod("node-a", uid, uid), 1, 0)
+		r.Routing = pool.Routing{ByNode: true, Named: named}
+		return r
 	}
+	if got, err := w.c.Attach(t.Context(), routed("first")); err != nil || got.V4[0].Pool.Name != "pods" {
+		t.Fatalf("got %v, %v", got, err)
+	}
+	if got, err := w.c.Attach(t.Context(), routed("second")); !errors.Is(err, ErrExhausted) {
+		t.Errorf("with a full pool: got %v, %v", got, err)
+	}
+	static := routed("static")
+	static.Addrs = []netip.Addr{addrOf("192.168.0.9")}
+	if got, err := w.c.Attach(t.Context(), static); !errors.Is(err, ErrNoPool) {
+		t.Errorf("a static address: got %v, %v", got, err)
+	}
+	static.Routing.Named = []string{"lan"}
+	w.mustGet(w.c, static)
 }
 
 // The gateway "first" is that of the address's real block, which may be older than the pool's blockSize (INV-2).

@@ -60,6 +60,8 @@ type AutoAssignRequest struct {
 	HostAddrs []netip.Addr
 	// Routers are the gateways of the interface's routes. The request gets one only if it names it, or has it already.
 	Routers []netip.Addr
+	// Routing keeps an interface that its node routes off the LAN pools.
+	Routing pool.Routing
 	// Reserved4 and Reserved6 are the ordinals that the host keeps for itself in each
 	// of its blocks (Windows). They force strictAffinity; pools whose blocks are too
 	// small are skipped.
@@ -115,6 +117,7 @@ func (r AutoAssignRequest) criteria() search.Criteria {
 		Request: permit.Request{
 			Use: r.Use, Namespace: r.Namespace, Owner: pool.Owner{Name: cmp.Or(r.Owner.Pod, r.Owner.Service), Labels: r.OwnerLabels}, MAC: r.MAC,
 			Segment: r.Segment, BlockMask: r.BlockMask, SpareFirst: r.SpareFirst, SpareLast: r.SpareLast, HostAddrs: r.HostAddrs, Routers: r.Routers,
+			Routing: r.Routing,
 		},
 		Pools4: r.Pools4, Pools6: r.Pools6, Node: r.Host, Network: r.Owner.Network, NeedGateway: r.NeedGateway,
 		NodeLabels: r.HostLabels, NamespaceLabels: r.NamespaceLabels,

@@ -226,10 +226,11 @@ func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.
 			return selection{}, err
 		}
 	}
-	isInUnnamedPool := func(s ipam.Located) bool {
-		return a.findTie(s.Addr, s.Slot) != kept.None && !s.Pool.Named(slices.Concat(a.Pools4, a.Pools6))
+	dependsOnOtherPools := func(s ipam.Located) bool { // The request may have another name for the pool, or it may be a LAN pool.
+		isUnnamed, mayBeOfLAN := !s.Pool.Named(slices.Concat(a.Pools4, a.Pools6)), a.Routing.ByNode && s.Pool.Spec.CanBeLAN()
+		return a.findTie(s.Addr, s.Slot) != kept.None && (isUnnamed || mayBeOfLAN)
 	}
-	if a.pools == nil && slices.ContainsFunc(slots, isInUnnamedPool) { // The request may have another name for that pool.
+	if a.pools == nil && slices.ContainsFunc(slots, dependsOnOtherPools) {
 		var err error
 		if a.pools, err = c.readPools(ctx); err != nil {
 			return selection{}, err

@@ -41,7 +41,7 @@ type arrival struct {
 	strictAffinity     bool
 	mayRenumber        bool // persistence is disabled
 	reservations       []pool.Reservation
-	pools              []pool.Pool  // nil unless the request names several of a family
+	pools              []pool.Pool  // nil unless permit.Request needs them
 	reported           []netip.Addr // the result of ListGuestAddrs, if it was needed
 	// deniedBlocks are blocks without a node that the pod's node has tried to acquire, and may not have.
 	deniedBlocks []netip.Prefix
@@ -220,7 +220,7 @@ func (a arrival) judge(s ipam.Located) permit.Verdict {
 	}
 	r := permit.Request{
 		Requested: a.Pools6, Use: pool.UseWorkload, Namespace: a.Namespace, Owner: pool.Owner{Name: a.Owner.Pod, Labels: a.OwnerLabels},
-		Host: a.Host.Name, HostAddrs: a.HostAddrs, Reservations: a.reservations, Pools: a.pools,
+		Host: a.Host.Name, HostAddrs: a.HostAddrs, Reservations: a.reservations, Pools: a.pools, Routing: a.Routing,
 		HadRequested: hasMoved, // a Manual pool serves only the networks that name it
 	}
 	if s.Addr.Is4() {

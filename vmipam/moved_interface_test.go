@@ -3,6 +3,7 @@
 package vmipam_test
 
 import (
+	"errors"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -65,6 +66,29 @@ func TestMigrationsReleaseNoAddressOfTheGuest(t *testing.T) {
 		w.moveInterface(v, nodeC, "old", "lan", "v4")
 		if now, err := w.plain.lib.AssignmentAttributes(t.Context(), had); err != nil || !now.OfVM() {
 			t.Errorf("%s is %+v, %v", had, now, err)
+		}
+	})
+}
+
+// A pool becomes a LAN pool when another one is made for the pod network. It may only lack its own mark.
+func TestRoutedInterfaceLosesNoAddressOfALANPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.num6 = 0
+		routed := func(r *ipam.AttachRequest) { r.Routing.ByNode = true }
+		v := w.create("shop", "db")
+		v.interfaces = map[string]string{"net": "eth0"}
+		had, err := w.attach(w.plain, w.start(v, nodeA), "net", routed)
+		w.must(err)
+		v.boot()
+		w.pool("pods", pool.Spec{CIDR: netip.MustParsePrefix("10.9.0.0/24"), PodNetwork: true})
+		w.do(w.stop(v))
+		launcher := w.start(v, nodeC)
+		if got, err := w.attach(w.plain, launcher, "net", routed); !errors.Is(err, ipam.ErrCannotMove) {
+			t.Errorf("on a routed interface: %v, %v", got, err)
+		}
+		if got, err := w.attach(w.plain, launcher, "net", inPools()); err != nil || got[0] != had[0] {
+			t.Errorf("on a shared segment: %v, %v", got, err)
 		}
 	})
 }

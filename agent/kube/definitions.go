@@ -9,8 +9,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 )
@@ -28,17 +26,4 @@ func (r *Reader) NetworkConfig(ctx context.Context, n selection.Network) (string
 		return "", fmt.Errorf("read NetworkAttachmentDefinition %q: %w", n.Definition(), kubewatch.Advised(err, "the verb get on "+resource))
 	}
 	return o.Spec.Config, nil
-}
-
-// ListDefinitions is [podnetwork.ListDefinitions].
-func (r *Reader) ListDefinitions(ctx context.Context) (map[string]podnetwork.Network, error) {
-	api, err := apiclient.Dynamic(r.cfg)
-	if err != nil {
-		return nil, err
-	}
-	networks, err := podnetwork.ListDefinitions(ctx, api)
-	if err != nil {
-		return nil, fmt.Errorf("list NetworkAttachmentDefinitions: %w", kubewatch.Advised(err, "the verb list on "+podnetwork.DefinitionResource.Resource))
-	}
-	return networks, nil
 }

@@ -174,18 +174,6 @@ func TestNetworkConfig(t *testing.T) {
 	}
 }
 
-func TestListDefinitions(t *testing.T) {
-	const list = `{"apiVersion":"k8s.cni.cncf.io/v1","kind":"NetworkAttachmentDefinitionList","items":[{"metadata":{"namespace":"shop","name":"lan"},
-		"spec":{"config":"{\"cniVersion\":\"1.0.0\",\"type\":\"macvlan\",\"ipam\":{\"type\":\"allod\"}}"}}]}`
-	if got, err := readerOf(t, http.StatusOK, list).ListDefinitions(t.Context()); err != nil || len(got) != 1 || !got["shop/lan"].IsServed() {
-		t.Errorf("got %+v, %v", got, err)
-	}
-	withoutMultus := readerOf(t, http.StatusNotFound, status(http.StatusNotFound, metav1.StatusReasonNotFound))
-	if got, err := withoutMultus.ListDefinitions(t.Context()); err != nil || len(got) > 0 {
-		t.Errorf("without the CRD: got %+v, %v", got, err)
-	}
-}
-
 func TestRefusedReadIsNoEmptyAnswer(t *testing.T) {
 	r, errs := readerOf(t, http.StatusForbidden, status(http.StatusForbidden, metav1.StatusReasonForbidden)), map[string]error{}
 	_, errs["NetworkConfig"] = r.NetworkConfig(t.Context(), selection.Network{Namespace: "shop", Name: "lan"})
@@ -194,7 +182,6 @@ func TestRefusedReadIsNoEmptyAnswer(t *testing.T) {
 	_, errs["InstanceWithTaps"] = r.InstanceWithTaps(t.Context(), "shop", "db")
 	_, _, errs["ReadGuest"] = r.ReadGuest(t.Context(), "shop", "db")
 	_, errs["ListLaunchers"] = r.ListLaunchers(t.Context(), "shop", "i1")
-	_, errs["ListDefinitions"] = r.ListDefinitions(t.Context())
 	_, errs["ExternalIPs"] = (&ExternalIPs{API: r.cfg}).Find(t.Context(), netip.Addr{})
 	errs["CheckHealth"] = CheckHealth(r.cfg)(t.Context())
 	for name, err := range errs {

@@ -27,7 +27,8 @@ var agentAccess = []kube.Access{
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	{Group: vmipam.Group, Resource: vmipam.Instances, Verbs: []string{"get", "list", "watch"}, Optional: true},
 	{Group: vmipam.Group, Resource: "kubevirts", Verbs: []string{"list"}, Optional: true},
-	// Only pods that name a Manual pool, or fixed addresses on several networks, and reports without a record need the next one.
+	// Only pods that name a LAN pool, or fixed addresses on several networks, and reports without a record need the next one.
+	// Only the agents of the previous release list. Without that verb they would put a LAN's IP on eth0 during a rolling upgrade.
 	{Group: kubefacts.ClaimResource.Group, Resource: "network-attachment-definitions", Verbs: []string{"get", "list"}, Optional: true},
 	// Only networks in an address space need the next three.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceBlock).Resource, Verbs: []string{"get", "list", "create", "update"}, Optional: true},

@@ -21,7 +21,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/ipamclaim"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
@@ -427,19 +426,6 @@ func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network
 	n := secondaryNetworks[slices.IndexFunc(secondaryNetworks, func(n *network) bool { return n.definition == selected.Name })]
 	f.w.locked(func() { config = f.w.formatConfig(n) })
 	return config, err
-}
-
-func (f nodeFacts) ListDefinitions(ctx context.Context) (map[string]podnetwork.Network, error) {
-	if _, err := f.readLive(ctx); err != nil {
-		return nil, err
-	}
-	definitions := map[string]podnetwork.Network{}
-	for _, n := range secondaryNetworks {
-		var config string
-		f.w.locked(func() { config = f.w.formatConfig(n) })
-		definitions[namespace+"/"+n.definition] = podnetwork.ParseDefinition(config, n.definition)
-	}
-	return definitions, nil
 }
 
 func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {

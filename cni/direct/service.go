@@ -79,7 +79,8 @@ type Informed struct {
 
 func (r Informed) toRequest() addsteps.Request {
 	return addsteps.Request{
-		AddRequest: r.AddRequest, Namespace: r.Namespace, PodLabels: r.PodLabels, By: r.By, AwaitsGuest: r.AwaitsGuest, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost,
+		AddRequest: r.AddRequest, Routing: addsteps.RoutingOf(r.AddRequest),
+		Namespace: r.Namespace, PodLabels: r.PodLabels, By: r.By, AwaitsGuest: r.AwaitsGuest, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost,
 	}
 }
 

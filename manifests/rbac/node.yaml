@@ -47,7 +47,7 @@ rules:
   resources: [pods, namespaces, nodes]
   verbs: [get]
 - apiGroups: [k8s.cni.cncf.io]
-  resources: [network-attachment-definitions]         # a list tells whether a Manual pool is that of a LAN
+  resources: [network-attachment-definitions]         # list: the previous release finds LAN pools with it, during a rolling upgrade
   verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

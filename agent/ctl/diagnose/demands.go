@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -68,7 +68,10 @@ func (f Facts) parseNetworks() map[string]podnetwork.Network {
 // listRequests returns a request for each address family of a network, if Allod serves it.
 func listRequests(n podnetwork.Network) (requests []pool.Request) {
 	add := n.Request
-	r := pool.Request{Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace, NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment}
+	r := pool.Request{
+		Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace,
+		NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment, Routing: addsteps.RoutingOf(add),
+	}
 	if add.Num4 > 0 {
 		r.Family, r.Requested = pool.V4, add.Pools4
 		requests = append(requests, r)
@@ -136,29 +139,6 @@ func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 			}
 		}
 		p.add(found)
-	}
-}
-
-// addPoolsOfLastResort warns of the pools without a tunnel that ordinary pods would get when the others are full.
-func addPoolsOfLastResort(p *Part, demands []demand) {
-	isReported := map[string]bool{}
-	for _, d := range demands {
-		if !d.request.NodeNetwork || len(d.request.Requested) > 0 {
-			continue
-		}
-		_, lastResort := permit.SplitLastResort(d.selection.Pools)
-		for _, candidate := range lastResort {
-			if isReported[candidate.Name] {
-				continue
-			}
-			isReported[candidate.Name] = true
-			p.add(Finding{
-				Code: "AutomaticPoolWithoutTunnel", Pools: []string{candidate.Name},
-				Cause:    fmt.Sprintf("Pool %s has no tunnel, and ordinary pods get its IPs when the other pools are full.", candidate.Name),
-				Evidence: []string{"Other nodes reach such a pod only if your network routes the pool."},
-				Command:  advice.PatchPool(candidate.Name, `"assignmentMode":"Manual"`),
-			})
-		}
 	}
 }
 

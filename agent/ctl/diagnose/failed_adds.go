@@ -65,12 +65,13 @@ func (f Facts) listAwaitedPools(e SandboxError) (names []string) {
 	if e.Refusal.Code != refusal.PoolFull && e.Refusal.Code != refusal.NoEligiblePool {
 		return nil
 	}
+	lans := pool.FindLANs(f.snapshot.value.Pools)
 	for _, p := range f.snapshot.value.AllPools() {
 		contains := func(subject string) bool {
 			addr, _ := netip.ParseAddr(subject) // no pool contains the zero value
 			return p.Spec.CIDR.Contains(addr)
 		}
-		if p.Named(subjects) || slices.ContainsFunc(subjects, contains) || (len(subjects) == 0 && p.Spec.AssignmentMode != pool.Manual) {
+		if p.Named(subjects) || slices.ContainsFunc(subjects, contains) || (len(subjects) == 0 && p.Spec.AssignmentMode != pool.Manual && !lans.Has(p)) {
 			names = append(names, p.Name)
 		}
 	}

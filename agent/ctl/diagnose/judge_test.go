@@ -422,10 +422,11 @@ func TestJudge(t *testing.T) {
 		},
 		"the pool of a LAN is not Manual": {
 			change: func(_ *testing.T, f *Facts) {
-				f.addPool("cameras", "10.9.0.0/24").Spec.VXLANMode = pool.Never
+				p := f.addPool("cameras", "10.9.0.0/24")
+				p.Spec.VXLANMode, p.Spec.NATOutgoing = pool.Never, false
 				f.snapshot.value.Config = &datastore.Config{NodeNetwork: datastore.NetworkEnabled}
 			},
-			parts: "Pools=warning", findings: "AutomaticPoolWithoutTunnel", healthy: true, words: []string{"cameras", "Manual"},
+			healthy: true,
 		},
 		"a pool has no NAT": {
 			change: func(t *testing.T, f *Facts) {

@@ -15,7 +15,6 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/installation/preflight"
-	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -107,11 +106,7 @@ func (f Facts) compareProxySettings(p *Part) (summary string) {
 	}
 	isDefault := map[string]bool{}
 	for _, d := range f.listDemands() {
-		pools := d.selection.Pools
-		if d.request.NodeNetwork && len(d.request.Requested) == 0 { // The part Pools warns of the others.
-			pools, _ = permit.SplitLastResort(pools)
-		}
-		for _, selected := range pools {
+		for _, selected := range d.selection.Pools {
 			isDefault[selected.Name] = true
 		}
 	}

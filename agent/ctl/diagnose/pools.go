@@ -86,7 +86,7 @@ func judgePools(f Facts, earlier causes) Part {
 	f.addLeftoverGuards(&p)
 	f.addSharedPools(&p)
 	f.addPoolsWithoutGateway(&p, demands)
-	addPoolsOfLastResort(&p, demands)
+	f.addLANPoolsOnPodNetwork(&p, demands)
 	f.addUnservedNodes(&p, append(slices.Clone(earlier), &p), demands)
 	f.addPoolsOverNodes(&p, demands)
 	f.addPoolsOutsidePodSubnets(&p, demands)

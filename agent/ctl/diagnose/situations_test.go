@@ -264,11 +264,12 @@ func TestEvidenceOfTheNodes(t *testing.T) {
 		},
 		"kube-proxy does not cover the pool of a LAN that is not Manual": {
 			change: func(_ *testing.T, f *Facts) {
-				f.addPool("cameras", "10.9.0.0/24").Spec.VXLANMode = pool.Never
+				p := f.addPool("cameras", "10.9.0.0/24")
+				p.Spec.VXLANMode, p.Spec.NATOutgoing = pool.Never, false
 				f.snapshot.value.Config = &datastore.Config{NodeNetwork: datastore.NetworkEnabled}
 				f.kubeProxy.value.ConfigMaps = map[string]map[string]string{"kube-proxy": {"config.conf": "clusterCIDR: 10.64.0.0/16"}}
 			},
-			healthy: true, parts: "Pools=warning", findings: "AutomaticPoolWithoutTunnel", words: []string{"ippools.ipam.allod.io cameras", "Manual"},
+			healthy: true,
 		},
 		"kube-proxy has not read its new settings": {
 			change: func(_ *testing.T, f *Facts) {

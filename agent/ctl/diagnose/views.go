@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/agents"
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
@@ -85,11 +84,6 @@ func (f Facts) Nodes() (nodes []pool.Node, err error) {
 
 // Collector says whether a collector runs.
 func (f Facts) Collector() owners.Collector { return f.collector }
-
-// Networks returns the NetworkAttachmentDefinitions, if they were listed.
-func (f Facts) Networks() lanpools.Networks {
-	return lanpools.Networks{Definitions: f.definitions.value, Err: f.definitions.err}
-}
 
 // Announcers returns the names of the known announcers that are installed. It returns false if the pods were not read.
 func (f Facts) Announcers() (names []string, ok bool) { return f.announcers, f.nodes.err == nil }

@@ -10,11 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/snapshot"
@@ -80,10 +78,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 			unread = append(unread, cannotTell("what interface "+sent.IfName+" asks for", err))
 			continue
 		}
-		if len(i.request.LeftToLANs) > 0 {
-			definitions, _ := live.ListDefinitions(ctx) // the reader has just listed them
-			i.skipped = explainSkippedLANs(i.request, definitions)
-		}
+		i.skipped = explainSkippedLANs(i.request, configured)
 		read = append(read, i)
 	}
 	return read, unread
@@ -147,9 +142,9 @@ func listNetworkRows(interfaces []interfaceCase) (rows []NetworkRow) {
 
 // explainSkippedLANs returns a finding for each LAN pool that r has left to a network that the pod does not have. Only a
 // namespace can have named it, because the same request of a pod fails the ADD.
-func explainSkippedLANs(r podrequest.Request, definitions map[string]podnetwork.Network) (all []Finding) {
+func explainSkippedLANs(r podrequest.Request, networks []agentapi.AddRequest) (all []Finding) {
 	for _, p := range r.LeftToLANs {
-		if !podrequest.JoinsLAN(r.Meta, definitions, p) {
+		if !podrequest.JoinsLAN(networks, p) {
 			all = append(all, Finding{What: "the annotation of namespace " + r.Pod.Namespace + " is skipped for pool " + p.Name +
 				", because " + r.IfName + " gets no IP of a LAN pool, and no other interface is on that LAN"})
 		}
@@ -223,18 +218,4 @@ func toEntries[V any](values []V) (entries []datastore.Entry[string, V]) {
 		entries = append(entries, datastore.Entry[string, V]{Value: v})
 	}
 	return entries
-}
-
-// listedDefinitions lists the NetworkAttachmentDefinitions only if the command has not done that yet.
-type listedDefinitions struct {
-	podrequest.LiveReader
-	lans *lanpools.Networks
-}
-
-// ListDefinitions implements podrequest.LiveReader.
-func (l listedDefinitions) ListDefinitions(ctx context.Context) (map[string]podnetwork.Network, error) {
-	if l.lans.Definitions == nil && l.lans.Err == nil {
-		l.lans.Definitions, l.lans.Err = l.LiveReader.ListDefinitions(ctx)
-	}
-	return l.lans.Definitions, l.lans.Err
 }

@@ -198,9 +198,6 @@ func TestPlainRequestForALANPool(t *testing.T) {
 			s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {" + tt.ofNamespace + "}}")
 			s.putOwner(tt.kind, tt.ofOwner, tt.isOnLAN)
 			expectWords(t, s, tt.kind+"/app", tt.want...)
-			if lists := s.TakeLists()["networkattachmentdefinitions"]; lists != 1 {
-				t.Errorf("the definitions are listed %d times", lists)
-			}
 			for _, f := range diagnose.Judge(readStatus(t, s.Server)).Findings { // They include those of check.
 				if strings.Contains(fmt.Sprint(f), "shop/app") {
 					t.Errorf("status reports %+v", f)

@@ -13,12 +13,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/snapshot"
@@ -67,7 +67,6 @@ type podCase struct {
 
 	health             nodeHealth
 	network            podNetwork
-	lans               lanpools.Networks
 	add                addResult
 	collector          owners.Collector
 	failure            []Finding // the last failed ADD, if its cause is known
@@ -201,15 +200,9 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		return err
 	}
 	e.CNI = &k.network.CNIRow
-	k.lans = facts.Networks()
-	for _, at := range k.places {
-		if k.isRoutedByNode() && at.Slot.Active.IfName == vmipam.FirstInterface && len(e.Reports) > 0 {
-			k.lans.ReadFor(ctx, c.API.Dynamic, at.Pool)
-		}
-	}
 	k.unread = append(k.unread, k.health.unknowns()...)
 
-	live := listedDefinitions{LiveReader: c.Reader, lans: &k.lans}
+	live := c.Reader
 	err = explainAnnotations(ctx, c, part, live, *k, e)
 	hasVMAddresses := slices.ContainsFunc(e.Addresses, view.HolderRow.IsOfVM) // they come before any pool
 	canRehearse := k.network.isServed && !hasVMAddresses && !k.health.isMissing()
@@ -219,7 +212,10 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		if err == nil && isWaiting { // Of other pods only the eligible pools are shown.
 			k.add, err = completeRehearsal(ctx, c, live, part, *k, e.Pod)
 			e.WouldGet = k.add.listOffered(part.Snapshot())
-			e.Findings.addAll(explainSkippedLANs(k.add.request, k.lans.Definitions)...)
+			if len(k.add.request.LeftToLANs) > 0 {
+				networks, _ := podrequest.ReadNetworks(ctx, live, k.add.request.Meta) // Multus reports a network that cannot be read.
+				e.Findings.addAll(explainSkippedLANs(k.add.request, networks)...)
+			}
 		}
 	}
 	if store.IsForbidden(err) {

@@ -192,18 +192,18 @@ func (k podCase) isRoutedByNode() bool {
 // concludeRunning sets the result for a pod that reports its address, and says what may keep it from reaching
 // others.
 func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
-	isRoutedByNode := k.isRoutedByNode()
+	isRoutedByNode, lans := k.isRoutedByNode(), pool.FindLANs(k.s.AllPools())
 	var problems []Finding
 	for _, at := range own {
 		if at.Slot.Active.IfName != vmipam.FirstInterface || at.Pool.Name == "" {
 			continue
 		}
 		problems = append(problems, k.explainBroadcast(at)...)
-		if cause, remedy := k.lans.ExplainEth0(k.pod, at.Addr, at.Pool, k.network.request); cause != "" {
+		if cause, remedy := diagnose.ExplainLANIP(k.pod, at.Addr, at.Pool, lans, k.network.request); cause != "" {
 			problems = append(problems, Finding{What: cause, Action: remedy})
 		}
-		if isRoutedByNode {
-			e.Findings.addAll(explainRouting(at.Pool, k.lans, k.health.HasNetwork)...)
+		if isRoutedByNode && !lans.Has(at.Pool) {
+			e.Findings.addAll(explainRouting(at.Pool, k.health.HasNetwork)...)
 		}
 	}
 	isHarmful := func(f diagnose.Finding) bool { return k.health.harmsPod(f, e.name(), isRoutedByNode) }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/diagnose"
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
@@ -53,6 +52,7 @@ type PoolSettings struct {
 	VXLANMode         pool.TunnelMode     `json:"vxlanMode"`
 	IPIPMode          pool.TunnelMode     `json:"ipipMode"`
 	NATOutgoing       bool                `json:"natOutgoing"`
+	PodNetwork        bool                `json:"podNetwork,omitempty"`
 	NodeSelector      string              `json:"nodeSelector,omitempty"`
 	NamespaceSelector string              `json:"namespaceSelector,omitempty"`
 	NodeSubnets       bool                `json:"nodeSubnets,omitempty"`
@@ -80,7 +80,6 @@ type poolCase struct {
 	nodes    []pool.Node      // nil if unknown
 	occupied []pool.Occupied
 	facts    diagnose.Facts
-	lans     lanpools.Networks
 	waiting  []WaitingPod
 	unread   []Finding
 }
@@ -117,10 +116,6 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 func readPoolCase(ctx context.Context, c *store.Cluster, part *store.Part, k *poolCase) (err error) {
 	if k.facts, err = diagnose.ReadPools(ctx, c, part.Snapshot()); err != nil {
 		return err
-	}
-	k.lans = k.facts.Networks()
-	if k.isForPodNetwork() && k.pool.Spec.AddressSpace == "" {
-		k.lans.ReadFor(ctx, c.API.Dynamic, k.pool)
 	}
 	if nodes, err := k.facts.Nodes(); err == nil { // the diagnosis reports the error
 		k.nodes = append([]pool.Node{}, nodes...)
@@ -191,13 +186,12 @@ func (k poolCase) isWantedBy(r pool.Request) bool {
 		return k.pool.Named(r.Requested)
 	}
 	r.NeedGateway = false
-	return isEligibleIfActive(k.pool, r)
+	return isEligibleIfActive(k.pool, r) && !r.Routing.Excludes(pool.FindLANs(k.s.Pools), k.pool)
 }
 
 // isForPodNetwork reports whether the pool seems to be meant for the eth0 of pods.
 func (k poolCase) isForPodNetwork() bool {
-	isOfOtherNetwork := k.pool.Spec.AssignmentMode == pool.Manual && len(k.facts.ListNetworksOfPool(k.pool)) > 0
-	return !k.facts.IsBeside() && !isOfOtherNetwork && k.pool.Spec.Allows(pool.UseWorkload)
+	return !k.facts.IsBeside() && !pool.FindLANs(k.s.Pools).Has(k.pool) && k.pool.Spec.Allows(pool.UseWorkload)
 }
 
 func (k poolCase) findRow() view.PoolRow {
@@ -213,7 +207,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 		LargestUsers: k.listLargestUsers(), WaitingPods: k.waiting, Networks: k.facts.ListNetworksOfPool(p),
 		Settings: &PoolSettings{
 			AllowedUses: spec.AllowedUses, AssignmentMode: spec.AssignmentMode, Gateway: formatGateway(spec.Gateway),
-			VXLANMode: spec.VXLANMode, IPIPMode: spec.IPIPMode, NATOutgoing: spec.NATOutgoing,
+			VXLANMode: spec.VXLANMode, IPIPMode: spec.IPIPMode, NATOutgoing: spec.NATOutgoing, PodNetwork: spec.PodNetwork,
 			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets, RangesOnly: spec.RangesOnly,
 		},
 	}
@@ -232,7 +226,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 				"Set spec.gateway to an unused IP of the pool.")
 		}
 		if !k.s.Embedded {
-			e.Findings.addAll(explainRouting(p, k.lans, k.s.Settings().NodeNetwork == datastore.NetworkEnabled)...)
+			e.Findings.addAll(explainRouting(p, k.s.Settings().NodeNetwork == datastore.NetworkEnabled)...)
 		}
 	}
 	e.Findings.addAll(slices.Concat(fromDiagnosis(report.Unread(), own, nil), k.unread)...)
@@ -268,13 +262,10 @@ func explainMissingCollector(what string) Finding {
 }
 
 // explainRouting says where the pods of a pool may not be able to connect. hasNetwork is whether the agents
-// maintain tunnels and NAT.
-func explainRouting(p pool.Pool, lans lanpools.Networks, hasNetwork bool) (all []Finding) {
+// maintain tunnels and NAT. p must be no LAN pool, because the routes of a tunnel would cut the nodes off from its LAN.
+func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 	if p.Spec.AddressSpace != "" {
 		return nil // Such a pool is for an isolated network, and can have neither a tunnel nor NAT.
-	}
-	if !lans.CanAdviseTunnel(p) {
-		return explainUnknownLAN(p, lans) // A LAN pool needs no NAT either.
 	}
 	if !p.Spec.NATOutgoing {
 		all = append(all, Finding{
@@ -287,7 +278,7 @@ func explainRouting(p pool.Pool, lans lanpools.Networks, hasNetwork bool) (all [
 			What:   fmt.Sprintf("pool %s has no tunnel, so its pods cannot be reached from other nodes, unless your network routes %s", p.Name, p.Spec.CIDR),
 			Action: "If they need a tunnel:", Command: advice.PatchPool(p.Name, `"vxlanMode":"Always"`),
 		}
-		if p.Spec.AssignmentMode != pool.Manual {
+		if p.Spec.CanBeLAN() {
 			f.Action = "If the pool is for another network, such as a LAN, keep ordinary pods out with spec.assignmentMode Manual. " + f.Action
 		}
 		all = slices.Insert(all, 0, f)
@@ -299,14 +290,6 @@ func explainRouting(p pool.Pool, lans lanpools.Networks, hasNetwork bool) (all [
 		})
 	}
 	return all
-}
-
-// explainUnknownLAN returns a finding if advice is left out because p may be a LAN pool.
-func explainUnknownLAN(p pool.Pool, lans lanpools.Networks) []Finding {
-	if !lans.IsUnknown(p) {
-		return nil
-	}
-	return []Finding{cannotTell("Allod does not route pool "+p.Name+" between nodes, and whether it is a LAN pool", lans.Err)}
 }
 
 func (k poolCase) countNodes() *NodeCount {
@@ -437,6 +420,7 @@ func (e *PoolExplanation) writeDetails(p page) {
 	row, spec := e.Pool, e.Settings
 	p.writeField("Used for", fmt.Sprintf("%s (allowedUses), assignmentMode %s", view.JoinUses(spec.AllowedUses, ", "), spec.AssignmentMode),
 		output.Prefixed("named by the networks ", strings.Join(row.NamedBy, ", ")))
+	p.writeField("Network", row.Network.Describe())
 	p.writeField("Gateway", cmp.Or(spec.Gateway, "none"))
 	blocks := fmt.Sprintf("%d of /%d in use", row.Blocks, row.BlockSize)
 	if spec.NodeSubnets {

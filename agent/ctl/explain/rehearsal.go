@@ -105,7 +105,7 @@ func poolRequests(s snapshot.Snapshot, add addsteps.Request, host pool.Node) []p
 		requests = append(requests, pool.Request{
 			Family: family, Requested: requested, Network: add.Network, Use: pool.UseWorkload, Node: host, Namespace: add.Namespace,
 			Owner: pool.Owner{Name: add.Pod.Name, Labels: add.PodLabels}, Addr: static, AddressSpace: add.AddressSpace,
-			NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment,
+			NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment, Routing: add.Routing,
 			NodeNetwork: s.Settings().NodeNetwork == datastore.NetworkEnabled,
 		})
 	}

@@ -18,7 +18,6 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/diagnose"
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -76,7 +75,6 @@ type vmCase struct {
 	faults   []audit.Finding // of check, about the VM's addresses
 	nodes    []pool.Node
 	network  tunnels.Facts
-	lans     lanpools.Networks
 	eth0     podNetwork // of the launcher's node, or of any node; read only if the VM has an IP on eth0
 
 	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
@@ -342,15 +340,10 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 	return err
 }
 
-// readPodNetwork sets v.lans and v.eth0, if the VM has an IP on eth0.
+// readPodNetwork sets v.eth0, if the VM has an IP on eth0.
 func readPodNetwork(ctx context.Context, c *store.Cluster, v *vmCase, places []snapshot.Place) {
 	if !slices.ContainsFunc(places, isOfEth0) || len(v.nodes) == 0 {
 		return
-	}
-	for _, at := range places {
-		if isOfEth0(at) {
-			v.lans.ReadFor(ctx, c.API.Dynamic, at.Pool)
-		}
 	}
 	node := v.nodes[0].Name // A stopped VM may start anywhere.
 	if v.launcher != nil {

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/health/advice"
@@ -20,6 +21,7 @@ import (
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -225,14 +227,14 @@ func (v vmCase) explainMissingRoute(network tunnels.View, e *VMExplanation, at s
 	if !isOfEth0(at) {
 		return // A secondary network carries its packets itself.
 	}
+	lans := pool.FindLANs(v.s.AllPools())
 	if v.launcher != nil {
-		if cause, remedy := v.lans.ExplainEth0(v.launcher, at.Addr, at.Pool, v.eth0.request); cause != "" {
+		if cause, remedy := diagnose.ExplainLANIP(v.launcher, at.Addr, at.Pool, lans, v.eth0.request); cause != "" {
 			e.Findings.add(cause, remedy)
 		}
 	}
-	if !v.lans.CanAdviseTunnel(at.Pool) {
-		e.Findings.addAll(explainUnknownLAN(at.Pool, v.lans)...)
-		return
+	if lans.Has(at.Pool) {
+		return // The routes of a tunnel would cut the nodes off from the LAN.
 	}
 	var change []string
 	if !network.IsRunning {

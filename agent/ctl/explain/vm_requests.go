@@ -79,7 +79,7 @@ func explainVMInterfaces(ctx context.Context, c *store.Cluster, v vmCase, k requ
 		e.Findings.addAll(cannotTell("what the VM's next start would get", err))
 		return
 	}
-	interfaces, unread := k.readInterfaces(ctx, listedDefinitions{LiveReader: c.Reader, lans: &v.lans}, v.Namespace, places)
+	interfaces, unread := k.readInterfaces(ctx, c.Reader, v.Namespace, places)
 	for i := range e.Addresses {
 		k.addSource(&e.Addresses[i].HolderRow, interfaces)
 	}

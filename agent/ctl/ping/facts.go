@@ -21,7 +21,6 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
@@ -69,8 +68,6 @@ type facts struct {
 	topology   probe.Topology          // with the affinities of the two nodes, and without Self
 	cidrOfPool map[string]netip.Prefix // of all pools, also those that the topology lacks
 	pools      []pool.Pool             // the same pools
-	// readLANs returns the networks, if the pool may be a LAN pool. It lists them at most once.
-	readLANs func(context.Context, pool.Pool) lanpools.Networks
 }
 
 // isForeign reports whether ip is a pod's IP that no pool contains.
@@ -146,11 +143,6 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 		f.cidrOfPool[p.Key] = p.Value.Spec.CIDR
 	}
 	f.pools = cluster.Pools
-	var lans lanpools.Networks
-	f.readLANs = func(ctx context.Context, p pool.Pool) lanpools.Networks {
-		lans.ReadFor(ctx, c.API.Dynamic, p)
-		return lans
-	}
 	needs, _ := cluster.Needs(tunnel.Node{})
 	f.topology.Pools = needs.Pools
 	configs, err := records.Config.List(ctx, datastore.Query{})

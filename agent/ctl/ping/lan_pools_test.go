@@ -11,20 +11,17 @@ import (
 )
 
 func TestNoTunnelIsAdvisedForALANPool(t *testing.T) {
-	const definitions = "networkattachmentdefinitions"
 	for name, tt := range map[string]struct {
-		mode                    pool.AssignmentMode
-		plugin, ofNode, refused string
-		isBlocked               bool
-		want                    string
-		lists                   int
+		mode                pool.AssignmentMode
+		ofNode              string
+		isMarked, isBlocked bool
+		want                string
 	}{
-		"a LAN pool":                 {pool.Manual, "macvlan", "", "", true, "answers for the LAN's router", 1},
-		"the configuration names it": {pool.Manual, "macvlan", `,"ipv4Pools":["v4"]`, "", true, "your own network", 1},
-		"no permission":              {pool.Manual, "macvlan", "", definitions, true, "is a LAN pool is unknown", 0},
-		"no LAN pool":                {pool.Manual, "ptp", "", "", true, "vxlanMode", 1},
-		"an Automatic pool":          {pool.Automatic, "macvlan", "", "", true, "vxlanMode", 0},
-		"the path works":             {pool.Manual, "macvlan", "", "", false, "", 0},
+		"a LAN pool":                 {pool.Manual, "", false, true, "answers for the LAN's router"},
+		"the configuration names it": {pool.Manual, `,"ipv4Pools":["v4"]`, false, true, "your own network"},
+		"a marked pool":              {pool.Manual, "", true, true, "vxlanMode"},
+		"a lone plain pool":          {pool.Automatic, "", false, true, "vxlanMode"},
+		"the path works":             {pool.Manual, "", false, false, ""},
 	} {
 		s, nodes := clustertest.NewHealthyCluster(t, 3)
 		for _, n := range nodes {
@@ -32,10 +29,9 @@ func TestNoTunnelIsAdvisedForALANPool(t *testing.T) {
 		}
 		s.PutNodes(nodes)
 		s.PutPool("v4", func(spec *pool.Spec) {
-			spec.AssignmentMode, spec.VXLANMode, spec.NATOutgoing = tt.mode, pool.Never, false
+			spec.AssignmentMode, spec.VXLANMode, spec.NATOutgoing, spec.PodNetwork = tt.mode, pool.Never, false, tt.isMarked
+			spec.Gateway = pool.Gateway{Addr: spec.CIDR.Addr().Next()}
 		})
-		s.PutNetwork("lan", tt.plugin, "v4")
-		s.Refuse(tt.refused)
 		f, err := readFacts(t.Context(), s.Cluster, "pod/web-1", "pod/web-2", "shop")
 		if err != nil {
 			t.Fatal(err)
@@ -47,9 +43,9 @@ func TestNoTunnelIsAdvisedForALANPool(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		remedy, lists := report.Paths[0].Remedy, s.TakeLists()[definitions]
-		if !strings.Contains(remedy, tt.want) || strings.Contains(remedy, "vxlanMode") != (tt.want == "vxlanMode") || lists != tt.lists {
-			t.Errorf("%s: %d lists, and the remedy %q", name, lists, remedy)
+		remedy := report.Paths[0].Remedy
+		if !strings.Contains(remedy, tt.want) || strings.Contains(remedy, "vxlanMode") != (tt.want == "vxlanMode") {
+			t.Errorf("%s: the remedy is %q", name, remedy)
 		}
 	}
 }

@@ -3,7 +3,6 @@
 package ping
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -80,28 +79,22 @@ func (f facts) judgeSecondaryNetwork() Path {
 
 // adviseOnLANPool returns the remedy if the other node does not reach the pod of s, whose IP may be of a LAN pool. Otherwise
 // it returns "".
-func (f facts) adviseOnLANPool(ctx context.Context, s, other *side) string {
+func (f facts) adviseOnLANPool(s, other *side) string {
 	ip := s.question.LocalPod
 	isUnreached := other.reply != nil && other.question.RemotePod.IsValid() && !other.reachesRemotePod()
 	if !isUnreached {
 		return ""
 	}
 	p, exists := f.findPool(ip)
-	if !exists {
+	lans := pool.FindLANs(f.pools)
+	if !exists || !lans.Has(p) {
 		return ""
-	}
-	lans := f.readLANs(ctx, p)
-	if lans.CanAdviseTunnel(p) {
-		return ""
-	}
-	if lans.IsUnknown(p) {
-		return fmt.Sprintf("%s Whether %s is a LAN pool is unknown: %s.", unroutedIP, p.Name, output.OneLine(lans.Err))
 	}
 	var ofNode podnetwork.Network
 	if report := f.reports[s.Node]; report != nil {
 		ofNode = podnetwork.Parse(report.Status.CNI.Config)
 	}
-	if cause, remedy := lans.ExplainEth0(s.object, ip, p, ofNode.Request); cause != "" {
+	if cause, remedy := diagnose.ExplainLANIP(s.object, ip, p, lans, ofNode.Request); cause != "" {
 		return fmt.Sprintf("In pod %s, %s. %s", s.Pod, cause, remedy)
 	}
 	return unroutedIP

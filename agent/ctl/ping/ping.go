@@ -131,7 +131,7 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 		if isOfOtherPlugin {
 			path = judgeOtherPlugin(family, there, back)
 		} else {
-			there.lanRemedy, back.lanRemedy = f.adviseOnLANPool(ctx, there, back), f.adviseOnLANPool(ctx, back, there)
+			there.lanRemedy, back.lanRemedy = f.adviseOnLANPool(there, back), f.adviseOnLANPool(back, there)
 			path = judgePath(family, there, back)
 		}
 		f.addLinkSteps(&path, slices.Concat(f.from.second, f.to.second))

@@ -113,12 +113,12 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around vi
 }
 
 // isLAN reports whether all nodes take their addresses from anywhere in p, so that its blocks mean nothing to an
-// operator. Until a pod has one of the addresses, only the ranges of a pool that must be named tell that.
+// operator. Until a pod has one of the addresses, only the ranges of a pool that can be a LAN pool tell that.
 func isLAN(p pool.Pool, isAffinityStrict bool, around view.Surroundings) bool {
 	if p.Spec.HasTunnel() || p.Spec.NodeSubnets || subnets.HasGatewayPerBlock(p) || isAffinityStrict {
 		return false
 	}
-	return (len(p.Spec.Ranges) > 0 && p.Spec.AssignmentMode == pool.Manual) || around.FindNetworks(p.Name).IsSegment
+	return (len(p.Spec.Ranges) > 0 && p.Spec.CanBeLAN()) || around.FindNetworks(p.Name).IsSegment
 }
 
 // rankUsers counts the allocated addresses by the name that nameOf finds in their owner. Owners without such a name

@@ -95,6 +95,7 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 		"USABLE":    func(r row) string { return formatCount(o.format, r.Usable()) },
 		"TUNNEL":    func(r row) string { return r.Tunnel },
 		"NAT":       func(r row) string { return output.YesOrNo(r.NATOutgoing) },
+		"NETWORK":   func(r row) string { return string(r.Network) },
 		"BLOCKSIZE": func(r row) string { return "/" + strconv.Itoa(r.BlockSize) },
 		"BLOCKS":    func(r row) string { return strconv.Itoa(r.Blocks) },
 		"GATEWAY":   func(r row) string { return poolOf(r).Spec.Gateway },
@@ -112,7 +113,7 @@ func (o *showOptions) poolGrid(s snapshot.Snapshot, rows []view.PoolRow) output.
 	addUsageColumns(c, o.format, func(r row) view.Usage { return r.Usage })
 	header := "POOL CIDR STATUS TOTAL IN_USE COOLING RESERVED FREE TUNNEL NAT"
 	if o.format.isForPeople() { // USABLE is the number that map, explain and kubectl show.
-		header = "POOL CIDR STATUS USABLE IN_USE COOLING FREE RESERVED TUNNEL NAT"
+		header = "POOL CIDR STATUS USABLE IN_USE COOLING FREE RESERVED TUNNEL NAT NETWORK"
 	}
 	if o.format != formatTable {
 		header += " BLOCKSIZE BLOCKS GATEWAY USES MODE NODE_SELECTOR NAMESPACE_SELECTOR"

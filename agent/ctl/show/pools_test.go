@@ -25,6 +25,7 @@ func TestPoolsWithoutPermissionForNodes(t *testing.T) {
 	}))
 	defer api.Close()
 	s := snapshottest.Sound(t)
+	s.Pools[0].Spec.PodNetwork = true
 	s.Reservations = []pool.Reservation{{Name: pool.ClusterReservation}}
 	cmd := new(cobra.Command)
 	cmd.SetContext(t.Context())

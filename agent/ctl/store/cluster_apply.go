@@ -41,7 +41,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 	}
 	AnnounceResizes(p, rehearsed)
 	done, err := c.writeAll(ctx, objects)
-	c.warnOfLostNetwork(ctx, done, before, objects)
+	warnOfLostNetwork(done, before, objects)
 	if err != nil {
 		return done, err
 	}
@@ -350,7 +350,7 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 		return nil, err
 	}
 	AnnounceResizes(p, done)
-	c.warnOfLostNetwork(ctx, done, before, objects)
+	warnOfLostNetwork(done, before, objects)
 	c.warnOfOverlaps(ctx, done, objects)
 	c.warnOfOtherHolders(ctx, done, before, objects)
 	return done, nil

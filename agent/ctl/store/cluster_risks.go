@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/poolstate"
-	"github.com/allod/allod/agent/ctl/lanpools"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -42,8 +41,7 @@ func reservationsAfter(before snapshot.Snapshot, objects []v1alpha1.Object) []po
 }
 
 // warnOfLostNetwork warns about pools that lose their tunnel, their NAT or their use for pods while they have allocated addresses.
-func (c *Cluster) warnOfLostNetwork(ctx context.Context, done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
-	var lans lanpools.Networks
+func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
 	for _, p := range poolsAmong(objects) {
 		a := resultOfPool(done, p.Name)
 		old, existed := before.Pool(p.Name) // A pool in another address space has neither.
@@ -60,12 +58,8 @@ func (c *Cluster) warnOfLostNetwork(ctx context.Context, done []Applied, before 
 			if old.Spec.IPIPMode == pool.Always || old.Spec.IPIPMode == pool.CrossSubnet {
 				setting = "ipipMode: " + string(old.Spec.IPIPMode)
 			}
-			risk := fmt.Sprintf("loses its tunnel with %s: its pods cannot reach other nodes unless your network routes the pool", inUse)
-			lans.ReadFor(ctx, c.API.Dynamic, p)
-			if lans.CanAdviseTunnel(p) {
-				risk += fmt.Sprintf(". To keep the tunnel, apply the manifest with %q", setting)
-			}
-			a.Risks = append(a.Risks, risk)
+			a.Risks = append(a.Risks, fmt.Sprintf("loses its tunnel with %s: its pods cannot reach other nodes unless your network routes the pool. "+
+				"If it is for the pod network, keep the tunnel by applying the manifest with %q", inUse, setting))
 		}
 		if old.Spec.Allows(pool.UseWorkload) && !p.Spec.Allows(pool.UseWorkload) {
 			a.Risks = append(a.Risks, fmt.Sprintf("no longer serves pods, and has %s: no new pod or VM gets an IP from it. "+

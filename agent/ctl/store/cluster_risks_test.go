@@ -4,16 +4,11 @@ package store
 
 import (
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
@@ -44,7 +39,7 @@ func TestWarnOfLostNetwork(t *testing.T) {
 		next := snapshottest.Pool()
 		next.Spec.IPIPMode, next.Spec.NATOutgoing = tc.ipip, tc.nat
 		done := []Applied{{Ref: Ref{KindPool, next.Name}}}
-		new(Cluster).warnOfLostNetwork(t.Context(), done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
+		warnOfLostNetwork(done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
 		if !slices.EqualFunc(done[0].Risks, tc.want, strings.Contains) {
 			t.Errorf("%s: %q, want %q", name, done[0].Risks, tc.want)
 		}
@@ -55,38 +50,9 @@ func TestWarnOfPoolThatNoLongerServesPods(t *testing.T) {
 	next := snapshottest.Pool()
 	next.Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
 	done := []Applied{{Ref: Ref{KindPool, next.Name}}}
-	new(Cluster).warnOfLostNetwork(t.Context(), done, snapshottest.Sound(t), []v1alpha1.Object{v1alpha1.FromPool(next)})
+	warnOfLostNetwork(done, snapshottest.Sound(t), []v1alpha1.Object{v1alpha1.FromPool(next)})
 	if !slices.EqualFunc(done[0].Risks, []string{"allowedUses"}, strings.Contains) {
 		t.Errorf("got %q", done[0].Risks)
-	}
-}
-
-func TestLANPoolIsNotToKeepItsTunnel(t *testing.T) {
-	for name, tc := range map[string]struct {
-		plugin    string
-		code      int
-		isAdvised bool
-	}{
-		"a LAN pool":    {"macvlan", http.StatusOK, false},
-		"no LAN pool":   {"ptp", http.StatusOK, true},
-		"no permission": {"ptp", http.StatusForbidden, false},
-	} {
-		before, next := snapshottest.Sound(t), snapshottest.Pool()
-		before.Pools[0].Spec.VXLANMode, next.Spec.AssignmentMode = pool.Always, pool.Manual
-		config := fmt.Sprintf(`{"cniVersion":"1.0.0","type":%q,"ipam":{"type":"allod","ipv4Pools":[%q]}}`, tc.plugin, next.Name)
-		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.Header().Set("Content-Type", "application/json")
-			w.WriteHeader(tc.code)
-			fmt.Fprintf(w, `{"apiVersion":"k8s.cni.cncf.io/v1","kind":"NetworkAttachmentDefinitionList","items":[{"metadata":{"name":"lan"},"spec":{"config":%q}}]}`, config)
-		}))
-		t.Cleanup(api.Close)
-		var c Cluster
-		c.API.Dynamic = dynamic.NewForConfigOrDie(&rest.Config{Host: api.URL})
-		done := []Applied{{Ref: Ref{KindPool, next.Name}}}
-		c.warnOfLostNetwork(t.Context(), done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
-		if risks := done[0].Risks; len(risks) != 1 || strings.Contains(risks[0], "vxlanMode") != tc.isAdvised {
-			t.Errorf("%s: %q", name, risks)
-		}
 	}
 }
 

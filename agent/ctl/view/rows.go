@@ -49,10 +49,11 @@ type PoolRow struct {
 	Message string `json:"message,omitempty"`
 	// State is Status, or Full, EditPending or OverlapsCluster for an active pool.
 	// StateDetails has the evidence, for people.
-	State        string `json:"state"`
-	StateDetails string `json:"stateDetails,omitempty"`
-	Tunnel       string `json:"tunnel"`
-	NATOutgoing  bool   `json:"natOutgoing"`
+	State        string      `json:"state"`
+	StateDetails string      `json:"stateDetails,omitempty"`
+	Tunnel       string      `json:"tunnel"`
+	NATOutgoing  bool        `json:"natOutgoing"`
+	Network      PoolNetwork `json:"network,omitempty"`
 	// NamedBy are the networks that name the pool, if other networks do not get its addresses.
 	NamedBy []string `json:"namedBy,omitempty"`
 
@@ -143,7 +144,7 @@ func poolRowsOfSpace(s snapshot.Snapshot, around Surroundings) []PoolRow {
 		around.Occupied = nil // Nodes and Services are in the default space.
 	}
 	rows := make([]PoolRow, 0, len(s.Pools))
-	standings := snapshot.Standings(s.Pools)
+	standings, lans := snapshot.Standings(s.Pools), pool.FindLANs(s.Pools)
 	for i, u := range poolstate.CountAddresses(s, around.FindNetworks).Pools {
 		p := s.Pools[i]
 		state, details := summarizePool(s, p, u.Usage, standings[p.Name], around.Occupied)
@@ -154,7 +155,7 @@ func poolRowsOfSpace(s snapshot.Snapshot, around Surroundings) []PoolRow {
 		rows = append(rows, PoolRow{
 			Name: p.Name, CIDR: p.Spec.CIDR.String(), BlockSize: p.Spec.BlockSize, Blocks: len(u.Blocks),
 			Usage: formatUsage(u.Usage), Status: standings[p.Name].Status, Message: standings[p.Name].Message, NamedBy: p.NamedBy,
-			State: state, StateDetails: details, Tunnel: poolstate.Tunnel(p.Spec), NATOutgoing: p.Spec.NATOutgoing,
+			State: state, StateDetails: details, Tunnel: poolstate.Tunnel(p.Spec), NATOutgoing: p.Spec.NATOutgoing, Network: findPoolNetwork(p, lans),
 			AddressSpace: s.AddressSpace, Ranges: rangeRows(p, u.Ranges, standings[p.Name]), PendingEdit: edit,
 		})
 	}

@@ -32,7 +32,8 @@ ServicesUnreachable SeveralInstallations StoreUnreadable VersionSkew`
 
 // retired are the released codes whose cause can no longer occur, each with the reason.
 var retired = map[string]string{
-	"SecondDefaultRoute": "a network implies no default route for a sandbox that has one",
+	"AutomaticPoolWithoutTunnel": "such a pool is a LAN pool, whose IPs ordinary pods do not get",
+	"SecondDefaultRoute":         "a network implies no default route for a sandbox that has one",
 }
 
 // Scripts rely on a released code, so it keeps its row and its rule.

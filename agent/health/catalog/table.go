@@ -92,8 +92,8 @@ var causes = []Cause{
 	{"PoolWithoutGateway", PodNetwork, OK, NewPods, "The main CNI plugin needs a gateway, and a pool has none. It is a failure if no other pool is eligible.", "Set spec.gateway:"},
 	{"PoolWithoutNAT", PodNetwork, Note, 0, "A pool of private IPs has no NAT, so its pods may not reach other networks.", "If its pods must reach other networks, set natOutgoing:"},
 	{
-		"AutomaticPoolWithoutTunnel", PodNetwork, Warning, 0, "Ordinary pods can get IPs of a pool without a tunnel.",
-		"If the pool is for another network, such as a LAN, set its assignmentMode to Manual:",
+		"LANPoolOnPodNetwork", PodNetwork, Failed, 0, "A LAN pool has IPs on a pod network that does not name it.",
+		"If the pool is for the pod network, set its spec.podNetwork to true. Otherwise restart these pods and VMs, and release the IPs that they keep:",
 	},
 	{
 		"PoolOverlapsNodes", PodNetwork, Warning, 0, "A pool contains the IP of a node.",

@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -50,8 +49,6 @@ type Network struct {
 	Refusal error
 	// Paths has the programs, sockets and files that it names.
 	Paths []hostpaths.Section
-
-	meant agentapi.AddRequest // Request, or after a Refusal as much as names the pools
 }
 
 // IsServed reports whether the pods ask Allod for addresses, with a valid configuration.
@@ -122,24 +119,7 @@ func (list pluginList) describe() Network {
 	stdin, _ := json.Marshal(conf)
 	n.IPAM, n.Paths = Allod, hostpaths.ParseSections(stdin)
 	n.Request, n.Refusal = plugin.PreviewAdd(stdin)
-	n.meant = n.Request
-	if n.Refusal != nil {
-		n.meant = previewPoolsOnly(conf)
-	}
 	return n
-}
-
-// previewPoolsOnly returns the request of a configuration whose ipam section is cut down to what chooses the pools.
-func previewPoolsOnly(conf pluginConf) agentapi.AddRequest {
-	var section pluginConf
-	_ = json.Unmarshal(conf["ipam"], &section) // callsAllod has parsed it
-	maps.DeleteFunc(section, func(key string, _ json.RawMessage) bool {
-		return !slices.Contains([]string{"type", "ipv4Pools", "ipv6Pools", "addressSpace"}, key)
-	})
-	conf["ipam"], _ = json.Marshal(section)
-	stdin, _ := json.Marshal(conf)
-	r, _ := plugin.PreviewAdd(stdin) // if even this is refused, the request names no pool
-	return r
 }
 
 // DescribeRefusal returns the condition CNIConfigured for a network with a Refusal. file may be "".

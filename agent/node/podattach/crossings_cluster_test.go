@@ -494,10 +494,6 @@ func (w *crossingCluster) parseDefinition(name string) podnetwork.Network {
 	return n
 }
 
-func (w *crossingCluster) ListDefinitions(context.Context) (map[string]podnetwork.Network, error) {
-	return map[string]podnetwork.Network{"shop/net": w.parseDefinition("net"), "shop/other": w.parseDefinition("other")}, nil
-}
-
 func (w *crossingCluster) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
 	return w.configs[n.Name], nil
 }

@@ -10,39 +10,30 @@ import (
 	"net/netip"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/rules/subnets"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/vmipam"
 )
 
-// This file keeps the addresses of LAN pools on their LAN. On the pod network the node would take the pool's gateway, and
-// answer for the LAN's router.
+// This file passes a request for a LAN pool to the pod's network on that LAN. The library would refuse it on an interface that
+// its node routes; see [pool.Routing].
 
 // poolKeys are the plain keys that name pools.
 var poolKeys = []string{annotation.IPv4PoolsKey, annotation.IPv6PoolsKey}
 
-// isRoutedByNode reports whether the interface of r must get no address of a LAN pool, unless its configuration names it.
-func isRoutedByNode(r agentapi.AddRequest) bool {
-	return r.NeedGateway || (r.IfName == vmipam.FirstInterface && !r.Segment)
-}
-
 // lanPools are the LAN pools that the annotations of a pod name.
 type lanPools struct {
-	byName      map[string]pool.Pool // by the address, or by the reference to the pool, as an annotation has it
-	definitions map[string]podnetwork.Network
+	rule    pool.LANs
+	byName  map[string]pool.Pool // by the address, or by the reference to the pool, as an annotation has it
+	unknown []string             // the references that name no pool
 }
 
-// readLANPools looks for LAN pools among the addresses and references to pools. It lists the definitions of the networks
-// only if one of them may be a LAN pool. space is that of the interface that gets whatever is not of a LAN.
+// readLANPools looks for LAN pools among the addresses and references to pools. space is that of the interface that gets
+// whatever is not of a LAN.
 func (rd Reader) readLANPools(ctx context.Context, pod kube.Meta, space string, addrs []netip.Addr, references []string) (lans lanPools, _ error) {
 	if rd.ListPools == nil || len(addrs)+len(references) == 0 {
 		return lans, nil
@@ -53,25 +44,30 @@ func (rd Reader) readLANPools(ctx context.Context, pod kube.Meta, space string, 
 		if err != nil {
 			return lans, err
 		}
+		lans.rule = pool.FindLANs(pools)
 		if matched = matchPools(pools, addrs, references); len(matched) > 0 {
 			break
 		}
 	}
-	if dropOtherPools(matched, space, subnets.MayBeLANPool); len(matched) == 0 {
-		return lans, nil
-	}
-	var err error
-	if lans.definitions, err = rd.Live.ListDefinitions(ctx); apierrors.IsForbidden(err) { // the role is older than the program
-		rd.Log.WarnContext(ctx, "a Manual pool is not checked for being a LAN pool", "err", err)
-		return lanPools{}, nil
-	}
-	dropOtherPools(matched, space, func(p pool.Pool) bool { return podnetwork.IsLANPool(p, lans.definitions) })
+	lans.unknown = slices.DeleteFunc(slices.Clone(references), func(reference string) bool { return len(matched[reference]) > 0 })
 	lans.byName = map[string]pool.Pool{}
-	for name, pools := range matched { // Of LANs that overlap, the pod means one that it joins.
-		joined := slices.IndexFunc(pools, func(p pool.Pool) bool { return JoinsLAN(pod, lans.definitions, p) })
-		lans.byName[name] = pools[max(joined, 0)]
+	for name, pools := range matched {
+		if pools = lans.selectMeant(pools, space); len(pools) == 0 {
+			continue
+		}
+		lans.byName[name] = pools[0]
+		if len(pools) == 1 {
+			continue
+		}
+		networks, err := ReadNetworks(ctx, rd.Live, pod) // Of LANs that overlap, the pod means one that it joins.
+		if err != nil {
+			return lans, err
+		}
+		if joined := slices.IndexFunc(pools, func(p pool.Pool) bool { return JoinsLAN(networks, p) }); joined >= 0 {
+			lans.byName[name] = pools[joined]
+		}
 	}
-	return lans, err
+	return lans, nil
 }
 
 // matchPools returns the pools of each address and of each reference that has any. Pools of different address spaces
@@ -84,33 +80,35 @@ func matchPools(pools []pool.Pool, addrs []netip.Addr, references []string) map[
 				matched[addr.String()] = append(matched[addr.String()], p)
 			}
 		}
-		for _, reference := range references {
-			if p.Named([]string{reference}) {
-				matched[reference] = append(matched[reference], p)
-			}
+	}
+	for _, reference := range references {
+		if meant := pool.FindMeant(pools, reference); len(meant) > 0 {
+			matched[reference] = meant
 		}
 	}
 	return matched
 }
 
-// dropOtherPools keeps only the pools of LANs in matched. A name that also matches another pool of this address space
-// means that pool, and is dropped.
-func dropOtherPools(matched map[string][]pool.Pool, space string, isOfLAN func(pool.Pool) bool) {
-	for name, pools := range matched {
-		isOfOwnNetwork := slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.AddressSpace == space && !isOfLAN(p) })
-		matched[name] = slices.DeleteFunc(pools, func(p pool.Pool) bool { return !isOfLAN(p) })
-		if isOfOwnNetwork || len(matched[name]) == 0 {
-			delete(matched, name)
-		}
+// selectMeant returns the LAN pools among those that one name matches. It returns none if the name means another pool of this
+// address space. A pool that waits for the addresses of an active one, as in a rename, does not decide that.
+func (l lanPools) selectMeant(pools []pool.Pool, space string) []pool.Pool {
+	isOwn := func(p pool.Pool) bool { return p.Spec.AddressSpace == space }
+	hasActive := slices.ContainsFunc(pools, func(p pool.Pool) bool { return isOwn(p) && p.Status.Finalizer })
+	if slices.ContainsFunc(pools, func(p pool.Pool) bool { return isOwn(p) && p.Status.Finalizer == hasActive && !l.rule.Has(p) }) {
+		return nil
 	}
+	return slices.DeleteFunc(pools, func(p pool.Pool) bool { return !l.rule.Has(p) })
 }
 
-// JoinsLAN reports whether one of the pod's secondary networks can use the LAN pool p.
-func JoinsLAN(pod kube.Meta, definitions map[string]podnetwork.Network, p pool.Pool) bool {
-	return slices.ContainsFunc(pod.Networks, func(selected selection.Network) bool {
-		n := definitions[selected.Definition()]
-		return n.IsServed() && canUseLANPool(n.Request, p)
-	})
+// JoinsLAN reports whether one of a pod's secondary networks can use the LAN pool p. networks is the result of [ReadNetworks].
+func JoinsLAN(networks []agentapi.AddRequest, p pool.Pool) bool {
+	return slices.ContainsFunc(networks, func(r agentapi.AddRequest) bool { return isOnLAN(r, p) })
+}
+
+// dropExcluded returns the pools without the LAN pools that the interface must not use.
+func (r Request) dropExcluded(pools []pool.Pool) []pool.Pool {
+	lans := pool.FindLANs(pools)
+	return slices.DeleteFunc(pools, func(p pool.Pool) bool { return r.Routing.Excludes(lans, p) })
 }
 
 func (l lanPools) has(name string) bool {
@@ -121,14 +119,14 @@ func (l lanPools) has(name string) bool {
 // keepOffLANs removes the LAN pools and their addresses from what a pod asks for on an interface that its node routes.
 func (rd Reader) keepOffLANs(ctx context.Context, i podInterface, all annotatedRequest) (annotatedRequest, error) {
 	lans, err := rd.readLANPools(ctx, i.pod, i.AddressSpace, slices.Concat(all.values.addrs.list, i.Addrs), all.asks.listPools())
-	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return podnetwork.NamesPool(i.AddRequest, p) })
+	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return lans.isNamedBy(i.AddRequest, p) })
 	if err != nil || len(lans.byName) == 0 {
 		return all, err
 	}
-	if err := lans.checkRequestsReachLAN(i, all); err != nil {
-		return all, badAnnotationError(i.Pod, err)
+	if err := rd.checkRequestsReachLAN(ctx, i, lans, all); err != nil {
+		return all, err
 	}
-	rest := annotatedRequest{asks: all.asks.selectPools(func(reference string) bool { return !lans.has(reference) })}
+	rest := annotatedRequest{asks: all.asks.editPools(lans.removeFrom)}
 	if rest.values, err = rest.asks.parseFor(i.Pod.Name, i.pod); err != nil {
 		return all, badAnnotationError(i.Pod, err)
 	}
@@ -139,75 +137,101 @@ func (rd Reader) keepOffLANs(ctx context.Context, i podInterface, all annotatedR
 	return rest, nil
 }
 
+// isNamedBy reports whether the configuration of the routed interface r names the LAN pool p, or its address space.
+func (l lanPools) isNamedBy(r agentapi.AddRequest, p pool.Pool) bool {
+	return r.AddressSpace == p.Spec.AddressSpace && !addsteps.RoutingOf(r).Excludes(l.rule, p)
+}
+
+// removeFrom returns the references of one annotation without the LAN pools. An unknown name beside one goes with it, because
+// during a rename it may be that pool's other name. Any other unknown name stays, so that a typo fails the ADD.
+func (l lanPools) removeFrom(references []string) []string {
+	if !slices.ContainsFunc(references, l.has) {
+		return references
+	}
+	return slices.DeleteFunc(references, func(reference string) bool { return l.has(reference) || slices.Contains(l.unknown, reference) })
+}
+
+// lanRequest is an address or a reference to a pool that a pod itself asks for.
+type lanRequest struct {
+	name, by string
+	isPlain  bool // otherwise it is for this interface alone
+}
+
 // checkRequestsReachLAN returns an error if the pod itself asks for a LAN pool, and none of its interfaces will get that.
 // The request of a namespace may come to nothing, because its pods without that network must still start.
-func (l lanPools) checkRequestsReachLAN(i podInterface, all annotatedRequest) error {
+func (rd Reader) checkRequestsReachLAN(ctx context.Context, i podInterface, lans lanPools, all annotatedRequest) error {
+	var requests []lanRequest
 	for _, addr := range i.Addrs {
-		if err := l.checkReachesLAN(i, addr.String(), "the static IPs of the runtime", false); err != nil {
-			return err
-		}
+		requests = append(requests, lanRequest{addr.String(), "the static IPs of the runtime", false})
 	}
 	ofPod := all.asks[0]
 	for _, addr := range all.values.addrs.list {
-		if err := l.checkReachesLAN(i, addr.String(), all.values.addrs.by, ofPod.entry == ""); err != nil {
-			return err
-		}
+		requests = append(requests, lanRequest{addr.String(), all.values.addrs.by, ofPod.entry == ""})
 	}
 	for _, key := range poolKeys {
 		for _, reference := range ofPod.listPoolsOf(key) {
-			if err := l.checkReachesLAN(i, reference, ofPod.describeKey(key), ofPod.entry == ""); err != nil {
-				return err
-			}
+			requests = append(requests, lanRequest{reference, ofPod.describeKey(key), ofPod.entry == ""})
+		}
+	}
+	if requests = slices.DeleteFunc(requests, func(r lanRequest) bool { return !lans.has(r.name) }); len(requests) == 0 {
+		return nil
+	}
+	networks, err := ReadNetworks(ctx, rd.Live, i.pod)
+	if err != nil {
+		return err
+	}
+	for _, r := range requests {
+		if err := r.checkReachesLAN(i, networks, lans.byName[r.name]); err != nil {
+			return badAnnotationError(i.Pod, fmt.Errorf("%s: %s belongs to the LAN pool %s, and %w; if the pool is for the pod network, set its spec.podNetwork to true",
+				r.by, r.name, lans.byName[r.name].Name, err))
 		}
 	}
 	return nil
 }
 
-// checkReachesLAN is checkRequestsReachLAN for one address or reference. A request that is not plain is for i alone.
-func (l lanPools) checkReachesLAN(i podInterface, name, by string, isPlain bool) error {
-	p, isLAN := l.byName[name]
-	if !isLAN {
-		return nil
-	}
-	if !isPlain {
-		return fmt.Errorf("%s: %s belongs to the LAN pool %s, and on interface %s the node would answer for that LAN's router; request it for the LAN's network instead",
-			by, name, p.Name, i.IfName)
+// checkReachesLAN returns an error unless one of the pod's networks takes r, which names the LAN pool p.
+func (r lanRequest) checkReachesLAN(i podInterface, networks []agentapi.AddRequest, p pool.Pool) error {
+	if !r.isPlain {
+		return fmt.Errorf("on interface %s the node would answer for that LAN's router; request it for the LAN's network instead", i.IfName)
 	}
 	entries, _ := parseNetworkEntries("pod", i.pod.Annotations) // sourcesOf has reported the errors
 	advice := "add that network to the annotation " + multus.NetworksKey + ", or remove the request"
-	for _, selected := range i.pod.Networks {
-		n := l.definitions[selected.Definition()]
-		if !n.IsServed() || !canUseLANPool(n.Request, p) {
+	for _, n := range networks {
+		if !isOnLAN(n, p) {
 			continue
 		}
-		if _, hasEntry := entries.find(agentapi.Attachment{Network: n.Request.Network, IfName: selected.Interface}); !hasEntry {
+		if _, hasEntry := entries.find(n.Attachment); !hasEntry {
 			return nil
 		}
-		advice = fmt.Sprintf("move the request into the entry %q of %s, which replaces all other annotations there", n.Request.Network, annotation.NetworksKey)
+		advice = fmt.Sprintf("move the request into the entry %q of %s, which replaces all other annotations there", n.Network, annotation.NetworksKey)
 	}
-	return fmt.Errorf("%s: %s belongs to the LAN pool %s, and no network of the pod on that LAN takes the request; %s", by, name, p.Name, advice)
+	return fmt.Errorf("no network of the pod on that LAN takes the request; %s", advice)
 }
 
-// canUseLANPool reports whether the network of r is on a shared segment, and names p or no pool of its family.
-func canUseLANPool(r agentapi.AddRequest, p pool.Pool) bool {
-	r.Num4, r.Num6 = 1, 1 // a static address needs no request for its family
-	return podnetwork.IsOnSharedSegment(r) && measureFit(p.Spec.CIDR.Addr(), r, []pool.Pool{p}) > outsidePools
+// isOnLAN reports whether the node does not route the network of r, and that names p or no pool of its family.
+func isOnLAN(r agentapi.AddRequest, p pool.Pool) bool {
+	r.Addrs = nil
+	return !addsteps.RoutingOf(r).ByNode && IsInPoolsOf(r, p.Spec.CIDR.Addr(), []pool.Pool{p})
 }
 
-// takeLANPart gives a secondary interface on a shared segment those plain requests that keepOffLANs has taken from the first
+// takeLANPart gives a secondary interface that its node does not route those plain requests that keepOffLANs has taken from the first
 // interface. all is what the annotations ask for, and own is what is left of that for a secondary interface.
 func (rd Reader) takeLANPart(ctx context.Context, i podInterface, all, own annotatedRequest) (annotatedRequest, error) {
 	plain := slices.DeleteFunc(slices.Clone(all.asks), func(s source) bool { return s.entry != "" })
 	lans, err := rd.readLANPools(ctx, i.pod, "", all.values.addrs.list, plain.listPools())
+	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return !isOnLAN(i.AddRequest, p) })
+	if err != nil || len(lans.byName) == 0 {
+		return own, err
+	}
+	first, err := ReadNetworks(ctx, rd.Live, kube.Meta{Networks: i.pod.FirstNetwork})
 	if err != nil {
 		return own, err
 	}
-	maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return lans.staysOnFirstInterface(i.pod.FirstNetwork, p) })
-	if len(lans.byName) == 0 {
-		return own, nil
+	for _, r := range first { // The pod has chosen the network of its first interface, which may keep the request.
+		maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return !addsteps.RoutingOf(r).ByNode || lans.isNamedBy(r, p) })
 	}
-	ofLAN, err := plain.selectPools(func(reference string) bool {
-		return lans.has(reference) && canUseLANPool(i.AddRequest, lans.byName[reference])
+	ofLAN, err := plain.editPools(func(references []string) []string { // An interface with its own addresses needs no pool.
+		return slices.DeleteFunc(references, func(reference string) bool { return !lans.has(reference) || len(i.Addrs) > 0 })
 	}).parse()
 	if err != nil {
 		return own, badAnnotationError(i.Pod, err)
@@ -222,15 +246,6 @@ func (rd Reader) takeLANPart(ctx context.Context, i podInterface, all, own annot
 		own.values.addrs, own.values.replicaIPs = addrs, all.values.replicaIPs
 	}
 	return own, nil
-}
-
-// staysOnFirstInterface reports whether the pod has chosen a network for its first interface that takes the requests for p.
-func (l lanPools) staysOnFirstInterface(first []selection.Network, p pool.Pool) bool {
-	if len(first) == 0 {
-		return false
-	}
-	n := l.definitions[first[0].Definition()]
-	return n.IsServed() && (podnetwork.IsOnSharedSegment(n.Request) || podnetwork.NamesPool(n.Request, p))
 }
 
 // listPoolsOf returns the references in one of poolKeys. An invalid value has none.
@@ -253,14 +268,14 @@ func (s sources) listPools() (references []string) {
 	return references
 }
 
-// selectPools returns s with only the references that match. A key without any is removed, so that the next source counts.
-func (s sources) selectPools(matches func(reference string) bool) sources {
+// editPools returns s after an edit of each list of references. A key without any is removed, so that the next source counts.
+func (s sources) editPools(edit func(references []string) []string) sources {
 	out := slices.Clone(s)
 	for n, src := range s {
 		out[n].values = maps.Clone(src.values)
 		for _, key := range poolKeys {
 			delete(out[n].values, key)
-			if references := slices.DeleteFunc(src.listPoolsOf(key), func(r string) bool { return !matches(r) }); len(references) > 0 {
+			if references := edit(src.listPoolsOf(key)); len(references) > 0 {
 				text, _ := json.Marshal(references) // strings always encode
 				out[n].values[key] = string(text)
 			}

@@ -76,7 +76,8 @@ func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reserva
 		if err != nil {
 			return nil, err
 		}
-		if r.IfName == vmipam.FirstInterface && len(r.Pools4)+len(r.Pools6) == 0 { // The usual VM must not pay a read for the Manual pool of its LAN.
+		pools = r.dropExcluded(pools) // The usual VM must not pay a read for the pool of its LAN.
+		if r.IfName == vmipam.FirstInterface && len(r.Pools4)+len(r.Pools6) == 0 {
 			pools = slices.DeleteFunc(pools, func(p pool.Pool) bool { return p.Spec.AssignmentMode == pool.Manual })
 		}
 		entries = slices.DeleteFunc(entries, func(e macreserved.Entry) bool { return !IsInPoolsOf(r.withoutAddrs(), e.Addr, pools) })
@@ -137,7 +138,7 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []macre
 		maps.Copy(node.Labels, labels)
 	}
 	var asTheyAre, asServing []pool.Pool
-	for _, p := range pools {
+	for _, p := range r.dropExcluded(pools) {
 		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
 	}
 	return slices.DeleteFunc(entries, func(e macreserved.Entry) bool {

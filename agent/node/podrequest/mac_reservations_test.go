@@ -33,10 +33,10 @@ func lanPool() pool.Pool {
 func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Request, log string) {
 	r := requestOn("net1")
 	r.Num4, r.Pools4 = 1, []string{"lan/high", "lan/other"}
-	return readRequestWithReservations(t, r, p, reserved...)
+	return readRequestAmong(t, r, []pool.Pool{p}, reserved...)
 }
 
-func readRequestWithReservations(t *testing.T, r agentapi.AddRequest, p pool.Pool, reserved ...string) (_ Request, log string) {
+func readRequestAmong(t *testing.T, r agentapi.AddRequest, pools []pool.Pool, reserved ...string) (_ Request, log string) {
 	store := memstore.New(memstore.Options{}).Store()
 	for i, addr := range reserved {
 		host := pool.Host{MAC: fmt.Sprint("02:00:00:00:00:0", i+1), Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
@@ -52,8 +52,11 @@ func readRequestWithReservations(t *testing.T, r agentapi.AddRequest, p pool.Poo
 	c.pod.FirstNetwork = selection.Parse(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
 	rd := Reader{
 		Node: "n1", Facts: c, Live: c, Reservations: store.Reservations,
-		ListPools: func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
-			return []datastore.Entry[string, pool.Pool]{{Key: p.Name, Value: p}}, nil
+		ListPools: func(context.Context, datastore.Query) (entries []datastore.Entry[string, pool.Pool], _ error) {
+			for _, p := range pools {
+				entries = append(entries, datastore.Entry[string, pool.Pool]{Key: p.Name, Value: p})
+			}
+			return entries, nil
 		},
 		Log: slog.New(slog.NewTextHandler(&logged, nil)),
 	}
@@ -76,8 +79,22 @@ func TestFirstInterfaceLooksOnlyAtPoolsThatServeIt(t *testing.T) {
 	for mode, want := range map[pool.AssignmentMode]int{pool.Manual: 0, pool.Automatic: 1} {
 		p, r := lanPool(), requestOn("eth0")
 		p.Spec.AssignmentMode, r.Num4, r.Pools4 = mode, 1, nil
-		if got, _ := readRequestWithReservations(t, r, p, "10.9.0.1", "10.9.0.2", "10.9.0.3", "10.1.0.4"); len(got.ForOtherInterfaces) != want {
+		if got, _ := readRequestAmong(t, r, []pool.Pool{p}, "10.9.0.1", "10.9.0.2", "10.9.0.3", "10.1.0.4"); len(got.ForOtherInterfaces) != want {
 			t.Errorf("%s: got %v", mode, got.ForOtherInterfaces)
+		}
+	}
+}
+
+func TestRoutedInterfaceIgnoresReservationsOnALAN(t *testing.T) {
+	pods := AsActive(pool.Pool{Name: "pods", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16"), PodNetwork: true}.WithDefaults()})
+	lan := lanPool()
+	lan.Spec.AssignmentMode, lan.Spec.Ranges = pool.Automatic, nil
+	for _, isRouted := range []bool{false, true} {
+		r := requestOn("net1")
+		r.Num4, r.Pools4, r.NeedGateway = 1, nil, isRouted
+		got, _ := readRequestAmong(t, r, []pool.Pool{pods, lan}, "10.1.0.1", "10.1.0.2")
+		if (len(got.Addrs) == 0) != isRouted || (len(got.ForOtherInterfaces) == 0) != isRouted {
+			t.Errorf("routed %t: asks for %v, and leaves %v", isRouted, got.Addrs, got.ForOtherInterfaces)
 		}
 	}
 }

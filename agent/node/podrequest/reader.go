@@ -15,7 +15,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/kubeobjects/selection"
@@ -44,7 +43,6 @@ type LiveReader interface {
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
 	NetworkConfig(context.Context, selection.Network) (string, error)
-	ListDefinitions(context.Context) (map[string]podnetwork.Network, error)
 }
 
 // Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and direct.Router implement it.
@@ -114,6 +112,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 	r := Request{Meta: i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i, annotated: wanted}
+	r.Routing = addsteps.RoutingOf(sent)
 	r.Namespace, r.PodLabels = pool.Namespace{Name: sent.Pod.Namespace, Labels: i.ns.Labels}, i.pod.Labels
 	if r.AddRequest, r.By, err = wanted.values.applyTo(sent); err != nil {
 		return none, badAnnotationError(sent.Pod, err)
@@ -248,7 +247,7 @@ func (rd Reader) readAnnotations(ctx context.Context, i podInterface) (own annot
 			return own, err
 		}
 	}
-	if isRoutedByNode(i.AddRequest) {
+	if addsteps.RoutingOf(i.AddRequest).ByNode {
 		return rd.keepOffLANs(ctx, i, own)
 	}
 	return own, nil
@@ -267,7 +266,7 @@ func (rd Reader) selectForSecondary(ctx context.Context, i podInterface, all ann
 			return own, badAnnotationError(i.Pod, err)
 		}
 	}
-	if servesFirst && podnetwork.IsOnSharedSegment(i.AddRequest) {
+	if servesFirst && !addsteps.RoutingOf(i.AddRequest).ByNode {
 		if own, err = rd.takeLANPart(ctx, i, all, own); err != nil {
 			return own, err
 		}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 
 	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
@@ -37,6 +38,7 @@ type Node struct {
 // namespace's name.
 type Request struct {
 	agentapi.AddRequest
+	Routing     pool.Routing      // [RoutingOf] the request as the plugin has sent it, which annotations cannot change
 	Namespace   pool.Namespace    // of the pod; with labels if they are known
 	PodLabels   map[string]string // for the podSelector of ranges; nil if they are unknown
 	By          string            // what chose the pools or addresses, for messages; "" for the network's configuration
@@ -48,6 +50,13 @@ type Request struct {
 	ForOtherInterfaces []netip.Prefix
 	// SkipsProbe says that whoever answers for the addresses is the pod's own guest.
 	SkipsProbe bool
+}
+
+// RoutingOf says whether the node routes the interface of a request: with ptp, a bridge with isGateway, or ipvlan in the modes
+// l3 and l3s, which have no segment.
+func RoutingOf(sent agentapi.AddRequest) pool.Routing {
+	isRoutedIPVLAN := sent.MainPlugin == "ipvlan" && !sent.Segment
+	return pool.Routing{ByNode: sent.NeedGateway || isRoutedIPVLAN, Named: slices.Concat(sent.Pools4, sent.Pools6)}
 }
 
 // Attempt is one try to serve a Request.
@@ -73,7 +82,7 @@ func (n *Node) Begin(ctx context.Context, r Request) (*Attempt, error) {
 			Owner: OwnerOf(r.Attachment, r.Pod), Host: n.Self, HostLabels: n.ReadLabels,
 			Namespace: r.Namespace, OwnerLabels: r.PodLabels, Use: pool.UseWorkload,
 			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost, ForOtherInterfaces: r.ForOtherInterfaces,
-			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, Routers: r.Routers,
+			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, Routers: r.Routers, Routing: r.Routing,
 			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
 		},
 		Addrs: r.Addrs,

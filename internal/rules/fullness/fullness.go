@@ -11,7 +11,6 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -29,8 +28,7 @@ const MostUnusable = 4
 // DependsOnRouters reports whether the routers of the networks are looked up to count u, the figures of p or of a part of it.
 // The lookup is expensive in a large cluster, so a pool of the pod network gets it only when it is nearly full.
 func DependsOnRouters(p pool.Pool, u pool.Usage) bool {
-	mayBeLAN := subnets.MayBeLANPool(p) && p.Spec.Allows(pool.UseWorkload)
-	return u.Available.Sign() > 0 && (mayBeLAN || u.Available.Cmp(big.NewInt(MostUnusable)) <= 0)
+	return u.Available.Sign() > 0 && (p.Spec.CanBeLAN() || u.Available.Cmp(big.NewInt(MostUnusable)) <= 0)
 }
 
 // ListEnds returns the network and the broadcast address of p, if it has them.

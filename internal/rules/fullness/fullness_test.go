@@ -20,7 +20,7 @@ func TestListUnusable(t *testing.T) {
 	}
 	forPods := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	lan, forServices := forPods, forPods
-	lan.AssignmentMode, forServices.AllowedUses = pool.Manual, []pool.Use{pool.UseLoadBalancer}
+	forPods.PodNetwork, forServices.AllowedUses = true, []pool.Use{pool.UseLoadBalancer}
 	besideRouter := forServices
 	besideRouter.Gateway.Addr = netip.MustParseAddr("10.0.0.254")
 	const many = "10.0.0.0 10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.255"

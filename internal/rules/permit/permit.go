@@ -21,7 +21,8 @@ type Request struct {
 	Requested []string
 	// HadRequested says that the owner named a pool or an address when it got the address that it has.
 	HadRequested bool
-	// Pools are all pools of the address space. They are needed only for an address that the owner has in a pool that it does not name.
+	// Pools are all pools of the address space. They are needed only for an address that the owner has, in a pool that it does not
+	// name or on an interface that the node routes.
 	Pools     []pool.Pool
 	Use       pool.Use
 	Namespace pool.Namespace
@@ -29,6 +30,7 @@ type Request struct {
 	MAC       string // of the interface, or ""
 	// Segment, BlockMask, SpareFirst and SpareLast describe the interface, as in ipam.AutoAssignRequest.
 	Segment, BlockMask, SpareFirst, SpareLast bool
+	Routing                                   pool.Routing
 
 	Host         string
 	HostAddrs    []netip.Addr
@@ -72,6 +74,7 @@ type Cause uint8
 const (
 	OtherPool Cause = iota + 1
 	OtherRange
+	OfLAN
 	UnfitRange
 	Gateway
 	OfSegment

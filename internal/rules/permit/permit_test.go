@@ -4,7 +4,6 @@ package permit
 
 import (
 	"net/netip"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -43,6 +42,13 @@ func ofPod() Request {
 func TestJudge(t *testing.T) {
 	const g, a, r = Granted, Another, Refused
 	names := func(names ...string) func(*Request) { return func(r *Request) { r.Requested = names } }
+	routed := func(named ...string) func(*Request) {
+		return func(r *Request) {
+			renamed := pool.Pool{Name: "lan", FormerNames: []string{"old"}, Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/26")}}
+			r.Pools, r.Routing = []pool.Pool{{Spec: pool.Spec{PodNetwork: true}}, renamed}, pool.Routing{ByNode: true, Named: named}
+		}
+	}
+	hasLeft := func(r *Request) { routed()(r); r.HadRequested, r.Requested = true, nil }
 	withHosts := func(mac string) func(*Request) {
 		return func(r *Request) {
 			addrs := []netip.Addr{netip.MustParseAddr("10.0.0.2")}
@@ -54,30 +60,34 @@ func TestJudge(t *testing.T) {
 		set  func(*Request)
 		want [6]Outcome // Automatic, Static, Kept, KeptStatic, Repeated, InUse
 	}{
-		"nothing is wrong":               {"10.0.0.2", nil, [6]Outcome{g, g, g, g, g, g}},
-		"its range is named":             {"10.0.0.10", names("lan/db"), [6]Outcome{g, g, g, g, g, g}},
-		"another pool is named":          {"10.0.0.2", names("wan"), [6]Outcome{a, g, a, g, a, g}},
-		"another range is named":         {"10.0.0.2", names("lan/db"), [6]Outcome{a, g, a, g, g, g}},
-		"that and the pool as such":      {"10.0.0.2", names("lan/db", "lan"), [6]Outcome{g, g, g, g, g, g}},
-		"its range is no longer named":   {"10.0.0.10", nil, [6]Outcome{a, g, g, g, g, g}},
-		"outside all ranges":             {"10.0.0.50", names("lan/db"), [6]Outcome{a, r, g, g, g, g}},
-		"in another tenant's range":      {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
-		"in a range for Services":        {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
-		"the gateway":                    {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
-		"the gateway of a route":         {"10.0.0.6", nil, [6]Outcome{a, g, g, g, g, g}},
-		"this node's":                    {"10.0.0.3", nil, [6]Outcome{a, r, r, r, g, g}},
-		"another node's":                 {"10.0.0.4", nil, [6]Outcome{a, r, r, r, g, g}},
-		"a node's, in an unnamed pool":   {"10.0.0.4", names("wan"), [6]Outcome{a, r, a, r, a, g}},
-		"reserved":                       {"10.0.0.5", nil, [6]Outcome{a, g, g, g, g, g}},
-		"its own host's":                 {"10.0.0.2", withHosts("own"), [6]Outcome{a, g, g, g, g, g}},
-		"another host's":                 {"10.0.0.2", withHosts("other"), [6]Outcome{a, r, g, g, g, g}},
-		"a host's, without a MAC":        {"10.0.0.2", withHosts(""), [6]Outcome{a, r, g, g, g, g}},
-		"the broadcast address":          {"10.0.0.63", func(r *Request) { r.Segment = true }, [6]Outcome{a, r, g, g, g, g}},
-		"that of its block":              {"10.0.0.7", func(r *Request) { r.Segment, r.BlockMask = true, true }, [6]Outcome{a, r, g, g, g, g}},
-		"the last of a routed prefix":    {"10.0.0.63", func(r *Request) { r.SpareLast = true }, [6]Outcome{a, g, g, g, g, g}},
-		"a Service, in its range":        {"10.0.0.30", func(r *Request) { r.Use, r.Requested = pool.UseLoadBalancer, []string{"lan/services"} }, [6]Outcome{g, g, g, g, g, g}},
-		"a Service, at the subnet's end": {"10.0.0.63", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
-		"a Service, outside all ranges":  {"10.0.0.50", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
+		"nothing is wrong":                {"10.0.0.2", nil, [6]Outcome{g, g, g, g, g, g}},
+		"its range is named":              {"10.0.0.10", names("lan/db"), [6]Outcome{g, g, g, g, g, g}},
+		"another pool is named":           {"10.0.0.2", names("wan"), [6]Outcome{a, g, a, g, a, g}},
+		"another range is named":          {"10.0.0.2", names("lan/db"), [6]Outcome{a, g, a, g, g, g}},
+		"that and the pool as such":       {"10.0.0.2", names("lan/db", "lan"), [6]Outcome{g, g, g, g, g, g}},
+		"its range is no longer named":    {"10.0.0.10", nil, [6]Outcome{a, g, g, g, g, g}},
+		"outside all ranges":              {"10.0.0.50", names("lan/db"), [6]Outcome{a, r, g, g, g, g}},
+		"in another tenant's range":       {"10.0.0.20", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"in a range for Services":         {"10.0.0.30", names("lan/db"), [6]Outcome{a, g, g, g, g, g}},
+		"the gateway":                     {"10.0.0.1", nil, [6]Outcome{a, r, g, g, g, r}},
+		"the gateway of a route":          {"10.0.0.6", nil, [6]Outcome{a, g, g, g, g, g}},
+		"this node's":                     {"10.0.0.3", nil, [6]Outcome{a, r, r, r, g, g}},
+		"another node's":                  {"10.0.0.4", nil, [6]Outcome{a, r, r, r, g, g}},
+		"a node's, in an unnamed pool":    {"10.0.0.4", names("wan"), [6]Outcome{a, r, a, r, a, g}},
+		"reserved":                        {"10.0.0.5", nil, [6]Outcome{a, g, g, g, g, g}},
+		"its own host's":                  {"10.0.0.2", withHosts("own"), [6]Outcome{a, g, g, g, g, g}},
+		"another host's":                  {"10.0.0.2", withHosts("other"), [6]Outcome{a, r, g, g, g, g}},
+		"a host's, without a MAC":         {"10.0.0.2", withHosts(""), [6]Outcome{a, r, g, g, g, g}},
+		"the broadcast address":           {"10.0.0.63", func(r *Request) { r.Segment = true }, [6]Outcome{a, r, g, g, g, g}},
+		"that of its block":               {"10.0.0.7", func(r *Request) { r.Segment, r.BlockMask = true, true }, [6]Outcome{a, r, g, g, g, g}},
+		"the last of a routed prefix":     {"10.0.0.63", func(r *Request) { r.SpareLast = true }, [6]Outcome{a, g, g, g, g, g}},
+		"a Service, in its range":         {"10.0.0.30", func(r *Request) { r.Use, r.Requested = pool.UseLoadBalancer, []string{"lan/services"} }, [6]Outcome{g, g, g, g, g, g}},
+		"a Service, at the subnet's end":  {"10.0.0.63", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
+		"a Service, outside all ranges":   {"10.0.0.50", func(r *Request) { r.Use = pool.UseLoadBalancer }, [6]Outcome{a, r, g, g, g, g}},
+		"of a LAN, on a routed interface": {"10.0.0.2", routed(), [6]Outcome{g, g, r, r, g, g}},
+		"whose network names the pool":    {"10.0.0.2", routed("lan"), [6]Outcome{g, g, g, g, g, g}},
+		"or its former name":              {"10.0.0.2", routed("old"), [6]Outcome{g, g, g, g, g, g}},
+		"which has left the LAN":          {"10.0.0.2", hasLeft, [6]Outcome{a, g, a, r, a, g}},
 	} {
 		request := ofPod()
 		if tt.set != nil {
@@ -146,28 +156,6 @@ func TestSkippedAgreesWithJudge(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestSplitLastResort(t *testing.T) {
-	specs := map[string]pool.Spec{
-		"vxlan": {VXLANMode: pool.CrossSubnet}, "ipip": {IPIPMode: pool.Always}, "lan": {},
-		"zone": {NodeSelector: "zone=a"}, "team": {NamespaceSelector: "team=a"}, "app": {Ranges: []pool.AddressRange{{PodSelector: "app=a"}}},
-	}
-	for _, tt := range []struct{ selected, want []string }{
-		{[]string{"lan", "zone"}, nil},
-		{[]string{"lan", "vxlan"}, []string{"lan"}},
-		{[]string{"app", "ipip", "lan", "team", "zone"}, []string{"lan"}},
-	} {
-		var selected []pool.Pool
-		for _, name := range tt.selected {
-			selected = append(selected, pool.Pool{Name: name, Spec: specs[name]})
-		}
-		preferred, lastResort := SplitLastResort(selected)
-		isNamed := func(p pool.Pool, name string) bool { return p.Name == name }
-		if !slices.EqualFunc(lastResort, tt.want, isNamed) || len(preferred)+len(lastResort) != len(selected) {
-			t.Errorf("%v: the last resort is %v", tt.selected, lastResort)
-		}
-	}
 }
 
 // The edit would otherwise wait for the next pod again. A pod that has the address still gets its record.

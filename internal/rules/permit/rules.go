@@ -27,6 +27,8 @@ type rule struct {
 var rules = []rule{
 	{OtherPool, checkPool, map[Way]Outcome{Automatic: Another, Kept: Another, Repeated: Another}, nil},
 	{OtherRange, checkNamedRange, map[Way]Outcome{Kept: Another}, nil},
+	// The pool may only lack its mark, so the owner is refused, and loses no address. [pool.Select] decides about new ones.
+	{OfLAN, checkLAN, map[Way]Outcome{Kept: Refused, KeptStatic: Refused}, nil},
 	{UnfitRange, checkRangeServes, map[Way]Outcome{Automatic: Another}, skipOtherRanges},
 	{Gateway, checkGateway, map[Way]Outcome{Automatic: Another, Static: Refused, InUse: Refused}, nil},
 	{Gateway, checkNextGateway, map[Way]Outcome{Automatic: Another, Static: Refused}, nil},
@@ -40,8 +42,9 @@ var rules = []rule{
 }
 
 func checkPool(r Request, p pool.Pool, addr netip.Addr) string {
-	hasLeftManualPool := len(r.Requested) == 0 && r.HadRequested && p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == ""
-	if hasLeftManualPool || (!p.Named(r.Requested) && !r.meansPoolWith(p, addr)) {
+	mustBeNamed := (p.Spec.AssignmentMode == pool.Manual && p.Spec.AddressSpace == "") || r.isKeptOffLAN(p)
+	hasLeftPool := len(r.Requested) == 0 && r.HadRequested && mustBeNamed
+	if hasLeftPool || (!p.Named(r.Requested) && !r.meansPoolWith(p, addr)) {
 		return fmt.Sprintf("it is in IP pool %s, which the request does not name", p.Name)
 	}
 	return ""
@@ -72,6 +75,16 @@ func checkNamedRange(r Request, p pool.Pool, addr netip.Addr) string {
 	}
 	return fmt.Sprintf("it is in the range %v, which the request does not name", in)
 }
+
+func checkLAN(r Request, p pool.Pool, addr netip.Addr) string {
+	ofNetwork := Request{Requested: r.Routing.Named, Pools: r.Pools}
+	if r.isKeptOffLAN(p) && !ofNetwork.meansPoolWith(p, addr) {
+		return fmt.Sprintf("it is in the LAN pool %s, which the network does not name (a pool of the pod network needs spec.podNetwork)", p.Name)
+	}
+	return ""
+}
+
+func (r Request) isKeptOffLAN(p pool.Pool) bool { return r.Routing.Excludes(pool.FindLANs(r.Pools), p) }
 
 func checkRangeServes(r Request, p pool.Pool, addr netip.Addr) string {
 	hasIt := func(serving pool.AddressRange) bool { return serving.Contains(addr) }

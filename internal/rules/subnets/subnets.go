@@ -15,12 +15,6 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// MayBeLANPool reports whether p is a Manual pool without a tunnel and without NAT. Any other pool is made of the nodes'
-// subnets. For this one, only the networks that name it can tell.
-func MayBeLANPool(p pool.Pool) bool {
-	return p.Spec.AssignmentMode == pool.Manual && !p.Spec.HasTunnel() && !p.Spec.NATOutgoing
-}
-
 // HasGatewayPerBlock reports whether each block of p has a gateway of its own.
 func HasGatewayPerBlock(p pool.Pool) bool { return p.Spec.Gateway.First || p.Spec.Gateway.Second }
 

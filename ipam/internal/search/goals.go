@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/internal/take"
@@ -39,28 +37,10 @@ type visit struct {
 	invite     func() bool
 }
 
-// TakeNew takes w.N new addresses with the record r. It takes from the pools of last resort only if the others are full.
+// TakeNew takes w.N new addresses with the record r.
 // For each block, newAddresses.visit calls take.Taker.Do, which writes through package commit.
 func (s *Searcher) TakeNew(ctx context.Context, t *take.Taker, r take.Record, w Want) error {
-	g := newAddresses{s, t, r}
-	if w.N == 0 || len(w.Pools) > 0 || s.Use != pool.UseWorkload || !s.hasNodeNetwork() {
-		return s.runSearch(ctx, w, g)
-	}
-	sel, err := s.SelectPools(ctx, w)
-	if err != nil {
-		return err
-	}
-	if preferred, lastResort := permit.SplitLastResort(sel.Pools); len(lastResort) > 0 {
-		first, had := w, t.Count()
-		for _, p := range preferred {
-			first.Pools = append(first.Pools, p.Name)
-		}
-		if err := s.runSearch(ctx, first, g); !errors.Is(err, failure.ErrExhausted) && !errors.Is(err, failure.ErrNoPool) {
-			return err
-		}
-		w.N -= t.Count() - had
-	}
-	return s.runSearch(ctx, w, g)
+	return s.runSearch(ctx, w, newAddresses{s, t, r})
 }
 
 // newAddresses is the goal of TakeNew.

@@ -41,7 +41,7 @@ func (s *Searcher) selectWithKnownLabels(w Want) pool.Selection {
 	reserved := s.home.ReservedOf(w.Family)
 	sel := pool.Select(s.home.View.Pools, pool.Request{
 		Family: w.Family, Requested: w.Pools, Network: s.Network, Use: s.Use, Node: s.Node, Namespace: s.Namespace,
-		NeedGateway: s.NeedGateway, BlockMask: s.BlockMask, Segment: s.Segment,
+		NeedGateway: s.NeedGateway, BlockMask: s.BlockMask, Segment: s.Segment, Routing: s.Routing,
 		NodeNetwork:   s.hasNodeNetwork(),
 		ReservedStart: reserved.StartOfBlock, ReservedEnd: reserved.EndOfBlock,
 		Owner: s.Owner,

@@ -51,9 +51,6 @@ var _ = DescribeTable("The command of a finding ends it, and brings no other:", 
 	Entry(nil, "PoolWithoutGateway", func(ctx context.Context) {
 		addPool(ctx, "more", "cidr: 10.81.0.0/24, vxlanMode: Always, natOutgoing: true, allowedUses: [Workload]")
 	}),
-	Entry(nil, "AutomaticPoolWithoutTunnel", func(ctx context.Context) {
-		addPool(ctx, "office", "cidr: 10.82.0.0/24, gateway: 10.82.0.1, allowedUses: [Workload]")
-	}),
 	Entry(nil, "PoolWithoutNAT", func(ctx context.Context) {
 		addPool(ctx, "inner", "cidr: 10.83.0.0/24, gateway: 10.83.0.1, assignmentMode: Manual, vxlanMode: Always, allowedUses: [Workload]")
 		startPod(ctx, node1, "inner", fromPool("inner"))

@@ -15,6 +15,7 @@ spec:
   ipipMode: CrossSubnet
   vxlanMode: Never
   natOutgoing: true
+  podNetwork: true
 ---
 apiVersion: ipam.allod.io/v1alpha1
 kind: IPReservation

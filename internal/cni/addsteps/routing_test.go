@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package addsteps
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/allod/allod/internal/cni/agentapi"
+)
+
+func TestRoutingReachesTheLibrary(t *testing.T) {
+	for name, tt := range map[string]struct {
+		sent agentapi.AddRequest
+		want bool
+	}{
+		"ptp":                     {agentapi.AddRequest{MainPlugin: "ptp", NeedGateway: true}, true},
+		"a bridge with a gateway": {agentapi.AddRequest{MainPlugin: "bridge", NeedGateway: true, Segment: true}, true},
+		"ipvlan l3":               {agentapi.AddRequest{MainPlugin: "ipvlan"}, true},
+		"ipvlan l2":               {agentapi.AddRequest{MainPlugin: "ipvlan", Segment: true}, false},
+		"macvlan with mask host":  {agentapi.AddRequest{MainPlugin: "macvlan", HostMask: true}, false},
+	} {
+		tt.sent.Pools4, tt.sent.Pools6 = []string{"four"}, []string{"six"}
+		a, err := new(Node).Begin(t.Context(), Request{AddRequest: tt.sent, Routing: RoutingOf(tt.sent)})
+		if got := a.ToLibrary.Routing; err != nil || got.ByNode != tt.want || !slices.Equal(got.Named, []string{"four", "six"}) {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}
