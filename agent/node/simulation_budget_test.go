@@ -124,7 +124,6 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	if !c.hasNetwork { // before and after its write, it checks that the network has not come from another address space
 		budget += 2 * w.countOverlappingPools(i.network.space)
 	}
-	addIf(t.static != "" && i.name == "eth0", 1) // its pool is Manual, so the definitions are listed
 	isStatic := (t.static != "" && i.name == "eth0") || w.findHost(s.pod, i).addr.IsValid()
 	for _, addr := range got {
 		addIf(isStatic || !w.isInOwnBlock(s.node, place{i.network.space, addr}), 1)

@@ -549,7 +549,8 @@ func (w *world) blueCIDR() netip.Prefix {
 // cooldown is the ipCooldownSeconds of the option of that name.
 const cooldown = 10 * time.Second
 
-// install creates the configuration, the pools and the reservation.
+// install creates the configuration, the pools and the reservation. The pools of the LANs are Automatic, so only the rule
+// for LAN pools keeps eth0 from them.
 func (w *world) install() {
 	store := w.mem.Store()
 	config := datastore.Config{AutoAllocateBlocks: true, LeakGracePeriod: gracePeriod, KubeVirtVMAddressPersistence: true}
@@ -562,14 +563,14 @@ func (w *world) install() {
 	w.must(err)
 	forPods, lanRanges := []pool.Use{pool.UseWorkload}, []pool.AddressRange{{Addresses: []pool.Interval{"10.1.0.0-10.1.0.9"}}}
 	for name, spec := range map[string]pool.Spec{
-		"v4":        {CIDR: firstCIDR, AllowedUses: forPods},
+		"v4":        {CIDR: firstCIDR, AllowedUses: forPods, PodNetwork: true},
 		"lb":        {CIDR: serviceCIDR, AllowedUses: []pool.Use{pool.UseLoadBalancer}},
 		libraryNode: {CIDR: libraryCIDR, AssignmentMode: pool.Manual},
-		"v6":        {CIDR: podNetwork.cidrs[2]},
-		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual},
-		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), AssignmentMode: pool.Manual, Ranges: lanRanges},
-		"yard":      {CIDR: yardNetwork.cidrs[0], AssignmentMode: pool.Manual},
-		"dock":      {CIDR: dockCIDR, AssignmentMode: pool.Manual, Ranges: w.listDockRanges()},
+		"v6":        {CIDR: podNetwork.cidrs[2], PodNetwork: true},
+		"fixed":     {CIDR: podNetwork.cidrs[1], AssignmentMode: pool.Manual, PodNetwork: true},
+		"lan":       {CIDR: netip.MustParsePrefix("10.1.0.0/28"), Ranges: lanRanges},
+		"yard":      {CIDR: yardNetwork.cidrs[0]},
+		"dock":      {CIDR: dockCIDR, Ranges: w.listDockRanges()},
 		"rail":      {CIDR: railNetwork.cidrs[0], AssignmentMode: pool.Manual, NodeSubnets: true},
 		"blue":      {CIDR: w.blueCIDR(), AssignmentMode: pool.Manual, AddressSpace: blueNetwork.space, AllowedUses: forPods},
 	} {
