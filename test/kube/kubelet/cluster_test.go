@@ -139,9 +139,7 @@ func (c *cluster) controllers(t testing.TB) {
 func (c *cluster) install() {
 	c.t.Helper()
 	c.startAgent()
-	gc, err := c.core.AppsV1().Deployments(metav1.NamespaceSystem).Get(c.t.Context(), "allod-gc", metav1.GetOptions{})
-	must(c.t, err)
-	c.create("allod-gc", metav1.NamespaceSystem, gc.Spec.Template)
+	c.startCollector()
 	await(c.t, "the node is ready", func() error {
 		n, err := c.core.CoreV1().Nodes().Get(c.t.Context(), c.net.Name, metav1.GetOptions{})
 		if err != nil {
@@ -155,6 +153,14 @@ func (c *cluster) install() {
 		return nil
 	})
 	c.awaitRunning(metav1.NamespaceSystem, c.agentPod(), "allod-gc")
+}
+
+// startCollector makes the pod of the Deployment.
+func (c *cluster) startCollector() {
+	c.t.Helper()
+	gc, err := c.core.AppsV1().Deployments(metav1.NamespaceSystem).Get(c.t.Context(), "allod-gc", metav1.GetOptions{})
+	must(c.t, err)
+	c.create("allod-gc", metav1.NamespaceSystem, gc.Spec.Template)
 }
 
 // agentPod returns the name of the DaemonSet's pod on the node.

@@ -115,10 +115,12 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		folder = overlay(manifests)
 		c.kubectl("apply", "-k", folder)
 		b.startAgent()
-		a.install()
+		a.startAgent()
+		a.startCollector()
 		for _, n := range nodes {
 			Eventually(n.path(readyFile), patience).Should(BeAnExistingFile())
 			Expect(n.network()).To(Equal(n.emptyNetwork), "the kustomization alone must leave the kernel untouched")
+			Expect(n.path(confDir, "10-allod.conflist")).NotTo(BeAnExistingFile(), "no pool is made for the pod network yet")
 			n.run("web-" + n.net.Name) // like CoreDNS, the pod is older than the pool
 		}
 
