@@ -172,7 +172,7 @@ func TestExplain(t *testing.T) {
 // would refuse.
 func TestExplainStuckPod(t *testing.T) {
 	o := administrator(t)
-	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, gateway: 10.64.0.1") + poolManifest("bare", "cidr: 10.82.0.0/24, assignmentMode: Manual")).ends(0)
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, gateway: 10.64.0.1") + poolManifest("bare", "cidr: 10.82.0.0/24, assignmentMode: Manual, podNetwork: true")).ends(0)
 	agent := startReportingAgent(t, "node-a")
 	web := start(t, "node-a", "web", withAnnotation("cni.projectcalico.org/ipv4pools", `["v4"]`))
 	failSandbox(t, web, 4, "the cause")

@@ -24,8 +24,8 @@ const (
 // numbers.
 var choice = poolManifest("auto", "cidr: 10.1.0.0/24") +
 	poolManifest("conf", "cidr: 10.2.0.0/24, assignmentMode: Manual") +
-	poolManifest("ns", "cidr: 10.3.0.0/24, assignmentMode: Manual") +
-	poolManifest("pod", "cidr: 10.4.0.0/24, assignmentMode: Manual") +
+	poolManifest("ns", "cidr: 10.3.0.0/24, assignmentMode: Manual, podNetwork: true") +
+	poolManifest("pod", "cidr: 10.4.0.0/24, assignmentMode: Manual, podNetwork: true") +
 	poolManifest("six", `cidr: "fd00:6::/120"`)
 
 // from fails the test unless the addresses begin with these prefixes, in order.
@@ -147,7 +147,7 @@ func TestSelectors(t *testing.T) {
 	c := newCluster(t)
 	c.pools(poolManifest("any", "cidr: 10.1.0.0/24") +
 		poolManifest("tenant", "cidr: 10.2.0.0/24, namespaceSelector: team=red") +
-		poolManifest("rack", "cidr: 10.3.0.0/24, nodeSelector: rack=r1, assignmentMode: Manual"))
+		poolManifest("rack", "cidr: 10.3.0.0/24, nodeSelector: rack=r1, assignmentMode: Manual, podNetwork: true"))
 	in, out := c.node("node-a", map[string]string{"rack": "r1"}), c.node("node-b", nil)
 	c.namespace("red", map[string]string{"team": "red"}, nil)
 	c.namespace("blue", map[string]string{"team": "blue"}, nil)

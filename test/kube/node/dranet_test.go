@@ -26,7 +26,7 @@ const (
 
 func TestDevices(t *testing.T) {
 	c := newCluster(t)
-	c.pools(poolManifest("pods", "cidr: 10.0.0.0/24") + poolManifest("fabric", fabric4) + poolManifest("fabric6", fabric6))
+	c.pools(poolManifest("pods", "cidr: 10.0.0.0/24, podNetwork: true") + poolManifest("fabric", fabric4) + poolManifest("fabric6", fabric6))
 	c.apply(poolManifest("routed", "cidr: 10.9.0.0/24, vxlanMode: Always"))
 	n, other := c.node("node-a", nil), c.node("node-b", nil)
 	a := n.startWebhookAgent()

@@ -88,7 +88,7 @@ var _ = Describe("The owners of addresses:", func() {
 	})
 
 	It("17. when will the pool run out?", func(ctx SpecContext) {
-		addPool(ctx, "growing", "cidr: 10.84.0.0/26, blockSize: 28, gateway: 10.84.0.1, assignmentMode: Manual")
+		addPool(ctx, "growing", "cidr: 10.84.0.0/26, blockSize: 28, gateway: 10.84.0.1, assignmentMode: Manual, podNetwork: true")
 		for i := range 8 {
 			startPod(ctx, node1, fmt.Sprint("g", i), fromPool("growing"))
 		}

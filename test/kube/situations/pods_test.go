@@ -69,7 +69,7 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 	})
 
 	It("6. the pool has no gateway", func(ctx SpecContext) {
-		addPool(ctx, "bare", "cidr: 10.82.0.0/24, assignmentMode: Manual")
+		addPool(ctx, "bare", "cidr: 10.82.0.0/24, assignmentMode: Manual, podNetwork: true")
 		startStuckPod(ctx, node1, "routed", fromPool("bare"))
 		awaitRootCause(ctx, answer{
 			code: "PoolWithoutGateway", state: "failed",
@@ -105,7 +105,7 @@ var _ = Describe("A pod stays in ContainerCreating:", func() {
 
 	It("9. the collector is down", func(ctx SpecContext) {
 		stopCollector()
-		createPool(ctx, "late", "cidr: 10.81.0.0/24, gateway: 10.81.0.1, assignmentMode: Manual")
+		createPool(ctx, "late", "cidr: 10.81.0.0/24, gateway: 10.81.0.1, assignmentMode: Manual, podNetwork: true")
 		startStuckPod(ctx, node1, "early", fromPool("late"))
 		r := awaitRootCause(ctx, answer{
 			code: "CollectorDown", state: "failed",

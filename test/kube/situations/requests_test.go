@@ -26,7 +26,7 @@ var _ = Describe("A pod's request fails:", func() {
 	})
 
 	It("5. the pod asks for a pool of other nodes", func(ctx SpecContext) {
-		addPool(ctx, "zoned", "cidr: 10.83.0.0/24, gateway: 10.83.0.1, assignmentMode: Manual, nodeSelector: zone=b")
+		addPool(ctx, "zoned", "cidr: 10.83.0.0/24, gateway: 10.83.0.1, assignmentMode: Manual, podNetwork: true, nodeSelector: zone=b")
 		Expect(startStuckPod(ctx, node1, "elsewhere", fromPool("zoned"))).To(ContainSubstring("zoned"))
 		awaitText(ctx, "explain pod default/elsewhere --verbose", "has no IP address", `nodeSelector "zone=b"`, "node1", "explain pool zoned", "1 time): no eligible")
 	})

@@ -39,7 +39,7 @@ var pools = lab.Pool("v4", "10.64.0.0/16", "vxlanMode: Always") + lab.Pool("v6",
 	lab.Pool("bridged", "10.80.0.0/24", "blockSize: 28, assignmentMode: Manual") +
 	lab.Pool("lan", "10.81.0.0/24", "blockSize: 28, assignmentMode: Manual") +
 	lab.Pool("blue", "10.82.0.0/24", "assignmentMode: Manual, vxlanMode: Always") +
-	lab.Pool("rack", "10.83.0.0/24", "assignmentMode: Manual, nodeSelector: rack=1")
+	lab.Pool("rack", "10.83.0.0/24", "assignmentMode: Manual, podNetwork: true, nodeSelector: rack=1")
 
 // cluster is a lab whose errors fail the spec.
 type cluster struct {
