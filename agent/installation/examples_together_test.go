@@ -24,7 +24,6 @@ var (
 	helmPool    = regexp.MustCompile(`pools\.([\w-]+)\.cidr=([\d./]+)`)
 	helmPodCIDR = regexp.MustCompile(`podCIDR=([\d./]+)(?:,podPool=([\w-]+))?`)
 	deletedPool = regexp.MustCompile(`delete ippool/([\w-]+)`)
-	networkLAN  = regexp.MustCompile(`(?s)"name": "lan",.*"ipv4Pools": \[[^\]]*"lan"`)
 )
 
 // reader has the pools of somebody who follows the examples of a page from top to bottom.
@@ -58,17 +57,13 @@ func (r reader) follow(code string) error {
 	return nil
 }
 
-// findContradictions follows the examples of a page. It returns the pools that are inactive at the end of a section, and
-// the definitions of the tutorial's network that would turn its probe off.
+// findContradictions follows the examples of a page. It returns the pools that are inactive at the end of a section.
 func findContradictions(page string) (found []string, err error) {
 	r := reader{}
 	for _, section := range heading.Split(page, -1) {
 		for _, m := range codeBlock.FindAllStringSubmatch(section, -1) {
 			if err := r.follow(m[1]); err != nil {
 				return nil, err
-			}
-			if networkLAN.MatchString(m[1]) && !strings.Contains(m[1], `"probe": true`) {
-				found = append(found, "the network lan loses its probe")
 			}
 		}
 		var pools []pool.Pool
@@ -107,7 +102,6 @@ func TestContradictingExamplesAreFound(t *testing.T) {
 		more + "## B\n```sh\nhelm upgrade --set pools.blue.cidr=10.65.0.0/24\n```\n":                             1,
 		more + "## B\n```sh\nhelm upgrade --set podCIDR=10.64.0.0/15\n```\n":                                     1,
 		more + "```sh\nhelm upgrade --set pools.blue.cidr=10.65.0.0/16\nkubectl allod delete ippool/more\n```\n": 0,
-		"```json\n" + `{ "name": "lan", "ipam": { "type": "allod", "ipv4Pools": ["lan"] } }` + "\n```":           1,
 	} {
 		if found, err := findContradictions(page); err != nil || len(found) != want {
 			t.Errorf("got %q, %v for\n%s", found, err, page)

@@ -16,7 +16,7 @@ The cluster has the nodes node-a and node-b, with Multus{{if .VMs}} and KubeVirt
 This shell is on the LAN's router, 192.168.10.1, and has kubectl, helm{{if .VMs}}, virtctl{{end}} and "kubectl allod".
 Allod is built and loaded, but not installed. Start with:
 
-{{if .PodNetwork}}    helm install allod allod-*.tgz -n kube-system --wait --set podNetwork=false
+{{if .PodNetwork}}    helm install allod allod-*.tgz -n kube-system --wait
     kubectl allod status
 
 Then follow {{.Root}}/docs/{{if .VMs}}vm-lan.md from its step 1{{else}}pod-lan.md from its step 2{{end}}. Its examples work unchanged.
@@ -24,6 +24,7 @@ Then follow {{.Root}}/docs/{{if .VMs}}vm-lan.md from its step 1{{else}}pod-lan.m
     kubectl allod status --wait
 
 Then follow {{.Root}}/docs/pod-network.md from its step 3. The nodes have no pod network until you install Allod.
+For a pod on the LAN, follow pod-lan.md from its step 2.
 {{- if .VMs}}
 KubeVirt starts after that. Wait for it with "kubectl -n kubevirt wait kubevirt/kubevirt --for condition=Available --timeout 10m".
 For VMs, follow vm-lan.md from its step 1, or kubevirt.md.

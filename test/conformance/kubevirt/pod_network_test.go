@@ -102,7 +102,7 @@ var _ = Describe("With Allod as the pod network, a VM", Ordered, ContinueOnFailu
 		s.installReleased(ctx)
 		s.installKubeVirt(ctx, kubeadm.ThickMultus, "DecentralizedLiveMigration")
 		clients = []*fixture.Netns{s.startClient(ctx, s.Nodes[0]), s.startClient(ctx, s.Nodes[1])}
-		s.followUntilVM(ctx)
+		s.run(ctx, "kubectl create namespace shop")
 		web = s.createOnPodNetwork(ctx, "web", clients[0])
 	})
 	BeforeEach(func(ctx SpecContext) { s.watchAlarms(ctx) })
@@ -163,7 +163,12 @@ var _ = Describe("With Allod as the pod network, a VM", Ordered, ContinueOnFailu
 		nat.delete(ctx)
 	})
 
-	It("on the LAN follows the tutorial", func(ctx SpecContext) { s.followFromVM(ctx).delete(ctx) })
+	It("on the LAN follows the tutorial", func(ctx SpecContext) {
+		s.buildBridges(ctx)
+		// The tutorial's pool and network need today's version. The output of this step differs, because the namespace exists.
+		s.addPools(ctx, func() { s.apply(ctx, suite.ManualBlock(s.readSection(tutorial, stepNetwork), "yaml")) })
+		s.followFromVM(ctx).delete(ctx)
+	})
 
 	It("comes back with its IP after the death of its node", func(ctx SpecContext) { web.surviveDeathOfNode(ctx) })
 })

@@ -33,13 +33,12 @@ const reservedMAC = "02:00:00:00:10:21"
 
 var reservedIP = netip.MustParseAddr("192.168.10.21")
 
-// followUntilVM builds the tutorial's bridges and network.
-func (s *site) followUntilVM(ctx context.Context) {
+// buildBridges gives each node the tutorial's bridge.
+func (s *site) buildBridges(ctx context.Context) {
 	GinkgoHelper()
 	for _, node := range s.Nodes {
 		suite.Must(node.Run(ctx, strings.Split(strings.TrimSpace(suite.ManualBlock(s.readSection(tutorial, stepBridge), "sh")), "\n")...))
 	}
-	s.addPools(ctx, func() { s.follow(ctx, stepNetwork) })
 }
 
 // followFromVM runs the rest of the tutorial, beside the LAN's own DHCP server.

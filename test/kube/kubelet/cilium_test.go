@@ -172,6 +172,7 @@ var _ = Describe("Cilium is the pod network, without kube-proxy, and after the R
 	})
 
 	It("the advised commands end a blocked rollout, and the wait for a retained IP", func(ctx SpecContext) {
+		admin.addStaticRange(ctx)
 		admin.write("/var/lib/release/dns.yaml", strings.NewReplacer("image: nginx", "image: nginx, imagePullPolicy: Never", "type: Recreate", "type: RollingUpdate").
 			Replace(manualExample("static-ips.md", "A Deployment with a static IP")))
 		admin.run(ctx, `sed 's/Deployment/StatefulSet/; /strategy/d; s,^\( *\)ipam.allod.io.*,&\n\1ipam.allod.io/sticky: Retain,' dns.yaml | kubectl apply -f -`,

@@ -196,6 +196,7 @@ var _ = Describe("The benchmark of moves", func() {
 		admin.initCluster(ctx, worker)
 		installOtherNetwork(ctx, admin, worker)
 		router, _ := followReadme(ctx, admin, worker)
+		admin.addStaticRange(ctx)
 		installWhereabouts(ctx, admin, worker)
 		Expect(router.Run(ctx, "ip address add 192.168.11.1/24 dev lan")).Error().To(Succeed()) // whereabouts has its own subnet on the LAN
 		admin.run(ctx, "kubectl taint node "+nodeName+" node-role.kubernetes.io/control-plane-", "kubectl delete statefulset web")

@@ -22,6 +22,8 @@ import (
 const (
 	readme     = "../README.md"
 	lanSection = "Fixed IPs beside your CNI plugin"
+
+	lanTutorial = "pod-lan.md"
 )
 
 // installOtherNetwork makes ptp with host-local the pod network of two hosts.
@@ -46,14 +48,37 @@ func followReadme(ctx SpecContext, admin, worker kubeadmHost) (*fixture.Netns, n
 	return router, findLANAddress(admin.follow(ctx, readme, lanSection))
 }
 
-// followLANTutorial runs the tutorial from its first command to its last.
-func (h kubeadmHost) followLANTutorial(ctx SpecContext, router *fixture.Netns) {
-	const page, install = "pod-lan.md", "1. Install Allod"
-	commands := listCommands(page, install)
+// addStaticRange gives the README's pool the range from which the manual takes its static IPs.
+func (h kubeadmHost) addStaticRange(ctx SpecContext) {
+	GinkgoHelper()
+	h.write("/var/lib/release/ranges.yaml", manualExample("pools.md", "Use parts of a subnet"))
+	h.run(ctx, "kubectl apply -f ranges.yaml")
+	h.await(ctx, "kubectl get ippools.ipam.allod.io lan -o jsonpath={.status.activeSpec} | grep -w static")
+}
+
+// installAsInLANTutorial runs the first step of the tutorial.
+func (h kubeadmHost) installAsInLANTutorial(ctx SpecContext) {
+	const install = "1. Install Allod"
+	commands := listCommands(lanTutorial, install)
 	Expect(h.run(ctx, commands[0])).To(ContainSubstring(commands[1]+"\n"), "preflight must print the page's Helm command")
-	h.follow(ctx, page, install)
+	h.follow(ctx, lanTutorial, install)
+}
+
+// expectResolvesServices checks that a pod on the LAN has left its default route to the pod network.
+func (h kubeadmHost) expectResolvesServices(ctx SpecContext, pod string) {
+	GinkgoHelper()
+	busybox := "kubectl exec " + pod + " -- /busybox "
+	Expect(h.run(ctx, busybox+"ip route | grep ^default")).To(And(ContainSubstring("dev eth0"), Not(ContainSubstring("net1"))))
+	clusterIP := h.run(ctx, "kubectl get service kubernetes -o jsonpath={.spec.clusterIP}")
+	h.await(ctx, busybox+"nslookup -type=a kubernetes.default.svc.cluster.local | grep -x 'Address: "+clusterIP+"'")
+}
+
+// followLANTutorial runs the tutorial from its second step to its last command.
+func (h kubeadmHost) followLANTutorial(ctx SpecContext, router *fixture.Netns) {
+	const page = lanTutorial
 	h.follow(ctx, page, "2. Create the pool and the network")
 	ip := findLANAddress(h.follow(ctx, page, "3. Start a pod"))
+	h.expectResolvesServices(ctx, "web-0")
 	ping := readCommands(page, "4. Reach the pod from the LAN")[0]
 	ping.Line = strings.Replace(ping.Line, findLANAddress(ping.Line).String(), ip.String(), 1)
 	Expect(router.Run(ctx, ping.Line)).To(suite.ResembleSample(ping.Sample))
@@ -86,6 +111,7 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 		installOtherNetwork(ctx, admin, worker)
 		router := connectLAN(ctx, admin, worker)
 		takeRelease(ctx, admin, worker)
+		admin.installAsInLANTutorial(ctx)
 		admin.followLANTutorial(ctx, router)
 
 		admin.saveFile(readme, lanSection)
@@ -113,6 +139,19 @@ var _ = Describe("kubeadm makes a cluster with another CNI plugin, where", func(
 	})
 })
 
+// `make test-kubeadm` selects this spec by the first word of its name.
+var _ = Describe("kubeadm makes a cluster with Allod as the pod network, where", func() {
+	It("the tutorial gives a pod an IP on the LAN", func(ctx SpecContext) {
+		underlay := suite.Must(workspace.NewUnderlay(ctx, "both"))
+		admin, worker := newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
+		admin.initCluster(ctx, worker)
+		takeRelease(ctx, admin, worker)
+		admin.follow(ctx, readme, "The whole pod network")
+		admin.followLANTutorial(ctx, connectLAN(ctx, admin, worker))
+		admin.run(ctx, "kubectl allod status --wait", "kubectl allod check")
+	})
+})
+
 // expectReplicasKeepTheirIPs gives the README's StatefulSet the manual's replicaIPs, and changes it as users do.
 func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmHost, router *fixture.Netns) {
 	expectListedIPsOn := func(ifName string) {
@@ -127,6 +166,7 @@ func (h kubeadmHost) expectReplicasKeepTheirIPs(ctx SpecContext, worker kubeadmH
 	annotate := func(annotations string) {
 		h.run(ctx, `kubectl patch statefulset web -p '{"spec": {"template": {"metadata": {"annotations": {`+annotations+`}}}}}'`)
 	}
+	h.addStaticRange(ctx)
 	h.write("/var/lib/release/replicas.yaml", manualExample("static-ips.md", "Choose the IP of each replica"))
 	h.write("/var/lib/release/more.yaml", moreNetworks)
 	h.run(ctx, "kubectl apply --server-side -f more.yaml", "kubectl patch statefulset web --patch-file replicas.yaml")

@@ -49,15 +49,8 @@ var _ = Describe("kubeadm makes a cluster with the README's LAN, where", func() 
 			admin.await(ctx, "kubectl allod status >status.txt && kubectl allod check && ! grep WARN status.txt")
 		}
 
-		By("leaving podNetwork out of an upgrade")
-		out, err := admin.try(ctx, "helm upgrade allod allod-*.tgz -n kube-system --set logLevel=debug 2>&1")
-		Expect(err).To(HaveOccurred())
-		Expect(out).To(ContainSubstring("podNetwork=false"))
-		for _, flags := range []string{"--reset-then-reuse-values --set logLevel=debug", "--set podNetwork=true", "--set podCIDR=10.64.0.0/16"} {
-			admin.run(ctx, "helm upgrade allod allod-*.tgz -n kube-system --dry-run=server "+flags)
-		}
-
 		By("choosing a static IP")
+		admin.addStaticRange(ctx)
 		free := readCommands("static-ips.md", "Choose an IP")[0]
 		Expect(admin.run(ctx, free.Line)).To(suite.ResembleSample(free.Sample))
 		admin.write("/var/lib/release/dns.yaml", forTests.Replace(manualExample("static-ips.md", "A Deployment with a static IP")))
@@ -83,7 +76,7 @@ var _ = Describe("kubeadm makes a cluster with the README's LAN, where", func() 
 		admin.expectLANIP(ctx, router, web, "192.168.10.61")
 		expectHealthy()
 		admin.write("/var/lib/release/back.yaml", manualExample("pod-lan.md", "2. Create the pool and the network"))
-		admin.run(ctx, "kubectl apply -f back.yaml", "kubectl delete ippools.ipam.allod.io office --timeout 2m", "kubectl rollout restart "+web)
+		admin.run(ctx, "kubectl apply -f back.yaml", "kubectl apply -f ranges.yaml", "kubectl delete ippools.ipam.allod.io office --timeout 2m", "kubectl rollout restart "+web)
 		admin.expectLANIP(ctx, router, web, "192.168.10.61")
 		expectHealthy()
 
