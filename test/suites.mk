@@ -293,8 +293,9 @@ test-kubevirt: root bed-packages $(BED_TOOLS) kubevirt released-chart ## a whole
 	@$(call suite,kubevirt)
 
 .PHONY: test-upgrade
-test-upgrade: root $(KUBE_TOOLS) released ## from the released version to this one and back, under load
+test-upgrade: root $(KUBE_TOOLS) released released-chart release-native helm ## from the released version to this one and back, under load
 	$(need-net)
+	$(call need,hash jq,jq)
 	@$(call suite,upgrade)
 
 .PHONY: test-release

@@ -63,6 +63,9 @@ func newCluster(ctx context.Context, v *version) *cluster {
 	c.download(ctx, v)
 	c.follow(ctx, "kubectl apply -f install.yaml")
 	Expect(c.Operator.Apply(ctx, pools)).To(Succeed())
+	if v == today {
+		c.markPodNetwork(ctx)
+	}
 	Expect(c.CarryPods(ctx, true)).To(Succeed())
 	for _, name := range []string{"node-a", "node-b", "node-c"} {
 		n := must(c.AddNode(ctx, name))

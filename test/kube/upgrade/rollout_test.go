@@ -41,6 +41,8 @@ func (c *cluster) applyManifests(ctx context.Context, v *version) {
 	By("applying the manifests of " + v.name)
 	c.download(ctx, v)
 	if v == today {
+		c.take(ctx, stepMark, "install.yaml")
+		c.markPodNetwork(ctx)
 		c.follow(ctx, "kubectl apply -f install.yaml")
 	} else {
 		const crds = "kubectl get crds -o jsonpath='{.items[*].metadata.generation}'"
