@@ -57,7 +57,7 @@ var _ = Describe("Addresses:", func() {
 
 	It("18. a pool overlaps the nodes' subnet", func(ctx SpecContext) {
 		subnet := netip.PrefixFrom(node1.IPs[0], 24).Masked()
-		addPool(ctx, "wide", fmt.Sprintf("cidr: %s, gateway: %s", subnet, subnet.Addr().Next()))
+		addPool(ctx, "wide", fmt.Sprintf("cidr: %s, gateway: %s, podNetwork: true", subnet, subnet.Addr().Next()))
 		awaitAnswer(ctx, answer{
 			code: "PoolOverlapsNodes", state: "warning",
 			cause: []string{"wide", subnet.String()}, evidence: []string{node1.IPs[0].String() + " of node1"}, next: []string{"another CIDR", "IPReservation"},

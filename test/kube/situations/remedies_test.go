@@ -74,7 +74,7 @@ var _ = DescribeTable("The command of a finding ends it, and brings no other:", 
 )
 
 var _ = It("The commands of explain pool end its findings about tunnel and NAT", func(ctx SpecContext) {
-	addPool(ctx, "bare", "cidr: 10.84.0.0/24, gateway: 10.84.0.1, allowedUses: [Workload]")
+	addPool(ctx, "bare", "cidr: 10.84.0.0/24, gateway: 10.84.0.1, podNetwork: true, allowedUses: [Workload]")
 	advised := regexp.MustCompile(`kubectl patch .*(natOutgoing|vxlanMode).*`)
 	commands := advised.FindAllString(run(ctx, "explain", "pool", "bare").Stdout, -1)
 	Expect(commands).To(HaveLen(2))
