@@ -70,10 +70,11 @@ func prefixes(texts ...string) (list []netip.Prefix) {
 
 // template is what all pods with one name have in common.
 type template struct {
-	secondary []*network // on net1, net2
-	isSticky  bool
-	hasClaim  bool   // on net1
-	static    string // its addresses on eth0, of which the status shows only the first
+	secondary   []*network // on net1, net2
+	isSticky    bool
+	hasClaim    bool   // on net1
+	static      string // its addresses on eth0, of which the status shows only the first
+	staticOnLAN string // its address on net1
 }
 
 var templates = map[string]template{
@@ -95,7 +96,7 @@ var templates = map[string]template{
 	"claim-1": {hasClaim: true, secondary: []*network{lanNetwork}},
 	"fixed":   {static: "10.2.0.1,10.2.0.5"},
 	nextFixed: {static: "10.2.0.1,10.2.0.5"},
-	intruder:  {static: "10.1.0.12"},
+	intruder:  {secondary: []*network{lanNetwork}, staticOnLAN: "10.1.0.12"},
 }
 
 // intruder asks for an address outside the ranges of the LAN, and must never get it.
@@ -120,6 +121,8 @@ func (t template) annotations() map[string]string {
 		return map[string]string{"k8s.v1.cni.cncf.io/networks": selection}
 	case t.static != "":
 		return map[string]string{annotation.AddrsKey: t.static}
+	case t.staticOnLAN != "":
+		return map[string]string{annotation.NetworksKey: fmt.Sprintf(`{%q: {"ipAddrs": %q}}`, lanNetwork.name, t.staticOnLAN)}
 	}
 	return nil
 }
