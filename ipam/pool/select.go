@@ -223,7 +223,7 @@ func checkEligible(p Pool, winner *Pool, lans LANs, r Request) string {
 	case !s.Allows(r.Use):
 		return fmt.Sprintf("it does not allow the use %s (spec.allowedUses %v)", r.Use, s.AllowedUses)
 	case r.Routing.Excludes(lans, p):
-		return "it is a LAN pool, which the network does not name; if it is for the pod network, set spec.podNetwork to true"
+		return "it is a LAN pool (it has no tunnel, NAT or spec.podNetwork), and the network does not name it"
 	}
 	return checkNetwork(p, r)
 }
