@@ -40,14 +40,21 @@ func (c Conf) readTakenRoutes(r agentapi.AddRequest) ([]netip.Prefix, error) {
 	return taken, nil
 }
 
-// listImpliedRoutes returns the routes of a network without ipam.routes. taken is the result of readTakenRoutes. The routes
-// have no gateway, so the main plugin uses that of the address.
+// listImpliedRoutes returns the routes of a network without ipam.routes. taken is the result of readTakenRoutes. For a route
+// without a gateway, the main plugin uses that of the address.
 func (c Conf) listImpliedRoutes(pod agentapi.Pod, reply agentapi.AddReply, taken []netip.Prefix) (routes []Route) {
 	if !c.impliesRoutes() || (isLauncher(pod) && reply.IsNotFirst) {
 		return nil
 	}
 	for _, f := range []Family{IPv4, IPv6} {
-		if dst := defaultDestinationOf(f); !slices.Contains(taken, dst) {
+		dst := defaultDestinationOf(f)
+		chosen := slices.IndexFunc(reply.DefaultRouters, dst.Contains)
+		hasGateway := slices.ContainsFunc(reply.Addresses, func(a agentapi.Address) bool { return dst.Contains(a.Gateway) })
+		switch {
+		case chosen >= 0: // Multus 4.3 fails to remove the route of eth0, and then adds none. This one goes before it.
+			routes = append(routes, Route{Dst: dst, Gateway: reply.DefaultRouters[chosen]})
+		case slices.Contains(taken, dst):
+		case hasGateway || len(taken) == 0: // A further network without a router leads nowhere, and must not draw a family's packets.
 			routes = append(routes, Route{Dst: dst})
 		}
 	}

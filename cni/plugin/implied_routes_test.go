@@ -47,3 +47,35 @@ func TestDefaultRoutesOfAResult(t *testing.T) {
 		}
 	}
 }
+
+func TestGatewaysOfImpliedRoutes(t *testing.T) {
+	v4, v6 := defaultDestinationOf(IPv4), defaultDestinationOf(IPv6)
+	c, err := parseConf([]byte(conf("")), strict)
+	if err != nil {
+		t.Fatal(err)
+	}
+	router := netip.MustParseAddr("10.64.0.9")
+	for name, tt := range map[string]struct {
+		address string
+		chosen  []netip.Addr
+		taken   []netip.Prefix
+		want    string
+	}{
+		"the pod has chosen a router":        {"v4", []netip.Addr{router}, []netip.Prefix{v4}, "10.64.0.9"},
+		"a first network without a router":   {"v4-none", nil, nil, "<nil>"},
+		"a further network without a router": {"v4-none", nil, []netip.Prefix{v6}, ""},
+	} {
+		reply := agentapi.AddReply{Addresses: []agentapi.Address{given(t, tt.address)}, DefaultRouters: tt.chosen}
+		res, err := buildResult(c, agentapi.Pod{}, reply, tt.taken)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, r := range res.Routes {
+			got = append(got, r.GW.String())
+		}
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%s: the routes lead to %q, want %q", name, got, tt.want)
+		}
+	}
+}

@@ -134,6 +134,9 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 	r.IsNotFirst = mayBeNotFirst && !slices.Contains(r.VMI.FirstLinks, r.IfName)
+	if n := slices.IndexFunc(i.pod.Networks, func(n selection.Network) bool { return n.Interface == r.IfName }); n >= 0 {
+		r.DefaultRouters = i.pod.Networks[n].DefaultRouters
+	}
 	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
 	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
 	if r.ForOtherInterfaces, err = rd.listReservedForSiblings(ctx, r, reservations); err != nil {

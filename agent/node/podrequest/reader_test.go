@@ -10,6 +10,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -50,6 +51,15 @@ func TestPlainAddressStaysWithAllodsFirstInterface(t *testing.T) {
 		s.Sandboxes = servedSandbox{err: context.Canceled}
 		if got, err := s.Read(t.Context(), requestOn("net1")); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s, while the first interface is unknown: %v, %v", key, got.Addrs, err)
+		}
+	}
+}
+
+func TestDefaultRouteOfMultusIsForItsOwnInterface(t *testing.T) {
+	rd := newReader(t, kube.Meta{Networks: selection.Parse(`[{"name": "a"}, {"name": "a", "default-route": ["10.1.0.1"]}]`, "shop")})
+	for ifName, want := range map[string]int{"eth0": 0, "net1": 0, "net2": 1} {
+		if got, err := rd.Read(t.Context(), requestOn(ifName)); err != nil || len(got.DefaultRouters) != want {
+			t.Errorf("%s: %v, %v", ifName, got.DefaultRouters, err)
 		}
 	}
 }

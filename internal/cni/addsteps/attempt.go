@@ -46,6 +46,8 @@ type Request struct {
 	IsNotFirst  bool              // see agentapi.AddReply
 	MAC         string            // as in ipam.AutoAssignRequest
 	AddrsOfHost bool              // as in ipam.AutoAssignRequest
+	// DefaultRouters is as in agentapi.AddReply.
+	DefaultRouters []netip.Addr
 	// ForOtherInterfaces is as in ipam.AutoAssignRequest.
 	ForOtherInterfaces []netip.Prefix
 	// SkipsProbe says that whoever answers for the addresses is the pod's own guest.
@@ -135,7 +137,7 @@ func (a *Attempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got ipa
 	}
 	reply := agentapi.AddReply{
 		Addresses: toReplyAddresses(got), Asked: r.Differs(asSent), AddressSpace: a.node.AddressSpace, Probe: order, AwaitsGuest: r.AwaitsGuest,
-		IsNotFirst: r.IsNotFirst,
+		IsNotFirst: r.IsNotFirst, DefaultRouters: r.DefaultRouters,
 	}
 	for _, assigned := range got.All() {
 		reply.SetFormerCIDRs(assigned.Pool.Spec.CIDR, assigned.Pool.FormerCIDRs)

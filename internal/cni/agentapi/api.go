@@ -146,6 +146,8 @@ type AddReply struct {
 	// IsNotFirst answers AddRequest.ImpliesRoutes. It says that the interface is the first neither of the pod nor of its
 	// guest. An older agent never sets it, and a guest then gets a default route on each network, instead of on none.
 	IsNotFirst bool `json:"notFirst,omitempty"`
+	// DefaultRouters are the gateways that the pod names in the "default-route" of Multus for this interface.
+	DefaultRouters []netip.Addr `json:"defaultRouters,omitempty"`
 }
 
 // SetFormerCIDRs records the former CIDRs of a pool, if it has any.

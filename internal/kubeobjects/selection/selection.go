@@ -7,6 +7,7 @@ package selection
 import (
 	"cmp"
 	"encoding/json"
+	"net/netip"
 	"strconv"
 	"strings"
 )
@@ -22,6 +23,8 @@ type Network struct {
 	Interface string
 	IPs       []string // the static addresses that Multus passes on
 	MAC       string
+	// DefaultRouters are the gateways to which the pod wants its default routes to lead.
+	DefaultRouters []netip.Addr `json:"default-route"`
 }
 
 // Definition returns the name of the NetworkAttachmentDefinition as Multus reports it.

@@ -13,7 +13,7 @@ func TestBothForms(t *testing.T) {
 		"lan, infra/lab@data,\r\n lan\n": "",
 		`[{"name": "lan"}, {"name": "lab", "namespace": "infra", "interface": "data"}, {"name": "lan", "mac": "02:00:00:00:00:01"}]`: "02:00:00:00:00:01",
 	} {
-		if got := Parse(text, "shop"); fmt.Sprint(got) != "[{shop lan net1 [] } {infra lab data [] } {shop lan net3 [] "+mac+"}]" {
+		if got := Parse(text, "shop"); fmt.Sprint(got) != "[{shop lan net1 []  []} {infra lab data []  []} {shop lan net3 [] "+mac+" []}]" {
 			t.Errorf("%q: %v", text, got)
 		}
 	}
@@ -21,7 +21,7 @@ func TestBothForms(t *testing.T) {
 
 func TestOldKeyNamesTheInterface(t *testing.T) {
 	got := Parse(`[{"name": "a", "interfaceRequest": "old"}, {"name": "b", "interface": "new", "interfaceRequest": "ignored"}]`, "shop")
-	if fmt.Sprint(got) != "[{shop a old [] } {shop b new [] }]" {
+	if fmt.Sprint(got) != "[{shop a old []  []} {shop b new []  []}]" {
 		t.Errorf("got %v", got)
 	}
 }

@@ -202,6 +202,11 @@ var _ = DescribeTableSubtree("Multus", Ordered, ContinueOnFailure, func(form, ma
 			Expect(status).To(ContainSubstring(`"%s"`, first.addrs["net1"]))
 		})
 
+		It("sends a pod's packets to the router that it asks for", func(ctx SpecContext) {
+			pod := m.a.startPod(podOn("routed", `[{"name": "lan", "default-route": ["192.168.10.1"]}]`))
+			Expect(pod.Run(ctx, "ip route get 203.0.113.1")).To(ContainSubstring("via 192.168.10.1 dev net1"))
+		})
+
 		It("assigns a static address, and attaches one network twice", func(ctx SpecContext) {
 			pod := m.a.startPod(podOn("twice", `[{"name": "lan", "ips": ["192.168.10.50/24"]}, {"name": "lan"}]`))
 			Expect(pod.addrs).To(haveInterfaces(beIn(podRange), beAddress("192.168.10.50"), beIn(lanRange)))
