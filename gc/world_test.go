@@ -67,7 +67,7 @@ func (c *cluster) must(err error) {
 
 func (c *cluster) pool(name, cidr string, size int, uses ...pool.Use) {
 	c.t.Helper()
-	s := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: size, AllowedUses: uses}
+	s := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: size, AllowedUses: uses, PodNetwork: true}
 	_, err := c.mem.Store().Pools.Create(c.t.Context(), name, pool.Pool{Name: name, Spec: s.WithDefaults()})
 	c.must(err)
 	c.collect() // admits it

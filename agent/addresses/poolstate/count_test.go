@@ -210,7 +210,7 @@ func TestBlockOfNoPoolTakesNoEndOfAPool(t *testing.T) {
 }
 
 func TestFreeAddressesOfAHugePoolAreFewRuns(t *testing.T) {
-	spec := pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("fd00::1")}}
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("fd00::1")}, PodNetwork: true}
 	s := snapshot.Snapshot{
 		Pools:        pool.Admit([]pool.Pool{{Name: "v6", Spec: spec.WithDefaults()}}, nil),
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.MustParsePrefix("fd00::1:0/112")}}},

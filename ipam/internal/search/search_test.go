@@ -20,7 +20,7 @@ import (
 func TestKeyOfASearch(t *testing.T) {
 	others := []string{ // fields that act through the selected pools, or that are the same for all requests of a host
 		"Request", "Requested", "HadRequested", "Use", "Namespace", "Owner", "Host", "Reservations",
-		"Pools4", "Pools6", "Node", "Network", "NeedGateway", "NodeLabels", "NamespaceLabels",
+		"Pools4", "Pools6", "Node", "Network", "NeedGateway", "Routing", "NodeLabels", "NamespaceLabels",
 		"MAC",   // a search skips the addresses of all hosts, also that of its own
 		"Pools", // it is set only to judge an address that the owner has
 	}
