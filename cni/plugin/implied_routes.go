@@ -51,14 +51,24 @@ func (c Conf) listImpliedRoutes(pod agentapi.Pod, reply agentapi.AddReply, taken
 		chosen := slices.IndexFunc(reply.DefaultRouters, dst.Contains)
 		hasGateway := slices.ContainsFunc(reply.Addresses, func(a agentapi.Address) bool { return dst.Contains(a.Gateway) })
 		switch {
-		case chosen >= 0: // Multus 4.3 fails to remove the route of eth0, and then adds none. This one goes before it.
-			routes = append(routes, Route{Dst: dst, Gateway: reply.DefaultRouters[chosen]})
+		case chosen >= 0: // Multus 4.3 fails to remove the route of eth0, and then adds none.
+			routes = append(routes, buildPreferredRoute(dst, reply.DefaultRouters[chosen]))
 		case slices.Contains(taken, dst):
 		case hasGateway || len(taken) == 0: // A further network without a router leads nowhere, and must not draw a family's packets.
 			routes = append(routes, Route{Dst: dst})
 		}
 	}
 	return routes
+}
+
+// buildPreferredRoute returns a route that goes before an existing one with the default metric. For IPv4 the newer route does.
+// For IPv6 the kernel would use both in turn.
+func buildPreferredRoute(dst netip.Prefix, gateway netip.Addr) Route {
+	r := Route{Dst: dst, Gateway: gateway}
+	if gateway.Is6() {
+		r.Priority = 1
+	}
+	return r
 }
 
 func defaultDestinationOf(f Family) netip.Prefix {

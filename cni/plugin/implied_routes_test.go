@@ -3,6 +3,7 @@
 package plugin
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -61,8 +62,9 @@ func TestGatewaysOfImpliedRoutes(t *testing.T) {
 		taken   []netip.Prefix
 		want    string
 	}{
-		"the pod has chosen a router":        {"v4", []netip.Addr{router}, []netip.Prefix{v4}, "10.64.0.9"},
-		"a first network without a router":   {"v4-none", nil, nil, "<nil>"},
+		"the pod has chosen a router":        {"v4", []netip.Addr{router}, []netip.Prefix{v4}, "10.64.0.9 0"},
+		"and one of IPv6":                    {"v6", []netip.Addr{netip.MustParseAddr("fd00::9")}, []netip.Prefix{v6}, "fd00::9 1"},
+		"a first network without a router":   {"v4-none", nil, nil, "<nil> 0"},
 		"a further network without a router": {"v4-none", nil, []netip.Prefix{v6}, ""},
 	} {
 		reply := agentapi.AddReply{Addresses: []agentapi.Address{given(t, tt.address)}, DefaultRouters: tt.chosen}
@@ -72,7 +74,7 @@ func TestGatewaysOfImpliedRoutes(t *testing.T) {
 		}
 		var got []string
 		for _, r := range res.Routes {
-			got = append(got, r.GW.String())
+			got = append(got, fmt.Sprint(r.GW, " ", r.Priority))
 		}
 		if strings.Join(got, " ") != tt.want {
 			t.Errorf("%s: the routes lead to %q, want %q", name, got, tt.want)
