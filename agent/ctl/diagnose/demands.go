@@ -113,13 +113,14 @@ func (f Facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool
 // that pods would not get by default may be meant for another network, so it counts only if a pod waits for it.
 func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 	pools := f.snapshot.value.AllPools()
+	lans := pool.FindLANs(pools)
 	for _, candidate := range pools {
 		if candidate.HasGateway() || !candidate.Spec.Allows(pool.UseWorkload) {
 			continue
 		}
 		i := slices.IndexFunc(demands, func(d demand) bool {
 			isSameKind := d.request.Family == candidate.Family() && d.request.AddressSpace == candidate.Spec.AddressSpace
-			return d.request.NeedGateway && isSameKind
+			return d.request.NeedGateway && isSameKind && !d.request.Routing.Excludes(lans, candidate)
 		})
 		if i < 0 {
 			continue

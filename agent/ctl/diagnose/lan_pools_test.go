@@ -35,3 +35,14 @@ func TestLANPoolOnThePodNetwork(t *testing.T) {
 		}
 	}
 }
+
+func TestLANPoolIsNotBlamedForItsMissingGateway(t *testing.T) {
+	f := healthyFacts(1)
+	f.snapshot.value.Pools[0].Spec.Disabled = true
+	p := f.addPool("storage", "10.9.0.0/27")
+	p.Spec.VXLANMode, p.Spec.NATOutgoing, p.Spec.Gateway = pool.Never, false, pool.Gateway{}
+	var part Part
+	if f.addPoolsWithoutGateway(&part, f.listDemands()); len(part.findings) > 0 {
+		t.Errorf("got %+v", part.findings[0])
+	}
+}

@@ -40,7 +40,7 @@ func reservationsAfter(before snapshot.Snapshot, objects []v1alpha1.Object) []po
 	return all
 }
 
-// warnOfLostNetwork warns about pools that lose their tunnel, their NAT or their use for pods while they have allocated addresses.
+// warnOfLostNetwork warns about pools that lose their tunnel, their NAT, their podNetwork or their use for pods while they have allocated addresses.
 func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
 	for _, p := range poolsAmong(objects) {
 		a := resultOfPool(done, p.Name)
@@ -60,6 +60,9 @@ func warnOfLostNetwork(done []Applied, before snapshot.Snapshot, objects []v1alp
 			}
 			a.Risks = append(a.Risks, fmt.Sprintf("loses its tunnel with %s: its pods cannot reach other nodes unless your network routes the pool. "+
 				"If it is for the pod network, keep the tunnel by applying the manifest with %q", inUse, setting))
+		}
+		if p.Spec.LacksMarkOf(old.Spec) {
+			a.Risks = append(a.Risks, fmt.Sprintf(`loses podNetwork with %s: as a LAN pool it gives the pod network no IPs. To prevent that, apply the manifest with "podNetwork: true"`, inUse))
 		}
 		if old.Spec.Allows(pool.UseWorkload) && !p.Spec.Allows(pool.UseWorkload) {
 			a.Risks = append(a.Risks, fmt.Sprintf("no longer serves pods, and has %s: no new pod or VM gets an IP from it. "+

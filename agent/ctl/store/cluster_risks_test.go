@@ -46,6 +46,16 @@ func TestWarnOfLostNetwork(t *testing.T) {
 	}
 }
 
+func TestWarnOfPoolThatLosesItsMark(t *testing.T) {
+	before, next := snapshottest.Sound(t), snapshottest.Pool()
+	before.Pools[0].Spec.PodNetwork = true
+	done := []Applied{{Ref: Ref{KindPool, next.Name}}}
+	warnOfLostNetwork(done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
+	if !slices.EqualFunc(done[0].Risks, []string{"podNetwork: true"}, strings.Contains) {
+		t.Errorf("got %q", done[0].Risks)
+	}
+}
+
 func TestWarnOfPoolThatNoLongerServesPods(t *testing.T) {
 	next := snapshottest.Pool()
 	next.Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}

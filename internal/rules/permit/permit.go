@@ -104,6 +104,8 @@ func (r Request) Judge(p pool.Pool, addr netip.Addr, way Way) Verdict {
 		switch {
 		case reason == "":
 			continue
+		case rule.cause == OfLAN:
+			reason += fmt.Sprintf(`; if the pool is for the pod network, set its spec.podNetwork to true, and otherwise run "allod-agent release --force %s"`, addr)
 		case rule.cause == OutsideRanges:
 			reason += "; request an address of the ranges, or add this one to spec.ranges"
 		case outcome == Refused && way == Static:

@@ -79,7 +79,7 @@ func checkNamedRange(r Request, p pool.Pool, addr netip.Addr) string {
 func checkLAN(r Request, p pool.Pool, addr netip.Addr) string {
 	ofNetwork := Request{Requested: r.Routing.Named, Pools: r.Pools}
 	if r.isKeptOffLAN(p) && !ofNetwork.meansPoolWith(p, addr) {
-		return fmt.Sprintf("it is in the LAN pool %s, which the network does not name (a pool of the pod network needs spec.podNetwork)", p.Name)
+		return fmt.Sprintf("it is in the LAN pool %s, which the network does not name", p.Name)
 	}
 	return ""
 }
