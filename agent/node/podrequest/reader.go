@@ -120,6 +120,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	if r.Keeping, err = wanted.asks.decideKeeping(sent.IfName, sent.Pod.Name, i.pod); err != nil {
 		return none, badAnnotationError(sent.Pod, err)
 	}
+	r.IsSticky = r.Keeping.Keeper != "" && i.pod.Launcher == nil
 	if r.OutlivesPod() {
 		r.Pod.UID = cmp.Or(r.Pod.UID, i.pod.UID) // an old runtime passes no UID
 	}

@@ -50,6 +50,8 @@ type Request struct {
 	DefaultRouters []netip.Addr
 	// ForOtherInterfaces is as in ipam.AutoAssignRequest.
 	ForOtherInterfaces []netip.Prefix
+	// IsSticky says that the addresses outlive the pod, and never have two sandboxes as those of a migrating VM do.
+	IsSticky bool
 	// SkipsProbe says that whoever answers for the addresses is the pod's own guest.
 	SkipsProbe bool
 }

@@ -59,6 +59,10 @@ func (a *Attempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi
 		if slices.Contains(a.hadBefore, addr) && !report.WasInterrupted {
 			continue
 		}
+		if a.request.IsSticky { // saves a request in the most common case
+			order.Kept = append(order.Kept, addr)
+			continue
+		}
 		record, err := a.node.Records.AssignmentAttributes(ctx, addr)
 		switch {
 		case err != nil:

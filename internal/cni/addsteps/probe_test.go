@@ -5,6 +5,7 @@ package addsteps
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/allod/allod/internal/cni/agentapi"
@@ -66,5 +67,14 @@ func TestRunningGuestTakesOverItsRecordAsAStranger(t *testing.T) {
 		if _, err := add("c3", probe, true); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestKeptIPOfAStickyPodIsProbedWithoutReadingItsRecord(t *testing.T) {
+	node := Node{Records: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{})} // has no record to read
+	attempt := Attempt{node: &node, request: Request{AddRequest: agentapi.AddRequest{Probe: &agentapi.ProbeReport{}}, IsSticky: true}}
+	order, err := attempt.orderProbes(t.Context(), ipam.Assigned{V4: []ipam.Assignment{{Addr: guestAddr}}})
+	if err != nil || len(order.New) != 0 || !slices.Equal(order.Kept, []netip.Addr{guestAddr}) {
+		t.Errorf("got %+v, %v", order, err)
 	}
 }
