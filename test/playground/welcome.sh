@@ -26,7 +26,7 @@ Then follow {{.Root}}/docs/{{if .VMs}}vm-lan.md from its step 1{{else}}pod-lan.m
 Then follow {{.Root}}/docs/pod-network.md from its step 3. The nodes have no pod network until you install Allod.
 For a pod on the LAN, follow pod-lan.md from its step 2.
 {{- if .VMs}}
-KubeVirt starts after that. Wait for it with "kubectl -n kubevirt wait kubevirt/kubevirt --for condition=Available --timeout 10m".
+KubeVirt starts once Allod is installed. Wait for it with "kubectl -n kubevirt wait kubevirt/kubevirt --for condition=Available --timeout 10m".
 For VMs, follow vm-lan.md from its step 1, or kubevirt.md.
 {{- end}}
 {{- end}}
