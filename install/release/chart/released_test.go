@@ -159,6 +159,17 @@ func TestReleasedValues(t *testing.T) {
 	}
 }
 
+const dashboard = "ConfigMap/allod-dashboard"
+
+func TestMonitoringInstallsTheDashboard(t *testing.T) {
+	rendered := render(t, pack(t, realManifests(t)), "ipam", "{monitoring: {enabled: true}}")
+	got, _ := at(rendered[dashboard], "data", "allod.json").(string)
+	want := must[[]byte](t)(os.ReadFile("../../../manifests/monitoring/dashboard.json"))
+	if diff := cmp.Diff(strings.TrimSpace(string(want)), strings.TrimSpace(got)); diff != "" {
+		t.Errorf("(-file +chart):\n%s", diff)
+	}
+}
+
 // recordChart renders the chart that `make release-native` has packed in the checkout.
 func recordChart(t *testing.T, checkout, dir string) {
 	charts := must[[]string](t)(filepath.Glob(checkout + "/bin/release-native/allod-*.tgz"))
@@ -261,7 +272,8 @@ func listChanges(before, after objects) (changes []string) {
 		}
 		old := listFields(name+" ", before[name])
 		for _, field := range listFields(name+" ", o) {
-			hasSample := strings.Contains(strings.ToLower(field), "probe")
+			isDashboard := strings.HasPrefix(field, dashboard+" .data") // its text has the word "probe", but no sample
+			hasSample := strings.Contains(strings.ToLower(field), "probe") && !isDashboard
 			if !slices.Contains(old, field) && (hasSample || !isAdded) {
 				changes = append(changes, field)
 			}
