@@ -177,6 +177,9 @@ func (a *applier) awaitServed(ctx context.Context, crd *unstructured.Unstructure
 	for _, r := range resources {
 		var last error
 		err := wait.PollUntilContextCancel(ctx, 20*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+			// A busy server may never answer the first LIST of a new kind.
+			ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+			defer cancel()
 			_, last = a.dynamic.Resource(r).List(ctx, metav1.ListOptions{Limit: 1})
 			if last != nil && !apierrors.IsNotFound(last) && !apierrors.IsTooManyRequests(last) && ctx.Err() == nil {
 				return false, last
