@@ -70,3 +70,12 @@ func TestInvalidAnnotationBesideReplicaIPsListsNoAddress(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestRequestOfAStickyPodSaysSo(t *testing.T) {
+	for want, annotations := range map[bool]map[string]string{true: {annotation.StickyKey: "Retain"}, false: nil} {
+		rd := newReader(t, kube.Meta{Controller: block.StatefulSetKind + "/db", Annotations: annotations})
+		if got, err := rd.Read(t.Context(), requestOn("eth0")); err != nil || got.IsSticky != want {
+			t.Errorf("%v: got %t, %v", annotations, got.IsSticky, err)
+		}
+	}
+}
