@@ -67,6 +67,7 @@ func (a *allod) ipam(more object) []byte {
 	return network(a.c.T, fixture.Merge(object{
 		"type": "allod", "socket": filepath.Join(a.dir, "agent.sock"), "lockFile": filepath.Join(a.dir, "host.lock"),
 		"stateDir":    a.state,
+		"probe":       false, // the other plugins have none
 		"agentBinary": filepath.Join(a.bin, "allod-agent"),
 		"datastore":   object{"type": "kubernetes", "kubeconfig": filepath.Join(a.dir, "kubeconfig")},
 	}, more))
