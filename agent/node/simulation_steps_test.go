@@ -265,6 +265,7 @@ var stepKinds = []stepKind{
 		w.createPod(intruder, a[0])
 		w.after(20*time.Second, func() { w.editPod(w.objects.pods[intruder], func(p *pod) { p.isDeleting = true }) })
 	}},
+	{"create-loose", 0, false, []argument{aNode}, func(w *world, a []string) { w.createPod(loosePod, a[0]) }},
 	{"copy", 1, true, []argument{aPod, aPod, aNode}, func(w *world, a []string) { w.createCopy(a[0], w.objects.pods[a[1]], a[2]) }},
 	{"expect-running", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectRunning(w.objects.pods[a[0]]) }},
 	{"expect-protected", 0, false, []argument{aPod}, func(w *world, a []string) { w.expectProtected(w.objects.pods[a[0]]) }},

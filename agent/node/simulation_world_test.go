@@ -51,9 +51,11 @@ var (
 	yardNetwork   = &network{name: "yard", definition: "yard", pools: []string{"yard"}, cidrs: prefixes("10.6.0.0/29"), routers: []netip.Addr{netip.MustParseAddr("10.6.0.1")}}
 	railNetwork   = &network{name: "rail", definition: "rail", pools: []string{"rail"}, cidrs: prefixes("10.5.0.0/27")} // with nodeSubnets
 	blueNetwork   = &network{name: "blue", definition: "blue", space: "blue", pools: []string{"blue"}, cidrs: prefixes("10.0.0.0/27")}
+	// looseNetwork names no pool, so it uses those of all LANs.
+	looseNetwork = &network{name: "loose", definition: "loose", cidrs: slices.Concat(lanNetwork.cidrs, yardNetwork.cidrs, dockNetwork.cidrs)}
 )
 
-var secondaryNetworks = []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork, dockNetwork, foreignNetwork}
+var secondaryNetworks = []*network{lanNetwork, newLANNetwork, yardNetwork, railNetwork, blueNetwork, dockNetwork, foreignNetwork, looseNetwork}
 
 // canGive reports whether an interface on the network may get addr.
 func (n *network) canGive(addr netip.Addr) bool {
@@ -97,13 +99,17 @@ var templates = map[string]template{
 	"fixed":   {static: "10.2.0.1,10.2.0.5"},
 	nextFixed: {static: "10.2.0.1,10.2.0.5"},
 	intruder:  {secondary: []*network{lanNetwork}, staticOnLAN: "10.1.0.12"},
+	loosePod:  {secondary: []*network{looseNetwork}},
 }
 
 // intruder asks for an address outside the ranges of the LAN, and must never get it.
 const intruder = "intruder"
 
+// loosePod appears only in written scripts, because it could take the IP of the yard's router.
+const loosePod = "loose"
+
 var (
-	podNames       = slices.DeleteFunc(slices.Sorted(maps.Keys(templates)), func(name string) bool { return name == intruder || name == nextFixed })
+	podNames       = slices.DeleteFunc(slices.Sorted(maps.Keys(templates)), func(name string) bool { return name == intruder || name == nextFixed || name == loosePod })
 	nodeNames      = []string{"a", "b", "c"}
 	collectorNames = []string{"gc1", "gc2"}
 	// crowdNames are the pods that one step creates together. With all pods, the pod network would have no address to spare.

@@ -13,9 +13,10 @@ func (s Spec) CanBeLAN() bool {
 
 // LANs says which pools are LAN pools. The gateway of such a pool is a router, and other machines share its subnet.
 type LANs struct {
-	// Both fields go by the Automatic pools in any state, so that disabling the pod network's pool opens no LAN to its pods.
+	// All fields go by the Automatic pools in any state, so that disabling the pod network's pool opens no LAN to its pods.
 	hasPodNetwork    bool
 	hasWithoutRanges [V6 + 1]bool // by family
+	hasLAN           [V6 + 1]bool
 }
 
 // FindLANs is the one rule that decides which pools are LAN pools (INV-13). It needs all pools of the default address space.
@@ -27,6 +28,11 @@ func FindLANs(pools []Pool) (l LANs) {
 		l.hasPodNetwork = l.hasPodNetwork || p.Spec.IsMadeForPodNetwork()
 		if p.Spec.Allows(UseWorkload) && len(p.Spec.Ranges) == 0 {
 			l.hasWithoutRanges[p.Family()] = true
+		}
+	}
+	for _, p := range pools {
+		if p.Spec.AssignmentMode != Manual && l.Has(p) {
+			l.hasLAN[p.Family()] = true
 		}
 	}
 	return l
@@ -43,6 +49,8 @@ func (l LANs) Has(p Pool) bool {
 // node would take the gateway, and answer for the LAN's router. The zero value keeps an interface from no pool.
 type Routing struct {
 	ByNode bool
+	// IsSecondary says that the interface is not its pod's first.
+	IsSecondary bool
 	// Named has the pools and ranges that the network's configuration names. Unlike a pod's author, whoever has written that
 	// knows which gateway is the node's.
 	Named []string
@@ -52,4 +60,10 @@ type Routing struct {
 // name this space, which counts as naming the pool.
 func (r Routing) Excludes(lans LANs, p Pool) bool {
 	return r.ByNode && lans.Has(p) && p.Spec.AddressSpace == "" && (len(r.Named) == 0 || !p.Named(r.Named))
+}
+
+// leavesToPodNetwork reports whether the interface must ask for p to get an address of it. A secondary interface that its node
+// does not route leads to a LAN, where an address of the pod network would be useless.
+func (r Routing) leavesToPodNetwork(lans LANs, p Pool) bool {
+	return r.IsSecondary && !r.ByNode && p.Spec.IsMadeForPodNetwork() && lans.hasLAN[p.Family()]
 }

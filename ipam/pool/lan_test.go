@@ -106,9 +106,9 @@ func TestRoutedInterfaceGetsALANPoolOnlyByItsConfiguration(t *testing.T) {
 		"a shared segment":           {Request{}, []string{"lan", "marked"}},
 		"a routed interface":         {Request{Routing: routed}, []string{"marked"}},
 		"an annotation names it":     {Request{Routing: routed, Requested: []string{"lan"}}, nil},
-		"the network names another":  {Request{Routing: Routing{true, []string{"marked"}}, Requested: []string{"lan"}}, nil},
-		"the network names it":       {Request{Routing: Routing{true, []string{"lan"}}, Requested: []string{"lan"}}, []string{"lan"}},
-		"the network names its CIDR": {Request{Routing: Routing{true, []string{"10.0.0.0/24"}}, Requested: []string{"lan"}}, []string{"lan"}},
+		"the network names another":  {Request{Routing: Routing{ByNode: true, Named: []string{"marked"}}, Requested: []string{"lan"}}, nil},
+		"the network names it":       {Request{Routing: Routing{ByNode: true, Named: []string{"lan"}}, Requested: []string{"lan"}}, []string{"lan"}},
+		"the network names its CIDR": {Request{Routing: Routing{ByNode: true, Named: []string{"10.0.0.0/24"}}, Requested: []string{"lan"}}, []string{"lan"}},
 		"the network has its space":  {Request{Routing: routed, AddressSpace: "blue"}, []string{"space"}},
 	} {
 		tt.request.Family, tt.request.Use = V4, UseWorkload
@@ -122,6 +122,34 @@ func TestRoutedInterfaceGetsALANPoolOnlyByItsConfiguration(t *testing.T) {
 		}
 		if len(got) == 0 && !strings.Contains(selection.Skipped[0].Reason, "spec.podNetwork") {
 			t.Errorf("%s: the reason does not name the field: %v", name, selection.Skipped)
+		}
+	}
+}
+
+func TestSecondaryInterfaceOnALANGetsThePodNetworksPoolOnlyOnRequest(t *testing.T) {
+	onLAN := Routing{IsSecondary: true}
+	for name, tt := range map[string]struct {
+		pools   string
+		request Request
+		want    string
+	}{
+		"beside a LAN pool":       {"lan marked nat", Request{Routing: onLAN}, "lan"},
+		"that is disabled":        {"disabled marked", Request{Routing: onLAN}, ""},
+		"that is Manual":          {"manual marked", Request{Routing: onLAN}, "marked"},
+		"of the other family":     {"v6 marked", Request{Routing: onLAN}, "marked"},
+		"without a LAN pool":      {"marked", Request{Routing: onLAN}, "marked"},
+		"by its name":             {"lan marked", Request{Routing: onLAN, Requested: []string{"marked"}}, "marked"},
+		"by one of its addresses": {"lan marked", Request{Routing: onLAN, Addr: netip.MustParseAddr("10.1.0.9")}, "lan marked"},
+		"the first interface":     {"lan marked", Request{}, "lan marked"},
+		"a routed interface":      {"lan marked", Request{Routing: Routing{IsSecondary: true, ByNode: true}}, "marked"},
+	} {
+		tt.request.Family, tt.request.Use = V4, UseWorkload
+		var got []string
+		for _, p := range Select(lanSamples(tt.pools), tt.request).Pools {
+			got = append(got, p.Name)
+		}
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%s: got %v, want %q", name, got, tt.want)
 		}
 	}
 }

@@ -78,9 +78,9 @@ type Selection struct {
 // The first of these checks that fails is the reason for skipping a pool: family; address space; known features; not being
 // deleted; not disabled; admitted for its generation; no overlap with a pool that goes first,
 // decided again over the pools given, because a new pool may not have been judged yet (case D10);
-// assignmentMode; allowedUses; no LAN pool for a routed interface; gateway; no tunnels below a segment that nodes share; room in a
-// block beside the ordinals that the node reserves; nodeSelector; namespaceSelector; ranges. The checks that
-// need labels come last: the caller may have to look the labels up, see [Selection].
+// assignmentMode; allowedUses; no LAN pool for a routed interface; no pool of the pod network for a LAN; gateway; no tunnels
+// below a segment that nodes share; room in a block beside the ordinals that the node reserves; nodeSelector; namespaceSelector;
+// ranges. The checks that need labels come last: the caller may have to look the labels up, see [Selection].
 func Select(pools []Pool, r Request) Selection {
 	winner, lans := overlapWinners(pools, nil), FindLANs(pools)
 	byName := make([]int, len(pools))
@@ -224,6 +224,8 @@ func checkEligible(p Pool, winner *Pool, lans LANs, r Request) string {
 		return fmt.Sprintf("it does not allow the use %s (spec.allowedUses %v)", r.Use, s.AllowedUses)
 	case r.Routing.Excludes(lans, p):
 		return "it is a LAN pool (it has no tunnel, NAT or spec.podNetwork), and the network does not name it"
+	case len(r.Requested) == 0 && !r.Addr.IsValid() && r.Routing.leavesToPodNetwork(lans, p):
+		return "it is made for the pod network, and a secondary network that names no pool uses the LAN pools"
 	}
 	return checkNetwork(p, r)
 }

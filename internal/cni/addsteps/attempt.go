@@ -57,10 +57,11 @@ type Request struct {
 }
 
 // RoutingOf says whether the node routes the interface of a request: with ptp, a bridge with isGateway, or ipvlan in the modes
-// l3 and l3s, which have no segment.
+// l3 and l3s, which have no segment. A request without an interface stands for the pod network.
 func RoutingOf(sent agentapi.AddRequest) pool.Routing {
 	isRoutedIPVLAN := sent.MainPlugin == "ipvlan" && !sent.Segment
-	return pool.Routing{ByNode: sent.NeedGateway || isRoutedIPVLAN, Named: slices.Concat(sent.Pools4, sent.Pools6)}
+	isSecondary := sent.IfName != "" && sent.IfName != "eth0" // every runtime gives the first interface this name
+	return pool.Routing{ByNode: sent.NeedGateway || isRoutedIPVLAN, IsSecondary: isSecondary, Named: slices.Concat(sent.Pools4, sent.Pools6)}
 }
 
 // Attempt is one try to serve a Request.

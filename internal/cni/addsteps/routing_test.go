@@ -27,3 +27,11 @@ func TestRoutingReachesTheLibrary(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANamedInterfaceIsSecondary(t *testing.T) {
+	for ifName, want := range map[string]bool{"": false, "eth0": false, "net1": true, "pod16477688c0e": true} {
+		if got := RoutingOf(agentapi.AddRequest{Attachment: agentapi.Attachment{IfName: ifName}}).IsSecondary; got != want {
+			t.Errorf("%q: %t", ifName, got)
+		}
+	}
+}
