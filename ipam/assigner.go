@@ -71,7 +71,10 @@ func (a *assigner) takeMissing(ctx context.Context, willProbe bool) error {
 // takeGiven takes those of the addresses that the request names which the owner still lacks; see [search.Given].
 func (a *assigner) takeGiven(ctx context.Context, willProbe bool) error {
 	for _, addr := range a.req.Addrs {
-		if slices.ContainsFunc(a.result().All(), func(h Assignment) bool { return h.Addr == addr }) {
+		family := pool.FamilyOf(addr)
+		have := slices.DeleteFunc(a.result().All(), func(h Assignment) bool { return pool.FamilyOf(h.Addr) != family })
+		hasEnough := len(have) >= a.req.count(family) // a repeated ADD keeps its address in place of a reserved one
+		if hasEnough || slices.ContainsFunc(have, func(h Assignment) bool { return h.Addr == addr }) {
 			continue
 		}
 		if err := a.search.TakeGiven(ctx, a.taker, search.Given{Record: a.req.record(), Addr: addr, WillProbe: willProbe}); err != nil {

@@ -33,9 +33,11 @@ func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.
 // describe returns the facts about h that cost no call.
 func (a *assigner) describe(h holding) choice.Held {
 	_, isReservedForOther := macreserved.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
-	isFromEarlierSandbox := h.slot.IsSticky() && h.slot.Active.ContainerID != a.req.Owner.ContainerID
+	isOfContainer := h.slot.Active.ContainerID == a.req.Owner.ContainerID
+	isFromEarlierSandbox := h.slot.IsSticky() && !isOfContainer
 	return choice.Held{
 		Addr: h.Addr, IsOfInterface: !h.isSpare || h.isReordered, IsSurelyOwn: !h.isSpare, IsReservedForOtherMAC: isReservedForOther,
+		IsInSandbox:         h.isOwn && isOfContainer && a.req.Owner.ContainerID != "",
 		IsForOtherInterface: isFromEarlierSandbox && choice.Covers(a.req.ForOtherInterfaces, h.Addr), IsOfClaim: h.slot.Keeper().IsClaim(),
 	}
 }

@@ -35,3 +35,21 @@ func TestHostLeavesTheOtherFamilyAutomatic(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedAddKeepsItsIPBesideANewHost(t *testing.T) {
+	for _, sticky := range []*Sticky{nil, {}} {
+		w := newWorld(t)
+		w.pool("v4", "10.0.0.0/28", size(30))
+		r := request(pod("node-a", "u1", "c1"), 1, 0)
+		r.Owner.Keeper, r.Sticky, r.AddrsOfHost = block.NewKeeper(block.StatefulSetKind, "db"), sticky, true
+		first, err := w.c.Attach(t.Context(), r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Addrs = []netip.Addr{addrOf("10.0.0.14")}
+		repeated, err := w.c.Attach(t.Context(), r)
+		if err != nil || !slices.Equal(addrs(repeated.All()), addrs(first.All())) || w.slot(first.V4[0].Addr).State != block.Allocated {
+			t.Errorf("sticky %t: got %v after %v, %v", sticky != nil, repeated, first, err)
+		}
+	}
+}

@@ -184,7 +184,7 @@ func (a arrival) describe(s ipam.Located) choice.Held {
 	_, isReservedForOther := macreserved.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
 		Addr: s.Addr, IsSurelyOwn: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
-		IsOfTarget:          a.guestHasInterface() && o.has(isSandbox(a.Owner)),
+		IsInSandbox:         o.has(isSandbox(a.Owner)),
 		IsOfInterface:       tie != kept.Spare || isRenamed || a.isOfClaim(s.Slot), // a claim stands for one interface
 		IsForOtherInterface: !o.has(isSandbox(a.Owner)) && choice.Covers(a.ForOtherInterfaces, s.Addr),
 		Verdict:             a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),

@@ -267,9 +267,9 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 		"another link is to get it": {
 			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true, IsForOtherInterface: true},
 		},
-		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true, IsOfTarget: true}},
+		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true, IsInSandbox: true}},
 		"on a link that is being added": {
-			func(a *arrival, o *block.Owner) { *o, a.vmi.GuestLinks = a.Owner, []string{"podB", "net1"} }, held{IsOfInterface: true, IsSurelyOwn: true},
+			func(a *arrival, o *block.Owner) { *o, a.vmi.GuestLinks = a.Owner, []string{"podB", "net1"} }, held{IsOfInterface: true, IsSurelyOwn: true, IsInSandbox: true},
 		},
 	} {
 		a, last := arrivalOnNodeB("m"), launcherOn("node-a", "source", "vmi")

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
@@ -209,6 +210,32 @@ func (n *simNode) checkSandboxes() {
 				if err != nil && agentapi.AsError(err).Code == agentapi.CodeMismatch {
 					w.locked(func() { w.noteMismatch(s, err) })
 				}
+			})
+		}
+	}
+}
+
+// repeatAdds sends the ADD of each interface that runs again. It must get what the interface has.
+func (n *simNode) repeatAdds() {
+	w := n.w
+	for _, s := range n.sandboxes {
+		for _, i := range s.interfaces {
+			if !s.isListed || s.isStopped || i.isForeign {
+				continue
+			}
+			r, netns := w.previewAdd(i.network), s.netnsPath()
+			r.Attachment, r.Pod = s.describe(i)
+			w.running.Go(func() {
+				var reply agentapi.AddReply
+				_, err := n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
+					reply, err = b.Add(ctx, r)
+					return err
+				})
+				w.locked(func() {
+					if !slices.EqualFunc(reply.Addresses, i.addrs, func(a agentapi.Address, addr netip.Addr) bool { return a.Addr == addr }) {
+						w.fail(wrongIP, s.pod.name, "%s of %s has %v, and its repeated ADD gets %v, %v", i.name, s, i.addrs, reply.Addresses, err)
+					}
+				})
 			})
 		}
 	}

@@ -166,6 +166,7 @@ var stepKinds = []stepKind{
 		w.stopSandboxes(func(s *sandbox) bool { return s.pod.name == a[0] && s.isListed })
 	}},
 	{"cni-check", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].checkSandboxes() }},
+	{"repeat-adds", 0, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].repeatAdds() }},
 	{"cni-gc", 1, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].collectGarbage() }},
 	{"call-library", 4, false, []argument{aNode}, func(w *world, a []string) { w.callLibrary(a[0]) }},
 	{"delete-keepers", 1, false, nil, func(w *world, _ []string) { w.deleteKeepers() }},

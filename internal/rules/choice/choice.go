@@ -20,7 +20,7 @@ import (
 //  1. Guest: what the running guest has on this interface, in a migration, whether or not it is recorded. If the
 //     target repeats its ADD, that is first of all what its earlier ADD has returned.
 //  2. Named: the IP that the interface names. It decides both families.
-//  3. Reserved: the IP that is reserved for its MAC address.
+//  3. Reserved: the IP that is reserved for its MAC address, unless the sandbox has another from an earlier ADD.
 //  4. Kept: the IP that is kept for this interface.
 //  5. Spare: an IP that is left over from another interface of the same owner.
 //  6. Automatic: any free IP of the network's pools.
@@ -64,14 +64,14 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 	// Row 1. A running guest cannot change its IP. So the migration fails if the interface names another one by now.
 	for _, h := range of.held {
 		switch {
-		case !h.isGuestsOwn(): // the later rows decide about it
+		case !f.isGuestsOwn(h): // the later rows decide about it
 		case !p.hasNamed || slices.Contains(of.named, h.Addr):
 			p.keep(h, Guest)
 		case h.IsSurelyOwn:
 			return nil, &Refusal{RequestIsChanged, h}
 		}
 	}
-	if hasRecord := slices.ContainsFunc(of.held, Held.isGuestsOwn); !hasRecord && !p.hasNamed {
+	if hasRecord := slices.ContainsFunc(of.held, f.isGuestsOwn); !hasRecord && !p.hasNamed {
 		for _, addr := range of.reported {
 			p.demand(addr, Guest)
 		}
@@ -84,6 +84,9 @@ func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
 		}
 		return p.ips, p.err
 	}
+
+	// A repeated ADD must not take away what the sandbox may be using. So a new reservation waits for the next start.
+	p.keepAll(Kept, func(h Held) bool { return h.IsInSandbox })
 
 	// Row 3. The interface gets the first reserved IP. If that is in use or its pool cannot serve,
 	// the ADD fails, because the guest may have the IP in its own configuration. An IP that is reserved for two MAC addresses

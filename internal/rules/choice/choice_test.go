@@ -17,6 +17,7 @@ func TestDecide(t *testing.T) {
 	a, b, six := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("fd00::1")
 	inGuest := Held{Addr: a, IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true}
 	own := Held{Addr: a, IsOfInterface: true, IsSurelyOwn: true}
+	inSandbox := Held{Addr: a, IsOfInterface: true, IsSurelyOwn: true, IsInSandbox: true}
 	with := func(h Held, change func(*Held)) []Held {
 		change(&h)
 		return []Held{h}
@@ -43,7 +44,10 @@ func TestDecide(t *testing.T) {
 		"a claim's IP for a sibling":          {Facts{Held: with(own, func(h *Held) { h.IsForOtherInterface, h.IsOfClaim = true, true })}, "Automatic, -10.0.0.1"},
 		"a spare IP for a sibling":            {Facts{Held: []Held{{Addr: a, IsForOtherInterface: true}}}, "Automatic"},
 		"the guest's IP for a sibling":        {Facts{Held: with(inGuest, func(h *Held) { h.IsForOtherInterface = true })}, "Guest 10.0.0.1"},
-		"the target's IP before the source's": {Facts{Held: []Held{{Addr: b, IsOfInterface: true, IsOfTarget: true}, inGuest}}, "Guest 10.0.0.2, -10.0.0.1"},
+		"the target's IP before the source's": {Facts{GuestHasInterface: true, Held: []Held{{Addr: b, IsOfInterface: true, IsInSandbox: true}, inGuest}}, "Guest 10.0.0.2, -10.0.0.1"},
+		"the sandbox's IP before a reserved":  {Facts{Reserved: []Reservation{{Addr: b}}, Held: []Held{inSandbox}}, "Kept 10.0.0.1"},
+		"but not before a named one":          {Facts{Named: []netip.Addr{b}, Held: []Held{inSandbox}}, "Named 10.0.0.2, -10.0.0.1"},
+		"nor if it is of other pools":         {Facts{Held: with(inSandbox, func(h *Held) { h.Verdict.Outcome = permit.Another })}, "Automatic, -10.0.0.1"},
 		"the guest's IP does not work":        {Facts{Held: with(inGuest, func(h *Held) { h.Obstacle = "x" })}, "10.0.0.1: " + string(CannotFollow)},
 		"and it may stay behind":              {Facts{Held: with(inGuest, func(h *Held) { h.Obstacle, h.MayStayBehind = "x", true })}, "Automatic, -10.0.0.1"},
 		"but not if it is named": {

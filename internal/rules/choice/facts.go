@@ -46,9 +46,8 @@ type Held struct {
 	IsSurelyOwn bool
 	// IsInGuest says that the source of the migration has it, on this interface or on another.
 	IsInGuest bool
-	// IsOfTarget says that the target of the migration has it from an earlier ADD of this interface. The guest may have
-	// arrived since.
-	IsOfTarget bool
+	// IsInSandbox says that this same sandbox has it from an earlier ADD of this interface, and so may be using it.
+	IsInSandbox bool
 	// IsReservedForOtherMAC says that a reservation lists it for another MAC address than that of the interface.
 	IsReservedForOtherMAC bool
 	// IsForOtherInterface says that another interface of the pod is to get it: it is reserved for that interface's MAC
@@ -66,8 +65,11 @@ type Held struct {
 	MayStayBehind bool
 }
 
-// isGuestsOwn reports whether the running guest has h on this interface.
-func (h Held) isGuestsOwn() bool { return h.IsOfTarget || (h.IsInGuest && h.IsOfInterface) }
+// isGuestsOwn reports whether the running guest of a migration has h on this interface. It may have arrived since the
+// target's earlier ADD.
+func (f Facts) isGuestsOwn(h Held) bool {
+	return (h.IsInSandbox && f.GuestHasInterface) || (h.IsInGuest && h.IsOfInterface)
+}
 
 // WithRequest returns f with the IPs in a request to the library, which has either named IPs or reserved ones.
 func (f Facts) WithRequest(addrs []netip.Addr, areReserved bool) Facts {
