@@ -64,7 +64,8 @@ func (a arrival) findTie(addr netip.Addr, s block.Slot) kept.Tie {
 	o := ownersOf(s)
 	self, isOfPod := o.find(isPod(a.Owner))
 	source, isOfSource := o.find(a.isSource)
-	last := o.active
+	link := kept.Interface{Owner: a.Owner, Named: a.Addrs, Siblings: a.launcher.Interfaces}
+	var last block.Owner
 	switch {
 	case isOfPod:
 		last = self
@@ -72,14 +73,16 @@ func (a arrival) findTie(addr netip.Addr, s block.Slot) kept.Tie {
 		last = a.vmi.withIdentity(source)
 	case a.isOfOtherClaim(s):
 		return kept.None // the address stays with that claim
-	case !last.HasPod() && o.alternate.HasPod():
-		last = o.alternate
+	case !o.active.HasPod() && o.alternate.HasPod(): // A migration may have changed the network, and either may have had the guest last.
+		return min(link.FindTie(addr, o.active), link.FindTie(addr, o.alternate))
+	default:
+		return link.FindTie(addr, o.active)
 	}
 	// An owner without a sandbox comes from the report of its pod, so its network is a guess.
-	if (isOfPod || isOfSource) && last.ContainerID == "" && last.IfName == a.Owner.IfName {
+	if last.ContainerID == "" && last.IfName == a.Owner.IfName {
 		last.Network = a.Owner.Network
 	}
-	return kept.Interface{Owner: a.Owner, Named: a.Addrs, Siblings: a.launcher.Interfaces}.FindTie(addr, last)
+	return link.FindTie(addr, last)
 }
 
 // isEarlier reports whether o is a pod of another run of the VM.

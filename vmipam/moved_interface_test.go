@@ -8,8 +8,10 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/allod/allod/gc"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/vmipam"
 )
 
 func inPools(names ...string) option { return func(r *ipam.AttachRequest) { r.Pools4 = names } }
@@ -53,6 +55,38 @@ func TestMovedInterfaceKeepsAnAddressThatItsNetworkMayHave(t *testing.T) {
 		v.interfaces = map[string]string{"newer": "pod1"}
 		if got, err := w.attach(w.plain, w.start(v, nodeC), "newer", inPools("lan")); err != nil || got[0] != had {
 			t.Errorf("after a restart: %v, %v", got, err)
+		}
+	})
+}
+
+// After a restart a name such as net1 may stand for another interface, so only the record's network ties it to the address.
+func TestMovedInterfaceWaitsForASourceWithoutADel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.num6 = 0
+		v := w.create("shop", "db")
+		v.interfaces = map[string]string{"red": "net1"}
+		had, err := w.attach(w.plain, w.start(v, nodeA), "red")
+		w.must(err)
+		v.boot()
+		v.interfaces = map[string]string{"blue": "net1"}
+		source, target := v.guest, w.migrate(v, nodeB)
+		_, err = w.attach(w.plain, target, "blue")
+		w.must(err)
+		v.switchOver()
+		v.complete()
+		w.do(w.monitor(target))
+		w.nodes[nodeA] = gc.Silent
+		w.do(w.stop(v))
+
+		next := w.start(v, nodeC)
+		if got, err := w.attach(w.plain, next, "blue"); !errors.Is(err, vmipam.ErrOwnerRuns) {
+			t.Fatalf("while the source may run: got %v, %v", got, err)
+		}
+		w.end(source)
+		w.do(w.del(source))
+		if got, err := w.attach(w.plain, next, "blue"); err != nil || got[0] != had[0] {
+			t.Errorf("got %v, %v; want %v", got, err, had)
 		}
 	})
 }

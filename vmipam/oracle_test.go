@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -82,6 +83,7 @@ func (w *world) expect(p *pod, network string) func(got []netip.Addr) {
 		v.several = true
 	case p == v.target:
 		want = v.source.uses[network] // cases S2, K35
+	case w.hasUnrecordedMove(p, network):
 	case v.several && v.promised[network] != nil:
 		choice = w.read()
 		delete(v.promised, network)
@@ -98,6 +100,18 @@ func (w *world) expect(p *pod, network string) func(got []netip.Addr) {
 		p.uses[network] = got
 		w.promise(p, network)
 	}
+}
+
+// hasUnrecordedMove reports whether a migration has moved a link to this network, and the VM has stopped before its target's
+// promotion. The record then has the former network, and only a link's hashed name could show a restarted VM its address.
+func (w *world) hasUnrecordedMove(p *pod, network string) bool {
+	link := p.interfaces[network]
+	showsLink := func(o block.Owner) bool { return o.Network == network || (o.IfName == link && !guest.IsOrdinal(link)) }
+	return slices.ContainsFunc(p.vm.promised[network], func(addr netip.Addr) bool {
+		slot := w.read().slots[addr]
+		isShown := showsLink(slot.Active) || (!slot.Active.HasPod() && showsLink(slot.Alternate))
+		return slot.Active.VMIUID != p.VMIUID && !isShown
+	})
 }
 
 // promise notes that the addresses of p on a network have become its VM's.
