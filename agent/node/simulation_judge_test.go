@@ -486,6 +486,24 @@ func (w *world) isAboutForeignInterface(f audit.Finding) bool {
 	return false
 }
 
+// isClosedByForeignInterface reports whether a finding is about a lost block that stays closed, as it should, because a
+// running pod of the block's node has one of its addresses from another plugin.
+func (w *world) isClosedByForeignInterface(f audit.Finding) bool {
+	if f.AddressSpace != "" || f.Code != audit.BlockMissing {
+		return false
+	}
+	text, owner, _ := strings.Cut(f.Subject.Name, " of ")
+	cidr := netip.MustParsePrefix(text)
+	isInBlock := func(i *iface) bool { return i.isForeign && slices.ContainsFunc(i.addrs, cidr.Contains) }
+	hasAddress := func(s *sandbox) bool { return !s.isStopped && slices.ContainsFunc(s.interfaces, isInBlock) }
+	for _, n := range w.nodes {
+		if block.Host(n.name).String() == owner {
+			return slices.ContainsFunc(n.sandboxes, hasAddress)
+		}
+	}
+	return false
+}
+
 // checkAudit requires that the audit finds no problem in a cluster that has none.
 func (w *world) checkAudit() {
 	var s snapshot.Snapshot
@@ -499,7 +517,8 @@ func (w *world) checkAudit() {
 		// A write that was slow during a loss can leave a block behind its affinity, until its next allocation.
 		isSignOfLoss := f.Code == audit.AffinityAhead && !w.judge.lastLoss.IsZero()
 		isShared := slices.ContainsFunc(spaceNames, func(space string) bool { return w.isShared(place{space, f.Addr}) })
-		if f.Severity == audit.SeverityProblem && !w.isAboutForeignInterface(f) && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !isShared {
+		isOfOtherPlugin := w.isAboutForeignInterface(f) || w.isClosedByForeignInterface(f)
+		if f.Severity == audit.SeverityProblem && !isOfOtherPlugin && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !isShared {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}
