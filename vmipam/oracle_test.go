@@ -84,7 +84,7 @@ func (w *world) expect(p *pod, network string) func(got []netip.Addr) {
 	case p == v.target:
 		want = v.source.uses[network] // cases S2, K35
 	case w.hasUnrecordedMove(p, network):
-	case v.several && v.promised[network] != nil:
+	case (v.several || w.hasOlderOnLink(p, network)) && v.promised[network] != nil:
 		choice = w.read()
 		delete(v.promised, network)
 	default:
@@ -112,6 +112,17 @@ func (w *world) hasUnrecordedMove(p *pod, network string) bool {
 		isShown := showsLink(slot.Active) || (!slot.Active.HasPod() && showsLink(slot.Alternate))
 		return slot.Active.VMIUID != p.VMIUID && !isShown
 	})
+}
+
+// hasOlderOnLink reports whether the VM last ran with another link on this network, and still has the addresses that the
+// link of p had before that. They go before the promised ones.
+func (w *world) hasOlderOnLink(p *pod, network string) bool {
+	s := w.read()
+	isOnLink := func(addr netip.Addr) bool {
+		o := s.slots[addr].Active
+		return s.belongsTo(addr, p.vm) && o.Network == network && o.IfName == p.interfaces[network]
+	}
+	return !slices.ContainsFunc(p.vm.promised[network], isOnLink) && slices.ContainsFunc(slices.Collect(maps.Keys(s.slots)), isOnLink)
 }
 
 // promise notes that the addresses of p on a network have become its VM's.
