@@ -88,3 +88,10 @@ func TestOnlyOnePoolTakesOver(t *testing.T) {
 		}
 	}
 }
+
+func TestPoolOfAnotherAddressSpaceDoesNotTakeOver(t *testing.T) {
+	blue := valid("blue", "10.0.0.0/24", spec(func(s *Spec) { s.AddressSpace, s.AssignmentMode = "blue", Manual }))
+	if got := Decide([]Pool{deletedLAN(), blue}, Evidence{Ranges: []Range{blockOfLAN}})[1]; got.Succeeds != "" {
+		t.Errorf("got %+v", got)
+	}
+}
