@@ -71,21 +71,25 @@ spec:
       oldObject.endpoints.transformMapEntry(i, e, e.?conditions.?serving.orValue(true) && has(e.nodeName) && has(e.targetRef),
         {string(e.targetRef.name): e.?conditions.?terminating.orValue(false) ? '' : string(e.nodeName)})
   # A launcher that served with a state that was not its own is the target of a migration, and is about to be ready.
-  - name: arrivingIPs
+  - name: arriving
     expression: >-
-      variables.unserved.map(i, object.endpoints[i]).map(e,
-        !e.?conditions.?terminating.orValue(false) &&
-        variables.servedOn[?string(e.targetRef.name)].orValue(string(e.nodeName)) != e.nodeName,
-        string(e.addresses[0]))
+      variables.unserved.filter(i,
+        !object.endpoints[i].?conditions.?terminating.orValue(false) &&
+        variables.servedOn[?string(object.endpoints[i].targetRef.name)].orValue(string(object.endpoints[i].nodeName)) != object.endpoints[i].nodeName)
+  - name: arrivingIPs
+    expression: variables.arriving.map(i, string(object.endpoints[i].addresses[0]))
   - name: fallbacks
     expression: variables.unserved.filter(i, string(object.endpoints[i].addresses[0]) in variables.arrivingIPs)
   # The zone and the hints follow the node, because kube-proxy ignores all hints if one ready entry has none.
+  # A fallback that is not the target loses its node. So the next write does not take it for a target.
   mutations:
   - patchType: JSONPatch
     jsonPatch:
       expression: >-
         variables.fallbacks.map(i,
           JSONPatch{op: 'add', path: '/endpoints/%d/conditions'.format([i]), value: {'ready': false, 'serving': true, 'terminating': true}}) +
+        variables.fallbacks.map(i, !(i in variables.arriving),
+          JSONPatch{op: 'remove', path: '/endpoints/%d/nodeName'.format([i])}) +
         variables.copies.map(c,
           JSONPatch{op: 'copy', from: '/endpoints/%d/conditions'.format([c.from]), path: '/endpoints/%d/conditions'.format([c.to])}) +
         variables.copies.map(c,
