@@ -1,5 +1,5 @@
-# Refuses to delete a block with allocated addresses, because the block is their only record. Deleting the CRD does not
-# pass through admission, so Allod does not rely on this policy: see docs/security.md.
+# Refuses to delete a block with allocated addresses, because the block is their only record. It also refuses to delete
+# Allod's CRDs, because the objects that go with a CRD do not pass through admission. See docs/security.md.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -12,7 +12,13 @@ spec:
       apiVersions: ["*"]
       operations: [DELETE]
       resources: [ipamblocks, addressspaceblocks]
+    - apiGroups: [apiextensions.k8s.io]
+      apiVersions: ["*"]
+      operations: [DELETE]
+      resources: [customresourcedefinitions]
   variables:
+  - name: isCRD
+    expression: request.resource.resource == 'customresourcedefinitions'
   # A line that cannot be read counts as allocated (ipam/block/line.go).
   - name: isEmpty
     expression: dyn(oldObject).?spec.?slots.orValue([]).all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved') || line.contains(' type=foreign '))
@@ -25,10 +31,16 @@ spec:
       dyn(oldObject).metadata.?labels[?'ipam.allod.io/pool'].orValue('').matches('^(whereabouts|lb)-') &&
       dyn(request.options).?preconditions.?resourceVersion.hasValue()
   validations:
-  - expression: variables.isEmpty || variables.isAllowed || variables.isRollback
+  - expression: variables.isCRD || variables.isEmpty || variables.isAllowed || variables.isRollback
     message: >-
       the block has allocated IP addresses, and is their only record; see "kubectl allod show addresses".
       To delete it anyway, annotate it with ipam.allod.io/allow-deletion=true
+    reason: Forbidden
+  - expression: "!variables.isCRD || dyn(oldObject).spec.group != 'ipam.allod.io' || variables.isAllowed"
+    message: >-
+      the CRD has records that keep IP addresses from being lost or given twice. To keep Allod, apply its manifests again.
+      To remove it, apply them again and run "kubectl allod uninstall-cluster".
+      To delete the CRD anyway, annotate it with ipam.allod.io/allow-deletion=true
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -111,6 +111,10 @@ func (r *uninstaller) deleteCRDs(ctx context.Context) error {
 // deleteCRD deletes the CRD of a kind, and waits until it is gone. Pools have Allod's finalizer, which is
 // removed here because the collector has stopped.
 func (r *uninstaller) deleteCRD(ctx context.Context, kind string) error {
+	const allow = `{"metadata":{"annotations":{"ipam.allod.io/allow-deletion":"true"}}}` // for the policy allod-protect-blocks
+	if _, err := r.crds().Patch(ctx, crdName(kind), types.MergePatchType, []byte(allow), metav1.PatchOptions{}); ignoreNotFound(err) != nil {
+		return err
+	}
 	if err := ignoreNotFound(r.crds().Delete(ctx, crdName(kind), metav1.DeleteOptions{})); err != nil {
 		return err
 	}

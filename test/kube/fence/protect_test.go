@@ -6,13 +6,26 @@ package fence
 
 import (
 	"path/filepath"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-var _ = It("an administrator deletes a block with allocated addresses only after annotating it", func(ctx SpecContext) {
+const otherCRD = `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: ippools.example.com }
+spec:
+  group: example.com
+  scope: Cluster
+  names: { kind: IPPool, plural: ippools }
+  versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]
+`
+
+var _ = It("an administrator deletes a CRD, or a block with allocated addresses, only after annotating it", func(ctx SpecContext) {
 	const name = "allod-protect-blocks"
 	refused := MatchError(ContainSubstring("annotate it with ipam.allod.io/allow-deletion=true"))
 	stored := store(ctx, blockOf(me, pod(me)))
@@ -33,6 +46,17 @@ var _ = It("an administrator deletes a block with allocated addresses only after
 
 	By("deleting a block of an address space")
 	Expect(tryDelete(ctx, c.Kinds, store(ctx, inSpace("blue", blockOf(me, pod(me)))))).To(refused)
+
+	By("deleting CRDs")
+	crds := c.Kinds.Resource(schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"})
+	Expect(c.Server.Apply(ctx, []byte(otherCRD))).To(Succeed())
+	for _, crd := range must(crds.List(ctx, metav1.ListOptions{})).Items {
+		outcome := Succeed()
+		if strings.HasSuffix(crd.GetName(), ".ipam.allod.io") {
+			outcome = refused
+		}
+		Expect(crds.Delete(ctx, crd.GetName(), metav1.DeleteOptions{DryRun: dryRun})).To(outcome, crd.GetName())
+	}
 
 	By("rolling a migration from whereabouts back")
 	for _, pool := range []string{"whereabouts-10.200.0.0-16", "lb-10-200-0-0"} {

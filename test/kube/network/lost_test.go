@@ -179,8 +179,9 @@ var _ = Describe("after records were lost under running pods (INV-1)", Ordered, 
 		Expect(p.b.StartAgent(ctx)).To(Succeed())
 		startPods(ctx, p.a, p.b)
 
-		By("deleting the CRDs, which the policy does not stop")
+		By("deleting the CRDs against the policy")
 		crds := filepath.Join(p.Root, "manifests", "crds")
+		p.kubectl(ctx, "annotate", "-f", crds, "ipam.allod.io/allow-deletion=true")
 		causeFailedPass(ctx, func() { p.kubectl(ctx, "delete", "-f", crds, "--wait=false") })
 		removeFinalizer(ctx)
 		p.kubectl(ctx, "wait", "--for=delete", "-f", crds, "--timeout=2m")
