@@ -110,6 +110,7 @@ const (
 	restore      = "copy the datastore, then restore it from a backup and check again"
 	reportBug    = `report a bug with the output of "allod-agent bugreport"`
 	reportObject = "do not delete the object; undo any manual edit of it, or " + reportBug
+	keepPool     = `To keep the pool, run "kubectl get ippools.ipam.allod.io NAME -o yaml >pool.yaml" and "allod-agent apply -f pool.yaml"`
 	relabel      = "the next allocation or release in the block corrects the labels; if the problem remains, "
 )
 
@@ -264,9 +265,10 @@ var kinds = map[Code]advice{
 	},
 	PoolTerminating: {
 		severity:  SeverityProblem,
-		why:       "applying the pool again does not stop its deletion",
-		action:    `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it`,
-		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show addresses -A" lists them). To keep the pool, see docs/troubleshooting.md`,
+		why:       "kubectl apply does not stop its deletion",
+		action:    `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it. ` + keepPool,
+		embedded:  `run "allod-agent delete ippool/NAME", which completes the deletion or says what blocks it`,
+		collected: `nothing: the collector deletes the pool when none of its IPs is in use ("allod-agent show addresses -A" lists them). ` + keepPool,
 	},
 	BridgeMismatch: {
 		severity: SeverityProblem,

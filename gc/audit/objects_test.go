@@ -5,6 +5,7 @@ package audit
 import (
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -120,7 +121,7 @@ func TestActionsNameTheCommand(t *testing.T) {
 	} {
 		s.Embedded = embedded
 		ps := Objects(s, nil)
-		if len(ps) != 2 || ps[0].Action != want || ps[1].Action != `run "allod-agent delete ippool/gone", which completes the deletion or says what blocks it` {
+		if len(ps) != 2 || ps[0].Action != want || !strings.HasPrefix(ps[1].Action, `run "allod-agent delete ippool/gone"`) || strings.Contains(ps[1].Action, "ipam.allod.io gone") == embedded {
 			t.Errorf("embedded %v: %+v", embedded, ps)
 		}
 	}

@@ -28,7 +28,7 @@ func TestStandings(t *testing.T) {
 		"status removed":          {func(p *pool.Pool) { p.Status = pool.Status{Finalizer: true} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "its status was removed, or its activation was interrupted"}},
 		"changed with kubectl":    {func(p *pool.Pool) { p.Generation++ }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet" + advice}},
 		"finalizer missing":       {func(p *pool.Pool) { p.Status.Finalizer = false }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet (its finalizer is missing)" + advice}},
-		"being deleted, admitted": {func(p *pool.Pool) { p.Deleting = true }, snapshot.Standing{Status: "Terminating", Message: "it is being deleted, and applying it again does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"}},
+		"being deleted, admitted": {func(p *pool.Pool) { p.Deleting = true }, snapshot.Standing{Status: "Terminating", Message: "it is being deleted, and kubectl apply does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"}},
 		"disabled, admitted":      {func(p *pool.Pool) { p.Spec.Disabled = true }, snapshot.Standing{Status: "Disabled", Message: "it is disabled (spec.disabled)"}},
 		"disabled and changed":    {func(p *pool.Pool) { p.Spec.Disabled, p.Generation = true, 2 }, snapshot.Standing{Status: "Disabled", Message: "it is disabled (spec.disabled)"}},
 		"refused": {func(p *pool.Pool) {

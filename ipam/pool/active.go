@@ -22,7 +22,7 @@ func checkActive(p Pool, winner *Pool) string {
 	case p.CheckFeatures() != nil:
 		return p.CheckFeatures().Error()
 	case p.Deleting:
-		return "it is being deleted, and applying it again does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"
+		return "it is being deleted, and kubectl apply does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"
 	case p.Spec.Disabled:
 		return "it is disabled (spec.disabled)"
 	case p.Status.ObservedGeneration != p.Generation:

@@ -55,11 +55,12 @@ same manifests again to complete it.
 An object is replaced as a whole: a field that the manifest leaves out goes back to
 its default. Objects that no manifest names stay as they are. Labels, annotations and
 status in a manifest are ignored; those of the stored object stay. --dry-run lists
-each field that would change, with its old and its new value.
+each field that would change, with its old and its new value. apply refuses to replace
+MAC reservations by a list that shares neither a MAC address nor an IP with them.
 
 On Kubernetes apply also activates the pools, and updates the labels of the affected blocks.
 It warns if a pool with IPs in use loses its tunnel, its NAT or its use for pods, and if a pool
-contains addresses of nodes or Services.
+contains addresses of nodes or Services. A pool that is being deleted comes back with its IPs.
 
 The cidr of a pool can be widened if that overlaps no other pool, and narrowed if no IP
 outside is in use. Its ranges can change at any time; no owner loses its IP. On Kubernetes

@@ -19,6 +19,7 @@ const (
 	Unchanged  = "unchanged"
 	Replaced   = "replaced" // the stored object was unreadable
 	Admitted   = "admitted" // the pool is unchanged, and is active from now on
+	Restored   = "restored" // the pool was being deleted
 )
 
 // Applied is the result of apply for one object.

@@ -27,8 +27,8 @@ import (
 const MaxAttempts = 5
 
 // Apply implements Store. The API server has no transactions, so Apply writes nothing until the rules between
-// objects and a dry run have accepted all objects. Then it writes the objects in their order. Last it
-// activates the pools and labels the blocks.
+// objects and a dry run have accepted all objects. Then it restores the pools that are being deleted, and
+// writes the objects in their order. Last it activates the pools and labels the blocks.
 func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
 	before, err := c.Snapshot(ctx, p)
 	p.Clear()
@@ -40,7 +40,16 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 		return nil, cli.NothingChanged(err)
 	}
 	AnnounceResizes(p, rehearsed)
+	restored := listToRestore(before, objects)
+	for _, name := range restored {
+		p.Count("restoring pool %s", name)
+		err := c.restorePool(ctx, before, name)
+		if p.Clear(); err != nil {
+			return nil, fmt.Errorf("restore %s: %w. No IP is lost; apply the same manifests again", Ref{KindPool, name}, c.Diagnose(err))
+		}
+	}
 	done, err := c.writeAll(ctx, objects)
+	noteRestored(done, restored)
 	warnOfLostNetwork(done, before, objects)
 	if err != nil {
 		return done, err
@@ -53,8 +62,8 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 	return done, nil
 }
 
-// checkRulesBetweenObjects checks the rules that the API server cannot check by itself. A pool must not be in
-// deletion, a new gateway must not be allocated, a new block size must fit the existing blocks, and a new CIDR must
+// checkRulesBetweenObjects checks the rules that the API server cannot check by itself. A pool in deletion must be
+// one that can be restored, a new gateway must not be allocated, a new block size must fit the existing blocks, and a new CIDR must
 // have no obstacle. before is one address space of the store. It returns the pools of that space as they would be
 // after the writes and their activation.
 func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object, lacking map[pool.Feature][]string) ([]pool.Pool, error) {
@@ -68,11 +77,12 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		isGatewayNew := true
 		if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Name == next.Name }); i >= 0 {
 			old := pools[i]
-			if old.Deleting {
+			if old.Deleting && !canRestore(before, next) {
 				errs = append(errs, cli.WithSteps(fmt.Errorf("%s: it is being deleted", ref),
 					fmt.Sprintf(`wait until it is gone, and apply it again. To see what holds it, run "allod-agent delete %s"`, ref),
-					"if it was deleted by mistake, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"))
+					"if it was deleted by mistake, apply it with its old cidr, or rename the pool that has taken over"))
 			}
+			old.Deleting = false
 			isGatewayNew = old.Spec.Gateway != next.Spec.Gateway
 			pools[i] = withNewSpec(old, next.Spec)
 		} else {
@@ -169,7 +179,8 @@ func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot,
 		predicted, err := checkRulesBetweenObjects(before.In(space), objects, lacking)
 		pools, errs = append(pools, predicted...), append(errs, err)
 	}
-	errs = append(errs, checkNoGuards(refsOf(objects), slices.Concat(before.AllPools(), pools)))
+	errs = append(errs, checkNoGuards(refsOf(objects), slices.Concat(before.AllPools(), pools)),
+		checkNoListIsReplaced(before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)))
 	var done []Applied
 	for _, o := range objects {
 		a, err := c.writeObject(ctx, c.dryRun.Store(), o)
@@ -350,6 +361,7 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 		return nil, err
 	}
 	AnnounceResizes(p, done)
+	noteRestored(done, listToRestore(before, objects))
 	warnOfLostNetwork(done, before, objects)
 	c.warnOfOverlaps(ctx, done, objects)
 	c.warnOfOtherHolders(ctx, done, before, objects)

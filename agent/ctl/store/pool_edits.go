@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/macreserved"
@@ -100,6 +101,30 @@ func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []poo
 			}
 		}
 	}
+}
+
+// checkNoListIsReplaced refuses MAC reservations that would replace a stored list with which the applied ones share nothing.
+// That is another list under the same name, as a second import makes by default.
+func checkNoListIsReplaced(stored, applied []pool.Reservation) error {
+	macs, addrs, hasList := map[string]bool{}, map[netip.Addr]bool{}, map[string]bool{}
+	for _, r := range applied {
+		for _, e := range macreserved.ListAll(r) {
+			macs[e.MAC], addrs[e.Addr], hasList[r.Name] = true, true, true
+		}
+	}
+	var errs []error
+	for _, r := range stored {
+		entries := macreserved.ListAll(r)
+		if !hasList[r.Name] || len(entries) == 0 || slices.ContainsFunc(entries, func(e macreserved.Entry) bool { return macs[e.MAC] || addrs[e.Addr] }) {
+			continue
+		}
+		ref := Ref{KindReservation, r.Name}
+		errs = append(errs, cli.WithSteps(
+			fmt.Errorf("%s: it has other machines, which would all lose their MAC reservations, such as that of %s", ref, entries[0].Addr),
+			`to keep both lists, give the new one another name; "allod-agent import" has the flag --name`,
+			fmt.Sprintf(`to replace the stored list, first run "allod-agent delete %s"`, ref)))
+	}
+	return errors.Join(errs...)
 }
 
 // warnOfDroppedIPs warns about the IPs that lose their MAC reservations. apply replaces an object as a whole, and a new

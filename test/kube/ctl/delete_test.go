@@ -5,7 +5,10 @@
 package ctl
 
 import (
+	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -64,7 +67,7 @@ func TestDeletePool(t *testing.T) {
 }
 
 // delete completes the deletion of any pool that is marked as deleted. If the pool is in use,
-// delete names the users, and the pool cannot be applied.
+// delete names the users, and the pool cannot be applied with another CIDR.
 func TestDeleteCompletes(t *testing.T) {
 	o := administrator(t)
 	v4 := poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28")
@@ -72,7 +75,7 @@ func TestDeleteCompletes(t *testing.T) {
 	attach(t, "node-a", "web", 1)
 	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
 	o.run("", "delete", "ippool/v4").ends(1, "it is marked as deleted and allocates no new IPs, but is still in use: 1 IP is allocated")
-	o.apply(v4).ends(1, "nothing was changed: ippool/v4: it is being deleted")
+	o.apply(poolManifest("v4", "cidr: 10.64.0.0/23, blockSize: 28")).ends(1, "nothing was changed: ippool/v4: it is being deleted")
 	o.apply(poolManifest("next", "cidr: 10.64.0.0/16")).ends(0, "warning: ippool/next is not active and assigns no IP addresses: CIDROverlap")
 	detach(t, "node-a", "web")
 	o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
@@ -159,4 +162,69 @@ func TestDeletePoolWithReportedAddresses(t *testing.T) {
 
 	o.apply(v4 + apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 2")).ends(0)
 	o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
+}
+
+// apply brings back a pool that is being deleted, wherever the command is killed.
+func TestApplyRestoresAPool(t *testing.T) {
+	o := administrator(t)
+	file := filepath.Join(t.TempDir(), "pool.yaml")
+	lan := poolManifest("lan", "cidr: 10.64.0.0/24, blockSize: 28, ranges: [addresses: [10.64.0.0/25]]")
+	must(t, os.WriteFile(file, []byte(lan), 0o600))
+	pools := raw.Resource(v1alpha1.Resource(v1alpha1.KindPool))
+	for write, killed := 1, true; killed; write++ {
+		empty(t)
+		o.apply(lan).ends(0)
+		patch(t, v1alpha1.KindPool, "lan", `{"metadata":{"labels":{"team":"blue"},"annotations":{"note":"office"}}}`)
+		web := attach(t, "node-a", "web", 1).V4[0]
+		must(t, pools.Delete(t.Context(), "lan", metav1.DeleteOptions{}))
+		if write == 1 {
+			o.run("", "apply", "-f", file, "--dry-run").ends(0, "ippool/lan restored")
+		}
+		killed = o.killedAt(write, "apply", "-f", file)
+		o.run("", "who-has", web.Addr.String()).ends(0, "shop/web")
+		o.run("", "apply", "-f", file).ends(0).lacks("warning")
+
+		wantCondition(t, "lan", admitted)
+		stored, err := pools.Get(t.Context(), "lan", metav1.GetOptions{})
+		must(t, err)
+		if names := poolNames(t); names != "lan" || stored.GetLabels()["team"] != "blue" || stored.GetAnnotations()["note"] != "office" {
+			t.Errorf("the pools are %s, and lan is %v", names, stored)
+		}
+		if next := attach(t, "node-b", "next", 1).V4[0]; next.Addr == web.Addr {
+			t.Errorf("%s is given twice", web.Addr)
+		}
+		o.run("", "who-has", web.Addr.String()).ends(0, "shop/web")
+		if t.Failed() {
+			t.Fatalf("killed before write %d", write)
+		}
+	}
+	o.run("", "check").ends(0).lacks("notice Pool", "notice Affinity")
+}
+
+func TestApplyRestoresNoPoolThatCannotComeBack(t *testing.T) {
+	o := administrator(t)
+	lan := poolManifest("lan", "cidr: 10.64.0.0/24, blockSize: 28")
+	o.apply(lan).ends(0)
+	attach(t, "node-a", "web", 1)
+	patch(t, v1alpha1.KindPool, "lan", `{"metadata":{"finalizers":["example.com/audit","`+v1alpha1.PoolFinalizer+`"]}}`)
+	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "lan", metav1.DeleteOptions{}))
+	o.apply(lan).ends(1, "example.com/audit")
+
+	o.apply(poolManifest("office", "cidr: 10.64.0.0/24, blockSize: 28")).ends(0)
+	o.apply(lan).ends(1, "nothing was changed: ippool/lan: it is being deleted")
+	if names := poolNames(t); names != "lan office" {
+		t.Errorf("the pools are %s", names)
+	}
+}
+
+func TestApplyKeepsTheListOfAnEarlierImport(t *testing.T) {
+	o := administrator(t)
+	list := func(name, mac, ip string) string {
+		return fmt.Sprintf("---\n"+`{apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: %s}, spec: {hosts: [{mac: "02:00:00:00:00:%s", addresses: [10.64.0.%s]}]}}`+"\n", name, mac, ip)
+	}
+	o.apply(list("imported", "01", "1")).ends(0)
+	o.apply(list("imported", "02", "2")).ends(1, "nothing was changed", "10.64.0.1", "--name")
+	o.apply(list("imported", "01", "3")).ends(0, "configured")
+	o.apply(list("imported", "03", "3")).ends(0, "configured")
+	o.apply(list("imported", "02", "2")+list("moved", "03", "3")).ends(0, "configured", "created")
 }

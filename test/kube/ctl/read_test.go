@@ -94,7 +94,7 @@ func TestShowSaysWhoHandsOut(t *testing.T) {
 	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "v4", metav1.DeleteOptions{}))
 	o.run("", "show").ends(0, " Terminating")
 	o.run("", "check").ends(3, "PoolTerminating: pool v4", `"allod-agent delete ippool/v4", which completes the deletion`)
-	o.apply(v4).ends(1, "nothing was changed", `"allod-agent delete ippool/v4"`)
+	o.run("", "check").ends(3, "allod-agent apply -f pool.yaml")
 	o.run("", "delete", "ippools/v4").ends(0, "ippool/v4 deleted")
 	if left(t, v1alpha1.KindPool) != 0 {
 		t.Error("the pool is there")
