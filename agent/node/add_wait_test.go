@@ -131,6 +131,22 @@ func TestAddWaitsForAnEndingHolder(t *testing.T) {
 	}
 }
 
+// The limit is for all holders of an ADD together.
+func TestSecondHolderGetsTheRestOfTheLimit(t *testing.T) {
+	onMove(t, func(m *move) {
+		second := with(sandboxOwner("second"), func(o *block.Owner) { o.Node = "node-b" })
+		m.next.Annotations[annotation.AddrsKey] += ",10.0.0.6"
+		m.book("10.0.0.6", block.Workload, "net.second", second)
+		m.bookStatic()
+		result := m.beginAdd()
+		<-time.After(30 * time.Second)
+		m.sendHoldersDel()
+		if took, err := result(); !errors.Is(err, ipam.ErrAddressInUse) || took != 45*time.Second {
+			t.Errorf("got %v after %s", err, took)
+		}
+	})
+}
+
 func TestWaitDoesNotHoldUpTheHoldersDel(t *testing.T) {
 	onMove(t, func(m *move) {
 		m.start()
