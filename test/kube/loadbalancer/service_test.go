@@ -159,6 +159,9 @@ var (
 func (s service) events() (out []string) {
 	about := fmt.Sprintf("involvedObject.kind=Service,involvedObject.name=%s,involvedObject.uid=%s", s.name, s.uid)
 	for _, e := range suite.Must(s.c.core.CoreV1().Events(s.namespace).List(s.c.ctx, metav1.ListOptions{FieldSelector: about})).Items {
+		if e.Reason == "ClusterIPNotAllocated" { // The API server's periodic repair can meet a Service that is being created.
+			continue
+		}
 		for range max(e.Count, 1) {
 			out = append(out, fmt.Sprintf("%s %s: %s", e.Type, e.Reason, e.Message))
 		}
