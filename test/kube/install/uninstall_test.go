@@ -156,8 +156,8 @@ func TestUninstallCluster(t *testing.T) {
 		kubectl(obstacle.remedy)
 	}
 
-	// The enabled pool, two DaemonSets, the block, the Deployment, the Lease, eleven CRDs, the pool's finalizer.
-	const allWrites = 18
+	// The enabled pool, two DaemonSets, the block, the Deployment, the Lease, two for each of eleven CRDs, the pool's finalizer.
+	const allWrites = 29
 	failed := 0
 	for out := uninstall(); out.Exit != 0; out = uninstall() {
 		if failed++; failed > allWrites || !strings.Contains(out.Stderr, "run the same command again") {
