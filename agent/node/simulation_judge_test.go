@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
@@ -505,13 +504,6 @@ func (w *world) isClosedByForeignInterface(f audit.Finding) bool {
 	return false
 }
 
-// isHiddenByStatus reports whether a finding is about a VM's address in a named space that its launcher's status has too.
-// The finding is true. But the collector keeps that address, as isNeeded allows, because a status names no space.
-func (w *world) isHiddenByStatus(f audit.Finding) bool {
-	guest := w.objects.pods[w.objects.vm.guestPod]
-	return f.AddressSpace != "" && f.Reason == gc.InterfaceGone && f.Allocation.Slot.OfVM() && slices.Contains(guest.status, f.Addr)
-}
-
 // checkAudit requires that the audit finds no problem in a cluster that has none.
 func (w *world) checkAudit() {
 	var s snapshot.Snapshot
@@ -526,7 +518,7 @@ func (w *world) checkAudit() {
 		isSignOfLoss := f.Code == audit.AffinityAhead && !w.judge.lastLoss.IsZero()
 		isShared := slices.ContainsFunc(spaceNames, func(space string) bool { return w.isShared(place{space, f.Addr}) })
 		isOfOtherPlugin := w.isAboutForeignInterface(f) || w.isClosedByForeignInterface(f)
-		if f.Severity == audit.SeverityProblem && !isOfOtherPlugin && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !isShared && !w.isHiddenByStatus(f) {
+		if f.Severity == audit.SeverityProblem && !isOfOtherPlugin && !lacksSpaceLabel && !isOfServices && !isSignOfLoss && !isShared {
 			w.fail(auditFails, f.Addr.String(), "%s: %s: %s", f.Code, f.Object, f.What)
 		}
 	}
