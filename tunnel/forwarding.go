@@ -12,7 +12,7 @@ import (
 // planForwarding plans the sysctls and the rules of one family.
 func (p *planner) planForwarding(f pool.Family) {
 	table := p.buildTable(f)
-	hasRules := len(table.Masquerade) > 0 || table.Sources != nil || table.Port != 0
+	hasRules := len(table.Masquerade) > 0 || table.Sources != nil || table.FiltersSenders()
 	if hasRules {
 		p.Tables = append(p.Tables, table)
 	}
@@ -49,7 +49,7 @@ func (p *planner) needsLooseFilter(t Table) bool {
 }
 
 // buildTable returns the nftables table of a family: NAT for pods, the tunnel addresses as sources for the host's
-// packets, and the VXLAN packets that are not tracked.
+// packets, and the filter for the packets of tunnels.
 func (p *planner) buildTable(f pool.Family) Table {
 	t := Table{Family: f, RandomPorts: p.node.RandomPorts}
 	p.planNAT(&t)
@@ -58,8 +58,6 @@ func (p *planner) buildTable(f pool.Family) Table {
 			t.Sources = append(t.Sources, a)
 		}
 	}
-	if vxlan := p.links[VXLAN]; pool.FamilyOf(vxlan.Local) == f {
-		t.VNI, t.Port = vxlan.VNI, vxlan.Port
-	}
+	p.planSenders(&t)
 	return t
 }

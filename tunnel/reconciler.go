@@ -128,7 +128,7 @@ func (r *Reconciler) Masquerades(want State) bool {
 		if len(w.Masquerade) == 0 {
 			continue
 		}
-		if !slices.ContainsFunc(r.have.Tables, func(t Table) bool { return isDeepEqual(t, w) }) {
+		if !slices.ContainsFunc(r.have.Tables, w.hasSameRules) {
 			return false
 		}
 	}

@@ -175,7 +175,12 @@ type Table struct {
 	// VXLAN packets with VNI and Port are not tracked (case T35). Both are 0 if the underlay has
 	// the other family.
 	VNI, Port int
-	Altered   bool
+	HasIPIP   bool
+	// Only the machines in Subnet, and Senders, may send to the VXLAN and IPIP links. Subnet is that of the underlay
+	// address, or zero. Senders are the other nodes' addresses outside it, sorted.
+	Subnet  netip.Prefix
+	Senders []netip.Addr
+	Altered bool
 }
 
 // Firewall has Allod's rules in the FORWARD chain of iptables. They accept packets from and to

@@ -172,7 +172,7 @@ func (t *Tracker) Needs(shared Cluster, n Node) Needs {
 }
 
 // Follow is [Reconciler.Follow] for the tracked cluster, and returns all that it has done. A resync plans the whole
-// cluster and reads the kernel. Otherwise the State of the result may have the peers and routes of an excerpt only.
+// cluster and reads the kernel. Otherwise the State of the result may have only an excerpt's peers, senders and routes.
 // All calls must pass the same r, and nobody else may write through it.
 func (t *Tracker) Follow(r *Reconciler, shared Cluster, n Node, resync bool) (*Desired, Outcome) {
 	n.Broken, n.Host.WireGuard = r.broken, t.sessions
@@ -240,6 +240,10 @@ func (d *Desired) hasSameFrame(other *Desired) bool {
 	frameOf := func(of *Desired) Desired {
 		s, e := of.State, of.Endpoint
 		s.FDB, s.Neighbours, s.Peers, s.Routes = nil, nil, nil, nil
+		s.Tables = slices.Clone(s.Tables)
+		for i := range s.Tables {
+			s.Tables[i].Senders = nil
+		}
 		e.HostRoutes, e.Problems = nil, nil
 		return Desired{State: s, Endpoint: e, inUse: of.inUse, live: of.live, needs: of.needs, isEntangled: of.isEntangled}
 	}

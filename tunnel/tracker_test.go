@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/tunnel/tunneltest"
 )
 
-// modelKernel keeps what is written, and treats WireGuard's prefixes as the real kernel does.
+// modelKernel keeps what is written, and treats WireGuard's prefixes and a table's senders as the real kernel does.
 type modelKernel struct{ tunnel.State }
 
 func (k *modelKernel) Read(tunnel.State) (tunnel.State, error) { return k.State, nil }
@@ -50,7 +50,7 @@ func (k *modelKernel) Write(c tunnel.Change) error {
 	case tunnel.RoutingRule:
 		k.RoutingRules = applyTo(k.RoutingRules, c)
 	case tunnel.Table:
-		k.Tables = applyTo(k.Tables, c)
+		k.writeTable(c)
 	case tunnel.Firewall:
 		k.Firewalls = applyTo(k.Firewalls, c)
 	case tunnel.StrayPrefix:
@@ -59,6 +59,21 @@ func (k *modelKernel) Write(c tunnel.Change) error {
 		k.writePeer(o, c.New != nil)
 	}
 	return nil
+}
+
+func (k *modelKernel) writeTable(c tunnel.Change) {
+	if added, removed, ok := c.SenderChanges(); ok {
+		had := k.Tables[slices.IndexFunc(k.Tables, func(t tunnel.Table) bool { return t.Family == c.New.(tunnel.Table).Family })]
+		t := had
+		t.Senders = nil
+		for _, a := range slices.SortedFunc(slices.Values(slices.Concat(had.Senders, added)), netip.Addr.Compare) {
+			if !slices.Contains(removed, a) {
+				t.Senders = append(t.Senders, a)
+			}
+		}
+		c = tunnel.Change{Old: had, New: t}
+	}
+	k.Tables = applyTo(k.Tables, c)
 }
 
 func (k *modelKernel) takePrefixes(prefixes []netip.Prefix) {
@@ -235,6 +250,9 @@ func (w *tracked) wantWholePlan(t *rapid.T, resync bool) *tunnel.Desired {
 	if missed := tunnel.Diff(w.kernel.State, want.State); len(missed) > 0 || o.Failed != nil || len(o.Repaired) > 0 {
 		t.Fatalf("the kernel still needs %v; failed: %v; counted as repairs: %v", missed, o.Failed, o.Repaired)
 	}
+	if !w.reconciler.Masquerades(got.State) {
+		t.Fatal("the masquerade counts as missing")
+	}
 	describe := func(d *tunnel.Desired) string {
 		text := fmt.Sprintln(d.Endpoint, d.Outranked, d.Reached, d.Unreachable, d.RouteCounts, lastingProblems(*d))
 		for i := range 8 {
@@ -258,6 +276,9 @@ func TestTrackerEqualsWholePlan(t *testing.T) {
 		inactive.Status = pool.Status{}
 		c.Pools = append(c.Pools, inactive)
 		w := newTracked(c)
+		if rapid.Bool().Draw(t, "nodes in other subnets") {
+			w.node.Host.Segments[0].Network = prefix("192.0.2.8/30")
+		}
 		plan := w.wantWholePlan(t, false)
 		isPlanned := true
 		for range rapid.IntRange(10, 40).Draw(t, "steps") {
@@ -296,14 +317,20 @@ func TestCostOfOneChange(t *testing.T) {
 	for name, m := range map[string]mode{"VXLAN": tunneltest.VXLAN, "direct": tunneltest.CrossSubnet, "WireGuard": tunneltest.Required} {
 		joined := m.Cluster(0)
 		tunneltest.Join(&joined, tunneltest.Node(newNode))
-		events := map[string]func(w *tracked, add bool){
-			"a node joins and leaves": func(w *tracked, add bool) {
-				e := &joined.Endpoints[0]
-				if !add {
-					e = nil
+		joinAt := func(underlay tunnel.Pair) func(*tracked, bool) {
+			e := joined.Endpoints[0]
+			e.Underlay = underlay
+			return func(w *tracked, add bool) {
+				if add {
+					w.SetEndpoint(e.Node, &e)
+				} else {
+					w.SetEndpoint(e.Node, nil)
 				}
-				w.SetEndpoint(joined.Endpoints[0].Node, e)
-			},
+			}
+		}
+		events := map[string]func(w *tracked, add bool){
+			"a node joins and leaves":                   joinAt(joined.Endpoints[0].Underlay),
+			"a node in another subnet joins and leaves": joinAt(pair("203.0.113.9")),
 			"another node claims a block": func(w *tracked, add bool) {
 				a := tunneltest.Affinity("node-3", "10.100.0.0/26", 1)
 				if !add {

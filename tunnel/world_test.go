@@ -117,6 +117,12 @@ func (a *agent) allowed(k tunnel.PublicKey) []netip.Prefix {
 	return nil
 }
 
+// accepts reports whether the agent's filter passes the VXLAN and IPIP packets of another.
+func (a *agent) accepts(from *agent) bool {
+	t, source := a.kernel.Tables[0], from.Host.Addrs.V4
+	return t.Subnet.Contains(source) || slices.Contains(t.Senders, source)
+}
+
 // send returns the way of a packet between two pods, and whether the packet arrives. held is the
 // index of the family in Node.Held.
 func (a *agent) send(to *agent, held int) (tunnel.Encap, bool) {
@@ -127,9 +133,9 @@ func (a *agent) send(to *agent, held int) (tunnel.Encap, bool) {
 	})
 	switch encap := tunnel.EncapOf(r.Link); encap {
 	case tunnel.VXLAN:
-		return encap, receives && nextHop(a.kernel, dst.Addr) == to.Host.Addrs.V4
+		return encap, receives && to.accepts(a) && nextHop(a.kernel, dst.Addr) == to.Host.Addrs.V4
 	case tunnel.IPIP:
-		return encap, receives && r.Via == to.Host.Addrs.V4
+		return encap, receives && to.accepts(a) && r.Via == to.Host.Addrs.V4
 	case tunnel.WireGuard:
 		return encap, receives && slices.Contains(a.allowed(to.publicKey()), dst.Block) && slices.Contains(to.allowed(a.publicKey()), src.Block)
 	default:

@@ -91,7 +91,8 @@ func (k *Kernel) Close() {
 // Read implements tunnel.Kernel. If want has a link, Read also deletes the nexthop objects that no route needs.
 func (k *Kernel) Read(want tunnel.State) (tunnel.State, error) {
 	have := tunnel.State{Sysctls: k.readSysctls(want.Sysctls)}
-	have.Tables, have.Firewalls = readRules(want)
+	const withSenders = true
+	have.Tables, have.Firewalls = readRules(want, withSenders)
 	var err error
 	if have.Links, err = k.readLinks(want.Links); err != nil {
 		return have, fmt.Errorf("read links: %w", err)
@@ -139,7 +140,11 @@ func (k *Kernel) Write(c tunnel.Change) (err error) {
 	case tunnel.RoutingRule:
 		err = applyChange(c, k.putRoutingRule, k.removeRoutingRule)
 	case tunnel.Table:
-		err = applyChange(c, putTable, removeTable)
+		if added, removed, ok := c.SenderChanges(); ok {
+			err = changeSenders(o.Family, added, removed)
+		} else {
+			err = applyChange(c, putTable, removeTable)
+		}
 	case tunnel.Firewall:
 		err = applyChange(c, putFirewall, removeFirewall)
 	}

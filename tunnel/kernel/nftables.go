@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -32,8 +33,8 @@ func tableOf(f pool.Family, name string) *nftables.Table {
 
 // readRules returns Allod's tables and its rules in the FORWARD chains. Rules that cannot be read
 // count as missing, so that a kernel without nftables still gets its routes. A write then tells the
-// reason.
-func readRules(want tunnel.State) (tables []tunnel.Table, firewalls []tunnel.Firewall) {
+// reason. Without withSenders, a table is taken to have the wanted Senders.
+func readRules(want tunnel.State, withSenders bool) (tables []tunnel.Table, firewalls []tunnel.Firewall) {
 	conn, err := dialNftables()
 	if err != nil {
 		return nil, nil
@@ -41,6 +42,9 @@ func readRules(want tunnel.State) (tables []tunnel.Table, firewalls []tunnel.Fir
 	defer func() { _ = conn.CloseLasting() }()
 	for _, f := range tunnel.Families() {
 		if t, ok := readTable(conn, f, want.Tables); ok {
+			if withSenders {
+				t = readSenders(conn, t)
+			}
 			tables = append(tables, t)
 		}
 		if fw, ok := readFirewall(conn, f, want.Firewalls); ok {
@@ -54,15 +58,19 @@ func readRules(want tunnel.State) (tables []tunnel.Table, firewalls []tunnel.Fir
 // kernel answers each of its rules. The default size fails at about a hundred rules.
 const socketBuffer = 32 << 20
 
-// dialNftables returns a connection for one task. The caller calls CloseLasting.
+// connectNftables returns a connection for one task. The caller calls CloseLasting.
 //
 // The kernel can refuse a whole transaction with one error, and the library then waits for an answer
-// to each of its messages. The deadline ends that wait. The usual cause, a missing module nf_tables,
-// is found beforehand by a read.
-func dialNftables() (*nftables.Conn, error) {
-	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(func(c *netlink.Conn) error {
+// to each of its messages. The deadline ends that wait.
+func connectNftables() (*nftables.Conn, error) {
+	return nftables.New(nftables.AsLasting(), nftables.WithSockOptions(func(c *netlink.Conn) error {
 		return errors.Join(c.SetDeadline(time.Now().Add(socketTimeout)), c.SetReadBuffer(socketBuffer), c.SetWriteBuffer(socketBuffer))
 	}))
+}
+
+// dialNftables is connectNftables with a read that finds the usual cause of that wait, a missing module nf_tables.
+func dialNftables() (*nftables.Conn, error) {
+	conn, err := connectNftables()
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +84,11 @@ func dialNftables() (*nftables.Conn, error) {
 // runTransaction applies the changes of fill at once. Each transaction has a connection of its own,
 // because a connection keeps its first error.
 func runTransaction(fill func(*nftables.Conn) error) error {
-	conn, err := dialNftables()
+	return runTransactionOn(dialNftables, fill)
+}
+
+func runTransactionOn(connect func() (*nftables.Conn, error), fill func(*nftables.Conn) error) error {
+	conn, err := connect()
 	if err != nil {
 		return reduceToErrno(err)
 	}
@@ -93,6 +105,21 @@ func reduceToErrno(err error) error {
 		return fmt.Errorf("nftables: %w", errno)
 	}
 	return err
+}
+
+// writeElements passes the values to write, which adds elements to a set or deletes them.
+func writeElements[T any](write func(*nftables.Set, []nftables.SetElement) error, set *nftables.Set, values []T, keyOf func(T) []byte) error {
+	const perMessage = 1000 // a netlink attribute holds 64 KiB
+	for some := range slices.Chunk(values, perMessage) {
+		elements := make([]nftables.SetElement, len(some))
+		for i, value := range some {
+			elements[i].Key = keyOf(value)
+		}
+		if err := write(set, elements); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // hasSameRules compares present rules with wanted ones. Counters do not matter.
@@ -133,6 +160,16 @@ func (s side) matchPrefix(p netip.Prefix) rule {
 func matchProtocol(protocol byte) rule {
 	return rule{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, matchBytes([]byte{protocol})}
 }
+
+// matchUDPPort matches the destination port.
+func matchUDPPort(port int) rule {
+	return append(matchProtocol(unix.IPPROTO_UDP), loadTransport(2, 2), matchBytes(binary.BigEndian.AppendUint16(nil, uint16(port))))
+}
+
+// loadVNI loads the VNI of a VXLAN packet, in the form of encodeVNI.
+func loadVNI() *expr.Payload { return loadTransport(12, 3) }
+
+func encodeVNI(vni int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(vni))[1:] }
 
 func loadTransport(offset, size uint32) *expr.Payload {
 	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}

@@ -4,7 +4,9 @@ package kernel
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 
@@ -63,8 +65,12 @@ func chainsOf(t tunnel.Table) (chains []chain) {
 			chain{&nftables.Chain{Table: table, Name: untranslatedChain}, untranslatedRules(t)})
 	}
 	add("after-nat", nftables.ChainTypeFilter, nftables.ChainHookPostrouting, afterNAT, afterNATRules(t))
-	add("prerouting", nftables.ChainTypeFilter, nftables.ChainHookPrerouting, *nftables.ChainPriorityRaw, notrackRules(t))
+	add("prerouting", nftables.ChainTypeFilter, nftables.ChainHookPrerouting, *nftables.ChainPriorityRaw, slices.Concat(notrackRules(t), unpackedIPIPRules(t)))
 	add("output", nftables.ChainTypeFilter, nftables.ChainHookOutput, *nftables.ChainPriorityRaw, notrackRules(t))
+	if t.FiltersSenders() {
+		chains = append(chains, chain{&nftables.Chain{Table: tableOf(t.Family, tunnel.TableName), Name: sendersChain}, allowedSenderRules(t)})
+	}
+	add("input", nftables.ChainTypeFilter, nftables.ChainHookInput, *nftables.ChainPriorityFilter, tunnelInputRules(t))
 	return chains
 }
 
@@ -155,8 +161,7 @@ func notrackRules(t tunnel.Table) []rule {
 	if t.Port == 0 {
 		return nil
 	}
-	return []rule{append(matchProtocol(unix.IPPROTO_UDP),
-		loadTransport(2, 2), matchBytes(binary.BigEndian.AppendUint16(nil, uint16(t.Port))), // the destination port
+	return []rule{append(matchUDPPort(t.Port),
 		loadTransport(8, 8), matchBytes(binary.BigEndian.AppendUint32([]byte{0x08, 0, 0, 0}, uint32(t.VNI)<<8)), // the VXLAN header
 		&expr.Notrack{},
 	)}
@@ -170,22 +175,25 @@ func readTable(conn *nftables.Conn, f pool.Family, want []tunnel.Table) (t tunne
 		return t, false
 	}
 	for _, w := range want {
-		if w.Family == f && table.Flags == 0 && hasChains(conn, table, chainsOf(w)) {
+		if w.Family == f && table.Flags == 0 && hasContent(conn, table, w) {
 			return w, true
 		}
 	}
 	return tunnel.Table{Family: f, Altered: true}, true
 }
 
-// hasChains reports whether the table has exactly these chains. It lists no chains, because
+// hasContent reports whether the table has exactly the chains and sets of want. It lists no chains, because
 // kube-proxy can have a hundred thousand.
-func hasChains(conn *nftables.Conn, table *nftables.Table, want []chain) bool {
-	// Use counts the objects of the table. The library reads it in the wrong byte order.
-	objects := binary.BigEndian.Uint32(binary.NativeEndian.AppendUint32(nil, table.Use))
-	if int(objects) != len(want) {
+func hasContent(conn *nftables.Conn, table *nftables.Table, want tunnel.Table) bool {
+	chains := chainsOf(want)
+	objects := len(chains)
+	if want.FiltersSenders() {
+		objects++ // the set, which cannot be deleted while a rule uses it
+	}
+	if int(fromNetworkOrder(table.Use)) != objects {
 		return false
 	}
-	for _, w := range want {
+	for _, w := range chains {
 		c, err := conn.ListChain(table, w.Name)
 		if err != nil || !reflect.DeepEqual(c, w.Chain) {
 			return false
@@ -208,6 +216,12 @@ func putTable(old *tunnel.Table, t tunnel.Table) error {
 		}
 		conn.DelTable(table)
 		conn.AddTable(table)
+		if t.FiltersSenders() {
+			set := sendersSetOf(t.Family)
+			if err := errors.Join(conn.AddSet(set, nil), writeElements(conn.SetAddElements, set, t.Senders, netip.Addr.AsSlice)); err != nil {
+				return err
+			}
+		}
 		addChains(conn, chainsOf(t)...)
 		return nil
 	})

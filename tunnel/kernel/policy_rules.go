@@ -132,10 +132,7 @@ func (t PolicyTable) tunnelRules() (rules []rule) {
 		}
 	}
 	for _, v := range t.Other.VXLAN {
-		rules = append(rules, slices.Concat(matchProtocol(unix.IPPROTO_UDP), rule{
-			loadTransport(2, 2), matchBytes(binary.BigEndian.AppendUint16(nil, uint16(v.Port))),
-			loadTransport(12, 3), matchBytes(binary.BigEndian.AppendUint32(nil, uint32(v.VNI))[1:]),
-		}, goTo(forgedChain)))
+		rules = append(rules, slices.Concat(matchUDPPort(v.Port), rule{loadVNI(), matchBytes(encodeVNI(v.VNI))}, goTo(forgedChain)))
 	}
 	if t.Other.HasIPIP {
 		rules = append(rules, slices.Concat(matchFamily(unix.NFPROTO_IPV4), matchProtocol(unix.IPPROTO_IPIP), goTo(forgedChain)))

@@ -135,17 +135,7 @@ func putLinkSet(conn *nftables.Conn, name string, links []string) error {
 		return err
 	}
 	conn.FlushSet(set)
-	const perMessage = 1000 // a netlink attribute holds 64 KiB
-	for some := range slices.Chunk(links, perMessage) {
-		elements := make([]nftables.SetElement, len(some))
-		for i, link := range some {
-			elements[i].Key = paddedName(link)
-		}
-		if err := conn.SetAddElements(set, elements); err != nil {
-			return err
-		}
-	}
-	return nil
+	return writeElements(conn.SetAddElements, set, links, paddedName)
 }
 
 // RemoveEnforcerTable deletes the table of kube-network-policies. All connections then pass.

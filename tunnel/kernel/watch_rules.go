@@ -27,8 +27,9 @@ func (k *Kernel) HaveRulesChanged(want tunnel.State, h tunnel.Host) bool {
 	}
 	k.generation = generation
 
+	const withSenders = false // their number grows with the cluster, and want may have only some
 	var have tunnel.State
-	have.Tables, have.Firewalls = readRules(want)
+	have.Tables, have.Firewalls = readRules(want, withSenders)
 	if len(tunnel.Diff(have, tunnel.State{Tables: want.Tables, Firewalls: want.Firewalls})) > 0 {
 		return true
 	}

@@ -256,7 +256,7 @@ func (n *Network) openKernel() (err error) {
 }
 
 // noteWrites logs and counts the changes of the kernel, and notes what they have made outdated. After a write of a
-// table or a repair, recoverFlows has to look for flows without NAT.
+// table's rules or a repair, recoverFlows has to look for flows without NAT.
 func (n *Network) noteWrites(ctx context.Context, o tunnel.Outcome, took time.Duration) {
 	n.agent.Metrics.Synced(o, took)
 	for _, c := range o.Written {
@@ -265,7 +265,8 @@ func (n *Network) noteWrites(ctx context.Context, o tunnel.Outcome, took time.Du
 		case tunnel.Sysctl:
 			n.agent.Log.InfoContext(ctx, "changed a sysctl", "name", "net/"+o.Path, "value", o.Value)
 		case tunnel.Table:
-			n.flowsChecked = false
+			_, _, keepsRules := c.SenderChanges()
+			n.flowsChecked = n.flowsChecked && keepsRules
 		case tunnel.Link:
 			n.sessionsRead = false
 		case tunnel.Peer:
