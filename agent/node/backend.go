@@ -5,6 +5,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,7 @@ type backend struct {
 	cluster         cluster
 	stopping        chan struct{} // closed when the agent stops, which ends the waits of ADDs
 	turns           turns
+	podTurns        turns // for ADDs, by the pod's UID in place of a container ID
 	nodeRecovery    *recovery.Node
 	ledger          *ledger.Ledger
 	dels            servedDels
@@ -150,6 +152,12 @@ func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addSta
 		return reply, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", errDelMeanwhile, r.Attachment)}
 	}
 	state.delsBefore = new(s.dels.count())
+	// The ADD of a forgotten sandbox may still be running. The next sandbox must see its entry, or be seen by it.
+	leavePod, err := s.podTurns.take(ctx, agentapi.Attachment{ContainerID: cmp.Or(r.Pod.UID, r.ContainerID), IfName: r.IfName})
+	if err != nil {
+		return reply, fmt.Errorf("%w (ADD %s)", err, r.Attachment)
+	}
+	defer leavePod()
 	unlock, err := s.lockHost(ctx)
 	if err != nil {
 		return reply, err
@@ -162,6 +170,9 @@ func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addSta
 		// to it. That sandbox may have had its DEL meanwhile, and then needs another one (case S1).
 		s.dels.markAllUncertain()
 		return space.repeatInOutage(ctx, r, err)
+	}
+	if len(reply.OldLinks) > 0 {
+		return reply, nil
 	}
 	s.dels.forget(r.Attachment, r.Pod.UID)
 	if space.awaitNetwork == nil {

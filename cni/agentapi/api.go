@@ -41,6 +41,10 @@ type (
 	ProbeReport = protocol.ProbeReport
 	// Stranger is a machine that has answered a probe for an address.
 	Stranger = protocol.Stranger
+	// Netns identifies the network namespace of a sandbox.
+	Netns = protocol.Netns
+	// OldLink is the interface of a sandbox that the runtime has given up without a DEL.
+	OldLink = protocol.OldLink
 	// CheckRequest has the addresses of the attachment's interface.
 	CheckRequest = protocol.CheckRequest
 	// DelRequest asks for the release of an attachment.

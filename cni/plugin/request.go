@@ -96,7 +96,7 @@ func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
 
 // addInSpace sends r to b, and checks the address space of the reply.
 func addInSpace(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) (agentapi.AddReply, error) {
-	reply, err := b.Add(ctx, r)
+	reply, err := AddWithoutOldLinks(ctx, b, r, removeOldLink)
 	if err != nil {
 		return reply, err
 	}

@@ -6,7 +6,9 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/block"
 )
@@ -38,6 +40,8 @@ type Entry struct {
 	GuestIPs  []GuestIP `json:"leases,omitempty"`
 	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
 	Role      Role      `json:"role,omitempty"`  // "" if an older version has written the entry
+	// Netns is unknown if the entry comes from records, or from an older version.
+	Netns agentapi.Netns `json:"netns,omitzero"`
 	// Routers are the gateways of the interface's routes.
 	Routers []netip.Addr `json:"routers,omitempty"`
 	// IsGuess says that the entry comes from a record which was made from the pod's report. Its network and its address
@@ -185,6 +189,22 @@ func (e Entry) IsReplacedBy(next Entry) bool {
 	}
 	sharesAddress := slices.ContainsFunc(next.Addresses, func(a Address) bool { return e.Has(a.Addr) })
 	return e.IsOf(next.Attachment()) || (e.isOtherSandboxOfPod(next) && (e.IfName == next.IfName || sharesAddress))
+}
+
+// IsInOtherNetnsOfPod reports whether e and other are of two sandboxes of one pod, in two known network namespaces.
+func (e Entry) IsInOtherNetnsOfPod(other Entry) bool {
+	return e.isOtherSandboxOfPod(other) && e.Netns.IsKnown() && other.Netns.IsKnown() && e.Netns.Inode != other.Netns.Inode
+}
+
+// HasLaterNetnsThan reports whether e is of a later sandbox of the same pod, which may still be starting. A time in the
+// future shows no order, because the clock has been set back since.
+func (e Entry) HasLaterNetnsThan(other Entry, now time.Time) bool {
+	return e.IsInOtherNetnsOfPod(other) && other.Netns.MountedAt < e.Netns.MountedAt && e.Netns.MountedAt <= now.UnixNano()
+}
+
+// AsOldLink returns the interface of e, for the plugin that has to delete it.
+func (e Entry) AsOldLink() agentapi.OldLink {
+	return agentapi.OldLink{Netns: e.Netns, IfName: e.IfName, MainPlugin: e.Wiring.Plugin}
 }
 
 func (e Entry) isOtherSandboxOfPod(other Entry) bool {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/hostlink"
@@ -108,7 +109,7 @@ func (rec *Recorder) Admit(ctx context.Context, p podrequest.Request) (who Appli
 	who = Applicant{static: p.Addrs, launcher: p.Meta.Launcher}
 	who.entry = newEntry(rec.Space, addsteps.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
 	who.entry.Wiring, who.entry.Routers = findWiring(p.AddRequest, hostlink.FindDefault), p.Routers
-	who.entry.Role = findRole(p.IfName, p.Meta)
+	who.entry.Role, who.entry.Netns = findRole(p.IfName, p.Meta), p.Netns
 	if err := rec.checkNotLate(ctx, who.entry); err != nil {
 		return who, err
 	}
@@ -148,11 +149,12 @@ func newEntry(space string, o block.Owner, keeper block.Keeper, l *vmipam.Launch
 // checkNotLate fails an ADD that would take the addresses of a later sandbox of its pod, because its DEL would free them.
 // The kubelet stops a sandbox before it creates the next one, so such an ADD is for one that the runtime has given up.
 func (rec *Recorder) checkNotLate(ctx context.Context, e ledger.Entry, recorded ...ledger.Entry) error {
-	for _, other := range append(rec.Ledger.Select(func(other ledger.Entry) bool { return other.IsReplacedBy(e) }), recorded...) {
-		if !other.IsReplacedBy(e) || other.ContainerID == e.ContainerID || other.ContainerID == "" {
+	isAtStake := func(other ledger.Entry) bool { return other.IsReplacedBy(e) || other.IsInOtherNetnsOfPod(e) }
+	for _, other := range append(rec.Ledger.Select(isAtStake), recorded...) {
+		if !isAtStake(other) || other.ContainerID == e.ContainerID || other.ContainerID == "" {
 			continue
 		}
-		if rec.Ledger.IsLate(e, other) || rec.IsCurrent(ctx, other) {
+		if other.HasLaterNetnsThan(e, time.Now()) || rec.Ledger.IsLate(e, other) || rec.IsCurrent(ctx, other) {
 			return fmt.Errorf("%w: %.13s", ledger.ErrLate, other.ContainerID)
 		}
 	}

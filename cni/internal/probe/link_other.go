@@ -47,3 +47,12 @@ func (*Link) Silence() error { return errors.ErrUnsupported }
 
 // DeleteVeth fails.
 func (*Link) DeleteVeth() error { return errors.ErrUnsupported }
+
+// Delete fails.
+func (*Link) Delete() error { return errors.ErrUnsupported }
+
+// DeleteOrForestall fails.
+func (*Link) DeleteOrForestall() error { return errors.ErrUnsupported }
+
+// StatNetns fails.
+func StatNetns(string) (inode uint64, mountedAt int64, err error) { return 0, 0, errors.ErrUnsupported }

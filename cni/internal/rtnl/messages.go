@@ -26,6 +26,11 @@ func Uint32(kind uint16, values ...uint32) netlink.Attribute {
 	return netlink.Attribute{Type: kind, Data: data}
 }
 
+// Text returns an attribute with a name.
+func Text(kind uint16, name string) netlink.Attribute {
+	return netlink.Attribute{Type: kind, Data: append([]byte(name), 0)}
+}
+
 // Addr returns an attribute with an IP address.
 func Addr(kind uint16, addr netip.Addr) netlink.Attribute {
 	return netlink.Attribute{Type: kind, Data: addr.AsSlice()}
@@ -73,7 +78,7 @@ func DecodeLink(body []byte) Link {
 
 // FindLink asks for one link by its name. net.InterfaceByName would list all, and a node has one for each pod.
 func (c *Conn) FindLink(name string) (Link, error) {
-	body, err := c.Request(unix.RTM_GETLINK, 0, Encode(unix.IfInfomsg{}, netlink.Attribute{Type: unix.IFLA_IFNAME, Data: append([]byte(name), 0)}))
+	body, err := c.Request(unix.RTM_GETLINK, 0, Encode(unix.IfInfomsg{}, Text(unix.IFLA_IFNAME, name)))
 	return DecodeLink(body), err
 }
 

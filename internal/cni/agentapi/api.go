@@ -102,6 +102,10 @@ type AddRequest struct {
 	ImpliesRoutes bool `json:"impliesRoutes,omitempty"`
 	// UsesDefaultLink says that HostLink is empty because the main plugin takes the link of the host's default route.
 	UsesDefaultLink bool `json:"usesDefaultLink,omitempty"`
+	// Netns is the sandbox's network namespace. If it is known, the plugin understands AddReply.OldLinks.
+	Netns Netns `json:"netns,omitzero"`
+	// Removed are the OldLinks of the earlier replies of this ADD.
+	Removed []OldLink `json:"removed,omitempty"`
 }
 
 // CheckGateways returns an error if a requested gateway is not the gateway of any address in
@@ -148,6 +152,9 @@ type AddReply struct {
 	IsNotFirst bool `json:"notFirst,omitempty"`
 	// DefaultRouters are the gateways that the pod names in the "default-route" of Multus for this interface.
 	DefaultRouters []netip.Addr `json:"defaultRouters,omitempty"`
+	// OldLinks, unless empty, replace all other fields: nothing was allocated. The plugin must delete these interfaces, and
+	// repeat the request.
+	OldLinks []OldLink `json:"oldLinks,omitempty"`
 }
 
 // SetFormerCIDRs records the former CIDRs of a pool, if it has any.

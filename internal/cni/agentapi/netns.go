@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package agentapi
+
+// Netns identifies the network namespace of a sandbox. The zero value means that it is unknown. The path alone
+// would not do, and neither would the inode, because a later namespace can have both.
+type Netns struct {
+	Path  string `json:"path"`
+	Inode uint64 `json:"inode"`
+	// MountedAt is the time at which the runtime has mounted the namespace, in nanoseconds since 1970.
+	MountedAt int64 `json:"mountedAt"`
+}
+
+// IsKnown reports whether n identifies a namespace.
+func (n Netns) IsKnown() bool { return n.Path != "" }
+
+// OldLink is the interface of a sandbox that the runtime has given up without a DEL. It may still have its addresses.
+type OldLink struct {
+	Netns      Netns  `json:"netns"`
+	IfName     string `json:"ifName"`
+	MainPlugin string `json:"mainPlugin,omitempty"` // of its ADD
+}
