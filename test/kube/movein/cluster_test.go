@@ -33,6 +33,7 @@ type cluster struct {
 	*lab.Lab
 	ctx     context.Context // ends with the spec or its container
 	flannel *flannelSetup   // nil: the nodes have host-local alone
+	subnet  fixture.Subnet  // of the nodes that are added next
 	ledger  fixture.Ledger
 	serial  atomic.Int64
 	tasks   sync.WaitGroup
@@ -94,7 +95,7 @@ func (c *cluster) node(name string) *node {
 func (c *cluster) addNode() *node {
 	GinkgoHelper()
 	i := len(c.nodes)
-	n := &node{c: c, Node: must(c.AddNode(c.ctx, fmt.Sprintf("node-%c", 'a'+i)))}
+	n := &node{c: c, Node: must(c.AddNodeIn(c.ctx, c.subnet, fmt.Sprintf("node-%c", 'a'+i)))}
 	for _, f := range c.Families {
 		cidr := fmt.Sprintf(map[fixture.Family]string{fixture.IPv4: "10.244.%d.0/24", fixture.IPv6: "fd00:244:0:%d::/64"}[f], i)
 		n.subnets = append(n.subnets, netip.MustParsePrefix(cidr))

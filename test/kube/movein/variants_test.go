@@ -61,10 +61,12 @@ var _ = Describe("Flannel", func() {
 		old.areUndisturbed()
 	})
 
-	It("and a finished node reach each other after that node has lost its links, as in a boot", func() {
+	It("and a finished node in another subnet reach each other after that node has lost its links, as in a boot", func() {
 		c := newCluster(fixture.IPv4)
 		c.installFlannel("nft", fixture.Object{"Backend": fixture.Object{"Type": "vxlan", "VNI": 7, "Port": 8475}})
-		a, b := c.addFlannelNode(), c.addFlannelNode()
+		a := c.addFlannelNode()
+		c.subnet = fixture.SecondSubnet // so that node-a accepts the packets of node-b only because of its endpoint
+		b := c.addFlannelNode()
 		here, there := a.addPod(), b.addPod()
 		c.migrate("flannel")
 
