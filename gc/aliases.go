@@ -30,6 +30,7 @@ const (
 	NodeBound    = owner.NodeBound
 	Absent       = owner.Absent
 	Superseded   = owner.Superseded
+	Stuck        = owner.Stuck
 	Silent       = owner.Silent
 	OutOfService = owner.OutOfService
 	Unplugged    = owner.Unplugged
@@ -46,6 +47,7 @@ const (
 	NodeHasPods      = owner.NodeHasPods
 	OwnerExists      = owner.OwnerExists
 	OwnerEnding      = owner.OwnerEnding
+	SandboxRuns      = owner.SandboxRuns
 	OwnerNotKnown    = owner.OwnerNotKnown
 	StaticPod        = owner.StaticPod
 	NodeSilent       = owner.NodeSilent

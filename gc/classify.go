@@ -60,6 +60,7 @@ func (v Verdict) String() string {
 //	a pod that exists       kept               kept          kept               kept
 //	a pod that is gone      after the grace    kept          at once            at once
 //	a pod that has finished after the grace    kept          at once            at once
+//	either, but it is Stuck kept               kept          at once            at once
 //	a static pod, not shown kept               kept          kept               at once
 //	a VM that is gone       after the grace    kept          after the grace    after the grace
 //	a keeper that is gone   after the grace    kept          after the grace    after the grace
@@ -95,6 +96,8 @@ func Classify(t block.Type, node, ownerIs Presence, p Policy, gone time.Duration
 		return Kept, OwnerExists
 	case Terminating:
 		return Kept, OwnerEnding
+	case Stuck:
+		return Kept, SandboxRuns
 	case Waiting:
 		return Kept, Retained
 	case NodeBound:

@@ -303,3 +303,39 @@ func TestHoldersOf(t *testing.T) {
 		}
 	}
 }
+
+// withStuckPods is a script whose node reports these pods. Without any the report cannot be read.
+type withStuckPods struct {
+	script
+	uids []string
+}
+
+func (s withStuckPods) StuckPods(context.Context, string) (StuckPods, error) {
+	if s.uids == nil {
+		return StuckPods{}, errNoAnswer
+	}
+	return StuckPods{UIDs: s.uids}, nil
+}
+
+// A sandbox that still runs keeps its address (INV-2), unless an operator has declared its node dead.
+func TestSandboxThatRunsKeepsItsAddress(t *testing.T) {
+	for _, slot := range []block.Slot{podSlot("c1"), podSlot("c1", isSticky), podSlot("c1", isOfVM)} {
+		own := []string{slot.Active.PodUID}
+		for name, tt := range map[string]struct {
+			node Presence
+			uids []string
+			want error
+		}{
+			"it is reported":            {Present, own, errOwned},
+			"another is reported":       {Present, []string{"another"}, nil},
+			"the report cannot be read": {Present, nil, errNoAnswer},
+			"its node is off":           {OutOfService, own, nil},
+		} {
+			live := withStuckPods{script{tt.node, Absent, VM{Is: Absent}, Keeping{Keeper: Absent, Successor: Absent}}, tt.uids}
+			l := Leak{Addr: addrAt(0), Slot: slot, Reason: OwnerGone, GoneFor: time.Hour}
+			if got := confirm(t, live, l)[0]; !errors.Is(got, tt.want) {
+				t.Errorf("%s, %s: got %v, want %v", slot.Type, name, got, tt.want)
+			}
+		}
+	}
+}

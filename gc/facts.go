@@ -48,6 +48,24 @@ type LiveFacts interface {
 	Owner(ctx context.Context, h Holder) (Presence, error)
 }
 
+// SandboxFacts are [Facts] that know which sandboxes outlast their pods. With other Facts no pod is Stuck.
+type SandboxFacts interface {
+	// StuckPods must not do I/O.
+	StuckPods(node string) StuckPods
+}
+
+// LiveSandboxFacts are [LiveFacts] that know which sandboxes outlast their pods.
+type LiveSandboxFacts interface {
+	StuckPods(ctx context.Context, node string) (StuckPods, error)
+}
+
+// StuckPods are the pods that are gone or finished, although the running agent of their node reports their sandbox as ready.
+// A node without such an agent has none.
+type StuckPods struct {
+	UIDs       []string
+	AreUnknown bool // the report or its agent could not be read
+}
+
 // InterfaceFacts are [Facts] that know for which interface a pod reports an address.
 type InterfaceFacts interface {
 	// IsOnOtherInterface reports whether the pod of h reports the address of h, but only for other interfaces

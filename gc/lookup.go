@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 
 	"github.com/allod/allod/gc/internal/owner"
@@ -39,14 +40,38 @@ func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, ownerIs Presence) {
 		seen := kind.Observe(cachedLookup(f), a, &s)
 		return seen.Node, seen.Owner
 	}
-	return f.Node(h.Node), f.Owners(h)[0]
+	return f.Node(h.Node), PresenceOfPod(f, h)
+}
+
+// PresenceOfPod is like Facts.Owners, but tells a pod that is Stuck from one that is Absent.
+func PresenceOfPod(f Facts, h Holder) Presence {
+	is := f.Owners(h)[0]
+	if sandboxes, ok := f.(SandboxFacts); ok {
+		return withSandbox(is, h, f.Node, sandboxes.StuckPods)
+	}
+	return is
+}
+
+// withSandbox returns the presence of the pod of h, given what the API server says of it. Only a Ready node is asked for its
+// sandboxes: a silent node keeps its addresses anyway, and an operator has declared any other node dead.
+func withSandbox(pod Presence, h Holder, node func(string) Presence, stuckOn func(node string) StuckPods) Presence {
+	if pod != Absent || h.PodUID == "" || h.Node == "" || node(h.Node) != Present {
+		return pod
+	}
+	switch stuck := stuckOn(h.Node); {
+	case stuck.AreUnknown:
+		return Unknown
+	case slices.Contains(stuck.UIDs, h.PodUID):
+		return Stuck
+	}
+	return Absent
 }
 
 // cachedLookup answers from f. If f knows no VMs or no keepers, all of them are Unknown.
 func cachedLookup(f Facts) owner.Lookup {
 	return owner.Lookup{
 		Node:  func(name string) Presence { return f.Node(name) },
-		Owner: func(h Holder) Presence { return f.Owners(h)[0] },
+		Owner: func(h Holder) Presence { return PresenceOfPod(f, h) },
 		VM: func(o block.Owner) VM {
 			if vms, ok := f.(VMFacts); ok {
 				return vms.VM(o)
@@ -62,27 +87,53 @@ func cachedLookup(f Facts) owner.Lookup {
 	}
 }
 
-// liveReads asks the API server about the leaks of one batch. It reads each node only once. Its methods are
-// safe for concurrent use.
+// liveReads asks the API server about the leaks of one batch. It reads each node, and its stuck pods, only once. Its methods
+// are safe for concurrent use.
 type liveReads struct {
 	facts LiveFacts
-	mu    sync.Mutex
-	nodes map[string]func() (Presence, error)
+	nodes perNode[Presence]
+	stuck perNode[StuckPods]
 }
 
-func newLiveReads(f LiveFacts) *liveReads {
-	return &liveReads{facts: f, nodes: map[string]func() (Presence, error){}}
+func newLiveReads(f LiveFacts) *liveReads { return &liveReads{facts: f} }
+
+// perNode has the answer to one question for each node.
+type perNode[Answer any] struct {
+	mu    sync.Mutex
+	reads map[string]func() (Answer, error)
+}
+
+func (p *perNode[Answer]) readOnce(ctx context.Context, node string, read func(context.Context, string) (Answer, error)) (Answer, error) {
+	p.mu.Lock()
+	if p.reads == nil {
+		p.reads = map[string]func() (Answer, error){}
+	}
+	once, ok := p.reads[node]
+	if !ok {
+		once = sync.OnceValues(func() (Answer, error) { return read(ctx, node) })
+		p.reads[node] = once
+	}
+	p.mu.Unlock()
+	return once() // outside the lock, so that the reads of other nodes do not wait for this one
 }
 
 func (r *liveReads) readNode(ctx context.Context, name string) (Presence, error) {
-	r.mu.Lock()
-	read, ok := r.nodes[name]
+	return r.nodes.readOnce(ctx, name, r.facts.Node)
+}
+
+func (r *liveReads) readStuckPods(ctx context.Context, node string) (StuckPods, error) {
+	sandboxes, ok := r.facts.(LiveSandboxFacts)
 	if !ok {
-		read = sync.OnceValues(func() (Presence, error) { return r.facts.Node(ctx, name) })
-		r.nodes[name] = read
+		return StuckPods{}, nil
 	}
-	r.mu.Unlock()
-	return read() // outside the lock, so that the reads of other nodes do not wait for this one
+	return r.stuck.readOnce(ctx, node, sandboxes.StuckPods)
+}
+
+// readOwner is PresenceOfPod with live reads. After an error the presence means nothing.
+func (r *liveReads) readOwner(ctx context.Context, h Holder) (Presence, error) {
+	is, err := r.facts.Owner(ctx, h)
+	is = withSandbox(is, h, untilError(ctx, &err, r.readNode), untilError(ctx, &err, r.readStuckPods))
+	return is, err
 }
 
 func (r *liveReads) readVM(ctx context.Context, o block.Owner) (VM, error) {
@@ -107,7 +158,7 @@ func (r *liveReads) withLookup(ctx context.Context, use func(owner.Lookup)) erro
 	var err error
 	use(owner.Lookup{
 		Node:    untilError(ctx, &err, r.readNode),
-		Owner:   untilError(ctx, &err, r.facts.Owner),
+		Owner:   untilError(ctx, &err, r.readOwner),
 		VM:      untilError(ctx, &err, r.readVM),
 		Keeping: untilError(ctx, &err, r.readKeeping),
 	})

@@ -184,7 +184,7 @@ func (r Releaser) confirmLeak(ctx context.Context, live *liveReads, l Leak) erro
 		return errSilent
 	}
 	if !owner.IsTunnel(h.Type) {
-		if ownerIs, err = r.Live.Owner(ctx, h); err != nil {
+		if ownerIs, err = live.readOwner(ctx, h); err != nil {
 			return err
 		}
 	}

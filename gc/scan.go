@@ -203,6 +203,9 @@ func (p *pass) judgeBlock(r *blockRecord) {
 		if holder.Node != host {
 			use.Borrowed++
 		}
+		if owners[i] == Absent {
+			owners[i] = PresenceOfPod(p.facts, *holder)
+		}
 		p.judgeAllocation(slot, holder, node, owners[i])
 	}
 }
@@ -321,7 +324,7 @@ func (p *pass) trackAbsence(k allocationID, node, ownerIs Presence) absence {
 	isStaticPodAlive := ownerIs == NodeBound && node != Absent
 	switch {
 	case ownerIs == Superseded: // the kubelet itself has ended the sandbox, so the node does not matter
-	case node == Silent, ownerIs == Terminating, ownerIs == Waiting, isStaticPodAlive:
+	case node == Silent, ownerIs == Terminating, ownerIs == Stuck, ownerIs == Waiting, isStaticPodAlive:
 		return absence{}
 	case ownerIs == Unknown:
 		if wasGone { // keep the time, or a watch that breaks now and then would keep the address for ever

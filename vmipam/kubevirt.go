@@ -40,7 +40,7 @@ func (f Fate) Obstacle(o block.Owner) string {
 		return fmt.Sprintf("pod %s is gone, but its node %s is not Ready; %s", o.PodName(), o.Node, ifOff)
 	case Ending:
 		return fmt.Sprintf("node %s has not removed the sandbox of pod %s yet; the runtime tries again; "+
-			"if that sandbox's DEL is lost, the node's agent ends the wait once the runtime has removed it, or else the collector after leakGracePeriod", o.Node, o.PodName())
+			"the node's agent ends the wait when that sandbox has ended; without an agent that can ask the runtime, the collector does after leakGracePeriod", o.Node, o.PodName())
 	}
 	return fmt.Sprintf("pod %s on node %s has not ended; wait for it, or delete it without --force; %s", o.PodName(), o.Node, ifOff)
 }

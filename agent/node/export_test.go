@@ -74,6 +74,8 @@ type SimulatedAgent struct {
 	NotePods func()
 	// ListConflicts returns the addresses that the agent reports in its metric and in its health.
 	ListConflicts func() []netip.Addr
+	// ListStuckPods is nil without a container runtime.
+	ListStuckPods func() []string
 }
 
 // NewAgent returns an agent whose parts do not run yet.
@@ -103,7 +105,11 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 		}
 		return addrs
 	}
-	return SimulatedAgent{Backend: a.backend, Parts: append(a.listAllocatorParts(), writeJournal), NotePods: notePods, ListConflicts: listConflicts}, err
+	agent := SimulatedAgent{Backend: a.backend, Parts: append(a.listAllocatorParts(), writeJournal), NotePods: notePods, ListConflicts: listConflicts}
+	if a.sweeper != nil {
+		agent.ListStuckPods = a.sweeper.ListStuckPods
+	}
+	return agent, err
 }
 
 // NewDirectMode returns the backend for one request on a network of the address space. netns is its CNI_NETNS.

@@ -38,13 +38,18 @@ func (a *Agent) buildReporter(version string) (err error) {
 	if a.prober.Interval != 0 {
 		features, paths = append(features, v1alpha1.FeatureProbes), a.prober.Results
 	}
+	var stuckPods func() *v1alpha1.StuckPods
+	if a.sweeper != nil {
+		features, stuckPods = append(features, v1alpha1.FeatureStuckPods), a.describeStuckPods
+		a.sweeper.StuckPodsChanged = func() { a.reporter.Hurry() }
+	}
 	networks := &hostcheck.Networks{
 		Entries: a.backend.ledger.Select, Pods: a.facts.Pods, Pools: a.spaces.ListAllPools, FindIndex: hostlink.FindIndex, ReadState: hostlink.ReadState,
 		ListSubnets: hostlink.ListSubnets, CountPorts: hostlink.CountPorts,
 	}
 	a.reporter, err = report.New(report.Agent{
 		Node: a.settings.Name, Version: version, PodUID: a.settings.PodUID,
-		Features: features, Paths: paths, AreProbesDue: a.prober.IsBehind,
+		Features: features, Paths: paths, AreProbesDue: a.prober.IsBehind, StuckPods: stuckPods,
 		Enforcer: func() metav1.Condition {
 			s := a.enforcer.State()
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
@@ -59,6 +64,24 @@ func (a *Agent) buildReporter(version string) (err error) {
 		API: a.cfg, Registry: a.registry, Log: a.log,
 	})
 	return err
+}
+
+// describeStuckPods returns nil if no pod is stuck, or if the agent's own pod is gone: nobody could then tell that it runs.
+func (a *Agent) describeStuckPods() *v1alpha1.StuckPods {
+	uids := a.sweeper.ListStuckPods()
+	if len(uids) == 0 {
+		return nil
+	}
+	stuck := &v1alpha1.StuckPods{UIDs: uids[:min(len(uids), v1alpha1.MaxStuckPods)]}
+	if a.settings.PodUID == "" {
+		return stuck
+	}
+	own := a.cluster.SelectPods(func(p kube.PodState) bool { return p.Is(a.settings.PodUID) })
+	if len(own) == 0 {
+		return nil
+	}
+	stuck.AgentPod = own[0].Namespace + "/" + own[0].Name
+	return stuck
 }
 
 // describeCNISources returns the sources of the condition CNIConfigured.

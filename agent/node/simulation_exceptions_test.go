@@ -97,7 +97,8 @@ func (w *world) noteForfeits() {
 				u.goneSince = time.Now()
 			}
 			// A kubelet that reaches the API server stops any other sandbox in time.
-			if (s.isStopped || !s.stuckUntil.IsZero()) && time.Since(u.goneSince) >= gracePeriod {
+			isStuckUnseen := !s.stuckUntil.IsZero() && s.node.report.hasLapsed()
+			if (s.isStopped || isStuckUnseen) && time.Since(u.goneSince) >= gracePeriod {
 				u.isForfeit = true
 			}
 		default:

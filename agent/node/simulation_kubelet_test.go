@@ -48,6 +48,7 @@ type simNode struct {
 	agent         *process
 	backend       agentapi.Backend    // of agent, once it serves
 	listConflicts func() []netip.Addr // of agent, once it serves
+	report        nodeReport
 	direct        *process
 }
 
@@ -330,7 +331,7 @@ func (n *simNode) startAgent() {
 		}
 		w.change(func() {
 			if n.agent == p {
-				n.backend, n.listConflicts = agent.Backend, agent.ListConflicts
+				n.backend, n.listConflicts, n.report.listStuckPods = agent.Backend, agent.ListConflicts, agent.ListStuckPods
 			}
 		})
 		p.watchObjects(func(_, _ objects) { agent.NotePods() })

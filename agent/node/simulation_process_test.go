@@ -335,7 +335,7 @@ func (w *world) startCollector(name string) {
 		for _, space := range spaceNames {
 			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, InUse: inUse.FindInSources, Log: log}
 			o.Live = inuse.LiveFacts{LiveReader: liveFacts{p}, Space: space, Networks: networks, ListLaunchers: nodeFacts{process: p}.ListLaunchers}
-			o.Facts, o.Reports, o.Reserver = facts, facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}
+			o.Facts, o.Reports, o.Reserver = watchedReports{facts, p}, facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}
 			hurry := wake.New()
 			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)
 			if space == "" {

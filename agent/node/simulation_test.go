@@ -238,6 +238,7 @@ func (w *world) judgeInTime() {
 			w.locked(func() { w.noteConflicts(n, addrs) })
 		}
 		w.locked(func() {
+			w.writeReports()
 			w.noteForfeits()
 			w.expireExcuses()
 			w.checkLostUses()

@@ -48,6 +48,7 @@ type Facts struct {
 	nodes   *kubewatch.Objects[string, Node]
 	virt    *kubeVirt
 	keepers *keepers
+	reports *nodeReports
 	visit   func(metav1.Object) // see ListAndVisit; nil otherwise
 	made    time.Time
 	hasPods atomic.Bool // the first list of pods is complete
@@ -80,6 +81,7 @@ func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 		server:  s,
 		made:    time.Now(),
 		keepers: newKeepers(s, log),
+		reports: newNodeReports(s, log),
 		virt:    newKubeVirt(s.vmListWatch(), s.instanceListWatch(), log),
 	}
 	f.pods = kubewatch.New(kubewatch.Source[key, *namedPod]{
@@ -141,6 +143,7 @@ func (f *Facts) Run(ctx context.Context) error {
 	running.Go(func() { f.nodes.Run(ctx) })
 	running.Go(func() { f.virt.run(ctx) })
 	running.Go(func() { f.keepers.run(ctx) })
+	running.Go(func() { f.reports.run(ctx, f.reports.byNode.Run) })
 	running.Wait()
 	return nil
 }

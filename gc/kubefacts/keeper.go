@@ -141,7 +141,7 @@ func (f *Facts) successorPresence(h gc.Holder) gc.Presence {
 // presenceAsSuccessor returns gc.Keeping.Successor for the pod with the name of h. A pod reports its first address
 // after the ADDs of all its interfaces, so before that nothing is known (case K2).
 func (p *pod) presenceAsSuccessor(h gc.Holder) gc.Presence {
-	runsWithout := p.running && !p.deleting && !p.hasUnreadable && !slices.Contains(p.addrs(), h.Addr)
+	runsWithout := p.inStatus > 0 && !p.deleting && !p.hasUnreadable && !slices.Contains(p.addrs(), h.Addr)
 	switch {
 	case p.finished:
 		return gc.Absent

@@ -59,7 +59,7 @@ type podFields struct {
 	hasUnreadable bool // some of the reported addresses could not be read
 	hostNetwork   bool
 	finished      bool // Succeeded or Failed; both are final
-	running       bool // it reports the addresses of a sandbox
+	hasStopped    bool // one of its containers does not run
 	deleting      bool
 	lacksSandbox  bool          // whatever addresses it reports
 	lacksNetwork  bool          // see podstatus.LacksNetwork
@@ -89,7 +89,7 @@ func podOf(o *corev1.Pod) pod {
 	p.hostNetwork = o.Spec.HostNetwork
 	p.finished = podstatus.HasEnded(o)
 	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
-	p.running = len(o.Status.PodIPs) > 0
+	p.hasStopped = slices.ContainsFunc(o.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Running == nil })
 	p.lacksSandbox, p.lacksNetwork = podstatus.LacksSandbox(o), podstatus.LacksNetwork(o)
 	report := podstatus.Read(o)
 	p.hasUnreadable, p.inStatus = report.HasUnreadable, uint8(len(report.IPs))

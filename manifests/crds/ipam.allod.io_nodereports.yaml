@@ -300,6 +300,27 @@ spec:
                   has this UID, the report is outdated.
                 maxLength: 128
                 type: string
+              stuckPods:
+                description: StuckPods is set while pods are gone or finished, but
+                  their sandbox is still ready. They keep their IP addresses.
+                properties:
+                  agentPod:
+                    description: |-
+                      AgentPod is the pod of the agent, as namespace/name. The list counts only while that pod runs. An agent
+                      outside a pod leaves it empty, and its list always counts.
+                    maxLength: 317
+                    type: string
+                  uids:
+                    description: UIDs are those of the pods.
+                    items:
+                      maxLength: 128
+                      type: string
+                    maxItems: 1024
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - uids
+                type: object
               version:
                 description: Version is the version of the agent.
                 maxLength: 128

@@ -15,6 +15,7 @@ import (
 // LiveReader has the methods of kubefacts.Live that the collector calls.
 type LiveReader interface {
 	gc.LiveFacts
+	gc.LiveSandboxFacts
 	gc.LiveVMFacts
 	gc.LiveKeeperFacts
 }

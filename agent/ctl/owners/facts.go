@@ -26,6 +26,7 @@ type existenceFacts interface {
 	gc.Facts
 	gc.VMFacts
 	gc.KeeperFacts
+	gc.SandboxFacts
 	// Used yields the pods that use addresses.
 	Used() iter.Seq[kubefacts.Pod]
 	// Live asks the API server again. It is nil if nothing is known of any owner: then no
@@ -40,10 +41,10 @@ type Facts struct {
 	Unknown string
 	// Refusal is the error behind Unknown, if a permission is missing.
 	Refusal error
-	// vmFault and keeperFault say why VMs or keepers are not known although pods are.
-	vmFault, keeperFault error
-	instances            map[VMName]vmipam.Instance
-	LoadBalancers        LoadBalancers
+	// These say why VMs, keepers or stuck pods are not known although pods are.
+	vmFault, keeperFault, sandboxFault error
+	instances                          map[VMName]vmipam.Instance
+	LoadBalancers                      LoadBalancers
 }
 
 // VMFault implements audit.Facts.
@@ -80,9 +81,9 @@ func (o Facts) ListedNodes() []kubefacts.Node {
 	return nil
 }
 
-// WhyIncomplete says why pods, VMs, keepers or Services are not known; "" if all are.
+// WhyIncomplete says why pods, their sandboxes, VMs, keepers or Services are not known; "" if all are.
 func (o Facts) WhyIncomplete() string {
-	if err := errors.Join(o.vmFault, o.keeperFault, o.LoadBalancers.fault); err != nil {
+	if err := errors.Join(o.vmFault, o.keeperFault, o.sandboxFault, o.LoadBalancers.fault); err != nil {
 		return output.OneLine(err)
 	}
 	return o.Unknown
@@ -122,6 +123,7 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []gc
 		return unknownIfForbidden(c, err)
 	}
 	o := Facts{existenceFacts: existence, vmFault: existence.VMFault(), keeperFault: existence.KeeperFault()}
+	o.sandboxFault = existence.ReadStuckPods(ctx, holders)
 	o, err = WithServices(ctx, c, o, slices.ContainsFunc(holders, isService))
 	if err != nil {
 		return o, err
@@ -146,6 +148,11 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 		o.vmFault = k.ListVMs(ctx)
 	}
 	o.keeperFault = k.ListKeepers(ctx, HoldersAt(s.WhereInAllSpaces(gc.Outlives)))
+	hasGonePod := func(slot block.Slot) bool {
+		isGone := func(o block.Owner) bool { return k.Owners(gc.Holder{Type: block.Workload, Owner: o})[0] == gc.Absent }
+		return isGone(slot.Active) || isGone(slot.Alternate)
+	}
+	o.sandboxFault = k.ReadStuckPods(ctx, HoldersAt(s.WhereInAllSpaces(hasGonePod)))
 	migrating := slices.DeleteFunc(vms, func(at snapshot.Place) bool { return !at.Slot.Alternate.HasPod() })
 	return withInstances(ctx, c, o, HoldersAt(migrating))
 }
@@ -171,6 +178,8 @@ func (noFacts) Owners(of ...gc.Holder) []gc.Presence { return make([]gc.Presence
 func (noFacts) VM(block.Owner) gc.VM { return gc.VM{} }
 
 func (noFacts) Keeping(gc.Holder) gc.Keeping { return gc.Keeping{} }
+
+func (noFacts) StuckPods(string) gc.StuckPods { return gc.StuckPods{} }
 
 func (noFacts) Live() *kubefacts.Live { return nil }
 

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
@@ -177,7 +178,7 @@ var errServiceHasIt = errors.New("a Service has it")
 // the collector (INV-13), and retained sticky addresses that no pod waits for. refused has the reason to keep each
 // of the others. all must be of the address space of s.
 func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []gc.Leak) (leaked Batch, refused []error, err error) {
-	o, err := owners.Read(ctx, r.Store, s, owners.HoldersOf(all))
+	o, err := r.readOwners(ctx, s, owners.HoldersOf(all))
 	if err != nil {
 		return Batch{}, nil, err
 	}
@@ -224,6 +225,24 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 		refused = append(refused, fmt.Errorf("%s is kept: %s%s", DescribeAllocation(space, a), why, output.Prefixed(": ", o.WhyIncomplete())))
 	}
 	return leaked, refused, nil
+}
+
+// reportDelay is the time that an agent gets to report a stuck pod. It needs about a second at most.
+const reportDelay = 5 * time.Second
+
+// readOwners is owners.Read for a release. A pod may have been deleted by force a moment ago, and nothing tells when. So if its
+// node's agent would report a sandbox that still runs, the agent gets the time for that.
+func (r *Releaser) readOwners(ctx context.Context, s snapshot.Snapshot, holders []gc.Holder) (owners.Facts, error) {
+	o, err := owners.Read(ctx, r.Store, s, holders)
+	if some, ok := o.Partial(); err != nil || !ok || !slices.ContainsFunc(holders, some.MayTurnOutStuck) {
+		return o, err
+	}
+	select {
+	case <-time.After(reportDelay):
+		return owners.Read(ctx, r.Store, s, holders)
+	case <-ctx.Done():
+		return owners.Facts{}, context.Cause(ctx)
+	}
 }
 
 // checkRetainedIsUnwanted returns why a retained address needs --force, or nil. That its StatefulSet still exists

@@ -95,10 +95,10 @@ func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 		if record.Type == block.DRA {
 			again = "The collector may record it again from the pod's ResourceClaim"
 		}
-		switch is := o.Owners(pod)[0]; {
+		switch is := gc.PresenceOfPod(o, pod); {
 		case slices.ContainsFunc(withholders, func(w block.Owner) bool { return w.PodUID == pod.PodUID }):
 			return start + "It " + soonWithheld + ". " + again + describeEnd(pod.Node), nil
-		case mayRun(pod.Node) && (is == gc.Present || is == gc.Terminating):
+		case mayRun(pod.Node) && (is == gc.Present || is == gc.Terminating || is == gc.Stuck):
 			return start + again + describeEnd(pod.Node), nil
 		}
 	}

@@ -75,7 +75,9 @@ func (p *publisher) publish(ctx context.Context, status v1alpha1.NodeReportStatu
 		p.rereadAt = time.Time{}
 	}
 	isCurrent := now.Before(p.rereadAt) && equality.Semantic.DeepEqual(status, p.published)
-	if isCurrent || !p.limiter.AllowN(now, 1) {
+	// Others free addresses by the list of stuck pods, so only a failed attempt holds it back. The sweep limits its rate.
+	isUrgent := !p.rereadAt.IsZero() && !equality.Semantic.DeepEqual(status.StuckPods, p.published.StuckPods)
+	if isCurrent || (!isUrgent && !p.limiter.AllowN(now, 1)) {
 		return
 	}
 	if err := p.write(ctx, status, now); err != nil {

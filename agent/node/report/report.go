@@ -61,6 +61,8 @@ type Agent struct {
 	// Enforcer returns the content of the condition NetworkPolicyEnforced, which is empty if the node has no
 	// policy enforcer. It must not block. It may be nil.
 	Enforcer func() metav1.Condition
+	// StuckPods must not block. Call [Reporter.Hurry] when its result changes. It may be nil.
+	StuckPods func() *v1alpha1.StuckPods
 
 	API      *rest.Config
 	Registry prometheus.Registerer
@@ -164,9 +166,13 @@ func (r *Reporter) collectStatus(ctx context.Context, checked []metav1.Condition
 			conditions = append(conditions, newCondition(v1alpha1.ConditionNetworkPolicyEnforced, c.Status, c.Reason, c.Message))
 		}
 	}
+	var stuck *v1alpha1.StuckPods
+	if r.agent.StuckPods != nil {
+		stuck = r.agent.StuckPods()
+	}
 	return v1alpha1.NodeReportStatus{
 		Version: r.agent.Version, PodUID: r.agent.PodUID, Features: r.agent.Features, CNI: cni, Paths: fitPaths(paths),
-		Networks: networks, AffectedPods: r.health.listAffectedPods(), Conditions: conditions,
+		Networks: networks, AffectedPods: r.health.listAffectedPods(), StuckPods: stuck, Conditions: conditions,
 	}
 }
 

@@ -46,6 +46,7 @@ type scene struct {
 	nodeUID       string
 	paths         []v1alpha1.PathProbe
 	areProbesDue  bool
+	stuck         *v1alpha1.StuckPods
 	log           bytes.Buffer
 }
 
@@ -136,6 +137,11 @@ func runScene(t *testing.T, test func(*testing.T, *scene)) {
 				s.mu.Lock()
 				defer s.mu.Unlock()
 				return s.areProbesDue
+			},
+			StuckPods: func() *v1alpha1.StuckPods {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return s.stuck
 			},
 			CNI: CNI{Host: install.Host{ConfDir: confDir}, HasRunningPods: func() bool { return false }},
 			API: &rest.Config{}, Registry: prometheus.NewRegistry(), Log: slog.New(slog.NewTextHandler(s, nil)),
@@ -345,6 +351,20 @@ func TestReportReturnsWithItsNode(t *testing.T) {
 		s.pass(2 * checkInterval)
 		if s.stored == nil || s.stored.OwnerReferences[0].UID != "new" || s.reads > 1 {
 			t.Errorf("after %d reads the report is %+v", s.reads, s.stored)
+		}
+	})
+}
+
+func TestRateLimitHoldsNoStuckPodBack(t *testing.T) {
+	runScene(t, func(t *testing.T, s *scene) {
+		s.pass(time.Minute)
+		for i := range 2 * attemptBurst {
+			uid := fmt.Sprint("u", i)
+			s.stuck = &v1alpha1.StuckPods{UIDs: []string{uid}}
+			s.pass(checkInterval)
+			if got := s.stored.Status.StuckPods; got == nil || got.UIDs[0] != uid {
+				t.Fatalf("the report has %v, want %s", got, uid)
+			}
 		}
 	})
 }

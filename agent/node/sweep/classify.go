@@ -139,6 +139,22 @@ func (v passInput) classifyHoldings() []Result {
 	return out
 }
 
+// listStuckPods returns the sorted UIDs of the pods that are gone or finished, but have an address and a READY sandbox.
+func (v passInput) listStuckPods() (uids []string) {
+	for _, s := range v.sandboxes {
+		if !s.Ready || v.isUnfinished[s.PodUID] {
+			continue
+		}
+		for _, h := range v.holdings {
+			if h.Owner.PodUID != "" && (h.Owner.PodUID == s.PodUID || h.Owner.ContainerID == s.ID) {
+				uids = append(uids, h.Owner.PodUID)
+			}
+		}
+	}
+	slices.Sort(uids)
+	return slices.Compact(uids)
+}
+
 // mayBeStarting reports whether the runtime may not list the sandbox of h yet. An operator can raise the kubelet's timeout,
 // so the last ADD of a pod that still waits for a sandbox has no limit. The age of a record may come from a wrong clock,
 // so it does not count for such a pod, even if that is being deleted.

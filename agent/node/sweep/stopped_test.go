@@ -4,6 +4,7 @@ package sweep
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -85,4 +86,36 @@ func TestTeardownIsNoticedPromptly(t *testing.T) {
 			w.Errorf("%d rereads, want only that of the first pass", rereads.Load())
 		}
 	})
+}
+
+func TestStuckPods(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change     func(*testNode)
+		unfinished map[string]bool
+		want       string
+	}{
+		"its pod is gone":           {func(*testNode) {}, map[string]bool{}, "[u-c1] 1"},
+		"its pod exists":            {func(*testNode) {}, map[string]bool{"u-c1": true}, "[] 0"},
+		"it has stopped":            {func(w *testNode) { w.cri.stop("c1", "u-c1", openNetwork) }, map[string]bool{}, "[] 0"},
+		"the pods are not known":    {func(*testNode) {}, nil, "[] 0"},
+		"the runtime is not proven": {func(w *testNode) { w.cri.remove("agent") }, map[string]bool{}, "[] 0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *testNode) {
+				w.run("c1")
+				changes := 0
+				w.sweeper.StuckPodsChanged = func() { changes++ }
+				w.sweeper.ListUnfinished = func(context.Context) (map[string]bool, bool) { return tt.unfinished, tt.unfinished != nil }
+				tt.change(w)
+				for range 2 {
+					if _, err := w.sweeper.Pass(w.Context(), time.Now()); err != nil {
+						w.Fatal(err)
+					}
+				}
+				if got := fmt.Sprint(w.sweeper.ListStuckPods(), changes); got != tt.want {
+					w.Errorf("the pods and the number of changes are %s, want %s", got, tt.want)
+				}
+			})
+		})
+	}
 }

@@ -69,12 +69,34 @@ type Sweeper struct {
 	InFlight func(block.Attachment) bool
 	// Report gets the number of addresses by result after each pass; may be nil.
 	Report func(map[Result]int)
-	Log    *slog.Logger
+	// StuckPodsChanged is called after each change of the result of ListStuckPods; may be nil. It must not block.
+	StuckPodsChanged func()
+	Log              *slog.Logger
 
 	firstSeen firstSeen
 	lastAsked string // last container ID that the runtime was asked for
 	// proven is the runtime that last proved to run the node's pods.
 	proven atomic.Pointer[Source]
+	stuck  atomic.Pointer[[]string]
+}
+
+// ListStuckPods returns the UIDs of the pods that are gone or finished, but have an address and a READY sandbox. While the
+// runtime does not answer, the list stays as it is. Any goroutine may call it.
+func (s *Sweeper) ListStuckPods() []string {
+	if uids := s.stuck.Load(); uids != nil {
+		return *uids
+	}
+	return nil
+}
+
+func (s *Sweeper) setStuckPods(uids []string) {
+	if slices.Equal(uids, s.ListStuckPods()) {
+		return
+	}
+	s.stuck.Store(&uids)
+	if s.StuckPodsChanged != nil {
+		s.StuckPodsChanged()
+	}
 }
 
 // Run makes passes until ctx ends, and returns nil. Every five to six minutes it first rereads the records. The passes
@@ -116,11 +138,12 @@ func (s *Sweeper) Run(ctx context.Context) error {
 	return nil
 }
 
-// isUrgent reports whether a pod has an address although it is ending, or a sandbox although it was never listed.
+// isUrgent reports whether a pod has an address although it is ending, or a sandbox although it was never listed. A stuck
+// pod counts until a pass has taken it off the list.
 func (s *Sweeper) isUrgent(ctx context.Context) bool {
 	holdings, err := s.Holdings(ctx)
 	isAlive := s.ListAlive()
-	return err != nil || slices.ContainsFunc(holdings, func(h Holding) bool {
+	return err != nil || len(s.ListStuckPods()) > 0 || slices.ContainsFunc(holdings, func(h Holding) bool {
 		return h.isOfPodOn(s.Node) && (!isAlive[h.Owner.PodUID] || (h.Owner.ContainerID != "" && !h.WasListed))
 	})
 }
@@ -172,11 +195,15 @@ func (s *Sweeper) pass(ctx context.Context, now time.Time, mustReread bool) (map
 	})
 	s.firstSeen = s.firstSeen.updated(holdings, now)
 	isUnfinished, arePodsKnown := s.ListUnfinished(ctx)
-	results := passInput{
+	input := passInput{
 		node: s.Node, ownPod: s.OwnPod, now: now, uptime: s.Uptime(), isAlive: s.ListAlive(),
 		holdings: holdings, first: s.firstSeen, sandboxes: chosen.sandboxes, inFlight: s.InFlight,
 		isUnfinished: isUnfinished, arePodsKnown: arePodsKnown,
-	}.classifyHoldings()
+	}
+	if arePodsKnown && provesRuntime(chosen.sandboxes, holdings, s.OwnPod, s.Node) {
+		s.setStuckPods(input.listStuckPods())
+	}
+	results := input.classifyHoldings()
 	errAsk := s.confirmEnded(ctx, chosen.runtime, holdings, results)
 	errRelease := s.detachGone(ctx, holdings, results)
 	counts := map[Result]int{}

@@ -66,7 +66,7 @@ func newTestNode(t *testing.T) *testNode {
 		Reread:         func(context.Context) error { return nil },
 		MarkListed:     func(context.Context, func(string) bool) error { return nil },
 		ListAlive:      func() map[string]bool { return nil },
-		ListUnfinished: func(context.Context) (map[string]bool, bool) { return nil, true },
+		ListUnfinished: func(context.Context) (map[string]bool, bool) { return w.sweeper.ListAlive(), true },
 		Uptime:         func() time.Duration { return 24 * time.Hour },
 		InFlight: func(a block.Attachment) bool {
 			w.mu.Lock()

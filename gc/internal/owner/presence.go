@@ -15,6 +15,9 @@ const (
 	Absent                      // is gone or finished, or another pod has its name
 	Superseded                  // exists, and reports a newer address; only Scan finds this, Facts never return it
 
+	// Stuck: a pod is gone, but the agent of its Ready node reports that its sandbox runs. Facts never return it, see gc.PresenceOfPod.
+	Stuck
+
 	// Of nodes only:
 	Silent       // not Ready: pods that are gone from the API server may still run there
 	OutOfService // the kubelet does not answer, and an operator says that the machine is off
@@ -39,6 +42,8 @@ func (p Presence) String() string {
 		return "absent"
 	case Superseded:
 		return "present, has a newer address"
+	case Stuck:
+		return "gone, but its sandbox runs"
 	case Silent:
 		return "not ready"
 	case OutOfService:

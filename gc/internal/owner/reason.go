@@ -14,6 +14,7 @@ const (
 	NodeHasPods      Reason = "NodeHasPods" // a tunnel address of a node that is gone; pods of the node still have addresses
 	OwnerExists      Reason = "OwnerExists"
 	OwnerEnding      Reason = "OwnerEnding"    // the owner is being deleted, and its containers may still run
+	SandboxRuns      Reason = "SandboxRuns"    // the pod is gone, but its node's agent reports that its sandbox runs
 	OwnerNotKnown    Reason = "OwnerNotKnown"  // nobody can tell whether the owner exists
 	StaticPod        Reason = "StaticPod"      // a static pod ends with its node, and the API server may not list it
 	NodeSilent       Reason = "NodeSilent"     // the owner is deleted, but may still run, because its node is not Ready

@@ -87,6 +87,8 @@ func presenceOfVM(vm VM, launchers []Sandbox) Presence {
 		case Absent:
 		case Present, Terminating:
 			return Terminating
+		case Stuck:
+			return Stuck
 		default:
 			presence = Unknown
 		}

@@ -72,6 +72,10 @@ type NodeReportStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	AffectedPods map[string][]string `json:"affectedPods,omitempty"`
+	// StuckPods is set while pods are gone or finished, but their sandbox is still ready. They keep their IP addresses.
+	//
+	// +optional
+	StuckPods *StuckPods `json:"stuckPods,omitempty"`
 
 	// Paths are the results of probing other nodes.
 	//
@@ -107,9 +111,29 @@ const (
 
 // The features that a NodeReport can list.
 const (
-	FeatureProbes  = "Probes"  // the agent probes its peers and answers "ping"
-	FeatureHistory = "History" // the agent keeps a journal for "who-has --at"
+	FeatureProbes    = "Probes"    // the agent probes its peers and answers "ping"
+	FeatureHistory   = "History"   // the agent keeps a journal for "who-has --at"
+	FeatureStuckPods = "StuckPods" // the agent asks the container runtime, and reports the stuck pods
 )
+
+// MaxStuckPods limits StuckPods.UIDs.
+const MaxStuckPods = 1024
+
+// StuckPods lists the pods whose sandbox has outlasted them.
+type StuckPods struct {
+	// UIDs are those of the pods.
+	//
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	// +kubebuilder:validation:items:MaxLength=128
+	UIDs []string `json:"uids"`
+	// AgentPod is the pod of the agent, as namespace/name. The list counts only while that pod runs. An agent
+	// outside a pod leaves it empty, and its list always counts.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=317
+	AgentPod string `json:"agentPod,omitempty"`
+}
 
 // CNIReport describes the network configuration of pods on a node.
 type CNIReport struct {
