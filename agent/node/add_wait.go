@@ -39,6 +39,8 @@ var errDelMeanwhile = errors.New("the runtime has removed the sandbox while its 
 type holderWait struct {
 	awaited []occupied.Hold // each only once
 	spent   time.Duration
+	// isReloadPending comes from watchReload, at the start of the first wait.
+	isReloadPending func() bool
 }
 
 // waitForEndingHolder is for a fixed address whose holder is ending. An ADD that has waited in vain gets one more attempt, so that
@@ -55,6 +57,9 @@ func (a *adder) waitForEndingHolder(ctx context.Context, state *addState) bool {
 	pod := state.request.Pod
 	a.space.log.InfoContext(ctx, "a pod waits for its IP address, because the pod that has it is ending",
 		"addr", refused.Addr, "namespace", pod.Namespace, "pod", pod.Name, "owner", "pod "+refused.By.PodName())
+	if wait.isReloadPending == nil {
+		wait.isReloadPending = a.agent.watchReload()
+	}
 	began := time.Now()
 	isWanted := a.awaitEnd(ctx, state, refused.Hold, began.Add(holderWaitLimit-wait.spent))
 	wait.awaited, wait.spent = append(wait.awaited, refused.Hold), wait.spent+time.Since(began)
@@ -79,6 +84,10 @@ func (a *adder) awaitEnd(ctx context.Context, state *addState, h occupied.Hold, 
 	isPodDeleted := a.agent.watchDeletion(state.request.Pod.UID)
 	for time.Now().Before(deadline) {
 		if isPodDeleted() || a.agent.hadDelDuring(state) {
+			return false
+		}
+		if state.holderWait.isReloadPending() {
+			a.space.log.InfoContext(ctx, "a pod stops waiting for its IP address, so that the container runtime can reload its CNI configuration", "addr", h.Addr)
 			return false
 		}
 		var hasEnded, isKnown bool

@@ -9,6 +9,8 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -87,6 +89,11 @@ func (m *move) beginAdd() (result func() (time.Duration, error)) {
 	}
 }
 
+func (m *move) writeConfFile(name string) {
+	path := filepath.Join(m.agent.confDir, name)
+	m.must(errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o600)))
+}
+
 // sendHoldersDel does what the agent of node-b does for the DEL of the old pod.
 func (m *move) sendHoldersDel() {
 	_, err := ipam.New(m.store, ipam.Options{}).Detach(m.t.Context(), ipam.DetachRequest{Attachment: m.holder.Attachment()})
@@ -142,6 +149,30 @@ func TestSecondHolderGetsTheRestOfTheLimit(t *testing.T) {
 		<-time.After(30 * time.Second)
 		m.sendHoldersDel()
 		if took, err := result(); !errors.Is(err, ipam.ErrAddressInUse) || took != 45*time.Second {
+			t.Errorf("got %v after %s", err, took)
+		}
+	})
+}
+
+func TestWaitOutlastsTheRenewalOfAToken(t *testing.T) {
+	onMove(t, func(m *move) {
+		m.bookStatic()
+		m.writeConfFile("10-allod.conflist")
+		m.writeConfFile("allod.d/kubeconfig")
+		result := m.beginAdd()
+		m.writeConfFile("allod.d/token")
+		<-time.After(time.Second)
+		m.sendHoldersDel()
+		m.wantMoved(result, time.Second)
+	})
+}
+
+func TestSilentRuntimeEndsTheWait(t *testing.T) {
+	onMove(t, func(m *move) {
+		m.bookStatic()
+		silentFrom := time.Now().Add(10 * time.Second)
+		m.agent.isRuntimeSilent = func() bool { return time.Now().After(silentFrom) }
+		if took, err := m.beginAdd()(); !errors.Is(err, ipam.ErrAddressInUse) || took < time.Second || took > 11*time.Second {
 			t.Errorf("got %v after %s", err, took)
 		}
 	})
@@ -243,6 +274,7 @@ func TestWhatEndsTheWait(t *testing.T) {
 		"its sandbox gets a DEL":   func(m *move) { m.del("next", attachment("next")) },
 		"the agent stops":          func(m *move) { m.stop() },
 		"the store fails":          func(m *move) { m.onCall(failAll) },
+		"a CNI file is written":    func(m *move) { m.writeConfFile("calico-kubeconfig") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			onMove(t, func(m *move) {

@@ -174,6 +174,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.backend = &backend{
 		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
 		cluster: a.cluster, stopping: make(chan struct{}), ledger: entries, queue: a.queue, metrics: a.metrics, log: a.log,
+		confDir: o.ConfDir, isRuntimeSilent: func() bool { return a.sweeper != nil && a.sweeper.IsRuntimeSilent() },
 	}
 	a.backend.nodeRecovery = a.newRecovery(store.Spaces)
 	if o.DRANETSocket != "" {

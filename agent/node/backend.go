@@ -46,6 +46,8 @@ type backend struct {
 
 	cluster         cluster
 	stopping        chan struct{} // closed when the agent stops, which ends the waits of ADDs
+	confDir         string        // of the CNI configurations
+	isRuntimeSilent func() bool
 	turns           turns
 	podTurns        turns // for ADDs, by the pod's UID in place of a container ID
 	nodeRecovery    *recovery.Node

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
 
@@ -30,8 +32,18 @@ func (s *Sweeper) Network(ctx context.Context) (Network, error) {
 	if runtime == nil {
 		return Network{}, ErrUnproven
 	}
-	return (*runtime).Network(ctx)
+	network, err := (*runtime).Network(ctx)
+	if status.Code(err) == codes.DeadlineExceeded {
+		s.missedAnswers.Add(1)
+	} else {
+		s.missedAnswers.Store(0)
+	}
+	return network, err
 }
+
+// IsRuntimeSilent reports whether the last two calls of Network have timed out. One may do so on a busy machine. The kubelet
+// asks the same question, so it gets no answer either.
+func (s *Sweeper) IsRuntimeSilent() bool { return s.missedAnswers.Load() >= 2 }
 
 // Network returns the runtime's CNI configuration, as "crictl info" shows it.
 func (r *Runtime) Network(ctx context.Context) (Network, error) {

@@ -78,6 +78,8 @@ type Sweeper struct {
 	// proven is the runtime that last proved to run the node's pods.
 	proven atomic.Pointer[Source]
 	stuck  atomic.Pointer[[]string]
+	// missedAnswers counts the calls of Network that have timed out in a row.
+	missedAnswers atomic.Int64
 }
 
 // ListStuckPods returns the UIDs of the pods that are gone or finished, but have an address and a READY sandbox. While the

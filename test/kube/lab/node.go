@@ -22,6 +22,7 @@ import (
 const (
 	agentAccount  = "allod-agent" // a kubeconfig
 	directAccount = "allod-node"  // a kubeconfig
+	logDir        = "logs"        // apart, because a write in the folder itself ends the waits of ADDs
 	socketFile    = "agent.sock"
 	lockFile      = "host.lock"
 	readyFile     = "ready"
@@ -76,11 +77,11 @@ func (l *Lab) AddNodeBy(ctx context.Context, name string, join func(*fixture.Net
 	if err := n.connect(context.WithoutCancel(ctx)); err != nil {
 		return nil, err
 	}
-	if err := os.Mkdir(n.path(""), 0o700); err != nil {
+	if err := os.MkdirAll(n.path(logDir), 0o700); err != nil {
 		return nil, err
 	}
 	n.runtime = fixture.NewRuntime(ns, []string{l.Bin, l.Plugins}, n.path("results"), &n.pluginLog)
-	n.Agent = l.newDaemon(ns, n.path(""), "node",
+	n.Agent = l.newDaemon(ns, n.path(logDir), "node",
 		"--node-name", name, "--kubeconfig", n.path(agentAccount), "--socket", n.path(socketFile),
 		"--lock-file", n.path(lockFile), "--ready-file", n.path(readyFile), "--state-dir", n.path(stateDir),
 		"--cri-socket", "off", "--cni-conf-dir", n.path(""))

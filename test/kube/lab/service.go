@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -32,7 +33,7 @@ func (n *Node) StartProxy(flags ...string) error {
 		// Zero leaves a setting alone. The size of the table belongs to the whole machine.
 		"--conntrack-max-per-core=0", "--conntrack-tcp-timeout-established=0", "--conntrack-tcp-timeout-close-wait=0",
 	}, flags...)...)
-	if n.proxy, err = fixture.LaunchIn(n.Netns, cmd, n.path("kube-proxy.log")); err != nil {
+	if n.proxy, err = fixture.LaunchIn(n.Netns, cmd, filepath.Join(n.path(logDir), "kube-proxy.log")); err != nil {
 		return err
 	}
 	n.lab.atClose(n.proxy.Kill)
