@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
@@ -75,5 +77,27 @@ func TestPodIsStuckOnlyWhileItsAgentRuns(t *testing.T) {
 				t.Errorf("MayTurnOutStuck is %v", got)
 			}
 		})
+	}
+}
+
+func TestReportsAreWatchedOnlyForAPodThatIsGone(t *testing.T) {
+	f := still(t, []*corev1.Pod{web(uidA)}, "node-1")
+	if is := gc.PresenceOfPod(f, holder(uidA)); is != gc.Present || len(f.reports.asked) != 0 {
+		t.Errorf("a pod that exists is %v, and has caused %d questions", is, len(f.reports.asked))
+	}
+	if is := gc.PresenceOfPod(f, holder(uidB)); is != gc.Absent || len(f.reports.asked) != 1 {
+		t.Errorf("a pod that is gone is %v, and has caused %d questions", is, len(f.reports.asked))
+	}
+	for agentUID, want := range map[string]gc.Presence{uidA: gc.Stuck, hashA: gc.Absent} { // web stands for the agent
+		report := &unstructured.Unstructured{Object: map[string]any{
+			"metadata": map[string]any{"name": "node-1"},
+			"status":   map[string]any{"podUID": agentUID, "stuckPods": map[string]any{"uids": []any{uidB}, "agentPod": "shop/web"}},
+		}}
+		if err := f.reports.byNode.Set([]any{report}); err != nil {
+			t.Fatal(err)
+		}
+		if is := gc.PresenceOfPod(f, holder(uidB)); is != want {
+			t.Errorf("with the report of agent %s the pod is %v, want %v", agentUID, is, want)
+		}
 	}
 }

@@ -61,9 +61,9 @@ const (
 	VMAbsent    = "absent"   // only in explain: neither the VM nor an address of it exists
 )
 
-// IsPodGone reports whether the pod that o names is deleted or has ended. It is also true if o names no pod.
+// IsPodGone reports whether the pod that o names is deleted or has ended, and is not stuck. It is also true if o names no pod.
 func (j Judgement) IsPodGone(o block.Owner) bool {
-	return !o.HasPod() || j.Facts.Owners(gc.Holder{Type: block.Workload, Owner: o})[0] == gc.Absent
+	return !o.HasPod() || gc.PresenceOfPod(j.Facts, gc.Holder{Type: block.Workload, Owner: o}) == gc.Absent
 }
 
 // VMState returns the state of the VM that has the address in s. details repeats the state for people, with the
