@@ -24,4 +24,6 @@ resources:
 - protect-blocks.yaml
 - daemonset.yaml
 - collector.yaml
+- enforcer/rbac.yaml
+- enforcer/daemonset.yaml
 configurations: [renames.yaml]

@@ -52,7 +52,7 @@ func NewEndpoints(cfg *rest.Config, changed func(node string), log *slog.Logger)
 		client: client, writer: ownobject.Writer[v1alpha1.TunnelEndpoint, *v1alpha1.TunnelEndpoint]{Client: client},
 		Objects: kubewatch.New(kubewatch.Source[string, *tunnel.Endpoint]{
 			Resource: endpointsResource, Server: cache.NewFilteredListWatchFromClient(api, endpointsResource, "", func(*metav1.ListOptions) {}),
-			Trim:      trimByName(func(o *v1alpha1.TunnelEndpoint) *tunnel.Endpoint { return new(tunnel.EndpointOf(o)) }),
+			Trim:      TrimByName(func(o *v1alpha1.TunnelEndpoint) *tunnel.Endpoint { return new(tunnel.EndpointOf(o)) }),
 			Latest:    true, // a stale list would take routes away (case T21)
 			Otherwise: "until they are, the routes to other nodes stay as they are", Log: log, KeyChanged: changed,
 		}),

@@ -10,9 +10,11 @@ import (
 
 	"golang.org/x/sync/singleflight"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
@@ -56,8 +58,8 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	self := metadataListWatch(live.client, "nodes", fields.OneTermEqualSelector("metadata.name", node))
-	namespaces := metadataListWatch(live.client, "namespaces", fields.Everything())
+	self := metadataListWatch(live.client, corev1.SchemeGroupVersion.WithResource("nodes"), fields.OneTermEqualSelector("metadata.name", node))
+	namespaces := metadataListWatch(live.client, corev1.SchemeGroupVersion.WithResource("namespaces"), fields.Everything())
 	f := &Facts{
 		live:           live,
 		self:           kubewatch.New(watchSource("nodes", self, trimMetadata, log)),
@@ -96,6 +98,13 @@ func PodSource(cfg *rest.Config, node string, log *slog.Logger) (kubewatch.Sourc
 	return watchSource("pods", pods, PodStateOf, log), nil
 }
 
+// PolicySource describes the watch of which NetworkPolicies exist, by namespace/name.
+func PolicySource(client metadata.Interface, log *slog.Logger) kubewatch.Source[string, struct{}] {
+	resource := networkingv1.SchemeGroupVersion.WithResource("networkpolicies")
+	keepNothing := func(*metav1.PartialObjectMetadata) struct{} { return struct{}{} }
+	return watchSource(resource.Resource, metadataListWatch(client, resource, fields.Everything()), keepNothing, log)
+}
+
 // Live returns the Reader for questions that no watch may answer.
 func (f *Facts) Live() *Reader { return f.live }
 
@@ -105,12 +114,12 @@ func trimMetadata(m *metav1.PartialObjectMetadata) Meta { return metaOf(m) }
 func watchSource[O metav1.Object, V any](resource string, server *cache.ListWatch, trim func(O) V, log *slog.Logger) kubewatch.Source[string, V] {
 	return kubewatch.Source[string, V]{
 		Resource: resource, Server: server, Otherwise: "until they are, each is read when it is needed", Log: log,
-		Trim: trimByName(trim),
+		Trim: TrimByName(trim),
 	}
 }
 
-// trimByName returns the Trim of a watch that keeps objects of type O by namespace/name.
-func trimByName[O metav1.Object, V any](trim func(O) V) func(metav1.Object) (string, V, bool) {
+// TrimByName returns the Trim of a watch that keeps objects of type O by namespace/name.
+func TrimByName[O metav1.Object, V any](trim func(O) V) func(metav1.Object) (string, V, bool) {
 	return func(o metav1.Object) (key string, v V, ok bool) {
 		object, ok := o.(O)
 		if !ok {
@@ -121,8 +130,8 @@ func trimByName[O metav1.Object, V any](trim func(O) V) func(metav1.Object) (str
 }
 
 // metadataListWatch lists and watches the metadata of objects, without spec and status.
-func metadataListWatch(client metadata.Interface, resource string, which fields.Selector) *cache.ListWatch {
-	objects := client.Resource(corev1.SchemeGroupVersion.WithResource(resource))
+func metadataListWatch(client metadata.Interface, resource schema.GroupVersionResource, which fields.Selector) *cache.ListWatch {
+	objects := client.Resource(resource)
 	return &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			o.FieldSelector = which.String()

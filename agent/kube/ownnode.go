@@ -34,7 +34,7 @@ func WatchOwnNode(cfg *rest.Config, name string, changed func(), log *slog.Logge
 	}
 	return kubewatch.New(kubewatch.Source[string, OwnNode]{
 		Resource: "nodes", Server: cache.NewListWatchFromClient(client, "nodes", "", fields.OneTermEqualSelector("metadata.name", name)),
-		Trim: trimByName(OwnNodeOf), Latest: true,
+		Trim: TrimByName(OwnNodeOf), Latest: true,
 		Otherwise: "until they are, the tunnel keeps the last known address of this node", Log: log, Changed: changed,
 	}), nil
 }

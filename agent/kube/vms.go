@@ -146,7 +146,7 @@ func WatchArrivals(cfg *rest.Config, node string, changed func(), log *slog.Logg
 	}
 	objects, which := client.Resource(vmiResource), labels.Set{vmipam.LabelTargetNode: node}.String()
 	return kubewatch.New(kubewatch.Source[string, vmipam.Instance]{
-		Resource: vmiResource.Resource, Group: vmiResource.Group, Trim: trimByName(instanceOf), Log: log, Changed: changed,
+		Resource: vmiResource.Resource, Group: vmiResource.Group, Trim: TrimByName(instanceOf), Log: log, Changed: changed,
 		Otherwise: "until they are, the address of a VM follows its migration some seconds late",
 		Server: &cache.ListWatch{
 			ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {

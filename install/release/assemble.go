@@ -74,7 +74,7 @@ func (in input) kubernetesFiles() ([]archive.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make install.yaml: %w", err)
 	}
-	enforcer, err := in.manifests.RenderEnforcer(manifests.Overlay{Edition: in.edition})
+	enforcer, err := in.manifests.RenderNetworkPolicy()
 	if err != nil {
 		return nil, err
 	}

@@ -128,8 +128,8 @@ spec:
                 x-kubernetes-list-type: atomic
               networkPolicyEnforcer:
                 description: |-
-                  NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text turns
-                  off Allod's warning about unenforced policies. Allod does not check that the program runs.
+                  NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text keeps
+                  Allod's own enforcer idle by default, and ends the warnings about unenforced policies. Allod does not check that the program runs.
                 maxLength: 64
                 type: string
               nodeNetwork:

@@ -255,7 +255,7 @@ spec:
         summary: '{{ $value }} nodes send unencrypted pod traffic, although WireGuard is preferred'
         description: 'A node lacks WireGuard, or a firewall blocks its UDP port. To see the node and the cause: kubectl allod show tunnels'
         runbook_url: docs/alerts.md#allodtrafficnotencrypted
-    # [Turn enforcement on](docs/network-policy.md#turn-enforcement-on), or
+    # [Repair the enforcer](docs/network-policy.md#troubleshooting), or
     # [name another enforcer](docs/network-policy.md). The ten newest policies also get the Event
     # `NotEnforced`. An enforcer that is only restarting does not raise the alert.
     - alert: AllodNetworkPoliciesNotEnforced
@@ -264,7 +264,7 @@ spec:
       labels: { severity: warning }
       annotations:
         summary: 'NetworkPolicies are not enforced on {{ $value }} nodes'
-        description: 'Allod''s policy enforcer is not installed or does not work there. To see the nodes and what to do: kubectl allod status'
+        description: 'Allod''s policy enforcer is turned off or does not work there. To see the nodes and what to do: kubectl allod status'
         runbook_url: docs/alerts.md#allodnetworkpoliciesnotenforced
     - alert: AllodKernelFeatureMissing
       expr: max by (namespace, instance, node) (max_over_time(ipam_tunnel_kernel_feature_missing{job=~".*allod.*"}[5m])) > 0

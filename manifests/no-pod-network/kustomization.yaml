@@ -6,6 +6,11 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
+- target: { name: allod-network-policy }    # all objects of the enforcer
+  patch: |-
+    $patch: delete
+    kind: Any
+    metadata: { name: any }
 - target: { kind: DaemonSet, name: allod-agent }
   patch: |-
     - { op: remove, path: /spec/template/spec/containers/0/securityContext/capabilities/add }

@@ -33,7 +33,7 @@ func TestReferenceOfHelmValues(t *testing.T) {
 // alerts and the fields of the CRDs, which have their own pages.
 func renderChartFile(t *testing.T, name string) []byte {
 	t.Helper()
-	workloads := readObjects[map[string]any](t, "manifests/daemonset.yaml", "manifests/collector.yaml", "manifests/network-policy/daemonset.yaml")
+	workloads := readObjects[map[string]any](t, "manifests/daemonset.yaml", "manifests/collector.yaml", "manifests/enforcer/daemonset.yaml")
 	parsed, err := template.New(name).Funcs(template.FuncMap{
 		"alerts":     func() []string { return nil },
 		"specSchema": func(string) string { return "{}" },

@@ -157,7 +157,7 @@ func NoteClusterSettings(w io.Writer, st store.Store, c datastore.Config) {
 func checkEnforcerName(name string) error {
 	switches := []string{"none", "unset", "null", "no", "off", "false", "disabled", "yes", "on", "true", "enabled", `""`, "allod", "allod-network-policy"}
 	if slices.Contains(switches, strings.ToLower(name)) || strings.HasPrefix(name, "-") {
-		return errors.New(`it does not name another program; use "" to unset the name, or turn on Allod's own enforcer (docs/network-policy.md)`)
+		return errors.New(`it does not name another program; use "" to unset the name; docs/network-policy.md says how to turn Allod's own enforcer on or off`)
 	}
 	return nil
 }

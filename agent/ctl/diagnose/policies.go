@@ -12,7 +12,7 @@ import (
 )
 
 // judgePolicies checks that NetworkPolicies are enforced. It returns no part for a cluster that has neither policies
-// nor Allod's enforcer.
+// nor an enforcer that is active or has a problem.
 func judgePolicies(f Facts) []Part {
 	for _, needed := range []struct {
 		what string
@@ -42,7 +42,7 @@ func judgePolicies(f Facts) []Part {
 	v := enforcement.Judge(known)
 	other := known.Config.NetworkPolicyEnforcer
 	mayHaveGaps := f.hasPolicies.err != nil && other == "" && v.Enforcing < v.Nodes
-	if !known.HasPolicies && !v.HasEnforcer && !mayHaveGaps {
+	if !known.HasPolicies && v.Enforcing == 0 && len(v.Problems) == 0 && !mayHaveGaps {
 		return nil
 	}
 
@@ -75,8 +75,8 @@ func judgePolicies(f Facts) []Part {
 	return []Part{p}
 }
 
-// stateOfPolicyProblem returns Failed only if the operator has installed Allod's enforcer and policies depend on it.
-// A cluster that has always run without enforcement gets a warning, so that an upgrade does not change its exit code.
+// stateOfPolicyProblem returns Failed only if policies depend on Allod's enforcer. An operator who has turned it off
+// gets a warning.
 func stateOfPolicyProblem(p enforcement.Problem) State {
 	isEnforcerAtFault := p.Kind == enforcement.Broken || p.Kind == enforcement.Missing
 	switch {

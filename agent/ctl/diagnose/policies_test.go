@@ -27,6 +27,8 @@ func TestPolicies(t *testing.T) {
 	}{
 		"neither policies nor an enforcer": {change: noPolicies},
 		"no enforcer is only a warning":    {part: "warning: not enforced", findings: "PoliciesNotEnforced[n1 n2]"},
+		"idle enforcers":                   {conditions: []string{"True/Idle", "True/Idle"}, change: noPolicies},
+		"the first policy":                 {conditions: []string{works, "True/Idle"}, part: "ok: enforced on 1/2 nodes", findings: "EnforcerStarting[n2]"},
 		"all nodes enforce":                {conditions: []string{works, works}, part: "ok: enforced on 2/2 nodes"},
 		"a kernel lacks a module": {
 			conditions: []string{works, broken}, part: "failed: enforced on 1/2 nodes", findings: "KernelUnsupported[n2]", unhealthy: true,

@@ -37,7 +37,7 @@ const (
 	Services     PartName = "Services"
 	Records      PartName = "Records"
 	KubeProxy    PartName = "kube-proxy"
-	Policies     PartName = "Policies"     // only if the cluster has NetworkPolicies or Allod's enforcer
+	Policies     PartName = "Policies"     // only if the cluster has NetworkPolicies, or Allod's enforcer is not idle
 	Webhooks     PartName = "Webhooks"     // only with a finding
 	Installation PartName = "Installation" // the only part if Allod is not installed
 	APIServer    PartName = "API server"   // the only part if the API server is unreachable

@@ -18,8 +18,12 @@ import (
 // StartPatience is how long the enforcer of a node may take to start or to be replaced.
 const StartPatience = 2 * time.Minute
 
-// reasonOK is the reason of a condition NetworkPolicyEnforced that has no warning.
-const reasonOK = "OK"
+// Reasons of the condition NetworkPolicyEnforced.
+const (
+	reasonOK        = "OK"        // the enforcer is active, and has no warning
+	ReasonIdle      = "Idle"      // the enforcer has found that the node does not need it
+	ReasonTurnedOff = "TurnedOff" // a setting keeps the enforcer idle
+)
 
 // Facts are the input of Judge.
 type Facts struct {
@@ -35,9 +39,7 @@ type Verdict struct {
 	// Nodes counts the nodes on which Allod is the pods' network. Enforcing counts those of them whose current
 	// report says that policies are enforced.
 	Nodes, Enforcing int
-	// HasEnforcer is true if any node has Allod's enforcer, even one that does not work.
-	HasEnforcer bool
-	Problems    []Problem
+	Problems         []Problem
 }
 
 // Gaps returns the problems that leave existing policies unenforced.
@@ -61,8 +63,8 @@ func (v Verdict) Has(kind Kind) bool {
 // Judge finds the nodes on which policies are not enforced, and the problems that enforcers report. A node is in at
 // most one Problem. The order of the problems does not depend on that of the nodes.
 func Judge(f Facts) Verdict {
-	v := Verdict{HasEnforcer: slices.ContainsFunc(f.Nodes, Node.hasEnforcer)}
-	isNeeded := f.HasPolicies && f.Config.NetworkPolicyEnforcer == ""
+	var v Verdict
+	hasAnyEnforcer := slices.ContainsFunc(f.Nodes, Node.hasEnforcer)
 	byName := slices.SortedFunc(slices.Values(f.Nodes), func(a, b Node) int { return strings.Compare(a.Name, b.Name) })
 	for _, n := range byName {
 		isOwn := n.isOnAllodNetwork(f.Config)
@@ -72,13 +74,21 @@ func Judge(f Facts) Verdict {
 		if isOwn && n.IsEnforced() && !n.isBypassed() && !n.IsOutdated {
 			v.Enforcing++
 		}
-		isAtRisk := isOwn && isNeeded
+		isAtRisk := n.NeedsEnforcer(f.HasPolicies, f.Config)
 		// The time may come from the node's clock. One that is far ahead must not hide a fault.
 		isRecent := f.Now.Sub(n.Since).Abs() < StartPatience
 
 		switch {
 		case isAtRisk && n.isBypassed():
 			v.add(n, Problem{Kind: Bypassed, Reason: n.Plugin, IsGap: true})
+		case n.Reason == ReasonIdle:
+			if isAtRisk && !n.IsOutdated { // An enforcer that cannot see the policies reports that itself.
+				v.add(n, Problem{Kind: Starting})
+			}
+		case n.Reason == ReasonTurnedOff:
+			if isAtRisk {
+				v.add(n, Problem{Kind: NotInstalled, IsGap: true})
+			}
 		case n.IsEnforced():
 			if n.Reason != reasonOK {
 				v.add(n, Problem{Kind: Caution, Reason: n.Reason})
@@ -88,9 +98,9 @@ func Judge(f Facts) Verdict {
 		case n.hasEnforcer():
 			v.add(n, Problem{Kind: Broken, Reason: n.Reason, IsGap: isAtRisk})
 		case !isAtRisk:
-		case isRecent && (v.HasEnforcer || n.HadEnforcer): // The node is new, or its enforcer's pod is being replaced.
+		case isRecent && (hasAnyEnforcer || n.HadEnforcer): // The node is new, or its enforcer's pod is being replaced.
 			v.add(n, Problem{Kind: Starting})
-		case v.HasEnforcer:
+		case hasAnyEnforcer:
 			v.add(n, Problem{Kind: Missing, IsGap: true})
 		default:
 			v.add(n, Problem{Kind: NotInstalled, IsGap: true})

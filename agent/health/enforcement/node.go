@@ -56,14 +56,20 @@ func NodeOf(report *v1alpha1.NodeReport) Node {
 // the time of its condition, and would otherwise count as starting forever.
 func (n Node) After(earlier Node) Node {
 	n.HadEnforcer = earlier.HadEnforcer || earlier.hasEnforcer()
-	if !earlier.IsEnforced() {
+	if earlier.Status != metav1.ConditionTrue {
 		n.Since = earlier.Since
 	}
 	return n
 }
 
-// IsEnforced reports whether the node's report says that its enforcer works.
-func (n Node) IsEnforced() bool { return n.Status == metav1.ConditionTrue }
+// IsEnforced reports whether the node's report says that its enforcer is active and works.
+func (n Node) IsEnforced() bool { return n.Status == metav1.ConditionTrue && n.Reason != ReasonIdle }
+
+// NeedsEnforcer reports whether NetworkPolicies depend on Allod's enforcer on this node. By default the enforcer is
+// active only then.
+func (n Node) NeedsEnforcer(hasPolicies bool, c datastore.Config) bool {
+	return hasPolicies && c.NetworkPolicyEnforcer == "" && n.isOnAllodNetwork(c)
+}
 
 func (n Node) hasEnforcer() bool { return n.Status != "" }
 

@@ -18,7 +18,7 @@ type Kind int
 
 // The kinds, in the order in which a Verdict lists them.
 const (
-	NotInstalled Kind = iota // no node has Allod's enforcer
+	NotInstalled Kind = iota // no node has Allod's enforcer, or it is turned off
 	Broken                   // the enforcer does not work, or takes too long to start
 	Missing                  // only other nodes have the enforcer
 	Bypassed                 // the enforcer cannot see the packets of the pods
@@ -43,7 +43,7 @@ type Problem struct {
 func (p Problem) Code() string {
 	switch p.Kind {
 	case NotInstalled:
-		return "PoliciesNotEnforced" // warning: No node runs Allod's policy enforcer, so NetworkPolicies have no effect.
+		return "PoliciesNotEnforced" // warning: Allod's policy enforcer is turned off, so NetworkPolicies have no effect.
 	case Missing:
 		return "EnforcerMissing" // failed: The policy enforcer does not run on some nodes.
 	case Bypassed:
@@ -68,7 +68,7 @@ func (p Problem) Cause() string {
 	}
 	switch p.Kind {
 	case NotInstalled:
-		return "NetworkPolicies are not enforced, because no node runs Allod's policy enforcer. The traffic that they deny is allowed."
+		return "NetworkPolicies are not enforced, because Allod's policy enforcer is turned off. The traffic that they deny is allowed."
 	case Missing:
 		return notEnforced + ", because Allod's policy enforcer does not run there."
 	case Bypassed:
@@ -91,7 +91,7 @@ func (p Problem) Advice() (next string, command advice.Command) {
 	configure := advice.Own("configure --network-policy-enforcer NAME")
 	switch p.Kind {
 	case NotInstalled:
-		return "Set the Helm value networkPolicy.enabled=true; without Helm, apply network-policy.yaml. " + nameOther, configure
+		return "Set the Helm value networkPolicy.enabled=auto; without Helm, apply install.yaml, and remove the setting ALLOD_ENFORCE. " + nameOther, configure
 	case Bypassed:
 		return "Use the plugin ptp for the pods' main network. " + nameOther, configure
 	case Missing:

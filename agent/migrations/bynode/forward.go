@@ -34,6 +34,10 @@ func (p *planner) planForward(ctx context.Context) error {
 		text += ", and set strictAffinity: true, autoAllocateBlocks: false"
 	}
 	c := p.stored.Settings()
+	if p.cluster != nil && p.record.Direction != migration.Forward && c.NetworkPolicyEnforcer == "" {
+		p.Note("NetworkPolicies that nothing has enforced so far take effect on each migrated node; to prevent that, " +
+			"first set the Helm value networkPolicy.enabled=false (docs/network-policy.md#turn-enforcement-off)")
+	}
 	keepsNodesInRange := c.StrictAffinity && !c.AutoAllocateBlocks
 	lacksSettings := p.hasSharedPools && !keepsNodesInRange
 	if p.record.Direction != migration.Forward || lacksSettings {

@@ -83,6 +83,7 @@ func TestForward(t *testing.T) {
 		want         string
 	}{
 		{"ranges that are blocks", migration.Flannel, two, nil, "autoAllocateBlocks: false\ncreate IPPool flannel-10.244.0.0-16\nclaim the ranges of 2 nodes\nnode a: record"},
+		{"dormant policies", migration.Flannel, two, nil, "networkPolicy.enabled=false"},
 		{"ranges larger than a block", migration.Flannel, []string{"10.244.0.0/23"}, nil, "IPAMConfiguration\ncreate IPPool flannel-10.244.0.0-23\n"},
 		{"ranges of two sizes", migration.Flannel, []string{"10.244.0.0/24", "10.244.1.0/25"}, nil, "IPPool flannel-10.244.0.0-24, flannel-10.244.1.0-25"},
 		{"another pool of pods", migration.Flannel, two, func(p *planner) {

@@ -15,7 +15,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
@@ -31,7 +30,8 @@ func Command(version string) *cobra.Command {
 		Long: `Enforce NetworkPolicies on this node, until stopped.
 
 It runs the program kube-network-policies from its own directory, and drops packets that
-pods send from addresses that are not theirs. More: docs/network-policy.md.`,
+pods send from addresses that are not theirs. By default it is idle until a policy
+exists. More: docs/network-policy.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, callLog, err := monitoring.Begin(cmd, version, &settings)
@@ -75,7 +75,7 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 	}
 	server := monitoring.Server{Metrics: registry, Pprof: settings.Pprof, Log: log, Ready: []monitoring.Check{
 		{Name: "enforcer", Run: func(context.Context) error {
-			if state := s.currentState(); state.Status != metav1.ConditionTrue {
+			if state := s.currentState(); !state.isReady(settings.Enforce) {
 				return errors.New(state.Message)
 			}
 			return nil
@@ -87,7 +87,6 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 	defer end()
 	go serveState(untilEnd, s.currentState, log)
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { s.pods.Run(ctx); return nil })
 	g.Go(func() error { return server.Serve(ctx, web) })
 	g.Go(func() error { return s.run(ctx) })
 	return g.Wait()

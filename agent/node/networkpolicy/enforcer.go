@@ -163,8 +163,8 @@ func (e *enforcer) state(now time.Time) State {
 	}
 	switch news := e.child.latestNews(); {
 	case now.Sub(news.refusedAt) < refusalMemory:
-		return State{metav1.ConditionFalse, "EnforcerDown", "The API server refuses the enforcer's account, so the enforcer misses changes of " +
-			"policies and pods. Apply its permissions again, with Helm or network-policy.yaml."}
+		return State{metav1.ConditionFalse, reasonDown, "The API server refuses the enforcer's account, so the enforcer misses changes of " +
+			"policies and pods. Apply its permissions again, with Helm or install.yaml."}
 	case !e.progress.hasEnforced && now.Sub(e.child.started) > startLimit:
 		return downState(news.appendLastError(programName + " has not finished starting"))
 	case !e.progress.hasEnforced:

@@ -16,6 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/time/rate"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/allod/allod/agent/config"
+	"github.com/allod/allod/agent/health/enforcement"
 )
 
 // State is the content of the NodeReport's condition NetworkPolicyEnforced. The zero State means that the node
@@ -26,12 +29,28 @@ type State struct {
 	Message string                 `json:"message"`
 }
 
+// The reasons of an enforcer that is not ready yet, or has failed.
+const reasonStarting, reasonDown = "Starting", "EnforcerDown"
+
+// isReady reports whether the enforcer's pod is ready. An obstacle of the node, such as its kernel, counts only if the
+// operator has asked for enforcement. Otherwise anyone who creates a policy could halt Allod's upgrades.
+func (s State) isReady(enforce config.Enforce) bool {
+	if enforce == config.EnforceAlways {
+		return s.Status == metav1.ConditionTrue
+	}
+	return s.Reason != reasonStarting && s.Reason != reasonDown
+}
+
+func turnedOffState() State {
+	return State{metav1.ConditionUnknown, enforcement.ReasonTurnedOff, "The enforcer has the setting ALLOD_ENFORCE=false."}
+}
+
 func startingState() State {
-	return State{metav1.ConditionUnknown, "Starting", "The enforcer is starting, or has just been stopped."}
+	return State{metav1.ConditionUnknown, reasonStarting, "The enforcer is starting, or has just been stopped."}
 }
 
 func downState(cause string) State {
-	return State{metav1.ConditionFalse, "EnforcerDown", cause + ". Read the log of the enforcer's pod on this node."}
+	return State{metav1.ConditionFalse, reasonDown, cause + ". Read the log of the enforcer's pod on this node."}
 }
 
 // socketName is where the enforcer tells the node agent its State. The socket is abstract, so the two pods need

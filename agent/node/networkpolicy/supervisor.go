@@ -20,7 +20,6 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel/kernel"
 )
@@ -38,21 +37,24 @@ const (
 type supervisor struct {
 	settings config.NetworkPolicy
 	api      metadata.Interface
-	pods     *kubewatch.Objects[string, kube.PodState]
 	kernel   *kernel.Kernel
 	log      *slog.Logger
 	wake     wake.Signal
 
-	knowsPods atomic.Bool
-	state     atomic.Pointer[State]
+	state atomic.Pointer[State]
 
 	// The rest belongs to the goroutine of run.
+	pods        *watch[kube.PodState]
+	demand      *demand
+	activity    activity
 	enforcer    enforcer
 	missing     kernel.MissingModules
 	missingAsOf time.Time
 	written     *kernel.PolicyTable // nil before the first write
 	owners      owners
 	forgers     forgers
+	// mayHaveRules means that this run or an earlier one may have left rules in the kernel.
+	mayHaveRules bool
 	// lacksLabels means that connections may have begun while the kernel did not have Allod's table.
 	lacksLabels bool
 }
@@ -72,7 +74,10 @@ func newSupervisor(settings config.NetworkPolicy, cfg *rest.Config, log *slog.Lo
 		return nil, err
 	}
 	pods.Changed, pods.Otherwise = s.wake.Notify, "until they are, new pods get no allowed sources"
-	s.pods = kubewatch.New(pods)
+	s.pods = newWatch(pods)
+	if s.demand, err = newDemand(cfg, s.api, settings.NodeName, s.wake.Notify, log); err != nil {
+		return nil, err
+	}
 	s.kernel, err = kernel.Open(kernel.SysctlDir)
 	return s, err
 }
@@ -81,12 +86,9 @@ func (s *supervisor) currentState() State { return *s.state.Load() }
 
 // run makes passes until ctx ends. No error of a pass ends it.
 func (s *supervisor) run(ctx context.Context) error {
-	go func() {
-		if s.pods.Wait(ctx) == nil {
-			s.knowsPods.Store(true)
-			s.wake.Notify()
-		}
-	}()
+	// A kernel whose rules cannot be read has none. If the enforcer is needed, it reports the error.
+	rules, _ := s.readRules()
+	s.mayHaveRules, s.activity.isActive = rules.HasOwnTable, rules.HasOwnTable
 	for {
 		state, err := s.reconcile(ctx, time.Now())
 		if err != nil {
@@ -119,12 +121,43 @@ func (s *supervisor) setState(ctx context.Context, state State) {
 
 // reconcile compares the kernel with the wanted state once, and corrects it.
 func (s *supervisor) reconcile(ctx context.Context, now time.Time) (State, error) {
+	if s.settings.Enforce == config.EnforceNever {
+		return turnedOffState(), s.becomeIdle()
+	}
+	isAuto := s.settings.Enforce == config.EnforceAuto
+	if isAuto {
+		if s.activity = s.activity.withNeed(s.demand.read(ctx), now); !s.activity.isActive {
+			return s.activity.idleState(now), s.becomeIdle()
+		}
+	}
 	if err := s.findMissingModules(now); err != nil {
 		return State{}, err
 	}
-	if !s.missing.AllowSourceFilter() {
-		return unsupportedState(s.missing), nil
+	// The source filter alone would drop packets for the sake of policies that have no effect.
+	if !s.missing.AllowSourceFilter() || (isAuto && len(s.missing) > 0) {
+		return unsupportedState(s.missing), s.becomeIdle()
 	}
+	return s.enforce(ctx, now)
+}
+
+// becomeIdle ends kube-network-policies and the watch of the pods, and removes all rules.
+func (s *supervisor) becomeIdle() error {
+	s.enforcer.stop()
+	s.enforcer.failure, s.enforcer.delay = "", 0
+	s.pods, s.owners, s.forgers = s.pods.stop(), nil, forgers{}
+	if !s.mayHaveRules {
+		return nil
+	}
+	if err := kernel.RemovePolicyTables(); err != nil {
+		return err
+	}
+	s.written, s.mayHaveRules = nil, false
+	return nil
+}
+
+// enforce is a pass of an active enforcer.
+func (s *supervisor) enforce(ctx context.Context, now time.Time) (State, error) {
+	s.pods.start(ctx)
 	// The queues come first: the program opens its queue after it has written its rules.
 	queues, err := kernel.ReadPacketQueues()
 	if err != nil {
@@ -154,7 +187,7 @@ func (s *supervisor) reconcile(ctx context.Context, now time.Time) (State, error
 	if len(s.missing) == 0 {
 		base.Queue = queueNumber
 	}
-	if !s.knowsPods.Load() {
+	if !s.pods.isSynced.Load() {
 		return s.waitForPods(base, rules)
 	}
 	if err := s.updateTable(base, links, rules, now); err != nil {
@@ -278,20 +311,19 @@ func (s *supervisor) write(old *kernel.PolicyTable, t kernel.PolicyTable) error 
 	if err != nil {
 		return err
 	}
+	s.mayHaveRules = true
 	s.written, s.forgers.counters = &t, nil // the new table counts from zero
 	return nil
 }
 
 // shutDown stops the program. The rules stay for the next pod, unless none will come.
 func (s *supervisor) shutDown(ctx context.Context) error {
-	isTurnedOff := s.isTurnedOff(ctx)
+	isTurnedOff := s.mayHaveRules && s.isTurnedOff(ctx)
 	s.enforcer.stop()
 	switch {
-	case isTurnedOff && s.written != nil:
+	case isTurnedOff:
 		s.log.Info("the DaemonSet is deleted; removing the rules")
 		return kernel.RemovePolicyTables()
-	case isTurnedOff:
-		return RemoveRules()
 	case s.settings.FailOpen && s.written != nil:
 		return kernel.RemoveEnforcerTable()
 	}

@@ -40,12 +40,8 @@ func Files(e edition.Edition, folder manifests.Folder) ([]archive.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	enforcer, err := folder.RenderEnforcer(manifests.Overlay{Edition: e, Namespace: namespaceMark})
-	if err != nil {
-		return nil, err
-	}
 	crds := slices.DeleteFunc(plain.Resources(), func(r *resource.Resource) bool { return !isCRD(r) })
-	files, err := fixedFiles(e, defaults{plain: slices.Concat(plain.Resources(), enforcer.Resources()), monitored: monitored.Resources()})
+	files, err := fixedFiles(e, defaults{plain: plain.Resources(), monitored: monitored.Resources()})
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +49,6 @@ func Files(e edition.Edition, folder manifests.Folder) ([]archive.File, error) {
 		"crds":      crds,
 		"plain":     slices.DeleteFunc(plain.Resources(), isCRD),
 		"monitored": slices.DeleteFunc(monitored.Resources(), isCRD),
-		"enforcer":  enforcer.Resources(),
 	} {
 		for _, r := range objects {
 			text, err := r.AsYAML()

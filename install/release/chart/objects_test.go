@@ -37,9 +37,9 @@ func TestChartHasTheObjectsOfTheManifests(t *testing.T) {
 			namespace: "ipam", values: "monitoring: {enabled: true}",
 			overlay: []string{"components: [../manifests/no-pod-network, ../manifests/monitoring]"},
 		},
-		"enforcer and monitoring": {
-			namespace: "ipam", values: "{networkPolicy: {enabled: true}, monitoring: {enabled: true}}",
-			overlay: []string{"resources: [../manifests, ../manifests/network-policy]", "components: [../manifests/monitoring]"},
+		"the pod network and monitoring": {
+			namespace: "ipam", values: "{podNetwork: true, monitoring: {enabled: true}}",
+			overlay: []string{askForPodNetwork, "components: [../manifests/monitoring]"},
 		},
 		"no pod network":                    {namespace: "ipam", values: "podNetwork: false", overlay: []string{beside}},
 		"the pod network":                   {namespace: "ipam", values: "podNetwork: true", overlay: []string{askForPodNetwork}},
@@ -54,6 +54,31 @@ func TestChartHasTheObjectsOfTheManifests(t *testing.T) {
 	}
 	if _, err := tool(t, "HELM", "lint", "--strict", chart); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestWhenTheChartHasTheEnforcer(t *testing.T) {
+	const absent, auto, always = "absent", "auto", "always"
+	chart := pack(t, realManifests(t))
+	for values, want := range map[string]string{
+		"{}":                             absent,
+		"networkPolicy: {enabled: auto}": absent,
+		"podCIDR: 10.64.0.0/16":          auto,
+		"agent: {settings: {ALLOD_CONFLIST: none}}":           auto,
+		"{podNetwork: true, networkPolicy: null}":             auto,
+		"{podNetwork: true, networkPolicy: {enabled: false}}": absent,
+		"networkPolicy: {enabled: true}":                      always,
+	} {
+		all, got := render(t, chart, "ipam", values), auto
+		switch {
+		case all[enforcer] == nil && all["ClusterRole/allod-network-policy"] == nil:
+			got = absent
+		case strings.Contains(fmt.Sprint(all[enforcer]), "ALLOD_ENFORCE value:true"):
+			got = always
+		}
+		if got != want {
+			t.Errorf("%s: the enforcer is %s, want %s", values, got, want)
+		}
 	}
 }
 

@@ -134,7 +134,7 @@ func TestReleasedValues(t *testing.T) {
 			reusing := writeFiles(t, files...)
 			reused := render(t, reusing, "ipam", "{podCIDR: 10.64.0.0/16, monitoring: {enabled: true}}")
 			if upgraded[enforcer] != nil || reused[enforcer] != nil {
-				t.Error("an upgrade with unchanged values would enforce NetworkPolicies")
+				t.Error("an upgrade that keeps the released networkPolicy.enabled=false would enforce NetworkPolicies")
 			}
 			const enforce = "{networkPolicy: {enabled: true}, image: {repository: allod, tag: any}}"
 			fresh, late := render(t, chart, "ipam", enforce), render(t, reusing, "ipam", enforce)
@@ -245,13 +245,14 @@ func setValue(values map[string]any, name string, value any) {
 }
 
 // renderValues gives every chart the same default image, because the real one changes with each release. Unless the
-// values say otherwise, Allod is the pod network, which a cluster would show to an upgrade.
+// values say otherwise, Allod is the pod network, which a cluster would show to an upgrade, and has no enforcer,
+// so that the values that add one have an effect in every chart.
 func renderValues(t *testing.T, chart string, values map[string]any) objects {
 	t.Helper()
 	image := map[string]any{"repository": testEdition.Repository, "tag": testEdition.Tag}
 	given, _ := values["image"].(map[string]any)
 	maps.Copy(image, given)
-	all := map[string]any{"podNetwork": true}
+	all := map[string]any{"podNetwork": true, "networkPolicy": map[string]any{"enabled": false}}
 	maps.Copy(all, values)
 	all["image"] = image
 	return render(t, chart, "ipam", string(must[[]byte](t)(json.Marshal(all))))

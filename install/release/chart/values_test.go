@@ -257,6 +257,8 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"{podNetwork: false, pools: {a: {cidr: 10.64.0.0/16, podNetwork: true}}}": "pools.a needs",
 		"agent: {settings: {ALLOD_POD_NETWORK: true}}":                            "set podNetwork instead",
 
+		"{podNetwork: true, networkPolicy: {settings: {ALLOD_ENFORCE: false}}}": "set networkPolicy.enabled instead",
+
 		"networkPolicy: {enable: true}":                           "enable",
 		"networkPolicy: {failOpen: 'false'}":                      "failOpen",
 		"networkPolicy: {nriDir: run/nri}":                        "nriDir",

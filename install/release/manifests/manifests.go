@@ -67,11 +67,9 @@ func (f Folder) Render(o Overlay) (resmap.ResMap, error) {
 	return f.renderKustomization("manifests", o)
 }
 
-// RenderEnforcer returns the optional objects that enforce NetworkPolicies. They serve no metrics outside their
-// node, so monitoring does not change them.
-func (f Folder) RenderEnforcer(o Overlay) (resmap.ResMap, error) {
-	o.Monitoring = false
-	return f.renderKustomization("manifests/network-policy", o)
+// RenderNetworkPolicy returns the optional objects that keep the enforcer of NetworkPolicies active.
+func (f Folder) RenderNetworkPolicy() (resmap.ResMap, error) {
+	return f.renderKustomization("manifests/network-policy", Overlay{})
 }
 
 func (f Folder) renderKustomization(dir string, o Overlay) (resmap.ResMap, error) {

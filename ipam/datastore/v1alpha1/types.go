@@ -468,8 +468,8 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
 	NATExcept *[]string `json:"natExcept,omitempty"`
-	// NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text turns
-	// off Allod's warning about unenforced policies. Allod does not check that the program runs.
+	// NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text keeps
+	// Allod's own enforcer idle by default, and ends the warnings about unenforced policies. Allod does not check that the program runs.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64

@@ -31,7 +31,7 @@ type enforcerMemory struct{ liveHeap, peak float64 }
 // TestEnforcer measures the memory of kube-network-policies, which keeps every pod of the cluster.
 func TestEnforcer(t *testing.T) {
 	c := newCluster(t)
-	c.must(c.server.ApplyFile(t.Context(), filepath.Join(programs.Root, "manifests", "network-policy", "rbac.yaml")))
+	c.must(c.server.ApplyFile(t.Context(), filepath.Join(programs.Root, "manifests", "enforcer", "rbac.yaml")))
 	model := c.createTypicalPod()
 	host, err := c.work.NewNetns("enforcer")
 	c.must(err)
@@ -52,6 +52,41 @@ func TestEnforcer(t *testing.T) {
 			record("enforcer, "+at+", if the API server cannot stream a list", fmt.Sprintf("%.0f MiB live, %.0f MiB at the peak", found.liveHeap, found.peak))
 		}
 	}
+}
+
+// TestEnforcerIdle measures the memory of the enforcer of a cluster without NetworkPolicies.
+func TestEnforcerIdle(t *testing.T) {
+	c := newCluster(t)
+	c.must(c.server.ApplyFile(t.Context(), filepath.Join(programs.Root, "manifests", "enforcer", "rbac.yaml")))
+	model, pods := c.createTypicalPod(), shrunk(10_000, 1000)
+	c.fill(count(pods)+" pods", generate(0, pods, func(i int) []apiserver.Object { return []apiserver.Object{copyPod(model, i)} }))
+	host, err := c.work.NewNetns("enforcer")
+	c.must(err)
+	c.connect(host, c.serverAddress())
+
+	cmd := exec.Command(filepath.Join(programs.Bin, "allod-agent"), "network-policy", "--node-name="+realNode.name(),
+		"--kubeconfig="+c.writeKubeconfig("allod-network-policy"))
+	cmd.Env = []string{}
+	p, err := fixture.LaunchIn(host, cmd, filepath.Join(c.work.Dir, "enforcer.log"))
+	c.must(err)
+	defer p.Kill()
+	fixture.Await(t, "the enforcer is idle", func() bool {
+		c.must(p.Ended())
+		return strings.Contains(p.LastLines(20), "reason=Idle")
+	}, func() string { return p.LastLines(20) })
+
+	// The answers to these probes leave as much garbage as hours of the kubelet's probes.
+	client := http.Client{Transport: fixture.NewTransport(host)}
+	for range 2000 {
+		response, err := client.Get("http://127.0.0.1:12466/readyz")
+		c.must(err)
+		c.must(response.Body.Close())
+	}
+	resident, err := fixture.ResidentMemory.Read(p.PID)
+	c.must(err)
+	anonymous, err := fixture.AnonymousMemory.Read(p.PID)
+	c.must(err)
+	record("idle enforcer, "+count(pods)+" pods", fmt.Sprintf("%.0f MiB, of which %.0f MiB are anonymous", resident, anonymous))
 }
 
 // createTypicalPod returns a running pod as the API server stores it.

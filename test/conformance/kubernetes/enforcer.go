@@ -3,7 +3,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	_ "embed"
 	"encoding/json"
@@ -24,13 +23,16 @@ const xtablesImage = "allod.test/allod-xtables:1"
 //go:embed xtables.sh
 var xtablesScript string
 
-// installEnforcer applies the release's network-policy.yaml. On a kernel without nft_queue, the
+// installEnforcer applies the release's network-policy.yaml, because the specs do not wait for an idle enforcer.
+// On a kernel without nft_queue, the
 // enforcer's pods get xtablesImage in place of the release's image. Nothing else differs.
 func (c *cluster) installEnforcer(ctx context.Context) error {
 	manifest, err := os.ReadFile(filepath.Join(c.programs.release, "network-policy.yaml"))
 	if err != nil {
 		return err
 	}
+	const set = "daemonset/allod-network-policy"
+	replace := newStep("rollout restart -n kube-system " + set)
 	if hasNftQueue(ctx) {
 		printProgress("the enforcer is the release's, unchanged")
 	} else {
@@ -38,9 +40,9 @@ func (c *cluster) installEnforcer(ctx context.Context) error {
 		if err := c.loadXtablesImage(ctx); err != nil {
 			return err
 		}
-		manifest = bytes.ReplaceAll(manifest, []byte(c.programs.releaseImage), []byte(xtablesImage))
+		replace = newStep("set image -n kube-system " + set + " enforcer=" + xtablesImage)
 	}
-	if err := c.runSteps(ctx, newApplyStep(string(manifest)), newRolloutStep("kube-system", "daemonset/allod-network-policy")); err != nil {
+	if err := c.runSteps(ctx, newApplyStep(string(manifest)), replace, newRolloutStep("kube-system", set)); err != nil {
 		return err
 	}
 	return c.await(ctx, func() error { return c.checkEnforced(ctx) })

@@ -30,7 +30,7 @@ var groups = []group{
 	// This group runs after those above, because some of their specs write the status of a
 	// LoadBalancer Service themselves.
 	{name: "loadbalancer", pattern: `\[Feature:LoadBalancer\]`, families: ipv4Only, prepare: (*cluster).installLoadBalancer},
-	// This is the last group of its cluster, so that the others test Allod without the optional enforcer.
+	// This is the last group of its cluster, so that the others test Allod with an idle enforcer.
 	{name: "netpol", pattern: `\[Feature:NetworkPolicy\]`, families: ipv4Only, prepare: (*cluster).installEnforcer},
 	{name: "dualstack", pattern: `\[Feature:IPv6DualStack\]`, families: fixture.DualStack},
 }

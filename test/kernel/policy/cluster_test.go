@@ -47,7 +47,8 @@ type node struct {
 	nri *nriRuntime
 }
 
-const failClosed = "ALLOD_FAIL_OPEN=false"
+// Settings of an enforcer. The specs of a cluster begin without policies, and must not wait for an idle enforcer.
+const always, failClosed = "ALLOD_ENFORCE=true", "ALLOD_FAIL_OPEN=false"
 
 func (c *cluster) start(ctx context.Context) {
 	c.Lab = must(lab.Start(ctx, lab.Options{Programs: programs, Remote: guest.ControlPlanes}))
@@ -93,16 +94,16 @@ func (n *node) startEnforcer(ctx context.Context, env ...string) {
 	hasGivenUp := func() bool { return strings.Contains(n.Enforcer.Mode.Log(), "failed to register with NRI") }
 	Eventually(ctx, func() bool {
 		before := n.nri.countConnections()
-		Expect(n.StartEnforcer(ctx, append(env, "ALLOD_LOG_LEVEL=debug")...)).To(Succeed())
+		Expect(n.StartEnforcer(ctx, append(env, always, "ALLOD_LOG_LEVEL=debug")...)).To(Succeed())
 		isConnected := func() bool { return n.nri.countConnections() > before }
 		Eventually(ctx, func() bool { return isConnected() || hasGivenUp() }).Should(BeTrue(), "NRI on %s", n.Name)
 		return isConnected()
 	}).WithTimeout(3*fixture.Patience).Should(BeTrue(), "NRI on %s", n.Name)
-	n.awaitEnforcing(ctx)
+	n.awaitReady(ctx)
 }
 
-// awaitEnforcing waits until the enforcer is ready. It polls less often than AwaitReady.
-func (n *node) awaitEnforcing(ctx context.Context) {
+// awaitReady waits until the enforcer is ready. It polls less often than AwaitReady.
+func (n *node) awaitReady(ctx context.Context) {
 	GinkgoHelper()
 	Eventually(ctx, func() (int, error) {
 		status, _, err := n.Enforcer.Get(ctx, "/readyz")
@@ -139,13 +140,19 @@ func (n *node) deletePod(ctx context.Context, p *lab.Pod) {
 // enginePID finds kube-network-policies, which is the only child process of the node's enforcer.
 func (n *node) enginePID() int {
 	GinkgoHelper()
-	var children []string
+	children := n.listChildren()
+	Expect(children).To(HaveLen(1))
+	return must(strconv.Atoi(children[0]))
+}
+
+// listChildren returns the PIDs of the processes that the node's enforcer has started.
+func (n *node) listChildren() (children []string) {
+	GinkgoHelper()
 	for _, file := range must(filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", n.Enforcer.PID()))) {
 		text, _ := os.ReadFile(file) // the thread may have ended
 		children = append(children, strings.Fields(string(text))...)
 	}
-	Expect(children).To(HaveLen(1))
-	return must(strconv.Atoi(children[0]))
+	return children
 }
 
 func (n *node) listTables(ctx context.Context) (string, error) { return n.Run(ctx, "nft list tables") }

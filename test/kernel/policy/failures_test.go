@@ -97,7 +97,7 @@ func (c *cluster) itLeavesNothing() {
 		By("stopping an enforcer that fails closed, as an update does")
 		Expect(c.b.Enforcer.Stop()).To(Succeed())
 		Expect(c.b.listTables(ctx)).To(And(ContainSubstring(engineTable), ContainSubstring(allodTable)))
-		Expect(c.b.StartEnforcer(ctx, failClosed)).To(Succeed())
+		Expect(c.b.StartEnforcer(ctx, always, failClosed)).To(Succeed())
 		v.await(ctx)
 
 		Expect(c.DeleteEnforcerDaemonSet(ctx)).To(Succeed())

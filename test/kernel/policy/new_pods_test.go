@@ -96,7 +96,7 @@ func (c *cluster) itCoversNewPodsLateWithoutNRI() {
 	It("cover a pod when its status has the address, and warn, on a node without NRI", func(ctx SpecContext) {
 		c.b.nri.Stop()
 		Expect(c.b.StartEnforcer(ctx, failClosed)).To(Succeed())
-		c.b.awaitEnforcing(ctx)
+		c.b.awaitReady(ctx)
 		Eventually(ctx, c.b.PolicyCondition).Should(And(HaveField("Status", BeEquivalentTo("True")), HaveField("Reason", "NoNRI")))
 
 		remove := c.createNewcomerPolicy(ctx)

@@ -54,7 +54,7 @@ func (m machine) writeImage(ctx context.Context, w io.Writer) error {
 			files = append(files, filepath.Join(os.Getenv("ALLOD_BIN"), entry.Name()))
 		}
 	}
-	for _, path := range append([]string{os.Getenv("CNI_PATH"), os.Getenv("KUBE_PROXY"), filepath.Join(root, "manifests", "network-policy"), "testdata"}, toolData...) {
+	for _, path := range append([]string{os.Getenv("CNI_PATH"), os.Getenv("KUBE_PROXY"), filepath.Join(root, "manifests", "enforcer"), "testdata"}, toolData...) {
 		if _, err := os.Stat(path); err == nil {
 			files = append(files, path)
 		}

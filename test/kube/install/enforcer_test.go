@@ -39,8 +39,10 @@ func checkEnforcerPermissions(t *testing.T, daemonSet string) {
 	slices.Sort(got)
 	want := []string{
 		"daemonsets.apps [] [" + daemonSet + "] [get]",
+		"ipamconfigurations.ipam.allod.io [] [] [list watch]",
 		"namespaces [] [] [list watch]",
 		"networkpolicies.networking.k8s.io [] [] [list watch]",
+		"nodereports.ipam.allod.io [] [] [list watch]",
 		"pods [] [] [list watch]",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -56,7 +56,7 @@ func kustomization() (k kustomized, err error) {
 
 // kustomization.yaml lists every manifest, and TestMain has applied them strictly. The
 // manifests for monitoring and VMs are not in it, because many clusters lack their kinds. Nor is the
-// default pool or the enforcer, because an upgrade must start no tunnel and enforce no policy.
+// default pool, because an upgrade must start no tunnel.
 func TestKustomizationIsComplete(t *testing.T) {
 	var want []string
 	err := filepath.WalkDir(manifest(""), func(path string, d fs.DirEntry, err error) error {

@@ -99,7 +99,7 @@ func podSpecs(t *testing.T) []corev1.PodSpec {
 	gc := &appsv1.Deployment{}
 	read(t, "collector.yaml", gc)
 	enforcer := &appsv1.DaemonSet{}
-	read(t, "network-policy/daemonset.yaml", enforcer)
+	read(t, "enforcer/daemonset.yaml", enforcer)
 	return []corev1.PodSpec{daemonSet(t).Spec.Template.Spec, gc.Spec.Template.Spec, enforcer.Spec.Template.Spec}
 }
 

@@ -108,7 +108,6 @@ func TestUninstallCluster(t *testing.T) {
 	files, err := resources()
 	must(t, err)
 	must(t, own.ApplyFile(ctx, files...))
-	must(t, own.ApplyFile(ctx, manifest("network-policy/rbac.yaml"), manifest("network-policy/daemonset.yaml")))
 	must(t, own.Apply(ctx, []byte(strings.NewReplacer("FINALIZER", v1alpha1.PoolFinalizer, "TUNNEL", string(block.VXLANTunnel)).Replace(inUse))))
 	must(t, own.Apply(ctx, []byte(inUseInBlue)))
 	kubectl := func(line string) string {

@@ -102,8 +102,8 @@ func (w workloads) next() (create []*corev1.Pod, remove []corev1.Pod, settled bo
 	return nil, outdated[:min(1, len(outdated))], len(outdated) == 0
 }
 
-// isAvailable reports whether a rollout may go on past a pod. An enforcer only has to run, because it is never
-// ready on a kernel without nft_queue, and the nodes have the machine's kernel.
+// isAvailable reports whether a rollout may go on past a pod. An enforcer only has to run, because with
+// networkPolicy.enabled=true it is never ready on a kernel without nft_queue, and the nodes have the machine's kernel.
 func isAvailable(p *corev1.Pod) bool {
 	if p.Labels["app.kubernetes.io/component"] == "network-policy" {
 		return p.Status.Phase == corev1.PodRunning

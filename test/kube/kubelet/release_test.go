@@ -27,8 +27,11 @@ echo 1 >/proc/sys/net/ipv4/conf/eth0/proxy_arp
 mkdir /run/allod /var/lib/allod
 touch /opt/cni/bin/allod /etc/cni/net.d/canary`
 
-// ownPolicyTable is how nft lists the table that the enforcer writes on every kernel.
+// ownPolicyTable is how nft lists the table that the enforcer writes on every kernel, with networkPolicy.enabled=true.
 const ownPolicyTable = "table inet allod-policy"
+
+// enforcerReason prints the state of the enforcer from a NodeReport.
+const enforcerReason = `jsonpath={.status.conditions[?(@.type=="NetworkPolicyEnforced")].reason}`
 
 // `make test-smoke` selects these specs by the first words of their name.
 var _ = Describe("A release on two nodes", Ordered, func() {
@@ -57,9 +60,19 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 		}
 	}
 
-	It("starts agents and collectors with helm install", func(ctx SpecContext) {
+	// awaitEnforcers waits until each node reports one of the reasons, and has a ready enforcer.
+	awaitEnforcers := func(ctx SpecContext, reasons ...string) {
+		GinkgoHelper()
+		for _, n := range nodes {
+			Eventually(a.kubectl, patience, 250*time.Millisecond).WithArguments("get", "nodereport", n.net.Name, "--ignore-not-found", "-o", enforcerReason).Should(BeElementOf(reasons))
+		}
+		admin.run(ctx, "kubectl -n kube-system wait pods -l app.kubernetes.io/component=network-policy --for=condition=Ready --timeout="+patience.String())
+	}
+
+	It("starts agents, collectors and idle enforcers with helm install", func(ctx SpecContext) {
 		admin.run(ctx, "helm install allod "+release.chart+" -n kube-system --set podNetwork=true")
-		Expect(a.awaitRollout()).To(HaveLen(4))
+		Expect(a.awaitRollout()).To(HaveLen(6))
+		awaitEnforcers(ctx, "Idle")
 	})
 
 	It("gives the pods of both nodes addresses of the default pool", func(ctx SpecContext) {
@@ -157,12 +170,23 @@ var _ = Describe("A release on two nodes", Ordered, func() {
 			}
 		})
 
+		It("enforces a first policy, or says why the kernel cannot and leaves the nodes alone", func(ctx SpecContext) {
+			admin.run(ctx, `echo '{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "first"}}' | kubectl create -n kube-public -f -`)
+			awaitEnforcers(ctx, "NoNRI", "KernelUnsupported") // The kernel decides which. The tests' runtime has no NRI.
+			status, err := admin.try(ctx, "kubectl allod status")
+			if strings.Contains(a.kubectl("get", "nodereport", b.net.Name, "-o", "yaml"), "KernelUnsupported") {
+				Expect(err).To(HaveOccurred())
+				Expect(status).To(ContainSubstring("nft_queue"))
+				Expect(b.network()).NotTo(ContainSubstring(ownPolicyTable))
+			}
+			expectPath(ctx, a.web, b.web, a.web)
+			admin.run(ctx, "kubectl delete networkpolicy first -n kube-public")
+		})
+
 		It("writes the enforcer's rules while networkPolicy.enabled is true, and leaves none afterwards", func(ctx SpecContext) {
 			enableEnforcer(ctx)
 			expectPath(ctx, a.web, b.web, a.web)
-			// The kernel decides which. The tests' runtime has no NRI.
-			const reason = `jsonpath={.status.conditions[?(@.type=="NetworkPolicyEnforced")].reason}`
-			Eventually(a.kubectl, patience, time.Second).WithArguments("get", "nodereport", b.net.Name, "-o", reason).Should(BeElementOf("NoNRI", "KernelUnsupported"))
+			Eventually(a.kubectl, patience, time.Second).WithArguments("get", "nodereport", b.net.Name, "-o", enforcerReason).Should(BeElementOf("NoNRI", "KernelUnsupported"))
 
 			admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set networkPolicy.enabled=false")
 			Expect(a.awaitRollout()).To(HaveLen(4))

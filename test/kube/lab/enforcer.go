@@ -26,9 +26,9 @@ const enforcerName = "allod-network-policy"
 // runDir is the directory of a node that its enforcer sees as /run.
 const runDir = "run"
 
-// InstallEnforcer applies manifests/network-policy. It starts no pod.
+// InstallEnforcer applies manifests/enforcer. It starts no pod.
 func (l *Lab) InstallEnforcer(ctx context.Context) error {
-	dir := filepath.Join(l.Root, "manifests", "network-policy")
+	dir := filepath.Join(l.Root, "manifests", "enforcer")
 	return l.Server.ApplyFile(ctx, filepath.Join(dir, "rbac.yaml"), filepath.Join(dir, "daemonset.yaml"))
 }
 

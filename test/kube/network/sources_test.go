@@ -120,6 +120,7 @@ func wrapForTunnel(ctx context.Context, pod *lab.Pod, source netip.Addr, n *lab.
 var _ = Describe("the enforcer's source filter", Ordered, func() {
 	const (
 		hostPort = 8007
+		always   = "ALLOD_ENFORCE=true"
 		grant    = "ALLOD_ALLOWED_SOURCES=routers=172.20.0.0/24,routers=fd00:20::/64"
 	)
 	var (
@@ -154,19 +155,20 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 		}
 	})
 
-	It("is off without the enforcer, so an upgrade drops nothing", func(ctx SpecContext) {
+	It("is off while the enforcer is idle, so an upgrade drops nothing", func(ctx SpecContext) {
+		Expect(c.InstallEnforcer(ctx)).To(Succeed())
+		Expect(a.StartEnforcer(ctx)).To(Succeed())
+		Eventually(ctx, a.PolicyCondition).Should(HaveField("Reason", "Idle"))
 		for _, sources := range []fixture.IPs{router.IPs, victim.IPs, granted} {
 			awaitDelivered(ctx, forger, sources, receivers...)
 		}
 		awaitDelivered(ctx, router, notGranted, receivers...)
 		awaitDelivered(ctx, forger, wrapped, neighbour.Station, remote.Station)
-		Eventually(ctx, a.PolicyCondition).Should(BeZero())
 	})
 
 	It("drops packets from the address of a pod on the same node, on another node, or of no pod", func(ctx SpecContext) {
-		Expect(c.InstallEnforcer(ctx)).To(Succeed())
-		Expect(a.StartEnforcer(ctx)).To(Succeed())
-		Expect(b.StartEnforcer(ctx)).To(Succeed())
+		Expect(a.StartEnforcer(ctx, always)).To(Succeed())
+		Expect(b.StartEnforcer(ctx, always)).To(Succeed())
 		for _, sources := range []fixture.IPs{router.IPs, victim.IPs, granted} {
 			awaitDropped(ctx, forger, sources, receivers...)
 		}
@@ -229,7 +231,7 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 
 	It("lets a namespace send from the ranges of ALLOD_ALLOWED_SOURCES, and from no others", func(ctx SpecContext) {
 		awaitDropped(ctx, router, granted, receivers...)
-		Expect(a.StartEnforcer(ctx, grant)).To(Succeed())
+		Expect(a.StartEnforcer(ctx, always, grant)).To(Succeed())
 		awaitDelivered(ctx, router, granted, receivers...)
 		awaitDropped(ctx, router, notGranted, receivers...)
 		awaitDropped(ctx, router, victim.IPs, receivers...)
@@ -242,8 +244,16 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 		traffic.Between(forger.Netns, service.IPs).Carries(ctx, a.MTU)
 	})
 
+	It("is off with ALLOD_ENFORCE=false, which removes the rules of the last run", func(ctx SpecContext) {
+		Expect(a.StartEnforcer(ctx, "ALLOD_ENFORCE=false")).To(Succeed())
+		Eventually(ctx, a.PolicyCondition).Should(HaveField("Reason", "TurnedOff"))
+		Expect(a.Run(ctx, "nft list tables")).NotTo(ContainSubstring("allod-policy"))
+		Expect(a.StartEnforcer(ctx, always)).To(Succeed())
+		awaitDropped(ctx, forger, granted, receivers...)
+	})
+
 	It("is off with ALLOD_SOURCE_FILTER=false", func(ctx SpecContext) {
-		Expect(a.StartEnforcer(ctx, "ALLOD_SOURCE_FILTER=false")).To(Succeed())
+		Expect(a.StartEnforcer(ctx, always, "ALLOD_SOURCE_FILTER=false")).To(Succeed())
 		for _, sources := range []fixture.IPs{router.IPs, victim.IPs, granted} {
 			awaitDelivered(ctx, forger, sources, receivers...)
 		}

@@ -101,6 +101,19 @@ var _ = Describe("After the changelog's steps, the chart", Ordered, ContinueOnFa
 		Expect(w.run(ctx, render+"-f step.yaml")).To(ContainSubstring(isPodNetwork))
 	})
 
+	It("adds the enforcer unless the step prevents it, and removes it on the way back", func(ctx SpecContext) {
+		const listSets, enforcer = "kubectl -n kube-system get daemonsets -o name", "allod-network-policy"
+		w.run(ctx, install+"--set podCIDR=10.64.0.0/16")
+		w.run(ctx, `echo '{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "dormant"}}' | kubectl create -f -`)
+		Expect(w.take(ctx, stepPolicies, "get networkpolicies")).To(ContainElement(ContainSubstring("dormant")))
+		w.run(ctx, upgrade)
+		Expect(w.run(ctx, listSets)).To(ContainSubstring(enforcer))
+		w.run(ctx, "helm upgrade allod released.tgz -n kube-system --no-hooks --reset-then-reuse-values --set crds.enabled=false")
+		Expect(w.run(ctx, listSets)).NotTo(ContainSubstring(enforcer))
+		w.run(ctx, upgrade+"--set "+stepPolicies.findQuotation("networkPolicy.enabled="))
+		Expect(w.run(ctx, listSets)).NotTo(ContainSubstring(enforcer))
+	})
+
 	It("stays beside another CNI plugin on the way back", func(ctx SpecContext) {
 		w.run(ctx, "helm install allod allod-*.tgz -n kube-system --no-hooks")
 		w.run(ctx, "helm upgrade allod released.tgz -n kube-system --no-hooks --set crds.enabled=false --set "+stepBack.findQuotation("podNetwork="))

@@ -96,7 +96,7 @@ must accept that.
 
 {{- /* (root): the data of the enforcer's ConfigMap, as JSON. A value that is missing leaves the program's default. */}}
 {{- define "allod.enforcerSettings" }}
-{{- $values := .Values.networkPolicy }}{{ $data := dict }}{{ $sources := list }}
+{{- $values := .Values.networkPolicy | default dict }}{{ $data := dict }}{{ $sources := list }}
 {{- if not (dig "failOpen" true $values) }}{{ $_ := set $data "ALLOD_FAIL_OPEN" "false" }}{{ end }}
 {{- if not (dig "sourceFilter" true $values) }}{{ $_ := set $data "ALLOD_SOURCE_FILTER" "false" }}{{ end }}
 {{- range $namespace, $cidrs := $values.allowedSources }}
@@ -105,6 +105,7 @@ must accept that.
 {{- $sources = append $sources (printf "%s=%s" $namespace .) }}
 {{- end }}
 {{- end }}
+{{- if hasKey ($values.settings | default dict) "ALLOD_ENFORCE" }}{{ fail "networkPolicy.settings.ALLOD_ENFORCE is set by the chart: set networkPolicy.enabled instead" }}{{ end }}
 {{- with $sources }}{{ $_ := set $data "ALLOD_ALLOWED_SOURCES" (join "," .) }}{{ end }}
 {{- merge (include "allod.settings" (list . $values.settings) | fromJson) $data | toJson }}
 {{- end }}

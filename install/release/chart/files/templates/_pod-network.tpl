@@ -32,11 +32,16 @@ Helm forgets earlier values. So if no value decides, the role that the cluster s
 {{- if eq (include "allod.role" .) "false" }}true{{ end }}
 {{- end }}
 
+{{- /* (root, role): "true" if the chart has the enforcer of NetworkPolicies. */}}
+{{- define "allod.enforces" }}
+{{- if not (has "false" (list (last .) (toString ((first .).Values.networkPolicy).enabled))) }}true{{ end }}
+{{- end }}
+
 {{- /* (root): the name of a value that needs the pod network, if there is one. */}}
 {{- define "allod.valueForPodNetwork" }}
 {{- $values := .Values }}{{ $settings := $values.agent.settings | default dict }}{{ $found := "" }}
 {{- $needs := dict "podCIDR" $values.podCIDR "podCIDRv6" $values.podCIDRv6 "encryption" (without (list $values.encryption | compact) "Disabled")
-  "networkPolicy.enabled" ($values.networkPolicy).enabled "configuration.nodeNetwork" (eq (toString ($values.configuration).nodeNetwork) "Enabled")
+  "networkPolicy.enabled" (eq (toString ($values.networkPolicy).enabled) "true") "configuration.nodeNetwork" (eq (toString ($values.configuration).nodeNetwork) "Enabled")
   "agent.networkConfig" $values.agent.networkConfig "agent.settings.ALLOD_CONFLIST" (without (list $settings.ALLOD_CONFLIST | compact) "none")
   "agent.settings.ALLOD_REPLACE" (has (toString $settings.ALLOD_REPLACE | lower) (list "1" "t" "true")) }}
 {{- range $name, $spec := $values.pools }}

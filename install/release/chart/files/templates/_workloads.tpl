@@ -42,11 +42,14 @@
 
 {{- /* (root, text of the enforcer's DaemonSet): the DaemonSet with the values. */}}
 {{- define "allod.enforcer" }}
-{{- $root := first . }}{{ $values := deepCopy $root.Values.networkPolicy }}
+{{- $root := first . }}{{ $values := deepCopy ($root.Values.networkPolicy | default dict) }}
 {{- $object := last . | fromYaml }}{{ $spec := $object.spec.template.spec }}{{ $container := first $spec.containers }}
 {{- /* After `helm upgrade --reuse-values` the defaults are missing. Without its tolerations the enforcer would skip nodes. */}}
 {{- range $name, $default := dict "resources" $container.resources "nodeSelector" $spec.nodeSelector "tolerations" $spec.tolerations }}
 {{- if not (hasKey $values $name) }}{{ $_ := set $values $name $default }}{{ end }}
+{{- end }}
+{{- if eq (toString $values.enabled) "true" }}
+{{- $_ := set $container "env" (append $container.env (dict "name" "ALLOD_ENFORCE" "value" "true")) }}
 {{- end }}
 {{- include "allod.pod" (dict "root" $root "part" "networkPolicy" "values" $values "pod" $object.spec.template "settings" (include "allod.enforcerSettings" $root)) }}
 {{- with $values.updateStrategy }}{{ $_ := set $object.spec "updateStrategy" . }}{{ end }}

@@ -1,6 +1,6 @@
 {{- /* Without settings the chart has no ConfigMap, so an operator may create it with kubectl. */}}
 {{- $settings := dict "allod" (include "allod.agentSettings" .) "allod-collector" (include "allod.collectorSettings" .) }}
-{{- if (.Values.networkPolicy).enabled }}{{ $_ := set $settings "allod-enforcer" (include "allod.enforcerSettings" .) }}{{ end }}
+{{- if include "allod.enforces" (list . (include "allod.role" .)) }}{{ $_ := set $settings "allod-enforcer" (include "allod.enforcerSettings" .) }}{{ end }}
 {{- range $name, $data := $settings }}
 {{- with fromJson $data }}
 ---

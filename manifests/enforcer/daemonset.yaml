@@ -1,5 +1,5 @@
 # The enforcer on every node: `network-policy` runs kube-network-policies, and drops packets that pods send
-# from addresses that are not theirs.
+# from addresses that are not theirs. It is idle until a NetworkPolicy exists, and beside another CNI plugin.
 #
 # Settings go into an optional ConfigMap "allod-enforcer" in this namespace. It does not have the name of the
 # DaemonSet, because kustomize would then rename the DaemonSet in the enforcer's permissions.
@@ -36,6 +36,7 @@ spec:
         args: [network-policy]
         envFrom:
         - configMapRef: { name: allod-enforcer, optional: true }
+        - configMapRef: { name: allod-enforcer-always, optional: true }    # of ../network-policy
         env:
         - name: ALLOD_NODE_NAME
           valueFrom: { fieldRef: { fieldPath: spec.nodeName } }

@@ -16,6 +16,9 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch]
+- apiGroups: [ipam.allod.io]
+  resources: [ipamconfigurations, nodereports]    # whether another enforcer is named, and the node's pod network
+  verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
