@@ -97,6 +97,8 @@ spec:
         - { name: crio, mountPath: /run/crio, readOnly: true, mountPropagation: HostToContainer }
         - { name: sysctls, mountPath: /host/proc/sys/net }
         - { name: cni-bin, mountPath: /opt/cni/bin, readOnly: true }    # to report missing plugins
+        # Shows whether a sandbox that the runtime has forgotten still has its network namespace.
+        - { name: netns, mountPath: /var/run/netns, readOnly: true, mountPropagation: HostToContainer }
       volumes:
       - { name: run, hostPath: { path: /run/allod, type: DirectoryOrCreate } }
       - { name: state, hostPath: { path: /var/lib/allod, type: DirectoryOrCreate } }
@@ -108,3 +110,4 @@ spec:
       - { name: k3s, hostPath: { path: /run/k3s/containerd, type: DirectoryOrCreate } }
       - { name: crio, hostPath: { path: /run/crio, type: DirectoryOrCreate } }
       - { name: sysctls, hostPath: { path: /proc/sys/net, type: Directory } }
+      - { name: netns, hostPath: { path: /run/netns, type: DirectoryOrCreate } }

@@ -93,7 +93,7 @@ func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Requ
 	if err != nil {
 		return none, err
 	}
-	if old := a.recorder.ListOldLinks(applicant, p.Removed); len(old) > 0 {
+	if old := a.recorder.ListOldLinks(applicant, state.request); len(old) > 0 {
 		return agentapi.AddReply{OldLinks: old}, nil
 	}
 	mustCheckRoutes, err := a.mayMeetOldRoute(ctx, p)

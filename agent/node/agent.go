@@ -39,6 +39,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/linkaddr"
+	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -107,6 +108,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: store}
 	a.machine = machine{
 		addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses, uptime: readUptime,
+		hasNetns: plugin.HasNetns,
 	}
 	if a.machine.bootID, err = ledger.ReadBootID(o.LockFile); err != nil {
 		return nil, err
@@ -336,7 +338,8 @@ func (a *Agent) buildSweeper(runtimes []sweep.Source) {
 	a.sweeper = &sweep.Sweeper{
 		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
 		Reread: a.backend.rereadBlocks, Holdings: a.listHoldings, MarkListed: a.backend.markListed, Detach: a.backend.detachLost,
-		InFlight: a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: wake.New(), Uptime: a.machine.uptime,
+		MarkForgotten: a.backend.markForgotten,
+		InFlight:      a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: wake.New(), Uptime: a.machine.uptime,
 		Report: func(counts map[sweep.Result]int) {
 			for result, n := range counts {
 				a.metrics.Swept(string(result), n)

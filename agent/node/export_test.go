@@ -46,6 +46,7 @@ type SimulatedNode struct {
 	Claims    podattach.Claims
 	Runtimes  []sweep.Source
 	Arrivals  vms.Arrivals
+	HasNetns  func(agentapi.Netns) (bool, error)
 	// Look and NamespaceAt are nil for an agent in a pod.
 	Look        func(context.Context, []string) (containers.Signs, error)
 	NamespaceAt func(string) (uint64, error)
@@ -58,7 +59,7 @@ func (n SimulatedNode) describeMachine() machine {
 		podLink:         func(netip.Addr) (string, error) { return "", nil },
 		tunnelAddresses: func() map[netip.Addr]tunnel.Type { return nil },
 		bootID:          n.BootID, uptime: func() time.Duration { return time.Since(n.BootedAt) },
-		look: n.Look, namespaceAt: n.NamespaceAt,
+		hasNetns: n.HasNetns, look: n.Look, namespaceAt: n.NamespaceAt,
 	}
 }
 

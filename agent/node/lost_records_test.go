@@ -161,6 +161,7 @@ func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Nod
 	return recovery.New(recovery.Agent{
 		Node: "node-a", Store: store.Spaces, Host: h, Cluster: h, Requests: h, Spaces: b.spaces, Sources: h,
 		Ledger: b.ledger, Networks: &inuse.Networks{ReadPodNetwork: func() podnetwork.Network { return podnetwork.Network{} }},
+		MayHaveLink: h.mayHaveForgottenLink,
 		Report: func(result monitoring.Adoption) {
 			if result == monitoring.Conflict {
 				n.locked(func() { n.conflicts++ })

@@ -28,6 +28,7 @@ type machine struct {
 	tunnelAddresses func() map[netip.Addr]tunnel.Type
 	bootID          string
 	uptime          func() time.Duration
+	hasNetns        func(agentapi.Netns) (bool, error)
 	// look and namespaceAt are nil if the process cannot see the network namespaces of pods.
 	look        func(ctx context.Context, ids []string) (containers.Signs, error)
 	namespaceAt func(path string) (uint64, error)

@@ -40,7 +40,8 @@ func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
 			LinkAddresses: a.machine.tunnelAddresses, ListAllPools: a.spaces.ListAllPools, OpenSpace: func(name string) { a.spaces.open(name) },
 		},
 		Networks: &inuse.Networks{ReadConfig: a.cluster.live.NetworkConfig, ReadPodNetwork: a.readPodNetwork}, Ledger: a.backend.ledger,
-		Report: func(r monitoring.Adoption) { a.metrics.Adopt(r, 1) },
+		MayHaveLink: a.mayHaveForgottenLink,
+		Report:      func(r monitoring.Adoption) { a.metrics.Adopt(r, 1) },
 	})
 }
 

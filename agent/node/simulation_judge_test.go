@@ -29,6 +29,7 @@ const (
 	setUp       promise = "the simulation cannot run"
 	duplicate   promise = "an IP has two users"
 	releasedIP  promise = "an IP in use has lost its record"
+	lostLink    promise = "a sandbox that the runtime wants has lost an interface"
 	takenSticky promise = "a sticky pod has lost its IP"
 	wrongIP     promise = "a pod has got an IP that its request may not have"
 	wrongOwner  promise = "a report has made a pod the owner of an IP"

@@ -41,6 +41,7 @@ type simNode struct {
 	isSilent      bool      // the kubelet does not reach the API server
 	slowUntil     time.Time // till then the kubelet is slow to report, and to stop pods
 	forgetUntil   time.Time // till then the runtime sends no DEL
+	crashUntil    time.Time // till then the runtime may forget a sandbox that it is starting
 	refuseUntil   time.Time // till then each sandbox fails after its ADDs
 	isCollecting  bool      // a CNI GC is under way, so no sandbox starts
 	sandboxes     []*sandbox
@@ -54,17 +55,18 @@ type simNode struct {
 
 // sandbox is a pod sandbox, from its first ADD until the runtime removes it.
 type sandbox struct {
-	id         string
-	pod        pod
-	node       *simNode
-	created    time.Time
-	interfaces []*iface // those whose ADD was tried
-	netns      int      // 0 once it is gone
-	isListed   bool     // all its ADDs have succeeded, and it has started
-	isStopped  bool
-	hasGuest   bool
-	losesDels  bool      // the runtime has dropped it at a reboot
-	stuckUntil time.Time // till then the kubelet cannot stop it
+	id          string
+	pod         pod
+	node        *simNode
+	created     time.Time
+	interfaces  []*iface // those whose ADD was tried
+	netns       int      // 0 once it is gone
+	isListed    bool     // all its ADDs have succeeded, and it has started
+	isStopped   bool
+	isForgotten bool // the runtime was killed while it started it
+	hasGuest    bool
+	losesDels   bool      // the runtime has dropped it at a reboot
+	stuckUntil  time.Time // till then the kubelet cannot stop it
 }
 
 // iface is an interface of a sandbox.
@@ -75,6 +77,7 @@ type iface struct {
 	addedAs     agentapi.Attachment
 	hadDel      bool
 	nic         *nic // nil unless it was plugged into the VM
+	isDeleted   bool // by the ADD of another sandbox
 	isUnplugged bool // the guest has lost it, and the launcher still has it
 	isForeign   bool // its ADD has not reached Allod, so no other call does
 }
@@ -132,7 +135,9 @@ func (n *simNode) runPod(p pod) {
 			n.hesitate()
 			w.await(w.ctx, func() bool { return s.isStopped || !time.Now().Before(s.stuckUntil) })
 		}
-		n.stopSandbox(s)
+		if !s.isForgotten {
+			n.stopSandbox(s)
+		}
 		if !isRunning {
 			sleep(w.ctx, 10*time.Second)
 		} else if p.launcher != nil {
@@ -161,10 +166,17 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 		n.sandboxes = append(n.sandboxes, s)
 		return true
 	})
-	for _, i := range p.listInterfaces() {
+	interfaces := p.listInterfaces()
+	for at, i := range interfaces {
+		if n.mayForget(s, interfaces[at:]) {
+			return s, false
+		}
 		if w.locked(func() { s.interfaces = append(s.interfaces, i) }); !n.add(s, i) {
 			return s, false
 		}
+	}
+	if n.mayForget(s, nil) {
+		return s, false
 	}
 	annotated := s.listSecondary()
 	n.hesitate() // the runtime starts the sandbox's first process
@@ -292,8 +304,8 @@ func (n *simNode) describe(p *process) node.SimulatedNode {
 	return node.SimulatedNode{
 		BootID: strconv.Itoa(boots), BootedAt: bootedAt,
 		Name: n.name, Dir: n.dir(), Store: p.store(), Clock: p, Facts: facts, Live: facts, Claims: claims{p}, Arrivals: arrivals{facts},
-		Log:  n.w.newLog(p.name),
-		Look: n.look, NamespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
+		Log:      n.w.newLog(p.name),
+		HasNetns: n.hasNetns, Look: n.look, NamespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
 	}
 }
 

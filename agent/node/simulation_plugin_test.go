@@ -88,7 +88,7 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 	reply, by, err := send(s, i, r)
 	isAdded := false
 	w.locked(func() {
-		if err != nil || s.isStopped {
+		if err != nil || s.isStopped || i.isDeleted {
 			w.note("ADD %s of %s fails: %.150v", i.name, s, err)
 			w.restartWaitIfFull(s, i)
 			return
@@ -111,10 +111,10 @@ func (n *simNode) add(s *sandbox, i *iface) bool {
 func (n *simNode) sendAdd(s *sandbox, i *iface, r agentapi.AddRequest) (reply agentapi.AddReply, by *process, err error) {
 	var netns string
 	var call *addCall
-	n.w.locked(func() { netns, call = s.netnsPath(), n.w.beginAdd(s, i) })
+	n.w.locked(func() { netns, r.Netns, call = s.netnsPath(), s.identifyNetns(), n.w.beginAdd(s, i) })
 	call.strangers = len(r.Probe.NewStrangers())
 	by, err = n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
-		reply, err = b.Add(context.WithValue(ctx, addCallKey{}, call), r)
+		reply, err = plugin.AddWithoutOldLinks(context.WithValue(ctx, addCallKey{}, call), b, r, n.removeOldLink)
 		return err
 	})
 	var addrs []netip.Addr

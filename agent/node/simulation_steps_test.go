@@ -162,6 +162,7 @@ var stepKinds = []stepKind{
 		}
 	}},
 	{"refuse-sandboxes", 1, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].refuseUntil = w.until(a[1]) }},
+	{"crash-runtime", 2, true, []argument{aNode, aWhile}, func(w *world, a []string) { w.nodes[a[0]].crashUntil = w.until(a[1]) }},
 	{"crash-sandbox", 5, true, []argument{aPod}, func(w *world, a []string) {
 		w.stopSandboxes(func(s *sandbox) bool { return s.pod.name == a[0] && s.isListed })
 	}},
@@ -327,7 +328,7 @@ func drawScript(seed uint64) script {
 	length, pauses := 20+r.IntN(80), aPause
 	switch kind := r.IntN(12); {
 	case kind < 2:
-		always, never = append(always, versionSteps...), lossSteps
+		always, never = append(always, versionSteps...), append(slices.Clone(lossSteps), "crash-runtime") // only an entry knows a namespace
 	case kind < 6: // a third of the scripts are calm, or nearly so
 		worst, hasFaults := harmless, kind >= 4
 		if kind == 5 {

@@ -310,6 +310,8 @@ func (w *world) heal() {
 	for _, name := range nodeNames {
 		n := w.nodes[name]
 		n.link, n.slowUntil, n.forgetUntil, n.refuseUntil = link{}, time.Time{}, time.Time{}, time.Time{}
+		n.crashUntil = time.Time{}
+		n.unmountForgotten()
 		w.revive(n)
 		n.startAgent()
 	}

@@ -37,10 +37,12 @@ func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err erro
 	}
 	index := map[place]int{}
 	for _, e := range a.backend.ledger.Select(func(ledger.Entry) bool { return true }) {
+		mayHaveLink := a.mayHaveForgottenLink(e)
 		for _, address := range e.Addresses {
 			index[place{e.Key, address.Addr}] = len(all)
 			all = append(all, sweep.Holding{
 				Space: e.Space, Addr: address.Addr, Owner: e.Owner(a.settings.Name), Type: block.Workload, Seq: address.Seq, HasEntry: true, WasListed: e.WasListed,
+				MayHaveLink: mayHaveLink,
 			})
 		}
 	}
@@ -62,6 +64,30 @@ func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err erro
 		}
 	}
 	return all, nil
+}
+
+// mayHaveForgottenLink is sweep.Holding.MayHaveLink. A namespace that the agent cannot see counts as gone.
+func (a *Agent) mayHaveForgottenLink(e ledger.Entry) bool {
+	if e.WasListed || !e.Netns.IsKnown() {
+		return false
+	}
+	exists, _ := a.machine.hasNetns(e.Netns)
+	return exists
+}
+
+// markForgotten leaves the interface of h to the node's next ADD, because only the plugin may enter its namespace.
+func (s *backend) markForgotten(ctx context.Context, h sweep.Holding) error {
+	leave, err := s.lockHost(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	key := ledger.EntryOf(h.Space, h.Owner).Key
+	for _, e := range s.ledger.Select(func(e ledger.Entry) bool { return e.Key == key && !e.IsForgotten }) {
+		s.log.WarnContext(ctx, "the container runtime has forgotten a sandbox that still has an IP address; the IP is released when Allod next serves "+
+			"a new pod on this node, or when you unmount the network namespace", "addr", h.Addr, "namespace", e.Namespace, "pod", e.Pod, "netns", e.Netns.Path)
+	}
+	return s.ledger.MarkForgotten(key)
 }
 
 func (s *backend) markListed(ctx context.Context, isListed func(containerID string) bool) error {

@@ -164,6 +164,7 @@ type wiredNode struct {
 	tornDown       string                   // the ID of a sandbox whose network the runtime shows as torn down
 	ownAddrs       []netip.Addr             // of the host's interfaces
 	interfaces     []containers.Interface   // of the pods; the path of a network namespace is its number
+	mounted        agentapi.Netns           // the only network namespace that the agent sees
 	routedTo       string                   // the link to which the host routes every address
 	beforeCall     func(memstore.Op) error  // may fail a call of the default address space
 }
@@ -252,6 +253,10 @@ func (n *wiredNode) describeMachine() machine {
 		look: func(context.Context, []string) (signs containers.Signs, _ error) {
 			n.locked(func() { signs.Interfaces = n.interfaces })
 			return signs, nil
+		},
+		hasNetns: func(netns agentapi.Netns) (exists bool, _ error) {
+			n.locked(func() { exists = netns == n.mounted })
+			return exists, nil
 		},
 		namespaceAt: func(path string) (uint64, error) { return strconv.ParseUint(path, 10, 64) },
 	}

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
+	"log/slog"
 
 	"github.com/allod/allod/cni/internal/probe"
 	"github.com/allod/allod/internal/cni/agentapi"
@@ -18,13 +18,22 @@ import (
 // during the ADD. It sends no DEL, and leaves the network namespace mounted. Only the backend knows these sandboxes, and
 // only the plugin may enter their namespaces. So the backend names them instead of serving an ADD, and the plugin asks again.
 
-// IdentifyNetns returns the identity of the network namespace at path.
-func IdentifyNetns(path string) (agentapi.Netns, error) {
+// identifyNetns returns the identity of the network namespace at path.
+func identifyNetns(path string) (agentapi.Netns, error) {
 	inode, mountedAt, err := probe.StatNetns(path)
 	if err != nil {
 		return agentapi.Netns{}, err
 	}
 	return agentapi.Netns{Path: path, Inode: inode, MountedAt: mountedAt}, nil
+}
+
+// HasNetns reports whether a network namespace is still mounted at its path.
+func HasNetns(n agentapi.Netns) (bool, error) {
+	present, err := identifyNetns(n.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil && present == n, err
 }
 
 // AddWithoutOldLinks sends r to b, and calls remove for each interface that b names, until b gives the addresses.
@@ -35,23 +44,24 @@ func AddWithoutOldLinks(ctx context.Context, b agentapi.Backend, r agentapi.AddR
 			return reply, err
 		}
 		for _, old := range reply.OldLinks {
-			if err := remove(old); err != nil {
+			switch err := remove(old); {
+			case err == nil:
+				r.Removed = append(r.Removed, old)
+			case old.IsOfOtherPod:
+				slog.Warn("a sandbox that the runtime has forgotten keeps its IP", "netns", old.Netns.Path, "interface", old.IfName, "err", err)
+				r.Skipped = append(r.Skipped, old)
+			default:
 				return agentapi.AddReply{}, tryAgainError(
 					fmt.Sprintf("interface %s of an earlier sandbox may still have the IP, and cannot be deleted: %v", old.IfName, err),
 					`remove that sandbox's network namespace with "umount `+plaintext.Argument(old.Netns.Path)+`" on the node`)
 			}
 		}
-		r.Removed = slices.Concat(r.Removed, reply.OldLinks)
 	}
 }
 
 // removeOldLink deletes an interface, unless its namespace is gone.
 func removeOldLink(old agentapi.OldLink) error {
-	present, err := IdentifyNetns(old.Netns.Path)
-	if errors.Is(err, fs.ErrNotExist) || (err == nil && present != old.Netns) {
-		return nil
-	}
-	if err != nil {
+	if exists, err := HasNetns(old.Netns); !exists {
 		return err
 	}
 	link := probe.NewLink(old.Netns.Path, old.IfName)

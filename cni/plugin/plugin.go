@@ -119,7 +119,7 @@ func (p Plugin) serveAdd(ctx context.Context, call call) (_ types.Result, err er
 	if err != nil {
 		return nil, err
 	}
-	r.Netns, _ = IdentifyNetns(conf.Netns) // the main plugin reports a path that is no namespace
+	r.Netns, _ = identifyNetns(conf.Netns) // the main plugin reports a path that is no namespace
 	takenRoutes, err := conf.readTakenRoutes(r)
 	if err != nil {
 		return nil, err

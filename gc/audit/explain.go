@@ -24,7 +24,7 @@ var reasonTexts = map[gc.Reason]string{
 	gc.NodeSilent:       "Not released: the OWNER was deleted, but may still run because its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
 	gc.OwnerExists:      "In use: the OWNER exists",
 	gc.OwnerEnding:      "In use: the OWNER is being deleted, and may still run",
-	gc.SandboxRuns:      `In use: the pod was deleted or has finished, but its sandbox still runs on its node, and keeps the IP until it ends. To end it, run "crictl stopp" there`,
+	gc.SandboxRuns:      `In use: the pod was deleted or has finished, but its sandbox still runs on its node, and keeps the IP until it ends. To end it, run "crictl stopp" there; if the runtime has forgotten it, see the log of the node's agent`,
 	gc.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
 	gc.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
 	gc.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",

@@ -20,3 +20,13 @@ patches:
     - { op: test, path: /spec/template/spec/volumes/4/name, value: containerd }
     - { op: remove, path: /spec/template/spec/volumes/4 }
     - { op: add, path: /spec/template/spec/containers/0/env/-, value: { name: ALLOD_CRI_SOCKET, value: "off" } }
+- patch: |-    # by name, because no-pod-network changes the indexes of these entries
+    apiVersion: apps/v1
+    kind: DaemonSet
+    metadata: { name: allod-agent }
+    spec:
+      template:
+        spec:
+          containers: [{ name: agent, volumeMounts: [{ mountPath: /var/run/netns, $patch: delete }] }]
+          volumes: [{ name: netns, $patch: delete }]
+  target: { kind: DaemonSet, name: allod-agent }

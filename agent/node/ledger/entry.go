@@ -40,7 +40,7 @@ type Entry struct {
 	GuestIPs  []GuestIP `json:"leases,omitempty"`
 	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
 	Role      Role      `json:"role,omitempty"`  // "" if an older version has written the entry
-	// Netns is unknown if the entry comes from records, or from an older version.
+	// Netns is unknown if the entry comes from records, or from an older version, and once the plugin has deleted the interface.
 	Netns agentapi.Netns `json:"netns,omitzero"`
 	// Routers are the gateways of the interface's routes.
 	Routers []netip.Addr `json:"routers,omitempty"`
@@ -49,6 +49,8 @@ type Entry struct {
 	IsGuess bool `json:"guess,omitempty"`
 	// WasListed says that the runtime has listed the sandbox, which is therefore no longer starting.
 	WasListed bool `json:"listed,omitempty"`
+	// IsForgotten says that the runtime does not know the sandbox, whose namespace still exists. The next ADD deletes the interface.
+	IsForgotten bool `json:"forgotten,omitempty"`
 	// IsParted says that the entry has ended, and is kept only for its guest IPs.
 	IsParted bool `json:"-"`
 }
@@ -193,18 +195,13 @@ func (e Entry) IsReplacedBy(next Entry) bool {
 
 // IsInOtherNetnsOfPod reports whether e and other are of two sandboxes of one pod, in two known network namespaces.
 func (e Entry) IsInOtherNetnsOfPod(other Entry) bool {
-	return e.isOtherSandboxOfPod(other) && e.Netns.IsKnown() && other.Netns.IsKnown() && e.Netns.Inode != other.Netns.Inode
+	return e.isOtherSandboxOfPod(other) && e.Netns.IsKnown() && other.Netns.IsKnown() && !e.Netns.IsSame(other.Netns)
 }
 
 // HasLaterNetnsThan reports whether e is of a later sandbox of the same pod, which may still be starting. A time in the
 // future shows no order, because the clock has been set back since.
 func (e Entry) HasLaterNetnsThan(other Entry, now time.Time) bool {
 	return e.IsInOtherNetnsOfPod(other) && other.Netns.MountedAt < e.Netns.MountedAt && e.Netns.MountedAt <= now.UnixNano()
-}
-
-// AsOldLink returns the interface of e, for the plugin that has to delete it.
-func (e Entry) AsOldLink() agentapi.OldLink {
-	return agentapi.OldLink{Netns: e.Netns, IfName: e.IfName, MainPlugin: e.Wiring.Plugin}
 }
 
 func (e Entry) isOtherSandboxOfPod(other Entry) bool {

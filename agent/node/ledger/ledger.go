@@ -15,6 +15,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -187,13 +188,28 @@ func (l *Ledger) PutMissing(e Entry) error {
 
 // MarkListed sets WasListed in the entries of the sandboxes that the runtime has listed.
 func (l *Ledger) MarkListed(isListed func(containerID string) bool) error {
+	return l.mark(func(e Entry) bool { return !e.WasListed && isListed(e.ContainerID) }, func(e *Entry) { e.WasListed, e.IsForgotten = true, false })
+}
+
+// MarkForgotten sets IsForgotten in the entry with this key, if it has an interface.
+func (l *Ledger) MarkForgotten(k Key) error {
+	return l.mark(func(e Entry) bool { return e.Key == k && e.Netns.IsKnown() && !e.IsForgotten }, func(e *Entry) { e.IsForgotten = true })
+}
+
+// MarkRemoved notes that the plugin has deleted an interface.
+func (l *Ledger) MarkRemoved(link agentapi.OldLink) error {
+	isOfLink := func(e Entry) bool { return e.Netns == link.Netns && e.IfName == link.IfName }
+	return l.mark(isOfLink, func(e *Entry) { e.Netns, e.IsForgotten = agentapi.Netns{}, false })
+}
+
+func (l *Ledger) mark(matches func(Entry) bool, change func(*Entry)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range l.entries {
-		if e.WasListed || !isListed(e.ContainerID) {
+		if !matches(*e) {
 			continue
 		}
-		e.WasListed = true // also if the disk is full, because only the next agent needs the file
+		change(e) // also if the disk is full, because only the next agent needs the file
 		if err := writeFile(l.dir, *e); err != nil {
 			return writeError(err)
 		}

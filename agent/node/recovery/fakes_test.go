@@ -232,8 +232,9 @@ func newAgent(t *testing.T) (Agent, *answers) {
 	}}
 	return Agent{
 		Node: "node-a", Host: f, Cluster: f, Requests: f, Spaces: f, Sources: f, Report: func(monitoring.Adoption) {},
-		Networks: &inuse.Networks{ReadPodNetwork: func() podnetwork.Network { return f.to.podNetwork }},
-		Ledger:   ledger.New(filepath.Join(t.TempDir(), "lock"), t.TempDir(), "1", discard),
+		MayHaveLink: func(e ledger.Entry) bool { return e.Netns.IsKnown() },
+		Networks:    &inuse.Networks{ReadPodNetwork: func() podnetwork.Network { return f.to.podNetwork }},
+		Ledger:      ledger.New(filepath.Join(t.TempDir(), "lock"), t.TempDir(), "1", discard),
 	}, f.to
 }
 

@@ -51,6 +51,8 @@ type Agent struct {
 	Networks *inuse.Networks
 	Ledger   *ledger.Ledger
 	Report   func(monitoring.Adoption) // counts a result
+	// MayHaveLink is sweep.Holding.MayHaveLink for an entry.
+	MayHaveLink func(ledger.Entry) bool
 }
 
 // Host tells what runs on the node.

@@ -90,7 +90,11 @@ func (a *adopter) recordEntry(ctx context.Context, f finding, s survey) (isWritt
 		mayBeLost:       s.mayBeLost[f] || a.suspicions.Load() != s.suspicions,
 	}
 	do := v.decide()
-	if do != leaveAlone && do != endEntry && !v.hasPod && !s.sandboxes[e.ContainerID].Ready && a.hasExpired(ctx, e) {
+	switch isLeftToSweep := s.sandboxes != nil && a.MayHaveLink(e); {
+	case isLeftToSweep && do == endEntry: // only the entry knows the interface that still has the address
+		do = leaveAlone
+	case isLeftToSweep:
+	case do != leaveAlone && do != endEntry && !v.hasPod && !s.sandboxes[e.ContainerID].Ready && a.hasExpired(ctx, e):
 		do = endEntry
 	}
 	switch do {

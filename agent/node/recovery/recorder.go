@@ -98,6 +98,11 @@ func (rec *Recorder) BeginAdd(r agentapi.AddRequest) error {
 	if err := rec.Load(); err != nil {
 		return err
 	}
+	for _, link := range r.Removed {
+		if err := rec.Ledger.MarkRemoved(link); err != nil {
+			return err
+		}
+	}
 	if len(r.Probe.NewStrangers()) > 0 { // the sandbox will never have the addresses of the last answer
 		return rec.Ledger.Retract(block.Attachment(r.Attachment))
 	}
@@ -115,6 +120,20 @@ func (rec *Recorder) Admit(ctx context.Context, p podrequest.Request) (who Appli
 	}
 	who.guestIPs, err = rec.GuestIPs.find(ctx, who.entry, p.Meta)
 	return who, err
+}
+
+// ListOldLinks returns the interfaces that the plugin must delete before the ADD r is served: those of the pod's earlier
+// sandboxes, on all networks, and those of forgotten sandboxes, whose pods may never have another ADD.
+func (rec *Recorder) ListOldLinks(who Applicant, r agentapi.AddRequest) (links []agentapi.OldLink) {
+	isOfPod := who.entry.IsInOtherNetnsOfPod
+	isForgotten := func(e ledger.Entry) bool { return e.IsForgotten && r.Netns.IsKnown() && !e.Netns.IsSame(r.Netns) }
+	for _, old := range rec.Ledger.Select(func(e ledger.Entry) bool { return isOfPod(e) || isForgotten(e) }) {
+		link := agentapi.OldLink{Netns: old.Netns, IfName: old.IfName, MainPlugin: old.Wiring.Plugin, IsOfOtherPod: !isOfPod(old)}
+		if !slices.Contains(r.Skipped, link) {
+			links = append(links, link)
+		}
+	}
+	return links
 }
 
 // Record writes the entry of an ADD that has got its addresses.

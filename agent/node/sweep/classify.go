@@ -27,6 +27,8 @@ type Holding struct {
 	Seq   uint64
 	// HasEntry and WasListed come from the ledger.
 	HasEntry, WasListed bool
+	// MayHaveLink says that the runtime has never listed the sandbox, and that its network namespace may still have the interface.
+	MayHaveLink bool
 	// Age is that of the record's last change, by the store's clock. It counts only without an entry.
 	Age time.Duration
 }
@@ -44,6 +46,7 @@ const (
 	Unproven  Result = "unproven"  // the list of sandboxes may not be complete
 	VM        Result = "vm"        // a VM's address: its sandbox was taken off it
 	Retained  Result = "retained"  // a sticky address: its sandbox was taken off it
+	Forgotten Result = "forgotten" // the runtime does not know the sandbox, but its interface may still have the address
 	Postponed Result = "postponed" // left for the next pass, because this one has reached its limit
 	Failed    Result = "failed"    // the runtime or the store did not answer
 
@@ -139,8 +142,14 @@ func (v passInput) classifyHoldings() []Result {
 	return out
 }
 
-// listStuckPods returns the sorted UIDs of the pods that are gone or finished, but have an address and a READY sandbox.
+// listStuckPods returns the sorted UIDs of the pods that are gone or finished, but have an address in a READY sandbox or
+// in a forgotten one.
 func (v passInput) listStuckPods() (uids []string) {
+	for _, h := range v.holdings {
+		if h.MayHaveLink && h.isOfPodOn(v.node) && !v.isUnfinished[h.Owner.PodUID] {
+			uids = append(uids, h.Owner.PodUID)
+		}
+	}
 	for _, s := range v.sandboxes {
 		if !s.Ready || v.isUnfinished[s.PodUID] {
 			continue

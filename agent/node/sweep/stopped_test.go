@@ -119,3 +119,22 @@ func TestStuckPods(t *testing.T) {
 		})
 	}
 }
+
+func TestSandboxThatMayHaveALinkKeepsItsAddress(t *testing.T) {
+	bubble(t, func(w *testNode) {
+		w.add("c1", "u1")
+		marked := 0
+		w.sweeper.MarkForgotten = func(context.Context, Holding) error { marked++; return nil }
+		w.sweeper.Holdings = func(ctx context.Context) ([]Holding, error) {
+			all, err := w.holdings(ctx)
+			all[0].MayHaveLink = true
+			return all, err
+		}
+		for wantMarked, want := range []Result{Young, Forgotten} {
+			got, err := w.sweeper.Pass(w.Context(), time.Now().Add(time.Duration(wantMarked)*startTimeout))
+			if stuck := w.sweeper.ListStuckPods(); err != nil || got[want] != 1 || marked != wantMarked || len(stuck) != 1 {
+				w.Errorf("got %v, %v, %d marks and the stuck pods %v; want %s", got, err, marked, stuck, want)
+			}
+		}
+	})
+}

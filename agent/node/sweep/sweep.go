@@ -56,6 +56,8 @@ type Sweeper struct {
 	MarkListed func(ctx context.Context, isListed func(containerID string) bool) error
 	// Detach serves the DEL that the sandbox of a holding never had.
 	Detach func(context.Context, Holding) error
+	// MarkForgotten is called instead of Detach while the holding may have a link.
+	MarkForgotten func(context.Context, Holding) error
 	// ListAlive returns the UIDs of the node's pods that have not ended, and are not being deleted.
 	ListAlive func() map[string]bool
 	// ListUnfinished returns the UIDs of the node's pods that have not ended, also of those that are being deleted.
@@ -82,8 +84,8 @@ type Sweeper struct {
 	missedAnswers atomic.Int64
 }
 
-// ListStuckPods returns the UIDs of the pods that are gone or finished, but have an address and a READY sandbox. While the
-// runtime does not answer, the list stays as it is. Any goroutine may call it.
+// ListStuckPods returns the UIDs of the pods that are gone or finished, but have an address in a READY or forgotten
+// sandbox. While the runtime does not answer, the list stays as it is. Any goroutine may call it.
 func (s *Sweeper) ListStuckPods() []string {
 	if uids := s.stuck.Load(); uids != nil {
 		return *uids
@@ -274,7 +276,7 @@ func nextBatch(ids []string, last string) []string {
 }
 
 // detachGone serves one DEL for each interface whose sandbox has ended. In results it replaces gone by Released,
-// Retained, VM or Failed.
+// Retained, VM, Forgotten or Failed.
 func (s *Sweeper) detachGone(ctx context.Context, holdings []Holding, results []Result) error {
 	type interfaceIn struct {
 		space string
@@ -284,6 +286,10 @@ func (s *Sweeper) detachGone(ctx context.Context, holdings []Holding, results []
 	var failed error
 	for i, h := range holdings {
 		if results[i] != gone {
+			continue
+		}
+		if h.MayHaveLink {
+			results[i], failed = Forgotten, cmp.Or(failed, s.MarkForgotten(ctx, h))
 			continue
 		}
 		k := interfaceIn{h.Space, h.Owner}

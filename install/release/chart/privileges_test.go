@@ -6,6 +6,7 @@ package chart
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -94,6 +95,7 @@ agent mounts /run/allod writable=true
 agent mounts /run/containerd writable=false
 agent mounts /run/crio writable=false
 agent mounts /run/k3s/containerd writable=false
+agent mounts /run/netns writable=false
 agent mounts /var/lib/allod writable=true
 gc map[allowPrivilegeEscalation:false capabilities:map[drop:[ALL]] readOnlyRootFilesystem:true]
 install map[allowPrivilegeEscalation:false capabilities:map[add:[DAC_OVERRIDE] drop:[ALL]] readOnlyRootFilesystem:true]
@@ -107,7 +109,7 @@ func TestPrivilegesWithoutPodNetwork(t *testing.T) {
 	if got := listPrivileges(render(t, chart, "ipam", "podNetwork: false")); !slices.Equal(got, want) {
 		t.Fatalf("the privileges are now:\n%s", strings.Join(got, "\n"))
 	}
-	want = slices.DeleteFunc(want, func(line string) bool { return strings.Contains(line, "containerd") || strings.Contains(line, "crio") })
+	want = slices.DeleteFunc(want, regexp.MustCompile("containerd|crio|netns").MatchString)
 	for _, all := range []objects{
 		render(t, chart, "ipam", `{podNetwork: false, agent: {settings: {ALLOD_CRI_SOCKET: "off"}}}`),
 		kustomize(t, folder, "ipam", "components: [../manifests/no-pod-network, ../manifests/no-runtime-socket]"),

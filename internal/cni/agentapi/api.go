@@ -104,8 +104,9 @@ type AddRequest struct {
 	UsesDefaultLink bool `json:"usesDefaultLink,omitempty"`
 	// Netns is the sandbox's network namespace. If it is known, the plugin understands AddReply.OldLinks.
 	Netns Netns `json:"netns,omitzero"`
-	// Removed are the OldLinks of the earlier replies of this ADD.
+	// Removed and Skipped answer the OldLinks of the earlier replies of this ADD.
 	Removed []OldLink `json:"removed,omitempty"`
+	Skipped []OldLink `json:"skipped,omitempty"`
 }
 
 // CheckGateways returns an error if a requested gateway is not the gateway of any address in

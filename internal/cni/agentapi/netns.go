@@ -14,9 +14,16 @@ type Netns struct {
 // IsKnown reports whether n identifies a namespace.
 func (n Netns) IsKnown() bool { return n.Path != "" }
 
+// IsSame reports whether n and other are one namespace, which may be mounted at two paths.
+func (n Netns) IsSame(other Netns) bool {
+	return n.Inode == other.Inode && n.MountedAt == other.MountedAt
+}
+
 // OldLink is the interface of a sandbox that the runtime has given up without a DEL. It may still have its addresses.
 type OldLink struct {
 	Netns      Netns  `json:"netns"`
 	IfName     string `json:"ifName"`
 	MainPlugin string `json:"mainPlugin,omitempty"` // of its ADD
+	// IsOfOtherPod says that the ADD may go on if the interface cannot be deleted. Its addresses then stay allocated.
+	IsOfOtherPod bool `json:"otherPod,omitempty"`
 }

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -159,22 +160,25 @@ var _ = Describe("A sticky pod", func() {
 
 	It("is served in direct mode, also for two interfaces on one network (case K6)", func(ctx SpecContext) {
 		s := ownSet(ctx, "direct", macvlan, "Retain")
-		var got [2][]fixture.IPs
+		var got [2][][]netip.Prefix
 		for round, n := range c.Nodes[:2] {
 			Expect(n.Agent.Stop()).To(Succeed())
 			pod := s.schedule(ctx, 0, n)
-			var nics []*lab.Pod
-			for _, ifName := range [][]string{{"net1", "net2"}, {"net2", "net1"}}[round] {
-				p := sandbox(ctx, n, pod, macvlan, ifName)
-				Expect(p.Add(ctx)).To(Succeed())
-				nics, got[round] = append(nics, p), append(got[round], p.IPs)
+			p, ifNames := must(n.Sandbox(ctx, pod)), [][]string{{"net1", "net2"}, {"net2", "net1"}}[round]
+			for _, ifName := range ifNames {
+				Expect(p.Use(macvlan, ifName)).To(Succeed())
+				Expect(p.TryAdd(ctx)).To(Succeed())
+				got[round] = append(got[round], must(p.Addrs(ifName)))
 			}
-			each(nics, func(p *lab.Pod) { dels(ctx, p) })
+			for _, ifName := range ifNames {
+				Expect(p.Use(macvlan, ifName)).To(Succeed())
+				dels(ctx, p)
+			}
 			deletePod(ctx, pod.Name)
 			c.startAgent(ctx, n)
 		}
 		Expect(got[0][0]).NotTo(Equal(got[0][1]), "breaks INV-1")
-		Expect(got[1]).To(Equal([]fixture.IPs{got[0][1], got[0][0]}))
+		Expect(got[1]).To(Equal([][]netip.Prefix{got[0][1], got[0][0]}))
 	})
 
 	It("is refused at its first ADD where its address could not follow it", func(ctx SpecContext) {

@@ -8,7 +8,7 @@
 {{- $container := first $spec.containers }}
 {{- if eq (toString ($values.settings).ALLOD_CRI_SOCKET) "false" }}{{ fail `agent.settings.ALLOD_CRI_SOCKET is a boolean, as YAML reads a bare off: write "off" in quotes` }}{{ end }}
 {{- if eq (toString ($values.settings).ALLOD_CRI_SOCKET) "off" }}
-{{- $runtimes := list "containerd" "crio" "k3s" }}
+{{- $runtimes := list "containerd" "crio" "k3s" "netns" }}
 {{- include "allod.drop" (list $container "volumeMounts" "name" $runtimes) }}
 {{- include "allod.drop" (list $spec "volumes" "name" $runtimes) }}
 {{- end }}
