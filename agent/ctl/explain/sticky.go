@@ -119,7 +119,7 @@ func (k stickyCase) explainInterfaces() (all []Finding) {
 		case slices.ContainsFunc(k.findStickyAddresses(a), isStickyAndAttached): // it waits for an earlier pod
 			all = append(all, Finding{
 				What: fmt.Sprintf("interface %s is waiting for %s, because the previous pod may still be running: its node has sent no CNI DEL", a.IfName, joinAddresses(k.findStickyAddresses(a))),
-				Action: "That node's agent ends the wait within seconds once the old sandbox is gone. Otherwise it takes leakGracePeriod, if the node is Ready. " +
+				Action: "That node's agent ends the wait within seconds once the old sandbox is gone. Without that agent it takes leakGracePeriod, if the node is Ready. " +
 					"If that machine is off, add the taint " + corev1.TaintNodeOutOfService + " to the node, or delete the node.",
 			})
 		}

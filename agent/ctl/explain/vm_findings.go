@@ -89,10 +89,10 @@ func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 			"If the machine is off, add the taint "+corev1.TaintNodeOutOfService+" to the node, or delete the node.")
 	case o.VMIUID != v.vmi.UID && !v.IsPodGone(o):
 		e.Findings.add(fmt.Sprintf("pod %s of an earlier run is still running on node %s, so the restarted VM has to wait for its IPs", o.Pod, o.Node),
-			"Wait, or delete that pod without --force.")
+			`Wait, or delete that pod without --force. If it is deleted already, stop its sandbox with "crictl stopp" on that node.`)
 	case o.VMIUID != v.vmi.UID:
 		e.Findings.add(fmt.Sprintf("pod %s of an earlier run is deleted, but node %s has sent no CNI DEL, so the restarted VM has to wait for its IPs", o.Pod, o.Node),
-			"That node's agent ends the wait within seconds once the old sandbox is gone. Otherwise it takes leakGracePeriod.")
+			"That node's agent ends the wait within seconds once the old sandbox is gone. Without that agent it takes leakGracePeriod.")
 	}
 }
 
