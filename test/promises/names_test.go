@@ -37,7 +37,9 @@ var lists = map[string]struct {
 }
 
 // knownMissing has recorded names that no longer exist, and the reason why nobody needs them or users gain.
-var knownMissing = map[string]string{}
+var knownMissing = map[string]string{
+	"values.networkPolicy.enabled has the limits []": "its enum has both booleans, and also auto",
+}
 
 // The names of the newest release still exist.
 func TestNames(t *testing.T) {
