@@ -17,14 +17,14 @@ import (
 // identifyNetns returns what the plugin finds out about the network namespace. The caller holds the mutex.
 func (s *sandbox) identifyNetns() agentapi.Netns {
 	if s.netns == 0 {
-		return agentapi.Netns{}
+		return agentapi.Netns{Path: s.id}
 	}
-	return agentapi.Netns{Path: s.netnsPath(), Inode: uint64(s.netns), MountedAt: s.created.UnixNano()}
+	return agentapi.Netns{Path: s.id, Inode: uint64(s.netns), MountedAt: s.created.UnixNano()}
 }
 
 // findByNetns returns nil if the namespace is gone. The caller holds the mutex.
 func (n *simNode) findByNetns(netns agentapi.Netns) *sandbox {
-	if i := slices.IndexFunc(n.sandboxes, func(s *sandbox) bool { return s.identifyNetns() == netns }); i >= 0 {
+	if i := slices.IndexFunc(n.sandboxes, func(s *sandbox) bool { return s.netns != 0 && s.identifyNetns() == netns }); i >= 0 {
 		return n.sandboxes[i]
 	}
 	return nil

@@ -21,6 +21,9 @@ import (
 // identifyNetns returns the identity of the network namespace at path.
 func identifyNetns(path string) (agentapi.Netns, error) {
 	inode, mountedAt, err := probe.StatNetns(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return agentapi.Netns{Path: path}, err
+	}
 	if err != nil {
 		return agentapi.Netns{}, err
 	}

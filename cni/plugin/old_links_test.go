@@ -66,7 +66,7 @@ func TestOnlyTheSameNetnsHasAnOldLink(t *testing.T) {
 	if err := os.WriteFile(plain, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := identifyNetns(plain); err == nil {
+	if n, err := identifyNetns(plain); err == nil || n != (agentapi.Netns{Path: plain}) {
 		t.Errorf("a plain file is the namespace %+v", n)
 	}
 	for name, n := range map[string]agentapi.Netns{

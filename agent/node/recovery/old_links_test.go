@@ -56,6 +56,7 @@ func TestOldLinks(t *testing.T) {
 		"a later sandbox that is starting":  {entry: func(e *ledger.Entry) { e.Netns = netnsOf(3) }, wantErr: ledger.ErrLate},
 		"the same, on another interface":    {entry: func(e *ledger.Entry) { e.Netns, e.IfName = netnsOf(3), "net1" }, wantErr: ledger.ErrLate},
 		"a running one, whatever its times": {entry: func(e *ledger.Entry) { e.IfName = "net1" }, isReady: true, wantErr: ledger.ErrLate},
+		"the ADD's namespace is gone":       {request: func(p *podrequest.Request) { p.Netns = agentapi.Netns{Path: "gone"} }, wantErr: ledger.ErrLate},
 		"the clock has been set back": {
 			entry: func(e *ledger.Entry) { e.Netns = inFuture }, want: with(link, func(l *agentapi.OldLink) { l.Netns = inFuture }),
 		},

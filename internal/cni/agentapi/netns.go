@@ -7,7 +7,8 @@ package agentapi
 type Netns struct {
 	Path  string `json:"path"`
 	Inode uint64 `json:"inode"`
-	// MountedAt is the time at which the runtime has mounted the namespace, in nanoseconds since 1970.
+	// MountedAt is the time at which the runtime has mounted the namespace, in nanoseconds since 1970. Like Inode, it is 0
+	// if the namespace is gone already. Such a sandbox has been given up, and so counts as earlier than all others.
 	MountedAt int64 `json:"mountedAt"`
 }
 
