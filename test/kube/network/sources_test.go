@@ -163,6 +163,8 @@ var _ = Describe("the enforcer's source filter", Ordered, func() {
 			awaitDelivered(ctx, forger, sources, receivers...)
 		}
 		awaitDelivered(ctx, router, notGranted, receivers...)
+		// The node's filter of senders would drop the wrapped packet first, and hide what the enforcer does with it.
+		must(a.Run(ctx, `nft add element ip allod nodes "{ $1 }"`, forger.IP(fixture.IPv4).String()))
 		awaitDelivered(ctx, forger, wrapped, neighbour.Station, remote.Station)
 	})
 
