@@ -153,7 +153,7 @@ func (w *world) noteGuestIn(p pod) {
 	for _, n := range w.nodes {
 		for _, s := range n.sandboxes {
 			if s.pod.launcher != nil && s.pod.launcher.VMIUID == p.launcher.VMIUID {
-				s.hasGuest = s.pod.uid == p.uid
+				s.hasGuest = s.pod.uid == p.uid && !s.isForgotten
 			}
 		}
 	}
