@@ -2,7 +2,10 @@
 
 package pool
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // A pool is renamed by creating a pool with the same CIDR, and deleting the old one. Its VMs, sticky pods and Services would
 // keep the old pool for ever, so admission makes the new pool its successor, as if a split had only one part.
@@ -82,4 +85,10 @@ func (r rename) explain(p Pool) Status {
 		s.Reason = ReasonWaitingForAgents
 	}
 	return s
+}
+
+// NameStandIn returns the name that a deleted pool has while it is restored by two renames.
+func NameStandIn(name string) string {
+	const suffix, longest = "-restoring", 63
+	return strings.TrimRight(name[:min(len(name), longest-len(suffix))], ".") + suffix
 }

@@ -171,7 +171,10 @@ func explainMissingPool(pools []Pool, want string, r Request) string {
 		}
 	}
 	const none = "there is no such pool"
+	name, _ := SplitReference(want)
 	switch {
+	case slices.Contains(successors, NameStandIn(name)):
+		return none + "; its restoration is unfinished, so repeat the apply that began it"
 	case len(successors) > 1:
 		return none + "; it was split, so name its parts: " + listNames(successors)
 	case len(successors) == 1:

@@ -102,6 +102,10 @@ func TestSelect(t *testing.T) {
 			"requested and renamed", onePool(succeeds, func(p *Pool) { p.FormerNames = []string{"old"} }), request(requested("old/static")), nil,
 			[]string{"old/static: there is no such pool; it was renamed to a"},
 		},
+		{
+			"requested and half restored", onePool(succeeds, func(p *Pool) { p.Name, p.FormerNames = NameStandIn("old"), []string{"old"} }), request(requested("old/static")), nil,
+			[]string{"old/static: there is no such pool; its restoration is unfinished"},
+		},
 		{"an empty name", two, request(requested("")), nil, []string{": there is no such pool"}},
 
 		{"being deleted", onePool(deleting), request(), nil, []string{"a: it is being deleted"}},

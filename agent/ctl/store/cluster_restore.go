@@ -14,7 +14,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/snapshot"
@@ -29,17 +28,11 @@ import (
 // renameTimeout limits the wait for a pool to disappear after its successor has taken over.
 const renameTimeout = 30 * time.Second
 
-// nameStandIn returns the name of the pool that has the addresses of a pool while that is restored.
-func nameStandIn(name string) string {
-	const suffix = "-restoring"
-	return strings.TrimRight(name[:min(len(name), validation.LabelValueMaxLength-len(suffix))], ".") + suffix
-}
-
 // canRestore reports whether next has the addresses of a pool that is being deleted, and that no rename or split is
 // meant to replace.
 func canRestore(s snapshot.Snapshot, next pool.Pool) bool {
 	old, exists := s.Pool(next.Name)
-	hasOtherSuccessor := slices.ContainsFunc(s.Successors(old), func(name string) bool { return name != nameStandIn(old.Name) })
+	hasOtherSuccessor := slices.ContainsFunc(s.Successors(old), func(name string) bool { return name != pool.NameStandIn(old.Name) })
 	return exists && old.Deleting && old.Status.Finalizer && old.Spec.CIDR == next.Spec.CIDR && !hasOtherSuccessor
 }
 
@@ -47,7 +40,7 @@ func canRestore(s snapshot.Snapshot, next pool.Pool) bool {
 func listToRestore(before snapshot.Snapshot, objects []v1alpha1.Object) (names []string) {
 	for _, next := range poolsAmong(objects) {
 		s := before.In(next.Spec.AddressSpace)
-		standIn, hasStandIn := s.Pool(nameStandIn(next.Name))
+		standIn, hasStandIn := s.Pool(pool.NameStandIn(next.Name))
 		if canRestore(s, next) || (hasStandIn && slices.Contains(standIn.FormerNames, next.Name)) {
 			names = append(names, next.Name)
 		}
@@ -57,7 +50,7 @@ func listToRestore(before snapshot.Snapshot, objects []v1alpha1.Object) (names [
 
 // restorePool brings back a pool of [listToRestore], with its spec, its labels and its annotations.
 func (c *Cluster) restorePool(ctx context.Context, before snapshot.Snapshot, name string) error {
-	standIn := nameStandIn(name)
+	standIn := pool.NameStandIn(name)
 	if old, _ := before.OfPool(name).Pool(name); old.Deleting {
 		others, err := c.foreignFinalizers(ctx, name)
 		if err != nil {
