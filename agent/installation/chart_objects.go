@@ -82,6 +82,7 @@ func objectsCommand(version string) *cobra.Command {
 	cmd.Flags().BoolVar(&isBeforeUpgrade, "before-upgrade", false, "fail only for an invalid object, because the CRDs may still be missing or lack a field")
 	cmd.Flags().BoolVar(&values.isWithoutPodNetwork, "refuse-pod-network", false, "fail if Allod is the pod network")
 	cmd.Flags().StringVar(&values.unusedIPv4Pool, "refuse-ipv4-pool", "", "fail if the pool of this name exists, because pods would get only IPv6 addresses")
+	cmd.Flags().StringVar(&values.endpointsPolicyVersion, "refuse-endpoints-policy", "", "fail if the policy "+endpointsPolicyName+" exists in this API version, because the values leave it out")
 	return cmd
 }
 

@@ -9,19 +9,25 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
+const endpointsPolicyName = "allod-vm-endpoints"
+
 var errValuesRefused = errors.New("nothing was changed")
 
-// podNetworkValues has the chart's values that can cost a cluster its pod network. The chart's templates refuse
+// podNetworkValues has the chart's values that can cost a cluster its pod network, or a part of it. The chart's templates refuse
 // them in the same cases, but only if Helm can look at the cluster.
 type podNetworkValues struct {
 	isWithoutPodNetwork bool
 	unusedIPv4Pool      string // the name of the IPv4 pool for pods, if only podCIDRv6 is set
+	// endpointsPolicyVersion is the API version of MutatingAdmissionPolicies, if vmEndpointsPolicy=auto leaves the policy out.
+	endpointsPolicyVersion string
 }
 
 // check returns an error if the cluster needs what the values would take away, or if it cannot tell.
@@ -39,7 +45,22 @@ func (v podNetworkValues) check(ctx context.Context, client dynamic.Interface) e
 			return err
 		}
 	}
-	return nil
+	return v.checkEndpointsPolicy(ctx, client)
+}
+
+func (v podNetworkValues) checkEndpointsPolicy(ctx context.Context, client dynamic.Interface) error {
+	if v.endpointsPolicyVersion == "" {
+		return nil
+	}
+	policies := schema.GroupVersionResource{Group: "admissionregistration.k8s.io", Version: v.endpointsPolicyVersion, Resource: "mutatingadmissionpolicies"}
+	_, err := client.Resource(policies).Get(ctx, endpointsPolicyName, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil
+	case err != nil:
+		return fmt.Errorf("read the policy %s: %w", endpointsPolicyName, err)
+	}
+	return fmt.Errorf("vmEndpointsPolicy=auto would remove the policy %s, which the Services of VMs need in a migration: set the value to true to keep the policy, or to false; %w", endpointsPolicyName, errValuesRefused)
 }
 
 // checkObject returns an error if the existence or the content of o forbids the values.

@@ -27,6 +27,8 @@ func TestValuesThatCostThePodNetwork(t *testing.T) {
 		want   error
 	}{
 		"ordinary values":            {stored: map[string]string{"tunnelendpoints": endpoint, "ippools": ipPool}},
+		"a policy for VMs":           {podNetworkValues{endpointsPolicyVersion: "v1beta1"}, map[string]string{endpointsPolicyName: ""}, errValuesRefused},
+		"no policy for VMs":          {values: podNetworkValues{endpointsPolicyVersion: "v1beta1"}},
 		"no CRDs":                    {values: without},
 		"tunnels":                    {without, map[string]string{"tunnelendpoints": endpoint}, errValuesRefused},
 		"Allod's routed pod network": {without, map[string]string{"nodereports": fmt.Sprintf(report, "allod")}, errValuesRefused},

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/netip"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -91,7 +90,7 @@ func checkPools(ctx context.Context, client dynamic.Interface, services *kube.Se
 			return err
 		}
 		if exists {
-			if err := checkNothingInheritedIsLost(&stored.Items[i], o.Unstructured); err != nil {
+			if err := checkNothingIsLost(&stored.Items[i], o); err != nil {
 				return err
 			}
 		}
@@ -133,39 +132,8 @@ func checkGatewayStays(old, p poolRange) error {
 		p.name, p.cidr, old.gateway, errUnusablePool)
 }
 
-// checkNothingInheritedIsLost refuses a pool with its own gateway and ranges that would lose its tunnel or NAT only because
-// the values do not name them. The chart adds neither to such a pool, but may have done so earlier. Pods may depend on
-// them, or the pool is a LAN's, and only the operator can tell.
-func checkNothingInheritedIsLost(stored, wanted *unstructured.Unstructured) error {
-	isTyped := func(field string) bool {
-		_, found, _ := unstructured.NestedFieldNoCopy(wanted.Object, "spec", field)
-		return found
-	}
-	if !isTyped("gateway") || !isTyped("ranges") {
-		return nil
-	}
-	var keep, drop []string
-	for _, f := range []struct{ field, off string }{{"vxlanMode", "Never"}, {"ipipMode", "Never"}, {"natOutgoing", "false"}} {
-		value, found, _ := unstructured.NestedFieldNoCopy(stored.Object, "spec", f.field)
-		if text := fmt.Sprint(value); found && text != "" && text != f.off && !isTyped(f.field) {
-			name := fmt.Sprintf("pools.%s.%s=", wanted.GetName(), f.field)
-			keep, drop = append(keep, name+text), append(drop, name+f.off)
-		}
-	}
-	if keep == nil {
-		return nil
-	}
-	return fmt.Errorf("pool %s would lose its tunnel or NAT, because the chart adds nothing to a pool with its own gateway and ranges: if it is for the pod network, add --set %s; if it is a LAN's, add --set %s; %w",
-		wanted.GetName(), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
-}
-
 func hasTunnelOrNAT(ipPool *unstructured.Unstructured) bool {
-	hasMode := func(field string) bool {
-		mode, _, _ := unstructured.NestedString(ipPool.Object, "spec", field)
-		return mode != "" && mode != "Never"
-	}
-	hasNAT, _, _ := unstructured.NestedBool(ipPool.Object, "spec", "natOutgoing")
-	return hasNAT || hasMode("vxlanMode") || hasMode("ipipMode")
+	return hasTunnel(ipPool) || natField.isOn(ipPool)
 }
 
 func checkNoNodeInside(ctx context.Context, client dynamic.Interface, p poolRange) error {

@@ -89,7 +89,7 @@ type Facts struct {
 
 	// These are read only if a Service selects a launcher.
 	endpointsPolicy policyState
-	vmServices      source[[]vmService] // empty if that policy is installed
+	vmServices      source[[]vmService] // empty if that policy is known to run
 
 	// These are read only while something is amiss. They add evidence, and are empty if they cannot be read.
 	agentStops   map[string]time.Time // by the UID of the agent's pod

@@ -43,6 +43,7 @@ type policyState uint8
 const (
 	policyUnsupported policyState = iota // the API server has no MutatingAdmissionPolicies
 	policyMissing
+	policyInBeta // it is stored, but runs only if a feature gate is on, which no API shows
 	policyInstalled
 )
 
@@ -50,13 +51,14 @@ const (
 // missing kind.
 func readEndpointsPolicy(ctx context.Context, c *store.Cluster) (policyState, error) {
 	byName := metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, endpointsPolicyName).String()}
-	state := policyInstalled
+	state, isBeta := policyInstalled, false
 	for _, resource := range []string{"mutatingadmissionpolicies", "mutatingadmissionpolicybindings"} {
 		list := func(version string) (*metav1.PartialObjectMetadataList, error) {
 			return c.API.Metadata.Resource(schema.GroupVersionResource{Group: admissionv1.GroupName, Version: version, Resource: resource}).List(ctx, byName)
 		}
 		found, err := list("v1")
 		if apierrors.IsNotFound(err) { // Kubernetes is older than 1.36.
+			isBeta = true
 			found, err = list("v1beta1")
 		}
 		switch {
@@ -67,6 +69,9 @@ func readEndpointsPolicy(ctx context.Context, c *store.Cluster) (policyState, er
 		case len(found.Items) == 0:
 			state = policyMissing
 		}
+	}
+	if state == policyInstalled && isBeta {
+		return policyInBeta, nil
 	}
 	return state, nil
 }
@@ -132,6 +137,12 @@ func (f Facts) addVMServices(p *Part) (count int) {
 		if meta.IsStatusConditionTrue(f.instances.value[s.launcher.vmiUID].conditions, "LiveMigratable") {
 			byNamespace.add(s.Namespace, s)
 		}
+	}
+	if f.endpointsPolicy == policyInBeta {
+		if len(byNamespace.values) > 0 {
+			p.add(Finding{Code: "EndpointsPolicyInBeta"}.complete())
+		}
+		return 0
 	}
 	for namespace, pairs := range byNamespace.all {
 		var names, fullNames, vms []string

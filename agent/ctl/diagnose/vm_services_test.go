@@ -46,7 +46,7 @@ func (c *exposedVM) editRecord(oldAndNew ...string) {
 
 func TestServicesOfAVM(t *testing.T) {
 	const policy, binding = "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding"
-	const patch, install, unknown = "patch db", "install or patch db", "tolerated"
+	const patch, install, unknown, gate = "patch db", "install or patch db", "tolerated", "check the gate"
 	disable := func(c *exposedVM) { c.config.KubeVirtVMAddressPersistence = false }
 	asPod := []string{"type=vm vm=db vmuid=vm-db", "type=workload"}
 	for name, tt := range map[string]struct {
@@ -58,13 +58,17 @@ func TestServicesOfAVM(t *testing.T) {
 		"no binding":         {func(c *exposedVM) { c.installPolicy("v1", policy) }, install},
 		"only a binding":     {func(c *exposedVM) { c.installPolicy("v1beta1", binding) }, install},
 		"the policy":         {func(c *exposedVM) { c.installPolicy("v1", policy, binding) }, ""},
-		"the policy in beta": {func(c *exposedVM) { c.installPolicy("v1beta1", policy, binding) }, ""},
-		"an older role":      {func(c *exposedVM) { c.installPolicy("v1"); c.Refuse("mutatingadmissionpolicies") }, unknown},
-		"unreadable VMs":     {func(c *exposedVM) { c.Refuse("virtualmachineinstances") }, unknown},
-		"two Services":       {func(c *exposedVM) { c.Put(&c.service); c.service.Name, c.service.UID = "ssh", "ssh" }, "patch db ssh"},
-		"it was patched":     {func(c *exposedVM) { c.service.Spec.PublishNotReadyAddresses = true }, ""},
-		"headless":           {func(c *exposedVM) { c.service.Spec.ClusterIP = corev1.ClusterIPNone }, ""},
-		"an external name":   {func(c *exposedVM) { c.service.Spec.Type = corev1.ServiceTypeExternalName }, ""},
+		"the policy in beta": {func(c *exposedVM) { c.installPolicy("v1beta1", policy, binding) }, gate},
+		"in beta, but not migratable": {func(c *exposedVM) {
+			c.installPolicy("v1beta1", policy, binding)
+			c.PutInstance("bridge: {}", `conditions: [{type: LiveMigratable, status: "False"}]`)
+		}, ""},
+		"an older role":    {func(c *exposedVM) { c.installPolicy("v1"); c.Refuse("mutatingadmissionpolicies") }, unknown},
+		"unreadable VMs":   {func(c *exposedVM) { c.Refuse("virtualmachineinstances") }, unknown},
+		"two Services":     {func(c *exposedVM) { c.Put(&c.service); c.service.Name, c.service.UID = "ssh", "ssh" }, "patch db ssh"},
+		"it was patched":   {func(c *exposedVM) { c.service.Spec.PublishNotReadyAddresses = true }, ""},
+		"headless":         {func(c *exposedVM) { c.service.Spec.ClusterIP = corev1.ClusterIPNone }, ""},
+		"an external name": {func(c *exposedVM) { c.service.Spec.Type = corev1.ServiceTypeExternalName }, ""},
 		"another proxy": {func(c *exposedVM) {
 			c.service.Labels = map[string]string{"service.kubernetes.io/service-proxy-name": "x"}
 		}, ""},
@@ -123,6 +127,8 @@ func TestServicesOfAVM(t *testing.T) {
 				switch {
 				case found.IsProblem():
 					t.Errorf("%+v is a problem", found)
+				case found.Code == "EndpointsPolicyInBeta":
+					got += gate
 				case found.Tolerated:
 					got += unknown
 				case strings.Contains(found.Next, "vmEndpointsPolicy"):

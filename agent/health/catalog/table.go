@@ -118,6 +118,10 @@ var causes = []Cause{
 		"MigrationBreaksService", Services, Warning, 0, "A Service can refuse connections during and after a live migration of its VM.",
 		`Set publishNotReadyAddresses, if you accept that connections then also go to VMs and pods that are starting, paused or not ready (docs/kubevirt.md, "Services of a VM"):`,
 	},
+	{
+		"EndpointsPolicyInBeta", Services, Note, 0, "The policy allod-vm-endpoints protects the Services of VMs only if the feature gate MutatingAdmissionPolicy is on, which Allod cannot see.",
+		`Check that each API server has --feature-gates=MutatingAdmissionPolicy=true (docs/kubevirt.md, "Services of a VM").`,
+	},
 
 	// Secondary networks
 	{

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -102,6 +103,8 @@ var probes = map[string]string{
 	"networkPolicy.podAnnotations":    "{probe: a}",
 }
 
+var gainedLines = regexp.MustCompile(`    podNetwork: true\\n|      ipam.allod.io/inherited: [\w,]+\\n`)
+
 // effect is what one value changes in the rendered objects.
 type effect struct {
 	Values  map[string]any `json:"values"`
@@ -146,9 +149,9 @@ func TestReleasedValues(t *testing.T) {
 			for name, want := range effects {
 				got := listChanges(defaults, renderValues(t, chart, want.Values))
 				for _, change := range want.Changes {
-					// The pools of the pod network have gained this field.
+					// The pools of the pod network have gained a field and an annotation.
 					isKept := func(now string) bool {
-						return now == change || strings.ReplaceAll(now, `    podNetwork: true\n`, "") == change
+						return now == change || strings.ReplaceAll(gainedLines.ReplaceAllString(now, ""), `    annotations:\n    name:`, `    name:`) == change
 					}
 					if !slices.ContainsFunc(got, isKept) {
 						t.Errorf("the value %s has lost this effect: %s", name, change)

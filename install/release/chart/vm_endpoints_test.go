@@ -5,6 +5,7 @@
 package chart
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -27,14 +28,14 @@ func TestVMEndpointsPolicy(t *testing.T) {
 	chart := pack(t, folder)
 	for name, tt := range map[string]struct{ values, cluster, version string }{
 		"both versions":       {"podNetwork: true", anyCluster + stable + beta + kubeVirt, "v1"},
-		"only beta":           {"podNetwork: true", anyCluster + beta + kubeVirt, "v1beta1"},
+		"only beta":           {"podNetwork: true", anyCluster + beta + kubeVirt, ""},
 		"reused values":       {"{podNetwork: true, vmEndpointsPolicy: null}", anyCluster + stable + kubeVirt, "v1"},
 		"no policies":         {"podNetwork: true", anyCluster + kubeVirt, ""},
-		"no KubeVirt":         {"podNetwork: true", anyCluster + stable, ""},
+		"no KubeVirt":         {"podNetwork: true", anyCluster + stable, "v1"},
 		"another pod network": {"podNetwork: false", anyCluster + stable + kubeVirt, ""},
 		"no values":           {"", anyCluster + stable + kubeVirt, ""},
 		"off":                 {"{podNetwork: true, vmEndpointsPolicy: false}", anyCluster + stable + kubeVirt, ""},
-		"on before KubeVirt":  {"vmEndpointsPolicy: true", anyCluster + beta, "v1beta1"},
+		"on with only beta":   {"vmEndpointsPolicy: true", anyCluster + beta, "v1beta1"},
 		"on with labels":      {"{vmEndpointsPolicy: true, commonLabels: {team: a}}", noCluster, "v1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -58,6 +59,29 @@ func TestVMEndpointsPolicy(t *testing.T) {
 	for _, values := range []string{"vmEndpointsPolicy: true", "vmEndpointsPolicy: always"} {
 		if _, err := helmTemplate(t, chart, "ipam", values, anyCluster); err == nil || !strings.Contains(err.Error(), "vmEndpointsPolicy") {
 			t.Errorf("%s on a cluster without the kind: got %v, want an error that names the value", values, err)
+		}
+	}
+}
+
+// Argo CD would prune a policy that the chart no longer has, and lookup cannot find it there.
+func TestArgoCDLooksForAPolicyThatAutoLeavesOut(t *testing.T) {
+	const cluster = "--api-versions=ipam.allod.io/v1alpha1,admissionregistration.k8s.io/%s/MutatingAdmissionPolicy"
+	chart := pack(t, realManifests(t))
+	for _, tt := range []struct {
+		values, version string
+		isChecked       bool
+	}{
+		{"podNetwork: true", "v1beta1", true},
+		{"podNetwork: false", "v1", true},
+		{"podNetwork: true", "v1", false},
+		{"{podNetwork: true, vmEndpointsPolicy: true}", "v1beta1", false},
+		{"{podNetwork: true, vmEndpointsPolicy: false}", "v1beta1", false},
+	} {
+		got := render(t, chart, "ipam", tt.values, fmt.Sprintf(cluster, tt.version))
+		isChecked := strings.Contains(fmt.Sprint(got[hookJob+"-before-install"]), "--refuse-endpoints-policy="+tt.version+"]")
+		mayRead := strings.Contains(fmt.Sprint(got["ClusterRole/allod-pools"]), "mutatingadmissionpolicies")
+		if isChecked != tt.isChecked || mayRead != tt.isChecked {
+			t.Errorf("%+v: the Job checks the policy: %t, and may read it: %t", tt, isChecked, mayRead)
 		}
 	}
 }

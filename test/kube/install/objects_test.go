@@ -52,9 +52,9 @@ func TestObjectsOfTheChart(t *testing.T) {
 	const changed = `{"reservedCIDRs":["10.81.0.8/29"]} {"assignmentMode":"Manual","cidr":"10.81.0.0/24","disabled":true,"vxlanMode":"CrossSubnet"}`
 	expect(apply("10.81.0.8/29", "cidr: 10.81.0.0/24, vxlanMode: CrossSubnet"), 0, changed)
 
-	expect(apply("10.82.0.8/29", "cidr: 10.82.0.0/24"), 1, changed)
-	expect(apply("10.82.0.8/29", "cidr: 10.82.0.0/24", "--before-upgrade"), 1, changed)
-	expect(apply("10.82.0.8/29", "cidr: 10.81.0.0/24, fieldOfTheNextVersion: 1", "--before-upgrade"), 0, changed)
+	expect(apply("10.82.0.8/29", "cidr: 10.82.0.0/24, vxlanMode: CrossSubnet"), 1, changed)
+	expect(apply("10.82.0.8/29", "cidr: 10.82.0.0/24, vxlanMode: CrossSubnet", "--before-upgrade"), 1, changed)
+	expect(apply("10.82.0.8/29", "cidr: 10.81.0.0/24, vxlanMode: CrossSubnet, fieldOfTheNextVersion: 1", "--before-upgrade"), 0, changed)
 
 	// A pool that could never be used must not be created.
 	const newPool = "\n- {apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: %s}, spec: {cidr: %s, natOutgoing: true}}"
@@ -81,6 +81,8 @@ func TestObjectsOfTheChart(t *testing.T) {
 
 	// A pool around a node may exist, but must not gain a tunnel.
 	const unrouted = `{"reservedCIDRs":["10.81.0.8/29"]} {"assignmentMode":"Manual","cidr":"10.81.0.0/24","disabled":true}`
+	expect(apply("10.81.0.8/29", "cidr: 10.81.0.0/24"), 1, changed)
+	apply("10.81.0.8/29", "cidr: 10.81.0.0/24, vxlanMode: Never")
 	expect(apply("10.81.0.8/29", "cidr: 10.81.0.0/24"), 0, unrouted)
 	kubectl(`patch node in-pool --subresource status --type merge -p {"status":{"addresses":[{"type":"InternalIP","address":"10.81.0.11"}]}}`)
 	expect(apply("10.81.0.8/29", "cidr: 10.81.0.0/24"), 0, unrouted)

@@ -110,8 +110,12 @@ nodeNetwork has a file of its own, because pools stay when they leave the values
 {{- range $name, $spec := $pools }}
 {{- $pool := include "allod.resource" (list "IPPool" $name $spec) | fromJson }}
 {{- if has $name (without (list $values.podPool $values.podPoolv6) "default-v4" "default-v6") }}
-{{- $_ := set $pool.metadata "annotations" (dict "ipam.allod.io/pod-pool" "true") }}
+{{- include "allod.add" (list $pool.metadata "annotations" (dict "ipam.allod.io/pod-pool" "true")) }}
 {{- end }}
+{{- /* The Job must tell a field that the pool's values have lost from one that they never had. */}}
+{{- $own := get ($values.pools | default dict) $name | default dict }}{{ $inherited := list }}
+{{- range keys (omit $spec "cidr") | sortAlpha }}{{ if not (hasKey $own .) }}{{ $inherited = append $inherited . }}{{ end }}{{ end }}
+{{- with $inherited }}{{ include "allod.add" (list $pool.metadata "annotations" (dict "ipam.allod.io/inherited" (join "," .))) }}{{ end }}
 {{- $objects = append $objects $pool }}
 {{- $hasTunnel := without (list $spec.vxlanMode $spec.ipipMode | compact) "Never" }}
 {{- if or $hasTunnel $spec.natOutgoing }}{{ $nodeNetwork = $nodeNetwork | default "Enabled" }}{{ end }}

@@ -8,13 +8,15 @@ objects whose CRD is in the same release, and would delete them while they are i
 Argo CD only renders the chart, always as an installation, and lookup finds nothing. It does pass the cluster's API
 versions. So if the cluster has Allod, the first Job runs at every sync, and makes the checks that need lookup.
 */}}
-{{- $isOnlyRendered := false }}{{ $checks := list }}
+{{- $isOnlyRendered := false }}{{ $checks := list }}{{ $checksPolicy := false }}
 {{- if and .Release.IsInstall (.Capabilities.APIVersions.Has "ipam.allod.io/v1alpha1") }}
 {{- $isOnlyRendered = not (lookup "v1" "Node" "" "") }}
 {{- end }}
 {{- if $isOnlyRendered }}
 {{- if include "allod.lacksPodNetwork" . }}{{ $checks = append $checks "--refuse-pod-network" }}{{ end }}
 {{- with include "allod.unusedIPv4Pool" . }}{{ $checks = append $checks (print "--refuse-ipv4-pool=" .) }}{{ end }}
+{{- $checksPolicy = include "allod.mayRemoveEndpointsPolicy" . }}
+{{- if $checksPolicy }}{{ $checks = append $checks (print "--refuse-endpoints-policy=" (include "allod.mutatingPolicyVersion" .)) }}{{ end }}
 {{- end }}
 {{- if or $files $checks }}
 {{- $after := "post-install,post-upgrade,post-rollback" }}
@@ -51,6 +53,12 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [nodereports, tunnelendpoints]
   verbs: [list]
+{{- end }}
+{{- if $checksPolicy }}
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingadmissionpolicies]
+  resourceNames: [allod-vm-endpoints]
+  verbs: [get]
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package installation
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// inheritedAnnotation lists the fields that the chart has added to a pool's own values, separated by commas.
+const inheritedAnnotation = "ipam.allod.io/inherited"
+
+// networkField is a field of a pool on which its running pods depend.
+type networkField struct {
+	name    string
+	off     string // the value that turns it off
+	feature string // what the operator calls it
+}
+
+var (
+	gatewayField = networkField{"gateway", "", "gateway"}
+	vxlanField   = networkField{"vxlanMode", "Never", "tunnel"}
+	ipipField    = networkField{"ipipMode", "Never", "tunnel"}
+	natField     = networkField{"natOutgoing", "false", "NAT"}
+	markField    = networkField{"podNetwork", "false", "mark podNetwork"}
+)
+
+func (f networkField) read(ipPool *unstructured.Unstructured) (value string, isSet bool) {
+	found, isSet, _ := unstructured.NestedFieldNoCopy(ipPool.Object, "spec", f.name)
+	if found == nil {
+		return "", false
+	}
+	return fmt.Sprint(found), isSet
+}
+
+func (f networkField) isOn(ipPool *unstructured.Unstructured) bool {
+	value, _ := f.read(ipPool)
+	return value != "" && value != f.off
+}
+
+func (f networkField) isInherited(ipPool *unstructured.Unstructured) bool {
+	return slices.Contains(strings.Split(ipPool.GetAnnotations()[inheritedAnnotation], ","), f.name)
+}
+
+// hasOtherManager reports whether the field stays when manager no longer applies it.
+func (f networkField) hasOtherManager(stored *unstructured.Unstructured, manager string) bool {
+	for _, entry := range stored.GetManagedFields() {
+		var owned struct {
+			Spec map[string]struct{} `json:"f:spec"`
+		}
+		if entry.Manager == manager || entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.Raw, &owned) != nil {
+			continue
+		}
+		if _, isOwned := owned.Spec["f:"+f.name]; isOwned {
+			return true
+		}
+	}
+	return false
+}
+
+// isLost reports whether applying wanted would take the field from the stored pool, although no value says so.
+func (f networkField) isLost(stored *unstructured.Unstructured, wanted chartObject) bool {
+	before, _ := f.read(stored)
+	after, isSet := f.read(wanted.Unstructured)
+	switch {
+	case !f.isOn(stored):
+		return false
+	case f.feature == vxlanField.feature && hasTunnel(wanted.Unstructured):
+		return false
+	case !isSet:
+		return !f.hasOtherManager(stored, wanted.manager)
+	}
+	// If the field was inherited before, a value such as tunnelMode has changed it, and that is a request.
+	hasLeftOwnValues := f.isInherited(wanted.Unstructured) && !f.isInherited(stored)
+	return hasLeftOwnValues && after != before
+}
+
+func hasTunnel(ipPool *unstructured.Unstructured) bool {
+	return vxlanField.isOn(ipPool) || ipipField.isOn(ipPool)
+}
+
+// checkNothingIsLost refuses values from which a line is missing, so that a pool would lose its gateway, its tunnel, NAT or its
+// place in the pod network. It does not ask whether the pool is in use, because a pod can start at any moment.
+func checkNothingIsLost(stored *unstructured.Unstructured, wanted chartObject) error {
+	var features, keep, drop []string
+	for _, f := range []networkField{gatewayField, vxlanField, ipipField, natField, markField} {
+		if f.isLost(stored, wanted) {
+			before, _ := f.read(stored)
+			after, isSet := f.read(wanted.Unstructured)
+			if !isSet {
+				after = f.off
+			}
+			value := fmt.Sprintf("pools.%s.%s=", wanted.GetName(), f.name)
+			features, keep, drop = append(features, f.feature), append(keep, value+before), append(drop, value+after)
+		}
+	}
+	if features == nil {
+		return nil
+	}
+	return fmt.Errorf("pool %s would lose what the values no longer give it (%s): restore the missing value, such as podCIDR, or add --set %s; if you want the change, as for a LAN's pool, add --set %s; %w",
+		wanted.GetName(), strings.Join(features, ", "), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
+}
