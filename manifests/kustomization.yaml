@@ -22,6 +22,7 @@ resources:
 - rbac/troubleshooter.yaml
 - rbac/viewer.yaml
 - protect-blocks.yaml
+- protect-fields.yaml
 - daemonset.yaml
 - collector.yaml
 - enforcer/rbac.yaml

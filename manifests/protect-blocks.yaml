@@ -1,9 +1,18 @@
 # Refuses to delete a block with allocated addresses, because the block is their only record. It also refuses to delete
 # Allod's CRDs, because the objects that go with a CRD do not pass through admission. See docs/security.md.
+#
+# The policy stays as long as the CRDs: uninstall-cluster finds it by its label, and removes its finalizer.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: allod-protect-blocks
+  labels: { ipam.allod.io/protects: crds }
+  finalizers: [ipam.allod.io/protects-crds]
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -47,6 +56,13 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: allod-protect-blocks
+  labels: { ipam.allod.io/protects: crds }
+  finalizers: [ipam.allod.io/protects-crds]
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   policyName: allod-protect-blocks
   validationActions: [Deny]

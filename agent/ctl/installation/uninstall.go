@@ -46,8 +46,9 @@ has an address from Allod, the command names it and changes nothing.
 
 In this order the command disables the pools, stops the node agents and the enforcers of
 NetworkPolicies, runs "allod-agent uninstall" on every node, stops the collector, and deletes
-the collector's Lease and Allod's CRDs with all pools and records. Afterwards delete the
-manifests with the tool that has installed them: kubectl or Helm.
+the collector's Lease and Allod's CRDs with all pools and records, and last the admission
+policies that protect these. Afterwards delete the manifests with the tool that has installed
+them: kubectl or Helm.
 
 The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
 administrator's account. After any interruption run the same command again.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package uninstallcluster uninstalls Allod from a cluster in which no address is in use. It cleans the nodes,
-// and deletes Allod's CRDs with their objects. The other objects of the manifests are left to the tool that
-// installed them. The package must not decide whether an address is in use.
+// and deletes Allod's CRDs with their objects and the policies that protect them. The other objects of the manifests
+// are left to the tool that installed them. The package must not decide whether an address is in use.
 //
 // A run stores no progress. Every step may be repeated, so the next run completes an interrupted one.
 package uninstallcluster
@@ -69,6 +69,7 @@ func Run(ctx context.Context, cfg *rest.Config, o Options) error {
 		r.stopCollectors,
 		r.deleteLeases,
 		r.deleteCRDs,
+		r.deleteProtections,
 	} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("%w\nthe uninstallation is not complete: run the same command again", err)

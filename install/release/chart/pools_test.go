@@ -136,6 +136,17 @@ network.yaml IPAMConfiguration/default: {nodeNetwork: Disabled}`},
 	}
 }
 
+func TestPoolsNameWhatTheyInherit(t *testing.T) {
+	const values = "{podCIDR: 10.64.0.0/16, podPool: pods, pools: {blue: {cidr: 10.65.0.0/16, gateway: first, ipipMode: Always}, lan: {cidr: 192.0.2.0/24, assignmentMode: Manual}}}"
+	file := at(render(t, pack(t, realManifests(t)), "ipam", values)["ConfigMap/allod-pools"], "data", "values.yaml").(string)
+	want := map[any]any{"pods": "gateway,ipipMode,natOutgoing,podNetwork,vxlanMode", "blue": "natOutgoing,podNetwork,vxlanMode"}
+	for _, o := range parseYAML[[]any](t, []byte(file)) {
+		if name, got := at(o, "metadata", "name"), at(o, "metadata", "annotations", "ipam.allod.io/inherited"); got != want[name] {
+			t.Errorf("%s inherits %v, want %v", name, got, want[name])
+		}
+	}
+}
+
 func TestHookRunsWithoutAPodNetwork(t *testing.T) {
 	const values = "{podCIDR: 10.64.0.0/16, apiServer: {host: api.example.com}, imagePullSecrets: [{name: login}], monitoring: {enabled: true}}"
 	got := render(t, pack(t, realManifests(t)), "ipam", values, "--is-upgrade")
@@ -217,7 +228,7 @@ func TestNoToolDeletesACRDOrAPool(t *testing.T) {
 		if strings.HasPrefix(o["apiVersion"].(string), "ipam.allod.io/") {
 			t.Errorf("%s belongs to the release, so Helm would delete it", name)
 		}
-		if o["kind"] != "CustomResourceDefinition" {
+		if o["kind"] != "CustomResourceDefinition" && !strings.Contains(name, "/allod-protect-") {
 			continue
 		}
 		expectNoPrune(t, name, o)

@@ -82,6 +82,8 @@ var _ = It("an administrator deletes a CRD, or a block with allocated addresses,
 
 	By("removing the policy, because other specs delete their blocks")
 	patch(`{"metadata":{"annotations":null}}`)
-	Expect(c.Core.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Delete(ctx, name, metav1.DeleteOptions{})).To(Succeed())
+	bindings := c.Core.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings()
+	must(bindings.Patch(ctx, name, "application/merge-patch+json", []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{}))
+	Expect(bindings.Delete(ctx, name, metav1.DeleteOptions{})).To(Succeed())
 	Eventually(ctx, deleteBlock).Should(Succeed())
 })

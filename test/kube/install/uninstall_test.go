@@ -155,8 +155,9 @@ func TestUninstallCluster(t *testing.T) {
 		kubectl(obstacle.remedy)
 	}
 
-	// The enabled pool, two DaemonSets, the block, the Deployment, the Lease, two for each of eleven CRDs, the pool's finalizer.
-	const allWrites = 29
+	// The enabled pool, two DaemonSets, the block, the Deployment, the Lease, two for each of eleven CRDs, the pool's finalizer,
+	// and two for each of the two protecting policies and their bindings.
+	const allWrites = 37
 	failed := 0
 	for out := uninstall(); out.Exit != 0; out = uninstall() {
 		if failed++; failed > allWrites || !strings.Contains(out.Stderr, "run the same command again") {
@@ -166,7 +167,7 @@ func TestUninstallCluster(t *testing.T) {
 	if failed != allWrites {
 		t.Errorf("%d runs have failed, want one for each of %d writes", failed, allWrites)
 	}
-	if left := kubectl("get crds,leases -A -o name"); strings.Contains(left, "allod") {
+	if left := kubectl("get crds,leases -A -o name") + kubectl("get -f "+manifest("protect-blocks.yaml")+","+manifest("protect-fields.yaml")+" --ignore-not-found"); strings.Contains(left, "allod") {
 		t.Errorf("left:\n%s", left)
 	}
 	if out := uninstall(); out.Exit != 0 || len(lines(out.Stdout)) != 1 {
