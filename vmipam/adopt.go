@@ -49,7 +49,8 @@ func (c *Client) handToVM(ctx context.Context, h ipam.Holding, vm block.Owner) e
 			return err
 		}
 		slots := filter(rec.slots, func(s ipam.Located) bool {
-			return s.Addr == h.Addr && s.Handle == h.Handle && rec.withVM(s.Active) == rec.withVM(h.Active)
+			active := withVM(s.Active, vm) // another node may have named the VM since, and with an earlier UID
+			return s.Addr == h.Addr && s.Handle == h.Handle && active == withVM(h.Active, active)
 		})
 		if len(slots) == 0 { // h has changed
 			return nil

@@ -187,6 +187,24 @@ func TestAdoptLeavesAChangedRecord(t *testing.T) {
 	}
 }
 
+// The ADD of a migration's target has named the VM in the record, and has failed. The VM has been created again since,
+// and the monitor's cache shows neither.
+func TestAdoptAfterAnotherNodeHasNamedAnEarlierVM(t *testing.T) {
+	inWorld(t, func(w *world) {
+		v, ctx := w.olderVM(), w.t.Context()
+		held, err := w.plain.lib.HostHoldings(ctx, nodeA)
+		w.must(err)
+		h, named := held[0], held[0].Active
+		named.VM, named.VMIUID, named.VMUID = v.name, v.vmi.UID, "earlier"
+		_, err = w.plain.lib.SetOwner(ctx, h.Addr, block.OwnerUpdate{Active: &named}, block.OwnerPrecondition{Seq: h.Seq, Handle: h.Handle})
+		w.must(err)
+		w.must(w.plain.Adopt(ctx, w, v.guest.Launcher, h))
+		if s := w.read(); !s.belongsTo(h.Addr, v) || s.slots[h.Addr].Active.VMUID != v.uid {
+			w.t.Errorf("%s is not the address of the VM %s:\n%s", h.Addr, v.uid, s)
+		}
+	})
+}
+
 // The collector judges an address by the UID of its VM, so both owners must get the new one (INV-2).
 func TestRebindDuringAMigration(t *testing.T) {
 	inWorld(t, func(w *world) {

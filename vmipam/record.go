@@ -52,10 +52,10 @@ func (r record) isVMListedIn(in intent) bool {
 	return slices.ContainsFunc(r.slots, func(s ipam.Located) bool { return in.isListing(s) && isSameVM(s.Active, r.vm) })
 }
 
-// withVM returns o as a pod of the VM, unless o names a VM already.
-func (r record) withVM(o block.Owner) block.Owner {
+// withVM returns o as a pod of the VM that vm names, unless o names a VM already.
+func withVM(o, vm block.Owner) block.Owner {
 	if o.VMUID == "" {
-		o.VM, o.VMUID, o.VMIUID = r.vm.VM, r.vm.VMUID, r.vm.VMIUID
+		o.VM, o.VMUID, o.VMIUID = vm.VM, vm.VMUID, vm.VMIUID
 		o.IfName = interfaceOf(o)
 	}
 	return o
@@ -82,7 +82,7 @@ func (c *Client) writeRecord(ctx context.Context, rec record, slots []ipam.Locat
 		if s.Active.VMUID != "" {
 			continue
 		}
-		slots[i].Active = rec.withVM(s.Active)
+		slots[i].Active = withVM(s.Active, rec.vm)
 		if err := setOwner(&slots[i], block.OwnerUpdate{Active: &slots[i].Active}); err != nil {
 			return err
 		}
