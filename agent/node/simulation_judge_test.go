@@ -456,7 +456,8 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		guest := w.objects.pods[w.objects.vm.guestPod]
 		mayBeLeased := slices.Contains(w.objects.vm.listLinks(), s.Active.IfName) && s.Active.VMIUID == w.objects.vm.instance.UID
 		isReported := slices.ContainsFunc(guest.listReports(), func(r kubefacts.ReportedAddress) bool {
-			return r.Addr == at.addr && r.Definition != foreignNetwork.definition
+			isOfOtherSpace := r.Interface == "eth0" && at.space != "" && s.Active.IfName != "eth0"
+			return r.Addr == at.addr && r.Definition != foreignNetwork.definition && !isOfOtherSpace
 		})
 		return w.objects.vm.uid != "" && (len(guest.status) == 0 || isReported || mayBeLeased)
 	case w.isOfAnswer(at, s):

@@ -3,12 +3,14 @@
 package inuse
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -40,20 +42,21 @@ func (f LiveFacts) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
 	if err != nil {
 		return gc.VM{}, err
 	}
-	vm.Reported = slices.DeleteFunc(vm.Reported, func(addr netip.Addr) bool { return f.isApartInAll(ctx, launchers, addr) })
+	vm.Reported = slices.DeleteFunc(vm.Reported, func(addr netip.Addr) bool { return f.isApartInAll(ctx, launchers, o, addr) })
 	return vm, nil
 }
 
-// isApartInAll reports whether some of the pods report addr, and all of those on secondary networks that Allod does not
-// serve in this space. An address in a pod's status always counts, because the collector cannot read the configuration
-// of the pod network (INV-2).
-func (f LiveFacts) isApartInAll(ctx context.Context, pods []kube.PodState, addr netip.Addr) (isApart bool) {
+// isApartInAll reports whether some of the pods report addr, and all of those on networks that Allod does not serve in
+// this space. An address in a pod's status counts unless o names a secondary interface, because the collector cannot read
+// the configuration of the pod network (INV-2).
+func (f LiveFacts) isApartInAll(ctx context.Context, pods []kube.PodState, o block.Owner, addr netip.Addr) (isApart bool) {
+	mayBeOfPodNetwork := cmp.Or(o.IfName, podstatus.FirstInterface) == podstatus.FirstInterface
 	for _, p := range pods {
 		if !slices.Contains(p.ListReported(), addr) {
 			continue
 		}
 		isApart, _ = f.Networks.IsApart(ctx, f.Space, p, addr) // after a failed read the report counts
-		if !isApart || slices.Contains(p.IPs, addr) {
+		if !isApart || (mayBeOfPodNetwork && slices.Contains(p.IPs, addr)) {
 			return false
 		}
 	}

@@ -50,6 +50,23 @@ func TestWhichReportsOfALauncherCount(t *testing.T) {
 	}
 }
 
+// The VM has left a network of the space blue, and has the same IP on the pod network (INV-3).
+func TestStatusKeepsNoAddressOfASecondaryInterfaceInAnotherSpace(t *testing.T) {
+	for _, tt := range []struct {
+		space, ifName string
+		counts        bool
+	}{{"blue", "net1", false}, {"blue", "eth0", true}, {"", "net1", true}} {
+		s := newScene()
+		inStatus(s)
+		s.podNetwork = AssumePodNetwork(false)
+		f := LiveFacts{LiveReader: runningVM{}, Space: tt.space, Networks: s.judge().Networks}
+		f.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) { return []kube.PodState{s.pod}, nil }
+		if vm, err := f.VM(t.Context(), block.Owner{IfName: tt.ifName}); err != nil || (len(vm.Reported) > 0) != tt.counts {
+			t.Errorf("%s in %q: got %+v, %v", tt.ifName, tt.space, vm, err)
+		}
+	}
+}
+
 func TestVMIsUnknownWithoutItsLaunchers(t *testing.T) {
 	f := LiveFacts{LiveReader: runningVM{}}
 	f.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) { return nil, context.Canceled }
