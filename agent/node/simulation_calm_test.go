@@ -43,8 +43,6 @@ func (k stepKind) harm() harm {
 		return harmless
 	case "force-delete", "force-delete-stuck", "forget-dels", "slow-kubelet", "release":
 		return delaysPod
-	case "roll-back":
-		return endsCalm
 	}
 	if k.isFault {
 		return endsCalm

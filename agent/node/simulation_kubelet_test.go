@@ -10,6 +10,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -36,7 +37,7 @@ type simNode struct {
 	bootedAt      time.Time
 	workers       map[string]bool        // the UIDs of the pods for which runPod runs
 	probeMarkers  map[string]probeMarker // by the UID of a pod and the name of its interface
-	nextVersion   func() error           // unless nil, the next agent calls it before it starts
+	losesLedger   bool                   // the next agent starts without a ledger
 	isOff         bool
 	isSilent      bool      // the kubelet does not reach the API server
 	slowUntil     time.Time // till then the kubelet is slow to report, and to stop pods
@@ -328,10 +329,10 @@ func (n *simNode) startAgent() {
 			setup.Look, setup.NamespaceAt = nil, nil
 		}
 		w.locked(func() {
-			if n.nextVersion != nil {
-				w.must(n.nextVersion())
+			if n.losesLedger {
+				w.must(os.RemoveAll(node.LedgerDir(n.dir())))
 			}
-			n.nextVersion = nil
+			n.losesLedger = false
 		})
 		agent, err := setup.NewAgent()
 		if err != nil {

@@ -201,8 +201,12 @@ var stepKinds = []stepKind{
 		}
 		w.revive(n)
 	}},
-	{"roll-back", 4, false, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].changeVersion(rollBack) }},
-	{"upgrade", 4, true, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].changeVersion(upgrade) }},
+	{"lose-ledger", 4, true, []argument{aNode}, func(w *world, a []string) {
+		n := w.nodes[a[0]]
+		n.killProcesses()
+		n.losesLedger = true
+		n.startAgent()
+	}},
 	{"late-add", 0, true, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].sendLateAdd() }},
 	{"out-of-service", 1, true, []argument{aNode}, func(w *world, a []string) {
 		if w.objects.nodes[a[0]] == gc.Silent { // the machine may still run
@@ -306,8 +310,8 @@ func findStep(words []string) (stepKind, error) {
 
 // A random script has only one of these groups, because nothing can rebuild a record that is lost before it has an entry.
 var (
-	versionSteps = []string{"roll-back", "upgrade"}
-	lossSteps    = []string{"lose", "lose-one", "restore", "restore-records"}
+	ledgerSteps = []string{"lose-ledger"}
+	lossSteps   = []string{"lose", "lose-one", "restore", "restore-records"}
 )
 
 // vmSteps meet too rarely by chance, so a quarter of the scripts have them all.
@@ -323,12 +327,12 @@ func drawScript(seed uint64) script {
 	for _, value := range slices.Concat(aPod, aNode, aPause) {
 		isRare[value] = r.IntN(2) == 0
 	}
-	always, never := []string{"create"}, versionSteps
+	always, never := []string{"create"}, ledgerSteps
 	isAllowed := func(stepKind) bool { return true }
 	length, pauses := 20+r.IntN(80), aPause
 	switch kind := r.IntN(12); {
 	case kind < 2:
-		always, never = append(always, versionSteps...), append(slices.Clone(lossSteps), "crash-runtime") // only an entry knows a namespace
+		always, never = append(always, ledgerSteps...), append(slices.Clone(lossSteps), "crash-runtime") // only an entry knows a namespace
 	case kind < 6: // a third of the scripts are calm, or nearly so
 		worst, hasFaults := harmless, kind >= 4
 		if kind == 5 {

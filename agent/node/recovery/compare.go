@@ -55,8 +55,6 @@ type adopter struct {
 
 	// suspicions counts how often a loss was suspected, first at the agent's start. A comparison settles those before it.
 	suspicions, comparedSuspicions atomic.Uint64
-	// mayHaveOutdated says that another process may have served the node since the last search for outdated entries.
-	mayHaveOutdated atomic.Bool
 	// mayBeLost belongs to the comparisons. It has the findings that have lasted since the comparison that settled a suspicion.
 	// Any other record has gone because somebody has released it.
 	mayBeLost map[finding]bool
@@ -104,7 +102,6 @@ func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.
 	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	a.suspectLoss()
-	a.mayHaveOutdated.Store(true)
 	return a
 }
 
@@ -255,12 +252,8 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	}
 	defer leave()
 	s.suspicions = a.suspicions.Load()
-	entries := a.Ledger.Select(func(e ledger.Entry) bool { return e.Space == a.name }) // held may lack the records of later ones
 	held, err := a.ipam.HostHoldings(ctx, a.Node)
 	if err != nil {
-		return s, err
-	}
-	if err := a.endOutdatedEntries(entries, held, s); err != nil {
 		return s, err
 	}
 	if err := a.Spaces.OpenUsed(ctx); kube.IsOutage(err) { // a space that the API server refuses must not stop this one

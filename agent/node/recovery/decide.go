@@ -94,7 +94,7 @@ func (v evidence) wasReleased() bool {
 }
 
 // seemsToRun reports whether the runtime shows that the entry's sandbox runs, or else nothing speaks against it. An entry
-// can outlast its sandbox: after a lost DEL, or while a version without a ledger serves the node.
+// can outlast its sandbox after a lost DEL.
 func (v evidence) seemsToRun() bool {
 	sandbox, isListed := v.sandboxes[v.entry.ContainerID]
 	return sandbox.Ready || (!isListed && v.hasPod && !v.reportsOthers)

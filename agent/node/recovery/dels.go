@@ -52,8 +52,7 @@ func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h i
 
 // hidesEntry reports whether a sandbox has the address of h, and h does not name it.
 func (rec *Recorder) hidesEntry(h ipam.Holding) bool {
-	hidden := rec.Ledger.Select(func(e ledger.Entry) bool { return e.Space == rec.Space && e.Has(h.Addr) && !h.Holds(e.Attachment()) })
-	return slices.ContainsFunc(hidden, func(e ledger.Entry) bool { return !isOutdated(rec.Ledger, rec.Node, e, []ipam.Holding{h}) })
+	return rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && !h.Holds(e.Attachment()) })
 }
 
 // BeginGC ends the entries that are not valid, and returns the attachments whose records must stay all the same.

@@ -25,8 +25,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// This file has the other direction of a comparison: records of this node that the ledger lacks. They come from a
-// version without a ledger, a migration, a pool's activation, or a backup.
+// This file has the other direction of a comparison: records of this node that the ledger lacks. They come from an
+// earlier boot, a lost ledger, a migration, a pool's activation, or a backup.
 
 // groupWithoutEntry returns, by their sandbox, the records of this node's pods that have no entry.
 func (a *adopter) groupWithoutEntry(held []ipam.Holding) map[block.Owner][]ipam.Holding {
@@ -56,7 +56,7 @@ func (a *adopter) makeMissingEntries(ctx context.Context, sandboxes map[string]s
 			seemsToRun := sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Holding) bool { return isReported(pod, h.Addr) })
 			switch {
 			case len(disproved) > 0 && seemsToRun && !rebuilt.Is(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
-				return nil // the entry may be outdated, and only look later by a wrong clock
+				return nil // the entry may come from an outdated report, and only look later by a wrong clock
 			case len(disproved) > 0:
 				return a.endRecords(ctx, o, disproved)
 			case o.ContainerID == "":
@@ -88,8 +88,18 @@ func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, 
 		case e.ContainerID == o.ContainerID || o.ContainerID == "":
 			return false
 		}
-		return (!isLaterThan(h, e) || a.Ledger.HasEnded(o.Attachment())) && !sandboxes[o.ContainerID].Ready
+		return (isLaterEntry(e, h) || a.Ledger.HasEnded(o.Attachment())) && !sandboxes[o.ContainerID].Ready
 	})
+}
+
+// isLaterEntry reports whether e is of a later sandbox than the record h, which has no entry. A later ADD would have
+// replaced the entry of an ADD. An entry from records has only its sequence numbers, which need a clock across blocks.
+func isLaterEntry(e ledger.Entry, h ipam.Holding) bool {
+	if isOfADD := e.Wiring != (ledger.Wiring{}); isOfADD {
+		return true
+	}
+	inSameBlock := slices.IndexFunc(e.Addresses, func(a ledger.Address) bool { return h.Block.Contains(a.Addr) })
+	return e.Addresses[max(inSameBlock, 0)].Seq >= h.Seq
 }
 
 // endRecords ends the records of o, unless another sandbox has their addresses.

@@ -5,6 +5,7 @@ package recovery
 import (
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
@@ -147,5 +148,31 @@ func TestRecordOfThePodNetworkNamesItsSandboxOnlyInTheDefaultSpace(t *testing.T)
 		s.pods = []kube.PodState{adoptPod("u1", "10.0.0.2", func(p *kube.PodState) { p.Launcher = &vmipam.Launcher{} })}
 		must(t, s.book(addr2, reportedSlot()), s.compare())
 		s.wantHolders(addr2, want, "u1?")
+	}
+}
+
+// By a wrong clock an entry from records looks later than the record of the running sandbox (INV-2).
+func TestReportedRecordStaysUnlessItsSandboxHasEnded(t *testing.T) {
+	s := newSpace(t)
+	s.pods = []kube.PodState{adoptPod("u1", addr3.String(), nil)}
+	e := entryOf("u1", addr2.String())
+	e.Addresses[0].Seq = uint64(time.Now().Add(time.Hour).UnixNano())
+	must(t, s.Recorder.Ledger.Put(e), s.book(addr3, slotOf(nextSandbox())), s.compare())
+	s.wantHolders(addr3, "next", "")
+	s.Recorder.FinishDel(delOf("next"))
+	must(t, s.compare())
+	s.wantHolders(addr3, "", "")
+}
+
+// The record has a higher sequence number than the entry. That protects it from an entry that comes from records (INV-2),
+// but not from that of an ADD, whose clock has gone back (INV-3).
+func TestEntryOfAnADDDisprovesARecordWhateverTheClockSays(t *testing.T) {
+	for wiring, want := range map[ledger.Wiring]string{{}: "next", {Plugin: "ptp"}: ""} {
+		s := newSpace(t)
+		s.pods = []kube.PodState{adoptPod("u1", addr2.String(), nil)}
+		e := entryOf("u1", addr2.String())
+		e.Wiring = wiring
+		must(t, s.Recorder.Ledger.Put(e), s.book(addr3, slotOf(nextSandbox())), s.compare())
+		s.wantHolders(addr3, want, "")
 	}
 }

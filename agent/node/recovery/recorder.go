@@ -243,7 +243,9 @@ func (rec *Recorder) ListWithheld(ctx context.Context, who Applicant, cidr netip
 // agent of the pod that reports the address can write its own.
 func (rec *Recorder) IsKeptFrom(ctx context.Context, who Applicant, h ipam.Holding, isNeeded bool) (bool, error) {
 	e := who.entry
-	errLate := rec.checkNotLate(ctx, e, entryOfRecord(rec.Space, h.Active, h)) // its sandbox may have no entry, or none yet
+	holder := ledger.EntryOf(rec.Space, h.Active) // its sandbox may have no entry, or none yet
+	holder.Addresses = []ledger.Address{{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq}}
+	errLate := rec.checkNotLate(ctx, e, holder)
 	if err := cmp.Or(errLate, rec.Ledger.CheckFree(e, h.Addr)); err != nil || rec.hasAlready(e, h.Addr) {
 		return false, err
 	}

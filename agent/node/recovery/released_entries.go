@@ -48,7 +48,7 @@ func (s *Space) hasOrphan() bool {
 	return len(s.Recorder.Ledger.Select(func(e ledger.Entry) bool { return e.Space == s.name && !exists[e.PodUID] })) > 0
 }
 
-// EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. It ends such entries and outdated ones,
+// EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. It ends such entries,
 // and reports whether there were any. look returns the addresses in the node's containers, and whether these are all.
 func (rec *Recorder) EndReleasedEntries(ctx context.Context, look func(context.Context) ([]netip.Addr, bool)) (hasEnded bool, _ error) {
 	held, err := rec.IPAM.HostHoldings(ctx, rec.Node)
@@ -57,17 +57,21 @@ func (rec *Recorder) EndReleasedEntries(ctx context.Context, look func(context.C
 		return false, err
 	}
 	onInterfaces, isComplete := look(ctx)
+	if !isComplete {
+		return false, nil
+	}
 	ended := map[ledger.Key]bool{}
 	for _, e := range unrecorded {
-		successors := held
-		if slices.ContainsFunc(onInterfaces, e.Has) { // it runs, unless a later sandbox has got that address
-			successors = slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !e.Has(h.Addr) })
-		}
-		if isOutdated(rec.Ledger, rec.Node, e, successors) || (isComplete && rec.hasEnded(ctx, e, onInterfaces)) {
+		if rec.hasEnded(ctx, e, onInterfaces) {
 			ended[e.Key] = true
 		}
 	}
 	return len(ended) > 0, rec.Ledger.EndForGood(func(e ledger.Entry) bool { return ended[e.Key] })
+}
+
+// lacksAllRecords reports whether held has no address of e for its sandbox.
+func lacksAllRecords(e ledger.Entry, held []ipam.Holding) bool {
+	return !slices.ContainsFunc(held, func(h ipam.Holding) bool { return e.Has(h.Addr) && isRecorded(e, h.Slot) })
 }
 
 // hasEnded reports whether no network namespace has an address of e, and its pod is gone or has ended.

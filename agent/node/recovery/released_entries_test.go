@@ -59,7 +59,7 @@ func TestDirectModeEndsAReleasedEntry(t *testing.T) {
 	}
 }
 
-// During a rollback, a version without a ledger has served the DEL of u1 and the ADD of u2 (INV-2).
+// The DEL of u1 was lost, and its address has been released and recorded for u2 (INV-2).
 func TestOutdatedEntryTakesNoNewerRecord(t *testing.T) {
 	added := slotOf(sandboxOwner("u2"))
 	for name, outdate := range map[string]func(testSpace){

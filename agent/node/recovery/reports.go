@@ -37,7 +37,7 @@ func (s *Space) listReports(ctx context.Context, q blockQuery) ([]withheld.Repor
 }
 
 // listOwnReports returns the addresses of a block that pods of this node report for an interface without an entry. They
-// come from another plugin, or from a version without a ledger.
+// come from another plugin, or the ledger has lost their entry.
 func (s *Space) listOwnReports(ctx context.Context, q blockQuery) (reports []withheld.Report, _ error) {
 	agent, cidr := s.node.agent, q.cidr
 	pods := agent.Host.SelectPods(func(p kube.PodState) bool {

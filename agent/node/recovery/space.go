@@ -194,8 +194,8 @@ func (s *Space) listWithheld(ctx context.Context, who Applicant, cidr netip.Pref
 // reportDelay is the time that a kubelet may need to report a new sandbox.
 const reportDelay = time.Minute
 
-// isCurrent is a Recorder.IsCurrent. Without a runtime it goes by the kubelet's report, and waits for that if a version
-// without a ledger has just served e. An outdated report only delays the ADD of the next sandbox.
+// isCurrent is a Recorder.IsCurrent. Without a runtime it goes by the kubelet's report, and waits for that if the
+// ledger has lost the entry of a new sandbox. An outdated report only delays the ADD of the next sandbox.
 func (s *Space) isCurrent(ctx context.Context, e ledger.Entry) bool {
 	if sandboxes := s.adopter.listSandboxes(ctx); sandboxes != nil {
 		return sandboxes[e.ContainerID].Ready
@@ -234,11 +234,10 @@ func (s *Space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
 	s.adopter.noteLoss(ipam.HoldingsIn(was, s.node.agent.Node))
 }
 
-// NoteOtherWriter says that direct mode has written, so that the cache may miss a loss. It may be a version without a ledger.
+// NoteOtherWriter says that direct mode has written, so that the cache may miss a loss.
 func (s *Space) NoteOtherWriter() {
 	isComparisonDue := s.adopter.hasNewSuspicion() // another request would keep the gate of the first one shut
 	s.adopter.suspectLoss()
-	s.adopter.mayHaveOutdated.Store(true)
 	if !isComparisonDue {
 		s.adopter.requestComparison()
 	}
