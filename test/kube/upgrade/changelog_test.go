@@ -25,7 +25,7 @@ const (
 	stepNAT      step = "4. Keep the pods' own IPs towards a LAN"
 	stepValues   step = "5. Complete the pools in your Helm values"
 	stepArgoCD   step = "6. Ask for the pod network under Argo CD"
-	stepPolicies step = "Check the NetworkPolicies"
+	stepPolicies step = "7. Check the NetworkPolicies"
 	stepBack     step = "Roll back to 04ad5e65"
 )
 
