@@ -104,9 +104,9 @@ func checkDirWritable(dir string, need int64) error {
 	return nil
 }
 
-// lockDir prevents two runs at the same time. It locks the folder itself: a lock file could be removed.
-func lockDir(dir string) (unlock func(), err error) {
-	f, err := os.Open(dir)
+// Lock prevents two runs at the same time. It locks h.ConfDir itself: a lock file could be removed.
+func (h Host) Lock() (unlock func(), err error) {
+	f, err := os.Open(h.ConfDir)
 	if err != nil {
 		return nil, err
 	}
@@ -114,9 +114,9 @@ func lockDir(dir string) (unlock func(), err error) {
 	if err != nil {
 		_ = f.Close()
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, fmt.Errorf("%s: another install or uninstall is running: run this again when it has ended", dir)
+			return nil, fmt.Errorf("%s: another install, uninstall or migration is running: run this again when it has ended", h.ConfDir)
 		}
-		return nil, fmt.Errorf("lock %s: %w", dir, err)
+		return nil, fmt.Errorf("lock %s: %w", h.ConfDir, err)
 	}
 	return func() { _ = f.Close() }, nil
 }

@@ -80,10 +80,10 @@ func TestRefusals(t *testing.T) {
 		}, "remove the record"},
 		"another run": {func(t *testing.T, h *host) {
 			h.write("net.d/x", "")
-			unlock, err := lockDir(h.o.ConfDir)
+			unlock, err := h.o.Lock()
 			must(t, err)
 			t.Cleanup(unlock)
-		}, "another install or uninstall is running"},
+		}, "another install, uninstall or migration is running"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHost(t.TempDir())

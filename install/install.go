@@ -152,7 +152,7 @@ func (o Options) warnOfForeignConfs(s state) {
 // is nil for an Uninstall. A dry run only reports the steps, except that it does call Options.Last.
 func (o Options) run(ctx context.Context, sources map[string]Source, plan func(state) []step) error {
 	if !o.DryRun {
-		unlock, err := lockDir(o.ConfDir)
+		unlock, err := o.Lock()
 		if err != nil {
 			return err
 		}

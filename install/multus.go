@@ -43,13 +43,16 @@ func (h Host) OutdatedMultusConf() (string, error) {
 	case multus.findDelegate(others).hasAllodIPAM():
 		// Multus has a copy of a network of Allod. It sorts the keys, so values are compared and not texts.
 		copied := readJSON[multusFile](h.Path(first.file)).mainNetwork()
+		delete(copied, keyDisableGC) // CRI-O reads this key from the original
 		// If Allod's file is next, the copy must match that file. If another file is next, Multus may have
 		// been told which one to copy, so a match with any of them counts.
 		if isAllodNext {
 			others = others[:1]
 		}
 		outdated = !slices.ContainsFunc(others, func(n network) bool {
-			return reflect.DeepEqual(copied, readJSON[jsonObject](h.Path(n.file)))
+			original := readJSON[jsonObject](h.Path(n.file))
+			delete(original, keyDisableGC)
+			return reflect.DeepEqual(copied, original)
 		})
 	default:
 		// Multus does not call Allod, but would after a restart if Allod's file is next.

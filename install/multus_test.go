@@ -21,6 +21,8 @@ func TestOutdatedMultusConf(t *testing.T) {
 		"a current copy":                 {map[string]string{"00-multus.conf": thin(reordered), Conflist: current}, false},
 		"a current copy, in a list":      {map[string]string{"00-multus.conflist": thinList(reordered), Conflist: current}, false},
 		"a copy of another file":         {map[string]string{"00-multus.conf": thin(reordered), "10-old" + MovedSuffix: current}, false},
+		"a copy without disableGC":       {map[string]string{"00-multus.conf": thin(reordered), Conflist: string(DisableGC([]byte(current)))}, false},
+		"a copy with disableGC":          {map[string]string{"00-multus.conf": thin(string(DisableGC([]byte(current)))), Conflist: string(DisableGC([]byte(current)))}, false},
 		"an older copy":                  {map[string]string{"00-multus.conf": thin(older), Conflist: current}, true},
 		"an older copy, in a list":       {map[string]string{"00-multus.conflist": thinList(older), Conflist: current}, true},
 		"an older copy and its backup":   {map[string]string{"00-multus.conf": thin(older), Conflist: current, "99-backup.conflist": older}, true},

@@ -199,11 +199,19 @@ func (r *run) install(ctx context.Context, version string) error {
 		return err
 	}
 	if network != nil {
+		if r.hasCRIO {
+			network = install.DisableGC(network)
+		}
 		sources[install.Conflist] = install.Text(network)
 	}
 	r.addReferencePlugins(ctx, sources, from, network)
 	if err := install.Install(ctx, r.options, sources); err != nil {
 		return err
+	}
+	if r.hasCRIO {
+		if err := install.DisableGCOfMigrations(ctx, r.options); err != nil {
+			return err
+		}
 	}
 	if !r.isHeldBack {
 		// After a dry run, the plugins that it would copy are still missing.

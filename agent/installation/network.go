@@ -79,7 +79,7 @@ func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 	if r.hasOldRuntime && offersCNI11(text) {
 		r.note(`if you use thin Multus, remove "cniVersions" from %s: this node's container runtime may refuse results of version 1.1.0`, file)
 	}
-	if r.hasCRIO && !disablesCheck(text) {
+	if r.hasCRIO && !isKeyTrue(text, "disableCheck") {
 		r.note(`if you run KubeVirt, add "disableCheck": true to %s: otherwise a restart of CRI-O ends the VMs of this node`, file)
 	}
 	r.reportMissingKeys(text, mtu)

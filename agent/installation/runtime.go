@@ -51,12 +51,13 @@ func (r *run) readNode(ctx context.Context, cfg *rest.Config) error {
 	node, err := reader.WholeNode(ctx, r.settings.Node)
 	if err != nil {
 		installed, _ := input.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
-		r.hasOldRuntime, r.hasCRIO = !offersCNI11(installed), disablesCheck(installed)
+		r.hasOldRuntime = !offersCNI11(installed)
+		r.hasCRIO = isKeyTrue(installed, "disableCheck") || isKeyTrue(installed, "disableGC")
 		r.mtuFacts.isIncomplete = true
 		return nil
 	}
 	runtime := node.Status.NodeInfo.ContainerRuntimeVersion
-	r.hasOldRuntime, r.hasCRIO = !knowsCNI11(runtime), strings.HasPrefix(runtime, "cri-o://")
+	r.hasOldRuntime, r.hasCRIO = !knowsCNI11(runtime), install.IsCRIO(runtime)
 	r.mtuFacts.node = kube.OwnNodeOf(node).NodeAddresses
 	if r.isMTUDerived() {
 		r.mtuFacts.isIncomplete = r.readPeers(ctx, cfg, reader) != nil
@@ -70,8 +71,8 @@ func offersCNI11(text []byte) bool {
 	return json.Unmarshal(text, &l) == nil && slices.Contains(l.Versions, "1.1.0")
 }
 
-// disablesCheck reports whether a network configuration has the key disableCheck. libcni also takes a string for it.
-func disablesCheck(text []byte) bool {
-	var l struct{ DisableCheck json.RawMessage }
-	return json.Unmarshal(text, &l) == nil && strings.EqualFold(strings.Trim(string(l.DisableCheck), `"`), "true")
+// isKeyTrue reports whether a key of a network configuration is true. libcni also takes a string for it.
+func isKeyTrue(text []byte, key string) bool {
+	var keys map[string]json.RawMessage
+	return json.Unmarshal(text, &keys) == nil && strings.EqualFold(strings.Trim(string(keys[key]), `"`), "true")
 }

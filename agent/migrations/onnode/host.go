@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/host/tmpfs"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/filelock"
@@ -30,6 +31,7 @@ type Host struct {
 	Flannel flannelnode.Node // as published
 	// Cluster is set if the host is a node, whose runtime takes the first network configuration.
 	Cluster bool
+	HasCRIO bool // known only on a cluster
 	ConfDir string
 	Plugin  string // path of allod, which must exist; "": the agent's pod has installed it
 	Lock    direct.HostLock
@@ -116,6 +118,13 @@ func (w *taskRun) runAction(ctx context.Context) error {
 	}
 	if err := w.Expect(ctx, w.Source(), w.Direction); err != nil {
 		return err
+	}
+	if w.HasCRIO { // there an installation also writes the moved network configuration
+		unlock, err := install.Host{ConfDir: w.ConfDir}.Lock()
+		if err != nil {
+			return err
+		}
+		defer unlock()
 	}
 	if err := w.makeDir(w.leaseDir()); err != nil {
 		return err

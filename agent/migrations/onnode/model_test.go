@@ -14,12 +14,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/containernetworking/cni/libcni"
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -184,6 +186,26 @@ func (m *model) check(t *rapid.T) {
 	for id, a := range m.pods {
 		if truth[id] != a {
 			t.Fatalf("%s has %s, and the allocator has %v: breaks INV-2", id, a, truth)
+		}
+	}
+}
+
+func TestMoveUnderCRIO(t *testing.T) {
+	m := newModel(t.Context(), t, t.TempDir())
+	m.HasCRIO, m.Did = true, func(string) error { return nil }
+	unlock, err := install.Host{ConfDir: m.ConfDir}.Lock()
+	m.must(err)
+	if _, err := m.Run(m.ctx, Task{Action: Move}); err == nil || m.allodServes() {
+		t.Errorf("the task has run during an installation: %v", err)
+	}
+	unlock()
+	for _, action := range []Action{Move, Clean} {
+		_, err := m.Run(m.ctx, Task{Action: action})
+		m.must(err)
+		list, err := libcni.NetworkConfFromFile(m.path("net-moved.conflist"))
+		m.must(err)
+		if !list.DisableGC {
+			t.Errorf("after %s, CRI-O would collect the network", action)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 )
 
@@ -56,7 +57,11 @@ func (w *taskRun) moveToAllod(ctx context.Context) error {
 		settings["mask"] = "block"
 	}
 	maps.Copy(settings, w.Settings)
-	return w.writeFile(w.movedPath, w.network.UnderAllod(w.listReferences, settings).Text())
+	text := w.network.UnderAllod(w.listReferences, settings).Text()
+	if w.HasCRIO {
+		text = install.DisableGC(text)
+	}
+	return w.writeFile(w.movedPath, text)
 }
 
 // moveBack copies Allod's records to host-local, closes Allod, opens host-local, and releases the records.

@@ -27,7 +27,7 @@ func (n *node) reportRuntime(runtime string) {
 	must(n.t, err)
 }
 
-// The default network offers CNI 1.1.0 only to a runtime that knows it, and turns CHECK off only for CRI-O. An API
+// The default network offers CNI 1.1.0 only to a runtime that knows it, and turns CHECK and GC off only for CRI-O. An API
 // server that does not answer changes nothing.
 func TestCNIVersionFollowsTheRuntime(t *testing.T) {
 	n := unpacked(t, "node-runtime")
@@ -45,9 +45,35 @@ func TestCNIVersionFollowsTheRuntime(t *testing.T) {
 			if list.CNIVersion != step.want {
 				t.Errorf("runtime %q, environment %q: version %s, want %s", step.runtime, env, list.CNIVersion, step.want)
 			}
-			if list.DisableCheck != strings.HasPrefix(step.runtime, "cri-o") {
-				t.Errorf("runtime %q, environment %q: disableCheck is %t", step.runtime, env, list.DisableCheck)
+			if isCRIO := strings.HasPrefix(step.runtime, "cri-o"); list.DisableCheck != isCRIO || list.DisableGC != isCRIO {
+				t.Errorf("runtime %q, environment %q: disableCheck is %t, disableGC is %t", step.runtime, env, list.DisableCheck, list.DisableGC)
 			}
+		}
+	}
+}
+
+// Under CRI-O, an installation turns GC off in an operator's network, and in one that an earlier version has migrated.
+func TestCRIOCollectsNoNetworkOfAllod(t *testing.T) {
+	const (
+		moved   = etcNetD + "/10-flannel-moved.conflist"
+		network = `{"cniVersion": "1.0.0", "name": "cbr0", "plugins": [{"type": "ptp", "ipam": {"type": "allod"}}]}`
+	)
+	n := unpacked(t, "node-crio-gc")
+	n.folder(etcNetD)
+	n.write(moved, network)
+	n.write(etcNetD+"/own.txt", network)
+	for _, step := range []struct{ runtime, setting, file string }{
+		{"containerd://2.1.4", "none", moved},
+		{"cri-o://1.34.0", "none", moved},
+		{"containerd://2.1.4", etcNetD + "/own.txt", conflist},
+		{"cri-o://1.34.0", etcNetD + "/own.txt", conflist},
+	} {
+		n.reportRuntime(step.runtime)
+		n.mustInstall("ALLOD_CONFLIST=" + step.setting)
+		list, err := libcni.NetworkConfFromBytes([]byte(n.read(step.file)))
+		must(t, err)
+		if list.DisableGC != strings.HasPrefix(step.runtime, "cri-o") {
+			t.Errorf("runtime %s: disableGC is %t in %s", step.runtime, list.DisableGC, step.file)
 		}
 	}
 }
