@@ -9,7 +9,7 @@ CI_COMPUTING := lint test-source test-enforcer test-chart test-programs test-rac
 CI_WAITING   := test-kube test-netns test-smoke
 CI_SUITES    := $(CI_FIRST) $(CI_COMPUTING) $(CI_WAITING)
 # What `make test-all` adds. The public workflow has a job for each.
-HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus test-kernel test-migrations test-announcers \
+HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus test-crio test-kernel test-migrations test-announcers \
   test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
 # In a list, the longest packages come first, so that no core is idle at the end.
@@ -233,12 +233,12 @@ test-scenarios: root $(KUBE_TOOLS) kube-proxy ## sticky IPs, Services, lost reco
 	$(need-net)
 	@$(call suite,scenarios)
 
-# This suite has all tests of the package that the two benchmarks and the five suites with kubelet-specs leave.
+# This suite has all tests of the package that the two benchmarks and the six suites with kubelet-specs leave.
 .PHONY: test-kubelet
 test-kubelet: root $(KUBELET_TOOLS) kube-controllers released-chart flannel ## installations and upgrades on nodes with a real kubelet and containerd, which are killed
 	$(need-net)
 	$(need-containerd)
-	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|DRANET|Cilium|The benchmark) '
+	@$(call suite,kubelet) -ginkgo.skip='^kubelet (A release|kubeadm|Multus|CRI-O|DRANET|Cilium|The benchmark) '
 
 .PHONY: test-kubeadm
 test-kubeadm: root $(BED_TOOLS) whereabouts prometheus ## the tutorials and the README on clusters of the real kubeadm, with a real Prometheus
@@ -246,7 +246,7 @@ test-kubeadm: root $(BED_TOOLS) whereabouts prometheus ## the tutorials and the 
 	$(call kubelet-specs,kubeadm,kubeadm)
 
 .PHONY: test-hosts
-test-hosts: root $(KUBE_TOOLS) ocicni ## the real systemd-networkd, NetworkManager and firewalld, CRI-O's CNI library, and what Flannel leaves
+test-hosts: root $(KUBE_TOOLS) ## the real systemd-networkd, NetworkManager and firewalld, and what Flannel leaves
 	$(need-net)
 	$(call need,hash networkctl dbus-daemon,systemd dbus)
 	$(call need-daemon,hash firewall-cmd,firewalld,firewalld)
@@ -256,6 +256,11 @@ test-hosts: root $(KUBE_TOOLS) ocicni ## the real systemd-networkd, NetworkManag
 .PHONY: test-multus
 test-multus: root $(KUBELET_TOOLS) multus ## thin and thick Multus from their own manifests
 	$(call kubelet-specs,multus,Multus)
+
+.PHONY: test-crio
+test-crio: root bed-packages $(BED_TOOLS) crio ## the README and the pod network's tutorial on the real CRI-O, which is restarted, and killed during ADDs
+	$(call need,hash conmon skopeo jq,conmon skopeo jq)
+	$(call kubelet-specs,crio,CRI-O)
 
 .PHONY: test-kernel
 test-kernel nightly-kernel: AT_ONCE = $$(nproc)

@@ -38,7 +38,8 @@ CTRD_VER := $(call modver,test/tools/containerd/go.mod,$(CTRD_MOD))
 LINT_VER := $(call modver,go.tools.mod,github.com/golangci/golangci-lint/v2)
 FUMPT_VER := $(call modver,go.tools.mod,mvdan.cc/gofumpt)
 CRDGEN_VER := $(call modver,test/tools/controllergen/go.mod,sigs.k8s.io/controller-tools)
-OCICNI_VER := $(call modver,test/tools/ocicni/go.mod,github.com/cri-o/ocicni)
+CRIO_MOD := github.com/cri-o/cri-o
+CRIO_VER := $(call modver,test/tools/crio/go.mod,$(CRIO_MOD))
 PROM_VER := $(call modver,test/tools/promrules/go.mod,github.com/prometheus/prometheus)
 WHERE_MOD := github.com/k8snetworkplumbingwg/whereabouts
 WHERE_VER := $(call modver,test/tools/whereabouts/go.mod,$(WHERE_MOD))
@@ -72,6 +73,7 @@ CILIUM_DIR     := $(TOOLS)/cilium-$(CILIUM_VER)/bin
 CNI_DIR        := $(TOOLS)/cniplugins-$(CNI_VER)/bin
 CONTAINERD_DIR := $(TOOLS)/containerd-$(CTRD_VER)/bin
 COREDNS_DIR    := $(TOOLS)/coredns-$(COREDNS_VER)-$(call sum,test/tools/coredns/main.go)/bin
+CRIO_DIR       := $(TOOLS)/crio-$(CRIO_VER)/bin
 DRANET_DIR     := $(TOOLS)/dranet-$(DRANET_VER)/bin
 ETCD_DIR       := $(TOOLS)/etcd-$(ETCD_VER)/bin
 FLANNEL_DIR    := $(TOOLS)/flannel-$(FLANNEL_VER)/bin
@@ -83,7 +85,6 @@ VIRT_LAYER_DIR := $(KUBEVIRT_DIR)-layers-$(call sum,test/tools/kubevirt/layers.s
 LINT_DIR       := $(TOOLS)/golangci-lint-$(LINT_VER)/bin
 METALLB_DIR    := $(TOOLS)/metallb-$(METALLB_VER)/bin
 MULTUS_DIR     := $(TOOLS)/multus-$(MULTUS_VER)/bin
-OCICNI_DIR     := $(TOOLS)/ocicni-$(OCICNI_VER)-$(call sum,test/tools/ocicni/main.go)/bin
 PROMRULES_DIR  := $(TOOLS)/promrules-$(PROM_VER)-$(call sum,test/tools/promrules/main.go)/bin
 WHERE_DIR      := $(TOOLS)/whereabouts-$(WHERE_VER)/bin
 
@@ -109,6 +110,7 @@ $(call program,CILIUM_BIN,$(CILIUM_DIR))
 $(call program,CNI_BIN,$(CNI_DIR))
 $(call program,CONTAINERD_BIN,$(CONTAINERD_DIR))
 $(call program,COREDNS,$(COREDNS_DIR)/coredns)
+$(call program,CRIO_BIN,$(CRIO_DIR))
 $(call program,DRANET_BIN,$(DRANET_DIR))
 $(call program,DRANET_CLIENT,$(DRANET_DIR)/dranet-client-$(call sum,test/tools/dranet/main.go))
 $(call program,ETCD,$(ETCD_DIR)/etcd)
@@ -117,7 +119,6 @@ $(call program,KUBEVIRT,$(KUBEVIRT_DIR))
 $(call program,KUBEVIRT_LAYERS,$(VIRT_LAYER_DIR))
 $(call program,METALLB_BIN,$(METALLB_DIR))
 $(call program,MULTUS_BIN,$(MULTUS_DIR))
-$(call program,OCICNI,$(OCICNI_DIR)/ocicni)
 $(call program,PROMETHEUS,$(CONDA_PROM)/prometheus)
 $(call program,PROMRULES,$(PROMRULES_DIR)/promrules)
 $(call program,WHEREABOUTS,$(WHERE_DIR)/whereabouts)
@@ -282,8 +283,8 @@ kubeadm: $(KUBE_BIN)/kubeadm $(COREDNS) ## kubeadm and CoreDNS, 2 min after kube
 prometheus: $(PROMETHEUS) ## the Prometheus server, from conda-forge; without micromamba, set PROMETHEUS
 	$(taken)
 
-.PHONY: ocicni
-ocicni: $(OCICNI) ## calls plugins with the CNI library of CRI-O, 10 s
+.PHONY: crio
+crio: $(CRIO_BIN)/crio $(CRIO_BIN)/pinns ## CRI-O and its program that pins namespaces, 3 min
 	$(taken)
 
 .PHONY: helm
@@ -448,8 +449,18 @@ $(KUBE_DIR)/localhost.crt $(KUBE_DIR)/localhost.key:
 	@dir=$$(cd test/tools/kubernetes && go mod download k8s.io/kubernetes && go list -m -f '{{.Dir}}' k8s.io/kubernetes) && \
 	  install -D -m 644 $$dir/test/images/agnhost/porter/$(@F) $@
 
-$(OCICNI_DIR)/ocicni:
-	$(call build-once,-C test/tools/ocicni,.)
+# These tags leave out the C libraries that the tests do not need, and take Debian's SQLite.
+CRIO_TAGS := containers_image_ostree_stub containers_image_openpgp exclude_graphdriver_btrfs btrfs_noversion seccomp selinux libsqlite3
+$(CRIO_DIR)/crio: export CGO_ENABLED := 1
+$(CRIO_DIR)/crio:
+	$(need-cc)
+	$(call need,pkg-config --exists libseccomp sqlite3,pkg-config libseccomp-dev libsqlite3-dev)
+	$(call build-once,-C test/tools/crio -tags '$(CRIO_TAGS)',$(CRIO_MOD)/cmd/crio)
+
+$(CRIO_DIR)/pinns:
+	$(need-cc)
+	@dir=$$(cd test/tools/crio && go mod download $(CRIO_MOD) && go list -m -f '{{.Dir}}' $(CRIO_MOD)) && mkdir -p $(@D) && \
+	  tmp=$@.$$$$ && trap 'rm -f "$$tmp"' EXIT && gcc -std=c99 -O2 -o "$$tmp" $$dir/pinns/src/*.c && mv "$$tmp" $@
 
 $(COREDNS_DIR)/coredns:
 	$(call build-once,-C test/tools/coredns,.)

@@ -7,7 +7,8 @@
 // network_test.go and move_test.go have two such nodes. All nodes have the image of `make release-native`.
 //
 // `make test-smoke` runs release_test.go, `make test-multus` and `make test-dranet` run the files of those
-// names, the targets `bench-starts`, `bench-moves` and `bench-steady` run the benchmarks, and
+// names, `make test-crio` runs crio_test.go, whose nodes have CRI-O instead of containerd,
+// the targets `bench-starts`, `bench-moves` and `bench-steady` run the benchmarks, and
 // `make test-kubelet` runs the rest.
 // `go test -artifacts` saves the logs of kubelet, containerd and Allod, and the warnings among the events.
 package kubelet

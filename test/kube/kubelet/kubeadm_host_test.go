@@ -8,12 +8,14 @@ import (
 	"context"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/allod/allod/test/fixture"
+	"github.com/allod/allod/test/fixture/containerd"
 	"github.com/allod/allod/test/fixture/kubeadm"
 	"github.com/allod/allod/test/fixture/suite"
 )
@@ -22,21 +24,27 @@ import (
 type kubeadmHost struct {
 	*host
 	machine *kubeadm.Host
+	daemon  containerd.Daemon
 }
 
 func newKubeadmHost(ctx context.Context, u *fixture.Underlay, name string) kubeadmHost {
 	GinkgoHelper()
+	return newKubeadmHostWith(ctx, u, name, containerd.Containerd{})
+}
+
+func newKubeadmHostWith(ctx context.Context, u *fixture.Underlay, name string, daemon containerd.Daemon) kubeadmHost {
+	GinkgoHelper()
 	t := newSpecTB()
 	station := suite.Must(u.Join(ctx, newNetns(t, name), fixture.IPv4))
-	machine := suite.Must(kubeadm.StartHost(ctx, workspace, station, programs.Root, GinkgoWriter))
+	machine := suite.Must(kubeadm.StartHost(ctx, workspace, station, programs.Root, daemon, GinkgoWriter))
 	t.Cleanup(func() { must(t, machine.Runtime.Stop()) })
-	h := kubeadmHost{&host{t: t, net: station, runtime: machine.Runtime}, machine}
+	h := kubeadmHost{&host{t: t, net: station, runtime: machine.Runtime}, machine, daemon}
 	Expect(kubeadm.LoadWorkloadImages(ctx, h.runtime)).To(Succeed())
 	Expect(machine.LoadKubernetesImages(ctx, name == nodeName)).To(Succeed())
 	t.Cleanup(func() {
 		if t.Failed() {
 			out, _ := h.shell("tail -n 25 /var/log/kubelet.log /var/log/pods/kube-system_[ac]*/*/*.log /var/log/pods/*_kube-proxy-*/*/*.log | cut -c -400")
-			t.Logf("%s:\n%s", name, out)
+			t.Logf("%s:\n%s\n%s", name, out, h.runtime.Log())
 		}
 	})
 	return h
@@ -80,10 +88,12 @@ func (h kubeadmHost) initCluster(ctx context.Context, worker kubeadmHost, flags 
 // importRelease gives the hosts Allod's image, as the quick start does without a registry.
 func importRelease(ctx context.Context, hosts ...kubeadmHost) {
 	GinkgoHelper()
-	importing := regexp.MustCompile("`(sudo ctr .*?)allod_[^`]*`").FindStringSubmatch(manualSection("install.md", "Build a release"))
-	Expect(importing).To(HaveLen(2))
+	ownNames := strings.NewReplacer("allod_0.1.0_image.tar", filepath.Base(release.archive), "registry.example.com/allod:v0.1.0", release.image)
 	for _, h := range hosts {
-		h.run(ctx, importing[1]+filepath.Base(release.archive))
+		tool := map[containerd.Daemon]string{containerd.Containerd{}: "ctr", containerd.CRIO{}: "skopeo"}[h.daemon]
+		importing := regexp.MustCompile("`(sudo " + tool + " .*?)`").FindStringSubmatch(manualSection("install.md", "Build a release"))
+		Expect(importing).To(HaveLen(2))
+		h.run(ctx, ownNames.Replace(importing[1]))
 	}
 }
 

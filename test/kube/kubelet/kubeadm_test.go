@@ -54,49 +54,63 @@ metadata: { name: public }
 spec: { type: LoadBalancer, loadBalancerClass: ipam.allod.io/loadbalancer, ports: [{ port: 80 }] }
 `
 
+const (
+	podNetworkTutorial, twoPods = "pod-network.md", "3. Start two pods"
+
+	fetch = "timeout 3 /busybox wget -q -O - "
+)
+
+func fetchInClient(host string) string {
+	return "kubectl exec client -- /busybox " + fetch + "http://" + host
+}
+
+func followPodNetworkTutorial(ctx context.Context, admin, worker kubeadmHost) {
+	GinkgoHelper()
+	takeRelease(ctx, admin, worker)
+	Expect(admin.follow(ctx, podNetworkTutorial, "1. Check the cluster")).To(ContainSubstring("kubeadm"))
+	admin.follow(ctx, podNetworkTutorial, "2. Install Allod")
+	admin.follow(ctx, podNetworkTutorial, twoPods)
+	Expect(admin.follow(ctx, podNetworkTutorial, "4. Let the pods talk")).To(ContainSubstring("hello"))
+}
+
+func (h kubeadmHost) startProbedPods(ctx context.Context) {
+	GinkgoHelper()
+	h.write("/var/lib/pods.yaml", probedPods)
+	h.run(ctx, "kubectl apply -f /var/lib/pods.yaml")
+}
+
+// expectProbedPodsServe reaches the server by its name, by its NodePort and by its hostPort.
+func expectProbedPodsServe(ctx context.Context, outside fixture.Station, admin, worker kubeadmHost) {
+	GinkgoHelper()
+	Expect(admin.await(ctx, fetchInClient("server.default.svc.cluster.local"))).To(ContainSubstring("hello"))
+	for _, to := range []netip.AddrPort{
+		netip.AddrPortFrom(admin.net.IPs[0], 30080),
+		netip.AddrPortFrom(worker.net.IPs[0], 30080), // only this one needs the worker's kube-proxy
+		netip.AddrPortFrom(worker.net.IPs[0], 8080),
+	} {
+		Eventually(ctx, outside.Run, patience, time.Second).WithArguments(strings.Replace(fetch, "/", "", 1) + "http://" + to.String()).Should(ContainSubstring("hello"))
+	}
+	admin.await(ctx, "kubectl allod status --wait | grep 'Services work on 2/2 nodes'")
+	admin.run(ctx, "kubectl allod check")
+}
+
 // `make test-kubeadm` selects these specs by the first word of their name.
 var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 	var (
 		underlay      *fixture.Underlay
 		admin, worker kubeadmHost
 	)
-	const fetch = "timeout 3 /busybox wget -q -O - "
-	fetchInClient := func(host string) string { return "kubectl exec client -- /busybox " + fetch + "http://" + host }
-
-	const tutorial, check, install, twoPods = "pod-network.md", "1. Check the cluster", "2. Install Allod", "3. Start two pods"
-	followTutorial := func(ctx context.Context) {
-		GinkgoHelper()
-		takeRelease(ctx, admin, worker)
-		Expect(admin.follow(ctx, tutorial, check)).To(ContainSubstring("kubeadm"))
-		admin.follow(ctx, tutorial, install)
-		admin.follow(ctx, tutorial, twoPods)
-		Expect(admin.follow(ctx, tutorial, "4. Let the pods talk")).To(ContainSubstring("hello"))
-	}
-	startProbedPods := func(ctx context.Context) {
-		GinkgoHelper()
-		admin.write("/var/lib/pods.yaml", probedPods)
-		admin.run(ctx, "kubectl apply -f /var/lib/pods.yaml")
-	}
 	expectServed := func(ctx context.Context) {
 		GinkgoHelper()
-		Expect(admin.await(ctx, fetchInClient("server.default.svc.cluster.local"))).To(ContainSubstring("hello"))
-		for _, to := range []netip.AddrPort{
-			netip.AddrPortFrom(admin.net.IPs[0], 30080),
-			netip.AddrPortFrom(worker.net.IPs[0], 30080), // only this one needs the worker's kube-proxy
-			netip.AddrPortFrom(worker.net.IPs[0], 8080),
-		} {
-			Eventually(ctx, underlay.Outside.Run, patience, time.Second).WithArguments(strings.Replace(fetch, "/", "", 1) + "http://" + to.String()).Should(ContainSubstring("hello"))
-		}
-		admin.await(ctx, "kubectl allod status --wait | grep 'Services work on 2/2 nodes'")
-		admin.run(ctx, "kubectl allod check")
+		expectProbedPodsServe(ctx, underlay.Outside, admin, worker)
 	}
 
 	BeforeAll(func(ctx SpecContext) {
 		underlay = suite.Must(workspace.NewUnderlay(ctx, "kubeadm"))
 		admin, worker = newKubeadmHost(ctx, underlay, nodeName), newKubeadmHost(ctx, underlay, "node-b")
 		admin.initCluster(ctx, worker)
-		followTutorial(ctx)
-		startProbedPods(ctx)
+		followPodNetworkTutorial(ctx, admin, worker)
+		admin.startProbedPods(ctx)
 		expectServed(ctx)
 	})
 
@@ -111,7 +125,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		admin.run(ctx, "kubectl apply -f /var/lib/pool.yaml", "kubectl wait --for=jsonpath={.status.loadBalancer.ingress} service/public")
 		p := startPrometheus(ctx, admin, underlay.Outside)
 		Eventually(ctx, p.query, patience, time.Second).WithArguments("up").Should(HaveLen(4))
-		admin.run(ctx, "kubectl delete pod web", listCommands(tutorial, twoPods)[0]) // for the panels about ADDs
+		admin.run(ctx, "kubectl delete pod web", listCommands(podNetworkTutorial, twoPods)[0]) // for the panels about ADDs
 		Eventually(ctx, p.query, patience, time.Second).WithArguments(`ALERTS{alertstate="firing"}`).
 			Should(ConsistOf(HaveField("Metric", And(HaveKeyWithValue("alertname", "AllodPoolExhausted"), HaveKeyWithValue("ippool", "one")))))
 		Expect(p.query(ctx, `ipam_build_info{node=~".+"}`)).To(HaveLen(2))
@@ -141,7 +155,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		followAdvice("rollout restart")
 
 		admin.run(ctx, "kubectl -n kube-system get serviceaccount allod-agent -o yaml | kubectl replace --force -f -", "kubectl delete nodereports.ipam.allod.io --all")
-		admin.run(ctx, "kubectl delete pod web", listCommands(tutorial, twoPods)[0]) // so that an agent makes a call
+		admin.run(ctx, "kubectl delete pod web", listCommands(podNetworkTutorial, twoPods)[0]) // so that an agent makes a call
 		followAdvice("delete pod -l")
 		expectServed(ctx)
 	})
@@ -181,7 +195,7 @@ var _ = Describe("kubeadm makes a cluster that", Ordered, func() {
 		admin.run(ctx, "kubeadm reset --force", dropProxyRules)
 		admin.initCluster(ctx, worker)
 		admin.follow(ctx, readme, "The whole pod network")
-		startProbedPods(ctx)
+		admin.startProbedPods(ctx)
 		expectServed(ctx)
 	})
 })

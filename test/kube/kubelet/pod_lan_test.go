@@ -34,11 +34,22 @@ func installOtherNetwork(ctx SpecContext, admin, worker kubeadmHost) {
 
 // connectLAN gives two hosts a LAN, macvlan and Multus. It returns the LAN's router.
 func connectLAN(ctx SpecContext, admin, worker kubeadmHost) *fixture.Netns {
+	router := cableLAN(ctx, admin, worker)
+	installMultus(ctx, kubeadm.ThinMultus, admin, worker)
+	return router
+}
+
+// cableLAN is [connectLAN] without Multus.
+func cableLAN(ctx SpecContext, admin, worker kubeadmHost) *fixture.Netns {
 	router := newNetns(newSpecTB(), "lan")
 	Expect(kubeadm.ConnectLAN(ctx, router, admin.machine, worker.machine)).To(Succeed())
-	Expect(kubeadm.InstallMultus(ctx, kubeadm.ThinMultus, admin.machine, worker.machine)).To(Succeed())
-	Expect(kubeadm.AwaitMultus(ctx, admin.machine, worker.machine)).To(Succeed())
 	return router
+}
+
+func installMultus(ctx SpecContext, manifest kubeadm.Multus, admin, worker kubeadmHost) {
+	GinkgoHelper()
+	Expect(kubeadm.InstallMultus(ctx, manifest, admin.machine, worker.machine)).To(Succeed())
+	Expect(kubeadm.AwaitMultus(ctx, admin.machine, worker.machine)).To(Succeed())
 }
 
 // followReadme runs the README's example on a new LAN. It returns the LAN's router and the pod's IP.
