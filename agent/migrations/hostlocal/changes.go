@@ -40,12 +40,12 @@ func (f Facts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
 // The lease of a running sandbox is never removed (INV-2). While host-local still serves, nothing is written, and
 // only leases that a rollback has written are removed.
 func (f Facts) ToHostLocal() (write, remove []Lease) {
-	uses := f.Compare().Uses
+	uses := f.withoutEndedSandboxes().Compare().Uses
 	hostLocalServes := f.State == migrations.Waiting
 	for _, u := range uses {
 		l, _ := f.leaseOf(u) // a missing lease is not Returned either
 		if !l.Returned && !hostLocalServes {
-			write = append(write, Lease{Network: f.Network.Name, Addr: u.Addr, ContainerID: u.leaseID(), IfName: cmp.Or(u.Owner.IfName, firstInterface), Returned: true})
+			write = append(write, Lease{Network: f.Network.Name, Addr: u.Addr, ContainerID: f.leaseID(u), IfName: cmp.Or(u.Owner.IfName, firstInterface), Returned: true})
 		}
 	}
 	for _, l := range f.Leases {

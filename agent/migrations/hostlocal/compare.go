@@ -28,6 +28,9 @@ type Sandbox struct {
 // Pod is a Pod object of the node.
 type Pod struct {
 	Namespace, Name string
+	UID             string // as its sandboxes have it
+	HasEnded        bool   // it has succeeded or failed
+	IsTerminating   bool
 	Addrs           []netip.Addr // none unless it runs on the pod network, and is not being deleted
 }
 
@@ -47,6 +50,7 @@ type Facts struct {
 	Held      []ipam.Holding     // of the node, in any pool
 	Sandboxes map[string]Sandbox // by container ID
 	Pods      []Pod
+	HasCRIO   bool
 	// Complete is set if Sandboxes also has the containers that are being created. That is so on a host
 	// without a cluster.
 	Complete bool
@@ -236,6 +240,8 @@ func (f Facts) mayBeInUse(u Use) bool {
 	switch {
 	case listed: // the runtime knows the sandbox
 		return s.Ready || !hadDEL
+	case u.Owner.ContainerID == "" && f.readySandboxOf(u.Owner.PodUID) != "":
+		return true
 	case f.Complete || !u.Owner.HasPod() || u.isGuessed():
 		return leased && f.isYoung(l) // its ADD may be under way
 	case u.Owner.Pod != "": // the address counts as long as the Pod object exists
@@ -318,7 +324,7 @@ func (f Facts) isYoung(l Lease) bool { return l.ContainerID != "" && f.Now.Sub(l
 // leaseOf returns the lease of a use in the network's own folder.
 func (f Facts) leaseOf(u Use) (Lease, bool) {
 	i := slices.IndexFunc(f.Leases, func(l Lease) bool {
-		return l.Addr == u.Addr && l.Network == f.Network.Name && l.ContainerID == u.leaseID()
+		return l.Addr == u.Addr && l.Network == f.Network.Name && l.ContainerID == f.leaseID(u)
 	})
 	if i < 0 {
 		return Lease{}, false
@@ -331,9 +337,14 @@ func (f Facts) hasLease(u Use) bool {
 	return ok
 }
 
-// leaseID returns the container ID to write into a lease. It falls back on the pod's UID, because an agent
-// that cannot reach the runtime records no container ID.
-func (u Use) leaseID() string { return cmp.Or(u.Owner.ContainerID, u.Owner.PodUID) }
+// leaseID returns the container ID to write into a lease. It falls back on the pod's running sandbox and then on its
+// UID, because an agent that cannot reach the runtime records no container ID.
+func (f Facts) leaseID(u Use) string {
+	if u.Owner.ContainerID != "" {
+		return u.Owner.ContainerID
+	}
+	return cmp.Or(f.readySandboxOf(u.Owner.PodUID), u.Owner.PodUID)
+}
 
 // sandboxHoldings returns the allocations of pods and VMs in the network's ranges, except those of other networks.
 func (f Facts) sandboxHoldings() []ipam.Holding {

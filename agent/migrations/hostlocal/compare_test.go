@@ -39,7 +39,7 @@ func (s *scene) lease(last int, id string, age time.Duration) *scene {
 // runs lists a READY sandbox, and its pod with the addresses that it reports.
 func (s *scene) runs(id string, reports ...int) *scene {
 	s.Sandboxes[id] = Sandbox{Ready: true, Namespace: "shop", Pod: id, PodUID: "uid-" + id}
-	p := Pod{Namespace: "shop", Name: id}
+	p := Pod{Namespace: "shop", Name: id, UID: "uid-" + id}
 	for _, last := range reports {
 		p.Addrs = append(p.Addrs, addr(last))
 	}

@@ -39,7 +39,9 @@ type model struct {
 	client *ipam.Client
 	pods   map[string]netip.Addr
 	listed map[string]bool // false while the ADD is under way
-	serial int
+	// stopped has the sandboxes of deleted pods that the runtime still lists.
+	stopped []string
+	serial  int
 }
 
 func (m *model) must(err error) {
@@ -66,8 +68,11 @@ func newModel(ctx context.Context, t rapid.TB, dir string) *model {
 		Expect: func(context.Context, string, migration.Direction) error { return nil },
 		Owners: func(_ context.Context, f *hostlocal.Facts) error {
 			f.Sandboxes = map[string]hostlocal.Sandbox{}
+			for _, id := range m.stopped {
+				f.Sandboxes[id] = hostlocal.Sandbox{Namespace: "shop", Pod: id, PodUID: id}
+			}
 			for id := range m.pods {
-				if f.Pods = append(f.Pods, hostlocal.Pod{Namespace: "shop", Name: id}); m.listed[id] {
+				if f.Pods = append(f.Pods, hostlocal.Pod{Namespace: "shop", Name: id, UID: id}); m.listed[id] {
 					f.Sandboxes[id] = hostlocal.Sandbox{Ready: true, Namespace: "shop", Pod: id, PodUID: id}
 				}
 			}
@@ -150,6 +155,18 @@ func (m *model) del(t *rapid.T) {
 	}
 }
 
+// delInHostLocal deletes a pod that host-local has started, as CRI-O does: its DEL goes to host-local, whoever serves.
+func (m *model) delInHostLocal(t *rapid.T) {
+	id := m.pick(t)
+	a, leased := m.leases()[id]
+	if !leased || !m.listed[id] {
+		return
+	}
+	delete(m.pods, id)
+	m.stopped = append(m.stopped, id)
+	m.must(os.Remove(m.path("pods", a.String())))
+}
+
 var errKilled = errors.New("killed")
 
 // task runs an action that ends after some writes. A task that ends by itself leaves nothing behind.
@@ -167,6 +184,9 @@ func (m *model) task(t *rapid.T) {
 	}
 	m.must(err)
 	state, truth := migrations.Moved, m.records()
+	for _, id := range m.stopped { // the sweep releases these records
+		delete(truth, id)
+	}
 	if action == Back {
 		state, truth = migrations.Waiting, m.leases()
 	}
@@ -221,7 +241,7 @@ func TestRandomMoves(t *testing.T) {
 		defer os.RemoveAll(dir)
 		m := newModel(ctx, t, dir)
 		t.Repeat(map[string]func(*rapid.T){
-			"add": m.add, "del": m.del, "task": m.task, "": m.check,
+			"add": m.add, "del": m.del, "del in host-local": m.delInHostLocal, "task": m.task, "": m.check,
 			"list": func(t *rapid.T) { m.listed[m.pick(t)] = true },
 		})
 	})

@@ -163,8 +163,8 @@ func readOwners(ctx context.Context, runtimes *sweep.Sweeper, core coreclient.Co
 	if err != nil {
 		return fmt.Errorf("list the node's pods: %w", err)
 	}
-	for i, p := range pods.Items {
-		f.Pods = append(f.Pods, hostlocal.Pod{Namespace: p.Namespace, Name: p.Name, Addrs: RunningAddrs(&pods.Items[i])})
+	for i := range pods.Items {
+		f.Pods = append(f.Pods, podOf(&pods.Items[i]))
 	}
 	return nil
 }

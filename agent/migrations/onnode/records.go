@@ -3,6 +3,7 @@
 package onnode
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -10,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/addresses/migration"
+	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -50,6 +52,15 @@ func AcquireBlocks(ctx context.Context, c *ipam.Client, node pool.Node, blocks .
 		}
 	}
 	return nil
+}
+
+// podOf returns the facts of a Pod object. The sandboxes of a static pod have the UID that its mirror pod has in an
+// annotation.
+func podOf(p *corev1.Pod) hostlocal.Pod {
+	return hostlocal.Pod{
+		Namespace: p.Namespace, Name: p.Name, UID: cmp.Or(p.Annotations[corev1.MirrorPodAnnotationKey], string(p.UID)),
+		HasEnded: podstatus.HasEnded(p), IsTerminating: p.DeletionTimestamp != nil, Addrs: RunningAddrs(p),
+	}
 }
 
 // RunningAddrs returns the addresses of a pod that runs on the pod network, and is not being deleted.

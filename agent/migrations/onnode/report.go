@@ -73,7 +73,7 @@ func isClosed(n hostlocal.Network) bool {
 
 // readFacts reads host-local's leases, Allod's allocations, and last their owners. See [hostlocal.Facts] for why.
 func (w *taskRun) readFacts(ctx context.Context) (f hostlocal.Facts, err error) {
-	f = hostlocal.Facts{Node: w.Node.Name, NodeUID: w.NodeUID, Network: w.network, Now: time.Now()}
+	f = hostlocal.Facts{Node: w.Node.Name, NodeUID: w.NodeUID, Network: w.network, HasCRIO: w.HasCRIO, Now: time.Now()}
 	f.OtherNetworks, f.SharesSubnet = w.otherNetworks, len(w.neighbours) > 0
 	if f.State, err = w.readState(); err != nil {
 		return f, err

@@ -56,6 +56,14 @@ func (r *cri) add(id string, p *corev1.Pod) {
 	r.sandboxes.Store(id, &runtimeapi.PodSandbox{Id: id, Metadata: &runtimeapi.PodSandboxMetadata{Namespace: p.Namespace, Name: p.Name, Uid: string(p.UID)}})
 }
 
+// addStopped lists a sandbox that has had its DEL, as a runtime does until the kubelet removes it.
+func (r *cri) addStopped(s fixture.Sandbox) {
+	r.sandboxes.Store(s.ContainerID, &runtimeapi.PodSandbox{
+		Id: s.ContainerID, State: runtimeapi.PodSandboxState_SANDBOX_NOTREADY,
+		Metadata: &runtimeapi.PodSandboxMetadata{Namespace: s.Namespace, Name: s.Pod, Uid: s.UID},
+	})
+}
+
 // pod is a sandbox on the pod network.
 type pod struct {
 	fixture.Station

@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -133,6 +134,29 @@ func (c *cluster) addHostLocalNode() *node {
 }
 
 var _ = Describe("host-local", func() {
+	It("under CRI-O is not collected, and a rollback writes a lease only for the sandboxes that run", func() {
+		c := newCluster()
+		Expect(c.CarryPods(c.ctx, true)).To(Succeed())
+		n := c.addHostLocalNode()
+		n.likeCRIO = true
+		runtime := []byte(`{"status": {"nodeInfo": {"containerRuntimeVersion": "cri-o://1.34.0"}}}`)
+		must(c.Core.CoreV1().Nodes().Patch(c.ctx, n.Name, types.MergePatchType, runtime, metav1.PatchOptions{}, "status"))
+		deleted, forced := n.addPod(), n.addPod()
+		c.migrate("host-local")
+		Expect(n.network().DisableGC).To(BeTrue())
+
+		deleted.remove()
+		n.cri.addStopped(deleted.sandbox)
+		c.deletePod(forced.sandbox.Namespace, forced.sandbox.Pod)
+		c.migrate("host-local", "--rollback")
+		Expect(n.leases(ownNetwork)).To(And(HaveLen(len(forced.IPs)), HaveEach(HaveField("ContainerID", forced.sandbox.ContainerID))))
+
+		forced.detach()
+		c.migrate("host-local")
+		Expect(c.migrate("host-local", "--finish")).To(ContainSubstring("is finished"))
+		c.isClean(ownNetwork)
+	})
+
 	It("on a cluster moves, goes back and finishes while pods come and go, also if a DEL has the configuration of its ADD (X16)", func() {
 		c := newCluster()
 		Expect(c.CarryPods(c.ctx, true)).To(Succeed())
