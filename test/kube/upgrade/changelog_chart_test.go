@@ -22,11 +22,11 @@ import (
 
 // newHelmWorkstation returns the administrator of a cluster without nodes, so Helm must skip the chart's hooks.
 // The folder has today's chart under its own name, and the released chart as released.tgz.
-func newHelmWorkstation(ctx context.Context) workstation {
+func newHelmWorkstation(ctx context.Context, serverFlags ...string) workstation {
 	GinkgoHelper()
 	work := must(fixture.OpenWorkspace())
 	DeferCleanup(work.Close)
-	server := must(apiserver.Start(ctx, work.Dir, "--allow-privileged"))
+	server := must(apiserver.Start(ctx, work.Dir, append(serverFlags, "--allow-privileged")...))
 	DeferCleanup(server.Stop)
 	w := workstation{must(server.Workstation(GinkgoT().TempDir(), map[string]string{"helm": must(apiserver.Program("HELM", "helm"))}))}
 	w.run(ctx, `cp "$TODAY"/allod-*.tgz .; cp "$RELEASED"/allod-*.tgz released.tgz`,
@@ -119,4 +119,22 @@ var _ = Describe("After the changelog's steps, the chart", Ordered, ContinueOnFa
 		w.run(ctx, "helm upgrade allod released.tgz -n kube-system --no-hooks --set crds.enabled=false --set "+stepBack.findQuotation("podNetwork="))
 		Expect(w.run(ctx, "kubectl -n kube-system get daemonset allod-agent -o yaml")).NotTo(ContainSubstring(isPodNetwork))
 	})
+})
+
+// From Kubernetes 1.36 on, both charts take the stable API, and the step's command prints nothing.
+var _ = It("After the changelog's steps, the policy for VMs stays on a cluster with the beta API", func(ctx SpecContext) {
+	w := newHelmWorkstation(ctx, "--feature-gates=MutatingAdmissionPolicy=true", "--runtime-config=admissionregistration.k8s.io/v1beta1=true")
+	w.run(ctx, `echo '{"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "kubevirts.kubevirt.io"},
+		"spec": {"group": "kubevirt.io", "scope": "Namespaced", "names": {"kind": "KubeVirt", "plural": "kubevirts"},
+		"versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}}]}}' | kubectl create -f -`)
+	Eventually(ctx, func() string { return w.run(ctx, "kubectl api-versions") }).Should(ContainSubstring("kubevirt.io/v1"))
+	w.run(ctx, "helm install allod released.tgz -n kube-system --no-hooks --set podCIDR=10.64.0.0/16")
+
+	upgrade := "helm upgrade allod allod-*.tgz -n kube-system --no-hooks --reset-then-reuse-values"
+	if isBeta := w.take(ctx, stepBetaPolicy, "helm get manifest")[0] != ""; isBeta {
+		Expect(w.run(ctx, "! "+upgrade+" 2>&1")).To(ContainSubstring("vmEndpointsPolicy"))
+		upgrade += " --set " + stepBetaPolicy.findQuotation("vmEndpointsPolicy=")
+	}
+	w.run(ctx, upgrade)
+	w.run(ctx, "kubectl get mutatingadmissionpolicies allod-vm-endpoints")
 })

@@ -19,14 +19,15 @@ import (
 type step string
 
 const (
-	stepMark     step = "1. Mark the pools of the pod network"
-	stepRanges   step = "2. Add ranges for static IPs"
-	stepNetworks step = "3. Check the networks"
-	stepNAT      step = "4. Keep the pods' own IPs towards a LAN"
-	stepValues   step = "5. Complete the pools in your Helm values"
-	stepArgoCD   step = "6. Ask for the pod network under Argo CD"
-	stepPolicies step = "7. Check the NetworkPolicies"
-	stepBack     step = "Roll back to 04ad5e65"
+	stepMark       step = "1. Mark the pools of the pod network"
+	stepRanges     step = "2. Add ranges for static IPs"
+	stepNetworks   step = "3. Check the networks"
+	stepNAT        step = "4. Keep the pods' own IPs towards a LAN"
+	stepValues     step = "5. Complete the pools in your Helm values"
+	stepArgoCD     step = "6. Ask for the pod network under Argo CD"
+	stepPolicies   step = "7. Check the NetworkPolicies"
+	stepBetaPolicy step = "8. Keep the beta policy for VMs"
+	stepBack       step = "Roll back to 04ad5e65"
 )
 
 func (s step) read() string {
