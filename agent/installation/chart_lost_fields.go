@@ -99,8 +99,23 @@ func checkNothingIsLost(stored *unstructured.Unstructured, wanted chartObject) e
 		}
 	}
 	if features == nil {
-		return nil
+		return checkLANPoolStays(stored, wanted.Unstructured)
 	}
 	return fmt.Errorf("pool %s would lose what the values no longer give it (%s): restore the missing value, such as podCIDR, or add --set %s; if you want the change, as for a LAN's pool, add --set %s; %w",
 		wanted.GetName(), strings.Join(features, ", "), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
+}
+
+// checkLANPoolStays refuses values that have lost the ranges of a LAN's pool. Only its ranges keep the chart from adding
+// the pool to the pod network, whose nodes would then take the router's IP.
+func checkLANPoolStays(stored, wanted *unstructured.Unstructured) error {
+	hasRanges := func(ipPool *unstructured.Unstructured) bool {
+		ranges, _, _ := unstructured.NestedSlice(ipPool.Object, "spec", "ranges")
+		return len(ranges) > 0
+	}
+	isLANPool := hasRanges(stored) && !hasTunnelOrNAT(stored) && !markField.isOn(stored)
+	if !isLANPool || hasRanges(wanted) || !markField.isInherited(wanted) {
+		return nil
+	}
+	return fmt.Errorf("pool %[1]s would join the pod network, because the values no longer give it ranges: restore pools.%[1]s.ranges; "+
+		"if you want the change, add --set pools.%[1]s.podNetwork=true; %[2]w", wanted.GetName(), errPoolRefused)
 }

@@ -56,3 +56,28 @@ func TestValuesThatCostAPoolItsNetwork(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesThatLoseTheRangesOfALANPool(t *testing.T) {
+	const ranges = "ranges: [{addresses: [10.0.0.8/29]}]"
+	for name, tt := range map[string]struct {
+		stored, wanted, inherited string
+		isRefused                 bool
+	}{
+		"the chart would add its fields": {ranges, "podNetwork: true", "podNetwork", true},
+		"the values ask for that":        {ranges, "podNetwork: true, natOutgoing: true", "natOutgoing", false},
+		"there is no pod network":        {ranges, "", "", false},
+		"it is the pod network's":        {ranges + ", podNetwork: true", "podNetwork: true", "podNetwork", false},
+		"it keeps its ranges":            {ranges, ranges + ", podNetwork: true", "podNetwork", false},
+	} {
+		read := func(spec, inherited string) *unstructured.Unstructured {
+			o := &unstructured.Unstructured{}
+			if err := yaml.Unmarshal(fmt.Appendf(nil, "{kind: IPPool, metadata: {annotations: {%s: %q}}, spec: {%s}}", inheritedAnnotation, inherited, spec), o); err != nil {
+				t.Fatal(err)
+			}
+			return o
+		}
+		if err := checkNothingIsLost(read(tt.stored, ""), chartObject{read(tt.wanted, tt.inherited), "chart"}); isInvalidValue(err) != tt.isRefused {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
