@@ -77,3 +77,6 @@ rules:
   resources: [configmaps]
   resourceNames: [kube-proxy]
   verbs: [get]                                        # status: kube-proxy's clusterCIDR
+- apiGroups: [crd.projectcalico.org]
+  resources: [ippools]
+  verbs: [list]                                       # status: does a pool overlap Calico's pod CIDR?

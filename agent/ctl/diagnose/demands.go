@@ -267,3 +267,21 @@ func (f Facts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
 		}
 	}
 }
+
+// addPoolsInOtherPodCIDR warns of the pools that overlap the pod CIDR of the plugin beside which Allod runs.
+func (f Facts) addPoolsInOtherPodCIDR(p *Part) {
+	if f.scope != everything || !f.IsBeside() || f.isMigrating.value {
+		return
+	}
+	if f.calicoCIDRs.err != nil {
+		p.addUnread("Calico's IPPools", f.calicoCIDRs.err)
+		return
+	}
+	cluster := f.kubeProxy.value.Facts
+	cluster.CalicoCIDRs = f.calicoCIDRs.value
+	for _, candidate := range f.snapshot.value.Pools {
+		for _, found := range cluster.CheckOtherPodCIDR(candidate) {
+			p.add(Finding{Code: string(found.Code), State: Warning, Pools: []string{candidate.Name}, Cause: found.What, Next: found.Action})
+		}
+	}
+}

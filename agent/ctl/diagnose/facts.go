@@ -83,6 +83,8 @@ type Facts struct {
 	cluster       preflight.Facts // only some Nodes and pods
 	kubeProxy     source[proxySettings]
 	proxyPods     map[string]agents.Agent // by node
+	multusPods    map[string]agents.Agent // by node
+	calicoCIDRs   source[[]netip.Prefix]  // empty unless Calico runs
 	enforcerSince map[string]time.Time    // when the enforcer's pod of each node was created
 	webhooks      source[[]webhooks.Webhook]
 	hasPolicies   source[bool] // a NetworkPolicy exists

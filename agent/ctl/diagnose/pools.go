@@ -90,6 +90,7 @@ func judgePools(f Facts, earlier causes) Part {
 	f.addUnservedNodes(&p, append(slices.Clone(earlier), &p), demands)
 	f.addPoolsOverNodes(&p, demands)
 	f.addPoolsOutsidePodSubnets(&p, demands)
+	f.addPoolsInOtherPodCIDR(&p)
 	for _, space := range s.Spaces() {
 		f.addBroadcastUsers(&p, space)
 	}

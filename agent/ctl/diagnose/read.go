@@ -92,6 +92,9 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	f.setTunnels(tunnels.NewFacts(f.snapshot.value, around.Endpoints, around.ServiceRanges, around.Owners), around.EndpointsErr)
 	settings, configMap, err := preflight.ReadKubeProxy(ctx, core, f.cluster.Nodes, f.cluster.Pods)
 	f.kubeProxy = sourceOf(proxySettings{settings, owners.LastWrite(configMap)}, cmp.Or(around.Owners.Refusal, err))
+	if seen.hasCalico {
+		f.calicoCIDRs = sourceOf(preflight.ReadCalicoCIDRs(ctx, c.API.Dynamic))
+	}
 	f.hasPolicies = sourceOf(readHasPolicies(ctx, c))
 	if f.snapshot.err == nil {
 		f.audit = sourceOf(auditor.AuditCluster(ctx, c, s, around))

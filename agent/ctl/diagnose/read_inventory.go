@@ -31,7 +31,7 @@ type inventory struct {
 	nodes              map[string]node
 	tellingNodes       map[string]corev1.Node // the first one, those of the control plane and one of Talos; they tell the distribution
 	agents, collectors map[podName]agents.Agent
-	proxies            map[string]agents.Agent // by node
+	proxies, multus    map[string]agents.Agent // by node
 	tellingPods        map[string]corev1.Pod   // one of kube-proxy, and those of the controller manager; they tell the settings
 	enforcerSince      map[string]time.Time
 	pending            map[podName]pendingPod
@@ -39,6 +39,7 @@ type inventory struct {
 	running            []runningPod
 	launchers          map[podName]launcher
 	announcers         map[string]bool
+	hasCalico          bool
 }
 
 // podName is the namespace and the name of a pod, with a slash between them.
@@ -49,6 +50,7 @@ func newInventory(pools []pool.Pool) *inventory {
 		pools: pools, nodes: map[string]node{}, tellingNodes: map[string]corev1.Node{}, tellingPods: map[string]corev1.Pod{},
 		agents: map[podName]agents.Agent{}, collectors: map[podName]agents.Agent{}, proxies: map[string]agents.Agent{}, enforcerSince: map[string]time.Time{},
 		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, launchers: map[podName]launcher{}, announcers: map[string]bool{},
+		multus: map[string]agents.Agent{},
 	}
 }
 
@@ -111,6 +113,12 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 		}
 		in.tellingPods["proxy"] = *pod
 	}
+	if preflight.IsMultusPod(pod) {
+		if other, hasOther := in.multus[pod.Spec.NodeName]; !hasOther || other.Running { // Some distributions run several. A stopped one counts.
+			in.multus[pod.Spec.NodeName] = agents.Describe(pod)
+		}
+	}
+	in.hasCalico = in.hasCalico || preflight.IsCalicoPod(pod)
 	if preflight.IsControllerManager(pod) {
 		in.tellingPods[string(name())] = *pod
 	}
@@ -162,7 +170,7 @@ func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
 	f.agents = sourceOf(agents.Choose(sortedValues(in.agents)))
 	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
 	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
-	f.runningPods, f.launchers = in.running, in.launchers
+	f.runningPods, f.launchers, f.multusPods = in.running, in.launchers, in.multus
 	f.cluster = preflight.Facts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
 	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
 }

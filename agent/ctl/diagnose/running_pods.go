@@ -12,7 +12,6 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
-	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/podrequest"
@@ -162,60 +161,6 @@ func (f Facts) listLacking(pod runningPod) (names []string) {
 		}
 	}
 	return names
-}
-
-// addMissingNetworks reports the pods that lack a network, under their cause if the runtime of their node does not call Multus.
-func (f Facts) addMissingNetworks(p *Part) {
-	var byNode groups[string, runningPod]
-	for _, pod := range f.runningPods {
-		if len(f.listLacking(pod)) > 0 && !f.isHotPlugging(pod) {
-			byNode.add(pod.node, pod)
-		}
-	}
-	var byMultus groups[string, string]
-	hasNetworks := len(f.listOwnDefinitions()) > 0
-	for _, n := range f.nodes.value {
-		var state string
-		if report := f.currentReport(n); report != nil {
-			state = report.Status.CNI.Multus
-		}
-		isDisabled := state == nodecheck.MultusBypassed || state == nodecheck.MultusRenamedByCilium
-		if len(byNode.values[n.name]) > 0 || (isDisabled && hasNetworks) {
-			byMultus.add(state, n.name)
-		}
-	}
-	for state, nodes := range byMultus.all {
-		var pods []runningPod
-		for _, name := range nodes {
-			pods = append(pods, byNode.values[name]...)
-		}
-		p.add(f.missingNetworkFinding(state, nodes, pods))
-	}
-}
-
-func (f Facts) missingNetworkFinding(multusState string, nodes []string, pods []runningPod) Finding {
-	found := Finding{Code: "MultusBypassed", Nodes: nodes, Cause: "The container runtime does not call Multus on " + nameAll("node", nodes)}
-	var networks []string
-	for _, pod := range pods {
-		found.Pods, networks = append(found.Pods, pod.name), append(networks, f.listLacking(pod)...)
-	}
-	if len(pods) > 0 {
-		networks = slices.Compact(slices.Sorted(slices.Values(networks)))
-		found.State = Failed
-		found.Evidence = []string{sentence(nameAll("pod", found.Pods) + verbFor(len(pods), " runs", " run") + " without the requested " + nameAll("network", networks))}
-	}
-	switch multusState {
-	case nodecheck.MultusRenamedByCilium:
-		found.Code, found.Cause = "MultusDisabledByCilium", found.Cause+": Cilium has renamed its configuration."
-	case nodecheck.MultusBypassed:
-		found.Cause += ": it prefers another configuration."
-	case nodecheck.MultusAbsent:
-		found.Cause += ": Multus has no configuration there."
-	default:
-		found.Code, found.Cause, found.Evidence = podLacksNetwork, found.Evidence[0], nil
-		return found.forPod(found.Pods[0])
-	}
-	return found
 }
 
 // listForeignIPs returns the IPs that a pod is known to have from another plugin.

@@ -47,6 +47,27 @@ func (f *Facts) installBeside() {
 	f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"]`)
 }
 
+func (f *Facts) addMultus(reported string, isRunning bool) {
+	f.report("n1").CNI.Multus = reported
+	f.multusPods = map[string]agents.Agent{"n1": {Namespace: "kube-system", Pod: "multus", Running: isRunning, HasFailed: !isRunning}}
+}
+
+func (f *Facts) addCalico() {
+	f.defaultPool().Spec.NATOutgoing = false
+	f.calicoCIDRs.value = []netip.Prefix{netip.MustParsePrefix("192.168.0.0/16")}
+}
+
+func TestNoOtherPodCIDRWhereAllodIsThePodNetwork(t *testing.T) {
+	f := healthyFacts(1)
+	spec := &f.addPool("lan", "192.168.10.0/28").Spec
+	spec.VXLANMode, spec.NATOutgoing = pool.Never, false
+	f.addCalico()
+	var part Part
+	if f.addPoolsInOtherPodCIDR(&part); len(part.findings) > 0 {
+		t.Errorf("got %+v", part.findings[0])
+	}
+}
+
 // leaveOutNode keeps the DaemonSet off node n1.
 func (f *Facts) leaveOutNode() {
 	delete(f.agents.value, "n1")
@@ -245,6 +266,12 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"a dead webhook on the LAN":               {func(f *Facts) { f.addWebhook(asks); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookCanDeadlock [] patch"},
 		"before Multus":                           {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
 		"without Multus":                          {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
+		"Multus crashes":                          {func(f *Facts) { f.runPod(own, asks); f.addMultus(nodecheck.MultusAbsent, false) }, "failed MultusNotRunning [shop/web]"},
+		"Multus crashes after it has worked":      {func(f *Facts) { f.addMultus(nodecheck.MultusCalled, false) }, "warning MultusNotRunning []"},
+		"Multus writes to another directory":      {func(f *Facts) { f.addMultus(nodecheck.MultusAbsent, true) }, "warning MultusBypassed []"},
+		"Multus works":                            {func(f *Facts) { f.addMultus(nodecheck.MultusCalled, true) }, ""},
+		"a pool in Calico's":                      {(*Facts).addCalico, "warning PoolInPodCIDR []"},
+		"the same during a migration":             {func(f *Facts) { f.addCalico(); f.isMigrating.value = true }, ""},
 		"cni.exclusive":                           {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
 		"other directory":                         {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
 		"a misspelt pool":                         {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},

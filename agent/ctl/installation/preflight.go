@@ -39,7 +39,8 @@ whether kube-proxy's clusterCIDR covers the pod CIDR.
 
 If the cluster has another CNI plugin, or Allod is installed in kube-system to run beside one,
 preflight assumes that this plugin stays the pod network, unless a pool is made for Allod's.
-To replace the plugin or to migrate from it, add --pod-network.
+To replace the plugin or to migrate from it, add --pod-network. Beside another plugin, preflight
+checks that Multus runs, and that no pool overlaps that plugin's pod CIDR.
 
 For the pod network, preflight checks --pod-cidr, or proposes the cluster's own pod CIDR. If the
 cluster has IPPools for pods already, it checks these.
@@ -106,6 +107,9 @@ func writePreflight(w io.Writer, cluster string, r preflight.Report, isPodNetwor
 	fmt.Fprintf(w, "CNI directories  %s, %s\n", plaintext.Line(r.CNIBinDir), plaintext.Line(r.CNIConfDir))
 	for _, cidr := range r.PodCIDRs {
 		fmt.Fprintf(w, "pod CIDR         %s (%s)\n", cidr, r.PodCIDRsFrom)
+	}
+	if !isPodNetwork && len(r.PodCIDRs) > 0 {
+		fmt.Fprintln(w, "                 Allod's pools and their LANs must lie outside the pod CIDR.")
 	}
 	for _, f := range r.Findings {
 		fmt.Fprintf(w, "\n%s %s\n  what  %s\n  do    %s\n", f.Severity, f.Code, plaintext.Line(f.What), plaintext.Line(f.Action))

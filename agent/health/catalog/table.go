@@ -138,8 +138,9 @@ var causes = []Cause{
 	},
 	{
 		"MultusBypassed", SecondNetwork, Warning, 0, "The container runtime does not call Multus.",
-		"Install Multus, or make its configuration the first in the node's CNI directory. Then restart the pods that lack a network.",
+		"Install Multus, or repair it if it is installed. Then restart the pods that lack a network.",
 	},
+	{"MultusNotRunning", SecondNetwork, Warning, 0, "The pod of Multus does not run on a node.", "Read the pod's Events or its log."},
 	{
 		"MultusDisabledByCilium", SecondNetwork, Warning, 0, "Cilium has renamed the configuration of Multus.",
 		"Set Cilium's Helm value cni.exclusive=false. Then restart the pods of Cilium, those of Multus, and those that lack a network.",

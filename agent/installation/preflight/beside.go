@@ -3,10 +3,8 @@
 package preflight
 
 import (
-	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 
@@ -16,25 +14,39 @@ import (
 
 // This file checks a cluster whose CNI plugin stays the pod network.
 
-func (f Facts) hasMultus() bool {
-	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return strings.Contains(set.Name, "multus") })
+// isInstalled reports whether Allod is installed. A user can set its label in their own namespace, but cannot create a pool.
+func (f Facts) isInstalled() bool {
+	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
+		return isAllod(set) && (set.Namespace == Namespace || len(f.Pools) > 0)
+	})
+}
+
+func isAllod(set appsv1.DaemonSet) bool { return set.Labels[nodepod.NameLabel] == "allod" }
+
+func (f Facts) isInstalledBeside() bool {
+	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
+		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
+	})
 }
 
 // HasOtherPodNetwork reports whether Allod is installed to run beside another CNI plugin, or the cluster has a sign of
-// one and no pool that asks for Allod's pod network.
+// one that was not removed, and no pool that asks for Allod's pod network.
 func (f Facts) HasOtherPodNetwork() bool {
-	isInstalledBeside := slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
-		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
-	})
-	hasOtherPlugin := len(f.checkOtherPlugins(f.detectDistribution())) > 0
-	return isInstalledBeside || (hasOtherPlugin && !podnetwork.HasPool(f.Pools))
+	d := f.detectDistribution()
+	hasOtherPlugin := len(f.checkOtherPlugins(d)) > 0 && f.findRemovedPlugin(d) == ""
+	return f.isInstalledBeside() || (hasOtherPlugin && !podnetwork.HasPool(f.Pools))
 }
 
 // CheckBeside is Check for an installation that serves only secondary networks and Services.
 func CheckBeside(f Facts) Report {
 	d := f.detectDistribution()
-	r := newReport(f, d, f.checkMultus(), f.checkCilium(), f.checkNodeVersions(), f.checkWebhooks(false))
-	r.PodCIDRs, r.PoolsExist = []netip.Prefix{}, len(f.Pools) > 0
+	var overlaps []Finding
+	for _, p := range f.Pools {
+		overlaps = append(overlaps, f.CheckOtherPodCIDR(p)...)
+	}
+	r := newReport(f, d, f.checkPluginStays(d), overlaps, f.checkMultus(d), f.checkCilium(), f.checkNodeVersions(), f.checkWebhooks(false))
+	other := f.findOtherPodRanges(d)
+	r.PodCIDRs, r.PodCIDRsFrom, r.PoolsExist = other.cidrs, other.source, len(f.Pools) > 0
 	return r
 }
 
@@ -42,16 +54,6 @@ func (f Facts) checkNodeVersions() []Finding {
 	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool {
 		return found.Code != codeKubeletTooOld && found.Code != codeRuntimeUnsupported
 	})
-}
-
-func (f Facts) checkMultus() []Finding {
-	if f.hasMultus() {
-		return nil
-	}
-	return []Finding{{
-		Code: codeNoMultus, Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a secondary network only through it.",
-		Action: "Install Multus, unless Allod is only for LoadBalancer Services or DRANET.",
-	}}
 }
 
 const ciliumConfig = "cilium-config"

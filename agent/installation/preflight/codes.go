@@ -28,6 +28,8 @@ const (
 	codeOtherCNIPlugin           Code = "OtherCNIPlugin"           // problem: Another CNI plugin is installed, or seems to be.
 	codeLeftoverCNIConfiguration Code = "LeftoverCNIConfiguration" // warning: A node already has a CNI configuration.
 	codeNoMultus                 Code = "NoMultus"                 // warning: No DaemonSet of Multus was found.
+	codeMultusNotReady           Code = "MultusNotReady"           // warning: The DaemonSet of Multus lacks ready pods.
+	codeMultusDirectory          Code = "MultusDirectory"          // warning: Multus does not use the CNI directory of k3s.
 	codeCiliumExclusive          Code = "CiliumExclusive"          // problem: Cilium is set to disable Multus.
 	codeNetworkPathReplaced      Code = "NetworkPathReplaced"      // warning: A network names a path that the nodes may not allow.
 	codeNetworkStoreRefused      Code = "NetworkStoreRefused"      // warning: A network names an embedded store that the nodes may not allow.
@@ -36,6 +38,7 @@ const (
 // The pod CIDR
 const (
 	codePodCIDROverlap     Code = "PodCIDROverlap"     // problem: The pod CIDR overlaps IPs that the cluster uses for something else.
+	codePoolInPodCIDR      Code = "PoolInPodCIDR"      // warning: A pool overlaps the pod CIDR of another CNI plugin.
 	codePodCIDRTooSmall    Code = "PodCIDRTooSmall"    // warning: The pod CIDR has fewer blocks than the cluster has nodes.
 	codeServiceCIDRUnknown Code = "ServiceCIDRUnknown" // warning: The range of the Services cannot be read.
 	codePodSubnetsUnknown  Code = "PodSubnetsUnknown"  // warning: The podSubnets of Talos cannot be read.

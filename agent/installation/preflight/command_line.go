@@ -83,10 +83,10 @@ func findCommandLine(spec *corev1.PodSpec, program string) (line commandLine, fo
 	return nil, false
 }
 
-// parseCIDRs parses comma-separated lists, as Kubernetes components take them. It skips what is not a CIDR.
+// parseCIDRs parses lists that are separated by commas, as Kubernetes takes them, or by spaces, as Cilium does. It skips what is not a CIDR.
 func parseCIDRs(lists ...string) (cidrs []netip.Prefix) {
-	for word := range strings.SplitSeq(strings.Join(lists, ","), ",") {
-		if cidr, err := netip.ParsePrefix(strings.TrimSpace(word)); err == nil {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(lists, " "), ",", " ")) {
+		if cidr, err := netip.ParsePrefix(word); err == nil {
 			cidrs = append(cidrs, cidr.Masked())
 		}
 	}

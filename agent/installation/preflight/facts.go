@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/netip"
 	"strconv"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -31,14 +32,15 @@ const Namespace = metav1.NamespaceSystem
 
 // Facts is what an API server says about its cluster.
 type Facts struct {
-	Version    string // of the API server
-	Nodes      []corev1.Node
-	DaemonSets []appsv1.DaemonSet // of all namespaces
-	Pools      []pool.Pool        // of an earlier or a running installation
-	Occupied   []pool.Occupied    // the addresses of nodes and the ServiceCIDRs
-	APIServer  string             // "host:port" of an endpoint of the Service "kubernetes"; "" if it has none
-	Webhooks   []webhooks.Webhook
-	Networks   map[string]podnetwork.Network // the NetworkAttachmentDefinitions, by NAMESPACE/NAME
+	Version     string // of the API server
+	Nodes       []corev1.Node
+	DaemonSets  []appsv1.DaemonSet // of all namespaces
+	Pools       []pool.Pool        // of an earlier or a running installation
+	Occupied    []pool.Occupied    // the addresses of nodes and the ServiceCIDRs
+	APIServer   string             // "host:port" of an endpoint of the Service "kubernetes"; "" if it has none
+	Webhooks    []webhooks.Webhook
+	Networks    map[string]podnetwork.Network // the NetworkAttachmentDefinitions, by NAMESPACE/NAME
+	CalicoCIDRs []netip.Prefix                // empty unless Calico is installed
 
 	// The fields below describe Namespace.
 	NamespaceLabels map[string]string
@@ -93,11 +95,16 @@ func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (Fa
 	if f.Networks, err = podnetwork.ListDefinitions(ctx, clients.Dynamic); err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on network-attachment-definitions")
 	}
+	if f.hasPlugin(calicoName) {
+		if f.CalicoCIDRs, err = ReadCalicoCIDRs(ctx, clients.Dynamic); err != nil {
+			return Facts{}, fmt.Errorf("listing Calico's IPPools: %w", err)
+		}
+	}
 	for _, m := range configMaps {
 		f.ConfigMaps[m.Name] = m.Data
 	}
 	for _, set := range f.DaemonSets {
-		if recognizePlugin(set) != "Cilium" || f.ConfigMaps[ciliumConfig] != nil {
+		if recognizePlugin(set) != ciliumName || f.ConfigMaps[ciliumConfig] != nil {
 			continue
 		}
 		m, err := core.ConfigMaps(set.Namespace).Get(ctx, ciliumConfig, metav1.GetOptions{}) // Cilium may have its own namespace

@@ -9,14 +9,15 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/kube/nodepod"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/internal/text/listing"
 )
 
-const flannelName = "Flannel"
+const (
+	calicoName  = "Calico"
+	ciliumName  = "Cilium"
+	flannelName = "Flannel"
+)
 
 const adviseKeeping = "To keep it, and use Allod only for secondary networks or Services, run preflight without --pod-network and --pod-cidr."
 
@@ -27,9 +28,9 @@ var knownPlugins = []struct {
 	names  []string
 }{
 	{"Canal", []string{"canal", "rke2-canal"}},
-	{"Calico", []string{"calico-node"}},
+	{calicoName, []string{"calico-node"}},
 	{flannelName, []string{"flannel", "kube-flannel", "kube-flannel-ds"}},
-	{"Cilium", []string{"cilium", "cilium-agent"}},
+	{ciliumName, []string{"cilium", "cilium-agent"}},
 	{"kindnet", []string{"kindnet", "kindnetd"}},
 	{"Weave Net", []string{"weave-net"}},
 	{"Antrea", []string{"antrea-agent"}},
@@ -45,7 +46,20 @@ var auxiliaryPlugins = []string{"multus", "whereabouts", "istio", "linkerd", "sr
 
 // checkOtherPlugins returns a problem for each CNI plugin that is known to run. Without one it warns of the
 // signs of an unknown or a removed plugin.
-func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
+func (f Facts) checkOtherPlugins(d distribution) []Finding {
+	if plugin := f.findRemovedPlugin(d); plugin != "" {
+		return []Finding{newRemovedPluginFinding(plugin, "The command below replaces that configuration. Then reboot each node; see docs/install.md#replace-another-cni-plugin. "+
+			"If the plugin runs outside a pod and is to stay, run preflight with --pod-network=false instead.")}
+	}
+	found, suspects := f.findOtherPlugins(d)
+	if len(found) > 0 || f.isInstalled() {
+		return found
+	}
+	return f.checkSignsOfOtherPlugin(suspects)
+}
+
+// findOtherPlugins returns a problem for each known CNI plugin, and the names of the DaemonSets that may be an unknown one.
+func (f Facts) findOtherPlugins(d distribution) (found []Finding, suspects []string) {
 	if d.hasBuiltInFlannel {
 		found = append(found, Finding{
 			Code: codeOtherCNIPlugin, Severity: Problem,
@@ -53,14 +67,10 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 			Action: adviseKeeping + fmt.Sprintf(" To replace it, %s and run preflight again: k3s then uses other CNI directories.", d.disableCNI),
 		})
 	}
-	var suspects []string
-	isInstalled := false
 	for _, set := range f.DaemonSets {
 		name := set.Namespace + "/" + set.Name
 		switch plugin := recognizePlugin(set); {
-		case set.Labels[nodepod.NameLabel] == "allod":
-			// A user can set this label in their own namespace, but cannot create a pool.
-			isInstalled = isInstalled || set.Namespace == Namespace || len(f.Pools) > 0
+		case isAllod(set), set.DeletionTimestamp != nil:
 		case plugin != "":
 			found = append(found, Finding{
 				Code: codeOtherCNIPlugin, Severity: Problem,
@@ -71,10 +81,11 @@ func (f Facts) checkOtherPlugins(d distribution) (found []Finding) {
 			suspects = append(suspects, name)
 		}
 	}
-	if len(found) > 0 || isInstalled {
-		return found
-	}
-	return f.checkSignsOfOtherPlugin(suspects)
+	return found, suspects
+}
+
+func (f Facts) hasPlugin(plugin string) bool {
+	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return recognizePlugin(set) == plugin })
 }
 
 // checkSignsOfOtherPlugin warns of an unknown or a removed CNI plugin. suspects are the names of the DaemonSets
@@ -90,7 +101,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 		}}
 	}
 	// A kubelet reports Ready only after its container runtime has found a CNI configuration.
-	ready := formatNodeNames(f.listLinuxNodes(), func(n corev1.Node) bool { return nodestatus.Read(&n) == nodestatus.Ready })
+	ready := formatNodeNames(f.listLinuxNodes(), isReady)
 	if ready != "" {
 		return []Finding{{
 			Code: codeLeftoverCNIConfiguration, Severity: Warning,
@@ -102,7 +113,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 }
 
 func adviseReplacement(plugin string, d distribution) string {
-	advice := adviseKeeping + " To replace it, remove it and run preflight again."
+	advice := adviseKeeping + " To replace it, remove it and run preflight with --pod-network."
 	if d.disableCNI != "" {
 		advice += fmt.Sprintf(" To keep %s from installing a CNI plugin, %s.", d.name, d.disableCNI)
 	}
@@ -132,7 +143,5 @@ func recognizePlugin(set appsv1.DaemonSet) string {
 // auxiliaryPlugins.
 func mayBePodNetwork(set appsv1.DaemonSet) bool {
 	isAuxiliary := slices.ContainsFunc(auxiliaryPlugins, func(part string) bool { return strings.Contains(set.Name, part) })
-	return !isAuxiliary && slices.ContainsFunc(set.Spec.Template.Spec.Volumes, func(v corev1.Volume) bool {
-		return v.HostPath != nil && strings.HasSuffix(path.Clean(v.HostPath.Path), "cni/net.d")
-	})
+	return !isAuxiliary && len(listConfDirs(set)) > 0
 }

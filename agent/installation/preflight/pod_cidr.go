@@ -68,23 +68,24 @@ func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kub
 	if stored := f.listPodPools(); len(stored) > 0 {
 		return podRanges{cidrs: stored, source: "the IPPools that exist", areStored: true}
 	}
-	manager, _, _ := f.findComponent(controllerManager)
-	first := podRanges{cidrs: proxy.clusterCIDRs(), source: "kube-proxy's clusterCIDR"}
-	second := podRanges{cidrs: parseCIDRs(manager.flagValue("--cluster-cidr")), source: "kube-controller-manager's --cluster-cidr"}
-	if d.name == talos { // The second are its podSubnets.
-		first, second = second, first
-	}
-	for _, own := range []podRanges{
-		first, second,
-		{cidrs: d.podCIDRs, source: "the configuration of " + d.name},
-		{cidrs: f.coverNodeRanges(), source: "the podCIDRs of the Nodes, rounded up"},
-	} {
+	for _, own := range append(f.listClusterRanges(d, proxy), podRanges{cidrs: f.coverNodeRanges(), source: "the podCIDRs of the Nodes, rounded up"}) {
 		own.cidrs = slices.DeleteFunc(slices.Clone(own.cidrs), func(cidr netip.Prefix) bool { return validatePodCIDR(cidr) != nil })
 		if len(own.cidrs) > 0 {
 			return own
 		}
 	}
 	return podRanges{cidrs: []netip.Prefix{proposeFreeRange(occupied)}, source: "a proposal, because the cluster names no usable range"}
+}
+
+// listClusterRanges returns what each of the cluster's settings names as the pod CIDRs, the most telling first.
+func (f Facts) listClusterRanges(d distribution, proxy *kubeProxy) []podRanges {
+	manager, _, _ := f.findComponent(controllerManager)
+	first := podRanges{cidrs: proxy.clusterCIDRs(), source: "kube-proxy's clusterCIDR"}
+	second := podRanges{cidrs: parseCIDRs(manager.flagValue("--cluster-cidr")), source: "kube-controller-manager's --cluster-cidr"}
+	if d.name == talos { // The second are its podSubnets.
+		first, second = second, first
+	}
+	return []podRanges{first, second, {cidrs: d.podCIDRs, source: "the configuration of " + d.name}}
 }
 
 // listPodPools returns the CIDRs of the stored pools of the pod network. It leaves out the pools of Services

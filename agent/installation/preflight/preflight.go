@@ -40,7 +40,7 @@ type Report struct {
 	Distribution string         `json:"distribution"`
 	CNIBinDir    string         `json:"cniBinDir"`
 	CNIConfDir   string         `json:"cniConfDir"`
-	PodCIDRs     []netip.Prefix `json:"podCIDRs"`
+	PodCIDRs     []netip.Prefix `json:"podCIDRs"` // beside another CNI plugin, those of that plugin
 	PodCIDRsFrom string         `json:"podCIDRsFrom"`
 	PoolsExist   bool           `json:"poolsExist"` // the pod CIDRs are those of stored pools
 	Findings     []Finding      `json:"findings"`   // problems first
@@ -50,6 +50,9 @@ type Report struct {
 
 // BesideValue is the chart value with which Allod has the privileges of a pod network, but leaves the nodes to the other plugin.
 const BesideValue = "agent.settings.ALLOD_CONFLIST"
+
+// replaceValue is the chart value with which Allod takes over a node that has another plugin's configuration.
+const replaceValue = "agent.settings.ALLOD_REPLACE"
 
 // Count returns the number of findings with a severity.
 func (r Report) Count(s Severity) (n int) {
@@ -75,6 +78,9 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 	r.PodCIDRs, r.PodCIDRsFrom, r.PoolsExist = pods.cidrs, pods.source, pods.areStored
 	if proxy == nil {
 		f.addAPIServerValues(d, r.Values)
+	}
+	if f.findRemovedPlugin(d) != "" {
+		r.Values[replaceValue] = "true"
 	}
 	switch {
 	case isBesideOther:

@@ -5,6 +5,7 @@
 package ctl
 
 import (
+	"context"
 	"encoding/json"
 	"path/filepath"
 	"slices"
@@ -16,6 +17,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/yaml"
+
+	"github.com/allod/allod/test/fixture"
 )
 
 // The parts of a new cluster of kubeadm, each with the places that the cases change.
@@ -66,6 +69,35 @@ spec:
 `
 )
 
+const (
+	calicoCRD = `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: ippools.crd.projectcalico.org}
+spec:
+  group: crd.projectcalico.org
+  scope: Cluster
+  names: {plural: ippools, kind: IPPool}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+`
+	calicoPools = `
+apiVersion: crd.projectcalico.org/v1
+kind: IPPool
+metadata: {name: pods}
+spec: {cidr: 192.168.0.0/16, allowedUses: [Workload, Tunnel]}
+---
+apiVersion: crd.projectcalico.org/v1
+kind: IPPool
+metadata: {name: no-nat}
+spec: {cidr: 172.16.1.0/24, disabled: true}
+---
+apiVersion: crd.projectcalico.org/v1
+kind: IPPool
+metadata: {name: services}
+spec: {cidr: 172.16.2.0/24, allowedUses: [LoadBalancer]}
+`
+)
+
 // There is one obstacle for each kind of object that preflight reads. The rules are tested in agent/installation/preflight.
 func TestPreflightNamesEachObstacle(t *testing.T) {
 	s := withoutCRDs.Use(t)
@@ -90,6 +122,14 @@ func TestPreflightNamesEachObstacle(t *testing.T) {
 
 	setUp(t).run("", "preflight").ends(0, "kubeadm", "0 problems, 0 warnings", " --set podCIDR=10.244.0.0/16\n")
 	setUp(t, "node-exporter", "quay.io/cilium/cilium:v1.18.0").run("", "preflight").ends(0, "0 problems", " -n kube-system --wait\n")
+
+	setUp(t, "{type: NetworkUnavailable,", `{type: Ready, status: "True"}, {reason: CalicoIsDown, type: NetworkUnavailable,`).run("", "preflight").
+		ends(0, "Calico seems to have been removed", " --set agent.settings.ALLOD_REPLACE=true --set podCIDR=10.244.0.0/16\n")
+	besideCalico := setUp(t, "node-exporter", "calico-node")
+	besideCalico.run("", "preflight").ends(0, "10.244.0.0/16 (kube-proxy's clusterCIDR)")
+	must(t, s.Apply(t.Context(), []byte(calicoCRD)))
+	must(t, fixture.Retry(t.Context(), func(ctx context.Context) error { return s.Apply(ctx, []byte(calicoPools)) }))
+	besideCalico.run("", "preflight").ends(0, "192.168.0.0/16 (Calico's IPPools)").lacks("10.244.0.0/16").lacks("172.16.")
 
 	for name, tt := range map[string]struct {
 		change []string

@@ -82,8 +82,14 @@ func callOf(r *http.Request) string {
 			verb = "watch"
 		}
 	}
+	if strings.HasPrefix(r.URL.Path, "/apis/"+calicoGroup+"/") {
+		resource += "." + calicoGroup
+	}
 	return verb + " " + resource
 }
+
+// calicoGroup is named in a call, because its ippools are not Allod's.
+const calicoGroup = "crd.projectcalico.org"
 
 // take returns the calls since the last take. writes are the calls that should store something.
 func (p *proxy) take() (calls, writes []string) {

@@ -77,6 +77,7 @@ func TestRoleOfOperators(t *testing.T) {
 	vm := newGuest(t, kubeVirt(t), "golden")
 	ofVM := vm.start("node-a")
 	exposeLaunchers(t) // before strictAffinity ties the VM to its node
+	start(t, "node-y", "calico-node", func(p *corev1.Pod) { p.Spec.HostNetwork, p.Labels = true, map[string]string{"k8s-app": "calico-node"} })
 	o.run("", "status").ends(3).lacks("no permission")
 	lib, _ := library(t)
 	for _, kind := range []string{block.StatefulSetKind, block.ClaimKind} { // the server lacks the kind of claims
@@ -160,6 +161,9 @@ func grantsOf(t *testing.T, rules []rbacv1.PolicyRule) (grants []string) {
 			t.Errorf("a rule that this test does not understand: %v", r)
 		}
 		for _, resource := range r.Resources {
+			if r.APIGroups[0] == calicoGroup {
+				resource += "." + calicoGroup
+			}
 			for _, verb := range r.Verbs {
 				grants = append(grants, verb+" "+resource)
 			}
