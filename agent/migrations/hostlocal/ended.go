@@ -3,6 +3,7 @@
 package hostlocal
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/allod/allod/ipam"
@@ -22,7 +23,8 @@ func (f Facts) withoutEndedSandboxes() Facts {
 // hasEnded reports whether the sandbox of u no longer runs and expects no DEL. uses has all addresses in use.
 func (f Facts) hasEnded(u Use, uses []Use) bool {
 	s, listed := f.Sandboxes[u.Owner.ContainerID]
-	isOfKnownPod := u.Owner.PodUID != "" && !f.Complete
+	podUID := cmp.Or(u.Owner.PodUID, s.PodUID) // the record names no pod if the sandbox was starting during the migration
+	isOfKnownPod := podUID != "" && !f.Complete
 	if s.Ready || !isOfKnownPod || f.hasLease(u) { // a DEL would have removed the lease
 		return false
 	}
@@ -32,11 +34,11 @@ func (f Facts) hasEnded(u Use, uses []Use) bool {
 	if listed && slices.ContainsFunc(f.Leases, isOfRunningSandbox) { // the record is outdated, as after a restored backup
 		return true
 	}
-	if ready := f.readySandboxOf(u.Owner.PodUID); ready != "" {
+	if ready := f.readySandboxOf(podUID); ready != "" {
 		// The pod's running sandbox may have this address, unless it is known to have another.
 		return slices.ContainsFunc(uses, func(o Use) bool { return o.Owner.ContainerID == ready && o.Addr.Is4() == u.Addr.Is4() })
 	}
-	i := slices.IndexFunc(f.Pods, func(p Pod) bool { return p.UID == u.Owner.PodUID })
+	i := slices.IndexFunc(f.Pods, func(p Pod) bool { return p.UID == podUID })
 	if i < 0 || f.Pods[i].HasEnded {
 		return true
 	}

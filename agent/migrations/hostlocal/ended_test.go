@@ -29,6 +29,7 @@ func TestARollbackWritesNoLeaseForAnEndedSandbox(t *testing.T) {
 		want    string
 	}{
 		"the pod is deleted":                {changes{stopped, deleted}, ""},
+		"its record names no pod":           {changes{stopped, deleted, func(s *scene) { s.Held[0].Active.PodUID, s.Held[0].Active.Pod = "", "" }}, ""},
 		"the pod has finished":              {changes{stopped, finished}, ""},
 		"the pod is recreated":              {changes{stopped, recreated}, ""},
 		"recreated, the sandbox is removed": {changes{unlisted, recreated}, ""},
@@ -51,7 +52,9 @@ func TestARollbackWritesNoLeaseForAnEndedSandbox(t *testing.T) {
 			s.wants(t, tt.want)
 		})
 	}
-	sceneIn(migrations.Moved).stopped("no-pod").holdsFor(2, block.Workload, block.Owner{ContainerID: "no-pod"}).wants(t, "write:2:no-pod")
+	s := sceneIn(migrations.Moved).holdsFor(2, block.Workload, block.Owner{ContainerID: "no-pod"})
+	s.Sandboxes["no-pod"] = Sandbox{} // nobody knows its pod
+	s.wants(t, "write:2:no-pod")
 }
 
 func TestAnOutdatedRecordTakesNoLeaseFromARunningSandbox(t *testing.T) {
