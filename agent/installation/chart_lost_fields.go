@@ -52,7 +52,7 @@ func (f networkField) hasOtherManager(stored *unstructured.Unstructured, manager
 		var owned struct {
 			Spec map[string]struct{} `json:"f:spec"`
 		}
-		if entry.Manager == manager || entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.Raw, &owned) != nil {
+		if entry.Manager == manager || entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned) != nil {
 			continue
 		}
 		if _, isOwned := owned.Spec["f:"+f.name]; isOwned {
@@ -105,17 +105,14 @@ func checkNothingIsLost(stored *unstructured.Unstructured, wanted chartObject) e
 		wanted.GetName(), strings.Join(features, ", "), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
 }
 
-// checkLANPoolStays refuses values that have lost the ranges of a LAN's pool. Only its ranges keep the chart from adding
-// the pool to the pod network, whose nodes would then take the router's IP.
+// checkLANPoolStays refuses values that have lost the gateway or the ranges of a LAN's pool. Only these two keep the chart
+// from adding the pool to the pod network, whose nodes would then take the router's IP.
 func checkLANPoolStays(stored, wanted *unstructured.Unstructured) error {
-	hasRanges := func(ipPool *unstructured.Unstructured) bool {
-		ranges, _, _ := unstructured.NestedSlice(ipPool.Object, "spec", "ranges")
-		return len(ranges) > 0
-	}
-	isLANPool := hasRanges(stored) && !hasTunnelOrNAT(stored) && !markField.isOn(stored)
-	if !isLANPool || hasRanges(wanted) || !markField.isInherited(wanted) {
+	ranges, _, _ := unstructured.NestedSlice(stored.Object, "spec", "ranges")
+	isLANPool := len(ranges) > 0 && !hasTunnelOrNAT(stored) && !markField.isOn(stored)
+	if !isLANPool || !markField.isInherited(wanted) {
 		return nil
 	}
-	return fmt.Errorf("pool %[1]s would join the pod network, because the values no longer give it ranges: restore pools.%[1]s.ranges; "+
+	return fmt.Errorf("pool %[1]s would join the pod network, because the values lack its gateway or its ranges: give pools.%[1]s both; "+
 		"if you want the change, add --set pools.%[1]s.podNetwork=true; %[2]w", wanted.GetName(), errPoolRefused)
 }

@@ -57,7 +57,7 @@ func TestValuesThatCostAPoolItsNetwork(t *testing.T) {
 	}
 }
 
-func TestValuesThatLoseTheRangesOfALANPool(t *testing.T) {
+func TestValuesThatPutALANPoolIntoThePodNetwork(t *testing.T) {
 	const ranges = "ranges: [{addresses: [10.0.0.8/29]}]"
 	for name, tt := range map[string]struct {
 		stored, wanted, inherited string
@@ -67,7 +67,7 @@ func TestValuesThatLoseTheRangesOfALANPool(t *testing.T) {
 		"the values ask for that":        {ranges, "podNetwork: true, natOutgoing: true", "natOutgoing", false},
 		"there is no pod network":        {ranges, "", "", false},
 		"it is the pod network's":        {ranges + ", podNetwork: true", "podNetwork: true", "podNetwork", false},
-		"it keeps its ranges":            {ranges, ranges + ", podNetwork: true", "podNetwork", false},
+		"it has lost its gateway":        {ranges, ranges + ", podNetwork: true", "gateway,podNetwork", true},
 	} {
 		read := func(spec, inherited string) *unstructured.Unstructured {
 			o := &unstructured.Unstructured{}
