@@ -26,7 +26,8 @@ func (w *watch[V]) start(ctx context.Context) {
 	if w.cancel != nil {
 		return
 	}
-	ctx, w.cancel = context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(ctx)
+	w.cancel = cancel
 	go w.Run(ctx)
 	go func() {
 		if w.Wait(ctx) == nil {
