@@ -205,7 +205,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 		found.Command = explainNodeCommand(subject) // The Event can be old or forged, so it is no reason for a taint.
 	case refusal.OwnerEnding:
 		if found.IsAwaited = f.isWithin(arrivalPatience, pod.since); !found.IsAwaited {
-			found.State, found.Next, found.Command = Failed, "The previous pod is slow to stop. Look at its node:", explainNodeCommand(subject)
+			found.State, found.Next, found.Command = Failed, `The previous pod is slow to stop. If it was deleted by force, stop its sandbox with "crictl stopp" on its node. Otherwise look at that node:`, explainNodeCommand(subject)
 		}
 	default: // also the codes of later versions
 		return found

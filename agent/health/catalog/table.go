@@ -216,7 +216,10 @@ var causes = []Cause{
 	},
 	{"RolloutBlocked", All, Failed, 0, "A rolling update waits for the IP of the old pod.", "Give the Deployment the strategy Recreate, which stops the old pod first:"},
 	{"WebhookDown", All, Failed, 0, "An admission webhook that intercepts Allod's writes does not answer.", exemptAllod},
-	{"OwnerEnding", All, Note, 0, "The previous pod with the requested IP is still terminating.", "The pod starts by itself when the previous one has stopped."},
+	{
+		"OwnerEnding", All, Note, 0, "The previous pod with the requested IP has not stopped yet.",
+		`The pod starts by itself when the previous one has stopped. If that one was deleted by force and still runs, stop its sandbox with "crictl stopp" on its node.`,
+	},
 	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the requested IP is on an unreachable node.", "Repair that node, or take it out of service if its machine is off. For its state and the command:"},
 	{
 		"NetworkNotFound", SecondNetwork, Failed, 0, "A pod names a network that does not exist.",
