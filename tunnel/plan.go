@@ -38,6 +38,8 @@ type Node struct {
 	Inherited MAC
 	// Broken are the types whose link the kernel has refused, see [Reconciler.Follow].
 	Broken Set
+	// lostSubnet is the former subnet of the underlay address, while no interface has that address.
+	lostSubnet netip.Prefix
 	// Recent are the types that were in use a moment ago, see [History].
 	Recent Set
 	// Departing are former alternate allocations whose pod still has its route, see [Departures].

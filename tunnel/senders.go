@@ -26,6 +26,9 @@ func (p *planner) planSenders(t *Table) {
 	if !t.FiltersSenders() {
 		return
 	}
+	if pool.FamilyOf(p.node.lostSubnet.Addr()) == t.Family {
+		t.Subnet = p.node.lostSubnet
+	}
 	for _, s := range p.node.Host.Segments {
 		if pool.FamilyOf(s.Network.Addr()) == t.Family {
 			t.Subnet = s.Network
@@ -43,6 +46,17 @@ func (p *planner) planSenders(t *Table) {
 	}
 	slices.SortFunc(t.Senders, netip.Addr.Compare)
 	t.Senders = slices.Compact(t.Senders)
+}
+
+// findLostSubnet returns the subnet that the kernel's table allows, if no interface has the underlay address. The table then
+// stays as it is, so that it accepts the same senders as soon as the interface is back (case T1).
+func (r *Reconciler) findLostSubnet(h Host) netip.Prefix {
+	for _, t := range r.have.Tables {
+		if h.NIC == "" && t.Subnet.Contains(h.Addrs.First()) {
+			return t.Subnet
+		}
+	}
+	return netip.Prefix{}
 }
 
 // FiltersSenders reports whether t drops the tunnel packets of machines outside Subnet and Senders.

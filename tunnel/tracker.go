@@ -175,7 +175,7 @@ func (t *Tracker) Needs(shared Cluster, n Node) Needs {
 // cluster and reads the kernel. Otherwise the State of the result may have only an excerpt's peers, senders and routes.
 // All calls must pass the same r, and nobody else may write through it.
 func (t *Tracker) Follow(r *Reconciler, shared Cluster, n Node, resync bool) (*Desired, Outcome) {
-	n.Broken, n.Host.WireGuard = r.broken, t.sessions
+	n.Broken, n.lostSubnet, n.Host.WireGuard = r.broken, r.findLostSubnet(n.Host), t.sessions
 	var o Outcome
 	if !resync && r.exact {
 		if d, changes, ok := t.planChanges(shared, n); ok && r.tryWriteChanges(changes, &o) {
