@@ -26,7 +26,7 @@ import (
 
 // runtimeDirs are the directories of container runtimes that the DaemonSets mount, relative to /run.
 // The kubelet creates the missing ones. Each directory is listed before its parent.
-var runtimeDirs = []string{"containerd", "crio", "k3s/containerd", "k3s", "nri"}
+var runtimeDirs = []string{"containerd", "crio", "k3s/containerd", "k3s", "netns", "nri"}
 
 // readyFileName is the name of the ready file in the manifests.
 const readyFileName = "network-ready"

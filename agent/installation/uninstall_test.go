@@ -128,7 +128,7 @@ func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 func lived(t *testing.T, r *run) string {
 	t.Helper()
 	run, state := r.settings.RunDir, r.settings.StateDir
-	for _, dir := range []string{run + "/host.lock.ledger", run + "/../crio", run + "/../nri", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp", state + "/history"} {
+	for _, dir := range []string{run + "/host.lock.ledger", run + "/../crio", run + "/../netns", run + "/../nri", run + "/../k3s/containerd", run + "/../containerd", state + "/del/dead", state + "/del/tmp", state + "/history"} {
 		must(t, os.MkdirAll(dir, 0o700))
 	}
 	for _, file := range []string{
