@@ -26,8 +26,7 @@ func (w *watch[V]) start(ctx context.Context) {
 	if w.cancel != nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	w.cancel = cancel
+	ctx, w.cancel = context.WithCancel(ctx) //nolint:gosec // stop calls it
 	go w.Run(ctx)
 	go func() {
 		if w.Wait(ctx) == nil {
