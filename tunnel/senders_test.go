@@ -65,6 +65,17 @@ func TestWhoMaySendToTheTunnels(t *testing.T) {
 	}
 }
 
+// Case T1: the filter accepts the same senders as soon as the interface is back.
+func TestTheSubnetOutlastsItsInterface(t *testing.T) {
+	for nic, want := range map[string]string{"": "192.0.0.0/16", "lo": "invalid Prefix"} {
+		in := newInput()
+		r := tunnel.Reconciler{Kernel: &stuck{have: in.plan().State}}
+		r.Follow(in.Cluster, in.Node, r.Resync)
+		in.Host.NIC, in.Host.Segments = nic, nil
+		wantSame(t, "with the interface "+nic, r.Follow(in.Cluster, in.Node, r.Resync).Tables[0].Subnet.String(), want)
+	}
+}
+
 func TestSenderChanges(t *testing.T) {
 	in := newInput()
 	in.Host.Segments = nil
