@@ -49,7 +49,10 @@ var causes = []Cause{
 	{"NodeRenamed", All, Failed, Traffic, "Two Nodes have the same IP, usually because a machine was renamed.", "Delete the stale Node."},
 	{"NodeStillOutOfService", All, Warning, 0, "A Ready node has the out-of-service taint.", "Remove the taint:"},
 	{"AgentStarting", All, Note, NewPods | Traffic, "An agent is starting.", "To wait for it:"},
-	{"AgentMissing", All, Failed, NewPods | Traffic, "A node that needs an agent has no agent pod.", "Check the DaemonSet's node selector, affinity, tolerations and Events:"},
+	{
+		"AgentMissing", All, Failed, NewPods | Traffic, "A node that needs an agent has no agent pod.",
+		"If the DaemonSet was deleted, install Allod again. Otherwise check its node selector, affinity, tolerations and Events:",
+	},
 	{"AgentNotRunning", All, Failed, NewPods | Traffic, "An agent's pod does not run.", "Read the pod's Events or its log."},
 	{"AgentNotReady", All, Failed, NewPods | Traffic, "An agent runs, but is not ready.", "Read the agent's log:"},
 	{
