@@ -3,6 +3,7 @@
 package installation
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -27,6 +28,7 @@ var (
 	ipipField    = networkField{"ipipMode", "Never", "tunnel"}
 	natField     = networkField{"natOutgoing", "false", "NAT"}
 	markField    = networkField{"podNetwork", "false", "mark podNetwork"}
+	rangesField  = networkField{"ranges", "", "ranges"}
 )
 
 func (f networkField) read(ipPool *unstructured.Unstructured) (value string, isSet bool) {
@@ -99,20 +101,32 @@ func checkNothingIsLost(stored *unstructured.Unstructured, wanted chartObject) e
 		}
 	}
 	if features == nil {
-		return checkLANPoolStays(stored, wanted.Unstructured)
+		return cmp.Or(checkRangesStay(stored, wanted), checkStaysOffPodNetwork(stored, wanted.Unstructured))
 	}
-	return fmt.Errorf("pool %s would lose what the values no longer give it (%s): restore the missing value, such as podCIDR, or add --set %s; if you want the change, as for a LAN's pool, add --set %s; %w",
+	return fmt.Errorf("pool %s would lose what the values no longer give it (%s): restore the value that has gone, or add --set %s; only if you want that loss, add --set %s; %w",
 		wanted.GetName(), strings.Join(features, ", "), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
 }
 
-// checkLANPoolStays refuses values that have lost the gateway or the ranges of a LAN's pool. Only these two keep the chart
-// from adding the pool to the pod network, whose nodes would then take the router's IP.
-func checkLANPoolStays(stored, wanted *unstructured.Unstructured) error {
-	ranges, _, _ := unstructured.NestedSlice(stored.Object, "spec", "ranges")
-	isLANPool := len(ranges) > 0 && !hasTunnelOrNAT(stored) && !markField.isOn(stored)
-	if !isLANPool || !markField.isInherited(wanted) {
+// checkRangesStay refuses values that have lost all ranges of a pool, which would then give out the IPs of other machines.
+func checkRangesStay(stored *unstructured.Unstructured, wanted chartObject) error {
+	if !rangesField.isLost(stored, wanted) {
 		return nil
 	}
-	return fmt.Errorf("pool %[1]s would join the pod network, because the values lack its gateway or its ranges: give pools.%[1]s both; "+
-		"if you want the change, add --set pools.%[1]s.podNetwork=true; %[2]w", wanted.GetName(), errPoolRefused)
+	return fmt.Errorf(`pool %[1]s would give out its whole subnet, because the values no longer give it ranges: restore pools.%[1]s.ranges; if you want the change, `+
+		`first run kubectl patch ippools.ipam.allod.io %[1]s --type merge -p '{"spec":{"ranges":null}}'; %[2]w`, wanted.GetName(), errPoolRefused)
+}
+
+// checkStaysOffPodNetwork refuses values with which the chart would add a LAN's or a Service's pool to the pod network. Its nodes
+// would then take the router's IP. A plain pool may join, as it does when podCIDR is first set.
+func checkStaysOffPodNetwork(stored, wanted *unstructured.Unstructured) error {
+	mode, _, _ := unstructured.NestedString(stored.Object, "spec", "assignmentMode")
+	uses, hasUses, _ := unstructured.NestedStringSlice(stored.Object, "spec", "allowedUses")
+	_, hasMark := markField.read(stored)
+	isPlain := mode != "Manual" && (!hasUses || slices.Contains(uses, "Workload")) && !hasMark && !rangesField.isOn(stored)
+	isOff := !hasTunnelOrNAT(stored) && !markField.isOn(stored)
+	if isPlain || !isOff || !markField.isInherited(wanted) || isPodPool(wanted) {
+		return nil
+	}
+	return fmt.Errorf("pool %[1]s would join the pod network, because the values lack what has kept it out, such as its gateway, assignmentMode or allowedUses: "+
+		"restore that value, or add --set pools.%[1]s.podNetwork=false; if you want the change, add --set pools.%[1]s.podNetwork=true; %[2]w", wanted.GetName(), errPoolRefused)
 }

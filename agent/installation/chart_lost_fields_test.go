@@ -57,21 +57,26 @@ func TestValuesThatCostAPoolItsNetwork(t *testing.T) {
 	}
 }
 
-func TestValuesThatPutALANPoolIntoThePodNetwork(t *testing.T) {
+func TestValuesThatOpenALANPool(t *testing.T) {
 	const ranges = "ranges: [{addresses: [10.0.0.8/29]}]"
 	for name, tt := range map[string]struct {
 		stored, wanted, inherited string
 		isRefused                 bool
 	}{
-		"the chart would add its fields": {ranges, "podNetwork: true", "podNetwork", true},
-		"the values ask for that":        {ranges, "podNetwork: true, natOutgoing: true", "natOutgoing", false},
-		"there is no pod network":        {ranges, "", "", false},
-		"it is the pod network's":        {ranges + ", podNetwork: true", "podNetwork: true", "podNetwork", false},
-		"it has lost its gateway":        {ranges, ranges + ", podNetwork: true", "gateway,podNetwork", true},
+		"it has lost its gateway": {ranges, ranges + ", podNetwork: true", "gateway,podNetwork", true},
+		"it is no longer Manual":  {"assignmentMode: Manual", "podNetwork: true", "podNetwork", true},
+		"it has lost its mark":    {"podNetwork: false", "podNetwork: true", "podNetwork", true},
+		"it was for Services":     {"allowedUses: [LoadBalancer]", "podNetwork: true", "podNetwork", true},
+		"it was plain":            {"assignmentMode: Automatic, allowedUses: [Workload, Tunnel]", "podNetwork: true", "podNetwork", false},
+		"the values ask for that": {ranges, ranges + ", podNetwork: true, natOutgoing: true", "natOutgoing", false},
+		"it is the pod network's": {ranges + ", podNetwork: true", ranges + ", podNetwork: true", "podNetwork", false},
+		"default-v4":              {ranges, ranges + ", podNetwork: true", "podNetwork", false},
+		"it has lost its ranges":  {ranges, "", "", true},
+		"it has other ranges":     {ranges, "ranges: [{addresses: [10.0.0.16/29]}]", "", false},
 	} {
 		read := func(spec, inherited string) *unstructured.Unstructured {
 			o := &unstructured.Unstructured{}
-			if err := yaml.Unmarshal(fmt.Appendf(nil, "{kind: IPPool, metadata: {annotations: {%s: %q}}, spec: {%s}}", inheritedAnnotation, inherited, spec), o); err != nil {
+			if err := yaml.Unmarshal(fmt.Appendf(nil, "{kind: IPPool, metadata: {name: %s, annotations: {%s: %q}}, spec: {%s}}", name, inheritedAnnotation, inherited, spec), o); err != nil {
 				t.Fatal(err)
 			}
 			return o
