@@ -227,8 +227,8 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 	return leaked, refused, nil
 }
 
-// reportDelay is the time that an agent gets to report a stuck pod. It needs about a second at most.
-const reportDelay = 5 * time.Second
+// reportDelay is the time that an agent gets to report a stuck pod. It needs up to seven seconds.
+const reportDelay = 10 * time.Second
 
 // readOwners is owners.Read for a release. A pod may have been deleted by force a moment ago, and nothing tells when. So if its
 // node's agent would report a sandbox that still runs, the agent gets the time for that.

@@ -107,9 +107,12 @@ func TestStuckPods(t *testing.T) {
 				w.sweeper.StuckPodsChanged = func() { changes++ }
 				w.sweeper.ListUnfinished = func(context.Context) (map[string]bool, bool) { return tt.unfinished, tt.unfinished != nil }
 				tt.change(w)
-				for range 2 {
-					if _, err := w.sweeper.Pass(w.Context(), time.Now()); err != nil {
+				for _, after := range []time.Duration{0, time.Second, stuckAfter, 2 * stuckAfter} {
+					if _, err := w.sweeper.Pass(w.Context(), time.Now().Add(after)); err != nil {
 						w.Fatal(err)
+					}
+					if after < stuckAfter && changes > 0 {
+						w.Errorf("a pod is reported after %s, while its kubelet may still be stopping it", after)
 					}
 				}
 				if got := fmt.Sprint(w.sweeper.ListStuckPods(), changes); got != tt.want {
@@ -130,6 +133,10 @@ func TestSandboxThatMayHaveALinkKeepsItsAddress(t *testing.T) {
 			all[0].MayHaveLink = true
 			return all, err
 		}
+		if _, err := w.sweeper.Pass(w.Context(), time.Now()); err != nil {
+			w.Fatal(err)
+		}
+		<-time.After(stuckAfter)
 		for wantMarked, want := range []Result{Young, Forgotten} {
 			got, err := w.sweeper.Pass(w.Context(), time.Now().Add(time.Duration(wantMarked)*startTimeout))
 			if stuck := w.sweeper.ListStuckPods(); err != nil || got[want] != 1 || marked != wantMarked || len(stuck) != 1 {

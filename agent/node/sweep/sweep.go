@@ -75,8 +75,9 @@ type Sweeper struct {
 	StuckPodsChanged func()
 	Log              *slog.Logger
 
-	firstSeen firstSeen
-	lastAsked string // last container ID that the runtime was asked for
+	firstSeen  firstSeen
+	stuckSince map[string]time.Time // by the UID of the pod
+	lastAsked  string               // last container ID that the runtime was asked for
 	// proven is the runtime that last proved to run the node's pods.
 	proven atomic.Pointer[Source]
 	stuck  atomic.Pointer[[]string]
@@ -91,6 +92,19 @@ func (s *Sweeper) ListStuckPods() []string {
 		return *uids
 	}
 	return nil
+}
+
+// stuckAfter is the time that a kubelet gets to stop the sandbox of a pod without a grace period. Each report costs a write.
+const stuckAfter = 3 * time.Second
+
+// confirmStuck returns those of the pods that the passes have found stuck for stuckAfter.
+func (s *Sweeper) confirmStuck(uids []string, now time.Time) []string {
+	since := make(map[string]time.Time, len(uids))
+	for _, uid := range uids {
+		since[uid] = cmp.Or(s.stuckSince[uid], now)
+	}
+	s.stuckSince = since
+	return slices.DeleteFunc(uids, func(uid string) bool { return now.Sub(since[uid]) < stuckAfter })
 }
 
 func (s *Sweeper) setStuckPods(uids []string) {
@@ -205,7 +219,7 @@ func (s *Sweeper) pass(ctx context.Context, now time.Time, mustReread bool) (map
 		isUnfinished: isUnfinished, arePodsKnown: arePodsKnown,
 	}
 	if arePodsKnown && provesRuntime(chosen.sandboxes, holdings, s.OwnPod, s.Node) {
-		s.setStuckPods(input.listStuckPods())
+		s.setStuckPods(s.confirmStuck(input.listStuckPods(), now))
 	}
 	results := input.classifyHoldings()
 	errAsk := s.confirmEnded(ctx, chosen.runtime, holdings, results)
