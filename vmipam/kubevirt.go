@@ -40,8 +40,7 @@ func (f Fate) Obstacle(o block.Owner) string {
 		return fmt.Sprintf("pod %s is gone, but its node %s is not Ready; %s", o.PodName(), o.Node, ifOff)
 	case Ending:
 		return fmt.Sprintf("node %s has not removed the sandbox of pod %s yet; the runtime tries again; "+
-			`the node's agent ends the wait when that sandbox has ended, so if it hangs, stop it with "crictl stopp" on that node; `+
-			"without an agent that can ask the runtime, the collector ends the wait after leakGracePeriod", o.Node, o.PodName())
+			`if that sandbox hangs, stop it with "crictl stopp"; without an agent that can ask the runtime, the wait ends after leakGracePeriod`, o.Node, o.PodName())
 	}
 	return fmt.Sprintf("pod %s on node %s has not ended; wait for it, or delete it without --force; %s", o.PodName(), o.Node, ifOff)
 }
