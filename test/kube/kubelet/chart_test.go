@@ -110,9 +110,12 @@ var _ = Describe("One Helm command on a new cloud cluster", Ordered, func() {
 			admin.run(ctx, upgrade("--set configuration.ipCooldownSeconds=7"))
 			Expect(c.kubectl("get", "ipamconfiguration/default", "-o", "jsonpath={.spec}")).To(MatchJSON(`{"ipCooldownSeconds": 7, "nodeNetwork": "Enabled"}`))
 			admin.run(ctx, "helm rollback allod 1 -n kube-system --wait")
-			// Without --wait, because the enforcers are not ready on a kernel without nft_queue.
-			admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values --set networkPolicy.enabled=true")
-			Eventually(b.network, patience, time.Second).Should(ContainSubstring(ownPolicyTable))
+			// Without --wait, because the enforcers are not ready on a kernel without nft_queue. That would also halt their update.
+			admin.run(ctx, "helm upgrade allod "+release.chart+" -n kube-system --reset-then-reuse-values "+
+				"--set networkPolicy.enabled=true,networkPolicy.updateStrategy.rollingUpdate.maxUnavailable=2")
+			for _, n := range []*member{a, b} {
+				Eventually(n.network, patience, time.Second).Should(ContainSubstring(ownPolicyTable))
+			}
 			admin.run(ctx, "helm uninstall allod -n kube-system --wait")
 			for _, n := range []*member{a, b} {
 				Eventually(n.network, patience, time.Second).ShouldNot(ContainSubstring(ownPolicyTable))
