@@ -43,10 +43,11 @@ const maxGlobalWait = time.Second
 // comparison has served it.
 type adopter struct {
 	Agent
-	name  string // of the address space
-	ipam  library
-	space spaceView
-	log   *slog.Logger
+	name    string // of the address space
+	ipam    library
+	space   spaceView
+	log     *slog.Logger
+	started time.Time
 
 	gate      *Gate
 	pools     *poolGate
@@ -97,7 +98,7 @@ type spaceView interface {
 
 func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.Logger) *adopter {
 	a := &adopter{
-		Agent: agent, name: name, ipam: l, space: space, log: log,
+		Agent: agent, name: name, ipam: l, space: space, log: log, started: time.Now(),
 		gate: NewGate(), compared: NewGate(), requested: wake.New(), goneSince: map[ledger.Key]time.Time{},
 	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)

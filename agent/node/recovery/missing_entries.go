@@ -7,6 +7,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -88,7 +89,7 @@ func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, 
 		case e.ContainerID == o.ContainerID || o.ContainerID == "":
 			return false
 		}
-		return (isLaterEntry(e, h) || a.Ledger.HasEnded(o.Attachment())) && !sandboxes[o.ContainerID].Ready
+		return (isLaterEntry(e, h) || a.isOnlyEntryReported(e, h, pod) || a.Ledger.HasEnded(o.Attachment())) && !sandboxes[o.ContainerID].Ready
 	})
 }
 
@@ -100,6 +101,15 @@ func isLaterEntry(e ledger.Entry, h ipam.Holding) bool {
 	}
 	inSameBlock := slices.IndexFunc(e.Addresses, func(a ledger.Address) bool { return h.Block.Contains(a.Addr) })
 	return e.Addresses[max(inSameBlock, 0)].Seq >= h.Seq
+}
+
+// settleTime is the time after which even a slow kubelet has reported each sandbox from before the agent's start.
+const settleTime = 5 * time.Minute
+
+// isOnlyEntryReported reports whether the pod runs with the addresses of e, and not with that of h. If h is of a later
+// sandbox, its entry was lost before the agent's start. So the report decides without a clock, once it cannot be that old.
+func (a *adopter) isOnlyEntryReported(e ledger.Entry, h ipam.Holding, pod kube.PodState) bool {
+	return time.Since(a.started) > settleTime && pod.HasSandbox && slices.ContainsFunc(pod.ListReported(), e.Has) && !isReported(pod, h.Addr)
 }
 
 // endRecords ends the records of o, unless another sandbox has their addresses.

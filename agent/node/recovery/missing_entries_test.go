@@ -176,3 +176,19 @@ func TestEntryOfAnADDDisprovesARecordWhateverTheClockSays(t *testing.T) {
 		s.wantHolders(addr3, want, "")
 	}
 }
+
+// The ledger was lost too, so the entry comes from records, and a wrong clock makes the other record look later (INV-3).
+func TestALastingReportDisprovesARecordWhateverTheClockSays(t *testing.T) {
+	for reported, want := range map[netip.Addr]string{addr2: "", addr3: "next"} {
+		s := newSpace(t)
+		s.pods = []kube.PodState{adoptPod("u1", reported.String(), func(p *kube.PodState) { p.HasSandbox = true })}
+		must(t, s.Recorder.Ledger.Put(entryOf("u1", addr2.String())), s.book(addr3, slotOf(nextSandbox())))
+		if reported == addr2 {
+			must(t, s.compare())
+			s.wantHolders(addr3, "next", "")
+		}
+		s.adopter.started = time.Now().Add(-2 * settleTime)
+		must(t, s.compare())
+		s.wantHolders(addr3, want, want)
+	}
+}
