@@ -22,11 +22,13 @@ import (
 const (
 	agentAccount  = "allod-agent" // a kubeconfig
 	directAccount = "allod-node"  // a kubeconfig
-	logDir        = "logs"        // apart, because a write in the folder itself ends the waits of ADDs
 	socketFile    = "agent.sock"
-	lockFile      = "host.lock"
-	readyFile     = "ready"
-	stateDir      = "state"
+	// The logs and the lock are apart, because a write in the folder itself ends the waits of ADDs.
+	logDir    = "logs"
+	lockDir   = "lock"
+	lockFile  = lockDir + "/host.lock"
+	readyFile = "ready"
+	stateDir  = "state"
 )
 
 // Node is a namespace on the underlay, with a Node object. The node answers probes at its IPs.
@@ -77,7 +79,7 @@ func (l *Lab) AddNodeBy(ctx context.Context, name string, join func(*fixture.Net
 	if err := n.connect(context.WithoutCancel(ctx)); err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(n.path(logDir), 0o700); err != nil {
+	if err := errors.Join(os.MkdirAll(n.path(logDir), 0o700), os.MkdirAll(n.path(lockDir), 0o700)); err != nil {
 		return nil, err
 	}
 	n.runtime = fixture.NewRuntime(ns, []string{l.Bin, l.Plugins}, n.path("results"), &n.pluginLog)
