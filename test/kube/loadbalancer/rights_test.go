@@ -18,13 +18,13 @@ import (
 	"github.com/allod/allod/test/kube/lab"
 )
 
-var _ = It("LoadBalancer rights are optional: with the released role the collector is ready and collects", func() {
+var _ = It("LoadBalancer rights are optional: without them the collector is ready and collects", func() {
 	n := withReplica()
 	kept := n.create("kept").awaitAddrs(anyV4)[0]
 	small.stop()
 	restore := func() { Expect(small.server.ApplyFile(small.ctx, rbacFile())).To(Succeed()) }
 	DeferCleanup(restore)
-	Expect(small.server.ApplyFile(small.ctx, "testdata/role-791aff3.yaml")).To(Succeed())
+	Expect(small.server.ApplyFile(small.ctx, "testdata/role-without-services.yaml")).To(Succeed())
 	waiting, leaked := n.create("waiting"), small.leakPodAddress()
 
 	small.start(1)

@@ -1,4 +1,4 @@
-# The collector's roles in the released version 791aff3, without the role for the Lease.
+# The permissions that the collector requires, without its optional ones and the role for the Lease.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -19,6 +19,9 @@ rules:
 - apiGroups: [ipam.allod.io]
   resources: [blockaffinities]
   verbs: [get, list, watch, create, update, delete]
+- apiGroups: [ipam.allod.io]
+  resources: [nodereports]
+  verbs: [list]
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get, list, watch]
