@@ -112,8 +112,8 @@ func checkRangesStay(stored *unstructured.Unstructured, wanted chartObject) erro
 	if !rangesField.isLost(stored, wanted) {
 		return nil
 	}
-	return fmt.Errorf(`pool %[1]s would give out its whole subnet, because the values no longer give it ranges: restore pools.%[1]s.ranges; if you want the change, `+
-		`first run kubectl patch ippools.ipam.allod.io %[1]s --type merge -p '{"spec":{"ranges":null}}'; %[2]w`, wanted.GetName(), errPoolRefused)
+	return fmt.Errorf(`pool %[1]s would give out its whole subnet, because the values no longer give it ranges: `+
+		`restore pools.%[1]s.ranges; if you want the change, make the whole subnet its range; %[2]w`, wanted.GetName(), errPoolRefused)
 }
 
 // checkStaysOffPodNetwork refuses values with which the chart would add a LAN's or a Service's pool to the pod network. Its nodes
@@ -128,5 +128,5 @@ func checkStaysOffPodNetwork(stored, wanted *unstructured.Unstructured) error {
 		return nil
 	}
 	return fmt.Errorf("pool %[1]s would join the pod network, because the values lack what has kept it out, such as its gateway, assignmentMode or allowedUses: "+
-		"restore that value, or add --set pools.%[1]s.podNetwork=false; if you want the change, add --set pools.%[1]s.podNetwork=true; %[2]w", wanted.GetName(), errPoolRefused)
+		"restore that value; if you want the change, add --set pools.%[1]s.podNetwork=true; %[2]w", wanted.GetName(), errPoolRefused)
 }
