@@ -29,6 +29,8 @@ var (
 	natField     = networkField{"natOutgoing", "false", "NAT"}
 	markField    = networkField{"podNetwork", "false", "mark podNetwork"}
 	rangesField  = networkField{"ranges", "", "ranges"}
+	modeField    = networkField{"assignmentMode", "Automatic", "mode Manual"}
+	usesField    = networkField{"allowedUses", "", "uses"}
 )
 
 func (f networkField) read(ipPool *unstructured.Unstructured) (value string, isSet bool) {
@@ -101,28 +103,41 @@ func checkNothingIsLost(stored *unstructured.Unstructured, wanted chartObject) e
 		}
 	}
 	if features == nil {
-		return cmp.Or(checkRangesStay(stored, wanted), checkStaysOffPodNetwork(stored, wanted.Unstructured))
+		return cmp.Or(checkLimitsStay(stored, wanted), checkStaysOffPodNetwork(stored, wanted.Unstructured))
 	}
 	return fmt.Errorf("pool %s would lose what the values no longer give it (%s): restore the value that has gone, or add --set %s; only if you want that loss, add --set %s; %w",
 		wanted.GetName(), strings.Join(features, ", "), strings.Join(keep, ","), strings.Join(drop, ","), errPoolRefused)
 }
 
-// checkRangesStay refuses values that have lost all ranges of a pool, which would then give out the IPs of other machines.
-func checkRangesStay(stored *unstructured.Unstructured, wanted chartObject) error {
-	if !rangesField.isLost(stored, wanted) {
+// checkLimitsStay refuses values that have lost what keeps pods from the IPs of other machines or of Services. A pool with
+// ranges may drop the mode Manual, as its short form does.
+func checkLimitsStay(stored *unstructured.Unstructured, wanted chartObject) error {
+	var lost networkField
+	var confirm string
+	switch {
+	case rangesField.isLost(stored, wanted):
+		lost, confirm = rangesField, "make the whole subnet its range"
+	case modeField.isLost(stored, wanted) && !rangesField.isOn(wanted.Unstructured):
+		lost, confirm = modeField, "set it to Automatic"
+	case usesField.isLost(stored, wanted) && !isForPods(stored):
+		lost, confirm = usesField, "list Workload in it"
+	default:
 		return nil
 	}
-	return fmt.Errorf(`pool %[1]s would give out its whole subnet, because the values no longer give it ranges: `+
-		`restore pools.%[1]s.ranges; if you want the change, make the whole subnet its range; %[2]w`, wanted.GetName(), errPoolRefused)
+	return fmt.Errorf("pool %[1]s would give more of its IPs to pods, because the values no longer have pools.%[1]s.%[2]s: "+
+		"restore that value; if you want the change, %[3]s; %[4]w", wanted.GetName(), lost.name, confirm, errPoolRefused)
+}
+
+func isForPods(ipPool *unstructured.Unstructured) bool {
+	uses, hasUses, _ := unstructured.NestedStringSlice(ipPool.Object, "spec", usesField.name)
+	return !hasUses || slices.Contains(uses, "Workload")
 }
 
 // checkStaysOffPodNetwork refuses values with which the chart would add a LAN's or a Service's pool to the pod network. Its nodes
 // would then take the router's IP. A plain pool may join, as it does when podCIDR is first set.
 func checkStaysOffPodNetwork(stored, wanted *unstructured.Unstructured) error {
-	mode, _, _ := unstructured.NestedString(stored.Object, "spec", "assignmentMode")
-	uses, hasUses, _ := unstructured.NestedStringSlice(stored.Object, "spec", "allowedUses")
 	_, hasMark := markField.read(stored)
-	isPlain := mode != "Manual" && (!hasUses || slices.Contains(uses, "Workload")) && !hasMark && !rangesField.isOn(stored)
+	isPlain := !modeField.isOn(stored) && isForPods(stored) && !hasMark && !rangesField.isOn(stored)
 	isOff := !hasTunnelOrNAT(stored) && !markField.isOn(stored)
 	if isPlain || !isOff || !markField.isInherited(wanted) || isPodPool(wanted) {
 		return nil

@@ -63,16 +63,23 @@ func TestValuesThatOpenALANPool(t *testing.T) {
 		stored, wanted, inherited string
 		isRefused                 bool
 	}{
-		"it has lost its gateway": {ranges, ranges + ", podNetwork: true", "gateway,podNetwork", true},
-		"it is no longer Manual":  {"assignmentMode: Manual", "podNetwork: true", "podNetwork", true},
-		"it has lost its mark":    {"podNetwork: false", "podNetwork: true", "podNetwork", true},
-		"it was for Services":     {"allowedUses: [LoadBalancer]", "podNetwork: true", "podNetwork", true},
-		"it was plain":            {"assignmentMode: Automatic, allowedUses: [Workload, Tunnel]", "podNetwork: true", "podNetwork", false},
-		"the values ask for that": {ranges, ranges + ", podNetwork: true, natOutgoing: true", "natOutgoing", false},
-		"it is the pod network's": {ranges + ", podNetwork: true", ranges + ", podNetwork: true", "podNetwork", false},
-		"default-v4":              {ranges, ranges + ", podNetwork: true", "podNetwork", false},
-		"it has lost its ranges":  {ranges, "", "", true},
-		"it has other ranges":     {ranges, "ranges: [{addresses: [10.0.0.16/29]}]", "", false},
+		"it has lost its gateway":                  {ranges, ranges + ", podNetwork: true", "gateway,podNetwork", true},
+		"it is no longer Manual":                   {"assignmentMode: Manual", "podNetwork: true", "podNetwork", true},
+		"it has lost its mark":                     {"podNetwork: false", "podNetwork: true", "podNetwork", true},
+		"it was for Services":                      {"allowedUses: [LoadBalancer]", "podNetwork: true", "podNetwork", true},
+		"it was plain":                             {"assignmentMode: Automatic, allowedUses: [Workload, Tunnel]", "podNetwork: true", "podNetwork", false},
+		"the values ask for that":                  {ranges, ranges + ", podNetwork: true, natOutgoing: true", "natOutgoing", false},
+		"it is the pod network's":                  {ranges + ", podNetwork: true", ranges + ", podNetwork: true", "podNetwork", false},
+		"default-v4":                               {ranges, ranges + ", podNetwork: true", "podNetwork", false},
+		"it has lost its ranges":                   {ranges, "", "", true},
+		"it has lost Manual":                       {"assignmentMode: Manual", "", "", true},
+		"it is made Automatic":                     {"assignmentMode: Manual", "assignmentMode: Automatic", "", false},
+		"that would add it to the pod network":     {"assignmentMode: Manual", "assignmentMode: Automatic, podNetwork: true", "podNetwork", true},
+		"it gets its short form":                   {ranges + ", assignmentMode: Manual", ranges, "", false},
+		"it has lost its uses":                     {"allowedUses: [LoadBalancer]", "", "", true},
+		"its uses would add it to the pod network": {"allowedUses: [LoadBalancer]", "allowedUses: [Workload], podNetwork: true", "podNetwork", true},
+		"it has lost the usual uses":               {"allowedUses: [Workload, Tunnel]", "", "", false},
+		"it has other ranges":                      {ranges, "ranges: [{addresses: [10.0.0.16/29]}]", "", false},
 	} {
 		read := func(spec, inherited string) *unstructured.Unstructured {
 			o := &unstructured.Unstructured{}
