@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  timeout: 30m # with empty caches it compiles and analyses all dependencies
+  timeout: 60m # with empty caches it compiles and analyses all dependencies, and in CI it shares the cores
   build-tags: [integration] # the tests that need root or another program
 
 linters:
