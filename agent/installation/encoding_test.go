@@ -5,6 +5,7 @@ package installation
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/text/encoding/unicode"
@@ -29,5 +30,11 @@ func TestNetworkEncoding(t *testing.T) {
 		if got, err := r.chooseNetwork(); err != nil || string(got) != text {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
+	}
+}
+
+func TestNetworkInUTF16NeedsAMark(t *testing.T) {
+	if _, err := checkNetwork([]byte("{\x00}\x00")); err == nil || !strings.Contains(err.Error(), "UTF-16") {
+		t.Errorf("got %v, want an error that names the encoding", err)
 	}
 }

@@ -15,12 +15,13 @@ import (
 
 	"github.com/containernetworking/cni/pkg/utils"
 	"github.com/containernetworking/cni/pkg/version"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	kjson "sigs.k8s.io/json"
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/charset"
 	"github.com/allod/allod/internal/text/input"
 )
 
@@ -63,7 +64,7 @@ func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("network configuration: %w", err)
 	}
-	text, err = charset.ToUTF8(text) // runtimes do not accept a byte order mark
+	text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text) // runtimes do not accept a byte order mark
 	if err != nil {
 		return nil, fmt.Errorf("network configuration: %w", err)
 	}
@@ -198,6 +199,9 @@ func checkNetwork(text []byte) (kubeconfig string, err error) {
 // parseNetwork parses a network configuration. It refuses everything that a runtime would refuse,
 // either when it loads the file or when it starts the first pod.
 func parseNetwork(text []byte) (confList, error) {
+	if bytes.IndexByte(text, 0) >= 0 {
+		return confList{}, errors.New("a zero byte, as in UTF-16 without a byte order mark; save the file as UTF-8")
+	}
 	var fields map[string]any
 	err := json.Unmarshal(text, &fields)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {

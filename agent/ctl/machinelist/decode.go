@@ -7,11 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-
-	"github.com/allod/allod/internal/text/charset"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // The limits of a file. An export of 50,000 interfaces from RVTools fits, also in UTF-16.
@@ -24,17 +22,14 @@ const (
 // The first bytes of .xlsx and .ods files, and of .xls files.
 const zipSignature, xlsSignature = "PK\x03\x04", "\xd0\xcf\x11\xe0"
 
-// decode returns the text of a file in UTF-8, with \n as its line end.
+// decode returns the text of a file, with \n as its line end. It keeps bytes that are no UTF-8, because they harm no address.
 func decode(data []byte) (string, error) {
 	if bytes.HasPrefix(data, []byte(zipSignature)) || bytes.HasPrefix(data, []byte(xlsSignature)) {
 		return "", errors.New("this is a workbook or an archive, not text; open it, and save the sheet as CSV (in RVTools, the sheet vNetwork)")
 	}
-	data, err := charset.ToUTF8(data)
-	if err == nil && !utf8.Valid(data) {
-		data, err = charmap.Windows1252.NewDecoder().Bytes(data)
-	}
+	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	if err != nil || bytes.IndexByte(data, 0) >= 0 {
-		return "", errors.New("this is no text in UTF-8, UTF-16 or Windows-1252; save the list as CSV in UTF-8")
+		return "", errors.New("this is no text, or it is UTF-16 without a byte order mark; save the list as CSV in UTF-8")
 	}
 	text := strings.ReplaceAll(strings.ReplaceAll(string(data), "\r\n", "\n"), "\r", "\n")
 	number := 0

@@ -66,6 +66,8 @@ type entry struct {
 	macText, ipText string
 	// fault says why the cells cannot be trusted, and doubt what else they have.
 	fault, doubt string
+	// isNameGarbled is true if the name's cell has bytes that are no UTF-8.
+	isNameGarbled bool
 }
 
 // Read reads a file. If it refuses the file, the list has no machines, but may have remarks that explain the error.
@@ -109,6 +111,9 @@ func (l *List) setAside(entries []entry) (usable []entry) {
 			}
 			if why := e.findDoubt(first); why != "" {
 				l.Doubtful = append(l.Doubtful, Remark{e.Row, why})
+			}
+			if e.isNameGarbled {
+				l.Doubtful = append(l.Doubtful, Remark{e.Row, "its name has bytes that are no UTF-8; to keep these letters, save the list as CSV in UTF-8"})
 			}
 		}
 	}

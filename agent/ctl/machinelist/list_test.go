@@ -13,7 +13,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"pgregory.net/rapid"
 
@@ -66,6 +65,11 @@ var tables = []readCase{
 	{name: "empty cells between tabs", file: "Name\tNote\tMAC\tIP\tGateway\n\t\tM1\t\t@1\nweb\t\tM2\t@32/24\t@1", want: "web M2 @32 / skipped 2"},
 	{name: "spaces around quotes", file: `Name; MAC; IP` + "\n" + `"a; b"; "M1"; " @31/255.255.255.0 "`, want: "a; b M1 @31"},
 	{name: "a stray quote", file: "Name,MAC,IP\n19\" rack,=\"005056AABB01\",\u200b@31\u00a0", want: `19" rack M1 @31`},
+	{
+		name: "Windows-1252", file: "Name;MAC;IP;Stra\xdfe\nB\xfcro;M1;@31;\nweb;M2\xa0;\xa0@32;S\xfcd\nK\xfcche;M3;@33 @330;",
+		want: "B\ufffdro M1 @31 / web M2 @32 / K\ufffdche M3 @33 / doubtful 2 / doubtful 4 / doubtful 4",
+	},
+	{name: "a name that is no UTF-8 behind a mark", file: "\ufeffName,MAC,IP\nB\xfcro,M1,@31\n\ufffd,M2,@32", want: "B\ufffdro M1 @31 / \ufffd M2 @32 / doubtful 2"},
 	{name: "the VM's name beats the interface's", file: "Name,Virtual Machine,Primary MAC,IP Addresses\neth0,wiki,M1,@31/24", want: "wiki M1 @31"},
 	{name: "PowerCLI's adapters", file: "Parent,Name,MacAddress,IPAddress\ndb,Network adapter 1,M1,@31", want: "db M1 @31"},
 	{name: "client IDs", file: "IPAddress,ScopeId,ClientId\n@31,@0,00-50-56-aa-bb-01\n@32,@0,01-00-50-56-aa-bb-02", want: "M1 @31 / skipped 3"},
@@ -128,6 +132,7 @@ var refusals = []readCase{
 	{name: "xlsx", file: zipSignature + "M1 @31", want: "CSV"},
 	{name: "xls", file: xlsSignature + "M1 @31", want: "CSV"},
 	{name: "a program", file: "\x7fELF\x00 M1 @31", want: "no text"},
+	{name: "UTF-16 without a mark", file: "M\x00A\x00C\x00", want: "UTF-16"},
 	{name: "two columns of IPs", file: "MAC,Old IP,New IP\nM1,@31,@55", want: `"Old IP" and "New IP"`},
 	{name: "a usual and an unusual one", file: "MAC,IP,NewIPAddress\nM1,@31,\nM2,,@55", want: `"IP" and "NewIPAddress"`},
 	{name: "two columns of IPv6 addresses", file: "MAC,IP,IPv6\nM1,fd00::1,fd00::2", want: `"IP" and "IPv6"`},
@@ -218,8 +223,8 @@ func FuzzRead(f *testing.F) {
 // However a spreadsheet saves a table, the same machines are read.
 func TestAnySpreadsheet(t *testing.T) {
 	encodings := []encoding.Encoding{
-		unicode.UTF8, unicode.UTF8BOM, charmap.Windows1252,
-		unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		unicode.UTF8, unicode.UTF8BOM,
+		unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		order := rapid.Permutation([]int{0, 1, 2, 3, 4}).Draw(t, "order of columns")

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam/plaintext"
@@ -168,11 +169,12 @@ func cellAt(cells []string, column int) string {
 }
 
 func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
+	e := entry{Row: row, macText: cellAt(cells, s.mac[0])}
 	if len(s.name) > 0 {
 		name := strings.Join(strings.Fields(cellAt(cells, s.name[0])), " ")
-		row.Name = plaintext.Shorten(plaintext.Line(name), macreserved.MaxNameLength)
+		e.Name = plaintext.Shorten(plaintext.Line(name), macreserved.MaxNameLength)
+		e.isNameGarbled = !utf8.ValidString(name)
 	}
-	e := entry{Row: row, macText: cellAt(cells, s.mac[0])}
 	// A separator in a cell without quotes moves the later cells into the wrong columns.
 	if len(cells) > len(s.titles) && slices.ContainsFunc(cells[len(s.titles):], func(cell string) bool { return !isBlank(cell) }) {
 		e.fault = "it has more cells than the header; put each cell that contains the separator in quotes"

@@ -13,9 +13,10 @@ import (
 )
 
 // splitWords cuts text at every character that can stand beside an address. Invisible ones come from web pages.
+// A byte that is no UTF-8 may be the no-break space of another encoding.
 func splitWords(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune(`,;|=()[]{}<>"'`, r) || unicode.Is(unicode.Cf, r)
+		return unicode.IsSpace(r) || strings.ContainsRune(`,;|=()[]{}<>"'`, r) || unicode.Is(unicode.Cf, r) || r == unicode.ReplacementChar
 	})
 }
 

@@ -42,8 +42,8 @@ then apply it.
 
 The list can be an export of RVTools (the sheet vNetwork), PowerShell, NetBox or a
 DHCP server, or your own spreadsheet saved as CSV. Its cells may be separated by
-commas, semicolons or tabs, in UTF-8, UTF-16 or Windows-1252. import finds the
-columns by their titles, such as "MAC address" and "IP address".
+commas, semicolons or tabs, in UTF-8, or in UTF-16 with a byte order mark. import
+finds the columns by their titles, such as "MAC address" and "IP address".
 
 In a file without a header, such as the configuration of dnsmasq or the output of
 "ip neigh", each line needs one MAC address and at most one IPv4 address. Entries of

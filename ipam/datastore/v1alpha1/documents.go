@@ -15,9 +15,9 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	sigsyaml "sigs.k8s.io/yaml"
-
-	"github.com/allod/allod/internal/text/charset"
 )
 
 // document is one value of a manifest.
@@ -34,16 +34,19 @@ const byteOrderMark = "\ufeff"
 // joinedFilesMessage explains a byte order mark inside a line.
 const joinedFilesMessage = "a byte order mark inside a line: two files were joined here; put a line break between them"
 
-// toUTF8 converts UTF-16 to UTF-8 and removes the byte order mark. If the result is not valid UTF-8, the
-// error names the line.
+// toUTF8 removes a byte order mark, and converts the text to UTF-8 if the mark is that of UTF-16. If the result
+// is no text in UTF-8, the error names the line.
 func toUTF8(data []byte) ([]byte, error) {
-	text, err := charset.ToUTF8(data)
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	if err != nil {
 		return nil, fmt.Errorf("manifest: %w; save the file as UTF-8", err)
 	}
 	for rest, line := text, 1; len(rest) > 0; line++ {
 		var lineText []byte
 		lineText, rest, _ = bytes.Cut(rest, []byte("\n"))
+		if bytes.IndexByte(lineText, 0) >= 0 {
+			return nil, fmt.Errorf("line %d: a zero byte, as in UTF-16 without a byte order mark; save the file as UTF-8", line)
+		}
 		if !utf8.Valid(lineText) {
 			return nil, fmt.Errorf("line %d: a character that is not UTF-8; save the file as UTF-8", line)
 		}

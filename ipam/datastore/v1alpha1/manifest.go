@@ -60,8 +60,8 @@ func (o *IPAMConfiguration) objectMeta() *metav1.ObjectMeta { return &o.ObjectMe
 
 // DecodeManifest reads a manifest strictly and validates each object. The manifest may have
 // YAML documents, several JSON values, and lists of objects such as those from kubectl, in
-// UTF-8 or UTF-16. Empty documents and the status of an object are ignored. The ranges and
-// addresses of a reservation become CIDRs. YAML must pass [CheckYAML].
+// UTF-8, or in UTF-16 with a byte order mark. Empty documents and the status of an object are
+// ignored. The ranges and addresses of a reservation become CIDRs. YAML must pass [CheckYAML].
 //
 // The error joins all errors; each begins with its line and names the field. After an error no
 // object is returned.
