@@ -50,7 +50,7 @@ func PrivateKeyOf(b [KeySize]byte) PrivateKey {
 
 // ParsePrivateKey parses the output of "wg genkey". The error does not quote the text.
 func ParsePrivateKey(text string) (PrivateKey, error) {
-	k := PrivateKeyOf(decodeKey(strings.Trim(text, " \t\r\n\ufeff")))
+	k := PrivateKeyOf(decodeKey(strings.TrimSpace(text)))
 	if k.IsZero() {
 		return k, errors.New("want one line with 32 random bytes in base64")
 	}

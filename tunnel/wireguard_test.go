@@ -121,7 +121,7 @@ func TestPrivateKeyIsNeverPrinted(t *testing.T) {
 }
 
 func FuzzPrivateKey(f *testing.F) {
-	for _, text := range []string{"", "\ufeff" + strings.Repeat("B", 42) + "A=\r\n", strings.Repeat("A", 43) + "=", "QUJD"} {
+	for _, text := range []string{"", strings.Repeat("B", 42) + "A=\r\n", strings.Repeat("A", 43) + "=", "QUJD"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -50,7 +50,7 @@ type Env struct {
 // ParseEnv parses subnet.env.
 func ParseEnv(text []byte) (Env, error) {
 	values := map[string]string{}
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
+	for line := range strings.Lines(string(text)) {
 		key, value, _ := strings.Cut(line, "=")
 		values[strings.TrimSpace(key)] = strings.Trim(value, "\"' \t\r\n")
 	}

@@ -42,7 +42,7 @@ func ParseLease(name string, content []byte) (l Lease, ok bool) {
 		return Lease{}, false
 	}
 	l = Lease{Addr: addr}
-	fields := strings.Fields(strings.TrimPrefix(string(content), "\ufeff"))
+	fields := strings.Fields(string(content))
 	if len(fields) == 1 { // the old form has only the container ID
 		fields = append(fields, firstInterface)
 	}

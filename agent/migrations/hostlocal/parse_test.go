@@ -122,7 +122,7 @@ var leaseFiles = []struct{ name, content, want string }{
 	{"10.1.0.2", "c1\r\nnet1", "c1 net1"},
 	{"10.1.0.2", "c1\r\nnet1\n", "c1 net1"},
 	{"10.1.0.2", "c1", "c1 eth0"},
-	{"fd00::2", "\ufeffc1\nnet1\n", "c1 net1"},
+	{"fd00::2", "c1\nnet1\n", "c1 net1"},
 	{"10.1.0.2", "", " "},
 	{"10.1.0.2", "\x00\x00\x00", " "},
 	{"10.1.0.2", "../../etc/passwd\r\neth0", " "},

@@ -25,7 +25,7 @@ func TestKeepKey(t *testing.T) {
 		problem string
 	}{
 		"the file wins":          {file(text + "\n"), ofFile, ""},
-		"a file from an editor":  {file("\ufeff" + text + " \r\n\r\n"), ofFile, ""},
+		"trailing white space":   {file(text + " \r\n\r\n"), ofFile, ""},
 		"a lost folder":          {func(path string) error { return os.Remove(filepath.Dir(path)) }, ofLink, ""},
 		"an empty file":          {file(""), ofLink, "32 random bytes"},
 		"two keys":               {file(text + "\n" + text), ofLink, "32 random bytes"},
