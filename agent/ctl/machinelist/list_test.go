@@ -64,7 +64,7 @@ var tables = []readCase{
 	{name: "titles above the header", file: "sep=;\nIP plan;2027\n#TYPE x\n\n#;IP-Adresse;MAC-Adresse\n1;@31;M1\n;;\n2;@32;", want: "M1 @31 / skipped 8"},
 	{name: "empty cells between tabs", file: "Name\tNote\tMAC\tIP\tGateway\n\t\tM1\t\t@1\nweb\t\tM2\t@32/24\t@1", want: "web M2 @32 / skipped 2"},
 	{name: "spaces around quotes", file: `Name; MAC; IP` + "\n" + `"a; b"; "M1"; " @31/255.255.255.0 "`, want: "a; b M1 @31"},
-	{name: "a stray quote", file: "Name,MAC,IP\n19\" rack,=\"005056AABB01\",\u200b@31\u00a0", want: `19" rack M1 @31`},
+	{name: "quotes in a title and a name", file: "The 19\" racks\nName,MAC,IP\n\"19\"\" rack\",005056AABB01,\u200b@31\u00a0", want: `19" rack M1 @31`},
 	{
 		name: "Windows-1252", file: "Name;MAC;IP;Stra\xdfe\nB\xfcro;M1;@31;\nweb;M2\xa0;\xa0@32;S\xfcd\nK\xfcche;M3;@33 @330;",
 		want: "B\ufffdro M1 @31 / web M2 @32 / K\ufffdche M3 @33 / doubtful 2 / doubtful 4 / doubtful 4",
@@ -146,7 +146,8 @@ var refusals = []readCase{
 	{name: "PowerShell's arrays", file: "MacAddress,IPAddresses\nM1,System.String[]", want: "-join"},
 	{name: "an open quote", file: "title\nName,MAC,IP\ndb,M1,@31\n\"web,M2,@32\nmail,M3,@33", want: "line 4:"},
 	{name: "ditto marks", file: "MAC,IP,Note\nM1,@31,\"\nM2,@32,\"\nM3,@33,", want: "line 2:"},
-	{name: "two odd quotes", file: "MAC,IP,Note\nM1,@31,19\" rack\nM2,@32,\"old\" box\nM3,@33,", want: "line 3:"},
+	{name: "a bare quote", file: "title\nMAC,IP,Note\nM1,\"@31\n@32\",19\" rack\nM3,@33,", want: "line 4: a cell has a quote"},
+	{name: "text behind a quote", file: "MAC,IP,Note\nM1,@31,\nM2,@32,\"old\" box\nM3,@33,", want: "line 3:"},
 	{name: "a line with a gateway", file: "M1 @31\nM2 @32 @1\nM3 @33 @1", want: "line 3 has several"},
 	{name: "one IP twice", file: "VM,MAC,IP\ndb,M1,@31\nweb,M2,@31\nmail,M3,@31", want: `M1 in line 2 ("db"), and M3 in line 4 ("mail")`},
 	{name: "five IPs", file: "MAC,IP\nM1,@1 @2 @3\nM1,@4 @5", want: "M1 in line 2 has 5 IPs"},

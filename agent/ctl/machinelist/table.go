@@ -25,9 +25,9 @@ type table struct {
 	linesAbove int
 }
 
-func (t table) newReader(allowsStrayQuotes bool) *csv.Reader {
+func (t table) newReader() *csv.Reader {
 	r := csv.NewReader(strings.NewReader(t.text))
-	r.Comma, r.FieldsPerRecord, r.LazyQuotes = t.separator, -1, allowsStrayQuotes
+	r.Comma, r.FieldsPerRecord = t.separator, -1
 	r.TrimLeadingSpace = t.separator != '\t' // It would take an empty cell's tab for a space.
 	return r
 }
@@ -37,7 +37,8 @@ func findTable(text string, o Options) (best table, exists bool) {
 	top := cutAtFirstMachine(text)
 	bestKinds := 0
 	for _, separator := range ",;\t" {
-		r := table{text: top, separator: separator}.newReader(true)
+		r := table{text: top, separator: separator}.newReader()
+		r.LazyQuotes = true // The lines above the header are free text.
 		for bestKinds < 2 {
 			start := r.InputOffset()
 			cells, err := r.Read()
@@ -76,21 +77,22 @@ func canBeHeader(cells []string) bool {
 
 func isBlank(cell string) bool { return strings.TrimSpace(cell) == "" }
 
-// read returns the rows of the table, and the titles of the columns that their addresses come from.
-func (t table) read(o Options) (entries []entry, titles []string, err error) {
-	// A stray quote, as in 19" rack, is harmless. A quote that is never closed swallows rows, and only a strict reader sees that.
-	entries, titles, err = t.readRows(t.newReader(false), o)
-	if errors.Is(err, csv.ErrBareQuote) {
-		entries, titles, err = t.readRows(t.newReader(true), o)
+// explainQuotes turns an error of the CSV reader, which refuses only quotes, into advice.
+func (t table) explainQuotes(err error) error {
+	parseErr, ok := errors.AsType[*csv.ParseError](err)
+	switch {
+	case !ok:
+		return err
+	case errors.Is(err, csv.ErrBareQuote):
+		return fmt.Errorf(`line %d: a cell has a quote, but does not begin with one; remove the quote, or write the cell like "19"" rack"`, t.linesAbove+parseErr.Line)
 	}
-	if parseErr := new(csv.ParseError); errors.As(err, &parseErr) {
-		return nil, nil, fmt.Errorf("line %d: a cell begins with a quote, but does not end with one; correct the quotes", t.linesAbove+parseErr.StartLine)
-	}
-	return entries, titles, err
+	return fmt.Errorf("line %d: a cell begins with a quote, but does not end with one; correct the quotes", t.linesAbove+parseErr.StartLine)
 }
 
-// readRows reads all sections. A file that was joined from several exports has a header for each.
-func (t table) readRows(r *csv.Reader, o Options) (entries []entry, titles []string, _ error) {
+// read returns the rows of the table, and the titles of the columns that their addresses come from. A file that was
+// joined from several exports has a header for each.
+func (t table) read(o Options) (entries []entry, titles []string, _ error) {
+	r := t.newReader() // A reader with LazyQuotes would let an open quote swallow all later rows.
 	var sections []*section
 	for {
 		cells, err := r.Read()
@@ -98,7 +100,7 @@ func (t table) readRows(r *csv.Reader, o Options) (entries []entry, titles []str
 			break
 		}
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, t.explainQuotes(err)
 		}
 		if !slices.ContainsFunc(cells, func(cell string) bool { return !isBlank(cell) }) {
 			continue
