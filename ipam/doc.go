@@ -30,7 +30,7 @@
 // and results. All other names may change.
 //
 // Some types are aliases of internal ones. To see their fields, ask go doc for the right side of the alias, as in
-// "go doc search.ExhaustedError". The types of cni/agentapi are in internal/cni/agentapi.
+// "go doc search.ExhaustedError".
 //
 // To build against a clone of the repository, run
 //

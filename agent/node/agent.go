@@ -31,6 +31,7 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
@@ -319,8 +320,8 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 
 // connectRuntimes returns a client for the container runtime at each socket. The sockets need not exist yet.
 func connectRuntimes(sockets []string) (runtimes []sweep.Source, err error) {
-	for _, socket := range sockets {
-		runtime, err := sweep.NewRuntime(socket)
+	for _, path := range sockets {
+		runtime, err := sweep.NewRuntime(path)
 		if err != nil {
 			return nil, err
 		}
@@ -375,7 +376,7 @@ func (a *Agent) lockHost(ctx context.Context) (leave func(), err error) {
 
 // Run serves until ctx ends. Then it finishes the requests in flight and returns nil.
 func (a *Agent) Run(ctx context.Context) error {
-	plugin, err := agentapi.Listen(a.settings.Socket)
+	plugin, err := socket.Listen(a.settings.Socket)
 	if err != nil {
 		return err
 	}
@@ -387,7 +388,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer web.Close()
 	var webhook net.Listener
 	if a.devices != nil {
-		if webhook, err = agentapi.Listen(a.settings.DRANETSocket); err != nil {
+		if webhook, err = socket.Listen(a.settings.DRANETSocket); err != nil {
 			return fmt.Errorf("dranet-socket: %w", err)
 		}
 		defer webhook.Close()
@@ -401,14 +402,14 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.reporter.Run, a.prober.Run, a.enforcer.Run, a.installPendingNetwork,
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
-			return agentapi.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)
+			return socket.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)
 		},
 		func(ctx context.Context) error { return a.newHTTPServer().Serve(ctx, web) },
 	) {
 		g.Go(func() error { return part(ctx) })
 	}
 	if a.devices != nil {
-		g.Go(func() error { return agentapi.ServeHandler(ctx, webhook, dranet.NewHandler(a.devices), a.log) })
+		g.Go(func() error { return socket.ServeHandler(ctx, webhook, dranet.NewHandler(a.devices), a.log) })
 	}
 	if a.token != nil {
 		g.Go(func() error { return a.token.Run(ctx) })

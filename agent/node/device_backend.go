@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
+	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
@@ -105,7 +106,7 @@ func (d *deviceBackend) allocateAddresses(ctx context.Context, a dranet.Allocati
 			return nil, fmt.Errorf("an earlier release must complete first: %w", err)
 		}
 		if !wasQueued {
-			d.answers.add(answer, agentapi.AcceptedAt(ctx))
+			d.answers.add(answer, socket.AcceptedAt(ctx))
 			return prefixes, nil
 		}
 	}

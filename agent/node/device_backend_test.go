@@ -20,6 +20,7 @@ import (
 
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -186,8 +187,8 @@ func TestRequestsOfOneClaimTakeTurns(t *testing.T) {
 
 // acceptInOrder returns the contexts of requests whose connections were accepted one after the other.
 func acceptInOrder(t *testing.T, count int) (all []context.Context) {
-	socket := filepath.Join(t.TempDir(), "s")
-	l, err := agentapi.Listen(socket)
+	path := filepath.Join(t.TempDir(), "s")
+	l, err := socket.Listen(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,12 +197,12 @@ func acceptInOrder(t *testing.T, count int) (all []context.Context) {
 	var server sync.WaitGroup
 	server.Go(func() {
 		note := func(_ http.ResponseWriter, r *http.Request) { accepted <- context.WithoutCancel(r.Context()) }
-		_ = agentapi.ServeHandler(ctx, l, http.HandlerFunc(note), slog.New(slog.DiscardHandler))
+		_ = socket.ServeHandler(ctx, l, http.HandlerFunc(note), slog.New(slog.DiscardHandler))
 	})
 	defer server.Wait()
 	defer cancel()
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", socket)
+		return new(net.Dialer).DialContext(ctx, "unix", path)
 	}
 	for range count {
 		reply, err := (&http.Client{Transport: &http.Transport{DialContext: dial}}).Get("http://agent.invalid")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/node/dranet"
+	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
@@ -46,7 +47,7 @@ func (d *deviceBackend) Release(ctx context.Context, r dranet.Release) error {
 		return err
 	}
 	defer leave()
-	r.Addrs = d.answers.dropAnsweredLater(r, agentapi.AcceptedAt(ctx))
+	r.Addrs = d.answers.dropAnsweredLater(r, socket.AcceptedAt(ctx))
 	releaseCtx, cancelRelease := context.WithTimeout(ctx, delTimeout)
 	defer cancelRelease()
 	why := d.releaseNow(releaseCtx, r)

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // agentName is the file name of the agent, in the directory of allod.

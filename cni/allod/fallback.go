@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // delTimeout limits the agent's time for a DEL. After that, direct mode serves the DEL.

@@ -11,9 +11,9 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 var version string // set by -ldflags "-X main.version=…"

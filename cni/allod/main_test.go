@@ -21,6 +21,7 @@ import (
 	"github.com/containernetworking/cni/pkg/types"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/cni/agentapi"
 )
 
@@ -130,21 +131,21 @@ func (r *recorder) Status(context.Context, agentapi.StatusRequest) error   { ret
 // serveAgent serves b on a socket until the test ends.
 func serveAgent(t *testing.T, b agentapi.Backend) string {
 	t.Helper()
-	socket := filepath.Join(t.TempDir(), "agent.sock")
-	l, err := net.Listen("unix", socket)
+	path := filepath.Join(t.TempDir(), "agent.sock")
+	l, err := net.Listen("unix", path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- agentapi.Serve(ctx, l, b, slog.New(slog.DiscardHandler)) }()
+	go func() { done <- socket.Serve(ctx, l, b, slog.New(slog.DiscardHandler)) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
 	})
-	return socket
+	return path
 }
 
 func TestVersionTouchesNothing(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // BesideCluster returns the backend for configuration c. Normally that is cluster, the backend for a

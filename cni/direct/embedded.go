@@ -16,12 +16,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

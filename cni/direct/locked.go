@@ -9,10 +9,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // drainTimeout limits the time that a request spends on queued DELs.

@@ -11,9 +11,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // Queue has the methods of delqueue.Queue that Later and First call.

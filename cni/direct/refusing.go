@@ -6,7 +6,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // Refusing is the backend of a node without a store or without a credential for the store. It

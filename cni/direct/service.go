@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

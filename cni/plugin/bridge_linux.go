@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/linkaddr"
-	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam/datastore/filelock"
 )
 

@@ -8,7 +8,7 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // addAndResizeGateway only calls add, because the plugin runs only on Linux.

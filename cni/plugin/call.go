@@ -14,7 +14,7 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 	"github.com/containernetworking/cni/pkg/version"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/internal/text/input"
 )

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"net/netip"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/host/hostpaths"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/containernetworking/cni/pkg/utils"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // gcKeys are the keys of the list of valid attachments: the CNI specification and its

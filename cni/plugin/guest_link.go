@@ -6,8 +6,8 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // deleteGuestLink deletes the veth that ptp would leave in a launcher at its DEL. KubeVirt's bridge binding renames the

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // The null device is no namespace, so each attempt ends in a warning.

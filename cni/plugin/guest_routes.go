@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // launcherPrefix starts the name of every pod in which KubeVirt runs a VM.

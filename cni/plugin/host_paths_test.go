@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/host/hostpaths"
 )
 

@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // A network without ipam.routes gives a default route for each family, unless the interface's user has one already. A second

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 func TestDefaultRoutesOfAResult(t *testing.T) {

@@ -5,8 +5,8 @@ package plugin
 import (
 	"log/slog"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // silenceTarget keeps the target of a live migration from taking the traffic of its guest, which still runs on another

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // Any other pod would lose its network. The namespace does not exist, so each attempt ends in a warning.

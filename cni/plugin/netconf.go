@@ -14,7 +14,7 @@ import (
 
 	"github.com/containernetworking/cni/pkg/utils"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // strictness selects the treatment of invalid fields.

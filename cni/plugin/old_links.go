@@ -9,8 +9,8 @@ import (
 	"io/fs"
 	"log/slog"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

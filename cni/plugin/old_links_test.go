@@ -12,7 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // agentWithOldLink gives an address once the request has an answer for its link.

@@ -23,8 +23,8 @@ import (
 	"github.com/containernetworking/cni/pkg/types"
 	"github.com/containernetworking/cni/pkg/version"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 	"github.com/allod/allod/ipam/plaintext"
 )
 

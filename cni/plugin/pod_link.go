@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // The limits of an ADD's one wait for its link.

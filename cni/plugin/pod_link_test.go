@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/internal/cni/agentapi"
 )
 
 // modelLink is a link on a LAN where other machines have the addresses taken. It notes what is done with it.

@@ -2,7 +2,7 @@
 
 package plugin
 
-import "github.com/allod/allod/internal/cni/agentapi"
+import "github.com/allod/allod/cni/agentapi"
 
 // PreviewAdd returns the request that an ADD would send if conf were its stdin and the runtime passed no
 // CNI_ARGS. The caller fills in the container, the interface and the pod. The error is the one with

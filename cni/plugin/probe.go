@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 func TestMainPluginImpliesTheProbe(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // ErrUnread ends the context of an ADD if the reader of the answer is gone: the runtime

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // buildAddRequest returns the request of an ADD: one address of each configured family, or

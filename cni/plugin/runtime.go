@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // A runtime can request addresses for one pod in three places, by the conventions of CNI:

@@ -95,18 +95,17 @@ var layers = []layer{
 	{pkg: "gc/audit", own: append([]string{"internal/text/steps", "internal/text/subject", "internal/rules/admission", "internal/rules/macreserved", "internal/rules/permit", "internal/records/rebuilt", "internal/records/usage", "internal/records/withheld", "ipam", "ipam/plaintext", "gc", "gc/internal/owner", "gc/kubefacts", "gc/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
 	{pkg: "gc/kubefacts", own: append([]string{"internal/kubeobjects/guest", "internal/rules/kept", "internal/kubeobjects/nodestatus", "internal/kubeobjects/podstatus", "internal/records/rebuilt", "gc", "gc/internal/owner", "gc/kubewatch", "ipam/datastore/v1alpha1", "internal/kubeobjects/staticpod", "ipam", "ipam/multus", "ipam/wake", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
-	{pkg: "internal/cni/agentapi"},
-	{pkg: "internal/cni/addsteps", own: append([]string{"internal/cni/agentapi", "internal/records/rebuilt", "internal/text/refusal", "ipam"}, domain...)},
-	{pkg: "cni/agentapi", own: []string{"internal/cni/agentapi"}},
+	{pkg: "cni/agentapi"},
+	{pkg: "internal/cni/addsteps", own: append([]string{"cni/agentapi", "internal/records/rebuilt", "internal/text/refusal", "ipam"}, domain...)},
 	{pkg: "cni/internal/rtnl", libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
 	{pkg: "cni/linkaddr", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "go4.org/netipx", "golang.org/x/sys/unix"}},
 	{pkg: "cni/internal/probe", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
-	{pkg: "cni/plugin", own: []string{"internal/cni/agentapi", "cni/internal/probe", "cni/linkaddr", "internal/host/hostpaths", "internal/text/input", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
-	{pkg: "cni/direct/delqueue", own: []string{"internal/cni/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct/journal", own: []string{"internal/cni/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
+	{pkg: "cni/plugin", own: []string{"cni/agentapi", "cni/internal/probe", "cni/linkaddr", "internal/host/hostpaths", "internal/text/input", "ipam/datastore/filelock", "ipam/plaintext"}, libs: []string{"github.com/containernetworking/cni/...", "go4.org/netipx"}},
+	{pkg: "cni/direct/delqueue", own: []string{"cni/agentapi", "ipam", "ipam/backoff", "ipam/datastore", "ipam/datastore/filelock", "ipam/wake"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
+	{pkg: "cni/direct/journal", own: []string{"cni/agentapi", "ipam", "ipam/block", "ipam/plaintext"}},
 	{pkg: "cni/direct/containers", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"internal/cni/addsteps", "internal/records/usage", "internal/cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "internal/records/rebuilt", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
-	{pkg: "cni/allod", own: []string{"internal/cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
+	{pkg: "cni/direct", own: append([]string{"internal/cni/addsteps", "internal/records/usage", "cni/agentapi", "cni/direct/containers", "cni/direct/delqueue", "cni/direct/journal", "cni/linkaddr", "cni/plugin", "internal/records/rebuilt", "ipam", "ipam/datastore/boltstore", "ipam/datastore/filelock", "ipam/datastore/kv", "ipam/plaintext"}, domain...)},
+	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
 	{pkg: "tunnel/tunneltest", own: append([]string{"tunnel"}, domain...)},
@@ -133,7 +132,7 @@ var core = []string{
 }
 
 // testOwn are the additional permitted imports of tests below cni and ipam.
-var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "test/fixture", "test/reference"}
+var testOwn = []string{"internal/...", "ipam/...", "cni/...", "gc/...", "tunnel/...", "vmipam", "agent/node/socket", "test/fixture", "test/reference"}
 
 // soleImporter has the packages that only one other package may import. The commands for a cluster must not
 // come to depend on the parts that need a Linux host.

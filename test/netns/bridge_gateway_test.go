@@ -19,6 +19,7 @@ import (
 	. "github.com/onsi/gomega"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/linkaddr"
 	"github.com/allod/allod/test/fixture"
@@ -44,7 +45,7 @@ func (r *rig) serveReplies(l lan, replies ...agentapi.AddReply) object {
 	GinkgoHelper()
 	listener, err := net.Listen("unix", filepath.Join(r.dir, "agent.sock"))
 	Expect(err).NotTo(HaveOccurred())
-	server := &http.Server{Handler: agentapi.Handler(&scriptedAgent{replies: replies})}
+	server := &http.Server{Handler: socket.Handler(&scriptedAgent{replies: replies})}
 	go func() { _ = server.Serve(listener) }()
 	DeferCleanup(server.Close)
 	return fixture.Merge(l.ipam(), object{"datastore": object{"type": "kubernetes"}})

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 const (

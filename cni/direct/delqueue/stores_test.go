@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // A store reports success for a sandbox that it does not know, so the wrong store would drop the DEL (INV-3).

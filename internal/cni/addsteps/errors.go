@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 func TestRoutingReachesTheLibrary(t *testing.T) {

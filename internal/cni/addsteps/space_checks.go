@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -2,7 +2,7 @@
 
 //go:build linux
 
-package agentapi
+package socket
 
 import (
 	"context"

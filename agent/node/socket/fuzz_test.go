@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package agentapi
+package socket
 
 import (
 	"bytes"
@@ -9,12 +9,12 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	protocol "github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // FuzzRequest: for any body, the backend gets valid requests only.
 func FuzzRequest(f *testing.F) {
-	paths := []string{protocol.PathAdd, protocol.PathCheck, protocol.PathDel, protocol.PathGC, protocol.PathStatus}
+	paths := []string{agentapi.PathAdd, agentapi.PathCheck, agentapi.PathDel, agentapi.PathGC, agentapi.PathStatus}
 	for i, body := range []string{
 		`{"network":"n","containerID":"c","ifName":"eth0","num4":1,"pod":{"namespace":"a","name":"b","uid":"c"}}`,
 		`{"network":"n","containerID":"c","ifName":"eth0","addrs":["10.0.0.1","fd00::1%eth0"]}`,
@@ -27,7 +27,7 @@ func FuzzRequest(f *testing.F) {
 	f.Add(uint8(3), []byte(`{"network":"n","valid":null}`))
 	f.Fuzz(func(t *testing.T, which uint8, body []byte) {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, paths[int(which)%len(paths)], bytes.NewReader(body))
-		r.Header.Set("Content-Type", protocol.ContentType)
+		r.Header.Set("Content-Type", agentapi.ContentType)
 		w := httptest.NewRecorder()
 		Handler(strictBackend{t}).ServeHTTP(w, r)
 		if w.Code != http.StatusOK && w.Code != http.StatusBadRequest {
@@ -39,13 +39,13 @@ func FuzzRequest(f *testing.F) {
 // strictBackend fails the test if it gets an invalid request.
 type strictBackend struct{ t *testing.T }
 
-func (b strictBackend) attachment(a Attachment) {
+func (b strictBackend) attachment(a agentapi.Attachment) {
 	if a.Network == "" || a.ContainerID == "" || a.IfName == "" {
 		b.t.Errorf("incomplete attachment %+v", a)
 	}
 }
 
-func (b strictBackend) Add(_ context.Context, r AddRequest) (AddReply, error) {
+func (b strictBackend) Add(_ context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
 	b.attachment(r.Attachment)
 	n := 0
 	for _, a := range r.Addrs {
@@ -57,10 +57,10 @@ func (b strictBackend) Add(_ context.Context, r AddRequest) (AddReply, error) {
 	if r.Num4 < 0 || r.Num6 < 0 || r.Num4+r.Num6 < 1 || n != 0 && n != r.Num4+r.Num6 {
 		b.t.Errorf("asks for %d and %d with %d static", r.Num4, r.Num6, n)
 	}
-	return AddReply{}, nil
+	return agentapi.AddReply{}, nil
 }
 
-func (b strictBackend) Check(_ context.Context, r CheckRequest) error {
+func (b strictBackend) Check(_ context.Context, r agentapi.CheckRequest) error {
 	b.attachment(r.Attachment)
 	if len(r.Addrs) == 0 {
 		b.t.Error("nothing to check")
@@ -68,12 +68,12 @@ func (b strictBackend) Check(_ context.Context, r CheckRequest) error {
 	return nil
 }
 
-func (b strictBackend) Del(_ context.Context, r DelRequest) error {
+func (b strictBackend) Del(_ context.Context, r agentapi.DelRequest) error {
 	b.attachment(r.Attachment)
 	return nil
 }
 
-func (b strictBackend) GC(_ context.Context, r GCRequest) error {
+func (b strictBackend) GC(_ context.Context, r agentapi.GCRequest) error {
 	if r.Network == "" || r.Valid == nil {
 		b.t.Errorf("unknown list: %+v", r)
 	}
@@ -83,4 +83,4 @@ func (b strictBackend) GC(_ context.Context, r GCRequest) error {
 	return nil
 }
 
-func (b strictBackend) Status(context.Context, StatusRequest) error { return nil }
+func (b strictBackend) Status(context.Context, agentapi.StatusRequest) error { return nil }

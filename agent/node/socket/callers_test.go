@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package agentapi
+package socket
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	protocol "github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -129,7 +129,7 @@ func TestHundredsAtOnce(t *testing.T) {
 	errs := make(chan error, n)
 	for i := range n {
 		go func() {
-			errs <- c.Del(t.Context(), DelRequest{Attachment: Attachment{Network: "n", ContainerID: fmt.Sprint(i), IfName: "eth0"}})
+			errs <- c.Del(t.Context(), agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "n", ContainerID: fmt.Sprint(i), IfName: "eth0"}})
 		}()
 	}
 	for range n {
@@ -145,7 +145,7 @@ type crowd struct {
 	arrived *sync.WaitGroup
 }
 
-func (c *crowd) Del(context.Context, DelRequest) error {
+func (c *crowd) Del(context.Context, agentapi.DelRequest) error {
 	c.arrived.Done()
 	c.arrived.Wait()
 	return nil
@@ -180,7 +180,7 @@ func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe"} }
 func TestOnlyTheArrivalOfARequestIsLimited(t *testing.T) {
 	const whole = `{"network":"n","containerID":"c","ifName":"eth0"}`
 	header := func(length int) string {
-		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: agent\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", protocol.PathDel, protocol.ContentType, length)
+		return fmt.Sprintf("POST %s HTTP/1.1\r\nHost: agent\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", agentapi.PathDel, agentapi.ContentType, length)
 	}
 	for name, tt := range map[string]struct {
 		sent string
@@ -216,9 +216,9 @@ func TestOnlyTheArrivalOfARequestIsLimited(t *testing.T) {
 }
 
 // slow is a Backend whose Del takes an hour.
-type slow struct{ Backend }
+type slow struct{ agentapi.Backend }
 
-func (slow) Del(ctx context.Context, _ DelRequest) error {
+func (slow) Del(ctx context.Context, _ agentapi.DelRequest) error {
 	select {
 	case <-time.After(time.Hour):
 		return nil

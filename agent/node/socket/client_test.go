@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package agentapi
+package socket
 
 import (
 	"context"
@@ -18,28 +18,32 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	protocol "github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // recorder is a Backend that records the last request and returns a fixed reply.
 type recorder struct {
 	got   any
-	reply AddReply
+	reply agentapi.AddReply
 	err   error
 }
 
-func (r *recorder) Add(_ context.Context, q AddRequest) (AddReply, error) {
+func (r *recorder) Add(_ context.Context, q agentapi.AddRequest) (agentapi.AddReply, error) {
 	r.got = q
 	return r.reply, r.err
 }
-func (r *recorder) Check(_ context.Context, q CheckRequest) error   { r.got = q; return r.err }
-func (r *recorder) Del(_ context.Context, q DelRequest) error       { r.got = q; return r.err }
-func (r *recorder) GC(_ context.Context, q GCRequest) error         { r.got = q; return r.err }
-func (r *recorder) Status(_ context.Context, q StatusRequest) error { r.got = q; return r.err }
+
+func (r *recorder) Check(_ context.Context, q agentapi.CheckRequest) error { r.got = q; return r.err }
+
+func (r *recorder) Del(_ context.Context, q agentapi.DelRequest) error { r.got = q; return r.err }
+
+func (r *recorder) GC(_ context.Context, q agentapi.GCRequest) error { r.got = q; return r.err }
+
+func (r *recorder) Status(_ context.Context, q agentapi.StatusRequest) error { r.got = q; return r.err }
 
 var (
-	eth0    = Attachment{Network: "k8s-pod-network", ContainerID: "3f9c", IfName: "eth0"}
-	web0    = Pod{Namespace: "shop", Name: "web-0", UID: "95f1"}
+	eth0    = agentapi.Attachment{Network: "k8s-pod-network", ContainerID: "3f9c", IfName: "eth0"}
+	web0    = agentapi.Pod{Namespace: "shop", Name: "web-0", UID: "95f1"}
 	compare = cmp.Options{cmp.Comparer(func(a, b netip.Addr) bool { return a == b }), cmp.Comparer(func(a, b netip.Prefix) bool { return a == b })}
 )
 
@@ -55,7 +59,7 @@ func listen(t *testing.T) net.Listener {
 }
 
 // serve runs Serve until the test ends, and returns a client.
-func serve(t *testing.T, b Backend) *Client {
+func serve(t *testing.T, b agentapi.Backend) *agentapi.Client {
 	t.Helper()
 	l := listen(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -67,44 +71,44 @@ func serve(t *testing.T, b Backend) *Client {
 			t.Errorf("Serve: %v", err)
 		}
 	})
-	return NewClient(l.Addr().String())
+	return agentapi.NewClient(l.Addr().String())
 }
 
 func TestEveryRequestArrivesAsSent(t *testing.T) {
 	v4, v6 := netip.MustParseAddr("10.64.0.5"), netip.MustParseAddr("fd00::5")
-	add := AddRequest{
+	add := agentapi.AddRequest{
 		Attachment: eth0, Pod: web0, Num4: 1, Num6: 1, Addrs: []netip.Addr{v4, v6},
 		Pools4: []string{"a", "10.0.0.0/8"}, Pools6: []string{"b"}, NeedGateway: true, BlockMask: true,
 	}
-	reply := AddReply{Addresses: []Address{
+	reply := agentapi.AddReply{Addresses: []agentapi.Address{
 		{Addr: v4, Block: netip.MustParsePrefix("10.64.0.0/26"), Pool: netip.MustParsePrefix("10.64.0.0/16"), Gateway: netip.MustParseAddr("10.64.0.1")},
 		{Addr: v6, Block: netip.MustParsePrefix("fd00::/122"), Pool: netip.MustParsePrefix("fd00::/64")},
 	}}
 	reply.SetFormerCIDRs(reply.Addresses[0].Pool, []netip.Prefix{netip.MustParsePrefix("10.64.0.0/17")})
-	check := CheckRequest{Attachment: eth0, Pod: web0, Addrs: []netip.Addr{v4, v6}}
-	del := DelRequest{Attachment: eth0}
-	gc := GCRequest{Network: eth0.Network, Valid: []Attachment{eth0}}
-	gcNone := GCRequest{Network: eth0.Network, Valid: []Attachment{}}
+	check := agentapi.CheckRequest{Attachment: eth0, Pod: web0, Addrs: []netip.Addr{v4, v6}}
+	del := agentapi.DelRequest{Attachment: eth0}
+	gc := agentapi.GCRequest{Network: eth0.Network, Valid: []agentapi.Attachment{eth0}}
+	gcNone := agentapi.GCRequest{Network: eth0.Network, Valid: []agentapi.Attachment{}}
 
 	for name, c := range map[string]struct {
-		call func(context.Context, Backend) error
+		call func(context.Context, agentapi.Backend) error
 		want any
 	}{
-		"add": {func(ctx context.Context, b Backend) error {
+		"add": {func(ctx context.Context, b agentapi.Backend) error {
 			got, err := b.Add(ctx, add)
 			if diff := cmp.Diff(reply, got, compare); diff != "" {
 				t.Errorf("reply (-want +got):\n%s", diff)
 			}
 			return err
 		}, add},
-		"check":             {func(ctx context.Context, b Backend) error { return b.Check(ctx, check) }, check},
-		"del without a pod": {func(ctx context.Context, b Backend) error { return b.Del(ctx, del) }, del},
-		"gc":                {func(ctx context.Context, b Backend) error { return b.GC(ctx, gc) }, gc},
-		"gc, nothing valid": {func(ctx context.Context, b Backend) error { return b.GC(ctx, gcNone) }, gcNone},
-		"status": {func(ctx context.Context, b Backend) error {
-			return b.Status(ctx, StatusRequest{Num6: 1, Pools6: []string{"v6"}, NeedGateway: true})
-		}, StatusRequest{Num6: 1, Pools6: []string{"v6"}, NeedGateway: true}},
-		"status of an older plugin": {func(ctx context.Context, b Backend) error { return b.Status(ctx, StatusRequest{}) }, StatusRequest{}},
+		"check":             {func(ctx context.Context, b agentapi.Backend) error { return b.Check(ctx, check) }, check},
+		"del without a pod": {func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, del) }, del},
+		"gc":                {func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, gc) }, gc},
+		"gc, nothing valid": {func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, gcNone) }, gcNone},
+		"status": {func(ctx context.Context, b agentapi.Backend) error {
+			return b.Status(ctx, agentapi.StatusRequest{Num6: 1, Pools6: []string{"v6"}, NeedGateway: true})
+		}, agentapi.StatusRequest{Num6: 1, Pools6: []string{"v6"}, NeedGateway: true}},
+		"status of an older plugin": {func(ctx context.Context, b agentapi.Backend) error { return b.Status(ctx, agentapi.StatusRequest{}) }, agentapi.StatusRequest{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &recorder{reply: reply}
@@ -119,21 +123,21 @@ func TestEveryRequestArrivesAsSent(t *testing.T) {
 }
 
 func TestErrorsKeepTheirCode(t *testing.T) {
-	full := &Error{Code: CodeTryAgain, Msg: "no address", Details: "pool full"}
+	full := &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "no address", Details: "pool full"}
 	for name, c := range map[string]struct {
 		err  error
-		want Error
+		want agentapi.Error
 	}{
 		"as it is":    {full, *full},
-		"wrapped":     {errorf("batch", full), Error{Code: CodeTryAgain, Msg: "batch: no address: pool full"}},
-		"deadline":    {errorf("lock", context.DeadlineExceeded), Error{Code: CodeTryAgain, Msg: "lock: context deadline exceeded"}},
-		"cancelled":   {context.Canceled, Error{Code: CodeTryAgain, Msg: "context canceled"}},
-		"unforeseen":  {errors.New("boom"), Error{Code: CodeInternal, Msg: "boom"}},
-		"not running": {&Error{Code: CodeNotAvailable, Msg: "starting"}, Error{Code: CodeNotAvailable, Msg: "starting"}},
+		"wrapped":     {errorf("batch", full), agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "batch: no address: pool full"}},
+		"deadline":    {errorf("lock", context.DeadlineExceeded), agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "lock: context deadline exceeded"}},
+		"cancelled":   {context.Canceled, agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "context canceled"}},
+		"unforeseen":  {errors.New("boom"), agentapi.Error{Code: agentapi.CodeInternal, Msg: "boom"}},
+		"not running": {&agentapi.Error{Code: agentapi.CodeNotAvailable, Msg: "starting"}, agentapi.Error{Code: agentapi.CodeNotAvailable, Msg: "starting"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := serve(t, &recorder{err: c.err}).Status(t.Context(), StatusRequest{})
-			e, ok := errors.AsType[*Error](err)
+			err := serve(t, &recorder{err: c.err}).Status(t.Context(), agentapi.StatusRequest{})
+			e, ok := errors.AsType[*agentapi.Error](err)
 			if !ok {
 				t.Fatalf("got %T %v, want *Error", err, err)
 			}
@@ -142,7 +146,7 @@ func TestErrorsKeepTheirCode(t *testing.T) {
 			}
 		})
 	}
-	if AsError(nil) != nil {
+	if agentapi.AsError(nil) != nil {
 		t.Error("AsError(nil) is an error")
 	}
 }
@@ -179,22 +183,22 @@ func TestOnlyAFailedConnectIsNotConnected(t *testing.T) {
 		"not JSON":                {peer(response("200 OK", "{]"), 1), outcome{noAnswer: true}},
 		"two values":              {peer(response("200 OK", "{}{}"), 1), outcome{noAnswer: true}},
 		"bad address":             {peer(response("200 OK", `{"addresses":[{"addr":"x"}]}`), 1), outcome{noAnswer: true}},
-		"reply too long":          {peer(response("200 OK", `{"x":"`+strings.Repeat("x", protocol.MaxReply)+`"}`), 1), outcome{noAnswer: true}},
+		"reply too long":          {peer(response("200 OK", `{"x":"`+strings.Repeat("x", agentapi.MaxReply)+`"}`), 1), outcome{noAnswer: true}},
 		"unknown verb":            {peer(response("404 Not Found", "404 page not found"), 1), outcome{noAnswer: true}},
 		"error without code":      {peer(response("500 Oh", `{"msg":"x"}`), 1), outcome{noAnswer: true}},
 		"error":                   {peer(response("422 Oh", `{"code":11,"msg":"full"}`), 1), outcome{}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := NewClient(c.socket(t)).Add(t.Context(), AddRequest{Attachment: eth0, Num4: 1})
+			_, err := agentapi.NewClient(c.socket(t)).Add(t.Context(), agentapi.AddRequest{Attachment: eth0, Num4: 1})
 			if err == nil {
 				t.Fatal("no error")
 			}
-			got := outcome{errors.Is(err, ErrNotConnected), errors.Is(err, ErrNoAnswer)}
+			got := outcome{errors.Is(err, agentapi.ErrNotConnected), errors.Is(err, agentapi.ErrNoAnswer)}
 			if got != c.want {
 				t.Errorf("got %+v, want %+v: %v", got, c.want, err)
 			}
-			if e := AsError(err); e.Code != CodeTryAgain {
-				t.Errorf("code %d, want %d: %v", e.Code, CodeTryAgain, err)
+			if e := agentapi.AsError(err); e.Code != agentapi.CodeTryAgain {
+				t.Errorf("code %d, want %d: %v", e.Code, agentapi.CodeTryAgain, err)
 			}
 		})
 	}
@@ -205,8 +209,8 @@ func TestOnlyAFailedConnectIsNotConnected(t *testing.T) {
 func TestDeadlineIsNotAFailedConnect(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	err := NewClient(filepath.Join(t.TempDir(), "none")).Status(ctx, StatusRequest{})
-	if !errors.Is(err, context.Canceled) || errors.Is(err, ErrNotConnected) {
+	err := agentapi.NewClient(filepath.Join(t.TempDir(), "none")).Status(ctx, agentapi.StatusRequest{})
+	if !errors.Is(err, context.Canceled) || errors.Is(err, agentapi.ErrNotConnected) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -247,7 +251,7 @@ func TestRequestEndsWithItsCaller(t *testing.T) {
 	c := serve(t, b)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- c.Del(ctx, DelRequest{Attachment: eth0}) }()
+	go func() { done <- c.Del(ctx, agentapi.DelRequest{Attachment: eth0}) }()
 	<-b.started
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
@@ -265,7 +269,7 @@ type waiter struct {
 	ended   chan error
 }
 
-func (w *waiter) Del(ctx context.Context, _ DelRequest) error {
+func (w *waiter) Del(ctx context.Context, _ agentapi.DelRequest) error {
 	close(w.started)
 	<-ctx.Done()
 	w.ended <- ctx.Err()
@@ -280,7 +284,9 @@ func TestServeDrains(t *testing.T) {
 	served := make(chan error, 1)
 	go func() { served <- Serve(ctx, l, b, slog.New(slog.DiscardHandler)) }()
 	called := make(chan error, 1)
-	go func() { called <- NewClient(l.Addr().String()).Del(t.Context(), DelRequest{Attachment: eth0}) }()
+	go func() {
+		called <- agentapi.NewClient(l.Addr().String()).Del(t.Context(), agentapi.DelRequest{Attachment: eth0})
+	}()
 	<-b.started
 	cancel()
 	close(b.open)
@@ -297,7 +303,7 @@ type gate struct {
 	started, open chan struct{}
 }
 
-func (g *gate) Del(ctx context.Context, _ DelRequest) error {
+func (g *gate) Del(ctx context.Context, _ agentapi.DelRequest) error {
 	close(g.started)
 	<-g.open
 	return ctx.Err()
@@ -318,33 +324,33 @@ func TestHandlerRefuses(t *testing.T) {
 		status                          int
 		message                         string
 	}{
-		"GET":                   {"GET", protocol.PathAdd, protocol.ContentType, ok, 405, "method"},
-		"no content type":       {"POST", protocol.PathAdd, "", ok, 415, "content type"},
-		"form":                  {"POST", protocol.PathAdd, "application/x-www-form-urlencoded", ok, 415, "content type"},
-		"not JSON":              {"POST", protocol.PathAdd, protocol.ContentType, "{", 400, "body"},
-		"no body":               {"POST", protocol.PathAdd, protocol.ContentType, "", 400, "body"},
-		"two values":            {"POST", protocol.PathAdd, protocol.ContentType, ok + ok, 400, "body"},
-		"too long":              {"POST", protocol.PathAdd, protocol.ContentType, strings.Repeat(" ", protocol.MaxRequest) + ok, 400, "longer"},
-		"wrong type":            {"POST", protocol.PathAdd, protocol.ContentType, `{"num4":"1"}`, 400, "num4"},
-		"no network":            {"POST", protocol.PathDel, protocol.ContentType, `{}`, 400, "network"},
-		"no container":          {"POST", protocol.PathDel, protocol.ContentType, `{"network":"n"}`, 400, "containerID"},
-		"no interface":          {"POST", protocol.PathDel, protocol.ContentType, `{"network":"n","containerID":"c"}`, 400, "ifName"},
-		"nothing asked":         {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "num4"},
-		"too many":              {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":65}`, 400, "num4"},
-		"negative":              {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"num6":-1}`, 400, "num6"},
-		"counts differ":         {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":1,"addrs":["fd00::1"]}`, 400, "addrs"},
-		"empty address":         {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":[""]}`, 400, "addrs[0]"},
-		"mapped address":        {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":["::ffff:10.0.0.1"]}`, 400, "addrs[0]"},
-		"twice":                 {"POST", protocol.PathAdd, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"addrs":["10.0.0.1","10.0.0.1"]}`, 400, "addrs[1]"},
-		"check of nothing":      {"POST", protocol.PathCheck, protocol.ContentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "addrs"},
-		"INV-2: no valid list":  {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n"}`, 400, "valid: missing"},
-		"INV-2: null list":      {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n","valid":null}`, 400, "valid: missing"},
-		"INV-2: hole in list":   {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n","valid":[{"network":"n","containerID":"c"}]}`, 400, "valid[0].ifName"},
-		"INV-2: other network":  {"POST", protocol.PathGC, protocol.ContentType, `{"network":"n","valid":[{"network":"m","containerID":"c","ifName":"eth0"}]}`, 400, "valid[0].network"},
-		"gc without a network":  {"POST", protocol.PathGC, protocol.ContentType, `{"valid":[]}`, 400, "network"},
-		"status wants a value":  {"POST", protocol.PathStatus, protocol.ContentType, ``, 400, "body"},
-		"newer peer's field":    {"POST", protocol.PathAdd, protocol.ContentType, strings.TrimSuffix(ok, "}") + `,"colour":"red"}`, 200, ""},
-		"content type's detail": {"POST", protocol.PathAdd, protocol.ContentType + "; charset=utf-8", ok, 200, ""},
+		"GET":                   {"GET", agentapi.PathAdd, agentapi.ContentType, ok, 405, "method"},
+		"no content type":       {"POST", agentapi.PathAdd, "", ok, 415, "content type"},
+		"form":                  {"POST", agentapi.PathAdd, "application/x-www-form-urlencoded", ok, 415, "content type"},
+		"not JSON":              {"POST", agentapi.PathAdd, agentapi.ContentType, "{", 400, "body"},
+		"no body":               {"POST", agentapi.PathAdd, agentapi.ContentType, "", 400, "body"},
+		"two values":            {"POST", agentapi.PathAdd, agentapi.ContentType, ok + ok, 400, "body"},
+		"too long":              {"POST", agentapi.PathAdd, agentapi.ContentType, strings.Repeat(" ", agentapi.MaxRequest) + ok, 400, "longer"},
+		"wrong type":            {"POST", agentapi.PathAdd, agentapi.ContentType, `{"num4":"1"}`, 400, "num4"},
+		"no network":            {"POST", agentapi.PathDel, agentapi.ContentType, `{}`, 400, "network"},
+		"no container":          {"POST", agentapi.PathDel, agentapi.ContentType, `{"network":"n"}`, 400, "containerID"},
+		"no interface":          {"POST", agentapi.PathDel, agentapi.ContentType, `{"network":"n","containerID":"c"}`, 400, "ifName"},
+		"nothing asked":         {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "num4"},
+		"too many":              {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":65}`, 400, "num4"},
+		"negative":              {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"num6":-1}`, 400, "num6"},
+		"counts differ":         {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":1,"addrs":["fd00::1"]}`, 400, "addrs"},
+		"empty address":         {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":[""]}`, 400, "addrs[0]"},
+		"mapped address":        {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num6":1,"addrs":["::ffff:10.0.0.1"]}`, 400, "addrs[0]"},
+		"twice":                 {"POST", agentapi.PathAdd, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0","num4":2,"addrs":["10.0.0.1","10.0.0.1"]}`, 400, "addrs[1]"},
+		"check of nothing":      {"POST", agentapi.PathCheck, agentapi.ContentType, `{"network":"n","containerID":"c","ifName":"eth0"}`, 400, "addrs"},
+		"INV-2: no valid list":  {"POST", agentapi.PathGC, agentapi.ContentType, `{"network":"n"}`, 400, "valid: missing"},
+		"INV-2: null list":      {"POST", agentapi.PathGC, agentapi.ContentType, `{"network":"n","valid":null}`, 400, "valid: missing"},
+		"INV-2: hole in list":   {"POST", agentapi.PathGC, agentapi.ContentType, `{"network":"n","valid":[{"network":"n","containerID":"c"}]}`, 400, "valid[0].ifName"},
+		"INV-2: other network":  {"POST", agentapi.PathGC, agentapi.ContentType, `{"network":"n","valid":[{"network":"m","containerID":"c","ifName":"eth0"}]}`, 400, "valid[0].network"},
+		"gc without a network":  {"POST", agentapi.PathGC, agentapi.ContentType, `{"valid":[]}`, 400, "network"},
+		"status wants a value":  {"POST", agentapi.PathStatus, agentapi.ContentType, ``, 400, "body"},
+		"newer peer's field":    {"POST", agentapi.PathAdd, agentapi.ContentType, strings.TrimSuffix(ok, "}") + `,"colour":"red"}`, 200, ""},
+		"content type's detail": {"POST", agentapi.PathAdd, agentapi.ContentType + "; charset=utf-8", ok, 200, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &recorder{}
@@ -361,8 +367,8 @@ func TestHandlerRefuses(t *testing.T) {
 			if b.got != nil {
 				t.Errorf("reached the backend: %+v", b.got)
 			}
-			var e Error
-			if err := protocol.DecodeLimited(w.Body, protocol.MaxReply, &e); err != nil || e.Code != CodeUndecodable {
+			var e agentapi.Error
+			if err := agentapi.DecodeLimited(w.Body, agentapi.MaxReply, &e); err != nil || e.Code != agentapi.CodeUndecodable {
 				t.Errorf("body %v, %+v", err, e)
 			}
 			if !strings.Contains(e.Details, c.message) {
@@ -375,7 +381,7 @@ func TestHandlerRefuses(t *testing.T) {
 // The client refuses invalid requests before it sends them, such as a GC without a list.
 func TestClientRefusesNilList(t *testing.T) {
 	b := &recorder{}
-	err := serve(t, b).GC(t.Context(), GCRequest{Network: "n"})
+	err := serve(t, b).GC(t.Context(), agentapi.GCRequest{Network: "n"})
 	if err == nil || b.got != nil {
 		t.Errorf("error %v, backend got %v", err, b.got)
 	}
@@ -383,10 +389,10 @@ func TestClientRefusesNilList(t *testing.T) {
 
 // The client accepts a reply with fields of a newer agent.
 func TestReplyFieldsUnknownAreIgnored(t *testing.T) {
-	c := NewClient(peer(response("200 OK", `{"addresses":[],"colour":"red"}`), 1)(t))
+	c := agentapi.NewClient(peer(response("200 OK", `{"addresses":[],"colour":"red"}`), 1)(t))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if _, err := c.Add(ctx, AddRequest{Attachment: eth0, Num4: 1}); err != nil {
+	if _, err := c.Add(ctx, agentapi.AddRequest{Attachment: eth0, Num4: 1}); err != nil {
 		t.Error(err)
 	}
 }

@@ -2,7 +2,7 @@
 
 //go:build linux
 
-package agentapi
+package socket
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	protocol "github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 const (
@@ -31,24 +31,24 @@ const (
 
 // Handler serves b, with one path for each verb. A request's context ends if the caller closes
 // the connection. Responses other than 200 carry an Error.
-func Handler(b Backend) http.Handler {
+func Handler(b agentapi.Backend) http.Handler {
 	mux := http.NewServeMux()
-	registerVerb(mux, protocol.PathAdd, b.Add)
-	registerVerb(mux, protocol.PathCheck, func(ctx context.Context, r CheckRequest) (protocol.EmptyMessage, error) {
-		return protocol.EmptyMessage{}, b.Check(ctx, r)
+	registerVerb(mux, agentapi.PathAdd, b.Add)
+	registerVerb(mux, agentapi.PathCheck, func(ctx context.Context, r agentapi.CheckRequest) (agentapi.EmptyMessage, error) {
+		return agentapi.EmptyMessage{}, b.Check(ctx, r)
 	})
-	registerVerb(mux, protocol.PathDel, func(ctx context.Context, r DelRequest) (protocol.DelReply, error) {
+	registerVerb(mux, agentapi.PathDel, func(ctx context.Context, r agentapi.DelRequest) (agentapi.DelReply, error) {
 		err := b.Del(ctx, r)
-		if HandoverOf(err) != nil {
-			return protocol.DelReply{Queued: AsError(err)}, nil
+		if agentapi.HandoverOf(err) != nil {
+			return agentapi.DelReply{Queued: agentapi.AsError(err)}, nil
 		}
-		return protocol.DelReply{}, err
+		return agentapi.DelReply{}, err
 	})
-	registerVerb(mux, protocol.PathGC, func(ctx context.Context, r GCRequest) (protocol.EmptyMessage, error) {
-		return protocol.EmptyMessage{}, b.GC(ctx, r)
+	registerVerb(mux, agentapi.PathGC, func(ctx context.Context, r agentapi.GCRequest) (agentapi.EmptyMessage, error) {
+		return agentapi.EmptyMessage{}, b.GC(ctx, r)
 	})
-	registerVerb(mux, protocol.PathStatus, func(ctx context.Context, r StatusRequest) (protocol.EmptyMessage, error) {
-		return protocol.EmptyMessage{}, b.Status(ctx, r)
+	registerVerb(mux, agentapi.PathStatus, func(ctx context.Context, r agentapi.StatusRequest) (agentapi.EmptyMessage, error) {
+		return agentapi.EmptyMessage{}, b.Status(ctx, r)
 	})
 	return mux
 }
@@ -57,7 +57,7 @@ func Handler(b Backend) http.Handler {
 // when the socket's file is removed. Then it waits for running requests, and closes l. The
 // error is nil if ctx ended and all requests finished. Only root and the user of this process
 // may call.
-func Serve(ctx context.Context, l net.Listener, b Backend, log *slog.Logger) error {
+func Serve(ctx context.Context, l net.Listener, b agentapi.Backend, log *slog.Logger) error {
 	return ServeHandler(ctx, l, Handler(b), log)
 }
 
@@ -123,20 +123,20 @@ func serveUntil(ctx context.Context, l net.Listener, h http.Handler, log *slog.L
 
 // registerVerb adds a handler that decodes and validates a request, passes it to serve, and writes the
 // reply or the error.
-func registerVerb[Q protocol.Request, R any](mux *http.ServeMux, path string, serve func(context.Context, Q) (R, error)) {
+func registerVerb[Q agentapi.Request, R any](mux *http.ServeMux, path string, serve func(context.Context, Q) (R, error)) {
 	mux.HandleFunc(path, func(w http.ResponseWriter, httpRequest *http.Request) {
 		var decoded Q
 		if status, err := readRequest(w, httpRequest, &decoded); err != nil {
-			writeResponse(w, status, &Error{Code: CodeUndecodable, Msg: "request " + path, Details: err.Error()})
+			writeResponse(w, status, &agentapi.Error{Code: agentapi.CodeUndecodable, Msg: "request " + path, Details: err.Error()})
 			return
 		}
-		if err := protocol.Validate(decoded); err != nil {
-			writeResponse(w, http.StatusBadRequest, &Error{Code: CodeUndecodable, Msg: "request " + path, Details: err.Error()})
+		if err := agentapi.Validate(decoded); err != nil {
+			writeResponse(w, http.StatusBadRequest, &agentapi.Error{Code: agentapi.CodeUndecodable, Msg: "request " + path, Details: err.Error()})
 			return
 		}
 		reply, err := serve(httpRequest.Context(), decoded)
 		if err != nil {
-			writeResponse(w, http.StatusUnprocessableEntity, AsError(err))
+			writeResponse(w, http.StatusUnprocessableEntity, agentapi.AsError(err))
 			return
 		}
 		writeResponse(w, http.StatusOK, reply)
@@ -149,10 +149,10 @@ func readRequest(w http.ResponseWriter, r *http.Request, q any) (status int, err
 		w.Header().Set("Allow", http.MethodPost)
 		return http.StatusMethodNotAllowed, fmt.Errorf("method %s: want POST", r.Method)
 	}
-	if mt, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mt != protocol.ContentType {
-		return http.StatusUnsupportedMediaType, fmt.Errorf("content type: want %s", protocol.ContentType)
+	if mt, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mt != agentapi.ContentType {
+		return http.StatusUnsupportedMediaType, fmt.Errorf("content type: want %s", agentapi.ContentType)
 	}
-	if err := protocol.DecodeLimited(r.Body, protocol.MaxRequest, q); err != nil {
+	if err := agentapi.DecodeLimited(r.Body, agentapi.MaxRequest, q); err != nil {
 		return http.StatusBadRequest, fmt.Errorf("body: %w", err)
 	}
 	return 0, nil
@@ -166,7 +166,7 @@ func writeResponse(w http.ResponseWriter, status int, v any) {
 		http.Error(w, "encode reply: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
-	w.Header().Set("Content-Type", protocol.ContentType)
+	w.Header().Set("Content-Type", agentapi.ContentType)
 	w.WriteHeader(status)
 	_, _ = w.Write(body)
 }

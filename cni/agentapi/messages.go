@@ -1,11 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package agentapi has the messages and the client of the protocol between the CNI plugin and the
-// node agent. The public package cni/agentapi describes the protocol, repeats these names, and adds
-// the server.
-//
-// The packages of the plugin import this one, because the server needs net/http, which would make
-// the plugin larger and slow down its start.
 package agentapi
 
 import (

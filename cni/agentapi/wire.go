@@ -11,7 +11,7 @@ import (
 )
 
 // The paths of the verbs, for POST. v1 is the version of the conventions in the comment of
-// package cni/agentapi. New fields and verbs do not change it.
+// this package. New fields and verbs do not change it.
 const (
 	PathAdd    = "/v1/add"
 	PathCheck  = "/v1/check"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package agentapi
+package socket
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	protocol "github.com/allod/allod/internal/cni/agentapi"
+	"github.com/allod/allod/cni/agentapi"
 )
 
 // exchange is a recorded request with its response.
@@ -33,49 +33,49 @@ type exchange struct {
 // between plugin and agent of the first version. Never change these files: the messages of a
 // later version get a folder of their own.
 var exchanges = map[string]struct {
-	ask   func(context.Context, Backend) (AddReply, error)
-	reply AddReply
-	err   *Error
+	ask   func(context.Context, agentapi.Backend) (agentapi.AddReply, error)
+	reply agentapi.AddReply
+	err   *agentapi.Error
 }{
-	"add": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return b.Add(ctx, AddRequest{
+	"add": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return b.Add(ctx, agentapi.AddRequest{
 			Attachment: eth0, Pod: web0, Num4: 1, Num6: 1, Pools4: []string{"a", "10.0.0.0/8"}, Pools6: []string{"b"}, NeedGateway: true, BlockMask: true,
 		})
-	}, reply: AddReply{Addresses: []Address{frozen4, frozen6}}},
-	"add-annotated": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return b.Add(ctx, AddRequest{Attachment: eth0, Num4: 1, Addrs: []netip.Addr{frozen4.Addr}})
-	}, reply: AddReply{
-		Addresses: []Address{frozen4, frozen6},
-		Asked:     &Asked{Num4: 1, Num6: 1, Addrs: []netip.Addr{frozen4.Addr, frozen6.Addr}},
+	}, reply: agentapi.AddReply{Addresses: []agentapi.Address{frozen4, frozen6}}},
+	"add-annotated": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return b.Add(ctx, agentapi.AddRequest{Attachment: eth0, Num4: 1, Addrs: []netip.Addr{frozen4.Addr}})
+	}, reply: agentapi.AddReply{
+		Addresses: []agentapi.Address{frozen4, frozen6},
+		Asked:     &agentapi.Asked{Num4: 1, Num6: 1, Addrs: []netip.Addr{frozen4.Addr, frozen6.Addr}},
 	}},
-	"add-refused": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return b.Add(ctx, AddRequest{Attachment: eth0, Num6: 1})
-	}, err: &Error{Code: CodeTryAgain, Msg: "no address is left", Details: "add a pool"}},
-	"check": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return AddReply{}, b.Check(ctx, CheckRequest{Attachment: eth0, Pod: web0, Addrs: []netip.Addr{frozen4.Addr}})
+	"add-refused": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return b.Add(ctx, agentapi.AddRequest{Attachment: eth0, Num6: 1})
+	}, err: &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "no address is left", Details: "add a pool"}},
+	"check": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return agentapi.AddReply{}, b.Check(ctx, agentapi.CheckRequest{Attachment: eth0, Pod: web0, Addrs: []netip.Addr{frozen4.Addr}})
 	}},
-	"del": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return AddReply{}, b.Del(ctx, DelRequest{Attachment: eth0, Pod: web0})
+	"del": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return agentapi.AddReply{}, b.Del(ctx, agentapi.DelRequest{Attachment: eth0, Pod: web0})
 	}},
-	"gc": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return AddReply{}, b.GC(ctx, GCRequest{Network: eth0.Network, Valid: []Attachment{eth0}})
+	"gc": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return agentapi.AddReply{}, b.GC(ctx, agentapi.GCRequest{Network: eth0.Network, Valid: []agentapi.Attachment{eth0}})
 	}},
-	"gc-all": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return AddReply{}, b.GC(ctx, GCRequest{Network: eth0.Network, Valid: []Attachment{}})
+	"gc-all": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return agentapi.AddReply{}, b.GC(ctx, agentapi.GCRequest{Network: eth0.Network, Valid: []agentapi.Attachment{}})
 	}},
-	"status": {ask: func(ctx context.Context, b Backend) (AddReply, error) {
-		return AddReply{}, b.Status(ctx, StatusRequest{
+	"status": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
+		return agentapi.AddReply{}, b.Status(ctx, agentapi.StatusRequest{
 			Num4: 1, Num6: 2, Pools4: []string{"a"}, Pools6: []string{"b"}, NeedGateway: true, BlockMask: true,
 		})
 	}},
 }
 
 var (
-	frozen4 = Address{
+	frozen4 = agentapi.Address{
 		Addr: netip.MustParseAddr("10.64.0.5"), Block: netip.MustParsePrefix("10.64.0.0/26"),
 		Pool: netip.MustParsePrefix("10.64.0.0/16"), Gateway: netip.MustParseAddr("10.64.0.1"),
 	}
-	frozen6 = Address{Addr: netip.MustParseAddr("fd00::5"), Block: netip.MustParsePrefix("fd00::/122"), Pool: netip.MustParsePrefix("fd00::/64")}
+	frozen6 = agentapi.Address{Addr: netip.MustParseAddr("fd00::5"), Block: netip.MustParsePrefix("fd00::/122"), Pool: netip.MustParsePrefix("fd00::/64")}
 )
 
 // Plugin and agent are replaced one after the other. So today's agent must serve an older
@@ -115,9 +115,9 @@ func TestPeersOfAnotherVersion(t *testing.T) {
 				agent := &scripted{t: t, status: peer.Status, answer: peer.Answer}
 				server := &httptest.Server{Listener: listen(t), Config: &http.Server{Handler: agent}}
 				server.Start()
-				reply, err := c.ask(t.Context(), NewClient(server.Listener.Addr().String()))
+				reply, err := c.ask(t.Context(), agentapi.NewClient(server.Listener.Addr().String()))
 				server.Close() // waits for the handler
-				if diff := cmp.Diff(c.reply, reply, compare) + cmp.Diff(c.err, AsError(err)); diff != "" {
+				if diff := cmp.Diff(c.reply, reply, compare) + cmp.Diff(c.err, agentapi.AsError(err)); diff != "" {
 					t.Errorf("the plugin reads (-meant +read):\n%s", diff)
 				}
 				if lacks := missing("request", old.Request, agent.got); lacks != nil || agent.path != old.Path {
@@ -130,8 +130,8 @@ func TestPeersOfAnotherVersion(t *testing.T) {
 
 // An older plugin knows no handover. It must take a DEL that the agent has queued for a success.
 func TestQueuedDelIsASuccessOnTheWire(t *testing.T) {
-	agent := &recorder{err: &Error{Code: CodeTryAgain, Msg: "token refused", Handover: &Handover{}}}
-	if status, answer := post(t, Handler(agent), protocol.PathDel, DelRequest{Attachment: eth0}); status != http.StatusOK {
+	agent := &recorder{err: &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: "token refused", Handover: &agentapi.Handover{}}}
+	if status, answer := post(t, Handler(agent), agentapi.PathDel, agentapi.DelRequest{Attachment: eth0}); status != http.StatusOK {
 		t.Errorf("status %d: %v", status, answer)
 	}
 }
@@ -142,7 +142,7 @@ func post(t *testing.T, h http.Handler, path string, request any) (status int, a
 	body, err := json.Marshal(request)
 	must(t, err)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, bytes.NewReader(body))
-	r.Header.Set("Content-Type", protocol.ContentType)
+	r.Header.Set("Content-Type", agentapi.ContentType)
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	must(t, json.Unmarshal(w.Body.Bytes(), &answer))
