@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -46,7 +47,7 @@ func testEdits(t *testing.T, hasOldCRD bool, test func(c *editedCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		mem := memstore.New(memstore.Options{AdmitLater: true})
-		c := &editedCluster{reportingCluster: &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}}, agentsChanged: wake.New()}
+		c := &editedCluster{reportingCluster: &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]owner.Holder{}}, agentsChanged: wake.New()}
 		c.hasOldCRD.Store(hasOldCRD)
 		store := c.store
 		store.Pools = countedPools{store.Pools, &c.admissions}
@@ -273,18 +274,18 @@ type twoNetworks struct {
 	reportedFor string
 }
 
-func (twoNetworks) Node(string) Presence { return Present }
+func (twoNetworks) Node(string) owner.Presence { return owner.Present }
 
-func (f twoNetworks) Owners(of ...Holder) []Presence {
-	return Each(of, func(h Holder) Presence {
+func (f twoNetworks) Owners(of ...owner.Holder) []owner.Presence {
+	return Each(of, func(h owner.Holder) owner.Presence {
 		if h.Addr == f.addr {
-			return Present
+			return owner.Present
 		}
-		return Unreported
+		return owner.Unreported
 	})
 }
 
-func (f twoNetworks) IsOnOtherInterface(h Holder) bool {
+func (f twoNetworks) IsOnOtherInterface(h owner.Holder) bool {
 	return h.Addr == f.addr && h.IfName != f.reportedFor
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -22,30 +23,33 @@ import (
 )
 
 // same gives one answer for every node, and one for every owner.
-type same struct{ node, owner Presence }
+type same struct{ node, owner owner.Presence }
 
-func (s same) Node(string) Presence { return s.node }
+func (s same) Node(string) owner.Presence { return s.node }
 
-func (s same) Owners(of ...Holder) []Presence {
-	return Each(of, func(Holder) Presence { return s.owner })
+func (s same) Owners(of ...owner.Holder) []owner.Presence {
+	return Each(of, func(owner.Holder) owner.Presence { return s.owner })
 }
 
 // sameLive gives the answers of same as LiveFacts.
 type sameLive struct{ same }
 
-func (s sameLive) Node(context.Context, string) (Presence, error)  { return s.node, nil }
-func (s sameLive) Owner(context.Context, Holder) (Presence, error) { return s.owner, nil }
+func (s sameLive) Node(context.Context, string) (owner.Presence, error) { return s.node, nil }
+
+func (s sameLive) Owner(context.Context, owner.Holder) (owner.Presence, error) { return s.owner, nil }
 
 // backSoon is a cluster with one node, which is missing only in the first live read. Its pods are
 // static.
 type backSoon struct{ reads int }
 
-func (b *backSoon) Node(context.Context, string) (Presence, error) {
+func (b *backSoon) Node(context.Context, string) (owner.Presence, error) {
 	b.reads++
 	return presence(b.reads > 1), nil
 }
 
-func (*backSoon) Owner(context.Context, Holder) (Presence, error) { return NodeBound, nil }
+func (*backSoon) Owner(context.Context, owner.Holder) (owner.Presence, error) {
+	return owner.NodeBound, nil
+}
 
 // Case D5: a node comes back while a Plan is carried out, which takes minutes. From then on the
 // node keeps its addresses and blocks.
@@ -56,7 +60,7 @@ func TestNodeIsBackAmidReleases(t *testing.T) {
 		c.run("node-a", "web")
 	}
 	c.hear()
-	plan, _ := c.state.Scan(same{Absent, NodeBound}, c.clock.Now())
+	plan, _ := c.state.Scan(same{owner.Absent, owner.NodeBound}, c.clock.Now())
 	NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Live: &backSoon{}}).carryOut(t.Context(), plan)
 	held := 0
 	for _, b := range c.blocks() {
@@ -77,13 +81,13 @@ func TestGraceIsOfTheOwner(t *testing.T) {
 		seen []same // every five minutes
 		want int    // leaks in the end
 	}{
-		"the node was gone before":           {[]same{{Absent, Present}, {Absent, Present}, {Absent, Present}, {Absent, Present}, {Present, Absent}}, 0},
-		"the watch breaks":                   {[]same{{Present, Absent}, {Present, Unknown}, {Present, Absent}, {Present, Absent}}, 1},
-		"it is broken for long":              {[]same{{Present, Absent}, {Present, Unknown}, {Present, Unknown}, {Present, Unknown}, {Present, Absent}}, 0}, // the node may have been silent
-		"the pod was seen again":             {[]same{{Present, Absent}, {Present, Absent}, {Present, Present}, {Present, Absent}}, 0},
-		"the node is unknown, and then back": {[]same{{Absent, Absent}, {Absent, Absent}, {Unknown, Absent}, {Present, Absent}}, 0},
-		"the node stays unknown":             {[]same{{Absent, Absent}, {Unknown, Absent}, {Unknown, Absent}, {Unknown, Absent}}, 1},
-		"it was a node that breaks":          {[]same{{Absent, Unknown}, {Present, Unknown}, {Present, Unknown}, {Present, Absent}}, 0},
+		"the node was gone before":           {[]same{{owner.Absent, owner.Present}, {owner.Absent, owner.Present}, {owner.Absent, owner.Present}, {owner.Absent, owner.Present}, {owner.Present, owner.Absent}}, 0},
+		"the watch breaks":                   {[]same{{owner.Present, owner.Absent}, {owner.Present, owner.Unknown}, {owner.Present, owner.Absent}, {owner.Present, owner.Absent}}, 1},
+		"it is broken for long":              {[]same{{owner.Present, owner.Absent}, {owner.Present, owner.Unknown}, {owner.Present, owner.Unknown}, {owner.Present, owner.Unknown}, {owner.Present, owner.Absent}}, 0}, // the node may have been silent
+		"the pod was seen again":             {[]same{{owner.Present, owner.Absent}, {owner.Present, owner.Absent}, {owner.Present, owner.Present}, {owner.Present, owner.Absent}}, 0},
+		"the node is unknown, and then back": {[]same{{owner.Absent, owner.Absent}, {owner.Absent, owner.Absent}, {owner.Unknown, owner.Absent}, {owner.Present, owner.Absent}}, 0},
+		"the node stays unknown":             {[]same{{owner.Absent, owner.Absent}, {owner.Unknown, owner.Absent}, {owner.Unknown, owner.Absent}, {owner.Unknown, owner.Absent}}, 1},
+		"it was a node that breaks":          {[]same{{owner.Absent, owner.Unknown}, {owner.Present, owner.Unknown}, {owner.Present, owner.Unknown}, {owner.Present, owner.Absent}}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
@@ -135,15 +139,15 @@ func TestManyClaimsTakeTurns(t *testing.T) {
 		})
 	}
 	now, planned := time.Now(), map[datastore.AffinityKey]bool{}
-	s.Scan(same{Present, Present}, now)
+	s.Scan(same{owner.Present, owner.Present}, now)
 	for range 3 {
 		now = now.Add(time.Hour)
-		plan, _ := s.Scan(same{Present, Present}, now)
+		plan, _ := s.Scan(same{owner.Present, owner.Present}, now)
 		for _, k := range plan.Claims {
 			planned[k] = true
 		}
-		s.Scan(same{Present, Present}, now) // only looks
-		s.plans++                           // in vain
+		s.Scan(same{owner.Present, owner.Present}, now) // only looks
+		s.plans++                                       // in vain
 		if !plan.Cut || len(plan.Claims) != Batch {
 			t.Errorf("%d claims, cut %t", len(plan.Claims), plan.Cut)
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -179,7 +180,7 @@ func (p *pass) planAffinities() {
 		}
 	}
 	for name := range behind {
-		if p.node(name).Presence != Absent { // planNodesAndPools releases the affinities of a node that is gone
+		if p.node(name).Presence != owner.Absent { // planNodesAndPools releases the affinities of a node that is gone
 			p.plan.Repair = append(p.plan.Repair, name)
 		}
 	}
@@ -264,7 +265,7 @@ func (p *pass) planGoneNodes() {
 		name := hostOf(k.Owner)
 		// While an address is kept for this node name, the affinities stay: the machine may still run
 		// under another name (case D4).
-		if name == "" || p.node(name).Presence != Absent || p.node(name).keeps {
+		if name == "" || p.node(name).Presence != owner.Absent || p.node(name).keeps {
 			return
 		}
 		if affinitiesByNode[name] == nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -51,7 +52,7 @@ func TestNodeIsCleared(t *testing.T) {
 	borrowed := c.run("node-b", "b4") // of node-a's block
 	c.lose("node-a")
 	plan, _ := c.collect()
-	if len(plan.Leaks) != 3 || plan.Leaks[0].Reason != NodeGone || len(plan.Nodes) != 1 || plan.Nodes[0].Name != "node-a" {
+	if len(plan.Leaks) != 3 || plan.Leaks[0].Reason != owner.NodeGone || len(plan.Nodes) != 1 || plan.Nodes[0].Name != "node-a" {
 		t.Errorf("plan: %+v", plan)
 	}
 	if got := c.owners(); got != "[10.0.0.0= 10.0.0.4=host:node-b]" && got != "[10.0.0.0=host:node-b 10.0.0.4=]" {
@@ -74,7 +75,7 @@ func TestNodeIsBack(t *testing.T) {
 	delete(c.nodes, "node-a")
 	c.sees()
 	delete(c.seen.pods, o.PodUID)
-	c.nodes["node-a"] = Present
+	c.nodes["node-a"] = owner.Present
 	plan, _ := c.pass(c.mem.Store())
 	if len(plan.Nodes) != 1 || len(plan.Leaks) != 1 {
 		t.Errorf("plan: %+v", plan)
@@ -186,14 +187,14 @@ func TestAffinitiesThatDisagreeWithTheirBlock(t *testing.T) {
 	key := func(node string, at int) datastore.AffinityKey {
 		return datastore.AffinityKey{Owner: block.Host(node), CIDR: netip.PrefixFrom(addrAt(at), 24)}
 	}
-	all := []allocated{{podSlot("c1", onNodeB), Present}}
+	all := []allocated{{podSlot("c1", onNodeB), owner.Present}}
 	s := NewState()
 	putBlocks(t, s, "b1", all...) // of node-a
 	for _, k := range []datastore.AffinityKey{key("node-b", 0), key("node-a", 256)} {
 		s.ApplyAffinity(put(k, "", datastore.Affinity{State: datastore.Confirmed}))
 	}
-	s.Scan(cached{Absent, all}, epoch)
-	plan, _ := s.Scan(cached{Absent, all}, epoch.Add(longestRequest))
+	s.Scan(cached{owner.Absent, all}, epoch)
+	plan, _ := s.Scan(cached{owner.Absent, all}, epoch.Add(longestRequest))
 	ofGoneNode := []datastore.AffinityKey{key("node-a", 0), key("node-a", 256)}
 	if !slices.Contains(plan.Claims, key("node-b", 0)) || len(plan.Repair) > 0 || len(plan.Nodes) != 1 || !slices.Equal(plan.Nodes[0].Claims, ofGoneNode) {
 		t.Errorf("plan: %+v", plan)
@@ -213,7 +214,7 @@ func TestAbandonedBlockIsCollected(t *testing.T) {
 		s := NewState()
 		s.ApplyBlock(put(b.CIDR, "b1", b))
 		for _, age := range []time.Duration{0, longestRequest - 1, longestRequest} {
-			if plan, _ := s.Scan(same{Present, Present}, epoch.Add(age)); (len(plan.Collect) > 0) != (name == "empty" && age == longestRequest) {
+			if plan, _ := s.Scan(same{owner.Present, owner.Present}, epoch.Add(age)); (len(plan.Collect) > 0) != (name == "empty" && age == longestRequest) {
 				t.Errorf("%s, after %v: collects %v", name, age, plan.Collect)
 			}
 		}
@@ -239,8 +240,8 @@ func TestOnlyAFreeBlockLosesItsAffinity(t *testing.T) {
 		s.ApplyBlock(put(key.CIDR, "b1", empty))
 		s.ApplyAffinity(put(key, "", datastore.Affinity{State: datastore.Confirmed}))
 		change(s.blocks.Items[key.CIDR])
-		s.Scan(same{Present, Present}, epoch)
-		if plan, _ := s.Scan(same{Present, Present}, epoch.Add(time.Hour)); slices.Contains(plan.Claims, key) != (name == "free") {
+		s.Scan(same{owner.Present, owner.Present}, epoch)
+		if plan, _ := s.Scan(same{owner.Present, owner.Present}, epoch.Add(time.Hour)); slices.Contains(plan.Claims, key) != (name == "free") {
 			t.Errorf("%s: releases %v", name, plan.Claims)
 		}
 	}
@@ -350,7 +351,7 @@ func TestWholeHandles(t *testing.T) {
 	c.collect()
 	c.wait(time.Hour)
 	plan, seen := c.collect()
-	if len(plan.Leaks) != 0 || len(seen.Suspects) != 1 || seen.Suspects[0].Reason != SiblingIsInUse {
+	if len(plan.Leaks) != 0 || len(seen.Suspects) != 1 || seen.Suspects[0].Reason != owner.SiblingIsInUse {
 		t.Errorf("plan %+v, suspects %+v", plan.Leaks, seen.Suspects)
 	}
 	c.vanish(there)
@@ -393,7 +394,7 @@ func TestSupersededSandbox(t *testing.T) {
 	c.must(err)
 	late.addr = got.V4[0].Addr
 	pass()
-	if plan := pass(); len(plan.Leaks) != 1 || plan.Leaks[0].Slot.Active != first || plan.Leaks[0].Reason != OwnerHasAnother {
+	if plan := pass(); len(plan.Leaks) != 1 || plan.Leaks[0].Slot.Active != first || plan.Leaks[0].Reason != owner.OwnerHasAnother {
 		t.Errorf("plan: %+v", plan.Leaks)
 	}
 	if n := c.blocks()[0].Counts().Allocated; n != 2 {
@@ -407,24 +408,26 @@ type reports struct {
 	addr netip.Addr
 }
 
-func (r *reports) Node(name string) Presence { return snapshotOfCluster{nodes: r.nodes}.Node(name) }
+func (r *reports) Node(name string) owner.Presence {
+	return snapshotOfCluster{nodes: r.nodes}.Node(name)
+}
 
-func (r *reports) Owners(of ...Holder) []Presence { return Each(of, r.owner) }
+func (r *reports) Owners(of ...owner.Holder) []owner.Presence { return Each(of, r.owner) }
 
-func (r *reports) owner(h Holder) Presence {
+func (r *reports) owner(h owner.Holder) owner.Presence {
 	if h.Addr == r.addr {
-		return Present
+		return owner.Present
 	}
-	return Unreported
+	return owner.Unreported
 }
 
 type liveReports struct{ *reports }
 
-func (l liveReports) Node(_ context.Context, name string) (Presence, error) {
+func (l liveReports) Node(_ context.Context, name string) (owner.Presence, error) {
 	return l.reports.Node(name), nil
 }
 
-func (l liveReports) Owner(_ context.Context, h Holder) (Presence, error) {
+func (l liveReports) Owner(_ context.Context, h owner.Holder) (owner.Presence, error) {
 	return l.owner(h), nil
 }
 

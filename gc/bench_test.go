@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -95,10 +96,10 @@ func podKey(namespace, name string) uint64 {
 	return maphash.Comparable(podSeed, [2]string{namespace, name})
 }
 
-func (p pods) Node(string) Presence { return Present }
+func (p pods) Node(string) owner.Presence { return owner.Present }
 
-func (p pods) Owners(of ...Holder) []Presence {
-	keys, records, is := make([]uint64, len(of)), make([]*podRecord, len(of)), make([]Presence, len(of))
+func (p pods) Owners(of ...owner.Holder) []owner.Presence {
+	keys, records, is := make([]uint64, len(of)), make([]*podRecord, len(of)), make([]owner.Presence, len(of))
 	for i := range of {
 		keys[i] = podKey(of[i].Namespace, of[i].Pod)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unique"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -126,11 +127,11 @@ func (h *packedSlot) slot() block.Slot {
 }
 
 // holder returns the same as HolderOf, without building the slot first.
-func (h *packedSlot) holder(a netip.Addr) Holder {
+func (h *packedSlot) holder(a netip.Addr) owner.Holder {
 	if h.other != nil {
 		return HolderOf(a, *h.other)
 	}
-	return Holder{Type: block.Workload, Owner: h.owner(), Addr: a}
+	return owner.Holder{Type: block.Workload, Owner: h.owner(), Addr: a}
 }
 
 // owner returns the owner of a packed slot.

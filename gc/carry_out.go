@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -130,7 +131,7 @@ func (r *Runner) releaseLeaks(ctx context.Context, p Plan) (failed map[allocatio
 }
 
 func (r *Runner) reportReclaimed(ctx context.Context, l Leak) {
-	if l.Reason == Expires { // nothing has leaked
+	if l.Reason == owner.Expires { // nothing has leaked
 		r.Log.InfoContext(ctx, "the record of an address has expired", "addr", l.Addr, "owner", l.Slot.Owner().String(), "pool", l.Pool)
 		return
 	}
@@ -149,7 +150,7 @@ func (r *Runner) clearNode(ctx context.Context, gone GoneNode) {
 		r.reportFailure(ctx, opNode, err, "node", gone.Name)
 		return
 	}
-	if node != Absent {
+	if node != owner.Absent {
 		return // the node is back (case D5)
 	}
 	const mustBeEmpty = false

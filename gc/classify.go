@@ -5,7 +5,7 @@ package gc
 import (
 	"time"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -49,7 +49,7 @@ func (v Verdict) String() string {
 }
 
 // Classify is the only rule for leaked addresses (INV-13). t is the type of the allocation, node
-// and ownerIs are the presences of its [Holder]. gone is the time since the owner was first seen
+// and ownerIs are the presences of its [owner.Holder]. gone is the time since the owner was first seen
 // Absent, Superseded or Unplugged. For a tunnel address, ownerIs is the presence of the node's pods,
 // see classifyTunnel. For a VM, [PresenceOf] sums up the VM and its pods; for a sticky address
 // the pod and its keeper.
@@ -74,63 +74,63 @@ func (v Verdict) String() string {
 // address, the kubelet itself has ended the sandbox of the older one. No DEL releases the address of
 // a VM, so its grace period is at least 5 minutes, and 0 does not turn its collection off. A Service
 // has no grace period. Its own controller releases its addresses: the Facts of a Runner know no Services.
-func Classify(t block.Type, node, ownerIs Presence, p Policy, gone time.Duration) (Verdict, Reason) {
+func Classify(t block.Type, node, ownerIs owner.Presence, p Policy, gone time.Duration) (Verdict, owner.Reason) {
 	kind := owner.KindOf(t)
 	switch {
 	case t == "":
-		return Kept, Unreadable
+		return Kept, owner.Unreadable
 	case kind.Noun == "":
-		return Kept, UnknownType
+		return Kept, owner.UnknownType
 	case owner.IsHostReservation(t):
-		return Kept, Reserved
+		return Kept, owner.Reserved
 	case kind.Lifetime > 0 && gone < kind.Lifetime: // gone is the age of the allocation
-		return Kept, Expires
+		return Kept, owner.Expires
 	case kind.Lifetime > 0:
-		return Leaked, Expires
+		return Leaked, owner.Expires
 	case owner.IsTunnel(t):
 		return classifyTunnel(node, ownerIs)
 	}
 
 	switch ownerIs {
-	case Present, Unreported:
-		return Kept, OwnerExists
-	case Terminating:
-		return Kept, OwnerEnding
-	case Stuck:
-		return Kept, SandboxRuns
-	case Waiting:
-		return Kept, Retained
-	case NodeBound:
-		if node != Absent {
-			return Kept, StaticPod
+	case owner.Present, owner.Unreported:
+		return Kept, owner.OwnerExists
+	case owner.Terminating:
+		return Kept, owner.OwnerEnding
+	case owner.Stuck:
+		return Kept, owner.SandboxRuns
+	case owner.Waiting:
+		return Kept, owner.Retained
+	case owner.NodeBound:
+		if node != owner.Absent {
+			return Kept, owner.StaticPod
 		}
-	case Absent, Superseded, Unplugged: // the address has no owner
+	case owner.Absent, owner.Superseded, owner.Unplugged: // the address has no owner
 	default:
-		return Kept, OwnerNotKnown
+		return Kept, owner.OwnerNotKnown
 	}
 
-	reason := OwnerGone
+	reason := owner.OwnerGone
 	switch {
-	case ownerIs == Superseded:
-		reason = OwnerHasAnother
-	case ownerIs == Unplugged:
-		reason = InterfaceGone
-	case node == Silent:
-		return Kept, NodeSilent
-	case node == OutOfService:
-		reason = NodeOutOfService
-	case node == Absent:
-		reason = NodeGone
+	case ownerIs == owner.Superseded:
+		reason = owner.OwnerHasAnother
+	case ownerIs == owner.Unplugged:
+		reason = owner.InterfaceGone
+	case node == owner.Silent:
+		return Kept, owner.NodeSilent
+	case node == owner.OutOfService:
+		reason = owner.NodeOutOfService
+	case node == owner.Absent:
+		reason = owner.NodeGone
 	}
 
-	isMachineOff := reason == NodeOutOfService || reason == NodeGone
+	isMachineOff := reason == owner.NodeOutOfService || reason == owner.NodeGone
 	grace := p.GraceOf(t)
 	switch {
 	case kind.OutlivesPod(): // the owner may come back on another node, so its grace period always holds
 	case isMachineOff, kind.NoGrace:
 		grace = 0
 	case grace <= 0:
-		return Kept, CollectionOff
+		return Kept, owner.CollectionOff
 	}
 	if gone < grace {
 		return Candidate, reason
@@ -142,36 +142,36 @@ func Classify(t block.Type, node, ownerIs Presence, p Policy, gone time.Duration
 // still run, and other nodes reach them through the tunnel address. pods is Present while a pod of
 // the node keeps its address, Terminating while all addresses of the pods are candidates or leaked,
 // and Absent when the pods have no address.
-func classifyTunnel(node, pods Presence) (Verdict, Reason) {
+func classifyTunnel(node, pods owner.Presence) (Verdict, owner.Reason) {
 	switch {
-	case node == Unknown:
-		return Kept, OwnerNotKnown
-	case node != Absent:
-		return Kept, NodeExists
-	case pods == Terminating:
-		return Candidate, NodeGone
-	case pods == Absent:
-		return Leaked, NodeGone
+	case node == owner.Unknown:
+		return Kept, owner.OwnerNotKnown
+	case node != owner.Absent:
+		return Kept, owner.NodeExists
+	case pods == owner.Terminating:
+		return Candidate, owner.NodeGone
+	case pods == owner.Absent:
+		return Leaked, owner.NodeGone
 	}
-	return Kept, NodeHasPods
+	return Kept, owner.NodeHasPods
 }
 
 // reclassify calls Classify for l again, with the presences of its node and owner that live reads have just found.
-func (l Leak) reclassify(p Policy, node, ownerIs Presence) (Verdict, Reason) {
+func (l Leak) reclassify(p Policy, node, ownerIs owner.Presence) (Verdict, owner.Reason) {
 	t := HolderOf(l.Addr, l.Slot).Type
 	switch {
 	case owner.IsTunnel(t):
-		ownerIs = Absent // no pod can have come to a node that is gone
-	case ownerIs == Unreported && l.Reason == OwnerHasAnother:
-		ownerIs = Superseded // a live read never says Superseded, but it agrees with what the pass found
+		ownerIs = owner.Absent // no pod can have come to a node that is gone
+	case ownerIs == owner.Unreported && l.Reason == owner.OwnerHasAnother:
+		ownerIs = owner.Superseded // a live read never says Superseded, but it agrees with what the pass found
 	}
 	return Classify(t, node, ownerIs, p, countedAbsence(l.GoneFor, l.Reason, node))
 }
 
 // countedAbsence returns how much of gone counts towards the grace period. A pass has measured gone, and has given
 // the reason found. If that reason was a node that is gone or out of service, and the node is back, nothing counts.
-func countedAbsence(gone time.Duration, found Reason, node Presence) time.Duration {
-	if node == Present && (found == NodeGone || found == NodeOutOfService) {
+func countedAbsence(gone time.Duration, found owner.Reason, node owner.Presence) time.Duration {
+	if node == owner.Present && (found == owner.NodeGone || found == owner.NodeOutOfService) {
 		return 0
 	}
 	return gone

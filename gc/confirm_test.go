@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -18,25 +19,31 @@ var errNoAnswer = errors.New("no answer")
 
 // script gives one live answer for each kind of object. A read whose answer is the zero value fails.
 type script struct {
-	node, pod Presence
-	vm        VM
-	keeping   Keeping
+	node, pod owner.Presence
+	vm        owner.VM
+	keeping   owner.Keeping
 }
 
-func failIfUnknown[T any](answer T, is Presence) (T, error) {
-	if is == Unknown {
+func failIfUnknown[T any](answer T, is owner.Presence) (T, error) {
+	if is == owner.Unknown {
 		return answer, errNoAnswer
 	}
 	return answer, nil
 }
 
-func (s script) Node(context.Context, string) (Presence, error) { return failIfUnknown(s.node, s.node) }
+func (s script) Node(context.Context, string) (owner.Presence, error) {
+	return failIfUnknown(s.node, s.node)
+}
 
-func (s script) Owner(context.Context, Holder) (Presence, error) { return failIfUnknown(s.pod, s.pod) }
+func (s script) Owner(context.Context, owner.Holder) (owner.Presence, error) {
+	return failIfUnknown(s.pod, s.pod)
+}
 
-func (s script) VM(context.Context, block.Owner) (VM, error) { return failIfUnknown(s.vm, s.vm.Is) }
+func (s script) VM(context.Context, block.Owner) (owner.VM, error) {
+	return failIfUnknown(s.vm, s.vm.Is)
+}
 
-func (s script) Keeping(context.Context, Holder) (Keeping, error) {
+func (s script) Keeping(context.Context, owner.Holder) (owner.Keeping, error) {
 	return failIfUnknown(s.keeping, s.keeping.Keeper)
 }
 
@@ -55,39 +62,39 @@ func TestLeakIsConfirmed(t *testing.T) {
 	pod, tunnel := podSlot("c1"), tunnelSlot()
 	sticky, retained := podSlot("c1", isSticky), podSlot("c1", isSticky, hasNoNode)
 	vm, stoppedVM := podSlot("c1", isOfVM), podSlot("c1", isOfVM, hasNoPod)
-	gone, kept := Keeping{Keeper: Absent, Successor: Absent}, Keeping{Keeper: Present, Successor: Absent}
+	gone, kept := owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}
 	for _, tt := range []struct {
 		name   string
 		slot   block.Slot
-		reason Reason
+		reason owner.Reason
 		live   script
 		want   error
 	}{
-		{"the pod is gone", pod, OwnerGone, script{node: Present, pod: Absent}, nil},
-		{"no node is recorded", podSlot("c1", hasNoNode), OwnerGone, script{pod: Absent}, nil},
-		{"the node cannot be read", pod, OwnerGone, script{pod: Absent}, errNoAnswer},
-		{"the pod cannot be read", pod, OwnerGone, script{node: Present}, errNoAnswer},
-		{"the pod exists and reports another IP", pod, OwnerGone, script{node: Present, pod: Unreported}, errOwned},
-		{"the node is back", pod, NodeGone, script{node: Present, pod: Absent}, errOwned},
-		{"the node is back in service", pod, NodeOutOfService, script{node: Present, pod: Absent}, errOwned},
-		{"an older sandbox on a silent node", pod, OwnerHasAnother, script{node: Silent, pod: Unreported}, nil},
-		{"the pod reports the older IP again", pod, OwnerHasAnother, script{node: Present, pod: Present}, errOwned},
-		{"the node of a tunnel is gone", tunnel, NodeGone, script{node: Absent}, nil},
-		{"the node of a tunnel is back", tunnel, NodeGone, script{node: Present}, errOwned},
-		{"the record of a stranger needs no read", strangerSlot(epoch), Expires, script{}, nil},
+		{"the pod is gone", pod, owner.OwnerGone, script{node: owner.Present, pod: owner.Absent}, nil},
+		{"no node is recorded", podSlot("c1", hasNoNode), owner.OwnerGone, script{pod: owner.Absent}, nil},
+		{"the node cannot be read", pod, owner.OwnerGone, script{pod: owner.Absent}, errNoAnswer},
+		{"the pod cannot be read", pod, owner.OwnerGone, script{node: owner.Present}, errNoAnswer},
+		{"the pod exists and reports another IP", pod, owner.OwnerGone, script{node: owner.Present, pod: owner.Unreported}, errOwned},
+		{"the node is back", pod, owner.NodeGone, script{node: owner.Present, pod: owner.Absent}, errOwned},
+		{"the node is back in service", pod, owner.NodeOutOfService, script{node: owner.Present, pod: owner.Absent}, errOwned},
+		{"an older sandbox on a silent node", pod, owner.OwnerHasAnother, script{node: owner.Silent, pod: owner.Unreported}, nil},
+		{"the pod reports the older IP again", pod, owner.OwnerHasAnother, script{node: owner.Present, pod: owner.Present}, errOwned},
+		{"the node of a tunnel is gone", tunnel, owner.NodeGone, script{node: owner.Absent}, nil},
+		{"the node of a tunnel is back", tunnel, owner.NodeGone, script{node: owner.Present}, errOwned},
+		{"the record of a stranger needs no read", strangerSlot(epoch), owner.Expires, script{}, nil},
 
-		{"the keeper cannot be read", retained, OwnerGone, script{pod: Absent}, errNoAnswer},
-		{"the node of a sticky pod cannot be read", sticky, OwnerGone, script{pod: Absent, keeping: gone}, errNoAnswer},
-		{"the node is silent, and a later read fails", sticky, OwnerGone, script{node: Silent}, errSilent},
-		{"an older sticky sandbox on a silent node", sticky, OwnerHasAnother, script{node: Silent, pod: Unreported, keeping: kept}, nil},
-		{"an operator releases a retained IP", retained, Retained, script{pod: Absent, keeping: kept}, nil},
-		{"a pod waits for that IP", retained, Retained, script{pod: Absent, keeping: Keeping{Keeper: Present, Successor: Present}}, errInUse},
-		{"a pod has that IP", sticky, Retained, script{node: Present, pod: Present, keeping: kept}, errInUse},
+		{"the keeper cannot be read", retained, owner.OwnerGone, script{pod: owner.Absent}, errNoAnswer},
+		{"the node of a sticky pod cannot be read", sticky, owner.OwnerGone, script{pod: owner.Absent, keeping: gone}, errNoAnswer},
+		{"the node is silent, and a later read fails", sticky, owner.OwnerGone, script{node: owner.Silent}, errSilent},
+		{"an older sticky sandbox on a silent node", sticky, owner.OwnerHasAnother, script{node: owner.Silent, pod: owner.Unreported, keeping: kept}, nil},
+		{"an operator releases a retained IP", retained, owner.Retained, script{pod: owner.Absent, keeping: kept}, nil},
+		{"a pod waits for that IP", retained, owner.Retained, script{pod: owner.Absent, keeping: owner.Keeping{Keeper: owner.Present, Successor: owner.Present}}, errInUse},
+		{"a pod has that IP", sticky, owner.Retained, script{node: owner.Present, pod: owner.Present, keeping: kept}, errInUse},
 
-		{"the VM cannot be read", stoppedVM, OwnerGone, script{}, errNoAnswer},
-		{"its launcher cannot be read", vm, OwnerGone, script{node: Present, vm: VM{Is: Absent}}, errNoAnswer},
-		{"a VM and its node are gone", vm, NodeGone, script{node: Absent, pod: Absent, vm: VM{Is: Absent}}, nil},
-		{"an operator releases an unplugged IP", stoppedVM, InterfaceGone, script{vm: VM{Is: Present, Running: "vmi-1"}}, nil},
+		{"the VM cannot be read", stoppedVM, owner.OwnerGone, script{}, errNoAnswer},
+		{"its launcher cannot be read", vm, owner.OwnerGone, script{node: owner.Present, vm: owner.VM{Is: owner.Absent}}, errNoAnswer},
+		{"a VM and its node are gone", vm, owner.NodeGone, script{node: owner.Absent, pod: owner.Absent, vm: owner.VM{Is: owner.Absent}}, nil},
+		{"an operator releases an unplugged IP", stoppedVM, owner.InterfaceGone, script{vm: owner.VM{Is: owner.Present, Running: "vmi-1"}}, nil},
 	} {
 		l := Leak{Addr: addrAt(0), Slot: tt.slot, Reason: tt.reason, GoneFor: time.Hour}
 		wantOwned := tt.want != nil && !errors.Is(tt.want, errNoAnswer)
@@ -99,13 +106,13 @@ func TestLeakIsConfirmed(t *testing.T) {
 
 // If the record or the live side cannot name the VM or the keeper, that owner may exist (INV-2).
 func TestOwnerThatCannotBeLookedUpIsAlive(t *testing.T) {
-	allGone := script{Absent, Absent, VM{Is: Absent}, Keeping{Keeper: Absent, Successor: Absent}}
+	allGone := script{owner.Absent, owner.Absent, owner.VM{Is: owner.Absent}, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}}
 	for _, s := range []block.Slot{podSlot("c1", isOfVM), podSlot("c1", isSticky)} {
-		l := Leak{Addr: addrAt(0), Slot: s, Reason: OwnerGone, GoneFor: time.Hour}
-		if confirm(t, sameLive{same{Absent, Absent}}, l)[0] == nil {
+		l := Leak{Addr: addrAt(0), Slot: s, Reason: owner.OwnerGone, GoneFor: time.Hour}
+		if confirm(t, sameLive{same{owner.Absent, owner.Absent}}, l)[0] == nil {
 			t.Errorf("%s: released by reads of only pods and nodes", s.Type)
 		}
-		if _, is := PresenceOf(same{Absent, Absent}, l.Addr, s); is != Unknown {
+		if _, is := PresenceOf(same{owner.Absent, owner.Absent}, l.Addr, s); is != owner.Unknown {
 			t.Errorf("%s: the owner is %v by facts of only pods and nodes", s.Type, is)
 		}
 		l.Slot.Active.VMUID, l.Slot.Active.Keeper = "", ""
@@ -128,7 +135,7 @@ func TestBatchEndsWithAWholeHandle(t *testing.T) {
 				if first <= i && i < first+size {
 					sandbox, err = "shared", errOwned
 				}
-				leaks, want = append(leaks, Leak{Addr: addrAt(i), Slot: podSlot(sandbox), Reason: NodeGone}), append(want, err)
+				leaks, want = append(leaks, Leak{Addr: addrAt(i), Slot: podSlot(sandbox), Reason: owner.NodeGone}), append(want, err)
 				answer := live[addrAt(i)]
 				answer.owner = presence(i == owned)
 				live[addrAt(i)] = answer
@@ -160,7 +167,7 @@ func TestReleaseIsConditional(t *testing.T) {
 		c.pool("v4", "10.0.0.0/24", 28)
 		c.run("node-a", "web")
 		c.hear()
-		plan, _ := c.state.Scan(same{Absent, Absent}, c.clock.Now())
+		plan, _ := c.state.Scan(same{owner.Absent, owner.Absent}, c.clock.Now())
 		want := 0
 		if change != nil {
 			change(c, &plan.Leaks[0])
@@ -177,14 +184,14 @@ func TestReleaseIsConditional(t *testing.T) {
 
 // The collector reads the node before it gives up the node's blocks, and only a node that is gone loses them.
 func TestGoneNodeIsConfirmed(t *testing.T) {
-	for _, node := range []Presence{Absent, Present, Silent, OutOfService, Unknown} {
+	for _, node := range []owner.Presence{owner.Absent, owner.Present, owner.Silent, owner.OutOfService, owner.Unknown} {
 		c := newCluster(t)
 		c.pool("v4", "10.0.0.0/24", 28)
 		c.run("node-a", "web")
 		c.hear()
-		plan, _ := c.state.Scan(same{Absent, Absent}, c.clock.Now())
+		plan, _ := c.state.Scan(same{owner.Absent, owner.Absent}, c.clock.Now())
 		NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Live: script{node: node}}).carryOut(t.Context(), plan)
-		if c.blocks()[0].Affinity.IsZero() != (node == Absent) {
+		if c.blocks()[0].Affinity.IsZero() != (node == owner.Absent) {
 			t.Errorf("the node is %v, and the blocks are %s", node, c.owners())
 		}
 	}
@@ -214,9 +221,9 @@ func TestDeadStickyPodIsConfirmed(t *testing.T) {
 		live      script
 		successor bool
 	}{
-		{"the node cannot be read", script{pod: Absent}, false},
-		{"the pod cannot be read", script{node: Absent}, false},
-		{"the next pod has the IP", script{node: Absent, pod: Absent}, true},
+		{"the node cannot be read", script{pod: owner.Absent}, false},
+		{"the pod cannot be read", script{node: owner.Absent}, false},
+		{"the next pod has the IP", script{node: owner.Absent, pod: owner.Absent}, true},
 	} {
 		m := newMember(t, time.Minute, web)
 		m.lose("node-a")
@@ -241,9 +248,9 @@ func TestRefutedDeadOwnerWaitsAgain(t *testing.T) {
 	g.vanish(g.pod)
 	g.collect()
 	g.wait(vmGrace)
-	g.nodes["node-a"] = Silent
+	g.nodes["node-a"] = owner.Silent
 	g.pass(g.mem.Store())
-	g.nodes["node-a"] = Present
+	g.nodes["node-a"] = owner.Present
 	if g.passes(vmGrace - 1); g.slot(g.addr).Active != g.pod {
 		t.Errorf("the allocation is %+v", g.slot(g.addr))
 	}
@@ -252,8 +259,8 @@ func TestRefutedDeadOwnerWaitsAgain(t *testing.T) {
 // A node that is back may still run a deleted pod, however long the node was gone or out of service. That time is no
 // part of the grace period, so the pod stays in its allocation, and no other pod can take the IP (INV-1).
 func TestDeadOwnerStaysWhenItsNodeIsBack(t *testing.T) {
-	for _, off := range []Presence{Absent, OutOfService} {
-		for _, now := range []Presence{off, Present} {
+	for _, off := range []owner.Presence{owner.Absent, owner.OutOfService} {
+		for _, now := range []owner.Presence{off, owner.Present} {
 			g := newGuest(t, vmGrace)
 			g.vanish(g.pod)
 			g.nodes["node-a"] = off
@@ -263,7 +270,7 @@ func TestDeadOwnerStaysWhenItsNodeIsBack(t *testing.T) {
 			g.wait(2 * vmGrace)
 			g.nodes["node-a"] = now
 			plan, _ := g.pass(g.mem.Store())
-			if stays := g.slot(g.addr).Active == g.pod; len(plan.DeadOwners) != 1 || stays != (now == Present) {
+			if stays := g.slot(g.addr).Active == g.pod; len(plan.DeadOwners) != 1 || stays != (now == owner.Present) {
 				t.Errorf("the node was %v and is %v: planned %d dead owners, and the pod stays: %t", off, now, len(plan.DeadOwners), stays)
 			}
 		}
@@ -291,8 +298,8 @@ func TestHoldersOf(t *testing.T) {
 	vm.Alternate.Keeper = block.NewKeeper(block.ClaimKind, "db.net")
 	withClaim := vm.Active
 	withClaim.Keeper = vm.Alternate.Keeper
-	holder := func(of block.Type, o block.Owner) Holder { return Holder{Type: of, Owner: o, Addr: a} }
-	for slot, want := range map[block.Slot][]Holder{
+	holder := func(of block.Type, o block.Owner) owner.Holder { return owner.Holder{Type: of, Owner: o, Addr: a} }
+	for slot, want := range map[block.Slot][]owner.Holder{
 		pod: {holder(block.Workload, pod.Active)},
 		vm:  {holder(block.VM, withClaim), holder(block.Workload, vm.Active), holder(block.Workload, vm.Alternate)},
 
@@ -322,17 +329,17 @@ func TestSandboxThatRunsKeepsItsAddress(t *testing.T) {
 	for _, slot := range []block.Slot{podSlot("c1"), podSlot("c1", isSticky), podSlot("c1", isOfVM)} {
 		own := []string{slot.Active.PodUID}
 		for name, tt := range map[string]struct {
-			node Presence
+			node owner.Presence
 			uids []string
 			want error
 		}{
-			"it is reported":            {Present, own, errOwned},
-			"another is reported":       {Present, []string{"another"}, nil},
-			"the report cannot be read": {Present, nil, errNoAnswer},
-			"its node is off":           {OutOfService, own, nil},
+			"it is reported":            {owner.Present, own, errOwned},
+			"another is reported":       {owner.Present, []string{"another"}, nil},
+			"the report cannot be read": {owner.Present, nil, errNoAnswer},
+			"its node is off":           {owner.OutOfService, own, nil},
 		} {
-			live := withStuckPods{script{tt.node, Absent, VM{Is: Absent}, Keeping{Keeper: Absent, Successor: Absent}}, tt.uids}
-			l := Leak{Addr: addrAt(0), Slot: slot, Reason: OwnerGone, GoneFor: time.Hour}
+			live := withStuckPods{script{tt.node, owner.Absent, owner.VM{Is: owner.Absent}, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}}, tt.uids}
+			l := Leak{Addr: addrAt(0), Slot: slot, Reason: owner.OwnerGone, GoneFor: time.Hour}
 			if got := confirm(t, live, l)[0]; !errors.Is(got, tt.want) {
 				t.Errorf("%s, %s: got %v, want %v", slot.Type, name, got, tt.want)
 			}

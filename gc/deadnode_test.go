@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -16,10 +16,10 @@ import (
 
 // silence makes a node stop answering.
 func (c *cluster) silence(node string) {
-	if c.nodes[node] != Present {
+	if c.nodes[node] != owner.Present {
 		return
 	}
-	c.nodes[node] = Silent
+	c.nodes[node] = owner.Silent
 	for uid, g := range c.ghosts {
 		if g.Node == node {
 			c.ghosts[uid] = ghost{Owner: g.Owner}
@@ -30,7 +30,7 @@ func (c *cluster) silence(node string) {
 // deleteByForce deletes a pod from the API server. On a silent node the pod runs on.
 func (c *cluster) deleteByForce(o block.Owner) {
 	delete(c.pods, o.PodUID)
-	if c.nodes[o.Node] == Silent {
+	if c.nodes[o.Node] == owner.Silent {
 		c.ghosts[o.PodUID] = ghost{Owner: o}
 	} else {
 		delete(c.ledger, o.PodUID)
@@ -45,22 +45,22 @@ type ghost struct {
 
 // powerOff turns off a silent machine, and an operator sets the taint for it.
 func (c *cluster) powerOff(node string) {
-	if c.nodes[node] == Silent {
-		c.nodes[node] = OutOfService
+	if c.nodes[node] == owner.Silent {
+		c.nodes[node] = owner.OutOfService
 		c.bury(func(g ghost) bool { return g.Node == node })
 	}
 }
 
 // answer makes a node answer again. Its kubelet ends the ghosts within the grace period.
 func (c *cluster) answer(node string) {
-	if is := c.nodes[node]; is != Silent && is != OutOfService {
+	if is := c.nodes[node]; is != owner.Silent && is != owner.OutOfService {
 		return
 	}
 	if c.state.Synced() == nil { // at least one pass sees the silent node
 		c.sees()
 		c.state.Scan(c.seen, c.clock.Now())
 	}
-	c.nodes[node] = Present
+	c.nodes[node] = owner.Present
 	for uid, g := range c.ghosts {
 		if g.Node == node {
 			g.until = c.clock.Now().Add(14 * time.Minute)
@@ -103,7 +103,7 @@ func TestSilentNodeKeepsAddresses(t *testing.T) {
 		}
 		c.wait(5 * time.Minute)
 	}
-	if plan, _ := c.collect(); len(plan.Leaks) != 2 || plan.Leaks[0].Reason != OwnerGone {
+	if plan, _ := c.collect(); len(plan.Leaks) != 2 || plan.Leaks[0].Reason != owner.OwnerGone {
 		t.Errorf("after the grace period: %+v", plan.Leaks)
 	}
 	c.must(c.verify())
@@ -119,14 +119,14 @@ func TestSilenceIsAskedLive(t *testing.T) {
 	c.deleteByForce(o)
 	c.hear()
 	c.sees()
-	c.seen.nodes["node-a"] = Present
+	c.seen.nodes["node-a"] = owner.Present
 	c.pass(c.mem.Store())
 	c.wait(time.Hour)
 	if plan, _ := c.pass(c.mem.Store()); len(plan.Leaks) != 1 {
 		t.Fatalf("plan: %+v", plan.Leaks)
 	}
 	c.must(c.verify())
-	c.nodes["node-a"] = Present
+	c.nodes["node-a"] = owner.Present
 	c.wait(time.Hour)
 	if plan, _ := c.pass(c.mem.Store()); len(plan.Leaks) != 0 {
 		t.Errorf("the node has just answered: %+v", plan.Leaks)
@@ -146,7 +146,7 @@ func TestNodeOutOfService(t *testing.T) {
 	c.must(c.verify())
 	c.powerOff("node-a")
 	plan, _ := c.collect()
-	if len(plan.Leaks) != 1 || plan.Leaks[0].Reason != NodeOutOfService || len(plan.Nodes) != 0 {
+	if len(plan.Leaks) != 1 || plan.Leaks[0].Reason != owner.NodeOutOfService || len(plan.Nodes) != 0 {
 		t.Errorf("plan: %+v", plan)
 	}
 	c.must(c.verify())
@@ -161,22 +161,22 @@ func TestNodeOutOfService(t *testing.T) {
 // A machine was off, or its node deleted, and the node is back before the leaks are released. Then
 // each address gets a whole grace period.
 func TestBackInService(t *testing.T) {
-	for _, off := range []Presence{OutOfService, Absent} {
+	for _, off := range []owner.Presence{owner.OutOfService, owner.Absent} {
 		c := newCluster(t)
 		c.pool("v4", "10.0.0.0/24", 28)
 		c.run("node-a", "web")
 		c.hear()
 		for range 4 {
-			c.state.Scan(same{off, Absent}, c.clock.Now())
+			c.state.Scan(same{off, owner.Absent}, c.clock.Now())
 			c.wait(10 * time.Minute)
 		}
-		plan, _ := c.state.Scan(same{off, Absent}, c.clock.Now())
-		r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Live: sameLive{same{Present, Absent}}})
+		plan, _ := c.state.Scan(same{off, owner.Absent}, c.clock.Now())
+		r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Live: sameLive{same{owner.Present, owner.Absent}}})
 		r.carryOut(t.Context(), plan)(c.state)
 		if n := c.blocks()[0].Counts().Allocated; len(plan.Leaks) != 1 || n != 1 {
 			t.Errorf("it was %v, and is back while its %d leaks are released: %d addresses are left", off, len(plan.Leaks), n)
 		}
-		if plan, _ := c.state.Scan(same{Present, Absent}, c.clock.Now()); len(plan.Leaks) != 0 {
+		if plan, _ := c.state.Scan(same{owner.Present, owner.Absent}, c.clock.Now()); len(plan.Leaks) != 0 {
 			t.Errorf("it was %v, and is back: %+v", off, plan.Leaks)
 		}
 	}
@@ -201,7 +201,7 @@ func TestTunnelsGoLast(t *testing.T) {
 		}
 		return n
 	}
-	reasons := func() (out []Reason) {
+	reasons := func() (out []owner.Reason) {
 		plan, _ := c.collect()
 		for _, l := range plan.Leaks {
 			out = append(out, l.Reason)
@@ -210,13 +210,13 @@ func TestTunnelsGoLast(t *testing.T) {
 	}
 	for _, step := range []struct {
 		does    func()
-		plans   []Reason
+		plans   []owner.Reason
 		tunnels int
 	}{
-		{func() { c.vanish(first); delete(c.nodes, "node-a") }, []Reason{NodeGone}, 2},
+		{func() { c.vanish(first); delete(c.nodes, "node-a") }, []owner.Reason{owner.NodeGone}, 2},
 		{func() {}, nil, 2},
-		{func() { c.vanish(last) }, []Reason{NodeGone}, 2},
-		{func() {}, []Reason{NodeGone, NodeGone}, 0},
+		{func() { c.vanish(last) }, []owner.Reason{owner.NodeGone}, 2},
+		{func() {}, []owner.Reason{owner.NodeGone, owner.NodeGone}, 0},
 	} {
 		step.does()
 		if got, left := reasons(), tunnels(); !slices.Equal(got, step.plans) || left != step.tunnels {

@@ -12,7 +12,7 @@
 // [Releaser] releases addresses, for the collector and for "allod-agent release". It confirms each
 // leak with a live read, and each write carries the identity of the allocation (INV-8).
 //
-// The table in package internal/owner has the differences between pods, VMs, sticky addresses, Services and
+// The table in package owner has the differences between pods, VMs, sticky addresses, Services and
 // tunnels. One scan and one confirmation serve all addresses that outlive a pod.
 //
 // [Runner] keeps a State up to date and carries out its Plans.

@@ -8,15 +8,16 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
 // HolderOf returns the holder of an allocated address.
-func HolderOf(a netip.Addr, s block.Slot) Holder {
+func HolderOf(a netip.Addr, s block.Slot) owner.Holder {
 	if s.Unknown() {
-		return Holder{Addr: a}
+		return owner.Holder{Addr: a}
 	}
-	return Holder{Type: s.Type, Owner: s.Active, Addr: a}
+	return owner.Holder{Type: s.Type, Owner: s.Active, Addr: a}
 }
 
 // Facts tells from memory which nodes and owners exist. A pass asks about every allocation, from
@@ -26,17 +27,17 @@ func HolderOf(a netip.Addr, s block.Slot) Holder {
 // has no UID, the name decides. A finished pod is Absent (case R10). The API server does not know
 // the UID of a static pod; while no mirror pod carries this UID, the pod is NodeBound (case S6).
 type Facts interface {
-	Node(name string) Presence
+	Node(name string) owner.Presence
 	// Owners returns the presence of each holder. A pass asks about a whole block at once, because
 	// most of the time is spent waiting for memory, and the lookups of one call wait together.
-	Owners(of ...Holder) []Presence
+	Owners(of ...owner.Holder) []owner.Presence
 }
 
 // Each implements Facts.Owners with a function that answers for one holder.
-func Each(of []Holder, owner func(Holder) Presence) []Presence {
-	is := make([]Presence, len(of))
+func Each(of []owner.Holder, presenceOf func(owner.Holder) owner.Presence) []owner.Presence {
+	is := make([]owner.Presence, len(of))
 	for i, h := range of {
-		is[i] = owner(h)
+		is[i] = presenceOf(h)
 	}
 	return is
 }
@@ -44,8 +45,8 @@ func Each(of []Holder, owner func(Holder) Presence) []Presence {
 // LiveFacts asks the API server, right before an address is released. With an error, which says
 // why there is no answer, the Presence is Unknown. Methods are safe for concurrent use.
 type LiveFacts interface {
-	Node(ctx context.Context, name string) (Presence, error)
-	Owner(ctx context.Context, h Holder) (Presence, error)
+	Node(ctx context.Context, name string) (owner.Presence, error)
+	Owner(ctx context.Context, h owner.Holder) (owner.Presence, error)
 }
 
 // SandboxFacts are [Facts] that know which sandboxes outlast their pods. With other Facts no pod is Stuck.
@@ -70,7 +71,7 @@ type StuckPods struct {
 type InterfaceFacts interface {
 	// IsOnOtherInterface reports whether the pod of h reports the address of h, but only for other interfaces
 	// than that of h. It must not do I/O.
-	IsOnOtherInterface(h Holder) bool
+	IsOnOtherInterface(h owner.Holder) bool
 }
 
 // labelFacts are [Facts] that know the labels of nodes.
@@ -82,13 +83,13 @@ type labelFacts interface {
 // VMFacts are [Facts] that know virtual machines. With other Facts every VM is Unknown.
 type VMFacts interface {
 	// VM returns the state of the VM that o names. It must not do I/O.
-	VM(o block.Owner) VM
+	VM(o block.Owner) owner.VM
 }
 
 // LiveVMFacts are [LiveFacts] that know virtual machines.
 type LiveVMFacts interface {
 	// VM reads the state of the VM that o names.
-	VM(ctx context.Context, o block.Owner) (VM, error)
+	VM(ctx context.Context, o block.Owner) (owner.VM, error)
 }
 
 // VMI has the fields of a VirtualMachineInstance that [VMOf] needs.
@@ -102,14 +103,14 @@ type VMI struct {
 // VMOf returns the state of the VM that o names. vmUID and vmi describe the VirtualMachine and the
 // instance with the name of that VM. Each is the zero value if there is no such object. Either object
 // keeps the addresses, whatever its UID, because the next start under this name gets them.
-func VMOf(o block.Owner, vmUID string, vmi VMI) VM {
+func VMOf(o block.Owner, vmUID string, vmi VMI) owner.VM {
 	switch {
 	case o.VMUID == "":
-		return VM{}
+		return owner.VM{}
 	case vmUID == "" && vmi.UID == "":
-		return VM{Is: Absent}
+		return owner.VM{Is: owner.Absent}
 	}
-	vm := VM{Is: Present}
+	vm := owner.VM{Is: owner.Present}
 	if vmi.Running {
 		vm.Running = vmi.UID
 	}
@@ -124,13 +125,13 @@ func VMOf(o block.Owner, vmUID string, vmi VMI) VM {
 // KeeperFacts are [Facts] that know keepers. With other Facts every keeper is Unknown.
 type KeeperFacts interface {
 	// Keeping returns the state of the keeper that h names. It must not do I/O.
-	Keeping(h Holder) Keeping
+	Keeping(h owner.Holder) owner.Keeping
 }
 
 // LiveKeeperFacts are [LiveFacts] that know keepers.
 type LiveKeeperFacts interface {
 	// Keeping reads the state of the keeper that h names.
-	Keeping(ctx context.Context, h Holder) (Keeping, error)
+	Keeping(ctx context.Context, h owner.Holder) (owner.Keeping, error)
 }
 
 // Keeper has the fields of an existing keeper that decide about its addresses.

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -22,7 +23,7 @@ type podUntil struct {
 	deleted time.Time
 }
 
-func (p podUntil) Owner(context.Context, Holder) (Presence, error) {
+func (p podUntil) Owner(context.Context, owner.Holder) (owner.Presence, error) {
 	return presence(time.Now().Before(p.deleted)), nil
 }
 

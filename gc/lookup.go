@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -19,22 +19,22 @@ func Outlives(s block.Slot) bool { return owner.Outlives(s) }
 
 // HoldersOf returns the holder of an allocated address. If the address outlives its pods, its sandboxes
 // follow as holders of the type block.Workload.
-func HoldersOf(a netip.Addr, s block.Slot) []Holder {
-	holders := []Holder{HolderOf(a, s)}
+func HoldersOf(a netip.Addr, s block.Slot) []owner.Holder {
+	holders := []owner.Holder{HolderOf(a, s)}
 	if s.Unknown() {
 		return holders
 	}
 	holders[0].Keeper = s.Keeper()
 	if owner.Outlives(s) {
 		for _, o := range s.Sandboxes() {
-			holders = append(holders, Holder{Type: block.Workload, Owner: o, Addr: a})
+			holders = append(holders, owner.Holder{Type: block.Workload, Owner: o, Addr: a})
 		}
 	}
 	return holders
 }
 
 // PresenceOf returns the presences of the node and of the owner that [Classify] needs for an allocation.
-func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, ownerIs Presence) {
+func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, ownerIs owner.Presence) {
 	h := HolderOf(a, s)
 	if kind := owner.KindOf(h.Type); kind.OutlivesPod() {
 		seen := kind.Observe(cachedLookup(f), a, &s)
@@ -44,7 +44,7 @@ func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, ownerIs Presence) {
 }
 
 // PresenceOfPod is like Facts.Owners, but tells a pod that is Stuck from one that is Absent.
-func PresenceOfPod(f Facts, h Holder) Presence {
+func PresenceOfPod(f Facts, h owner.Holder) owner.Presence {
 	is := f.Owners(h)[0]
 	if sandboxes, ok := f.(SandboxFacts); ok {
 		return withSandbox(is, h, f.Node, sandboxes.StuckPods)
@@ -54,35 +54,35 @@ func PresenceOfPod(f Facts, h Holder) Presence {
 
 // withSandbox returns the presence of the pod of h, given what the API server says of it. Only a Ready node is asked for its
 // sandboxes: a silent node keeps its addresses anyway, and an operator has declared any other node dead.
-func withSandbox(pod Presence, h Holder, node func(string) Presence, stuckOn func(node string) StuckPods) Presence {
-	if pod != Absent || h.PodUID == "" || h.Node == "" || node(h.Node) != Present {
+func withSandbox(pod owner.Presence, h owner.Holder, node func(string) owner.Presence, stuckOn func(node string) StuckPods) owner.Presence {
+	if pod != owner.Absent || h.PodUID == "" || h.Node == "" || node(h.Node) != owner.Present {
 		return pod
 	}
 	switch stuck := stuckOn(h.Node); {
 	case stuck.AreUnknown:
-		return Unknown
+		return owner.Unknown
 	case slices.Contains(stuck.UIDs, h.PodUID):
-		return Stuck
+		return owner.Stuck
 	}
-	return Absent
+	return owner.Absent
 }
 
 // cachedLookup answers from f. If f knows no VMs or no keepers, all of them are Unknown.
 func cachedLookup(f Facts) owner.Lookup {
 	return owner.Lookup{
-		Node:  func(name string) Presence { return f.Node(name) },
-		Owner: func(h Holder) Presence { return PresenceOfPod(f, h) },
-		VM: func(o block.Owner) VM {
+		Node:  func(name string) owner.Presence { return f.Node(name) },
+		Owner: func(h owner.Holder) owner.Presence { return PresenceOfPod(f, h) },
+		VM: func(o block.Owner) owner.VM {
 			if vms, ok := f.(VMFacts); ok {
 				return vms.VM(o)
 			}
-			return VM{}
+			return owner.VM{}
 		},
-		Keeping: func(h Holder) Keeping {
+		Keeping: func(h owner.Holder) owner.Keeping {
 			if keepers, ok := f.(KeeperFacts); ok && h.Keeper != "" {
 				return keepers.Keeping(h)
 			}
-			return Keeping{}
+			return owner.Keeping{}
 		},
 	}
 }
@@ -91,7 +91,7 @@ func cachedLookup(f Facts) owner.Lookup {
 // are safe for concurrent use.
 type liveReads struct {
 	facts LiveFacts
-	nodes perNode[Presence]
+	nodes perNode[owner.Presence]
 	stuck perNode[StuckPods]
 }
 
@@ -117,7 +117,7 @@ func (p *perNode[Answer]) readOnce(ctx context.Context, node string, read func(c
 	return once() // outside the lock, so that the reads of other nodes do not wait for this one
 }
 
-func (r *liveReads) readNode(ctx context.Context, name string) (Presence, error) {
+func (r *liveReads) readNode(ctx context.Context, name string) (owner.Presence, error) {
 	return r.nodes.readOnce(ctx, name, r.facts.Node)
 }
 
@@ -130,24 +130,24 @@ func (r *liveReads) readStuckPods(ctx context.Context, node string) (StuckPods, 
 }
 
 // readOwner is PresenceOfPod with live reads. After an error the presence means nothing.
-func (r *liveReads) readOwner(ctx context.Context, h Holder) (Presence, error) {
+func (r *liveReads) readOwner(ctx context.Context, h owner.Holder) (owner.Presence, error) {
 	is, err := r.facts.Owner(ctx, h)
 	is = withSandbox(is, h, untilError(ctx, &err, r.readNode), untilError(ctx, &err, r.readStuckPods))
 	return is, err
 }
 
-func (r *liveReads) readVM(ctx context.Context, o block.Owner) (VM, error) {
+func (r *liveReads) readVM(ctx context.Context, o block.Owner) (owner.VM, error) {
 	vms, ok := r.facts.(LiveVMFacts)
 	if !ok {
-		return VM{}, fmt.Errorf("it is unknown whether VM %s/%s exists", o.Namespace, o.VM)
+		return owner.VM{}, fmt.Errorf("it is unknown whether VM %s/%s exists", o.Namespace, o.VM)
 	}
 	return vms.VM(ctx, o)
 }
 
-func (r *liveReads) readKeeping(ctx context.Context, h Holder) (Keeping, error) {
+func (r *liveReads) readKeeping(ctx context.Context, h owner.Holder) (owner.Keeping, error) {
 	keepers, ok := r.facts.(LiveKeeperFacts)
 	if !ok {
-		return Keeping{}, errors.New("it is unknown whether the owning controller or claim exists")
+		return owner.Keeping{}, errors.New("it is unknown whether the owning controller or claim exists")
 	}
 	return keepers.Keeping(ctx, h)
 }

@@ -10,6 +10,7 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam"
@@ -22,7 +23,7 @@ import (
 type ReportFacts interface {
 	// Reported yields a Holder for each wanted address of a pod that has not finished. Its Owner has no
 	// network and no sandbox. If current is false, pods may be missing.
-	Reported(wanted func(netip.Addr) bool) (holders iter.Seq[Holder], current bool)
+	Reported(wanted func(netip.Addr) bool) (holders iter.Seq[owner.Holder], current bool)
 }
 
 // losses has the ranges with a sign of lost records.
@@ -157,7 +158,7 @@ func (s *State) findUnrecorded(inUse iter.Seq[ipam.Booking], wanted func(netip.A
 func (s *State) findUnroutedNodes(wanted func(netip.Prefix) bool, f Facts) (nodes []string) {
 	for cidr, r := range s.blocks.Items {
 		node := hostOf(r.affinity)
-		if node == "" || r.vacant || !wanted(cidr) || f.Node(node) == Absent {
+		if node == "" || r.vacant || !wanted(cidr) || f.Node(node) == owner.Absent {
 			continue
 		}
 		if s.affinities.Items[datastore.AffinityKey{Owner: r.affinity, CIDR: cidr}].State != datastore.Confirmed {
@@ -198,14 +199,14 @@ func (s *State) isClosed(k datastore.AffinityKey, f Facts) bool {
 	}
 	_, isCluster := f.(ReportFacts)
 	is := f.Node(node)
-	return isCluster && is != Absent && is != OutOfService
+	return isCluster && is != owner.Absent && is != owner.OutOfService
 }
 
 // isAbandoned reports whether nothing shows that a closed block is in use, although its pods would have reported by now. A
 // node without an agent never writes the block again, and no node does in a pool that is being deleted.
 func (p *pass) isAbandoned(k datastore.AffinityKey, a datastore.Affinity) bool {
 	reports, ok := p.facts.(ReportFacts)
-	if !ok || (!p.state.pools.Items[a.Pool].Deleting && p.node(hostOf(k.Owner)).Presence != Present) {
+	if !ok || (!p.state.pools.Items[a.Pool].Deleting && p.node(hostOf(k.Owner)).Presence != owner.Present) {
 		return false
 	}
 	if p.reported == nil {

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -49,7 +50,7 @@ func TestUseReplacesNoRecord(t *testing.T) {
 		s := NewState()
 		putBlocks(t, s, "b1", allocated{Slot: tunnelSlot()}, allocated{Slot: tt.slot})
 		inUse := slices.Values([]ipam.Booking{heirOf(addrAt(1), tt.user), heirOf(addrAt(2), tt.user)})
-		got := s.findUnrecorded(inUse, func(a netip.Addr) bool { return a == addrAt(1) }, pools, same{Present, Absent})
+		got := s.findUnrecorded(inUse, func(a netip.Addr) bool { return a == addrAt(1) }, pools, same{owner.Present, owner.Absent})
 		if len(got) > 0 || slices.Contains(s.losses.waiting, addrAt(1)) != tt.waits {
 			t.Errorf("%s: records %+v, and %v wait", name, got, s.losses.waiting)
 		}
@@ -61,7 +62,7 @@ func TestReportReplacesAStranger(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
 	s, report := NewState(), heirOf(addrAt(0), block.Workload)
 	putBlocks(t, s, "b1", allocated{Slot: block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "foreign.10.0.0.0"}})
-	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{Present, Present}); !slices.Equal(got, []ipam.Booking{report}) {
+	if got := s.findUnrecorded(slices.Values([]ipam.Booking{report}), netip.Addr.IsValid, pools, same{owner.Present, owner.Present}); !slices.Equal(got, []ipam.Booking{report}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -151,12 +152,12 @@ func TestFailedComparisonIsRepeated(t *testing.T) {
 // reporting are Facts whose pods report these IPs.
 type reporting struct {
 	same
-	holders []Holder
+	holders []owner.Holder
 	current bool
 }
 
-func (r reporting) Reported(wanted func(netip.Addr) bool) (iter.Seq[Holder], bool) {
-	return func(yield func(Holder) bool) {
+func (r reporting) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.Holder], bool) {
+	return func(yield func(owner.Holder) bool) {
 		for _, h := range r.holders {
 			if wanted(h.Addr) && !yield(h) {
 				return
@@ -171,13 +172,13 @@ func TestAffinityOfALostBlock(t *testing.T) {
 		facts Facts
 		stays bool
 	}{
-		"no pod reports an IP":       {reporting{same{node: Present}, nil, true}, false},
-		"a pod reports an IP":        {reporting{same{node: Present}, []Holder{{Addr: addrAt(1), Owner: block.Owner{Node: "node-a"}}}, true}, true},
-		"its node is silent":         {reporting{same{node: Silent}, nil, true}, true},
-		"pods are not known":         {reporting{same{node: Present}, nil, false}, true},
-		"its node is out of service": {reporting{same{node: OutOfService}, nil, true}, false},
-		"its node is deleted":        {reporting{same{node: Absent}, nil, true}, false},
-		"there is no cluster":        {same{node: Present}, false},
+		"no pod reports an IP":       {reporting{same{node: owner.Present}, nil, true}, false},
+		"a pod reports an IP":        {reporting{same{node: owner.Present}, []owner.Holder{{Addr: addrAt(1), Owner: block.Owner{Node: "node-a"}}}, true}, true},
+		"its node is silent":         {reporting{same{node: owner.Silent}, nil, true}, true},
+		"pods are not known":         {reporting{same{node: owner.Present}, nil, false}, true},
+		"its node is out of service": {reporting{same{node: owner.OutOfService}, nil, true}, false},
+		"its node is deleted":        {reporting{same{node: owner.Absent}, nil, true}, false},
+		"there is no cluster":        {same{node: owner.Present}, false},
 	} {
 		s := NewState()
 		key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(addrAt(0), 24)}

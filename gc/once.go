@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/datastore"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -28,7 +28,7 @@ type DeadOwner struct {
 	Slot    block.Slot
 	Owner   block.Owner // Slot.Active or Slot.Alternate
 	Verdict Verdict
-	Reason  Reason
+	Reason  owner.Reason
 	GoneFor time.Duration // since a pass first found the pod gone
 	key     allocationID
 }
@@ -36,7 +36,7 @@ type DeadOwner struct {
 // judgeOutliving decides on an address that outlives its pods: that of a VM, or a sticky one. If the address is
 // kept, judgeSandboxes looks for dead pods in its allocation. Otherwise it becomes a suspect. An allocation whose
 // instance another VirtualMachine has adopted is noted too.
-func (p *pass) judgeOutliving(h slotInBlock, holder *Holder, kind *owner.Kind) {
+func (p *pass) judgeOutliving(h slotInBlock, holder *owner.Holder, kind *owner.Kind) {
 	s := h.other
 	if !kind.IsNamedBy(*s) { // the owner cannot be looked up, so the address is kept (INV-2)
 		p.markNodesInUse(s)
@@ -56,14 +56,14 @@ func (p *pass) judgeOutliving(h slotInBlock, holder *Holder, kind *owner.Kind) {
 	}
 
 	var absent absence
-	if seen.Owner != Present {
+	if seen.Owner != owner.Present {
 		key := h.identity()
 		key.part = seen.Run // each run of a VM has its own grace period
 		absent = p.trackAbsence(key, seen.Node, seen.Owner)
 	}
 	// With the retention Release, only the grace period tells another controller's restart of a pod from its end.
 	mayBeRestarting := s.Active.Retention == block.ReleaseWhenScaled && s.Active.Keeper.Kind() != block.StatefulSetKind
-	if seen.Owner == Absent && s.Retained() && !mayBeRestarting && p.isPoolDeleting(h.in) && !p.mayGetAnotherPool(h.in) {
+	if seen.Owner == owner.Absent && s.Retained() && !mayBeRestarting && p.isPoolDeleting(h.in) && !p.mayGetAnotherPool(h.in) {
 		// The grace period lets a keeper come back. With its pool deleted too, it would only hold the deletion up.
 		absent.since = p.now.Add(-p.policy.GraceOf(s.Type))
 	}
@@ -86,7 +86,7 @@ func (p *pass) judgeSandboxes(h slotInBlock, a netip.Addr) {
 		key := h.identity()
 		key.part = cmp.Or(sandbox.PodUID, sandbox.Pod)
 		var absent absence
-		if sandbox.PodIs != Present {
+		if sandbox.PodIs != owner.Present {
 			absent = p.trackAbsence(key, sandbox.NodeIs, sandbox.PodIs)
 		}
 		gone := p.now.Sub(absent.since)
@@ -104,7 +104,7 @@ func (p *pass) judgeSandboxes(h slotInBlock, a netip.Addr) {
 
 // classifySandbox applies the rule for pods to a sandbox whose address outlives it. Leaked means that the pod is
 // cleared from the allocation. That releases no address, so it is done even if the grace period is 0.
-func classifySandbox(node, pod Presence, p Policy, gone time.Duration) (Verdict, Reason) {
+func classifySandbox(node, pod owner.Presence, p Policy, gone time.Duration) (Verdict, owner.Reason) {
 	if p.Grace <= 0 {
 		p.Grace = p.GraceOf(block.VM)
 	}
@@ -114,14 +114,14 @@ func classifySandbox(node, pod Presence, p Policy, gone time.Duration) (Verdict,
 // FateOf tells an ADD whether the previous pod of a sticky or VM address, which has had no DEL, may still run. node
 // and pod are the presences of that pod's node and of the pod. An ADD cannot tell how long the pod has been gone. So
 // on a Ready node it waits until the collector has measured the grace period and cleared the pod from the address.
-func FateOf(node, pod Presence) vmipam.Fate {
+func FateOf(node, pod owner.Presence) vmipam.Fate {
 	verdict, reason := classifySandbox(node, pod, Policy{}, 0)
 	switch {
 	case verdict == Leaked:
 		return vmipam.Ended
 	case verdict == Candidate:
 		return vmipam.Ending
-	case reason == NodeSilent:
+	case reason == owner.NodeSilent:
 		return vmipam.Silent
 	}
 	return vmipam.Alive
@@ -148,7 +148,7 @@ func (r Releaser) confirmOutliving(ctx context.Context, live *liveReads, l Leak,
 	}
 	var seen owner.Observation
 	err := live.withLookup(ctx, func(lookup owner.Lookup) { seen = kind.Observe(lookup, l.Addr, &l.Slot) })
-	if seen.Node == Silent && l.Reason != OwnerHasAnother { // also if a later read failed: the grace period must start again
+	if seen.Node == owner.Silent && l.Reason != owner.OwnerHasAnother { // also if a later read failed: the grace period must start again
 		return errSilent
 	}
 	if err != nil {
@@ -162,7 +162,7 @@ func (r Releaser) confirmOutliving(ctx context.Context, live *liveReads, l Leak,
 	}
 	verdict, reason := l.reclassify(r.Policy, seen.Node, seen.Owner)
 	// Only an operator passes a Leak with the reason Retained.
-	isGivenUp := l.Reason == Retained && reason == Retained && seen.Unwanted
+	isGivenUp := l.Reason == owner.Retained && reason == owner.Retained && seen.Unwanted
 	if verdict == Leaked || isGivenUp {
 		return nil
 	}

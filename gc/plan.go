@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -21,7 +22,7 @@ type Leak struct {
 	Slot     block.Slot // from a Plan, without Since
 	Pool     string     // "" if no pool contains the address
 	Verdict  Verdict
-	Reason   Reason
+	Reason   owner.Reason
 	GoneFor  time.Duration // since a pass first found the owner gone
 	tries    int           // failed releases
 	planned  bool          // a pass has found the leak

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -148,7 +148,7 @@ func (r Releaser) confirmLeaks(ctx context.Context, fates []Fate) (failed []erro
 	}
 	_ = g.Wait() // the errors are in fates
 	// If one address of a Unit must stay, all of them stay (INV-9).
-	kept := map[Unit]error{}
+	kept := map[owner.Unit]error{}
 	for _, f := range fates {
 		if f.Err != nil && kept[UnitOf(f.Slot)] == nil {
 			kept[UnitOf(f.Slot)] = f.Err
@@ -174,13 +174,13 @@ func (r Releaser) confirmLeak(ctx context.Context, live *liveReads, l Leak) erro
 		return r.confirmOutliving(ctx, live, l, kind)
 	}
 	var err error
-	node, ownerIs := Unknown, Unknown
+	node, ownerIs := owner.Unknown, owner.Unknown
 	if h.Node != "" {
 		if node, err = live.readNode(ctx, h.Node); err != nil {
 			return err
 		}
 	}
-	if node == Silent && l.Reason != OwnerHasAnother {
+	if node == owner.Silent && l.Reason != owner.OwnerHasAnother {
 		return errSilent
 	}
 	if !owner.IsTunnel(h.Type) {

@@ -8,19 +8,20 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
 // answers are live reads by address. Every node is gone.
 type answers map[netip.Addr]struct {
-	owner Presence
+	owner owner.Presence
 	err   error
 }
 
-func (answers) Node(context.Context, string) (Presence, error) { return Absent, nil }
+func (answers) Node(context.Context, string) (owner.Presence, error) { return owner.Absent, nil }
 
-func (a answers) Owner(_ context.Context, h Holder) (Presence, error) {
+func (a answers) Owner(_ context.Context, h owner.Holder) (owner.Presence, error) {
 	return a[h.Addr].owner, a[h.Addr].err
 }
 
@@ -29,18 +30,18 @@ func (a answers) Owner(_ context.Context, h Holder) (Presence, error) {
 func TestReleaser(t *testing.T) {
 	broken := errors.New("no answer")
 	for name, tc := range map[string]struct {
-		owner         Presence // of the first address
+		owner         owner.Presence // of the first address
 		err           error
 		force, dryRun bool
 		released      int // of the four
 		owned         bool
 	}{
-		"all are gone":         {owner: Absent, released: 4},
-		"one has an owner":     {owner: Present, released: 2, owned: true},
+		"all are gone":         {owner: owner.Absent, released: 4},
+		"one has an owner":     {owner: owner.Present, released: 2, owned: true},
 		"one cannot be read":   {err: broken, released: 2},
-		"nobody is asked":      {owner: Present, force: true, released: 4},
-		"a dry run":            {owner: Absent, dryRun: true},
-		"a dry run finds both": {owner: Present, dryRun: true, owned: true},
+		"nobody is asked":      {owner: owner.Present, force: true, released: 4},
+		"a dry run":            {owner: owner.Absent, dryRun: true},
+		"a dry run finds both": {owner: owner.Present, dryRun: true, owned: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)
@@ -52,14 +53,14 @@ func TestReleaser(t *testing.T) {
 				c.must(err)
 			}
 			c.hear()
-			plan, _ := c.state.Scan(same{Absent, Absent}, c.clock.Now())
+			plan, _ := c.state.Scan(same{owner.Absent, owner.Absent}, c.clock.Now())
 			if len(plan.Leaks) != 4 {
 				t.Fatalf("%d leaks, want 4", len(plan.Leaks))
 			}
 			live := answers{}
 			for i, l := range plan.Leaks {
 				a := live[l.Addr]
-				if a.owner = Absent; i == 0 {
+				if a.owner = owner.Absent; i == 0 {
 					a.owner, a.err = tc.owner, tc.err
 				}
 				live[l.Addr] = a

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -54,7 +55,7 @@ func TestRenameKeepsTheGracePeriodOfAStickyAddress(t *testing.T) {
 	m := newMember(t, time.Hour, web)
 	m.del(m.pod)
 	m.vanish(m.pod)
-	m.keeping = Keeping{Keeper: Absent, Successor: Absent}
+	m.keeping = owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}
 	pools := m.mem.Store().Pools
 	old, err := pools.Get(t.Context(), "v4")
 	m.must(err)

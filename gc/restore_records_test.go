@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -35,14 +36,14 @@ type reportingCluster struct {
 	arePodsEnding      bool
 
 	mu    sync.Mutex
-	pods  map[string]Holder // by name, which is also the UID
-	found withheld.Findings // the last ones
-	fault error             // of the watch of pods
+	pods  map[string]owner.Holder // by name, which is also the UID
+	found withheld.Findings       // the last ones
+	fault error                   // of the watch of pods
 }
 
 func newReportingCluster(t *testing.T) *reportingCluster {
 	mem := memstore.New(memstore.Options{AdmitLater: true})
-	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]Holder{}}
+	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]owner.Holder{}}
 	c.startCollector()
 	t.Cleanup(func() { c.stop() })
 	c.createPool()
@@ -73,18 +74,18 @@ func (c *reportingCluster) createPool() {
 	after(2 * time.Second)
 }
 
-func (c *reportingCluster) Node(string) Presence { return Present }
+func (c *reportingCluster) Node(string) owner.Presence { return owner.Present }
 
-func (c *reportingCluster) Owners(of ...Holder) []Presence {
+func (c *reportingCluster) Owners(of ...owner.Holder) []owner.Presence {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.arePodsEnding {
-		return same{Present, Terminating}.Owners(of...)
+		return same{owner.Present, owner.Terminating}.Owners(of...)
 	}
-	return Each(of, func(h Holder) Presence { return presence(c.pods[h.Pod].Addr.IsValid()) })
+	return Each(of, func(h owner.Holder) owner.Presence { return presence(c.pods[h.Pod].Addr.IsValid()) })
 }
 
-func (c *reportingCluster) Reported(func(netip.Addr) bool) (iter.Seq[Holder], bool) {
+func (c *reportingCluster) Reported(func(netip.Addr) bool) (iter.Seq[owner.Holder], bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Values(maps.Clone(c.pods)), true
@@ -111,15 +112,17 @@ func (c *reportingCluster) setFault(err error) {
 
 type livePods struct{ *reportingCluster }
 
-func (livePods) Node(context.Context, string) (Presence, error) { return Present, nil }
+func (livePods) Node(context.Context, string) (owner.Presence, error) { return owner.Present, nil }
 
-func (l livePods) Owner(_ context.Context, h Holder) (Presence, error) { return l.Owners(h)[0], nil }
+func (l livePods) Owner(_ context.Context, h owner.Holder) (owner.Presence, error) {
+	return l.Owners(h)[0], nil
+}
 
 // report makes a pod report an address, whatever the store says.
 func (c *reportingCluster) report(node, name string, addr netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pods[name] = Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{Namespace: "shop", Pod: name, PodUID: name, IfName: "eth0", Node: node}}
+	c.pods[name] = owner.Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{Namespace: "shop", Pod: name, PodUID: name, IfName: "eth0", Node: node}}
 }
 
 func (c *reportingCluster) forget(name string) {
@@ -407,7 +410,7 @@ func TestOutdatedRecordOfADeviceIsReplaced(t *testing.T) {
 		client, addr := ipam.New(c.store, ipam.Options{}), netip.MustParseAddr("10.0.0.1")
 		deviceOf := func(pod string) block.Owner { return block.Owner{Pod: pod, PodUID: pod, Node: "node-a", Claim: "nic"} }
 		c.must(client.RecordInUse(t.Context(), []ipam.Booking{{Addr: addr, Type: block.DRA, Handle: "dra.old", Owner: deviceOf("old")}})[0])
-		c.pods["heir"] = Holder{Type: block.DRA, Owner: deviceOf("heir"), Addr: addr}
+		c.pods["heir"] = owner.Holder{Type: block.DRA, Owner: deviceOf("heir"), Addr: addr}
 		c.startCollector()
 		after(time.Minute)
 		c.wantWithheld(addr)

@@ -17,6 +17,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -55,18 +56,21 @@ func (o *told) Failed(what string) {
 // noPods is a cluster with one node and no pods.
 type noPods struct{}
 
-func (noPods) Node(name string) Presence { return presence(name == "node-a") }
+func (noPods) Node(name string) owner.Presence { return presence(name == "node-a") }
 
-func (noPods) Owners(of ...Holder) []Presence {
-	return Each(of, func(Holder) Presence { return Absent })
+func (noPods) Owners(of ...owner.Holder) []owner.Presence {
+	return Each(of, func(owner.Holder) owner.Presence { return owner.Absent })
 }
 
 type noLivePods struct{ noPods }
 
-func (n noLivePods) Node(_ context.Context, name string) (Presence, error) {
+func (n noLivePods) Node(_ context.Context, name string) (owner.Presence, error) {
 	return n.noPods.Node(name), nil
 }
-func (noLivePods) Owner(context.Context, Holder) (Presence, error) { return Absent, nil }
+
+func (noLivePods) Owner(context.Context, owner.Holder) (owner.Presence, error) {
+	return owner.Absent, nil
+}
 
 // A Runner admits a new pool within seconds, and releases a leak within its grace period and two
 // passes. It restarts a broken watch. After the end nothing is left running.
@@ -125,7 +129,7 @@ func after(d time.Duration) { <-time.After(d) }
 // slowPods takes an hour to answer that a pod is gone.
 type slowPods struct{ noLivePods }
 
-func (s slowPods) Owner(ctx context.Context, h Holder) (Presence, error) {
+func (s slowPods) Owner(ctx context.Context, h owner.Holder) (owner.Presence, error) {
 	<-time.After(time.Hour)
 	return s.noLivePods.Owner(ctx, h)
 }

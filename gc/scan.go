@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -69,7 +69,7 @@ type pass struct {
 	unreported   []slotInBlock // allocations that their live owner does not report
 	stranded     []slotInBlock // tunnel addresses whose node is gone
 	suspects     []Leak
-	holders      []Holder                   // of the current block
+	holders      []owner.Holder             // of the current block
 	unusualSlots map[netip.Addr]*block.Slot // all allocations but those of ordinary pods; an intent lists no others
 	deadOwners   []DeadOwner
 	strangers    map[string][]ipam.Holding // by pool
@@ -83,21 +83,21 @@ type nodeOfPool struct{ pool, node string }
 
 // nodePass is the state of a node during a pass.
 type nodePass struct {
-	Presence
+	owner.Presence
 	keeps bool // an allocation of the node is kept
 	loses bool // an allocation of the node is a candidate or leaked
 }
 
 // podsPresence sums up the allocations of the node's pods for classifyTunnel: Present if one is kept, Terminating if
 // all are candidates or leaked, and Absent if there are none. Call it after all but the tunnel addresses were judged.
-func (n *nodePass) podsPresence() Presence {
+func (n *nodePass) podsPresence() owner.Presence {
 	switch {
 	case n.keeps:
-		return Present
+		return owner.Present
 	case n.loses:
-		return Terminating
+		return owner.Terminating
 	}
-	return Absent
+	return owner.Absent
 }
 
 func newPass(s *State, f Facts, now time.Time) *pass {
@@ -131,7 +131,7 @@ func (p *pass) poolOf(r *blockRecord) int { return pool.OfBlock(p.pools, r.pool,
 func (p *pass) node(name string) *nodePass {
 	n, ok := p.nodes[name]
 	if !ok {
-		n = &nodePass{Presence: Unknown}
+		n = &nodePass{Presence: owner.Unknown}
 		if name != "" {
 			n.Presence = p.facts.Node(name)
 		}
@@ -203,7 +203,7 @@ func (p *pass) judgeBlock(r *blockRecord) {
 		if holder.Node != host {
 			use.Borrowed++
 		}
-		if owners[i] == Absent {
+		if owners[i] == owner.Absent {
 			owners[i] = PresenceOfPod(p.facts, *holder)
 		}
 		p.judgeAllocation(slot, holder, node, owners[i])
@@ -233,7 +233,7 @@ func countedNode(s *block.Slot) string {
 }
 
 // holdersOf returns the holders of a block's allocations. The next call overwrites them.
-func (p *pass) holdersOf(r *blockRecord) []Holder {
+func (p *pass) holdersOf(r *blockRecord) []owner.Holder {
 	p.holders = p.holders[:0]
 	for i := range r.held {
 		h := &r.held[i]
@@ -259,17 +259,17 @@ type slotInBlock struct {
 
 // judgeAllocation has Classify decide on an allocation. Some decisions need all allocations to be known:
 // it leaves these to judgeUnreported and judgeStrandedTunnels.
-func (p *pass) judgeAllocation(h slotInBlock, holder *Holder, node *nodePass, ownerIs Presence) {
+func (p *pass) judgeAllocation(h slotInBlock, holder *owner.Holder, node *nodePass, ownerIs owner.Presence) {
 	switch {
-	case ownerIs == Unreported:
+	case ownerIs == owner.Unreported:
 		p.unreported = append(p.unreported, h)
 		return
-	case node.Presence == Absent && owner.IsTunnel(holder.Type):
+	case node.Presence == owner.Absent && owner.IsTunnel(holder.Type):
 		p.stranded = append(p.stranded, h)
 		return
 	}
 	var absent absence
-	if ownerIs != Present {
+	if ownerIs != owner.Present {
 		absent = p.trackAbsence(h.identity(), node.Presence, ownerIs)
 	}
 	verdict, reason := Classify(holder.Type, node.Presence, ownerIs, p.policy, p.now.Sub(absent.since))
@@ -277,9 +277,9 @@ func (p *pass) judgeAllocation(h slotInBlock, holder *Holder, node *nodePass, ow
 }
 
 // recordVerdict notes what the verdict means for the node, and records a candidate or a leak.
-func (p *pass) recordVerdict(h slotInBlock, holder *Holder, verdict Verdict, reason Reason, absent absence) {
+func (p *pass) recordVerdict(h slotInBlock, holder *owner.Holder, verdict Verdict, reason owner.Reason, absent absence) {
 	if verdict == Kept {
-		if reason != Reserved {
+		if reason != owner.Reserved {
 			p.node(holder.Node).keeps = true
 		}
 		return
@@ -319,14 +319,14 @@ func (h slotInBlock) identity() allocationID {
 // silent, and it starts again when the node is back. Passes do not see a silence that begins and ends between
 // two of them. But they are at most half a grace period apart (see passInterval), which leaves the node the
 // other half. For the same reason the period starts again if the owner was Unknown for longer than that.
-func (p *pass) trackAbsence(k allocationID, node, ownerIs Presence) absence {
+func (p *pass) trackAbsence(k allocationID, node, ownerIs owner.Presence) absence {
 	absent, wasGone := p.state.gone[k]
-	isStaticPodAlive := ownerIs == NodeBound && node != Absent
+	isStaticPodAlive := ownerIs == owner.NodeBound && node != owner.Absent
 	switch {
-	case ownerIs == Superseded: // the kubelet itself has ended the sandbox, so the node does not matter
-	case node == Silent, ownerIs == Terminating, ownerIs == Stuck, ownerIs == Waiting, isStaticPodAlive:
+	case ownerIs == owner.Superseded: // the kubelet itself has ended the sandbox, so the node does not matter
+	case node == owner.Silent, ownerIs == owner.Terminating, ownerIs == owner.Stuck, ownerIs == owner.Waiting, isStaticPodAlive:
 		return absence{}
-	case ownerIs == Unknown:
+	case ownerIs == owner.Unknown:
 		if wasGone { // keep the time, or a watch that breaks now and then would keep the address for ever
 			if absent.unknown.IsZero() {
 				absent.unknown = p.now
@@ -336,15 +336,15 @@ func (p *pass) trackAbsence(k allocationID, node, ownerIs Presence) absence {
 		return absence{}
 	}
 	wasUnknownTooLong := !absent.unknown.IsZero() && p.now.Sub(absent.unknown) > p.policy.Grace/2
-	isNodeBack := absent.wasNodeOff && node == Present
+	isNodeBack := absent.wasNodeOff && node == owner.Present
 	if !wasGone || absent.awaitsRead || wasUnknownTooLong || absent.owner != ownerIs || isNodeBack {
 		absent.awaitsRead = p.state.hasRunner
 		absent.since = p.now
 		absent.owner = ownerIs
 	}
 	absent.unknown = time.Time{}
-	if node != Unknown {
-		absent.wasNodeOff = node == Absent || node == OutOfService
+	if node != owner.Unknown {
+		absent.wasNodeOff = node == owner.Absent || node == owner.OutOfService
 	}
 	p.gone[k] = absent
 	return absent
@@ -356,13 +356,13 @@ type interfaceOf struct {
 	v6                      bool
 }
 
-func interfaceOfHolder(h Holder) interfaceOf {
+func interfaceOfHolder(h owner.Holder) interfaceOf {
 	return interfaceOf{h.Network, h.PodUID, cmp.Or(h.IfName, vmipam.FirstInterface), h.Addr.Is6()}
 }
 
 // isAsOldAsSandbox reports whether the allocation of h was made for its present sandbox, so that its sequence number
 // tells the age of that sandbox. That is not so for a VM, or for a record without a sandbox.
-func isAsOldAsSandbox(h *Holder) bool {
+func isAsOldAsSandbox(h *owner.Holder) bool {
 	return owner.IsPod(h.Type) && h.ContainerID != "" && h.Node != ""
 }
 
@@ -406,17 +406,17 @@ func (p *pass) judgeUnreported() {
 	// An unreported address is superseded if that newest allocation is later, and of another sandbox.
 	for _, slot := range p.unreported {
 		holder := slot.holder(slot.addr())
-		ownerIs := Present
+		ownerIs := owner.Present
 		var absent absence
 		last := reported[interfaceOfHolder(holder)]
 		isSuperseded := holder.ContainerID != "" && last.seq > slot.seq && last.container != holder.ContainerID
-		if rebuilt.EndsWithReport(slot.slot()) && p.node(holder.Node).Presence == Present {
+		if rebuilt.EndsWithReport(slot.slot()) && p.node(holder.Node).Presence == owner.Present {
 			// Without an interface, the record may be one that a user of the library has made for a further address.
 			isSuperseded = holder.IfName != "" || last.seq != 0
 		}
 		if isSuperseded {
-			ownerIs = Superseded
-			absent = p.trackAbsence(slot.identity(), p.node(holder.Node).Presence, Superseded)
+			ownerIs = owner.Superseded
+			absent = p.trackAbsence(slot.identity(), p.node(holder.Node).Presence, owner.Superseded)
 		}
 		verdict, reason := Classify(holder.Type, p.node(holder.Node).Presence, ownerIs, p.policy, p.now.Sub(absent.since))
 		p.recordVerdict(slot, &holder, verdict, reason, absent)
@@ -425,21 +425,21 @@ func (p *pass) judgeUnreported() {
 
 // isReported reports whether the pod of h reports its address. The same address on another interface does not count,
 // because it may be one of another address space.
-func (p *pass) isReported(h Holder) bool {
+func (p *pass) isReported(h owner.Holder) bool {
 	if interfaces, ok := p.facts.(InterfaceFacts); ok && interfaces.IsOnOtherInterface(h) {
 		return false
 	}
-	return p.facts.Owners(h)[0] == Present
+	return p.facts.Owners(h)[0] == owner.Present
 }
 
 // judgeStrandedTunnels decides on the tunnel addresses of nodes that are gone. The addresses of a node's pods are
 // released before its tunnel addresses.
 func (p *pass) judgeStrandedTunnels() {
-	pods := make([]Presence, len(p.stranded)) // read them all before recordVerdict changes the nodes
+	pods := make([]owner.Presence, len(p.stranded)) // read them all before recordVerdict changes the nodes
 	for i, h := range p.stranded {
 		pods[i] = p.node(h.slot().Active.Node).podsPresence()
 	}
-	const node, ownerIs = Absent, Absent // the owner of a tunnel address is its node
+	const node, ownerIs = owner.Absent, owner.Absent // the owner of a tunnel address is its node
 	for i, h := range p.stranded {
 		o := h.holder(h.addr())
 		absent := p.trackAbsence(h.identity(), node, ownerIs)

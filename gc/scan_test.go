@@ -5,6 +5,8 @@ package gc
 import (
 	"testing"
 	"time"
+
+	"github.com/allod/allod/gc/owner"
 )
 
 // A pod is deleted without a DEL (case R7). Its address is kept for the grace period, and is
@@ -24,7 +26,7 @@ func TestLeakIsReleasedAfterItsGrace(t *testing.T) {
 		c.wait(5 * time.Minute)
 	}
 	plan, seen := c.collect()
-	if len(plan.Leaks) != 1 || plan.Leaks[0].Slot.Active != old || plan.Leaks[0].Reason != OwnerGone {
+	if len(plan.Leaks) != 1 || plan.Leaks[0].Slot.Active != old || plan.Leaks[0].Reason != owner.OwnerGone {
 		t.Errorf("plan: %+v", plan.Leaks)
 	}
 	if len(seen.Nodes) != 1 || seen.Nodes[0] != (NodeUse{Pool: "v4", Node: "node-a", Blocks: 1, InUse: 3, Candidates: 1}) {
@@ -41,7 +43,7 @@ func TestLeakIsReleasedAfterItsGrace(t *testing.T) {
 func TestYoungAllocations(t *testing.T) {
 	c := newCluster(t)
 	c.pool("v4", "10.0.0.0/32", 32)
-	c.seen.nodes["node-a"] = Present
+	c.seen.nodes["node-a"] = owner.Present
 	c.wait(time.Hour)
 	for range 3 {
 		o := c.run("node-a", "web") // after the caches looked

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -66,9 +67,9 @@ type allocationID struct {
 // absence says since when an allocation has no owner, and how often its release has failed.
 type absence struct {
 	since      time.Time
-	owner      Presence // unchanged since then
-	wasNodeOff bool     // the node was gone or out of service at the last pass
-	awaitsRead bool     // no live read has confirmed the absence, so since moves on with each pass
+	owner      owner.Presence // unchanged since then
+	wasNodeOff bool           // the node was gone or out of service at the last pass
+	awaitsRead bool           // no live read has confirmed the absence, so since moves on with each pass
 	// unknown is the time since when nobody can tell whether the owner exists; zero if it is known.
 	unknown time.Time
 	tries   int

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -16,11 +17,11 @@ import (
 )
 
 // Keeping implements KeeperFacts. All keepers of a cluster have one state.
-func (s snapshotOfCluster) Keeping(Holder) Keeping { return s.keeping }
+func (s snapshotOfCluster) Keeping(owner.Holder) owner.Keeping { return s.keeping }
 
-func (l live) Keeping(context.Context, Holder) (Keeping, error) {
-	if l.keeping.Keeper == Unknown {
-		return Keeping{}, errors.New("forbidden")
+func (l live) Keeping(context.Context, owner.Holder) (owner.Keeping, error) {
+	if l.keeping.Keeper == owner.Unknown {
+		return owner.Keeping{}, errors.New("forbidden")
 	}
 	return l.keeping, nil
 }
@@ -38,7 +39,7 @@ func newMember(t *testing.T, grace time.Duration, keeper block.Keeper) member {
 	if keeper == releasingOperator {
 		m.pod.Retention = block.ReleaseWhenScaled
 	}
-	m.nodes["node-a"], m.pods["u1"], m.keeping = Present, m.pod, Keeping{Keeper: Present, Successor: Absent}
+	m.nodes["node-a"], m.pods["u1"], m.keeping = owner.Present, m.pod, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}
 	got, err := m.client().Attach(t.Context(), ipam.AttachRequest{
 		AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: "node-a"}, Owner: m.pod}, Sticky: &ipam.Sticky{},
 	})
@@ -72,24 +73,24 @@ func TestStickyAddresses(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		pod     pods
-		node    Presence
-		keeping Keeping
+		node    owner.Presence
+		keeping owner.Keeping
 		want    string
 	}{
-		{"case K5: scaled down", ended, Present, Keeping{Keeper: Present, Successor: Absent}, "retained"},
-		{"the set is deleted", ended, Present, Keeping{Keeper: Absent, Successor: Absent}, "released"},
-		{"the set is deleted, its pod is an orphan", runs, Present, Keeping{Keeper: Absent, Successor: Absent}, "used"},
-		{"case K19: the set is deleted, the DEL was lost", lostDEL, Present, Keeping{Keeper: Absent, Successor: Absent}, "released"},
-		{"the same on a silent node", lostDEL, Silent, Keeping{Keeper: Absent, Successor: Absent}, "used"},
-		{"the same on a deleted node", lostDEL, Absent, Keeping{Keeper: Absent, Successor: Absent}, "released"},
-		{"the DEL was lost", lostDEL, Present, Keeping{Keeper: Present, Successor: Absent}, "retained"},
-		{"case K8: the pod is gone from a silent node", lostDEL, Silent, Keeping{Keeper: Present, Successor: Absent}, "used"},
-		{"the pod is gone from a deleted node", lostDEL, Absent, Keeping{Keeper: Present, Successor: Absent}, "retained"},
-		{"case K2: a successor reports nothing yet", ended, Present, Keeping{Keeper: Absent, Successor: Present}, "retained"},
-		{"a successor runs without it", ended, Present, Keeping{Keeper: Present, Successor: Unplugged}, "released"},
-		{"the same, and the pod may run on", lostDEL, Silent, Keeping{Keeper: Present, Successor: Unplugged}, "used"},
-		{"the keeper cannot be read", ended, Present, Keeping{Keeper: Unknown, Successor: Absent}, "retained"},
-		{"pods cannot be read", ended, Present, Keeping{Keeper: Absent, Successor: Unknown}, "retained"},
+		{"case K5: scaled down", ended, owner.Present, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}, "retained"},
+		{"the set is deleted", ended, owner.Present, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "released"},
+		{"the set is deleted, its pod is an orphan", runs, owner.Present, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "used"},
+		{"case K19: the set is deleted, the DEL was lost", lostDEL, owner.Present, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "released"},
+		{"the same on a silent node", lostDEL, owner.Silent, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "used"},
+		{"the same on a deleted node", lostDEL, owner.Absent, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "released"},
+		{"the DEL was lost", lostDEL, owner.Present, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}, "retained"},
+		{"case K8: the pod is gone from a silent node", lostDEL, owner.Silent, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}, "used"},
+		{"the pod is gone from a deleted node", lostDEL, owner.Absent, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}, "retained"},
+		{"case K2: a successor reports nothing yet", ended, owner.Present, owner.Keeping{Keeper: owner.Absent, Successor: owner.Present}, "retained"},
+		{"a successor runs without it", ended, owner.Present, owner.Keeping{Keeper: owner.Present, Successor: owner.Unplugged}, "released"},
+		{"the same, and the pod may run on", lostDEL, owner.Silent, owner.Keeping{Keeper: owner.Present, Successor: owner.Unplugged}, "used"},
+		{"the keeper cannot be read", ended, owner.Present, owner.Keeping{Keeper: owner.Unknown, Successor: owner.Absent}, "retained"},
+		{"pods cannot be read", ended, owner.Present, owner.Keeping{Keeper: owner.Absent, Successor: owner.Unknown}, "retained"},
 	} {
 		for _, grace := range []time.Duration{0, time.Hour} {
 			t.Run(tt.name+"/"+grace.String(), func(t *testing.T) {
@@ -120,14 +121,14 @@ func TestStickyAddressOfADeletedPool(t *testing.T) {
 	for name, tt := range map[string]struct {
 		keeper  block.Keeper
 		hadDEL  bool
-		keeping Keeping
+		keeping owner.Keeping
 		want    string
 	}{
-		"an operator may restart it": {releasingOperator, true, Keeping{Keeper: Absent, Successor: Absent}, "retained"},
-		"its set is deleted too":     {web, true, Keeping{Keeper: Absent, Successor: Absent}, "released"},
-		"its set exists":             {web, true, Keeping{Keeper: Present, Successor: Absent}, "retained"},
-		"a successor waits":          {web, true, Keeping{Keeper: Absent, Successor: Present}, "retained"},
-		"its pod has had no DEL":     {web, false, Keeping{Keeper: Absent, Successor: Absent}, "used"},
+		"an operator may restart it": {releasingOperator, true, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "retained"},
+		"its set is deleted too":     {web, true, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "released"},
+		"its set exists":             {web, true, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}, "retained"},
+		"a successor waits":          {web, true, owner.Keeping{Keeper: owner.Absent, Successor: owner.Present}, "retained"},
+		"its pod has had no DEL":     {web, false, owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, "used"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMember(t, time.Hour, tt.keeper)
@@ -154,8 +155,8 @@ func TestSetIsCreatedAgain(t *testing.T) {
 	m := newMember(t, time.Hour, web)
 	m.del(m.pod)
 	m.vanish(m.pod)
-	gone, back := Keeping{Keeper: Absent, Successor: Absent}, Keeping{Keeper: Present, Successor: Absent}
-	for _, is := range []Keeping{gone, back, gone} {
+	gone, back := owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}, owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}
+	for _, is := range []owner.Keeping{gone, back, gone} {
 		m.keeping = is
 		m.passes(40 * time.Minute)
 	}
@@ -179,7 +180,7 @@ func TestRetainedAddressTiesNoNode(t *testing.T) {
 // Case K25: the claim is deleted while its address is written, so no event tells of both.
 func TestClaimIsGoneBeforeItsAddressIsSeen(t *testing.T) {
 	m := newMember(t, time.Hour, block.NewKeeper(block.ClaimKind, "camera"))
-	m.keeping = Keeping{Keeper: Absent, Successor: Absent}
+	m.keeping = owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}
 	_, s := m.collect()
 	if len(s.Claims) != 1 || s.Claims[0].Pod != "web-0" || s.Claims[0].Addrs[0] != netip.PrefixFrom(m.addr, 24) {
 		t.Errorf("claims: %+v", s.Claims)
@@ -195,12 +196,12 @@ func TestClaimKeepsTheAddressOfADeletedVM(t *testing.T) {
 	g.pod.Keeper = block.NewKeeper(block.ClaimKind, "db.net")
 	g.set(g.addr, block.OwnerUpdate{Active: &g.pod})
 	g.remove()
-	for _, claim := range []Presence{Present, Unknown} {
+	for _, claim := range []owner.Presence{owner.Present, owner.Unknown} {
 		g.keeping.Keeper = claim
 		g.passes(vmGrace)
 		g.has(g.addr)
 	}
-	g.keeping.Keeper = Absent
+	g.keeping.Keeper = owner.Absent
 	g.passes(vmGrace)
 	g.has()
 }

@@ -7,18 +7,18 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 
 // UnitOf returns the unit of an allocation.
-func UnitOf(s block.Slot) Unit { return owner.UnitOf(s) }
+func UnitOf(s block.Slot) owner.Unit { return owner.UnitOf(s) }
 
 // hashUnit returns the hash of u. A Unit with only a handle is hashed as the text of its handle, so that
 // packedSlot.unitHash gets the same value without building the Unit.
-func hashUnit(u Unit, seed maphash.Seed) uint64 {
-	if u != (Unit{Handle: u.Handle}) {
+func hashUnit(u owner.Unit, seed maphash.Seed) uint64 {
+	if u != (owner.Unit{Handle: u.Handle}) {
 		return maphash.Comparable(seed, u)
 	}
 	return maphash.String(seed, string(u.Handle))
@@ -37,7 +37,7 @@ func (p *pass) planReleases() {
 		l := &p.suspects[i]
 		switch {
 		case l.Verdict != Leaked:
-		case l.Reason == OwnerHasAnother && rebuilt.Is(l.Slot): // the pod's present addresses may have the same handle
+		case l.Reason == owner.OwnerHasAnother && rebuilt.Is(l.Slot): // the pod's present addresses may have the same handle
 			leakedUnits = append(leakedUnits, []int{i})
 		default:
 			k := hashUnit(UnitOf(l.Slot), seed)
@@ -61,7 +61,7 @@ func (p *pass) planReleases() {
 		}
 		for _, i := range indexes { // also if another handle has the same hash; the next pass uses another seed
 			l := &p.suspects[i]
-			l.Verdict, l.Reason = Candidate, SiblingIsInUse
+			l.Verdict, l.Reason = Candidate, owner.SiblingIsInUse
 			p.markNodesInUse(&l.Slot)
 		}
 	}

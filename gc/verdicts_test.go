@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -46,7 +47,7 @@ func addrAt(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, byte(i >> 
 // allocated is an allocation with the cached presence of its pod.
 type allocated struct {
 	block.Slot
-	pod Presence
+	pod owner.Presence
 }
 
 // putBlocks puts blocks of node-a with this UID into s. Allocation i has addrAt(i), and by default the sequence
@@ -75,24 +76,26 @@ func put[K comparable, V any](key K, uid string, v V) datastore.Change[K, V] {
 // cached are Facts about the allocations of putBlocks. Every node but node-a is Ready. Every keeper is gone, and
 // so is every VM but the one with the name "stopped".
 type cached struct {
-	node Presence
+	node owner.Presence
 	all  []allocated
 }
 
-func (c cached) Node(name string) Presence {
+func (c cached) Node(name string) owner.Presence {
 	if name == "node-a" {
 		return c.node
 	}
-	return Present
+	return owner.Present
 }
 
-func (c cached) Owners(of ...Holder) []Presence {
-	return Each(of, func(h Holder) Presence { return c.all[int(h.Addr.As4()[2])<<8|int(h.Addr.As4()[3])].pod })
+func (c cached) Owners(of ...owner.Holder) []owner.Presence {
+	return Each(of, func(h owner.Holder) owner.Presence { return c.all[int(h.Addr.As4()[2])<<8|int(h.Addr.As4()[3])].pod })
 }
 
-func (cached) VM(o block.Owner) VM              { return VM{Is: presence(o.VM == "stopped")} }
-func (cached) Keeping(Holder) Keeping           { return Keeping{Keeper: Absent, Successor: Absent} }
-func (cached) IsOnOtherInterface(h Holder) bool { return h.ContainerID == "elsewhere" }
+func (cached) VM(o block.Owner) owner.VM { return owner.VM{Is: presence(o.VM == "stopped")} }
+func (cached) Keeping(owner.Holder) owner.Keeping {
+	return owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}
+}
+func (cached) IsOnOtherInterface(h owner.Holder) bool { return h.ContainerID == "elsewhere" }
 
 // leakedOf returns the last bytes of the IPs that a plan releases, in order.
 func leakedOf(p Plan) (leaked []int) {
@@ -109,7 +112,7 @@ func planAfterGrace(t *testing.T, f cached) Plan {
 	t.Helper()
 	s := NewState()
 	putBlocks(t, s, "b1", f.all...)
-	if first, _ := s.Scan(f, epoch); f.node != Absent && len(first.Leaks) > 0 {
+	if first, _ := s.Scan(f, epoch); f.node != owner.Absent && len(first.Leaks) > 0 {
 		t.Errorf("%v are leaked without a grace period", leakedOf(first))
 	}
 	plan, _ := s.Scan(f, epoch.Add(30*time.Minute))
@@ -119,8 +122,8 @@ func planAfterGrace(t *testing.T, f cached) Plan {
 // An IP that a live pod does not report is leaked only if the pod reports a later sandbox's IP for the same
 // interface. Anything less would release the IP of a running sandbox (INV-2).
 func TestOnlyANewerSandboxSupersedes(t *testing.T) {
-	old := allocated{podSlot("c1"), Unreported}
-	newer := func(edits ...func(*block.Slot)) allocated { return allocated{podSlot("c2", edits...), Present} }
+	old := allocated{podSlot("c1"), owner.Unreported}
+	newer := func(edits ...func(*block.Slot)) allocated { return allocated{podSlot("c2", edits...), owner.Present} }
 	withoutUID := func(s *block.Slot) { s.Active.PodUID = "" }
 	for name, tt := range map[string]struct {
 		all    []allocated
@@ -128,29 +131,29 @@ func TestOnlyANewerSandboxSupersedes(t *testing.T) {
 	}{
 		"a newer sandbox":               {[]allocated{old, newer()}, []int{0}},
 		"a newer sticky sandbox":        {[]allocated{old, newer(isSticky)}, []int{0}},
-		"an older sticky sandbox":       {[]allocated{{podSlot("c1", isSticky), Unreported}, newer()}, []int{0}},
-		"the newest of two reported":    {[]allocated{newer(func(s *block.Slot) { s.Seq = 9 }), {podSlot("c0"), Present}, old}, []int{2}},
+		"an older sticky sandbox":       {[]allocated{{podSlot("c1", isSticky), owner.Unreported}, newer()}, []int{0}},
+		"the newest of two reported":    {[]allocated{newer(func(s *block.Slot) { s.Seq = 9 }), {podSlot("c0"), owner.Present}, old}, []int{2}},
 		"the reported one is older":     {[]allocated{newer(), old}, nil},
-		"the newer one is not reported": {[]allocated{old, {podSlot("c2"), Unreported}}, nil},
-		"on another interface":          {[]allocated{old, {podSlot("elsewhere"), Present}}, nil},
-		"the same sandbox":              {[]allocated{old, {podSlot("c1", hasHandle("other")), Present}}, nil},
+		"the newer one is not reported": {[]allocated{old, {podSlot("c2"), owner.Unreported}}, nil},
+		"on another interface":          {[]allocated{old, {podSlot("elsewhere"), owner.Present}}, nil},
+		"the same sandbox":              {[]allocated{old, {podSlot("c1", hasHandle("other")), owner.Present}}, nil},
 		"another network":               {[]allocated{old, newer(func(s *block.Slot) { s.Active.Network = "storage" })}, nil},
 		"another interface":             {[]allocated{old, newer(func(s *block.Slot) { s.Active.IfName = "net1" })}, nil},
 		"another pod": {[]allocated{
-			old, {podSlot("c3", func(s *block.Slot) { s.Active.PodUID = "u2" }), Unreported}, newer(func(s *block.Slot) { s.Active.PodUID = "u2" }),
+			old, {podSlot("c3", func(s *block.Slot) { s.Active.PodUID = "u2" }), owner.Unreported}, newer(func(s *block.Slot) { s.Active.PodUID = "u2" }),
 		}, []int{1}},
-		"no pod UID is recorded":     {[]allocated{{podSlot("c1", withoutUID), Unreported}, newer(withoutUID)}, nil},
-		"no sandbox is recorded":     {[]allocated{{podSlot(""), Unreported}, newer()}, nil},
+		"no pod UID is recorded":     {[]allocated{{podSlot("c1", withoutUID), owner.Unreported}, newer(withoutUID)}, nil},
+		"no sandbox is recorded":     {[]allocated{{podSlot(""), owner.Unreported}, newer()}, nil},
 		"the newer one is a VM's":    {[]allocated{old, newer(isOfVM)}, nil},
 		"the newer one has no owner": {[]allocated{old, newer(isSticky, hasNoNode)}, nil},
 	} {
-		for _, node := range []Presence{Present, Silent} {
+		for _, node := range []owner.Presence{owner.Present, owner.Silent} {
 			if got := leakedOf(planAfterGrace(t, cached{node, tt.all})); !slices.Equal(got, tt.leaked) {
 				t.Errorf("%s, the node is %v: leaked %v, want %v", name, node, got, tt.leaked)
 			}
 		}
 	}
-	if interfaceOfHolder(Holder{Addr: addrAt(0)}) == interfaceOfHolder(Holder{Addr: netip.IPv6Loopback()}) {
+	if interfaceOfHolder(owner.Holder{Addr: addrAt(0)}) == interfaceOfHolder(owner.Holder{Addr: netip.IPv6Loopback()}) {
 		t.Error("an IPv6 address can supersede an IPv4 address")
 	}
 }
@@ -159,29 +162,29 @@ func TestOnlyANewerSandboxSupersedes(t *testing.T) {
 // written, because its report may be the older of the two (INV-2).
 func TestWhenARebuiltRecordEnds(t *testing.T) {
 	type slot = block.Slot
-	rebuilt := func(sandbox string, pod Presence, edits ...func(*slot)) allocated {
+	rebuilt := func(sandbox string, pod owner.Presence, edits ...func(*slot)) allocated {
 		return allocated{podSlot(sandbox, append(edits, hasHandle("shop.web"))...), pod}
 	}
 	noInterface := func(s *slot) { s.Active.IfName = "" }
 	onNet1 := func(s *slot) { s.Active.IfName = "net1" }
-	added := allocated{podSlot("c2"), Present}
+	added := allocated{podSlot("c2"), owner.Present}
 	for name, tt := range map[string]struct {
-		node   Presence
+		node   owner.Presence
 		all    []allocated
 		leaked []int
 	}{
-		"it is reported":                 {Present, []allocated{rebuilt("", Present)}, nil},
-		"another IP is reported":         {Present, []allocated{rebuilt("", Unreported)}, []int{0}},
-		"it is the later record":         {Present, []allocated{added, rebuilt("c2", Unreported)}, []int{1}},
-		"the other IP is rebuilt too":    {Present, []allocated{rebuilt("", Unreported), rebuilt("", Present)}, []int{0}},
-		"only an annotation shows that":  {Present, []allocated{rebuilt("", Unreported, onNet1)}, []int{0}},
-		"and the record has a sandbox":   {Present, []allocated{rebuilt("c1", Unreported, onNet1)}, nil},
-		"the node is silent":             {Silent, []allocated{rebuilt("", Unreported), added}, nil},
-		"no interface":                   {Present, []allocated{rebuilt("", Unreported, noInterface)}, nil},
-		"no interface, but a new record": {Present, []allocated{added, rebuilt("", Unreported, noInterface)}, []int{1}},
-		"the status is late":             {Present, []allocated{{podSlot("c2"), Unreported}, rebuilt("", Present)}, nil},
-		"its name has another pod": {Present, []allocated{
-			rebuilt("", Absent), rebuilt("", Present, func(s *slot) { s.Active.PodUID = "u2" }),
+		"it is reported":                 {owner.Present, []allocated{rebuilt("", owner.Present)}, nil},
+		"another IP is reported":         {owner.Present, []allocated{rebuilt("", owner.Unreported)}, []int{0}},
+		"it is the later record":         {owner.Present, []allocated{added, rebuilt("c2", owner.Unreported)}, []int{1}},
+		"the other IP is rebuilt too":    {owner.Present, []allocated{rebuilt("", owner.Unreported), rebuilt("", owner.Present)}, []int{0}},
+		"only an annotation shows that":  {owner.Present, []allocated{rebuilt("", owner.Unreported, onNet1)}, []int{0}},
+		"and the record has a sandbox":   {owner.Present, []allocated{rebuilt("c1", owner.Unreported, onNet1)}, nil},
+		"the node is silent":             {owner.Silent, []allocated{rebuilt("", owner.Unreported), added}, nil},
+		"no interface":                   {owner.Present, []allocated{rebuilt("", owner.Unreported, noInterface)}, nil},
+		"no interface, but a new record": {owner.Present, []allocated{added, rebuilt("", owner.Unreported, noInterface)}, []int{1}},
+		"the status is late":             {owner.Present, []allocated{{podSlot("c2"), owner.Unreported}, rebuilt("", owner.Present)}, nil},
+		"its name has another pod": {owner.Present, []allocated{
+			rebuilt("", owner.Absent), rebuilt("", owner.Present, func(s *slot) { s.Active.PodUID = "u2" }),
 		}, []int{0}},
 	} {
 		if got := leakedOf(planAfterGrace(t, cached{tt.node, tt.all})); !slices.Equal(got, tt.leaked) {
@@ -192,7 +195,7 @@ func TestWhenARebuiltRecordEnds(t *testing.T) {
 
 // The node is deleted. It keeps its tunnel IP and its blocks while anything may still run there (INV-2, INV-9).
 func TestWhatADeletedNodeLoses(t *testing.T) {
-	tunnel, gone := allocated{Slot: tunnelSlot()}, allocated{podSlot("c1"), Absent}
+	tunnel, gone := allocated{Slot: tunnelSlot()}, allocated{podSlot("c1"), owner.Absent}
 	for name, tt := range map[string]struct {
 		all         []allocated
 		leaked      []int
@@ -201,21 +204,21 @@ func TestWhatADeletedNodeLoses(t *testing.T) {
 		"two tunnels":                          {[]allocated{tunnel, {Slot: podSlot("", func(s *block.Slot) { s.Type = block.VXLANTunnel })}}, []int{0, 1}, true},
 		"a host reservation":                   {[]allocated{tunnel, {Slot: podSlot("c1", func(s *block.Slot) { s.Type = block.WindowsReserved })}}, []int{0}, true},
 		"a deleted pod":                        {[]allocated{tunnel, gone}, []int{1}, true},
-		"a deleted VM":                         {[]allocated{tunnel, {podSlot("c1", isOfVM), Absent}}, []int{1}, true},
-		"a dead launcher of a VM that is kept": {[]allocated{tunnel, {podSlot("c1", isOfVM, func(s *block.Slot) { s.Active.VM = "stopped" }), Absent}}, nil, true},
-		"a pod":                                {[]allocated{tunnel, {podSlot("c1"), Present}}, nil, false},
-		"a pod with another IP":                {[]allocated{tunnel, {podSlot("c1"), Unreported}}, nil, false},
-		"a launcher":                           {[]allocated{tunnel, {podSlot("c1", isOfVM), Present}}, nil, false},
+		"a deleted VM":                         {[]allocated{tunnel, {podSlot("c1", isOfVM), owner.Absent}}, []int{1}, true},
+		"a dead launcher of a VM that is kept": {[]allocated{tunnel, {podSlot("c1", isOfVM, func(s *block.Slot) { s.Active.VM = "stopped" }), owner.Absent}}, nil, true},
+		"a pod":                                {[]allocated{tunnel, {podSlot("c1"), owner.Present}}, nil, false},
+		"a pod with another IP":                {[]allocated{tunnel, {podSlot("c1"), owner.Unreported}}, nil, false},
+		"a launcher":                           {[]allocated{tunnel, {podSlot("c1", isOfVM), owner.Present}}, nil, false},
 		"the target of a VM without a UID": {[]allocated{tunnel, {podSlot("c1", onNodeB, func(s *block.Slot) {
 			s.Type, s.Alternate = block.VM, podSlot("c2").Active
-		}), Absent}}, nil, false},
-		"a sticky IP without a keeper":     {[]allocated{tunnel, {podSlot("c1", func(s *block.Slot) { s.Type = block.Sticky }), Absent}}, nil, false},
-		"a record without a handle":        {[]allocated{{podSlot("c1", hasHandle("")), Absent}}, nil, true},
-		"a handle with a live IP":          {[]allocated{gone, {podSlot("c1", onNodeB), Present}}, nil, false},
-		"the same with an unpacked record": {[]allocated{gone, {podSlot("c2", hasHandle("net.c1"), onNodeB), Present}}, nil, false},
-		"a handle in two forms":            {[]allocated{gone, {podSlot("c2", hasHandle("net.c1")), Absent}}, []int{0, 1}, true},
+		}), owner.Absent}}, nil, false},
+		"a sticky IP without a keeper":     {[]allocated{tunnel, {podSlot("c1", func(s *block.Slot) { s.Type = block.Sticky }), owner.Absent}}, nil, false},
+		"a record without a handle":        {[]allocated{{podSlot("c1", hasHandle("")), owner.Absent}}, nil, true},
+		"a handle with a live IP":          {[]allocated{gone, {podSlot("c1", onNodeB), owner.Present}}, nil, false},
+		"the same with an unpacked record": {[]allocated{gone, {podSlot("c2", hasHandle("net.c1"), onNodeB), owner.Present}}, nil, false},
+		"a handle in two forms":            {[]allocated{gone, {podSlot("c2", hasHandle("net.c1")), owner.Absent}}, []int{0, 1}, true},
 	} {
-		plan := planAfterGrace(t, cached{Absent, tt.all})
+		plan := planAfterGrace(t, cached{owner.Absent, tt.all})
 		if got := leakedOf(plan); !slices.Equal(got, tt.leaked) || (len(plan.Nodes) > 0) != tt.losesBlocks {
 			t.Errorf("%s: leaked %v, want %v; nodes to clear: %v", name, got, tt.leaked, plan.Nodes)
 		}
@@ -225,9 +228,9 @@ func TestWhatADeletedNodeLoses(t *testing.T) {
 // Each IP is judged by its own node, also in a block that has the IPs of several. A node that exists keeps its
 // tunnel IP and its blocks, even without pods (INV-2).
 func TestSilentNodeLosesNothing(t *testing.T) {
-	borrowed := allocated{podSlot("c1", onNodeB), Absent}
-	for _, own := range [][]allocated{nil, {{Slot: tunnelSlot()}}, {{podSlot("c2"), Absent}}} {
-		plan := planAfterGrace(t, cached{Silent, append([]allocated{borrowed}, own...)})
+	borrowed := allocated{podSlot("c1", onNodeB), owner.Absent}
+	for _, own := range [][]allocated{nil, {{Slot: tunnelSlot()}}, {{podSlot("c2"), owner.Absent}}} {
+		plan := planAfterGrace(t, cached{owner.Silent, append([]allocated{borrowed}, own...)})
 		if !slices.Equal(leakedOf(plan), []int{0}) || len(plan.Nodes) > 0 {
 			t.Errorf("with %+v: leaked %v; nodes to clear: %v", own, leakedOf(plan), plan.Nodes)
 		}
@@ -239,9 +242,9 @@ func TestPlanEndsWithAWholeHandle(t *testing.T) {
 	for size, want := range map[int]int{3: Batch / 3 * 3, Batch + 1: Batch + 1} {
 		var all []allocated
 		for i := range Batch + 2 {
-			all = append(all, allocated{podSlot(fmt.Sprint("c", i/size)), Absent})
+			all = append(all, allocated{podSlot(fmt.Sprint("c", i/size)), owner.Absent})
 		}
-		if plan := planAfterGrace(t, cached{Present, all}); len(plan.Leaks) != want || !plan.Cut {
+		if plan := planAfterGrace(t, cached{owner.Present, all}); len(plan.Leaks) != want || !plan.Cut {
 			t.Errorf("handles of %d IPs: planned %d, want %d; cut: %t", size, len(plan.Leaks), want, plan.Cut)
 		}
 	}
@@ -250,7 +253,7 @@ func TestPlanEndsWithAWholeHandle(t *testing.T) {
 // No allocation inherits the grace period of another allocation, or of another state of its owner (INV-2, INV-8).
 func TestGraceIsOfOneAllocation(t *testing.T) {
 	first := func(s *block.Slot) { s.Seq = 1 }
-	gone := allocated{podSlot("c1"), Absent}
+	gone := allocated{podSlot("c1"), owner.Absent}
 	for name, tt := range map[string]struct {
 		before, after []allocated
 		blockUID      string
@@ -258,19 +261,19 @@ func TestGraceIsOfOneAllocation(t *testing.T) {
 	}{
 		"nothing changes":            {[]allocated{gone}, []allocated{gone}, "b1", []int{0}},
 		"the block is created again": {[]allocated{gone}, []allocated{gone}, "b2", nil},
-		"the IP is allocated again":  {[]allocated{gone}, []allocated{{podSlot("c1", func(s *block.Slot) { s.Seq = 9 }), Absent}}, "b1", nil},
+		"the IP is allocated again":  {[]allocated{gone}, []allocated{{podSlot("c1", func(s *block.Slot) { s.Seq = 9 }), owner.Absent}}, "b1", nil},
 		"another IP has the same sequence number": {
-			[]allocated{gone, {podSlot("c2", first), Present}}, []allocated{gone, {podSlot("c2", first), Absent}}, "b1", []int{0},
+			[]allocated{gone, {podSlot("c2", first), owner.Present}}, []allocated{gone, {podSlot("c2", first), owner.Absent}}, "b1", []int{0},
 		},
 		"the pod of a superseded IP is deleted": {
-			[]allocated{{podSlot("c1"), Unreported}, {podSlot("c2"), Present}}, []allocated{gone, {podSlot("c2"), Absent}}, "b1", nil,
+			[]allocated{{podSlot("c1"), owner.Unreported}, {podSlot("c2"), owner.Present}}, []allocated{gone, {podSlot("c2"), owner.Absent}}, "b1", nil,
 		},
 	} {
 		s := NewState()
 		putBlocks(t, s, "b1", tt.before...)
-		s.Scan(cached{Present, tt.before}, epoch)
+		s.Scan(cached{owner.Present, tt.before}, epoch)
 		putBlocks(t, s, tt.blockUID, tt.after...)
-		if plan, _ := s.Scan(cached{Present, tt.after}, epoch.Add(time.Hour)); !slices.Equal(leakedOf(plan), tt.leaked) {
+		if plan, _ := s.Scan(cached{owner.Present, tt.after}, epoch.Add(time.Hour)); !slices.Equal(leakedOf(plan), tt.leaked) {
 			t.Errorf("%s: leaked %v, want %v", name, leakedOf(plan), tt.leaked)
 		}
 	}
@@ -287,7 +290,7 @@ func TestRecordOfAStrangerExpires(t *testing.T) {
 		after  time.Duration
 		leaked []int
 	}{{0, nil}, {lifetime - time.Minute - 1, nil}, {lifetime - time.Minute, []int{0}}, {lifetime, []int{0, 1}}} {
-		if plan, _ := s.Scan(cached{Absent, all}, epoch.Add(step.after)); !slices.Equal(leakedOf(plan), step.leaked) {
+		if plan, _ := s.Scan(cached{owner.Absent, all}, epoch.Add(step.after)); !slices.Equal(leakedOf(plan), step.leaked) {
 			t.Errorf("after %v: leaked %v, want %v", step.after, leakedOf(plan), step.leaked)
 		}
 	}

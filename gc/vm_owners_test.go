@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -15,17 +16,17 @@ func TestDeadOwnersAreCleared(t *testing.T) {
 	for _, tt := range []struct {
 		name         string
 		alternate    bool
-		node         Presence
+		node         owner.Presence
 		grace, after time.Duration
 	}{
-		{"active", false, Present, time.Minute, time.Minute},
-		{"active, collection off", false, Present, 0, 5 * time.Minute},
-		{"active, silent node", false, Silent, vmGrace, never},
-		{"active, node out of service", false, OutOfService, vmGrace, 0},
-		{"active, node deleted", false, Absent, 0, 0},
-		{"alternate", true, Present, vmGrace, vmGrace},
-		{"alternate, silent node", true, Silent, vmGrace, never},
-		{"alternate, node deleted", true, Absent, vmGrace, 0},
+		{"active", false, owner.Present, time.Minute, time.Minute},
+		{"active, collection off", false, owner.Present, 0, 5 * time.Minute},
+		{"active, silent node", false, owner.Silent, vmGrace, never},
+		{"active, node out of service", false, owner.OutOfService, vmGrace, 0},
+		{"active, node deleted", false, owner.Absent, 0, 0},
+		{"alternate", true, owner.Present, vmGrace, vmGrace},
+		{"alternate, silent node", true, owner.Silent, vmGrace, never},
+		{"alternate, node deleted", true, owner.Absent, vmGrace, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			g := newGuest(t, tt.grace)
@@ -53,8 +54,8 @@ func TestDeadOwnersAreCleared(t *testing.T) {
 func TestDeadOwnerIsConfirmed(t *testing.T) {
 	for name, change := range map[string]func(*guest){
 		"the pod exists":     func(g *guest) { g.pods[g.pod.PodUID] = g.pod },
-		"the node is back":   func(g *guest) { g.nodes["node-a"] = Present },
-		"the node is silent": func(g *guest) { g.nodes["node-a"] = Silent },
+		"the node is back":   func(g *guest) { g.nodes["node-a"] = owner.Present },
+		"the node is silent": func(g *guest) { g.nodes["node-a"] = owner.Silent },
 	} {
 		g := newGuest(t, vmGrace)
 		g.lose("node-a")
@@ -102,13 +103,13 @@ func TestVMOf(t *testing.T) {
 	for name, tt := range map[string]struct {
 		recorded block.Owner
 		vmi      VMI
-		want     VM
+		want     owner.VM
 	}{
-		"no UID is recorded":      {block.Owner{}, VMI{}, VM{}},
-		"the recorded instance":   {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-2"}, VM{Is: Present, AdoptedBy: "vm-2"}},
-		"a bare instance":         {block.Owner{VMUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-2"}, VM{Is: Present, AdoptedBy: "vm-2"}},
-		"it still has its VM":     {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-1"}, VM{Is: Present}},
-		"the instance of another": {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-2", VMUID: "vm-2"}, VM{Is: Present}},
+		"no UID is recorded":      {block.Owner{}, VMI{}, owner.VM{}},
+		"the recorded instance":   {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-2"}, owner.VM{Is: owner.Present, AdoptedBy: "vm-2"}},
+		"a bare instance":         {block.Owner{VMUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-2"}, owner.VM{Is: owner.Present, AdoptedBy: "vm-2"}},
+		"it still has its VM":     {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-1", VMUID: "vm-1"}, owner.VM{Is: owner.Present}},
+		"the instance of another": {block.Owner{VMUID: "vm-1", VMIUID: "vmi-1"}, VMI{UID: "vmi-2", VMUID: "vm-2"}, owner.VM{Is: owner.Present}},
 	} {
 		if got := VMOf(tt.recorded, "", tt.vmi); got.Is != tt.want.Is || got.AdoptedBy != tt.want.AdoptedBy {
 			t.Errorf("%s: %+v, want %+v", name, got, tt.want)

@@ -9,30 +9,39 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
 func TestVMKeepsItsAddress(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		reason Reason
+		reason owner.Reason
 		change func(*guest)
 	}{
-		{"running", OwnerExists, func(*guest) {}},
-		{"stopped (cases K39, K43, D20)", OwnerExists, (*guest).stop},
-		{"its launcher has failed (case K40)", OwnerExists, func(g *guest) { g.vanish(g.pod); g.virt.vmi.Running = false }},
-		{"starting", OwnerExists, func(g *guest) { g.stop(); g.virt.vmi = VMI{UID: "vmi-2", VMUID: "vm-1"} }},
-		{"the source has ended before the promotion (case K36)", OwnerExists, func(g *guest) { g.target(); g.unplug(g.addr); g.vanish(g.pod) }},
-		{"restored with another UID", OwnerExists, func(g *guest) { g.remove(); g.virt.vmUID = "vm-2" }},
-		{"an orphaned instance", OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vmi-1"} }},
-		{"a bare instance (case K41)", OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vm-1"} }},
-		{"a later instance outlives the VM", OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vmi-2", VMUID: "vm-1"} }},
-		{"deleted, and the active pod lives", OwnerEnding, func(g *guest) { g.virt = virt{} }},
-		{"deleted, and the alternate pod lives", OwnerEnding, func(g *guest) { g.target(); g.remove() }},
-		{"deleted from a silent node", NodeSilent, func(g *guest) { g.vanish(g.target()); g.vanish(g.pod); g.virt, g.nodes["node-a"] = virt{}, Silent }},
-		{"deleted, with a target on a silent node", NodeSilent, func(g *guest) { g.vanish(g.target()); g.vanish(g.pod); g.virt, g.nodes["node-b"] = virt{}, Silent }},
-		{"KubeVirt is missing", OwnerNotKnown, func(g *guest) { g.remove(); g.virt.missing = true }},
-		{"no UID is recorded", OwnerNotKnown, func(g *guest) { g.remove(); g.set(g.addr, block.OwnerUpdate{Active: &block.Owner{VM: "db"}}) }},
+		{"running", owner.OwnerExists, func(*guest) {}},
+		{"stopped (cases K39, K43, D20)", owner.OwnerExists, (*guest).stop},
+		{"its launcher has failed (case K40)", owner.OwnerExists, func(g *guest) { g.vanish(g.pod); g.virt.vmi.Running = false }},
+		{"starting", owner.OwnerExists, func(g *guest) { g.stop(); g.virt.vmi = VMI{UID: "vmi-2", VMUID: "vm-1"} }},
+		{"the source has ended before the promotion (case K36)", owner.OwnerExists, func(g *guest) { g.target(); g.unplug(g.addr); g.vanish(g.pod) }},
+		{"restored with another UID", owner.OwnerExists, func(g *guest) { g.remove(); g.virt.vmUID = "vm-2" }},
+		{"an orphaned instance", owner.OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vmi-1"} }},
+		{"a bare instance (case K41)", owner.OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vm-1"} }},
+		{"a later instance outlives the VM", owner.OwnerExists, func(g *guest) { g.remove(); g.virt.vmi = VMI{UID: "vmi-2", VMUID: "vm-1"} }},
+		{"deleted, and the active pod lives", owner.OwnerEnding, func(g *guest) { g.virt = virt{} }},
+		{"deleted, and the alternate pod lives", owner.OwnerEnding, func(g *guest) { g.target(); g.remove() }},
+		{"deleted from a silent node", owner.NodeSilent, func(g *guest) {
+			g.vanish(g.target())
+			g.vanish(g.pod)
+			g.virt, g.nodes["node-a"] = virt{}, owner.Silent
+		}},
+		{"deleted, with a target on a silent node", owner.NodeSilent, func(g *guest) {
+			g.vanish(g.target())
+			g.vanish(g.pod)
+			g.virt, g.nodes["node-b"] = virt{}, owner.Silent
+		}},
+		{"KubeVirt is missing", owner.OwnerNotKnown, func(g *guest) { g.remove(); g.virt.missing = true }},
+		{"no UID is recorded", owner.OwnerNotKnown, func(g *guest) { g.remove(); g.set(g.addr, block.OwnerUpdate{Active: &block.Owner{VM: "db"}}) }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			g := newGuest(t, vmGrace)
@@ -84,7 +93,7 @@ func TestUnpluggedInterface(t *testing.T) {
 	g.virt.vmi.UID = "vmi-2"
 	g.passes(vmGrace - 1)
 	g.has(g.addr, first, second)
-	if plan, _ := g.passes(1); len(plan.Leaks) != 2 || plan.Leaks[0].Reason != InterfaceGone {
+	if plan, _ := g.passes(1); len(plan.Leaks) != 2 || plan.Leaks[0].Reason != owner.InterfaceGone {
 		t.Errorf("planned %+v", plan.Leaks)
 	}
 	g.has(g.addr)
@@ -112,7 +121,7 @@ func TestOutdatedReleaseOfVMIsSkipped(t *testing.T) {
 		"the VM runs":                            {(*guest).remove, func(g *guest) { g.virt.vmi = VMI{"vmi-2", "vm-1", true} }},
 		"KubeVirt is missing":                    {(*guest).remove, func(g *guest) { g.virt.missing = true }},
 		"the pod exists":                         {lostDEL, func(g *guest) { g.pods[g.pod.PodUID] = g.pod }},
-		"the node is silent":                     {lostDEL, func(g *guest) { g.nodes["node-a"] = Silent }},
+		"the node is silent":                     {lostDEL, func(g *guest) { g.nodes["node-a"] = owner.Silent }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGuest(t, vmGrace)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -26,16 +27,16 @@ type virt struct {
 }
 
 // VM implements VMFacts.
-func (v virt) VM(o block.Owner) VM {
+func (v virt) VM(o block.Owner) owner.VM {
 	if v.missing {
-		return VM{}
+		return owner.VM{}
 	}
 	return VMOf(o, v.vmUID, v.vmi)
 }
 
-func (l live) VM(_ context.Context, o block.Owner) (VM, error) {
+func (l live) VM(_ context.Context, o block.Owner) (owner.VM, error) {
 	if l.virt.missing {
-		return VM{}, errors.New("KubeVirt is not installed")
+		return owner.VM{}, errors.New("KubeVirt is not installed")
 	}
 	vm := l.virt.VM(o)
 	vm.Reported = l.virt.reported
@@ -73,7 +74,7 @@ func (g *guest) launcher(node string) block.Owner {
 		Network: "net", Namespace: "shop", Pod: "db-" + node, PodUID: "uid-" + node, ContainerID: "c-" + node, IfName: "eth0", Node: node,
 		VM: "db", VMUID: g.virt.vmUID, VMIUID: g.virt.vmi.UID,
 	}
-	g.nodes[node], g.pods[o.PodUID] = Present, o
+	g.nodes[node], g.pods[o.PodUID] = owner.Present, o
 	return o
 }
 

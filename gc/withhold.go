@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -124,8 +125,8 @@ func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datast
 
 // isEnding reports whether a pod is being deleted, or has ended since its report was read.
 func (w *withholder) isEnding(pod block.Owner) bool {
-	is := w.Facts.Owners(Holder{Type: block.Workload, Owner: pod})[0]
-	return is == Terminating || is == Absent
+	is := w.Facts.Owners(owner.Holder{Type: block.Workload, Owner: pod})[0]
+	return is == owner.Terminating || is == owner.Absent
 }
 
 // listUnrecordedReports returns the addresses in the pools that pods report, and that are not recorded for them. It

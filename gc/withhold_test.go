@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -102,12 +103,12 @@ func TestSearchForReports(t *testing.T) {
 	c := newCluster(t)
 	c.pool("v4", "10.0.0.0/28", 28)
 	c.hear()
-	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{Present, Present}})}
+	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{owner.Present, owner.Present}})}
 	for i, step := range []struct {
 		isCurrent bool
 		reports   int
 	}{{true, 0}, {true, 1}, {false, 0}, {true, 1}} {
-		w.Reports = reporting{holders: []Holder{{Addr: addrAt(1)}}, current: step.isCurrent}
+		w.Reports = reporting{holders: []owner.Holder{{Addr: addrAt(1)}}, current: step.isCurrent}
 		if found, _, isCurrent := w.search(c.state); isCurrent != step.isCurrent || len(found.Reports) != step.reports {
 			t.Errorf("search %d: %+v, current: %t", i, found.Reports, isCurrent)
 		}
@@ -120,14 +121,14 @@ func TestSearchForReports(t *testing.T) {
 
 // A new collector starts with a sign of a loss, and searches several times in a row.
 func TestReportOfAnEndingPodMustLast(t *testing.T) {
-	for _, is := range []Presence{Terminating, Absent} {
+	for _, is := range []owner.Presence{owner.Terminating, owner.Absent} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t)
 			c.pool("v4", "10.0.0.0/28", 28)
 			c.hear()
 			c.state.losses.addAllRanges()
-			r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{Present, is}})
-			r.Reports = reporting{holders: []Holder{{Addr: addrAt(1)}}, current: true}
+			r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{owner.Present, is}})
+			r.Reports = reporting{holders: []owner.Holder{{Addr: addrAt(1)}}, current: true}
 			expect := func(w *withholder, when string, reports int) {
 				t.Helper()
 				if found, _, _ := w.search(c.state); len(found.Reports) != reports {
@@ -168,23 +169,23 @@ func TestWhichReportsAreUnrecorded(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}, Status: pool.Status{Finalizer: true}}}
 	for name, tt := range map[string]struct {
 		slot                   block.Slot
-		edit                   func(*Holder)
+		edit                   func(*owner.Holder)
 		isUnrecorded, hasOther bool
 	}{
-		"its own":                      {podSlot("c1"), func(*Holder) {}, false, false},
-		"its own, sticky":              {podSlot("c1", isSticky), func(*Holder) {}, false, false},
-		"retained":                     {podSlot("c1", isRetained), func(*Holder) {}, true, false},
-		"another pod's":                {podSlot("c1"), func(h *Holder) { h.PodUID = "other" }, true, false},
-		"a second IP":                  {podSlot("c1"), func(h *Holder) { h.Addr = addrAt(1) }, true, true},
-		"a second IP, sticky":          {podSlot("c1", isSticky), func(h *Holder) { h.Addr = addrAt(1) }, true, true},
-		"a second interface":           {podSlot("c1"), func(h *Holder) { h.Addr, h.IfName = addrAt(1), "net1" }, true, false},
-		"its UID in another namespace": {podSlot("c1"), func(h *Holder) { h.Namespace, h.IfName = "lab", "net1" }, true, false},
+		"its own":                      {podSlot("c1"), func(*owner.Holder) {}, false, false},
+		"its own, sticky":              {podSlot("c1", isSticky), func(*owner.Holder) {}, false, false},
+		"retained":                     {podSlot("c1", isRetained), func(*owner.Holder) {}, true, false},
+		"another pod's":                {podSlot("c1"), func(h *owner.Holder) { h.PodUID = "other" }, true, false},
+		"a second IP":                  {podSlot("c1"), func(h *owner.Holder) { h.Addr = addrAt(1) }, true, true},
+		"a second IP, sticky":          {podSlot("c1", isSticky), func(h *owner.Holder) { h.Addr = addrAt(1) }, true, true},
+		"a second interface":           {podSlot("c1"), func(h *owner.Holder) { h.Addr, h.IfName = addrAt(1), "net1" }, true, false},
+		"its UID in another namespace": {podSlot("c1"), func(h *owner.Holder) { h.Namespace, h.IfName = "lab", "net1" }, true, false},
 	} {
 		s, h := NewState(), HolderOf(addrAt(0), tt.slot)
 		putBlocks(t, s, "b1", allocated{Slot: tt.slot})
 		h.Network, h.ContainerID = "", ""
 		tt.edit(&h)
-		got, _ := s.listUnrecordedReports(reporting{holders: []Holder{h}, current: true}, pools)
+		got, _ := s.listUnrecordedReports(reporting{holders: []owner.Holder{h}, current: true}, pools)
 		if (len(got) > 0) != tt.isUnrecorded || (len(got) > 0 && got[0].HasOtherAddress != tt.hasOther) {
 			t.Errorf("%s: got %+v", name, got)
 		}
@@ -229,7 +230,7 @@ func TestDeviceOpensNoClosedBlock(t *testing.T) {
 		addr := c.run("node-a", "web")
 		c.stop()
 		deleteAll(c, c.store.Blocks)
-		c.pods["web"] = Holder{Type: block.DRA, Addr: addr, Owner: block.Owner{Pod: "web", PodUID: "web", Node: "node-a", Claim: "nic"}}
+		c.pods["web"] = owner.Holder{Type: block.DRA, Addr: addr, Owner: block.Owner{Pod: "web", PodUID: "web", Node: "node-a", Claim: "nic"}}
 		c.startCollector()
 		after(time.Second)
 		if got, blocks := c.findings().Certain, listAll(c, c.store.Blocks); !slices.Equal(got, []netip.Addr{addr}) || len(blocks) > 0 {
@@ -289,7 +290,7 @@ func TestNewCollectorKeepsTheReservationUntilItHasCompared(t *testing.T) {
 func TestReportsCountInEveryPoolThatWasActivated(t *testing.T) {
 	for _, tt := range []struct{ wasActivated, isDisabled bool }{{true, false}, {true, true}, {false, false}} {
 		p := pool.Pool{Spec: pool.Spec{CIDR: netip.PrefixFrom(addrAt(0), 24), BlockSize: 24, Disabled: tt.isDisabled}, Status: pool.Status{Finalizer: tt.wasActivated}}
-		got, _ := NewState().listUnrecordedReports(reporting{holders: []Holder{{Addr: addrAt(1)}}, current: true}, []pool.Pool{p})
+		got, _ := NewState().listUnrecordedReports(reporting{holders: []owner.Holder{{Addr: addrAt(1)}}, current: true}, []pool.Pool{p})
 		if (len(got) > 0) != tt.wasActivated {
 			t.Errorf("%+v: got %+v", tt, got)
 		}
@@ -368,7 +369,7 @@ func TestOnlyAConfirmedAffinityOfANodeClosesItsBlock(t *testing.T) {
 		s, device := NewState(), ipam.Booking{Addr: addrAt(1), Type: block.DRA, Handle: "dra.nic"}
 		s.blocks.Items = map[netip.Prefix]*blockRecord{cidr: {cidr: cidr}} // A borrower has written it, without a home.
 		s.ApplyAffinity(put(tt.key, "a1", tt.affinity))
-		if got := s.findUnrecorded(slices.Values([]ipam.Booking{device}), cidr.Contains, nil, reporting{same: same{node: Present}}); (len(got) == 0) != tt.isClosed {
+		if got := s.findUnrecorded(slices.Values([]ipam.Booking{device}), cidr.Contains, nil, reporting{same: same{node: owner.Present}}); (len(got) == 0) != tt.isClosed {
 			t.Errorf("%s: %v are recorded", name, got)
 		}
 	}
@@ -378,7 +379,7 @@ func TestOnlyAConfirmedAffinityOfANodeClosesItsBlock(t *testing.T) {
 func TestNewlyWaitingAddressIsWithheldAtOnce(t *testing.T) {
 	s := NewState()
 	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
-	r := NewRunner(Options{Client: newCluster(t).client(), Facts: same{node: Absent}, InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	r := NewRunner(Options{Client: newCluster(t).client(), Facts: same{node: owner.Absent}, InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
 		return slices.Values([]ipam.Booking{heirOf(addrAt(0), block.DRA)}), nil
 	}})
 	go func() { (<-r.visits)(s) }()
@@ -401,7 +402,7 @@ func TestCollectorThatNeverComparesKeepsNoOldReservation(t *testing.T) {
 }
 
 func TestClosedBlockOfASilentNodeDoesNotKeepADeletedPool(t *testing.T) {
-	s, facts := NewState(), reporting{same{node: Silent}, nil, true}
+	s, facts := NewState(), reporting{same{node: owner.Silent}, nil, true}
 	key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(addrAt(0), 24)}
 	s.ApplyPool(put("v4", "p1", pool.Pool{Name: "v4", Deleting: true, Spec: pool.Spec{CIDR: key.CIDR, BlockSize: 24}}))
 	s.ApplyAffinity(put(key, "a1", datastore.Affinity{State: datastore.Confirmed, Pool: "v4"}))

@@ -13,6 +13,7 @@ import (
 
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -26,12 +27,12 @@ type cluster struct {
 	t       testing.TB
 	mem     *memstore.Store
 	clock   *clocktesting.FakePassiveClock
-	nodes   map[string]Presence
+	nodes   map[string]owner.Presence
 	pods    map[string]block.Owner // by UID
 	ghosts  map[string]ghost       // by UID
 	ledger  map[string][]netip.Addr
 	virt    virt
-	keeping Keeping
+	keeping owner.Keeping
 	// seen is the cached state of the cluster. It lags until sees is called.
 	seen  snapshotOfCluster
 	state *State
@@ -39,10 +40,10 @@ type cluster struct {
 }
 
 type snapshotOfCluster struct {
-	nodes map[string]Presence
+	nodes map[string]owner.Presence
 	pods  map[string]block.Owner
 	virt
-	keeping Keeping
+	keeping owner.Keeping
 }
 
 var epoch = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
@@ -52,7 +53,7 @@ func newCluster(t testing.TB) *cluster {
 	clock := clocktesting.NewFakePassiveClock(epoch)
 	c := &cluster{
 		t: t, clock: clock, mem: memstore.New(memstore.Options{Clock: clock, AdmitLater: true}), state: NewState(),
-		nodes: map[string]Presence{}, pods: map[string]block.Owner{}, ghosts: map[string]ghost{}, ledger: map[string][]netip.Addr{},
+		nodes: map[string]owner.Presence{}, pods: map[string]block.Owner{}, ghosts: map[string]ghost{}, ledger: map[string][]netip.Addr{},
 	}
 	c.sees()
 	return c
@@ -92,7 +93,7 @@ func (c *cluster) run(node, name string) block.Owner {
 	o := block.Owner{
 		Network: "net", Namespace: "shop", Pod: name, PodUID: fmt.Sprintf("uid-%d", c.n), ContainerID: fmt.Sprintf("c%d", c.n), IfName: "eth0", Node: node,
 	}
-	c.nodes[node], c.pods[o.PodUID] = Present, o
+	c.nodes[node], c.pods[o.PodUID] = owner.Present, o
 	c.attach(o)
 	return o
 }
@@ -135,7 +136,7 @@ func (c *cluster) lose(node string) {
 
 // sees updates the caches.
 func (c *cluster) sees() {
-	c.seen = snapshotOfCluster{map[string]Presence{}, map[string]block.Owner{}, c.virt, c.keeping}
+	c.seen = snapshotOfCluster{map[string]owner.Presence{}, map[string]block.Owner{}, c.virt, c.keeping}
 	maps.Copy(c.seen.nodes, c.nodes)
 	for uid, o := range c.pods {
 		c.seen.pods[uid] = o
@@ -143,39 +144,39 @@ func (c *cluster) sees() {
 }
 
 // Node implements Facts.
-func (s snapshotOfCluster) Node(name string) Presence {
+func (s snapshotOfCluster) Node(name string) owner.Presence {
 	if is, ok := s.nodes[name]; ok {
 		return is
 	}
-	return Absent
+	return owner.Absent
 }
 
 // Owners implements Facts.
-func (s snapshotOfCluster) Owners(of ...Holder) []Presence { return Each(of, s.owner) }
+func (s snapshotOfCluster) Owners(of ...owner.Holder) []owner.Presence { return Each(of, s.owner) }
 
-func (s snapshotOfCluster) owner(h Holder) Presence {
+func (s snapshotOfCluster) owner(h owner.Holder) owner.Presence {
 	if h.Pod == "" {
-		return Unknown
+		return owner.Unknown
 	}
 	_, ok := s.pods[h.PodUID]
 	return presence(ok)
 }
 
-func presence(is bool) Presence {
+func presence(is bool) owner.Presence {
 	if is {
-		return Present
+		return owner.Present
 	}
-	return Absent
+	return owner.Absent
 }
 
 // live answers from the cluster itself, not from the caches.
 type live struct{ *cluster }
 
-func (l live) Node(_ context.Context, name string) (Presence, error) {
+func (l live) Node(_ context.Context, name string) (owner.Presence, error) {
 	return snapshotOfCluster{nodes: l.nodes}.Node(name), nil
 }
 
-func (l live) Owner(_ context.Context, h Holder) (Presence, error) {
+func (l live) Owner(_ context.Context, h owner.Holder) (owner.Presence, error) {
 	return snapshotOfCluster{pods: l.pods}.owner(h), nil
 }
 

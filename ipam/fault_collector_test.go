@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 )
 
@@ -21,25 +22,25 @@ func init() {
 // clusterFacts tells the collector of the pods and nodes of a test.
 type clusterFacts ipam.Cluster
 
-func (f clusterFacts) Node(name string) gc.Presence { return present(!f.NodeGone(name)) }
+func (f clusterFacts) Node(name string) owner.Presence { return present(!f.NodeGone(name)) }
 
-func (f clusterFacts) Owners(of ...gc.Holder) []gc.Presence {
-	return gc.Each(of, func(h gc.Holder) gc.Presence { return present(f.Alive(h.Owner)) })
+func (f clusterFacts) Owners(of ...owner.Holder) []owner.Presence {
+	return gc.Each(of, func(h owner.Holder) owner.Presence { return present(f.Alive(h.Owner)) })
 }
 
-func present(is bool) gc.Presence {
+func present(is bool) owner.Presence {
 	if is {
-		return gc.Present
+		return owner.Present
 	}
-	return gc.Absent
+	return owner.Absent
 }
 
 type liveFacts struct{ clusterFacts }
 
-func (f liveFacts) Node(_ context.Context, name string) (gc.Presence, error) {
+func (f liveFacts) Node(_ context.Context, name string) (owner.Presence, error) {
 	return f.clusterFacts.Node(name), nil
 }
 
-func (f liveFacts) Owner(_ context.Context, h gc.Holder) (gc.Presence, error) {
+func (f liveFacts) Owner(_ context.Context, h owner.Holder) (owner.Presence, error) {
 	return f.Owners(h)[0], nil
 }

@@ -54,7 +54,7 @@ const (
 )
 
 // allocationTypes has the rules of the library for each type of allocation. A new type needs a row here, and
-// one in the table of gc/internal/owner. AtDEL follows from the type's lifecycle in block/types.go. The most
+// one in the table of gc/owner. AtDEL follows from the type's lifecycle in block/types.go. The most
 // frequent type comes first.
 var allocationTypes = []struct {
 	name block.Type

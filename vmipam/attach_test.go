@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -46,14 +46,14 @@ func (s *secondADD) restart(o ...option) {
 }
 
 // restartByForce is a restart without the DEL of the old pod, whose node has this state.
-func (s *secondADD) restartByForce(node gc.Presence) {
+func (s *secondADD) restartByForce(node owner.Presence) {
 	s.nodes[nodeA] = node
 	s.stop(s.vm)
 	s.pod = s.start(s.vm, nodeB)
 }
 
 // targetByForce is a migration without the DEL of an earlier target, whose node has this state.
-func (s *secondADD) targetByForce(node gc.Presence) {
+func (s *secondADD) targetByForce(node owner.Presence) {
 	s.end(s.failedTarget())
 	s.nodes[nodeC] = node
 	s.target()
@@ -140,9 +140,9 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		allocated int    // in the whole store
 	}{
 		{"restart (case S3)", func(s *secondADD) { s.restart() }, "old old", 2},
-		{"restart after the node was deleted", func(s *secondADD) { s.restartByForce(gc.Absent) }, "old old", 2},
-		{"restart with the node out of service", func(s *secondADD) { s.restartByForce(gc.OutOfService) }, "old old", 2},
-		{"restart after the grace period", func(s *secondADD) { s.restartByForce(gc.Present); s.do(s.collect) }, "old old", 2},
+		{"restart after the node was deleted", func(s *secondADD) { s.restartByForce(owner.Absent) }, "old old", 2},
+		{"restart with the node out of service", func(s *secondADD) { s.restartByForce(owner.OutOfService) }, "old old", 2},
+		{"restart after the grace period", func(s *secondADD) { s.restartByForce(owner.Present); s.do(s.collect) }, "old old", 2},
 		{"restart with another pool", func(s *secondADD) { s.restart(s.otherPool()) }, "new old", 2},
 		{"restart with another range", func(s *secondADD) { s.restart(s.otherRange()) }, "new old", 2},
 		{"target with another range", func(s *secondADD) { s.target(s.otherRange()) }, "old old", 2},
@@ -175,7 +175,7 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"target without IPv6", func(s *secondADD) { s.target(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 2},
 		{"VM of its name in another namespace", func(s *secondADD) { s.do(s.stop(s.vm)); s.pod = s.start(s.create("x", "b-c"), nodeB) }, "new new", 4},
 		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
-		{"target after a target on a deleted node", func(s *secondADD) { s.targetByForce(gc.Absent) }, "old old", 2},
+		{"target after a target on a deleted node", func(s *secondADD) { s.targetByForce(owner.Absent) }, "old old", 2},
 		{"target after a sandbox without persistence", func(s *secondADD) { s.target(); s.leaveOrdinarySandbox() }, "old old", 2},
 		{"repeated ADD of a target that began without persistence", func(s *secondADD) {
 			s.target()
@@ -196,7 +196,7 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"target of a source beside a pod without DEL (case K35)", func(s *secondADD) {
 			first := s.vm.guest
 			s.end(s.failedTarget())
-			s.nodes[nodeC] = gc.OutOfService
+			s.nodes[nodeC] = owner.OutOfService
 			s.togglePersistence()
 			s.do(s.add(s.migrate(s.vm, nodeC)))
 			s.togglePersistence()
@@ -234,11 +234,11 @@ func TestRefusedADD(t *testing.T) {
 		says    string
 	}{
 		{"the old pod runs", func(s *secondADD) { s.vm.deleteInstance(); s.pod = s.start(s.vm, nodeB) }, vmipam.ErrOwnerRuns, "has not ended"},
-		{"the old node is silent", func(s *secondADD) { s.restartByForce(gc.Silent); s.do(s.collect) }, vmipam.ErrOwnerRuns, "out-of-service"},
-		{"the old pod has had no DEL", func(s *secondADD) { s.restartByForce(gc.Present) }, vmipam.ErrOwnerRuns, "leakGracePeriod"},
-		{"an earlier target has had no DEL", func(s *secondADD) { s.targetByForce(gc.Present) }, vmipam.ErrOwnerRuns, "leakGracePeriod"},
-		{"an earlier target's node is silent", func(s *secondADD) { s.targetByForce(gc.Silent); s.do(s.collect) }, vmipam.ErrOwnerRuns, "out-of-service"},
-		{"new addresses while the old node is silent", func(s *secondADD) { s.strictAffinity(); s.restartByForce(gc.Silent) }, vmipam.ErrOwnerRuns, nodeA},
+		{"the old node is silent", func(s *secondADD) { s.restartByForce(owner.Silent); s.do(s.collect) }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"the old pod has had no DEL", func(s *secondADD) { s.restartByForce(owner.Present) }, vmipam.ErrOwnerRuns, "leakGracePeriod"},
+		{"an earlier target has had no DEL", func(s *secondADD) { s.targetByForce(owner.Present) }, vmipam.ErrOwnerRuns, "leakGracePeriod"},
+		{"an earlier target's node is silent", func(s *secondADD) { s.targetByForce(owner.Silent); s.do(s.collect) }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"new addresses while the old node is silent", func(s *secondADD) { s.strictAffinity(); s.restartByForce(owner.Silent) }, vmipam.ErrOwnerRuns, nodeA},
 		{"a third pod (case S2)", func(s *secondADD) { s.failedTarget(); s.target() }, vmipam.ErrOwnerRuns, nodeC},
 		{"strictAffinity", func(s *secondADD) { s.strictAffinity(); s.target() }, vmipam.ErrCannotMigrate, "strictAffinity"},
 		{"nodeSelector", func(s *secondADD) { s.target(s.otherZone()) }, vmipam.ErrCannotMigrate, "zone=east"},
@@ -266,7 +266,7 @@ func TestRefusedADD(t *testing.T) {
 			s.vm.deleteInstance()
 			s.pod = s.start(s.vm, nodeC)
 		}, vmipam.ErrOwnerRuns, "has not ended"},
-		{"the pod of a deleted VM with its name", func(s *secondADD) { s.vm.uid = "other"; s.restartByForce(gc.Silent) }, vmipam.ErrOwnerRuns, "out-of-service"},
+		{"the pod of a deleted VM with its name", func(s *secondADD) { s.vm.uid = "other"; s.restartByForce(owner.Silent) }, vmipam.ErrOwnerRuns, "out-of-service"},
 		{"a node has its address", func(s *secondADD) {
 			_, err := s.plain.store.Reservations.Create(s.t.Context(), pool.ClusterReservation, pool.Reservation{CIDRs: []netip.Prefix{netip.PrefixFrom(s.had[0], s.had[0].BitLen())}})
 			s.must(err)

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -19,7 +20,7 @@ import (
 
 // cluster plays Kubernetes and KubeVirt. It never touches the store.
 type cluster struct {
-	nodes  map[string]gc.Presence
+	nodes  map[string]owner.Presence
 	vms    []*vm
 	pods   []*pod
 	serial int
@@ -175,7 +176,7 @@ func (v *vm) changeOwner(uid string) { v.uid, v.unbound = uid, true }
 
 // end ends a pod without its DEL.
 func (c *cluster) end(p *pod) {
-	if p.ended = true; !p.hasGuest || c.nodes[p.node] != gc.Silent {
+	if p.ended = true; !p.hasGuest || c.nodes[p.node] != owner.Silent {
 		p.uses = byNetwork{}
 	}
 }
@@ -197,28 +198,32 @@ func (c *cluster) Instance(_ context.Context, namespace, name string) (vmipam.In
 }
 
 func (c *cluster) Fate(_ context.Context, o block.Owner) (vmipam.Fate, error) {
-	return gc.FateOf(c.nodes[o.Node], c.presence(gc.Holder{Owner: o})), nil
+	return gc.FateOf(c.nodes[o.Node], c.presence(owner.Holder{Owner: o})), nil
 }
 
-func (c *cluster) presence(h gc.Holder) gc.Presence {
+func (c *cluster) presence(h owner.Holder) owner.Presence {
 	if slices.ContainsFunc(c.pods, func(p *pod) bool { return p.uid == h.PodUID && !p.ended }) {
-		return gc.Present
+		return owner.Present
 	}
-	return gc.Absent
+	return owner.Absent
 }
 
-func (c *cluster) Node(name string) gc.Presence         { return c.nodes[name] }
-func (c *cluster) Owners(of ...gc.Holder) []gc.Presence { return gc.Each(of, c.presence) }
+func (c *cluster) Node(name string) owner.Presence            { return c.nodes[name] }
+func (c *cluster) Owners(of ...owner.Holder) []owner.Presence { return gc.Each(of, c.presence) }
 
-func (c *cluster) VM(o block.Owner) gc.VM {
+func (c *cluster) VM(o block.Owner) owner.VM {
 	v := c.find(o.Namespace, o.VM)
-	return gc.VMOf(o, v.uid, gc.VMI{UID: v.vmi.UID, VMUID: v.uid, Running: v.running && c.nodes[v.vmi.Node] == gc.Present})
+	return gc.VMOf(o, v.uid, gc.VMI{UID: v.vmi.UID, VMUID: v.uid, Running: v.running && c.nodes[v.vmi.Node] == owner.Present})
 }
 
 // live is a cluster as gc.LiveFacts.
 type live struct{ c *cluster }
 
-func (l live) Node(_ context.Context, name string) (gc.Presence, error) { return l.c.Node(name), nil }
+func (l live) Node(_ context.Context, name string) (owner.Presence, error) {
+	return l.c.Node(name), nil
+}
 
-func (l live) Owner(_ context.Context, h gc.Holder) (gc.Presence, error) { return l.c.presence(h), nil }
-func (l live) VM(_ context.Context, o block.Owner) (gc.VM, error)        { return l.c.VM(o), nil }
+func (l live) Owner(_ context.Context, h owner.Holder) (owner.Presence, error) {
+	return l.c.presence(h), nil
+}
+func (l live) VM(_ context.Context, o block.Owner) (owner.VM, error) { return l.c.VM(o), nil }

@@ -5,7 +5,7 @@ package vmipam_test
 import (
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
@@ -18,7 +18,7 @@ var operations = map[string]func(w *world) operation{
 	"restart without DEL": func(w *world) operation {
 		v := w.runningVM()
 		w.stop(v)
-		w.nodes[nodeA] = gc.OutOfService
+		w.nodes[nodeA] = owner.OutOfService
 		return w.add(w.start(v, nodeB))
 	},
 	"restart with addresses to give up": func(w *world) operation {

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -89,7 +89,7 @@ func (unknownFates) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
 // A pod that cannot be read counts as alive, and keeps the address of its VM (INV-2).
 func TestPodWithAnUnknownFateIsNotDisplaced(t *testing.T) {
 	runSecondADD(t, "restart", func(s *secondADD) {
-		s.restartByForce(gc.Absent)
+		s.restartByForce(owner.Absent)
 		before := s.read().String()
 		_, err := s.plain.Attach(s.t.Context(), unknownFates{s.world}, s.pod.Launcher, firstRequest(s.pod))
 		if after := s.read().String(); !errors.Is(err, errRefused) || after != before {

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/vmipam"
@@ -171,22 +171,22 @@ func (h *history) eventsOfPod(p *pod) []event {
 	}
 }
 
-func (h *history) ready(p *pod) bool { return h.nodes[p.node] == gc.Present }
+func (h *history) ready(p *pod) bool { return h.nodes[p.node] == owner.Present }
 
 func (h *history) readyNode(except string) string {
-	return choose(h, slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == except || h.nodes[n] != gc.Present })...)
+	return choose(h, slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == except || h.nodes[n] != owner.Present })...)
 }
 
 // changeNode keeps two nodes Ready.
 func (h *history) changeNode() {
 	node := choose(h, nodes...)
-	if i := slices.IndexFunc(nodes, func(n string) bool { return h.nodes[n] != gc.Present }); i >= 0 {
+	if i := slices.IndexFunc(nodes, func(n string) bool { return h.nodes[n] != owner.Present }); i >= 0 {
 		node = nodes[i]
 	}
-	state := choose(h, gc.Present, gc.Silent, gc.Silent, gc.Absent, gc.OutOfService)
+	state := choose(h, owner.Present, owner.Silent, owner.Silent, owner.Absent, owner.OutOfService)
 	h.t.Logf("  %s is %v", node, state)
 	h.nodes[node] = state
-	off := state == gc.Absent || state == gc.OutOfService
+	off := state == owner.Absent || state == owner.OutOfService
 	for _, p := range h.pods {
 		if p.node != node || !off && !p.ended {
 			continue
@@ -279,7 +279,7 @@ func (h *history) activeGuests() (guests []*pod) {
 func (h *history) excused(p *pod, err error) bool {
 	v := p.vm
 	inTheWay := func(o *pod) bool {
-		mayRun := !o.ended || h.nodes[o.node] == gc.Silent || h.ready(o) && h.read().names(o)
+		mayRun := !o.ended || h.nodes[o.node] == owner.Silent || h.ready(o) && h.read().names(o)
 		return o != p && o.vm == v && (o != v.source || p != v.target) && mayRun
 	}
 	return isAny(err, ipam.ErrExhausted) ||

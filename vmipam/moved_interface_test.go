@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -76,7 +76,7 @@ func TestMovedInterfaceWaitsForASourceWithoutADel(t *testing.T) {
 		v.switchOver()
 		v.complete()
 		w.do(w.monitor(target))
-		w.nodes[nodeA] = gc.Silent
+		w.nodes[nodeA] = owner.Silent
 		w.do(w.stop(v))
 
 		next := w.start(v, nodeC)

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -204,7 +204,7 @@ func (s stored) isActive(p *pod) bool {
 func (w *world) checkAllComesBack() {
 	w.t.Helper()
 	for _, node := range nodes {
-		w.nodes[node] = gc.Present
+		w.nodes[node] = owner.Present
 	}
 	for _, p := range w.pods {
 		if p.ended || p.vm == nil {

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -72,13 +72,13 @@ var pairs = map[string]func(w *world) (a, b operation){
 	"restart and the late DEL": func(w *world) (a, b operation) {
 		v := w.runningVM()
 		del := w.stop(v)
-		w.nodes[nodeA] = gc.OutOfService
+		w.nodes[nodeA] = owner.OutOfService
 		return w.add(w.start(v, nodeB)), del
 	},
 	"restart and the clearing of the dead owner": func(w *world) (a, b operation) {
 		v := w.runningVM()
 		w.stop(v)
-		w.nodes[nodeA] = gc.OutOfService
+		w.nodes[nodeA] = owner.OutOfService
 		return w.add(w.start(v, nodeB)), w.collect
 	},
 	"ADD of a target and Adopt": func(w *world) (a, b operation) {
@@ -109,7 +109,7 @@ var pairs = map[string]func(w *world) (a, b operation){
 	"promotion and the ADD of the next target": func(w *world) (a, b operation) {
 		v := w.switchedVM()
 		w.end(v.source)
-		w.nodes[nodeA] = gc.OutOfService
+		w.nodes[nodeA] = owner.OutOfService
 		v.complete()
 		return w.monitor(v.guest), w.add(w.migrate(v, nodeC))
 	},

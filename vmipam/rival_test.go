@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -126,7 +126,7 @@ func TestWhoGetsTheAddressOfAClaim(t *testing.T) {
 					w.do(w.stop(v))
 				case "node deleted":
 					w.stop(v)
-					w.nodes[nodeA] = gc.Absent
+					w.nodes[nodeA] = owner.Absent
 				}
 				if tt.vm != v.name {
 					v = w.create("shop", tt.vm)

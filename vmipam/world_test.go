@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -52,7 +53,7 @@ type world struct {
 // newWorld has few addresses and no cooldown, so a wrongly released address soon has a second user.
 func newWorld(t tester) *world {
 	w := &world{t: t, num6: 1, mem: memstore.New(memstore.Options{})}
-	w.nodes = map[string]gc.Presence{nodeA: gc.Present, nodeB: gc.Present, nodeC: gc.Present}
+	w.nodes = map[string]owner.Presence{nodeA: owner.Present, nodeB: owner.Present, nodeC: owner.Present}
 	w.plain = newProcess(w.mem.Store(), nil, nil)
 	w.pool("v4", pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), BlockSize: 30})
 	w.pool("v6", pool.Spec{CIDR: netip.MustParsePrefix("fd00::/124"), BlockSize: 126})

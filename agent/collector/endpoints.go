@@ -8,8 +8,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -27,7 +27,7 @@ type endpointJanitor struct {
 	task
 	endpoints endpointTable
 	nodes     func() []kubefacts.Node
-	liveNode  func(ctx context.Context, name string) (gc.Presence, error)
+	liveNode  func(ctx context.Context, name string) (owner.Presence, error)
 	failed    func(ctx context.Context, op string, err error)
 
 	markAvailable func(context.Context, kubefacts.Node) error
@@ -73,7 +73,7 @@ func (j *endpointJanitor) markNotReady(ctx context.Context, endpoints []tunnel.E
 	for _, e := range endpoints {
 		underlay, n := e.Underlay.First(), nodes[e.Node]
 		isShared := underlay.IsValid() && endpointsAt[underlay] > 1
-		isReady := n.Is == gc.Present && n.UID == e.NodeUID
+		isReady := n.Is == owner.Present && n.UID == e.NodeUID
 		if notReady := isShared && !isReady; notReady != e.NotReady {
 			err = errors.Join(err, j.endpoints.SetNotReady(ctx, e.Node, notReady))
 		}
@@ -106,7 +106,7 @@ func (j *endpointJanitor) deleteOrphans(ctx context.Context, endpoints []tunnel.
 // because the watch of nodes may be broken.
 func (j *endpointJanitor) deleteOrphan(ctx context.Context, e tunnel.Endpoint) error {
 	node, err := j.liveNode(ctx, e.Node)
-	if err != nil || node != gc.Absent {
+	if err != nil || node != owner.Absent {
 		return err
 	}
 	return j.endpoints.DeleteOrphan(ctx, e)

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -46,10 +46,10 @@ func TestOnlyRivalsThatAreNotReadyAreMarked(t *testing.T) {
 	endpoints.add("alone", "192.0.2.2", true)
 	j := &endpointJanitor{endpoints: endpoints, nodes: func() []kubefacts.Node {
 		return []kubefacts.Node{
-			{Name: "ready", UID: "uid", Is: gc.Present},
-			{Name: "dead", UID: "uid", Is: gc.Silent},
-			{Name: "replaced", UID: "another", Is: gc.Present},
-			{Name: "alone", UID: "uid", Is: gc.Silent},
+			{Name: "ready", UID: "uid", Is: owner.Present},
+			{Name: "dead", UID: "uid", Is: owner.Silent},
+			{Name: "replaced", UID: "another", Is: owner.Present},
+			{Name: "alone", UID: "uid", Is: owner.Silent},
 		}
 	}}
 	j.reconcile(t.Context())
@@ -67,8 +67,8 @@ func TestEndpointsWithoutANodeAreDeleted(t *testing.T) {
 		endpoints.add("unseen", "192.0.2.2", false) // the watch has missed its Node
 		j := &endpointJanitor{
 			task: newTask(janitorPause), endpoints: endpoints, nodes: func() []kubefacts.Node { return nil },
-			liveNode: func(_ context.Context, name string) (gc.Presence, error) {
-				return map[string]gc.Presence{"deleted": gc.Absent, "unseen": gc.Present}[name], nil
+			liveNode: func(_ context.Context, name string) (owner.Presence, error) {
+				return map[string]owner.Presence{"deleted": owner.Absent, "unseen": owner.Present}[name], nil
 			},
 		}
 		runFor := func(d time.Duration, want ...string) {

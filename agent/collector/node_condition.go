@@ -14,9 +14,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	core "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -38,7 +38,7 @@ func (j *endpointJanitor) clearStaleConditions(ctx context.Context, endpoints []
 // NetworkUnavailable says.
 func isNetworkUp(n kubefacts.Node, e tunnel.Endpoint) bool {
 	// An endpoint outlives its machine, so it proves nothing about a node that is down or was replaced.
-	if n.Is != gc.Present || n.UID != e.NodeUID {
+	if n.Is != owner.Present || n.UID != e.NodeUID {
 		return false
 	}
 	// Without a tunnel the pods depend on the cloud's route, so the cloud's complaint is true.

@@ -8,8 +8,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -26,7 +26,7 @@ func TestNetworkUnavailableIsClearedOnlyIfTheNetworkIsUp(t *testing.T) {
 	}{
 		"left by a CNI plugin":       {func(*kubefacts.Node, *tunnel.Endpoint) {}, true},
 		"the condition is not true":  {func(n *kubefacts.Node, _ *tunnel.Endpoint) { n.NetworkUnavailable = "" }, false},
-		"the node is not Ready":      {func(n *kubefacts.Node, _ *tunnel.Endpoint) { n.Is = gc.Silent }, false},
+		"the node is not Ready":      {func(n *kubefacts.Node, _ *tunnel.Endpoint) { n.Is = owner.Silent }, false},
 		"the node has no endpoint":   {func(_ *kubefacts.Node, e *tunnel.Endpoint) { e.Node = "other" }, false},
 		"an earlier Node's endpoint": {func(n *kubefacts.Node, _ *tunnel.Endpoint) { n.UID = "new" }, false},
 		"the network has a fault": {func(_ *kubefacts.Node, e *tunnel.Endpoint) {
@@ -42,7 +42,7 @@ func TestNetworkUnavailableIsClearedOnlyIfTheNetworkIsUp(t *testing.T) {
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := kubefacts.Node{Name: "a", UID: "uid", Is: gc.Present, NetworkUnavailable: "CalicoIsDown"}
+			n := kubefacts.Node{Name: "a", UID: "uid", Is: owner.Present, NetworkUnavailable: "CalicoIsDown"}
 			e := tunnel.Endpoint{Node: "a", NodeUID: "uid"}
 			tt.change(&n, &e)
 			cleared := false
@@ -69,7 +69,7 @@ func TestARefusedConditionIsReportedAndWrittenAgain(t *testing.T) {
 	j := &endpointJanitor{
 		endpoints: endpoints,
 		nodes: func() []kubefacts.Node {
-			return []kubefacts.Node{{Name: "a", UID: "uid", Is: gc.Present, NetworkUnavailable: "CalicoIsDown"}}
+			return []kubefacts.Node{{Name: "a", UID: "uid", Is: owner.Present, NetworkUnavailable: "CalicoIsDown"}}
 		},
 		markAvailable: func(context.Context, kubefacts.Node) error { return refusal },
 		failed:        func(_ context.Context, _ string, err error) { reported = err },

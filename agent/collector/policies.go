@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -204,7 +205,7 @@ func (p *policyChecker) observeNodes() (nodes []enforcement.Node) {
 	p.observed = make(map[string]enforcement.Node, len(before))
 	for _, node := range p.facts.Nodes() {
 		n, hasReport, _ := p.reports.Get(node.Name)
-		if !hasReport || node.Is != gc.Present {
+		if !hasReport || node.Is != owner.Present {
 			continue
 		}
 		if earlier, isKnown := before[n.Name]; isKnown {

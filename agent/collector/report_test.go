@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -186,7 +187,7 @@ func TestLeaksAreTold(t *testing.T) {
 			a := p.Pool.Spec.CIDR.Addr()
 			for i := range n {
 				o := block.Owner{Namespace: "shop", Pod: fmt.Sprintf("web-%d", i), Node: "node-a"}
-				d.Reclaimed(gc.Leak{Addr: a, Pool: "a", Reason: gc.OwnerGone, Slot: block.Slot{Type: block.Workload, Active: o}})
+				d.Reclaimed(gc.Leak{Addr: a, Pool: "a", Reason: owner.OwnerGone, Slot: block.Slot{Type: block.Workload, Active: o}})
 				a = a.Next()
 			}
 		}
@@ -210,7 +211,7 @@ func TestReleasedLeakNamesItsFormerOwner(t *testing.T) {
 		"of the tunnel of node node-a (":     {Type: block.VXLANTunnel, Handle: "h", Active: block.Owner{Node: "node-a"}},
 		"of pod shop/web-0 on node node-a (": {Type: block.Workload, Active: block.Owner{Namespace: "shop", Pod: "web-0", Node: "node-a"}},
 	} {
-		if got := describeLeak(gc.Leak{Slot: slot, Reason: gc.NodeGone}); !strings.Contains(got, want) {
+		if got := describeLeak(gc.Leak{Slot: slot, Reason: owner.NodeGone}); !strings.Contains(got, want) {
 			t.Errorf("got %q, want it to contain %q", got, want)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -25,17 +26,21 @@ import (
 // emptyCluster are the facts of a cluster without nodes and pods.
 type emptyCluster struct{}
 
-func (emptyCluster) Node(string) gc.Presence { return gc.Absent }
+func (emptyCluster) Node(string) owner.Presence { return owner.Absent }
 
-func (emptyCluster) Owners(of ...gc.Holder) []gc.Presence {
-	return slices.Repeat([]gc.Presence{gc.Absent}, len(of))
+func (emptyCluster) Owners(of ...owner.Holder) []owner.Presence {
+	return slices.Repeat([]owner.Presence{owner.Absent}, len(of))
 }
 
 type emptyLiveCluster struct{}
 
-func (emptyLiveCluster) Node(context.Context, string) (gc.Presence, error) { return gc.Absent, nil }
+func (emptyLiveCluster) Node(context.Context, string) (owner.Presence, error) {
+	return owner.Absent, nil
+}
 
-func (emptyLiveCluster) Owner(context.Context, gc.Holder) (gc.Presence, error) { return gc.Absent, nil }
+func (emptyLiveCluster) Owner(context.Context, owner.Holder) (owner.Presence, error) {
+	return owner.Absent, nil
+}
 
 // A Runner runs while its space has a pool or a record, also if the pool was gone before the collector started.
 func TestRunnersFollowTheSpaces(t *testing.T) {

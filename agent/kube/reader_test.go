@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 )
 
@@ -152,12 +152,12 @@ func TestReadPod(t *testing.T) {
 // A node that cannot be read must not look deleted (INV-1).
 func TestReadNode(t *testing.T) {
 	const node = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"a"},"spec":{"taints":[{"key":%q}]},"status":{"conditions":[{"type":"Ready","status":%q}]}}`
-	for want, r := range map[gc.Presence]*Reader{
-		gc.Present:      readerOf(t, http.StatusOK, fmt.Sprintf(node, "other", "True")),
-		gc.Silent:       readerOf(t, http.StatusOK, fmt.Sprintf(node, "other", "Unknown")),
-		gc.OutOfService: readerOf(t, http.StatusOK, fmt.Sprintf(node, corev1.TaintNodeOutOfService, "Unknown")),
-		gc.Absent:       readerOf(t, http.StatusNotFound, `{"kind":"Status","apiVersion":"v1","status":"Failure","code":404,"reason":"NotFound","details":{"kind":"nodes","name":"a"}}`),
-		gc.Unknown:      readerOf(t, http.StatusForbidden, status(http.StatusForbidden, metav1.StatusReasonForbidden)),
+	for want, r := range map[owner.Presence]*Reader{
+		owner.Present:      readerOf(t, http.StatusOK, fmt.Sprintf(node, "other", "True")),
+		owner.Silent:       readerOf(t, http.StatusOK, fmt.Sprintf(node, "other", "Unknown")),
+		owner.OutOfService: readerOf(t, http.StatusOK, fmt.Sprintf(node, corev1.TaintNodeOutOfService, "Unknown")),
+		owner.Absent:       readerOf(t, http.StatusNotFound, `{"kind":"Status","apiVersion":"v1","status":"Failure","code":404,"reason":"NotFound","details":{"kind":"nodes","name":"a"}}`),
+		owner.Unknown:      readerOf(t, http.StatusForbidden, status(http.StatusForbidden, metav1.StatusReasonForbidden)),
 	} {
 		if got := r.ReadNode(t.Context(), "a"); got != want {
 			t.Errorf("got %v, want %v", got, want)

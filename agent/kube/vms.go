@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
@@ -128,8 +129,8 @@ func (r *Reader) readInstance(ctx context.Context, namespace, name string) ([]by
 
 // Fate implements vmipam.Cluster. It reads the pod that o names, and its node.
 func (r *Reader) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
-	holder := gc.Holder{Type: block.Workload, Owner: o}
-	facts, err := kubefacts.Read(ctx, r.cfg, []gc.Holder{holder})
+	holder := owner.Holder{Type: block.Workload, Owner: o}
+	facts, err := kubefacts.Read(ctx, r.cfg, []owner.Holder{holder})
 	if err != nil {
 		return vmipam.Alive, err
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
@@ -76,7 +76,7 @@ func (a *adder) isEnding(ctx context.Context, o block.Owner) bool {
 	defer cancel()
 	live := a.agent.cluster.live
 	pod, err := live.ReadPod(ctx, o.Namespace, o.Pod)
-	return err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == gc.Present
+	return err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == owner.Present
 }
 
 // awaitEnd waits until h has ended, or until the deadline. It returns false as soon as no further attempt is wanted or can succeed.

@@ -148,7 +148,7 @@ func TestEnded(t *testing.T) {
 	del := agentapi.DelRequest{Attachment: attachment("c1"), Pod: agentapi.Pod{UID: "u1"}}
 	e.add(del, now.Add(-time.Hour), true)
 	e.add(agentapi.DelRequest{Attachment: attachment("c2")}, now, true)
-	sandbox, pod := owner(del.Attachment, del.Pod), block.Owner{PodUID: "u1"}
+	sandbox, pod := podOwner(del.Attachment, del.Pod), block.Owner{PodUID: "u1"}
 	if e.hadDel(sandbox) || e.hadDel(pod) {
 		t.Error("remembered for more than an hour")
 	}
@@ -157,10 +157,10 @@ func TestEnded(t *testing.T) {
 	}
 	del.Netns = "/run/netns/c1"
 	e.add(del, now, true)
-	if !e.hadDel(sandbox) || !e.hadDel(pod) || e.hadDel(block.Owner{}) || e.hadDel(owner(attachment("c3"), del.Pod)) {
+	if !e.hadDel(sandbox) || !e.hadDel(pod) || e.hadDel(block.Owner{}) || e.hadDel(podOwner(attachment("c3"), del.Pod)) {
 		t.Error("it does not know the sandbox and the pod of a DEL, or takes others for them")
 	}
-	other := owner(attachment("c2"), agentapi.Pod{})
+	other := podOwner(attachment("c2"), agentapi.Pod{})
 	if e.forget(attachment("c3"), "u1"); e.hadDel(sandbox) || e.hadDel(pod) || !e.hadDel(other) {
 		t.Error("a pod that has a sandbox again is taken for ended, or another's DEL is forgotten")
 	}
@@ -176,7 +176,7 @@ func TestDelCountsOnlyForItsOwnRequest(t *testing.T) {
 	e.add(del("c1"), time.Now(), true)
 	e.forget(second, "")
 	withPod := agentapi.DelRequest{Attachment: attachment("c1"), Pod: agentapi.Pod{UID: "u1"}}
-	if !e.isComplete(del("c1")) || e.isComplete(agentapi.DelRequest{Attachment: second}) || e.isComplete(withPod) || e.hadDel(owner(second, agentapi.Pod{})) {
+	if !e.isComplete(del("c1")) || e.isComplete(agentapi.DelRequest{Attachment: second}) || e.isComplete(withPod) || e.hadDel(podOwner(second, agentapi.Pod{})) {
 		t.Error("the DEL is forgotten, or is taken for another")
 	}
 	if e.add(del("c1"), time.Now(), false); e.isComplete(del("c1")) {

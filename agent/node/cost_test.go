@@ -218,7 +218,7 @@ func TestManyDels(t *testing.T) {
 		dels.forget(s.Attachment, s.Pod.UID)
 		dels.add(s, now, true)
 	}
-	if !dels.hadDel(owner(sandbox(0).Attachment, sandbox(0).Pod)) || dels.isComplete(sandbox(0)) || !dels.isComplete(sandbox(count-1)) {
+	if !dels.hadDel(podOwner(sandbox(0).Attachment, sandbox(0).Pod)) || dels.isComplete(sandbox(0)) || !dels.isComplete(sandbox(count-1)) {
 		t.Error("the first DEL must be remembered as uncertain, and the last as certain")
 	}
 	for range 3 {

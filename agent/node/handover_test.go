@@ -108,7 +108,7 @@ func TestHandoverWithoutPodUIDs(t *testing.T) {
 		if got := agentapi.HandoverOf(err); got == nil || !slices.Equal(got.InUse, []netip.Addr{first}) {
 			t.Errorf("handover %v, want one with %s: %v", got, first, err)
 		}
-		if a.dels.hadDel(owner(attachment("c2"), agentapi.Pod{})) {
+		if a.dels.hadDel(podOwner(attachment("c2"), agentapi.Pod{})) {
 			t.Error("the sandbox counts as deleted")
 		}
 		if err := h.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}}); agentapi.HandoverOf(err) == nil {

@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/records/usage"
@@ -230,9 +230,9 @@ func (r lossyReader) ReadPod(ctx context.Context, namespace, name string) (kube.
 	return r.host.ReadPod(ctx, namespace, name)
 }
 
-func (lossyReader) ReadNode(context.Context, string) gc.Presence { return gc.Silent }
+func (lossyReader) ReadNode(context.Context, string) owner.Presence { return owner.Silent }
 
-func (lossyHost) ReadNode(context.Context, string) gc.Presence { return gc.Present }
+func (lossyHost) ReadNode(context.Context, string) owner.Presence { return owner.Present }
 
 func (lossyHost) Instance(context.Context, string, string) (vmipam.Instance, error) {
 	return vmipam.Instance{}, kube.ErrNoInstance

@@ -58,8 +58,8 @@ func held(t *testing.T, mem *memstore.Store) []string {
 	return out
 }
 
-// owner returns the owner that an ADD of a pod's sandbox records.
-func owner(a agentapi.Attachment, p agentapi.Pod) block.Owner {
+// podOwner returns the owner that an ADD of a pod's sandbox records.
+func podOwner(a agentapi.Attachment, p agentapi.Pod) block.Owner {
 	return block.Owner{
 		Network: a.Network, ContainerID: a.ContainerID, IfName: a.IfName,
 		Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID,

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -90,9 +90,9 @@ func (w *world) noteForfeits() {
 			continue
 		}
 		switch w.objects.presenceOfNode(s.pod.node) {
-		case gc.Absent, gc.OutOfService:
+		case owner.Absent, owner.OutOfService:
 			u.isForfeit = true
-		case gc.Present:
+		case owner.Present:
 			if u.goneSince.IsZero() {
 				u.goneSince = time.Now()
 			}

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/kubeobjects/selection"
@@ -35,28 +36,28 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-func (o objects) presenceOfNode(name string) gc.Presence {
+func (o objects) presenceOfNode(name string) owner.Presence {
 	is, exists := o.nodes[name]
 	if !exists {
-		return gc.Absent
+		return owner.Absent
 	}
 	n := &corev1.Node{Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}}}
-	if is == gc.Present {
+	if is == owner.Present {
 		n.Status.Conditions[0].Status = corev1.ConditionTrue
 	}
-	if is == gc.OutOfService {
+	if is == owner.OutOfService {
 		n.Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeOutOfService}}
 	}
 	switch state := nodestatus.Read(n); {
 	case state.CanRunDeletedPods():
-		return gc.Silent
+		return owner.Silent
 	case state == nodestatus.OutOfService:
-		return gc.OutOfService
+		return owner.OutOfService
 	}
-	return gc.Present
+	return owner.Present
 }
 
-func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
+func (o objects) presenceOfPod(h owner.Holder) owner.Presence {
 	p, exists := o.pods[h.Pod]
 	reports := p.readReports()
 	isThis := func(r podstatus.Address) bool { return r.Addr == h.Addr }
@@ -65,29 +66,29 @@ func (o objects) presenceOfPod(h gc.Holder) gc.Presence {
 	}
 	switch {
 	case !exists, p.uid != cmp.Or(h.PodUID, p.uid), p.state().Terminal:
-		return gc.Absent
+		return owner.Absent
 	case p.isDeleting:
-		return gc.Terminating
+		return owner.Terminating
 	case p.state().LacksNetwork && rebuilt.MayBeOfAnyNetwork(h.Owner):
-		return gc.Present
+		return owner.Present
 	case !slices.ContainsFunc(reports, isThis) && slices.ContainsFunc(reports, isInItsPlace):
-		return gc.Unreported
+		return owner.Unreported
 	}
-	return gc.Present
+	return owner.Present
 }
 
-func (o objects) keeping(h gc.Holder) gc.Keeping {
-	k := gc.Keeping{Keeper: gc.Absent, Successor: gc.Present}
+func (o objects) keeping(h owner.Holder) owner.Keeping {
+	k := owner.Keeping{Keeper: owner.Absent, Successor: owner.Present}
 	if o.hasKeepers && (!h.Keeper.IsClaim() || h.Network == lanNetwork.name) {
-		k.Keeper = gc.Present
+		k.Keeper = owner.Present
 	}
 	p, exists := o.pods[h.Pod]
 	isReported := slices.ContainsFunc(p.readReports(), func(r podstatus.Address) bool { return r.Addr == h.Addr })
 	switch {
 	case !exists, p.state().Terminal, h.Keeper.IsClaim():
-		k.Successor = gc.Absent
+		k.Successor = owner.Absent
 	case len(p.status) > 0 && !p.isDeleting && !isReported && kept.Run{LacksNetwork: podstatus.LacksNetwork(p.object())}.HasGivenUp(h.Owner):
-		k.Successor = gc.Unplugged
+		k.Successor = owner.Unplugged
 	}
 	return k
 }
@@ -197,48 +198,48 @@ type collectorFacts struct {
 	read func() (o objects, isCurrent bool)
 }
 
-func (f collectorFacts) Node(name string) gc.Presence {
+func (f collectorFacts) Node(name string) owner.Presence {
 	o, isCurrent := f.read()
 	if _, exists := o.nodes[name]; !exists && (!isCurrent || name == "") {
-		return gc.Unknown
+		return owner.Unknown
 	}
 	return o.presenceOfNode(name)
 }
 
-func (f collectorFacts) Owners(of ...gc.Holder) []gc.Presence {
+func (f collectorFacts) Owners(of ...owner.Holder) []owner.Presence {
 	o, isCurrent := f.read()
-	return gc.Each(of, func(h gc.Holder) gc.Presence {
+	return gc.Each(of, func(h owner.Holder) owner.Presence {
 		isPod := ipam.RulesOf(h.Type).Owner == ipam.OwnerPod
-		if is := o.presenceOfPod(h); isPod && (isCurrent || is == gc.Present || is == gc.Terminating) {
+		if is := o.presenceOfPod(h); isPod && (isCurrent || is == owner.Present || is == owner.Terminating) {
 			return is
 		}
-		return gc.Unknown
+		return owner.Unknown
 	})
 }
 
-func (f collectorFacts) Keeping(h gc.Holder) gc.Keeping {
+func (f collectorFacts) Keeping(h owner.Holder) owner.Keeping {
 	if o, isCurrent := f.read(); isCurrent {
 		return o.keeping(h)
 	}
-	return gc.Keeping{}
+	return owner.Keeping{}
 }
 
-func (f collectorFacts) IsOnOtherInterface(h gc.Holder) bool {
+func (f collectorFacts) IsOnOtherInterface(h owner.Holder) bool {
 	o, _ := f.read()
 	reports := slices.DeleteFunc(slices.Clone(o.pods[h.Pod].readReports()), func(r podstatus.Address) bool { return r.Addr != h.Addr })
 	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r podstatus.Address) bool { return r.Interface == "" || r.Interface == h.IfName })
 }
 
-func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
+func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.Holder], bool) {
 	_, isCurrent := f.read()
-	return func(yield func(gc.Holder) bool) {
+	return func(yield func(owner.Holder) bool) {
 		o, _ := f.read()
 		for _, fromStatus := range []bool{true, false} {
 			for _, p := range o.pods {
 				for i, r := range p.readReports() {
-					owner := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: cmp.Or(r.Interface, podstatus.FirstInterface)}
+					who := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: cmp.Or(r.Interface, podstatus.FirstInterface)}
 					isDue := !p.state().Terminal && wanted(r.Addr) && (i < len(p.status)) == fromStatus
-					if isDue && !yield(gc.Holder{Type: block.Workload, Addr: r.Addr, Owner: owner}) {
+					if isDue && !yield(owner.Holder{Type: block.Workload, Addr: r.Addr, Owner: who}) {
 						return
 					}
 				}
@@ -295,26 +296,26 @@ func (l liveFacts) readAtOnce() (o objects, err error) {
 	return o, err
 }
 
-func (l liveFacts) Node(_ context.Context, name string) (gc.Presence, error) {
+func (l liveFacts) Node(_ context.Context, name string) (owner.Presence, error) {
 	o, err := l.readAtOnce()
 	if err != nil {
-		return gc.Unknown, err
+		return owner.Unknown, err
 	}
 	return o.presenceOfNode(name), nil
 }
 
-func (l liveFacts) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) {
+func (l liveFacts) Owner(ctx context.Context, h owner.Holder) (owner.Presence, error) {
 	o, err := l.p.readLive(ctx)
 	if err != nil {
-		return gc.Unknown, err
+		return owner.Unknown, err
 	}
 	return o.presenceOfPod(h), nil
 }
 
-func (l liveFacts) Keeping(_ context.Context, h gc.Holder) (gc.Keeping, error) {
+func (l liveFacts) Keeping(_ context.Context, h owner.Holder) (owner.Keeping, error) {
 	o, err := l.readAtOnce()
 	if err != nil {
-		return gc.Keeping{}, err
+		return owner.Keeping{}, err
 	}
 	return o.keeping(h), nil
 }
@@ -343,7 +344,7 @@ func (f nodeFacts) Pod(ctx context.Context, _, name, uid string) (kube.Meta, err
 }
 
 func (f nodeFacts) Node(ctx context.Context, name string) (kube.Meta, error) {
-	_, err := f.find(ctx, "node "+name, func(o objects) bool { return o.presenceOfNode(name) != gc.Absent })
+	_, err := f.find(ctx, "node "+name, func(o objects) bool { return o.presenceOfNode(name) != owner.Absent })
 	return kube.Meta{UID: name}, err
 }
 
@@ -392,20 +393,20 @@ func (p *process) ReadPod(ctx context.Context, _, name string) (kube.PodState, e
 	return o.pods[name].state(), err
 }
 
-func (p *process) ReadNode(ctx context.Context, name string) gc.Presence {
+func (p *process) ReadNode(ctx context.Context, name string) owner.Presence {
 	o, err := p.readLive(ctx)
 	if err != nil {
-		return gc.Unknown
+		return owner.Unknown
 	}
 	return o.presenceOfNode(name)
 }
 
-func (f nodeFacts) Fate(ctx context.Context, owner block.Owner) (vmipam.Fate, error) {
+func (f nodeFacts) Fate(ctx context.Context, who block.Owner) (vmipam.Fate, error) {
 	o, err := f.readLive(ctx)
 	if err != nil {
 		return vmipam.Alive, err
 	}
-	return gc.FateOf(o.presenceOfNode(owner.Node), o.presenceOfPod(gc.Holder{Owner: owner})), nil
+	return gc.FateOf(o.presenceOfNode(who.Node), o.presenceOfPod(owner.Holder{Owner: who})), nil
 }
 
 func (nodeFacts) Outside(context.Context, string, string, string) (string, error) { return "", nil }

@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 )
 
 // simNode is a machine with a kubelet.
@@ -368,11 +368,11 @@ func (n *simNode) updateCondition() {
 	is, exists := n.w.objects.nodes[n.name]
 	switch {
 	case !n.isOff && !n.isSilent: // a kubelet registers its node again
-		is = gc.Present
+		is = owner.Present
 	case !exists:
 		return
-	case is == gc.Present:
-		is = gc.Silent
+	case is == owner.Present:
+		is = owner.Silent
 	}
 	n.w.editObjects(func(o *objects) { o.nodes[n.name] = is })
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -49,7 +50,7 @@ func (w *world) createLauncher(onNode, migrationUID string) pod {
 }
 
 func (w *world) startVM(onNode string) {
-	if w.objects.vm.instance.UID != "" || w.objects.nodes[onNode] != gc.Present {
+	if w.objects.vm.instance.UID != "" || w.objects.nodes[onNode] != owner.Present {
 		return
 	}
 	w.serial++
@@ -93,7 +94,7 @@ func (w *world) noteLauncher(s *sandbox) {
 // migrateVM begins a live migration, unless one is under way. It fails if that is wanted, or a pod does not run.
 func (w *world) migrateVM(toNode string, shouldFail bool) {
 	vm := w.objects.vm
-	if !vm.isRunning || w.isMigrating || vm.instance.Node == toNode || w.objects.nodes[toNode] != gc.Present {
+	if !vm.isRunning || w.isMigrating || vm.instance.Node == toNode || w.objects.nodes[toNode] != owner.Present {
 		return
 	}
 	w.isMigrating = true
@@ -145,24 +146,24 @@ func (w *world) endMigration(m vmipam.Migration, source, target pod) {
 	w.after(time.Duration(w.random.Int64N(int64(5*time.Second))), func() { w.editPod(source, func(p *pod) { p.isDeleting = true }) })
 }
 
-func (o objects) describeVM(owner block.Owner) gc.VM {
+func (o objects) describeVM(who block.Owner) owner.VM {
 	i := o.vm.instance
-	vm := gc.VMOf(owner, o.vm.uid, gc.VMI{UID: i.UID, VMUID: i.VMUID, Running: o.vm.isRunning && o.nodes[i.Node] == gc.Present})
+	vm := gc.VMOf(who, o.vm.uid, gc.VMI{UID: i.UID, VMUID: i.VMUID, Running: o.vm.isRunning && o.nodes[i.Node] == owner.Present})
 	for _, r := range o.pods[o.vm.guestPod].listReports() {
 		vm.Reported = append(vm.Reported, r.Addr)
 	}
 	run := kept.Run{VMIUID: i.UID, GuestLinks: o.vm.listLinks()}
-	if vm.Running != "" && !owner.HasPod() && !run.HasGivenUp(owner) {
-		vm.Is = gc.Waiting
+	if vm.Running != "" && !who.HasPod() && !run.HasGivenUp(who) {
+		vm.Is = owner.Waiting
 	}
 	return vm
 }
 
-func (f collectorFacts) VM(owner block.Owner) gc.VM {
+func (f collectorFacts) VM(who block.Owner) owner.VM {
 	if o, isCurrent := f.read(); isCurrent {
-		return o.describeVM(owner)
+		return o.describeVM(who)
 	}
-	return gc.VM{}
+	return owner.VM{}
 }
 
 func (f collectorFacts) Instance(block.Owner) vmipam.Instance {
@@ -172,12 +173,12 @@ func (f collectorFacts) Instance(block.Owner) vmipam.Instance {
 
 func (collectorFacts) VMFault() error { return nil }
 
-func (l liveFacts) VM(_ context.Context, owner block.Owner) (gc.VM, error) {
+func (l liveFacts) VM(_ context.Context, who block.Owner) (owner.VM, error) {
 	o, err := l.readAtOnce()
 	if err != nil {
-		return gc.VM{}, err
+		return owner.VM{}, err
 	}
-	return o.describeVM(owner), nil
+	return o.describeVM(who), nil
 }
 
 func (f nodeFacts) Launchers() []kube.PodState {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -33,7 +34,7 @@ func (w *world) createForeignPod(name, like, onNode string) {
 		like = w.objects.vm.guestPod
 	}
 	reports := w.objects.pods[like].listReports()
-	if _, exists := w.objects.pods[name]; exists || len(reports) == 0 || w.objects.nodes[onNode] != gc.Present {
+	if _, exists := w.objects.pods[name]; exists || len(reports) == 0 || w.objects.nodes[onNode] != owner.Present {
 		return
 	}
 	if addr := reports[len(reports)-1].Addr; !railNetwork.canGive(addr) { // a node's subnet has no room for withheld addresses

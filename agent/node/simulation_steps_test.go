@@ -17,8 +17,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -209,8 +209,8 @@ var stepKinds = []stepKind{
 	}},
 	{"late-add", 0, true, []argument{aNode}, func(w *world, a []string) { w.nodes[a[0]].sendLateAdd() }},
 	{"out-of-service", 1, true, []argument{aNode}, func(w *world, a []string) {
-		if w.objects.nodes[a[0]] == gc.Silent { // the machine may still run
-			w.editObjects(func(o *objects) { o.nodes[a[0]] = gc.OutOfService })
+		if w.objects.nodes[a[0]] == owner.Silent { // the machine may still run
+			w.editObjects(func(o *objects) { o.nodes[a[0]] = owner.OutOfService })
 			w.deletePodsOf(a[0])
 		}
 	}},
@@ -413,7 +413,7 @@ func (w *world) until(while string) time.Time {
 }
 
 func (w *world) createPod(name, onNode string) {
-	if _, exists := w.objects.pods[name]; exists || w.objects.nodes[onNode] != gc.Present || (templates[name].hasKeeper() && !w.objects.hasKeepers) {
+	if _, exists := w.objects.pods[name]; exists || w.objects.nodes[onNode] != owner.Present || (templates[name].hasKeeper() && !w.objects.hasKeepers) {
 		return
 	}
 	if slices.Contains(templates[name].secondary, dockNetwork) && !w.isDockServed { // until then only the VM is there

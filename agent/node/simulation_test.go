@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -196,7 +196,7 @@ func newWorld(ctx context.Context, s script, dir string) *world {
 	w := &world{
 		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{AdmitLater: true, History: 1}), ctx: ctx,
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
-		objects: objects{pods: map[string]pod{}, nodes: map[string]gc.Presence{libraryNode: gc.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
+		objects: objects{pods: map[string]pod{}, nodes: map[string]owner.Presence{libraryNode: owner.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{}, isReleased: map[string]bool{}, renames: map[*network]int{}, calm: newCalm(s.options),
 		hosts: map[string]host{}, isDockServed: !s.options.has(dockWithoutIPAM) && !s.options.has(dockWithOtherIPAM),
 		judge: judge{

@@ -20,8 +20,8 @@ import (
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/vmipam"
@@ -161,7 +161,7 @@ func (p pod) reports(addr netip.Addr, ifName string) bool {
 // objects are the objects of Kubernetes at one moment. They do not change.
 type objects struct {
 	pods       map[string]pod
-	nodes      map[string]gc.Presence // without the deleted nodes
+	nodes      map[string]owner.Presence // without the deleted nodes
 	services   map[string]*plan.Service
 	vm         virtualMachine
 	hasKeepers bool // the StatefulSet and the IPAMClaim exist

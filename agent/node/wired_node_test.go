@@ -390,7 +390,7 @@ func (n *lossyNode) record(addr netip.Addr) block.Slot {
 
 // sandboxOwner returns the owner that addPod records for newPod(uid).
 func sandboxOwner(uid string) block.Owner {
-	o := owner(attachment(uid), agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid})
+	o := podOwner(attachment(uid), agentapi.Pod{Namespace: "shop", Name: "pod-" + uid, UID: uid})
 	o.Node = "node-a"
 	return o
 }

@@ -5,7 +5,7 @@ package audit
 import (
 	"time"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 )
 
 // WithCollector adjusts, in place, the findings that the collector corrects by itself. While a collector is
@@ -14,19 +14,19 @@ import (
 // grace is the configured grace period. 0 turns the collection off, and the action for a leaked address then
 // says so. The collector still releases the addresses of VMs, Services, sticky pods and DRA devices, and those on
 // nodes that are gone or out of service.
-func WithCollector(found []Finding, collector gc.Presence, grace time.Duration) []Finding {
+func WithCollector(found []Finding, collector owner.Presence, grace time.Duration) []Finding {
 	for i, f := range found {
 		action := kinds[f.Code].collected
-		isReleasedWhileOff := f.Reason == gc.NodeGone || f.Reason == gc.NodeOutOfService || f.ownerKind().GraceIfOff > 0
+		isReleasedWhileOff := f.Reason == owner.NodeGone || f.Reason == owner.NodeOutOfService || f.ownerKind().GraceIfOff > 0
 		switch {
 		case action == "": // the collector does not correct this fault
 		case f.Code == LeakedAddress && f.ownerKind().NoGrace: // the address of a Service
-			if collector == gc.Present {
+			if collector == owner.Present {
 				found[i].Severity, found[i].Action = SeverityNotice, withObjectName(serviceCollected, f.Object)
 			}
 		case f.Code == LeakedAddress && grace == 0 && !isReleasedWhileOff:
 			found[i].Action = withObjectName(collectionOff, f.Object)
-		case collector == gc.Present:
+		case collector == owner.Present:
 			found[i].Severity, found[i].Action = SeverityNotice, withObjectName(action, f.Object)
 		}
 	}

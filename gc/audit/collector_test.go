@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 )
 
@@ -18,20 +18,20 @@ func TestWithCollector(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		code   Code
-		reason gc.Reason
-		is     gc.Presence
+		reason owner.Reason
+		is     owner.Presence
 		grace  time.Duration
 		want   Severity
 		action string
 	}{
-		{"a leak, and one runs", LeakedAddress, gc.OwnerGone, gc.Present, grace, SeverityNotice, "nothing: "},
-		{"a leak, and none runs", LeakedAddress, gc.OwnerGone, gc.Absent, grace, SeverityProblem, `"allod-agent release 10.64.0.9"`},
-		{"a leak, and nobody knows", LeakedAddress, gc.OwnerGone, gc.Unknown, grace, SeverityProblem, "start the collector"},
-		{"a leak, and the collection is off", LeakedAddress, gc.OwnerGone, gc.Present, 0, SeverityProblem, `"allod-agent release 10.64.0.9": leaked IPs are not released automatically`},
-		{"of a gone node that is collected all the same", LeakedAddress, gc.NodeGone, gc.Present, 0, SeverityNotice, "nothing: "},
-		{"a gone node", NodeMissing, "", gc.Present, 0, SeverityNotice, "nothing: "},
-		{"a deleted pool", PoolTerminating, "", gc.Present, grace, SeverityNotice, "nothing: "},
-		{"used by two", UsedByAnother, "", gc.Present, grace, SeverityProblem, "delete the pod"},
+		{"a leak, and one runs", LeakedAddress, owner.OwnerGone, owner.Present, grace, SeverityNotice, "nothing: "},
+		{"a leak, and none runs", LeakedAddress, owner.OwnerGone, owner.Absent, grace, SeverityProblem, `"allod-agent release 10.64.0.9"`},
+		{"a leak, and nobody knows", LeakedAddress, owner.OwnerGone, owner.Unknown, grace, SeverityProblem, "start the collector"},
+		{"a leak, and the collection is off", LeakedAddress, owner.OwnerGone, owner.Present, 0, SeverityProblem, `"allod-agent release 10.64.0.9": leaked IPs are not released automatically`},
+		{"of a gone node that is collected all the same", LeakedAddress, owner.NodeGone, owner.Present, 0, SeverityNotice, "nothing: "},
+		{"a gone node", NodeMissing, "", owner.Present, 0, SeverityNotice, "nothing: "},
+		{"a deleted pool", PoolTerminating, "", owner.Present, grace, SeverityNotice, "nothing: "},
+		{"used by two", UsedByAnother, "", owner.Present, grace, SeverityProblem, "delete the pod"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			a := &audit{}

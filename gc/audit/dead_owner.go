@@ -4,7 +4,7 @@ package audit
 
 import (
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )

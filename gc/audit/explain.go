@@ -7,58 +7,57 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
 // reasonTexts say what the collector does with an address, and why. Each begins with a label and a colon.
 // OWNER stands for the kind of owner,
 // GRACE for the grace period, KEEPER and ADDRESS for those of the allocation. A kind of owner can replace a text.
-var reasonTexts = map[gc.Reason]string{
-	gc.Reserved:         "Reserved: the host keeps this IP as long as it owns the block",
-	gc.Unreadable:       "Not released: the record cannot be read (see check)",
-	gc.UnknownType:      "Not released: a newer version of Allod allocated it, for a use that this version does not know",
-	gc.NodeExists:       "In use: the node exists",
-	gc.NodeHasPods:      "Not released: the node no longer exists, but its pods may still have IPs",
-	gc.NodeSilent:       "Not released: the OWNER was deleted, but may still run because its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
-	gc.OwnerExists:      "In use: the OWNER exists",
-	gc.OwnerEnding:      "In use: the OWNER is being deleted, and may still run",
-	gc.SandboxRuns:      `In use: the pod was deleted or has finished, but its sandbox still runs on its node, and keeps the IP until it ends. To end it, run "crictl stopp" there; if the runtime has forgotten it, see the log of the node's agent`,
-	gc.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
-	gc.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
-	gc.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",
-	gc.Expires:          `In use: that machine has answered a probe. The record expires after GRACE; unless the IP is reserved, "allod-agent check" prints an IPReservation`,
-	gc.SiblingIsInUse:   "Not released: the OWNER no longer exists, but another IP of the same handle is in use",
-	gc.CollectionOff:    "Leaked: the OWNER was deleted or has finished. The IP is not released, because leakGracePeriod is 0",
-	gc.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is released after GRACE (leakGracePeriod)",
-	gc.OwnerHasAnother:  "Leaked: the OWNER has a newer IP on this interface. The old IP is released after GRACE (leakGracePeriod)",
-	gc.NodeGone:         "Leaked: the OWNER and its node no longer exist. The IP is released soon",
-	gc.NodeOutOfService: "Leaked: the OWNER was deleted or has finished, and its node is out of service. The IP is released soon",
-	gc.InterfaceGone:    "Leaked: the OWNER runs without this IP. The IP is released after GRACE",
+var reasonTexts = map[owner.Reason]string{
+	owner.Reserved:         "Reserved: the host keeps this IP as long as it owns the block",
+	owner.Unreadable:       "Not released: the record cannot be read (see check)",
+	owner.UnknownType:      "Not released: a newer version of Allod allocated it, for a use that this version does not know",
+	owner.NodeExists:       "In use: the node exists",
+	owner.NodeHasPods:      "Not released: the node no longer exists, but its pods may still have IPs",
+	owner.NodeSilent:       "Not released: the OWNER was deleted, but may still run because its node is not Ready. If the machine is off, give the node the taint node.kubernetes.io/out-of-service",
+	owner.OwnerExists:      "In use: the OWNER exists",
+	owner.OwnerEnding:      "In use: the OWNER is being deleted, and may still run",
+	owner.SandboxRuns:      `In use: the pod was deleted or has finished, but its sandbox still runs on its node, and keeps the IP until it ends. To end it, run "crictl stopp" there; if the runtime has forgotten it, see the log of the node's agent`,
+	owner.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
+	owner.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
+	owner.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",
+	owner.Expires:          `In use: that machine has answered a probe. The record expires after GRACE; unless the IP is reserved, "allod-agent check" prints an IPReservation`,
+	owner.SiblingIsInUse:   "Not released: the OWNER no longer exists, but another IP of the same handle is in use",
+	owner.CollectionOff:    "Leaked: the OWNER was deleted or has finished. The IP is not released, because leakGracePeriod is 0",
+	owner.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is released after GRACE (leakGracePeriod)",
+	owner.OwnerHasAnother:  "Leaked: the OWNER has a newer IP on this interface. The old IP is released after GRACE (leakGracePeriod)",
+	owner.NodeGone:         "Leaked: the OWNER and its node no longer exist. The IP is released soon",
+	owner.NodeOutOfService: "Leaked: the OWNER was deleted or has finished, and its node is out of service. The IP is released soon",
+	owner.InterfaceGone:    "Leaked: the OWNER runs without this IP. The IP is released after GRACE",
 }
 
 // textsWithoutCollector replace the reasons that announce a release while no collector runs.
-var textsWithoutCollector = map[gc.Reason]string{
-	gc.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is not released, because no collector runs",
-	gc.OwnerHasAnother:  "Leaked: the OWNER has a newer IP on this interface. The old IP is not released, because no collector runs",
-	gc.NodeGone:         "Leaked: the OWNER and its node no longer exist. The IP is not released, because no collector runs",
-	gc.NodeOutOfService: "Leaked: the OWNER was deleted or has finished, and its node is out of service. The IP is not released, because no collector runs",
-	gc.InterfaceGone:    "Leaked: the OWNER runs without this IP. The IP is not released, because no collector runs",
+var textsWithoutCollector = map[owner.Reason]string{
+	owner.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is not released, because no collector runs",
+	owner.OwnerHasAnother:  "Leaked: the OWNER has a newer IP on this interface. The old IP is not released, because no collector runs",
+	owner.NodeGone:         "Leaked: the OWNER and its node no longer exist. The IP is not released, because no collector runs",
+	owner.NodeOutOfService: "Leaked: the OWNER was deleted or has finished, and its node is out of service. The IP is not released, because no collector runs",
+	owner.InterfaceGone:    "Leaked: the OWNER runs without this IP. The IP is not released, because no collector runs",
 }
 
 // NeedsCollector reports whether an address with this reason is released only if a collector runs.
-func NeedsCollector(r gc.Reason) bool { return textsWithoutCollector[r] != "" }
+func NeedsCollector(r owner.Reason) bool { return textsWithoutCollector[r] != "" }
 
 // Explain says in words what the collector does with the address a, and why. grace is the text of the
 // allocation's grace period. collector is Absent if no collector runs.
-func Explain(r gc.Reason, a netip.Addr, s block.Slot, grace string, collector gc.Presence) string {
+func Explain(r owner.Reason, a netip.Addr, s block.Slot, grace string, collector owner.Presence) string {
 	kind := owner.KindOf(s.Type)
 	text := reasonTexts[r]
 	if kind.Explain != nil {
 		text = cmp.Or(kind.Explain(r, s), text)
 	}
-	if collector == gc.Absent {
+	if collector == owner.Absent {
 		text = cmp.Or(textsWithoutCollector[r], text)
 	}
 	text = strings.NewReplacer("OWNER", kind.Noun.String(), "GRACE", grace, "KEEPER", s.KeeperName(), "ADDRESS", a.String()).Replace(text)

@@ -13,26 +13,27 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
 // Whatever the collector says of an address has words, and no words are left over.
 func TestReasonsHaveWords(t *testing.T) {
-	said := map[gc.Reason]bool{gc.SiblingIsInUse: true} // which Scan finds, not Classify
+	said := map[owner.Reason]bool{owner.SiblingIsInUse: true} // which Scan finds, not Classify
 	types := []block.Type{
 		"", "newer", block.Workload, block.VM, block.Sticky, block.LoadBalancer, block.WindowsReserved, block.Foreign,
 		block.IPIPTunnel, block.VXLANTunnel, block.VXLANV6Tunnel, block.WireguardTunnel, block.WireguardV6,
 	}
 	for _, typ := range types {
-		for node := gc.Unknown; node <= gc.OutOfService; node++ {
-			for owner := gc.Unknown; owner <= gc.Waiting; owner++ {
+		for node := owner.Unknown; node <= owner.OutOfService; node++ {
+			for ownerIs := owner.Unknown; ownerIs <= owner.Waiting; ownerIs++ {
 				for _, grace := range []time.Duration{0, time.Minute} {
-					_, reason := gc.Classify(typ, node, owner, gc.Policy{Grace: grace}, time.Hour)
+					_, reason := gc.Classify(typ, node, ownerIs, gc.Policy{Grace: grace}, time.Hour)
 					said[reason] = true
-					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", gc.Present); text == "" || strings.Contains(text, "OWNER") || strings.Contains(text, "GRACE") {
+					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", owner.Present); text == "" || strings.Contains(text, "OWNER") || strings.Contains(text, "GRACE") {
 						t.Fatalf("%s of type %q: %q", reason, typ, text)
 					}
-					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", gc.Absent); strings.HasPrefix(text, "goes") || strings.Contains(text, "OWNER") {
+					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", owner.Absent); strings.HasPrefix(text, "goes") || strings.Contains(text, "OWNER") {
 						t.Fatalf("%s of type %q without a collector: %q", reason, typ, text)
 					}
 				}

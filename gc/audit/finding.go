@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
@@ -33,7 +33,7 @@ type Finding struct {
 	// Allocation is the allocation of that address, if there is one.
 	Allocation *snapshot.Place
 	// Reason is the reason of gc.Classify for a leaked address.
-	Reason gc.Reason
+	Reason owner.Reason
 	// UsedBy is the pod that uses the address without having it.
 	UsedBy *block.Owner
 
@@ -42,20 +42,20 @@ type Finding struct {
 
 // Holders returns the owners whose existence decided about a finding of [Owners].
 // For a node the holder has only the name of the node.
-func (f Finding) Holders() []gc.Holder {
+func (f Finding) Holders() []owner.Holder {
 	if f.Code == NodeMissing {
-		return []gc.Holder{{Owner: block.Owner{Node: subject.Parse(f.Object).Name}}} // A caller's own finding may lack Subject.
+		return []owner.Holder{{Owner: block.Owner{Node: subject.Parse(f.Object).Name}}} // A caller's own finding may lack Subject.
 	}
-	var out []gc.Holder
+	var out []owner.Holder
 	if at := f.Allocation; at != nil {
 		out = gc.HoldersOf(at.Addr, at.Slot)
 	}
 	if f.UsedBy != nil {
-		out = append(out, gc.Holder{Type: block.Workload, Addr: f.Addr, Owner: *f.UsedBy})
+		out = append(out, owner.Holder{Type: block.Workload, Addr: f.Addr, Owner: *f.UsedBy})
 	}
 	if f.users != nil {
 		for _, o := range *f.users {
-			out = append(out, gc.Holder{Type: block.Workload, Addr: f.Addr, Owner: o})
+			out = append(out, owner.Holder{Type: block.Workload, Addr: f.Addr, Owner: o})
 		}
 	}
 	return out

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 )
 
 // silentNodes is a cluster in which no node is Ready.
 type silentNodes struct{ Facts }
 
-func (silentNodes) Node(string) gc.Presence { return gc.Silent }
+func (silentNodes) Node(string) owner.Presence { return owner.Silent }
 
 // The record of a stranger expires whatever the grace period, the nodes and its own time are.
 func TestStrangerExpires(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 )
 
 // Severity says whether somebody has to act.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
@@ -21,7 +21,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 	}
 	leaks := map[place]gc.Leak{}
 	for _, l := range suspects {
-		if l.Reason != gc.SiblingIsInUse && l.Reason != gc.Expires {
+		if l.Reason != owner.SiblingIsInUse && l.Reason != owner.Expires {
 			leaks[place{l.Block, l.Addr}] = l
 		}
 	}
@@ -41,7 +41,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 			found := a.add(LeakedAddress, subject.Address(addr), "allocated to %s%s, and %s", slot.DescribeOwner(), since, describeLeak(l))
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
 			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home, AddressSpace: a.AddressSpace}, l.Reason
-			if l.Reason == gc.InterfaceGone && !owner.IsPod(slot.Type) { // the owner exists, so a release needs --force
+			if l.Reason == owner.InterfaceGone && !owner.IsPod(slot.Type) { // the owner exists, so a release needs --force
 				found.Action = withObjectName(unplugged, found.Object)
 			}
 			a.softenIfRecent(found, lastOwned(f, gc.HolderOf(addr, slot), slot))
@@ -51,8 +51,8 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 
 // lastOwned returns the last time at which the address is known to have had the owner h: the end of
 // the pod, or else the time of the allocation.
-func lastOwned(f Facts, h gc.Holder, s block.Slot) time.Time {
-	if e, ok := f.(interface{ Ended(gc.Holder) time.Time }); ok {
+func lastOwned(f Facts, h owner.Holder, s block.Slot) time.Time {
+	if e, ok := f.(interface{ Ended(owner.Holder) time.Time }); ok {
 		if at := e.Ended(h); at.After(s.Since) {
 			return at
 		}
@@ -70,13 +70,13 @@ func describeLeak(l gc.Leak) string {
 	}
 	subject := "that " + kind.Noun.String()
 	switch {
-	case l.Reason == gc.InterfaceGone:
+	case l.Reason == owner.InterfaceGone:
 		return subject + " runs without the address"
-	case l.Reason == gc.NodeGone && !owner.IsTunnel(l.Slot.Type):
+	case l.Reason == owner.NodeGone && !owner.IsTunnel(l.Slot.Type):
 		return subject + " and its node no longer exist"
-	case l.Reason == gc.NodeOutOfService:
+	case l.Reason == owner.NodeOutOfService:
 		return subject + " was deleted or has finished, and its node is out of service"
-	case l.Reason == gc.OwnerHasAnother:
+	case l.Reason == owner.OwnerHasAnother:
 		return subject + " has a newer address for interface " + l.Slot.Active.IfName
 	}
 	return subject + " was deleted or has finished"

@@ -13,7 +13,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -33,15 +33,17 @@ var printer = owner.Kind{
 }
 
 // livePrinter answers live reads.
-type livePrinter struct{ is gc.Presence }
+type livePrinter struct{ is owner.Presence }
 
-func (l livePrinter) Keeping(context.Context, gc.Holder) (gc.Keeping, error) {
-	return gc.Keeping{Keeper: l.is}, nil
+func (l livePrinter) Keeping(context.Context, owner.Holder) (owner.Keeping, error) {
+	return owner.Keeping{Keeper: l.is}, nil
 }
 
-func (livePrinter) Node(context.Context, string) (gc.Presence, error) { return gc.Present, nil }
+func (livePrinter) Node(context.Context, string) (owner.Presence, error) { return owner.Present, nil }
 
-func (livePrinter) Owner(context.Context, gc.Holder) (gc.Presence, error) { return gc.Unknown, nil }
+func (livePrinter) Owner(context.Context, owner.Holder) (owner.Presence, error) {
+	return owner.Unknown, nil
+}
 
 // One Kind and one row are enough for the collector, check and who-has.
 func TestMadeUpKind(t *testing.T) {
@@ -50,14 +52,14 @@ func TestMadeUpKind(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
 		hasRow       bool
-		cached, live gc.Presence
+		cached, live owner.Presence
 		finding, why string
 		released     bool
 	}{
-		{"without the row", false, gc.Absent, gc.Absent, "", reasonTexts[gc.UnknownType], false},
-		{"it exists", true, gc.Present, gc.Present, "", "In use: the printer exists", false},
-		{"it is gone", true, gc.Absent, gc.Absent, leak, leaked, true},
-		{"only the live read finds it", true, gc.Absent, gc.Present, leak, leaked, false},
+		{"without the row", false, owner.Absent, owner.Absent, "", reasonTexts[owner.UnknownType], false},
+		{"it exists", true, owner.Present, owner.Present, "", "In use: the printer exists", false},
+		{"it is gone", true, owner.Absent, owner.Absent, leak, leaked, true},
+		{"only the live read finds it", true, owner.Absent, owner.Present, leak, leaked, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			if before := owner.Table; tc.hasRow {
@@ -66,7 +68,7 @@ func TestMadeUpKind(t *testing.T) {
 			}
 			s, cast := snapshottest.WithVM(t, "1 allocated hall 5 type=printer pod=shop/ keeper=Printer.example.com/hall")
 			s.Handles, s.Blocks[0].UID = nil, "b1"
-			facts := withKeeper{Cast: cast, keeping: gc.Keeping{Keeper: tc.cached}}
+			facts := withKeeper{Cast: cast, keeping: owner.Keeping{Keeper: tc.cached}}
 			at := s.Find(s.Blocks[0].Addr(1))[0]
 
 			var found []string
@@ -80,7 +82,7 @@ func TestMadeUpKind(t *testing.T) {
 			policy := gc.Policy{Grace: s.Settings().LeakGracePeriod}
 			node, is := gc.PresenceOf(facts, at.Addr, at.Slot)
 			_, reason := gc.Classify(at.Slot.Type, node, is, policy, 0)
-			if got := Explain(reason, at.Addr, at.Slot, policy.GraceOf(at.Slot.Type).String(), gc.Present); got != tc.why {
+			if got := Explain(reason, at.Addr, at.Slot, policy.GraceOf(at.Slot.Type).String(), owner.Present); got != tc.why {
 				t.Errorf("explained as %q, want %q", got, tc.why)
 			}
 			if _, advice := AdviceFor(at.Slot); (advice != "") != tc.hasRow {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
@@ -20,15 +20,15 @@ func (a *audit) reportMissingNodes(f Facts) {
 		claimed time.Time // when the node last acquired a block; it existed then
 	}
 	gone := map[string]*remains{}
-	noteIfNodeGone := func(owner block.Affinity, cidr netip.Prefix, claimed time.Time) {
-		isNode := owner == block.Host(owner.Name)
-		if !isNode || f.Node(owner.Name) != gc.Absent {
+	noteIfNodeGone := func(affinity block.Affinity, cidr netip.Prefix, claimed time.Time) {
+		isNode := affinity == block.Host(affinity.Name)
+		if !isNode || f.Node(affinity.Name) != owner.Absent {
 			return
 		}
-		left := gone[owner.Name]
+		left := gone[affinity.Name]
 		if left == nil {
 			left = &remains{blocks: map[netip.Prefix]bool{}}
-			gone[owner.Name] = left
+			gone[affinity.Name] = left
 		}
 		left.blocks[cidr] = true
 		if claimed.After(left.claimed) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -3,7 +3,7 @@
 package audit
 
 import (
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
@@ -14,7 +14,7 @@ func (a *audit) checkMigrations(f Facts) {
 	for _, at := range a.vms {
 		alternate := at.Slot.Alternate
 		runsGuest := alternate.HasPod() && f.Instance(alternate).RunsAt(alternate, a.At)
-		if !runsGuest || f.Owners(gc.Holder{Type: block.Workload, Owner: alternate, Addr: at.Addr})[0] == gc.Absent {
+		if !runsGuest || f.Owners(owner.Holder{Type: block.Workload, Owner: alternate, Addr: at.Addr})[0] == owner.Absent {
 			continue
 		}
 		found := a.add(OwnersNotSwapped, subject.Address(at.Addr), "allocated to %s, and a migration has left the guest in pod %s on node %s",

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"
@@ -86,19 +86,19 @@ var ownerCases = []struct {
 	},
 	{
 		name:  "its node is not Ready",
-		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) { c.Pods, c.NodesAre = nil, gc.Silent },
+		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) { c.Pods, c.NodesAre = nil, owner.Silent },
 	},
 	{
 		name: "its node is out of service",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
-			c.Pods, c.NodesAre = nil, gc.OutOfService
+			c.Pods, c.NodesAre = nil, owner.OutOfService
 		},
 		want: []finding{{LeakedAddress, "address 10.64.0.65", "allocated to pod shop/web-0 on node node-a since 2026-12-01T10:02:00Z, and that pod was deleted or has finished, and its node is out of service"}},
 	},
 	{
 		name: "INV-2 whether it exists cannot be told",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
-			c.Pods, c.Is = nil, map[string]gc.Presence{"95f1": gc.Unknown}
+			c.Pods, c.Is = nil, map[string]owner.Presence{"95f1": owner.Unknown}
 		},
 	},
 	{
@@ -184,14 +184,14 @@ var ownerCases = []struct {
 			left.Annotated, right.Annotated = 1, 1
 			c.Pods = append(c.Pods, left, right, snapshottest.Running("web-1", "77", "192.0.2.1"), snapshottest.Running("web-2", "78", "192.0.2.1"),
 				snapshottest.Running("virt-launcher-db-abcde", "79", "192.0.2.2"), snapshottest.Running("virt-launcher-db-fghij", "80", "192.0.2.2"))
-			c.Is = map[string]gc.Presence{"77": gc.Terminating}
+			c.Is = map[string]owner.Presence{"77": owner.Terminating}
 		},
 	},
 	{
 		name: "what a pod that is being deleted reports may have been released",
 		plant: func(_ *testing.T, _ *snapshot.Snapshot, c *snapshottest.Cast) {
 			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.64.0.66"))
-			c.Is = map[string]gc.Presence{"77": gc.Terminating}
+			c.Is = map[string]owner.Presence{"77": owner.Terminating}
 		},
 	},
 	{

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
 )
@@ -16,7 +17,7 @@ import (
 func (a *audit) reportRetainedAddresses(f Facts) {
 	byKeeper := map[string][]string{}
 	for _, at := range a.Where(block.Slot.Retained) {
-		if _, owner := gc.PresenceOf(f, at.Addr, at.Slot); owner == gc.Waiting {
+		if _, ownerIs := gc.PresenceOf(f, at.Addr, at.Slot); ownerIs == owner.Waiting {
 			keeper := at.Slot.Active.KeeperName()
 			byKeeper[keeper] = append(byKeeper[keeper], at.Addr.String()+" ("+at.Slot.Active.Pod+")")
 		}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"
@@ -40,7 +40,7 @@ func grouped(s *serviceStage) {
 	s.services[0].OwnerAt = func(block.Slot) block.Owner { return block.Owner{Namespace: "shop", SharingKey: "dns"} }
 }
 func noService(s *serviceStage) { s.services, s.Is = nil, nil }
-func forbidden(s *serviceStage) { s.Is[""], s.err = gc.Unknown, errors.New("forbidden") }
+func forbidden(s *serviceStage) { s.Is[""], s.err = owner.Unknown, errors.New("forbidden") }
 func showsFree(s *serviceStage) { s.services[0].Shown[0] = netip.MustParseAddr("10.64.0.70") }
 
 var serviceCases = []struct {
@@ -72,7 +72,7 @@ var serviceCases = []struct {
 	{"two Services show it", ofOther, func(s *serviceStage) {
 		s.services = append(s.services, Service{UID: "s2", OwnerAt: alone, Shown: s.services[0].Shown})
 	}, ServiceAddressConflict, SeverityProblem, "allocated to Service shop/other"},
-	{"a pod has it", snapshottest.LineWeb0, func(s *serviceStage) { s.Is["95f1"] = gc.Present }, ServiceAddressConflict, SeverityProblem, "allocated to pod shop/web-0"},
+	{"a pod has it", snapshottest.LineWeb0, func(s *serviceStage) { s.Is["95f1"] = owner.Present }, ServiceAddressConflict, SeverityProblem, "allocated to pod shop/web-0"},
 	{"a pod can get it", ofWeb, func(s *serviceStage) {
 		showsFree(s)
 		s.Pools[0].Spec.AllowedUses = []pool.Use{pool.UseWorkload}
@@ -99,7 +99,7 @@ func TestServices(t *testing.T) {
 	for _, tc := range serviceCases {
 		t.Run(tc.name, func(t *testing.T) {
 			s := &serviceStage{Snapshot: snapshottest.Sound(t)}
-			s.At, s.Nodes, s.Is = at("12:00:00"), []string{"node-a"}, map[string]gc.Presence{"": gc.Present}
+			s.At, s.Nodes, s.Is = at("12:00:00"), []string{"node-a"}, map[string]owner.Presence{"": owner.Present}
 			s.Pools[0].Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
 			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = tc.line }))
 			s.services = []Service{{Name: "shop/web", UID: "s1", OwnerAt: alone, Shown: []netip.Addr{s.Blocks[0].Addr(1)}}}
@@ -134,7 +134,7 @@ func TestTwoServicesShowOneAddress(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := &serviceStage{Snapshot: snapshottest.Sound(t)}
-			s.At, s.Nodes, s.Is = at("12:00:00"), []string{"node-a"}, map[string]gc.Presence{"": gc.Present}
+			s.At, s.Nodes, s.Is = at("12:00:00"), []string{"node-a"}, map[string]owner.Presence{"": owner.Present}
 			s.Pools[0].Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
 			s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) { w.Slots[0] = tc.line }))
 			addr := netip.MustParseAddr(cmp.Or(tc.addr, s.Blocks[0].Addr(1).String()))

@@ -7,18 +7,18 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 )
 
 // withKeeper is a Cast with the StatefulSet shop/web.
 type withKeeper struct {
 	snapshottest.Cast
-	keeping gc.Keeping
+	keeping owner.Keeping
 	fault   error
 }
 
-func (k withKeeper) Keeping(gc.Holder) gc.Keeping { return k.keeping }
+func (k withKeeper) Keeping(owner.Holder) owner.Keeping { return k.keeping }
 
 func (k withKeeper) KeeperFault() error { return k.fault }
 
@@ -28,11 +28,11 @@ var stickyCases = []struct {
 	want    Code
 	what    string
 }{
-	{"", withKeeper{keeping: gc.Keeping{Keeper: gc.Present, Successor: gc.Absent}}, RetainedAddresses, "no pod has (1): 10.64.0.65 (web-0)"},
-	{"", withKeeper{keeping: gc.Keeping{Keeper: gc.Absent, Successor: gc.Absent}}, LeakedAddress, "StatefulSet shop/web is deleted"},
-	{"", withKeeper{keeping: gc.Keeping{Keeper: gc.Present, Successor: gc.Unplugged}}, LeakedAddress, "a later pod with this name"},
+	{"", withKeeper{keeping: owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}}, RetainedAddresses, "no pod has (1): 10.64.0.65 (web-0)"},
+	{"", withKeeper{keeping: owner.Keeping{Keeper: owner.Absent, Successor: owner.Absent}}, LeakedAddress, "StatefulSet shop/web is deleted"},
+	{"", withKeeper{keeping: owner.Keeping{Keeper: owner.Present, Successor: owner.Unplugged}}, LeakedAddress, "a later pod with this name"},
 	{"", withKeeper{fault: errors.New("forbidden")}, UnknownKeepers, "forbidden"},
-	{" cid=c1 node=node-a", withKeeper{keeping: gc.Keeping{Keeper: gc.Present, Successor: gc.Absent}}, DeadOwner, "allocated to StatefulSet shop/web, whose pod shop/web-0"},
+	{" cid=c1 node=node-a", withKeeper{keeping: owner.Keeping{Keeper: owner.Present, Successor: owner.Absent}}, DeadOwner, "allocated to StatefulSet shop/web, whose pod shop/web-0"},
 }
 
 func TestStickyAddresses(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -16,7 +16,7 @@ import (
 
 // Suspects returns the allocations without an owner, as the collector's own State finds them
 // (INV-13). The collector would release them after the grace period, except for those with the
-// reason gc.SiblingIsInUse: another address of their handle is in use (INV-9).
+// reason owner.SiblingIsInUse: another address of their handle is in use (INV-9).
 func Suspects(s snapshot.Snapshot, f gc.Facts) []gc.Leak { return scanTwice(s, f).Suspects }
 
 // scanTwice returns the view of a collector after all grace periods, if nothing changes until then.
@@ -58,14 +58,14 @@ func findBlocksToJudge(blocks []snapshot.Block, f gc.Facts) (kept []snapshot.Blo
 
 // isPlainlyInUse reports whether an allocation is on a Ready node, and is that of its tunnel or of a running pod.
 func isPlainlyInUse(f gc.Facts, addr netip.Addr, slot block.Slot) bool {
-	if slot.Active.Node == "" || f.Node(slot.Active.Node) != gc.Present {
+	if slot.Active.Node == "" || f.Node(slot.Active.Node) != owner.Present {
 		return false
 	}
 	if owner.IsTunnel(slot.Type) {
 		return true
 	}
 	isOfOrdinaryPod := slot.Type.EndsWithSandbox() && slot.Active.VM == "" && !slot.Unknown()
-	return isOfOrdinaryPod && f.Owners(gc.HolderOf(addr, slot))[0] == gc.Present
+	return isOfOrdinaryPod && f.Owners(gc.HolderOf(addr, slot))[0] == owner.Present
 }
 
 // graceOf returns the grace period. If the collection is off, it returns the default: check

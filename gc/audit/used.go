@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/usage"
@@ -123,7 +124,7 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 	}
 	user := useOf(p).Owner
 	isWithheld := withheld.Has(a.Reservations, addr)
-	isEnding := f.Owners(gc.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] == gc.Terminating
+	isEnding := f.Owners(owner.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] == owner.Terminating
 	if isEnding && !isWithheld {
 		return // a pod reports its address until it is gone, and the address may be released before
 	}
@@ -172,7 +173,7 @@ func isAllocatedToPod(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) b
 		return !s.OfVM() || MayReport(f, p, s) // a user of the library need not record the pods
 	}
 	hasSameName := s.Active.Namespace == p.Namespace && s.Active.Pod == p.Name
-	return useOf(p).IsNamedIn(s) || (hasSameName && f.Owners(gc.HolderOf(addr, s))[0] != gc.Absent)
+	return useOf(p).IsNamedIn(s) || (hasSameName && f.Owners(gc.HolderOf(addr, s))[0] != owner.Absent)
 }
 
 func useOf(p kubefacts.Pod) usage.Use {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
@@ -51,7 +51,7 @@ func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Fi
 		var names []string
 		for _, p := range shared[addr] {
 			user := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}
-			if f.Owners(gc.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] != gc.Terminating {
+			if f.Owners(owner.Holder{Type: block.Workload, Addr: addr, Owner: user})[0] != owner.Terminating {
 				users = append(users, user)
 				names = append(names, fmt.Sprintf("pod %s on node %s", user.PodName(), p.Node))
 			}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/datastore"
@@ -55,7 +55,7 @@ var vmCases = []struct {
 	{name: "post-copy has failed", line: swapped, pods: "src dst", plant: func(s *vmStage) { failed(s); s.VMI.Migration.PostCopy = true }},
 	{name: "the source of a lost target may still exit", line: swapped, pods: "src dst", plant: lostTarget(time.Second)},
 	{name: "the pod of a deleted VM runs", line: running, pods: "src", plant: deleted},
-	{name: "the pod of a deleted VM may run", line: running, plant: func(s *vmStage) { s.VMUID, s.NodesAre = "", gc.Silent }},
+	{name: "the pod of a deleted VM may run", line: running, plant: func(s *vmStage) { s.VMUID, s.NodesAre = "", owner.Silent }},
 	{name: "a user of the library wrote the slot", line: "1 allocated h 1020 type=vm", pods: "src", plant: deleted},
 	{name: "no KubeVirt and no VM", line: "1 allocated h 1020 type=vm", plant: func(s *vmStage) { s.NoKubeVirt = errors.New("no CRD") }},
 	{"a deleted VM (case K44)", stopped, "", deleted, LeakedAddress, "allocated to VM shop/db since 2026-12-01T10:02:00Z, and that VM is deleted"},
@@ -103,7 +103,7 @@ func TestVMs(t *testing.T) {
 func TestDeletedVMWhileTheCollectionIsOff(t *testing.T) {
 	s, c := snapshottest.WithVM(t, stopped)
 	s.At, c.VMUID = at("12:00:00"), ""
-	if f := WithCollector(Owners(s, c), gc.Present, 0)[0]; f.Severity != SeverityNotice {
+	if f := WithCollector(Owners(s, c), owner.Present, 0)[0]; f.Severity != SeverityNotice {
 		t.Errorf("%s: %s", f.Severity, f.Action)
 	}
 }

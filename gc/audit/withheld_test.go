@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/internal/records/withheld"
@@ -20,21 +20,21 @@ import (
 func TestWithheldAddress(t *testing.T) {
 	for _, tc := range []struct {
 		name, addr string
-		pod        gc.Presence
+		pod        owner.Presence
 		code       Code
 		severity   Severity
 		action     string
 	}{
-		{"free", "10.64.0.66", gc.Present, UsedNotAllocated, SeverityProblem, "make sure"},
-		{"of a pod that is being deleted", "10.64.0.66", gc.Terminating, UsedNotAllocated, SeverityNotice, "make sure"},
-		{"of another running pod", "10.64.0.65", gc.Present, UsedByAnother, SeverityProblem, "delete the pod"},
-		{"of another, while its user is being deleted", "10.64.0.65", gc.Terminating, UsedByAnother, SeverityNotice, "make sure"},
+		{"free", "10.64.0.66", owner.Present, UsedNotAllocated, SeverityProblem, "make sure"},
+		{"of a pod that is being deleted", "10.64.0.66", owner.Terminating, UsedNotAllocated, SeverityNotice, "make sure"},
+		{"of another running pod", "10.64.0.65", owner.Present, UsedByAnother, SeverityProblem, "delete the pod"},
+		{"of another, while its user is being deleted", "10.64.0.65", owner.Terminating, UsedByAnother, SeverityNotice, "make sure"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := snapshottest.Sound(t)
 			s.Reservations = []pool.Reservation{{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.MustParsePrefix(tc.addr + "/32")}}}
 			found := Owners(s, snapshottest.Cast{
-				Nodes: []string{"node-a"}, Is: map[string]gc.Presence{"77": tc.pod},
+				Nodes: []string{"node-a"}, Is: map[string]owner.Presence{"77": tc.pod},
 				Pods: append(uses("95f1", "10.64.0.65"), snapshottest.Running("web-1", "77", tc.addr)),
 			})
 			if len(found) != 1 || found[0].Code != tc.code || found[0].Severity != tc.severity {

@@ -21,7 +21,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
@@ -115,9 +115,9 @@ func BenchmarkPods(b *testing.B) {
 // A pass calls Owners for each block. The pods come in random order here, so that none of them is
 // in the processor's caches.
 func BenchmarkOwner(b *testing.B) {
-	holders := make([]gc.Holder, 150_000)
+	holders := make([]owner.Holder, 150_000)
 	f := cached(b, len(holders), func(i int, p *corev1.Pod) {
-		holders[i] = gc.Holder{
+		holders[i] = owner.Holder{
 			Type: block.Workload, Addr: netip.MustParseAddr(p.Status.PodIPs[i%2].IP),
 			Owner: block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: string(p.UID)},
 		}
@@ -130,7 +130,7 @@ func BenchmarkOwner(b *testing.B) {
 	for b.Loop() {
 		for block := range slices.Chunk(holders, 32) {
 			for i, is := range f.Owners(block...) {
-				if is != gc.Present {
+				if is != owner.Present {
 					b.Fatalf("%+v is %v", block[i], is)
 				}
 			}

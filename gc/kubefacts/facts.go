@@ -19,8 +19,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 )
 
@@ -57,8 +57,8 @@ type Facts struct {
 // Kind answers for the owners of one kind, from memory and from the API server, as
 // gc.Facts and gc.LiveFacts do.
 type Kind struct {
-	Owner func(h gc.Holder) gc.Presence
-	Live  func(ctx context.Context, h gc.Holder) (gc.Presence, error)
+	Owner func(h owner.Holder) owner.Presence
+	Live  func(ctx context.Context, h owner.Holder) (owner.Presence, error)
 }
 
 var _ gc.Facts = (*Facts)(nil)
@@ -162,19 +162,19 @@ func (f *Facts) Fault() error { return errors.Join(f.nodes.Fault(), f.pods.Fault
 func (f *Facts) NodeGone() <-chan struct{} { return f.nodes.Gone() }
 
 // Node implements gc.Facts.
-func (f *Facts) Node(name string) gc.Presence {
+func (f *Facts) Node(name string) owner.Presence {
 	n, exists, current := f.nodes.Get(name)
 	switch {
 	case exists:
 		return n.Is
 	case name != "" && current:
-		return gc.Absent
+		return owner.Absent
 	}
-	return gc.Unknown
+	return owner.Unknown
 }
 
 // Owners implements gc.Facts.
-func (f *Facts) Owners(of ...gc.Holder) []gc.Presence {
+func (f *Facts) Owners(of ...owner.Holder) []owner.Presence {
 	keys := make([]key, len(of))
 	for i := range of {
 		keys[i] = keyOf(of[i].Namespace, of[i].Pod)
@@ -191,7 +191,7 @@ func (f *Facts) Owners(of ...gc.Holder) []gc.Presence {
 			uids[i] = p.uid
 		}
 	}
-	is := make([]gc.Presence, len(of))
+	is := make([]owner.Presence, len(of))
 	for i := range of {
 		is[i] = f.ownerPresence(&of[i], pods[i], current)
 	}
@@ -200,26 +200,26 @@ func (f *Facts) Owners(of ...gc.Holder) []gc.Presence {
 
 // ownerPresence returns the presence of h. p is the cached pod with the name of h, or nil. If current is false, the
 // cache may miss changes, so a pod is Unknown unless it was last seen Present or Terminating.
-func (f *Facts) ownerPresence(h *gc.Holder, p *namedPod, current bool) gc.Presence {
+func (f *Facts) ownerPresence(h *owner.Holder, p *namedPod, current bool) owner.Presence {
 	if !owner.IsPod(h.Type) {
 		if k, ok := f.Kinds[owner.KindOf(h.Type).Noun]; ok {
 			return k.Owner(*h)
 		}
-		return gc.Unknown
+		return owner.Unknown
 	}
 	if h.Namespace == "" || h.Pod == "" {
-		return gc.Unknown
+		return owner.Unknown
 	}
 	var known *pod
 	if p != nil {
 		known = &p.pod
 	}
 	is := podPresence(known, h)
-	if is == gc.Unreported && owner.KindOf(h.Type).NotInStatus {
-		is = gc.Present
+	if is == owner.Unreported && owner.KindOf(h.Type).NotInStatus {
+		is = owner.Present
 	}
-	if !current && is != gc.Present && is != gc.Terminating {
-		return gc.Unknown
+	if !current && is != owner.Present && is != owner.Terminating {
+		return owner.Unknown
 	}
 	return is
 }
@@ -263,7 +263,7 @@ func (f *Facts) Used() iter.Seq[Pod] {
 					addrs = append(addrs, a)
 				}
 			}
-			lacksSandbox := p.lacksSandbox && !p.deleting && f.Node(p.node.Value()) != gc.Silent
+			lacksSandbox := p.lacksSandbox && !p.deleting && f.Node(p.node.Value()) != owner.Silent
 			if p.node.Value() == "" || lacksSandbox {
 				addrs = addrs[:min(len(addrs), int(p.inStatus))]
 			}

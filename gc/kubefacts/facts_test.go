@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
@@ -97,8 +97,8 @@ func in(phase corev1.PodPhase) func(*corev1.Pod) {
 func deleted(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} }
 
 // holder returns the Holder of 10.0.0.5 with this UID, for the pod shop/web.
-func holder(id string, change ...func(*gc.Holder)) gc.Holder {
-	h := gc.Holder{
+func holder(id string, change ...func(*owner.Holder)) owner.Holder {
+	h := owner.Holder{
 		Type: block.Workload, Addr: netip.MustParseAddr("10.0.0.5"),
 		Owner: block.Owner{Namespace: "shop", Pod: "web", PodUID: id, Node: "node-1"},
 	}
@@ -111,53 +111,53 @@ func holder(id string, change ...func(*gc.Holder)) gc.Holder {
 func TestOwner(t *testing.T) {
 	status := func(text string) func(*corev1.Pod) { return annotated(multus.StatusKey, text) }
 	mirror := mirrors(hashA)
-	addr := func(a string) func(*gc.Holder) { return func(h *gc.Holder) { h.Addr = netip.MustParseAddr(a) } }
-	kind := func(k block.Type) func(*gc.Holder) { return func(h *gc.Holder) { h.Type = k } }
+	addr := func(a string) func(*owner.Holder) { return func(h *owner.Holder) { h.Addr = netip.MustParseAddr(a) } }
+	kind := func(k block.Type) func(*owner.Holder) { return func(h *owner.Holder) { h.Type = k } }
 	for _, tt := range []struct {
 		name string
 		pod  *corev1.Pod // nil: there is none
-		h    gc.Holder
-		want gc.Presence
+		h    owner.Holder
+		want owner.Presence
 	}{
-		{"it runs", web(uidA, reports("10.0.0.5")), holder(uidA), gc.Present},
-		{"gone", nil, holder(uidA), gc.Absent},
-		{"case D2: its name is another's", web(uidB, reports("10.0.0.5")), holder(uidA), gc.Absent},
-		{"case R10: it has failed", web(uidA, in(corev1.PodFailed), reports("10.0.0.5")), holder(uidA), gc.Absent},
-		{"case R10: it has succeeded and is being deleted", web(uidA, in(corev1.PodSucceeded), deleted), holder(uidA), gc.Absent},
-		{"it is being deleted", web(uidA, deleted, reports("10.0.0.6")), holder(uidA), gc.Terminating},
+		{"it runs", web(uidA, reports("10.0.0.5")), holder(uidA), owner.Present},
+		{"gone", nil, holder(uidA), owner.Absent},
+		{"case D2: its name is another's", web(uidB, reports("10.0.0.5")), holder(uidA), owner.Absent},
+		{"case R10: it has failed", web(uidA, in(corev1.PodFailed), reports("10.0.0.5")), holder(uidA), owner.Absent},
+		{"case R10: it has succeeded and is being deleted", web(uidA, in(corev1.PodSucceeded), deleted), holder(uidA), owner.Absent},
+		{"it is being deleted", web(uidA, deleted, reports("10.0.0.6")), holder(uidA), owner.Terminating},
 
-		{"case D3: it reports no address yet", web(uidA, in(corev1.PodPending)), holder(uidA), gc.Present},
-		{"case D3: it reports none of the family yet", web(uidA, reports("fd00::5")), holder(uidA), gc.Present},
-		{"case D3: nor of the other", web(uidA, reports("10.0.0.5")), holder(uidA, addr("fd00::5")), gc.Present},
-		{"it reports another", web(uidA, reports("10.0.0.6", "fd00::5")), holder(uidA), gc.Unreported},
-		{"it never reports the address of a device", web(uidA, reports("10.0.0.6")), holder(uidA, kind(block.DRA)), gc.Present},
-		{"the pod of a device has succeeded", web(uidA, in(corev1.PodSucceeded)), holder(uidA, kind(block.DRA)), gc.Absent},
-		{"it reports both families", web(uidA, reports("10.0.0.6", "fd00::5")), holder(uidA, addr("fd00::5")), gc.Present},
-		{"on a secondary network", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.6"]},{"name":"b","ips":["10.1.0.1","10.0.0.5"]}]`)), holder(uidA), gc.Present},
-		{"on none of its networks", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.7"]}]`)), holder(uidA), gc.Unreported},
-		{"it reports what nobody can read", web(uidA, reports("10.0.0.6"), status(`[{"ips":`)), holder(uidA), gc.Present},
-		{"it reports no address", web(uidA, reports("10.0.0.6", "010.0.0.5")), holder(uidA), gc.Present},
+		{"case D3: it reports no address yet", web(uidA, in(corev1.PodPending)), holder(uidA), owner.Present},
+		{"case D3: it reports none of the family yet", web(uidA, reports("fd00::5")), holder(uidA), owner.Present},
+		{"case D3: nor of the other", web(uidA, reports("10.0.0.5")), holder(uidA, addr("fd00::5")), owner.Present},
+		{"it reports another", web(uidA, reports("10.0.0.6", "fd00::5")), holder(uidA), owner.Unreported},
+		{"it never reports the address of a device", web(uidA, reports("10.0.0.6")), holder(uidA, kind(block.DRA)), owner.Present},
+		{"the pod of a device has succeeded", web(uidA, in(corev1.PodSucceeded)), holder(uidA, kind(block.DRA)), owner.Absent},
+		{"it reports both families", web(uidA, reports("10.0.0.6", "fd00::5")), holder(uidA, addr("fd00::5")), owner.Present},
+		{"on a secondary network", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.6"]},{"name":"b","ips":["10.1.0.1","10.0.0.5"]}]`)), holder(uidA), owner.Present},
+		{"on none of its networks", web(uidA, reports("10.0.0.6"), status(`[{"ips":["10.0.0.7"]}]`)), holder(uidA), owner.Unreported},
+		{"it reports what nobody can read", web(uidA, reports("10.0.0.6"), status(`[{"ips":`)), holder(uidA), owner.Present},
+		{"it reports no address", web(uidA, reports("10.0.0.6", "010.0.0.5")), holder(uidA), owner.Present},
 
-		{"without a UID: its name is there", web(uidA), holder(""), gc.Present},
-		{"without a UID: it has finished", web(uidA, in(corev1.PodFailed)), holder(""), gc.Absent},
-		{"without a UID: it is a static pod", web(uidA, mirror), holder(""), gc.Present},
-		{"without a UID: gone", nil, holder(""), gc.Absent},
+		{"without a UID: its name is there", web(uidA), holder(""), owner.Present},
+		{"without a UID: it has finished", web(uidA, in(corev1.PodFailed)), holder(""), owner.Absent},
+		{"without a UID: it is a static pod", web(uidA, mirror), holder(""), owner.Present},
+		{"without a UID: gone", nil, holder(""), owner.Absent},
 
-		{"case S6: a static pod", web(uidA, mirror), holder(hashA), gc.Present},
-		{"case S6: by the UID of its mirror pod", web(uidA, mirror), holder(uidA), gc.Present},
-		{"case S6: it has ended, and may start again", web(uidA, mirror, in(corev1.PodFailed), reports("10.0.0.6")), holder(hashA), gc.Present},
-		{"case S6: its mirror pod is being deleted", web(uidA, mirror, deleted), holder(hashA), gc.Terminating},
-		{"case S6: it has no mirror pod", nil, holder(hashA), gc.NodeBound},
-		{"case S6: the mirror pod is of its next version", web(uidA, mirror), holder(hashB), gc.NodeBound},
-		{"case S6: its name is a common pod's", web(uidA), holder(hashA), gc.NodeBound},
-		{"case S6: its manifest gives it a UID", nil, holder("95f1c2d4-0c1e-4f6d-8b2a-static-pod-1"), gc.NodeBound},
+		{"case S6: a static pod", web(uidA, mirror), holder(hashA), owner.Present},
+		{"case S6: by the UID of its mirror pod", web(uidA, mirror), holder(uidA), owner.Present},
+		{"case S6: it has ended, and may start again", web(uidA, mirror, in(corev1.PodFailed), reports("10.0.0.6")), holder(hashA), owner.Present},
+		{"case S6: its mirror pod is being deleted", web(uidA, mirror, deleted), holder(hashA), owner.Terminating},
+		{"case S6: it has no mirror pod", nil, holder(hashA), owner.NodeBound},
+		{"case S6: the mirror pod is of its next version", web(uidA, mirror), holder(hashB), owner.NodeBound},
+		{"case S6: its name is a common pod's", web(uidA), holder(hashA), owner.NodeBound},
+		{"case S6: its manifest gives it a UID", nil, holder("95f1c2d4-0c1e-4f6d-8b2a-static-pod-1"), owner.NodeBound},
 
-		{"without a namespace", nil, holder(uidA, func(h *gc.Holder) { h.Namespace = "" }), gc.Unknown},
-		{"without a pod", nil, holder(uidA, func(h *gc.Holder) { h.Pod = "" }), gc.Unknown},
-		{"case D20: a VM", nil, holder(uidA, kind(block.VM)), gc.Unknown},
-		{"a tunnel", nil, gc.Holder{Type: block.IPIPTunnel, Owner: block.Owner{Node: "node-9"}}, gc.Unknown},
-		{"a type of a later version", nil, holder(uidA, kind("blimp")), gc.Unknown},
-		{"no type", nil, holder(uidA, kind("")), gc.Unknown},
+		{"without a namespace", nil, holder(uidA, func(h *owner.Holder) { h.Namespace = "" }), owner.Unknown},
+		{"without a pod", nil, holder(uidA, func(h *owner.Holder) { h.Pod = "" }), owner.Unknown},
+		{"case D20: a VM", nil, holder(uidA, kind(block.VM)), owner.Unknown},
+		{"a tunnel", nil, owner.Holder{Type: block.IPIPTunnel, Owner: block.Owner{Node: "node-9"}}, owner.Unknown},
+		{"a type of a later version", nil, holder(uidA, kind("blimp")), owner.Unknown},
+		{"no type", nil, holder(uidA, kind("")), owner.Unknown},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var has []*corev1.Pod
@@ -171,8 +171,8 @@ func TestOwner(t *testing.T) {
 			// INV-2: with broken watches, only pods seen before are known.
 			breaks(t, f)
 			want := tt.want
-			if want != gc.Present && want != gc.Terminating {
-				want = gc.Unknown
+			if want != owner.Present && want != owner.Terminating {
+				want = owner.Unknown
 			}
 			if got := f.Owners(tt.h)[0]; got != want {
 				t.Errorf("with broken watches %v; want %v", got, want)
@@ -183,13 +183,13 @@ func TestOwner(t *testing.T) {
 
 func TestNode(t *testing.T) {
 	f := still(t, nil, "node-1")
-	for name, want := range map[string]gc.Presence{"node-1": gc.Present, "node-2": gc.Absent, "": gc.Unknown} {
+	for name, want := range map[string]owner.Presence{"node-1": owner.Present, "node-2": owner.Absent, "": owner.Unknown} {
 		if got := f.Node(name); got != want {
 			t.Errorf("%q: %v; want %v", name, got, want)
 		}
 	}
 	breaks(t, f)
-	if f.Node("node-1") != gc.Present || f.Node("node-2") != gc.Unknown {
+	if f.Node("node-1") != owner.Present || f.Node("node-2") != owner.Unknown {
 		t.Errorf("with a broken watch node-1 is %v, node-2 %v", f.Node("node-1"), f.Node("node-2"))
 	}
 }
@@ -197,14 +197,14 @@ func TestNode(t *testing.T) {
 // While nodes are not watched, no pod counts as gone, because its node may have stopped answering.
 func TestOwnerWithoutNodes(t *testing.T) {
 	f := still(t, nil, "node-1")
-	if got := f.Owners(holder(uidA))[0]; got != gc.Absent {
-		t.Errorf("%v; want %v", got, gc.Absent)
+	if got := f.Owners(holder(uidA))[0]; got != owner.Absent {
+		t.Errorf("%v; want %v", got, owner.Absent)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	f.nodes.Run(ctx)
-	if got := f.Owners(holder(uidA))[0]; got != gc.Unknown {
-		t.Errorf("nodes are not watched: %v; want %v", got, gc.Unknown)
+	if got := f.Owners(holder(uidA))[0]; got != owner.Unknown {
+		t.Errorf("nodes are not watched: %v; want %v", got, owner.Unknown)
 	}
 }
 
@@ -212,8 +212,8 @@ func TestOwnerWithoutNodes(t *testing.T) {
 func TestOwnerWithoutPods(t *testing.T) {
 	f := served(t, nil)
 	fill(t, f.nodes)
-	if got := f.Owners(holder(uidA))[0]; got != gc.Unknown {
-		t.Errorf("%v; want %v", got, gc.Unknown)
+	if got := f.Owners(holder(uidA))[0]; got != owner.Unknown {
+		t.Errorf("%v; want %v", got, owner.Unknown)
 	}
 }
 
@@ -224,11 +224,11 @@ func TestBeforeTheFirstList(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, id := range []string{uidA, hashA, ""} {
-		if got := f.Owners(holder(id))[0]; got != gc.Unknown {
+		if got := f.Owners(holder(id))[0]; got != owner.Unknown {
 			t.Errorf("UID %q: %v", id, got)
 		}
 	}
-	if got := f.Node("node-1"); got != gc.Unknown {
+	if got := f.Node("node-1"); got != owner.Unknown {
 		t.Errorf("node: %v", got)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -242,20 +242,22 @@ func TestBeforeTheFirstList(t *testing.T) {
 func TestKinds(t *testing.T) {
 	f := still(t, nil)
 	f.Kinds = map[ipam.OwnerKind]Kind{ipam.OwnerService: {
-		Owner: func(h gc.Holder) gc.Presence { return map[string]gc.Presence{"db": gc.Present}[h.Namespace] },
-		Live: func(_ context.Context, h gc.Holder) (gc.Presence, error) {
-			return gc.Absent, fmt.Errorf("%s", h.Namespace)
+		Owner: func(h owner.Holder) owner.Presence {
+			return map[string]owner.Presence{"db": owner.Present}[h.Namespace]
+		},
+		Live: func(_ context.Context, h owner.Holder) (owner.Presence, error) {
+			return owner.Absent, fmt.Errorf("%s", h.Namespace)
 		},
 	}}
-	h := gc.Holder{Type: block.LoadBalancer, Owner: block.Owner{Namespace: "db"}}
-	if got := f.Owners(h)[0]; got != gc.Present {
+	h := owner.Holder{Type: block.LoadBalancer, Owner: block.Owner{Namespace: "db"}}
+	if got := f.Owners(h)[0]; got != owner.Present {
 		t.Errorf("from memory: %v", got)
 	}
-	if got, err := f.Live().Owner(t.Context(), h); got != gc.Absent || err == nil || err.Error() != "db" {
+	if got, err := f.Live().Owner(t.Context(), h); got != owner.Absent || err == nil || err.Error() != "db" {
 		t.Errorf("live: %v, %v", got, err)
 	}
 	h.Type = "futureAddress"
-	if got, err := f.Live().Owner(t.Context(), h); got != gc.Unknown || err == nil {
+	if got, err := f.Live().Owner(t.Context(), h); got != owner.Unknown || err == nil {
 		t.Errorf("a type that nobody answers for: %v, %v", got, err)
 	}
 }

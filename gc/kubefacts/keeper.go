@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/wake"
@@ -100,10 +100,10 @@ func (k *keepers) run(ctx context.Context) {
 
 // Keeping implements gc.KeeperFacts. The first question about a kind makes Run watch it. While the kind is
 // missing, forbidden or not read yet, a keeper of this kind is gone only with its namespace.
-func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
+func (f *Facts) Keeping(h owner.Holder) owner.Keeping {
 	kind := f.keepers.cacheOf(h.Keeper.Kind())
 	kind.noteQuestion()
-	is := gc.Keeping{Keeper: gc.Absent, Successor: f.successorPresence(h)}
+	is := owner.Keeping{Keeper: owner.Absent, Successor: f.successorPresence(h)}
 	k, isInNamespace, current := kind.Get(keeperNameOf(h.Owner))
 	exists := isInNamespace
 	if !exists { // a record does not say whether its keeper is cluster-scoped
@@ -112,11 +112,11 @@ func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
 	if exists {
 		is.Keeper = k.presenceFor(h.Owner)
 	}
-	if !current && is.Keeper != gc.Present {
-		is.Keeper = gc.Unknown
+	if !current && is.Keeper != owner.Present {
+		is.Keeper = owner.Unknown
 	}
-	if is.Keeper != gc.Absent && (!current || !isInNamespace) && isCustom(h.Keeper) && f.isNamespaceGone(h.Namespace) {
-		is.Keeper = gc.Absent
+	if is.Keeper != owner.Absent && (!current || !isInNamespace) && isCustom(h.Keeper) && f.isNamespaceGone(h.Namespace) {
+		is.Keeper = owner.Absent
 	}
 	return is
 }
@@ -124,47 +124,47 @@ func (f *Facts) Keeping(h gc.Holder) gc.Keeping {
 // isCustom reports whether the kind of a keeper can be missing from a cluster.
 func isCustom(k block.Keeper) bool { return k.Kind() != block.StatefulSetKind }
 
-// successorPresence returns gc.Keeping.Successor from the cache: the presence of the pod that has the name of h now.
-func (f *Facts) successorPresence(h gc.Holder) gc.Presence {
+// successorPresence returns owner.Keeping.Successor from the cache: the presence of the pod that has the name of h now.
+func (f *Facts) successorPresence(h owner.Holder) owner.Presence {
 	named, exists, current := f.pods.Get(keyOf(h.Namespace, h.Pod))
 	switch {
 	case h.Keeper.IsClaim():
-		return gc.Absent
+		return owner.Absent
 	case !current:
-		return gc.Unknown
+		return owner.Unknown
 	case !exists:
-		return gc.Absent
+		return owner.Absent
 	}
 	return named.presenceAsSuccessor(h)
 }
 
-// presenceAsSuccessor returns gc.Keeping.Successor for the pod with the name of h. A pod reports its first address
+// presenceAsSuccessor returns owner.Keeping.Successor for the pod with the name of h. A pod reports its first address
 // after the ADDs of all its interfaces, so before that nothing is known (case K2).
-func (p *pod) presenceAsSuccessor(h gc.Holder) gc.Presence {
+func (p *pod) presenceAsSuccessor(h owner.Holder) owner.Presence {
 	runsWithout := p.inStatus > 0 && !p.deleting && !p.hasUnreadable && !slices.Contains(p.addrs(), h.Addr)
 	switch {
 	case p.finished:
-		return gc.Absent
+		return owner.Absent
 	case runsWithout && kept.Run{LacksNetwork: p.lacksNetwork}.HasGivenUp(h.Owner):
-		return gc.Unplugged
+		return owner.Unplugged
 	}
-	return gc.Present
+	return owner.Present
 }
 
 // Keeping implements gc.LiveKeeperFacts. It reads the keeper and then the pod. In this order no pod is
 // missed, because a keeper that is gone creates none.
-func (l *Live) Keeping(ctx context.Context, h gc.Holder) (gc.Keeping, error) {
+func (l *Live) Keeping(ctx context.Context, h owner.Holder) (owner.Keeping, error) {
 	u, err := l.facts.server.readKeeper(ctx, keeperRef{h.Namespace, h.Keeper})
 	if err != nil {
-		return gc.Keeping{}, err
+		return owner.Keeping{}, err
 	}
-	is := gc.Keeping{Keeper: keeperOf(u).presenceFor(h.Owner), Successor: gc.Absent}
+	is := owner.Keeping{Keeper: keeperOf(u).presenceFor(h.Owner), Successor: owner.Absent}
 	if h.Keeper.IsClaim() {
 		return is, nil
 	}
 	whole, err := l.facts.server.readPod(ctx, h.Namespace, h.Pod)
 	if err != nil {
-		return gc.Keeping{}, err
+		return owner.Keeping{}, err
 	}
 	if whole != nil {
 		is.Successor = new(podOf(whole)).presenceAsSuccessor(h)
@@ -174,7 +174,7 @@ func (l *Live) Keeping(ctx context.Context, h gc.Holder) (gc.Keeping, error) {
 
 // ListKeepers adds the keepers that the holders name to the Facts of [List]. If a kind cannot be read, its keepers
 // count as gone only with their namespaces.
-func (f *Facts) ListKeepers(ctx context.Context, holders []gc.Holder) (err error) {
+func (f *Facts) ListKeepers(ctx context.Context, holders []owner.Holder) (err error) {
 	all, inDoubt := keepersNamedBy(holders), map[string]bool{}
 	for named := range all {
 		f.keepers.cacheOf(named.Kind()) // creates the cache, which the next loop fills
@@ -192,7 +192,7 @@ func (f *Facts) ListKeepers(ctx context.Context, holders []gc.Holder) (err error
 }
 
 // keepersNamedBy returns the keepers that the holders name. It leaves out the sandboxes of gc.HoldersOf.
-func keepersNamedBy(holders []gc.Holder) map[keeperRef]bool {
+func keepersNamedBy(holders []owner.Holder) map[keeperRef]bool {
 	named := map[keeperRef]bool{}
 	for _, h := range holders {
 		if h.Keeper != "" && owner.KindOf(h.Type).OutlivesPod() {
@@ -235,7 +235,7 @@ type keeperRef struct {
 }
 
 // Keeping implements gc.KeeperFacts.
-func (s *Some) Keeping(h gc.Holder) (is gc.Keeping) {
+func (s *Some) Keeping(h owner.Holder) (is owner.Keeping) {
 	if u, read := s.keepers[keeperRef{h.Namespace, h.Keeper}]; read {
 		is.Keeper = keeperOf(u).presenceFor(h.Owner)
 	}

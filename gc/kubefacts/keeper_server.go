@@ -19,6 +19,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -56,12 +57,12 @@ func trimKeeper(o metav1.Object) (keeperName, keeper, bool) {
 	return keeperName{u.GetNamespace(), u.GetName()}, k, true
 }
 
-// presenceFor returns gc.Keeping.Keeper for the address of o. k is nil if the keeper does not exist.
-func (k *keeper) presenceFor(o block.Owner) gc.Presence {
+// presenceFor returns owner.Keeping.Keeper for the address of o. k is nil if the keeper does not exist.
+func (k *keeper) presenceFor(o block.Owner) owner.Presence {
 	if k != nil && k.Wants(o) {
-		return gc.Present
+		return owner.Present
 	}
-	return gc.Absent
+	return owner.Absent
 }
 
 // keeperResource is the resource of a kind of keepers.

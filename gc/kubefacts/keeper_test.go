@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
 )
@@ -27,19 +27,19 @@ func TestSuccessor(t *testing.T) {
 	withIstio.Annotations[multus.NetworksKey] = "default/istio-cni"
 	for name, tt := range map[string]struct {
 		pod  corev1.Pod
-		want gc.Presence
+		want owner.Presence
 	}{
-		"case K2: it reports nothing yet":           {corev1.Pod{}, gc.Present},
-		"it has a status of Multus, no sandbox":     {corev1.Pod{ObjectMeta: status(`[{"ips": ["10.0.0.2"]}]`)}, gc.Present},
-		"it runs with other addresses":              {corev1.Pod{Status: others}, gc.Unplugged},
-		"it has the address on a secondary network": {corev1.Pod{ObjectMeta: status(`[{"ips": ["10.0.0.1"]}]`), Status: others}, gc.Present},
-		"it has started without Multus":             {corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{multus.NetworksKey: "lan"}}, Status: others}, gc.Present},
-		"its other network adds no interface":       {corev1.Pod{ObjectMeta: withIstio, Status: others}, gc.Unplugged},
-		"its report cannot be read":                 {corev1.Pod{ObjectMeta: status(`[{`), Status: others}, gc.Present},
-		"it is being deleted":                       {corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}, Status: others}, gc.Present},
-		"it was evicted":                            {corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed}}, gc.Absent},
+		"case K2: it reports nothing yet":           {corev1.Pod{}, owner.Present},
+		"it has a status of Multus, no sandbox":     {corev1.Pod{ObjectMeta: status(`[{"ips": ["10.0.0.2"]}]`)}, owner.Present},
+		"it runs with other addresses":              {corev1.Pod{Status: others}, owner.Unplugged},
+		"it has the address on a secondary network": {corev1.Pod{ObjectMeta: status(`[{"ips": ["10.0.0.1"]}]`), Status: others}, owner.Present},
+		"it has started without Multus":             {corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{multus.NetworksKey: "lan"}}, Status: others}, owner.Present},
+		"its other network adds no interface":       {corev1.Pod{ObjectMeta: withIstio, Status: others}, owner.Unplugged},
+		"its report cannot be read":                 {corev1.Pod{ObjectMeta: status(`[{`), Status: others}, owner.Present},
+		"it is being deleted":                       {corev1.Pod{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}, Status: others}, owner.Present},
+		"it was evicted":                            {corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodFailed}}, owner.Absent},
 	} {
-		if got := new(podOf(&tt.pod)).presenceAsSuccessor(gc.Holder{Addr: netip.MustParseAddr("10.0.0.1")}); got != tt.want {
+		if got := new(podOf(&tt.pod)).presenceAsSuccessor(owner.Holder{Addr: netip.MustParseAddr("10.0.0.1")}); got != tt.want {
 			t.Errorf("%s: %v, want %v", name, got, tt.want)
 		}
 	}
@@ -53,8 +53,8 @@ const (
 )
 
 // keptBy returns the holder of a sticky IP of shop/web on the network net.
-func keptBy(by block.Keeper) gc.Holder {
-	return holder(uidA, func(h *gc.Holder) { h.Type, h.Keeper, h.Network = block.Sticky, by, "net" })
+func keptBy(by block.Keeper) owner.Holder {
+	return holder(uidA, func(h *owner.Holder) { h.Type, h.Keeper, h.Network = block.Sticky, by, "net" })
 }
 
 func statefulSet(start, replicas int64) *unstructured.Unstructured {
@@ -72,17 +72,17 @@ func TestKeeping(t *testing.T) {
 	scaled := keptBy(set)
 	scaled.Pod, scaled.Retention = "web-6", block.ReleaseWhenScaled
 	for name, tt := range map[string]struct {
-		h            gc.Holder
+		h            owner.Holder
 		keepers      []any
-		want, broken gc.Keeping
+		want, broken owner.Keeping
 	}{
-		"the set exists":              {keptBy(set), []any{statefulSet(0, 0)}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
-		"the set is deleted":          {keptBy(set), nil, keeping(gc.Absent, gc.Present), gc.Keeping{}},
-		"the set has the ordinal":     {scaled, []any{statefulSet(5, 2)}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Unknown)},
-		"the set is scaled down":      {scaled, []any{statefulSet(5, 1)}, keeping(gc.Absent, gc.Absent), gc.Keeping{}},
-		"the keeper has no namespace": {keptBy(cluster), []any{clusterScoped}, keeping(gc.Present, gc.Present), keeping(gc.Present, gc.Unknown)},
-		"the claim exists":            {keptBy(claim), []any{claimFor("net")}, keeping(gc.Present, gc.Absent), keeping(gc.Present, gc.Absent)},
-		"it names another network":    {keptBy(claim), []any{claimFor("other")}, keeping(gc.Absent, gc.Absent), keeping(gc.Unknown, gc.Absent)},
+		"the set exists":              {keptBy(set), []any{statefulSet(0, 0)}, keeping(owner.Present, owner.Present), keeping(owner.Present, owner.Unknown)},
+		"the set is deleted":          {keptBy(set), nil, keeping(owner.Absent, owner.Present), owner.Keeping{}},
+		"the set has the ordinal":     {scaled, []any{statefulSet(5, 2)}, keeping(owner.Present, owner.Absent), keeping(owner.Present, owner.Unknown)},
+		"the set is scaled down":      {scaled, []any{statefulSet(5, 1)}, keeping(owner.Absent, owner.Absent), owner.Keeping{}},
+		"the keeper has no namespace": {keptBy(cluster), []any{clusterScoped}, keeping(owner.Present, owner.Present), keeping(owner.Present, owner.Unknown)},
+		"the claim exists":            {keptBy(claim), []any{claimFor("net")}, keeping(owner.Present, owner.Absent), keeping(owner.Present, owner.Absent)},
+		"it names another network":    {keptBy(claim), []any{claimFor("other")}, keeping(owner.Absent, owner.Absent), keeping(owner.Unknown, owner.Absent)},
 	} {
 		f := served(t, nil)
 		keepers := f.keepers.cacheOf(tt.h.Keeper.Kind())
@@ -102,8 +102,8 @@ func TestKeeping(t *testing.T) {
 	}
 }
 
-func keeping(keeper, successor gc.Presence) gc.Keeping {
-	return gc.Keeping{Keeper: keeper, Successor: successor}
+func keeping(keeper, successor owner.Presence) owner.Keeping {
+	return owner.Keeping{Keeper: keeper, Successor: successor}
 }
 
 // ended returns a context with which a watch ends at once.
@@ -141,21 +141,21 @@ func TestLiveKeeping(t *testing.T) {
 	for name, tt := range map[string]struct {
 		by      block.Keeper
 		objects map[string]any
-		want    gc.Keeping
+		want    owner.Keeping
 	}{
-		"both are gone":            {set, nil, keeping(gc.Absent, gc.Absent)},
-		"both exist":               {set, map[string]any{setPath: theSet, podPath: itsPod}, keeping(gc.Present, gc.Unplugged)},
-		"the set cannot be read":   {set, map[string]any{setPath: garbage}, gc.Keeping{}},
-		"the pod cannot be read":   {set, map[string]any{podPath: garbage}, gc.Keeping{}},
-		"a claim has no successor": {claim, map[string]any{"/shop/ipamclaims/web": claimFor("net"), podPath: itsPod}, keeping(gc.Present, gc.Absent)},
-		"another controller":       {cluster, discovery(namespaced, append(others, clusters)...), keeping(gc.Present, gc.Absent)},
-		"one without a namespace":  {cluster, discovery("/v1/clusters/web", metav1.APIResource{Name: "clusters", Kind: "Cluster"}), keeping(gc.Present, gc.Absent)},
-		"its kind is missing":      {cluster, discovery(namespaced, others...), gc.Keeping{}},
-		"its group is missing":     {cluster, nil, gc.Keeping{}},
+		"both are gone":            {set, nil, keeping(owner.Absent, owner.Absent)},
+		"both exist":               {set, map[string]any{setPath: theSet, podPath: itsPod}, keeping(owner.Present, owner.Unplugged)},
+		"the set cannot be read":   {set, map[string]any{setPath: garbage}, owner.Keeping{}},
+		"the pod cannot be read":   {set, map[string]any{podPath: garbage}, owner.Keeping{}},
+		"a claim has no successor": {claim, map[string]any{"/shop/ipamclaims/web": claimFor("net"), podPath: itsPod}, keeping(owner.Present, owner.Absent)},
+		"another controller":       {cluster, discovery(namespaced, append(others, clusters)...), keeping(owner.Present, owner.Absent)},
+		"one without a namespace":  {cluster, discovery("/v1/clusters/web", metav1.APIResource{Name: "clusters", Kind: "Cluster"}), keeping(owner.Present, owner.Absent)},
+		"its kind is missing":      {cluster, discovery(namespaced, others...), owner.Keeping{}},
+		"its group is missing":     {cluster, nil, owner.Keeping{}},
 	} {
 		objects := map[string]any{namespacePath: shopNamespace}
 		maps.Copy(objects, tt.objects)
-		if got, err := served(t, objects).Live().Keeping(t.Context(), keptBy(tt.by)); got != tt.want || (err != nil) != (tt.want == gc.Keeping{}) {
+		if got, err := served(t, objects).Live().Keeping(t.Context(), keptBy(tt.by)); got != tt.want || (err != nil) != (tt.want == owner.Keeping{}) {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
 		}
 	}
@@ -171,16 +171,16 @@ var shopNamespace = metav1.PartialObjectMetadata{
 func TestKeeperIsGoneWithItsNamespace(t *testing.T) {
 	h, shop := keptBy(cluster), object(namespaceKind, "shop", uidA, nil)
 	shop.SetNamespace("")
-	for want, tt := range map[gc.Presence]struct {
+	for want, tt := range map[owner.Presence]struct {
 		objects map[string]any
 		listed  []any
-	}{gc.Absent: {}, gc.Unknown: {map[string]any{namespacePath: shopNamespace}, []any{shop}}} {
+	}{owner.Absent: {}, owner.Unknown: {map[string]any{namespacePath: shopNamespace}, []any{shop}}} {
 		watched, listed := served(t, tt.objects), served(t, tt.objects)
-		if got := watched.Keeping(h).Keeper; got != gc.Unknown {
+		if got := watched.Keeping(h).Keeper; got != owner.Unknown {
 			t.Errorf("before the namespaces are listed: %v", got)
 		}
 		fill(t, watched.keepers.cacheOf(namespaceKind), tt.listed...)
-		_ = listed.ListKeepers(t.Context(), []gc.Holder{h}) // the kind is missing
+		_ = listed.ListKeepers(t.Context(), []owner.Holder{h}) // the kind is missing
 		live, _ := watched.Live().Keeping(t.Context(), h)
 		if watched.Keeping(h).Keeper != want || listed.Keeping(h).Keeper != want || live.Keeper != want {
 			t.Errorf("watched %v, listed %v, live %v; want %v", watched.Keeping(h), listed.Keeping(h), live, want)
@@ -193,8 +193,8 @@ func TestWhenAMissingNamespaceOverrulesTheKeeper(t *testing.T) {
 	for _, tt := range []struct {
 		ofKeeper, ofRecord string
 		isBroken           bool
-		want               gc.Presence
-	}{{"shop", "shop", false, gc.Present}, {"shop", "shop", true, gc.Absent}, {"", "shop", false, gc.Absent}, {"", "", true, gc.Present}} {
+		want               owner.Presence
+	}{{"shop", "shop", false, owner.Present}, {"shop", "shop", true, owner.Absent}, {"", "shop", false, owner.Absent}, {"", "", true, owner.Present}} {
 		f, h, keeper := served(t, nil), keptBy(cluster), object("Cluster", "web", uidA, nil)
 		keeper.SetNamespace(tt.ofKeeper)
 		h.Namespace = tt.ofRecord

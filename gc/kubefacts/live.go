@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 )
 
 // Live implements gc.LiveFacts. Each question is one read of the API server. If the metadata of a
@@ -34,41 +34,41 @@ const (
 func (f *Facts) Live() *Live { return &Live{facts: f, gone: cache.NewLRUExpireCache(goneKept)} }
 
 // Node implements gc.LiveFacts.
-func (l *Live) Node(ctx context.Context, name string) (gc.Presence, error) {
+func (l *Live) Node(ctx context.Context, name string) (owner.Presence, error) {
 	if name == "" {
-		return gc.Unknown, errors.New("no node is recorded")
+		return owner.Unknown, errors.New("no node is recorded")
 	}
 	n, err := l.facts.server.readNode(ctx, name)
 	switch {
 	case err != nil:
-		return gc.Unknown, err
+		return owner.Unknown, err
 	case n == nil:
-		return gc.Absent, nil
+		return owner.Absent, nil
 	}
 	return nodePresence(n), nil
 }
 
 // Owner implements gc.LiveFacts.
-func (l *Live) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) {
+func (l *Live) Owner(ctx context.Context, h owner.Holder) (owner.Presence, error) {
 	if !owner.IsPod(h.Type) {
 		if k, ok := l.facts.Kinds[owner.KindOf(h.Type).Noun]; ok {
 			return k.Live(ctx, h)
 		}
-		return gc.Unknown, fmt.Errorf("whether an owner of type %q lives is not known", h.Type)
+		return owner.Unknown, fmt.Errorf("whether an owner of type %q lives is not known", h.Type)
 	}
 	if h.Namespace == "" || h.Pod == "" {
-		return gc.Unknown, errors.New("no pod is recorded")
+		return owner.Unknown, errors.New("no pod is recorded")
 	}
 	id, hasUID := parseUID(h.PodUID)
 	if _, wasSeenGone := l.gone.Get(id); hasUID && wasSeenGone {
-		return gc.Absent, nil
+		return owner.Absent, nil
 	}
 	p, err := l.readPod(ctx, h)
 	if err != nil {
-		return gc.Unknown, err
+		return owner.Unknown, err
 	}
 	is := podPresence(p, &h)
-	if is == gc.Absent && hasUID {
+	if is == owner.Absent && hasUID {
 		l.gone.Add(id, nil, goneFor)
 	}
 	return is, nil
@@ -76,8 +76,8 @@ func (l *Live) Owner(ctx context.Context, h gc.Holder) (gc.Presence, error) {
 
 // readPod reads the pod with the name of h from the API server. It returns nil if there is none. It reads only the
 // metadata, unless the cache says that the pod reports other addresses than that of h.
-func (l *Live) readPod(ctx context.Context, h gc.Holder) (*pod, error) {
-	if l.facts.Owners(h)[0] == gc.Unreported { // only the status can show this
+func (l *Live) readPod(ctx context.Context, h owner.Holder) (*pod, error) {
+	if l.facts.Owners(h)[0] == owner.Unreported { // only the status can show this
 		whole, err := l.facts.server.readPod(ctx, h.Namespace, h.Pod)
 		if whole == nil {
 			return nil, err

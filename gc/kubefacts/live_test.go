@@ -20,7 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -75,11 +75,11 @@ func TestWhatIsNoProof(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			l, _ := answering(t, tt.code, tt.contentType, tt.body)
 			for _, id := range []string{uidA, hashA, ""} {
-				if got, err := l.Owner(t.Context(), holder(id)); got != gc.Unknown || err == nil || !strings.Contains(err.Error(), tt.says) {
+				if got, err := l.Owner(t.Context(), holder(id)); got != owner.Unknown || err == nil || !strings.Contains(err.Error(), tt.says) {
 					t.Errorf("pod with UID %q: %v, %v", id, got, err)
 				}
 			}
-			if got, err := l.Node(t.Context(), "node-1"); got != gc.Unknown || err == nil || !strings.Contains(err.Error(), tt.says) {
+			if got, err := l.Node(t.Context(), "node-1"); got != owner.Unknown || err == nil || !strings.Contains(err.Error(), tt.says) {
 				t.Errorf("node: %v, %v", got, err)
 			}
 		})
@@ -90,17 +90,17 @@ func TestWhatIsNoProof(t *testing.T) {
 // UID never comes back. A name may come back, and so may the UID of a static pod.
 func TestGoneIsRemembered(t *testing.T) {
 	l, calls := answering(t, 404, "application/json", status(t, apierrors.NewNotFound(schema.GroupResource{Resource: pods}, "web")))
-	ask := func(id string, want gc.Presence) {
+	ask := func(id string, want owner.Presence) {
 		t.Helper()
 		if got, err := l.Owner(t.Context(), holder(id)); got != want || err != nil {
 			t.Errorf("UID %q: %v, %v; want %v", id, got, err, want)
 		}
 	}
-	ask(uidA, gc.Absent)
+	ask(uidA, owner.Absent)
 	var g errgroup.Group
 	for range 20 {
 		g.Go(func() error {
-			ask(uidA, gc.Absent)
+			ask(uidA, owner.Absent)
 			return nil
 		})
 	}
@@ -108,8 +108,8 @@ func TestGoneIsRemembered(t *testing.T) {
 		t.Errorf("%d calls for 21 questions", calls.Load())
 	}
 	for range 2 {
-		ask("", gc.Absent)
-		ask(hashA, gc.NodeBound)
+		ask("", owner.Absent)
+		ask(hashA, owner.NodeBound)
 	}
 	if n := calls.Load(); n != 5 {
 		t.Errorf("%d calls; want 5", n)
@@ -118,19 +118,19 @@ func TestGoneIsRemembered(t *testing.T) {
 
 func TestNothingRecorded(t *testing.T) {
 	l, calls := answering(t, 500, "", "")
-	for name, h := range map[string]gc.Holder{
-		"no pod":       holder(uidA, func(h *gc.Holder) { h.Pod = "" }),
-		"no namespace": holder(uidA, func(h *gc.Holder) { h.Namespace = "" }),
-		"no type":      holder(uidA, func(h *gc.Holder) { h.Type = "" }),
+	for name, h := range map[string]owner.Holder{
+		"no pod":       holder(uidA, func(h *owner.Holder) { h.Pod = "" }),
+		"no namespace": holder(uidA, func(h *owner.Holder) { h.Namespace = "" }),
+		"no type":      holder(uidA, func(h *owner.Holder) { h.Type = "" }),
 	} {
-		if got, err := l.Owner(t.Context(), h); got != gc.Unknown || err == nil {
+		if got, err := l.Owner(t.Context(), h); got != owner.Unknown || err == nil {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}
-	if got, err := l.VM(t.Context(), block.Owner{VM: "db", VMUID: uidA}); got.Is != gc.Unknown || err == nil {
+	if got, err := l.VM(t.Context(), block.Owner{VM: "db", VMUID: uidA}); got.Is != owner.Unknown || err == nil {
 		t.Errorf("a VM without a namespace: %v, %v", got, err)
 	}
-	if got, err := l.Node(t.Context(), ""); got != gc.Unknown || err == nil || calls.Load() != 0 {
+	if got, err := l.Node(t.Context(), ""); got != owner.Unknown || err == nil || calls.Load() != 0 {
 		t.Errorf("no node: %v, %v after %d calls", got, err, calls.Load())
 	}
 }
@@ -183,16 +183,16 @@ func TestLiveOwner(t *testing.T) {
 	for name, tt := range map[string]struct {
 		cached *corev1.Pod
 		live   any
-		want   gc.Presence
+		want   owner.Presence
 	}{
-		"the cache lacks it":          {nil, typed(web(uidA)), gc.Present},
-		"it is being deleted":         {nil, typed(web(uidA, deleted)), gc.Terminating},
-		"its name is another's":       {web(uidA), typed(web(uidB)), gc.Absent},
-		"it has finished":             {web(uidA, failed), typed(web(uidA, failed)), gc.Absent},
-		"an earlier pod had finished": {web(uidB, failed), typed(web(uidA)), gc.Present},
-		"it still reports another IP": {web(uidA, moved), typed(web(uidA, moved)), gc.Unreported},
-		"it reports the IP by now":    {web(uidA, moved), typed(web(uidA, reports("10.0.0.5"))), gc.Present},
-		"its status cannot be read":   {web(uidA, moved), garbage, gc.Unknown},
+		"the cache lacks it":          {nil, typed(web(uidA)), owner.Present},
+		"it is being deleted":         {nil, typed(web(uidA, deleted)), owner.Terminating},
+		"its name is another's":       {web(uidA), typed(web(uidB)), owner.Absent},
+		"it has finished":             {web(uidA, failed), typed(web(uidA, failed)), owner.Absent},
+		"an earlier pod had finished": {web(uidB, failed), typed(web(uidA)), owner.Present},
+		"it still reports another IP": {web(uidA, moved), typed(web(uidA, moved)), owner.Unreported},
+		"it reports the IP by now":    {web(uidA, moved), typed(web(uidA, reports("10.0.0.5"))), owner.Present},
+		"its status cannot be read":   {web(uidA, moved), garbage, owner.Unknown},
 	} {
 		f := served(t, map[string]any{podPath: tt.live})
 		fill(t, f.nodes)
@@ -201,7 +201,7 @@ func TestLiveOwner(t *testing.T) {
 		}
 		l := f.Live()
 		for range 2 { // only a pod that is gone may be remembered
-			if got, err := l.Owner(t.Context(), holder(uidA)); got != tt.want || (err != nil) != (tt.want == gc.Unknown) {
+			if got, err := l.Owner(t.Context(), holder(uidA)); got != tt.want || (err != nil) != (tt.want == owner.Unknown) {
 				t.Errorf("%s: %v, %v; want %v", name, got, err, tt.want)
 			}
 		}

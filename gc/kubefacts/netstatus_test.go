@@ -10,7 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/multus"
@@ -91,8 +91,8 @@ func asksForLAN(p *corev1.Pod) { p.Annotations = map[string]string{multus.Networ
 // The annotation had named no interface for the address, and is gone (INV-2).
 func TestRecordWithoutANetworkMayBeOfTheMissingOne(t *testing.T) {
 	p := podOf(web(uidA, reports("10.0.0.5"), asksForLAN))
-	for network, want := range map[string]gc.Presence{"": gc.Present, "pods": gc.Unreported} {
-		h := gc.Holder{Addr: netip.MustParseAddr("10.1.0.5"), Owner: block.Owner{PodUID: uidA, IfName: "eth0", Network: network}}
+	for network, want := range map[string]owner.Presence{"": owner.Present, "pods": owner.Unreported} {
+		h := owner.Holder{Addr: netip.MustParseAddr("10.1.0.5"), Owner: block.Owner{PodUID: uidA, IfName: "eth0", Network: network}}
 		if got := podPresence(&p, &h); got != want {
 			t.Errorf("%q: %v", network, got)
 		}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/nodestatus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -28,7 +28,7 @@ type Node struct {
 	Internal  []netip.Addr // of type InternalIP
 	// Underlay are the addresses that the annotations name for the tunnel, see also [AddEndpoints].
 	Underlay []netip.Addr
-	Is       gc.Presence // Present if the node is Ready
+	Is       owner.Presence // Present if the node is Ready
 	// NetworkUnavailable is the reason of that condition while it is true, and "" otherwise.
 	NetworkUnavailable string
 	// Labels has the form "a=1,b=2", which takes a fraction of the memory of a map.
@@ -140,12 +140,12 @@ func trimNode(o metav1.Object) (string, Node, bool) {
 }
 
 // nodePresence returns Present, Silent or OutOfService for an existing node.
-func nodePresence(n *corev1.Node) gc.Presence {
+func nodePresence(n *corev1.Node) owner.Presence {
 	switch state := nodestatus.Read(n); {
 	case state.CanRunDeletedPods():
-		return gc.Silent
+		return owner.Silent
 	case state == nodestatus.OutOfService:
-		return gc.OutOfService
+		return owner.OutOfService
 	}
-	return gc.Present
+	return owner.Present
 }

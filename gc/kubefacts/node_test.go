@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -36,16 +36,16 @@ func TestNodePresence(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		node *corev1.Node
-		want gc.Presence
+		want owner.Presence
 	}{
-		{"ready", node("a", corev1.ConditionTrue), gc.Present},
-		{"not ready: its kubelet may be unable to end pods", node("a", corev1.ConditionFalse), gc.Silent},
-		{"no word of its kubelet", node("a", corev1.ConditionUnknown, unreachable), gc.Silent},
-		{"never a word of its kubelet", node("a", ""), gc.Silent},
-		{"off", node("a", corev1.ConditionUnknown, unreachable, off), gc.OutOfService},
-		{"off, and never a word of its kubelet", node("a", "", off), gc.OutOfService},
-		{"back, and the taint is still there", node("a", corev1.ConditionTrue, off), gc.Present},
-		{"coming back, and the taint is still there", node("a", corev1.ConditionFalse, off), gc.Silent},
+		{"ready", node("a", corev1.ConditionTrue), owner.Present},
+		{"not ready: its kubelet may be unable to end pods", node("a", corev1.ConditionFalse), owner.Silent},
+		{"no word of its kubelet", node("a", corev1.ConditionUnknown, unreachable), owner.Silent},
+		{"never a word of its kubelet", node("a", ""), owner.Silent},
+		{"off", node("a", corev1.ConditionUnknown, unreachable, off), owner.OutOfService},
+		{"off, and never a word of its kubelet", node("a", "", off), owner.OutOfService},
+		{"back, and the taint is still there", node("a", corev1.ConditionTrue, off), owner.Present},
+		{"coming back, and the taint is still there", node("a", corev1.ConditionFalse, off), owner.Silent},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			f := still(t, nil)
@@ -70,7 +70,7 @@ func TestNodePresence(t *testing.T) {
 
 // The IPs of a deleted node would leak if a live read could not confirm the deletion (INV-3).
 func TestDeletedNodeIsAbsent(t *testing.T) {
-	if got, err := served(t, nil).Live().Node(t.Context(), "a"); got != gc.Absent || err != nil {
+	if got, err := served(t, nil).Live().Node(t.Context(), "a"); got != owner.Absent || err != nil {
 		t.Errorf("%v, %v", got, err)
 	}
 }
@@ -78,7 +78,7 @@ func TestDeletedNodeIsAbsent(t *testing.T) {
 // A node that stops answering, is created again or gets an address counts as changed.
 func TestChangesOfANode(t *testing.T) {
 	addrs := []netip.Addr{netip.MustParseAddr("192.0.2.1")}
-	for i, n := range []Node{{}, {Is: gc.Silent}, {UID: uidA}, {Addrs: addrs}, {Internal: addrs}, {Underlay: addrs}, {NetworkUnavailable: "x"}} {
+	for i, n := range []Node{{}, {Is: owner.Silent}, {UID: uidA}, {Addrs: addrs}, {Internal: addrs}, {Underlay: addrs}, {NetworkUnavailable: "x"}} {
 		if n.equal(Node{}) != (i == 0) {
 			t.Errorf("%+v is compared wrongly", n)
 		}

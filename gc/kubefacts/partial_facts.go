@@ -21,7 +21,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 )
 
@@ -48,7 +48,7 @@ const parallelReads = 20
 
 // Read reads the pods, nodes, VMs and keepers that the holders name, see gc.HoldersOf. A VM or keeper
 // that cannot be read is no error, see [Some.VMFault] and [Some.KeeperFault].
-func Read(ctx context.Context, cfg *rest.Config, holders []gc.Holder) (*Some, error) {
+func Read(ctx context.Context, cfg *rest.Config, holders []owner.Holder) (*Some, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
@@ -126,9 +126,9 @@ func readEach[K comparable, V any](ctx context.Context, keys map[K]bool, read fu
 }
 
 // Node implements gc.Facts.
-func (s *Some) Node(name string) gc.Presence {
+func (s *Some) Node(name string) owner.Presence {
 	if !s.nodes[name] {
-		return gc.Unknown
+		return owner.Unknown
 	}
 	return s.facts.Node(name)
 }
@@ -137,16 +137,16 @@ func (s *Some) Node(name string) gc.Presence {
 func (s *Some) Nodes() []Node { return s.facts.Nodes() }
 
 // Owners implements gc.Facts.
-func (s *Some) Owners(of ...gc.Holder) []gc.Presence { return gc.Each(of, s.ownerPresence) }
+func (s *Some) Owners(of ...owner.Holder) []owner.Presence { return gc.Each(of, s.ownerPresence) }
 
-func (s *Some) ownerPresence(h gc.Holder) gc.Presence {
+func (s *Some) ownerPresence(h owner.Holder) owner.Presence {
 	if !owner.IsPod(h.Type) {
 		return s.facts.Owners(h)[0]
 	}
 	_, read := s.pods[podName{h.Namespace, h.Pod}]
 	lacksNode := h.Node != "" && !s.nodes[h.Node] // the node decides about a static pod
 	if !read || lacksNode {
-		return gc.Unknown
+		return owner.Unknown
 	}
 	return s.facts.Owners(h)[0]
 }
@@ -162,7 +162,7 @@ func (s *Some) Live() *Live { return s.facts.Live() }
 func (s *Some) Pod(namespace, name string) *corev1.Pod { return s.pods[podName{namespace, name}] }
 
 // Ended returns when the pod of h ended; the zero time if it has not, or that is not known.
-func (s *Some) Ended(h gc.Holder) time.Time {
+func (s *Some) Ended(h owner.Holder) time.Time {
 	p := s.Pod(h.Namespace, h.Pod)
 	if p == nil || string(p.UID) != h.PodUID || !podOf(p).finished {
 		return time.Time{}

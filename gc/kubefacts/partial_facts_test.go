@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -63,10 +63,10 @@ func TestRead(t *testing.T) {
 		"/namespaces/shop/pods/web": there, "/namespaces/shop/pods/done": done,
 		"/nodes/node-1": node,
 	})
-	named := func(name, id, node string) gc.Holder {
-		return holder(id, func(h *gc.Holder) { h.Pod, h.Node = name, node })
+	named := func(name, id, node string) owner.Holder {
+		return holder(id, func(h *owner.Holder) { h.Pod, h.Node = name, node })
 	}
-	s, err := Read(t.Context(), cfg, []gc.Holder{
+	s, err := Read(t.Context(), cfg, []owner.Holder{
 		named("web", uidA, "node-1"), named("web", uidB, "node-1"), named("done", uidB, "node-1"), named("gone", uidA, "node-2"),
 		{Type: block.IPIPTunnel, Owner: block.Owner{Node: "node-2"}},
 	})
@@ -77,22 +77,22 @@ func TestRead(t *testing.T) {
 		t.Errorf("%d calls for 3 pods and 2 nodes", n)
 	}
 	for _, tt := range []struct {
-		h    gc.Holder
-		want gc.Presence
+		h    owner.Holder
+		want owner.Presence
 	}{
-		{named("web", uidA, "node-1"), gc.Present},
-		{named("web", uidB, "node-1"), gc.Absent},
-		{named("done", uidB, "node-1"), gc.Absent},
-		{named("gone", uidA, "node-2"), gc.Absent},
-		{named("other", uidA, "node-1"), gc.Unknown},
-		{named("gone", uidA, "node-3"), gc.Unknown},
-		{gc.Holder{Type: block.VM, Owner: block.Owner{VM: "db", Node: "node-1"}}, gc.Unknown},
+		{named("web", uidA, "node-1"), owner.Present},
+		{named("web", uidB, "node-1"), owner.Absent},
+		{named("done", uidB, "node-1"), owner.Absent},
+		{named("gone", uidA, "node-2"), owner.Absent},
+		{named("other", uidA, "node-1"), owner.Unknown},
+		{named("gone", uidA, "node-3"), owner.Unknown},
+		{owner.Holder{Type: block.VM, Owner: block.Owner{VM: "db", Node: "node-1"}}, owner.Unknown},
 	} {
 		if got := s.Owners(tt.h)[0]; got != tt.want {
 			t.Errorf("%s with UID %s on %s: %v, want %v", tt.h.Pod, tt.h.PodUID, tt.h.Node, got, tt.want)
 		}
 	}
-	for name, want := range map[string]gc.Presence{"node-1": gc.Present, "node-2": gc.Absent, "node-3": gc.Unknown, "": gc.Unknown} {
+	for name, want := range map[string]owner.Presence{"node-1": owner.Present, "node-2": owner.Absent, "node-3": owner.Unknown, "": owner.Unknown} {
 		if got := s.Node(name); got != want {
 			t.Errorf("node %q: %v, want %v", name, got, want)
 		}
@@ -100,7 +100,7 @@ func TestRead(t *testing.T) {
 	if at := s.Ended(named("done", uidB, "node-1")); !at.Equal(ended) {
 		t.Errorf("it ended at %v", at)
 	}
-	for _, h := range []gc.Holder{named("done", uidA, "node-1"), named("web", uidA, "node-1"), named("gone", uidA, "node-2")} {
+	for _, h := range []owner.Holder{named("done", uidA, "node-1"), named("web", uidA, "node-1"), named("gone", uidA, "node-2")} {
 		if at := s.Ended(h); !at.IsZero() {
 			t.Errorf("pod %s with UID %s ended at %v", h.Pod, h.PodUID, at)
 		}
@@ -119,7 +119,7 @@ func TestRead(t *testing.T) {
 func TestReadFails(t *testing.T) {
 	for _, broken := range []string{"/nodes/node-1", "/pods/web"} {
 		cfg, _ := serving(t, map[string]any{broken: garbage})
-		if s, err := Read(t.Context(), cfg, []gc.Holder{holder(uidA)}); err == nil {
+		if s, err := Read(t.Context(), cfg, []owner.Holder{holder(uidA)}); err == nil {
 			t.Errorf("%s: %+v", broken, s)
 		}
 	}
@@ -127,23 +127,23 @@ func TestReadFails(t *testing.T) {
 
 // A VM, keeper or successor counts as gone only if it was asked for, and its read has succeeded (INV-2).
 func TestReadVMsAndKeepers(t *testing.T) {
-	holders := []gc.Holder{{Type: block.VM, Owner: db}, keptBy(set)}
+	holders := []owner.Holder{{Type: block.VM, Owner: db}, keptBy(set)}
 	for name, tt := range map[string]struct {
 		objects     map[string]any
-		holders     []gc.Holder
-		want, later gc.Presence
+		holders     []owner.Holder
+		want, later owner.Presence
 	}{
-		"they are gone":       {nil, holders, gc.Absent, gc.Absent},
-		"they exist":          {map[string]any{vmPath: object("VirtualMachine", "db", uidA, nil), setPath: statefulSet(0, 1), podPath: typed(web(uidB))}, holders, gc.Present, gc.Present},
-		"they cannot be read": {map[string]any{namespacePath: shopNamespace, vmPath: garbage, setPath: garbage}, holders, gc.Unknown, gc.Absent},
-		"nobody has asked":    {nil, nil, gc.Unknown, gc.Unknown},
+		"they are gone":       {nil, holders, owner.Absent, owner.Absent},
+		"they exist":          {map[string]any{vmPath: object("VirtualMachine", "db", uidA, nil), setPath: statefulSet(0, 1), podPath: typed(web(uidB))}, holders, owner.Present, owner.Present},
+		"they cannot be read": {map[string]any{namespacePath: shopNamespace, vmPath: garbage, setPath: garbage}, holders, owner.Unknown, owner.Absent},
+		"nobody has asked":    {nil, nil, owner.Unknown, owner.Unknown},
 	} {
 		cfg, _ := serving(t, tt.objects)
 		s, err := Read(t.Context(), cfg, tt.holders)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if vm, keeping := s.VM(db), s.Keeping(keptBy(set)); vm.Is != tt.want || keeping != (gc.Keeping{Keeper: tt.want, Successor: tt.later}) {
+		if vm, keeping := s.VM(db), s.Keeping(keptBy(set)); vm.Is != tt.want || keeping != (owner.Keeping{Keeper: tt.want, Successor: tt.later}) {
 			t.Errorf("%s: %+v, %+v", name, vm, keeping)
 		}
 	}
@@ -164,10 +164,10 @@ func TestListFails(t *testing.T) {
 // VMs and keepers count as gone only after their lists have succeeded (INV-2).
 func TestListVMsAndKeepers(t *testing.T) {
 	lists := map[string]any{"/virtualmachines": listOf("List"), "/virtualmachineinstances": listOf("List"), "/statefulsets": listOf("List")}
-	for want, objects := range map[gc.Presence]map[string]any{gc.Absent: lists, gc.Unknown: {"/virtualmachineinstances": listOf("List")}} {
+	for want, objects := range map[owner.Presence]map[string]any{owner.Absent: lists, owner.Unknown: {"/virtualmachineinstances": listOf("List")}} {
 		f := served(t, objects)
-		for _, err := range []error{f.ListVMs(t.Context()), f.ListKeepers(t.Context(), []gc.Holder{keptBy(set)})} {
-			if (err != nil) != (want == gc.Unknown) {
+		for _, err := range []error{f.ListVMs(t.Context()), f.ListKeepers(t.Context(), []owner.Holder{keptBy(set)})} {
+			if (err != nil) != (want == owner.Unknown) {
 				t.Errorf("want %v: %v", want, err)
 			}
 		}

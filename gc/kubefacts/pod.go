@@ -15,7 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/internal/records/rebuilt"
@@ -166,7 +166,7 @@ func (p *pod) addrs() []netip.Addr {
 }
 
 // podPresence returns the presence of the pod of h. p is the pod that has the recorded name now, or nil.
-func podPresence(p *pod, h *gc.Holder) gc.Presence {
+func podPresence(p *pod, h *owner.Holder) owner.Presence {
 	recordedUID := h.PodUID
 	id, isUUID := parseUID(recordedUID)
 	if p != nil {
@@ -176,26 +176,26 @@ func podPresence(p *pod, h *gc.Holder) gc.Presence {
 		}
 	}
 	if isUUID || recordedUID == "" {
-		return gc.Absent // another pod may have the name now (case D2)
+		return owner.Absent // another pod may have the name now (case D2)
 	}
-	return gc.NodeBound // only a static pod has a UID that is no UUID (case S6)
+	return owner.NodeBound // only a static pod has a UID that is no UUID (case S6)
 }
 
 // presenceFor returns the presence of the pod, for an address that was assigned to it. A pod may not
 // report the address yet (case D3). For a static pod the status does not count: the pod exists as
 // long as its file on the node, and starts again under the same UID (case S6).
-func (p *pod) presenceFor(h *gc.Holder) gc.Presence {
+func (p *pod) presenceFor(h *owner.Holder) owner.Presence {
 	switch {
 	case p.finished && p.static == "":
-		return gc.Absent // case R10
+		return owner.Absent // case R10
 	case p.deleting:
-		return gc.Terminating
+		return owner.Terminating
 	case p.lacksNetwork && rebuilt.MayBeOfAnyNetwork(h.Owner):
-		return gc.Present
+		return owner.Present
 	case p.static == "" && !p.hasUnreadable && p.reportsOthers(h.Addr, h.IfName):
-		return gc.Unreported
+		return owner.Unreported
 	}
-	return gc.Present
+	return owner.Present
 }
 
 // reportsOthers reports whether the pod does not report a, but another address of a's family that may be on the

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 )
@@ -20,14 +21,14 @@ var (
 )
 
 // Reported implements gc.ReportFacts.
-func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[gc.Holder], current bool) {
+func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[owner.Holder], current bool) {
 	_, _, current = f.pods.Get(0) // only asks whether the watch works
 	return listReports(f.pods.All, wanted), current
 }
 
 // NewlyReported is like Reported, for the pods that have reported their addresses after the first list. wanted selects
 // among them by the pod's creation time, and by the time at which f has seen the report. It must neither block nor use f.
-func (f *Facts) NewlyReported(wanted func(created, reported time.Time) bool) (holders []gc.Holder, current bool) {
+func (f *Facts) NewlyReported(wanted func(created, reported time.Time) bool) (holders []owner.Holder, current bool) {
 	_, _, current = f.pods.Get(0)
 	isWanted := func(p *namedPod) bool {
 		return p.reported != 0 && wanted(time.Unix(int64(p.created), 0), f.made.Add(time.Duration(p.reported)*time.Second))
@@ -36,9 +37,9 @@ func (f *Facts) NewlyReported(wanted func(created, reported time.Time) bool) (ho
 }
 
 // listReports yields the wanted addresses of pods. It lists the pods anew for each iteration.
-func listReports(listPods func() []*namedPod, wanted func(netip.Addr) bool) iter.Seq[gc.Holder] {
-	return func(yield func(gc.Holder) bool) {
-		var annotated []gc.Holder // they come last, because a pod's author can forge them
+func listReports(listPods func() []*namedPod, wanted func(netip.Addr) bool) iter.Seq[owner.Holder] {
+	return func(yield func(owner.Holder) bool) {
+		var annotated []owner.Holder // they come last, because a pod's author can forge them
 		for _, p := range listPods() {
 			if p.finished || p.hostNetwork || p.node.Value() == "" {
 				continue
@@ -47,7 +48,7 @@ func listReports(listPods func() []*namedPod, wanted func(netip.Addr) bool) iter
 				if !wanted(addr) {
 					continue
 				}
-				h := gc.Holder{Type: block.Workload, Addr: addr, Owner: p.ownerOf(i)}
+				h := owner.Holder{Type: block.Workload, Addr: addr, Owner: p.ownerOf(i)}
 				if i >= int(p.inStatus) {
 					annotated = append(annotated, h)
 				} else if !yield(h) {
@@ -73,7 +74,7 @@ func (p *namedPod) ownerOf(i int) block.Owner {
 
 // IsOnOtherInterface implements gc.InterfaceFacts. An address that the annotation lists without an interface may be on
 // any of them.
-func (f *Facts) IsOnOtherInterface(h gc.Holder) bool {
+func (f *Facts) IsOnOtherInterface(h owner.Holder) bool {
 	p, exists, _ := f.pods.Get(keyOf(h.Namespace, h.Pod))
 	if !exists {
 		return false

@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/multus"
 )
@@ -126,7 +126,7 @@ func TestReportOfAnotherInterfaceProvesNothing(t *testing.T) {
 	holders, _ := f.Reported(netip.Addr.IsValid)
 	h := slices.Collect(holders)[0]
 	h.Addr = netip.MustParseAddr("10.1.0.2")
-	for ifName, want := range map[string]gc.Presence{"eth0": gc.Unreported, "net1": gc.Unreported, "": gc.Unreported, "net2": gc.Present} {
+	for ifName, want := range map[string]owner.Presence{"eth0": owner.Unreported, "net1": owner.Unreported, "": owner.Unreported, "net2": owner.Present} {
 		if h.IfName = ifName; f.Owners(h)[0] != want {
 			t.Errorf("on %q the pod is %v, want %v", ifName, f.Owners(h)[0], want)
 		}

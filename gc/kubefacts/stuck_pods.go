@@ -19,6 +19,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -34,7 +35,7 @@ var reportResource = v1alpha1.Resource(v1alpha1.KindNodeReport)
 type report struct {
 	listsStuckPods bool // its agent has that feature
 	stuckPods      []string
-	agent          gc.Holder // the pod that has written it; without a name if the agent runs in none
+	agent          owner.Holder // the pod that has written it; without a name if the agent runs in none
 }
 
 func trimReport(o metav1.Object) (string, report, bool) {
@@ -58,7 +59,7 @@ func (r report) judge(agent *pod) gc.StuckPods {
 	if r.agent.Pod == "" {
 		return gc.StuckPods{UIDs: r.stuckPods}
 	}
-	if is := podPresence(agent, &r.agent); is == gc.Absent || is == gc.NodeBound || agent.hasStopped {
+	if is := podPresence(agent, &r.agent); is == owner.Absent || is == owner.NodeBound || agent.hasStopped {
 		return gc.StuckPods{}
 	}
 	return gc.StuckPods{UIDs: r.stuckPods}
@@ -111,10 +112,10 @@ func (f *Facts) StuckPods(node string) gc.StuckPods {
 
 // ReadStuckPods adds stuck pods to the Facts of [List], for those of the holders whose pod is gone from a Ready node. The stuck
 // pods of any other node are unknown, as are those that could not be read. Call it before the Facts are shared.
-func (f *Facts) ReadStuckPods(ctx context.Context, holders []gc.Holder) (err error) {
+func (f *Facts) ReadStuckPods(ctx context.Context, holders []owner.Holder) (err error) {
 	nodes := map[string]bool{}
 	for _, h := range holders {
-		if h.PodUID != "" && f.Node(h.Node) == gc.Present && f.Owners(h)[0] == gc.Absent {
+		if h.PodUID != "" && f.Node(h.Node) == owner.Present && f.Owners(h)[0] == owner.Absent {
 			nodes[h.Node] = true
 		}
 	}
@@ -123,7 +124,7 @@ func (f *Facts) ReadStuckPods(ctx context.Context, holders []gc.Holder) (err err
 }
 
 // ReadStuckPods is like [Facts.ReadStuckPods], for holders that were given to Read.
-func (s *Some) ReadStuckPods(ctx context.Context, holders []gc.Holder) error {
+func (s *Some) ReadStuckPods(ctx context.Context, holders []owner.Holder) error {
 	return s.facts.ReadStuckPods(ctx, holders)
 }
 
@@ -131,8 +132,8 @@ func (s *Some) ReadStuckPods(ctx context.Context, holders []gc.Holder) error {
 func (s *Some) StuckPods(node string) gc.StuckPods { return s.facts.StuckPods(node) }
 
 // MayTurnOutStuck reports whether the pod of h is gone, and an agent that lists stuck pods has not listed it so far.
-func (s *Some) MayTurnOutStuck(h gc.Holder) bool {
-	return s.facts.reports.read[h.Node].listsStuckPods && gc.PresenceOfPod(s, h) == gc.Absent
+func (s *Some) MayTurnOutStuck(h owner.Holder) bool {
+	return s.facts.reports.read[h.Node].listsStuckPods && gc.PresenceOfPod(s, h) == owner.Absent
 }
 
 // StuckPods implements gc.LiveSandboxFacts.

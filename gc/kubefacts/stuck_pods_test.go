@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -27,17 +28,17 @@ func TestPodIsStuckOnlyWhileItsAgentRuns(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		report, uid, status string
-		want                gc.Presence
+		want                owner.Presence
 		mayTurnOutStuck     bool
 		calls               int32
 	}{
-		"the agent runs":            {listed, agentUID, running, gc.Stuck, false, 2},
-		"it crashes":                {listed, agentUID, `{"containerStatuses": [{"state": {"waiting": {}}}]}`, gc.Absent, false, 2},
-		"it was evicted":            {listed, agentUID, `{"phase": "Failed"}`, gc.Absent, false, 2},
-		"another has its place":     {listed, otherUID, running, gc.Absent, false, 2},
-		"it runs in no pod":         {`"stuckPods": {"uids": ["` + goneUID + `"]}`, otherUID, running, gc.Stuck, false, 1},
-		"it has listed no pod yet":  {`"features": ["StuckPods"]`, agentUID, running, gc.Absent, true, 1},
-		"the report cannot be read": {"", agentUID, running, gc.Unknown, false, 1},
+		"the agent runs":            {listed, agentUID, running, owner.Stuck, false, 2},
+		"it crashes":                {listed, agentUID, `{"containerStatuses": [{"state": {"waiting": {}}}]}`, owner.Absent, false, 2},
+		"it was evicted":            {listed, agentUID, `{"phase": "Failed"}`, owner.Absent, false, 2},
+		"another has its place":     {listed, otherUID, running, owner.Absent, false, 2},
+		"it runs in no pod":         {`"stuckPods": {"uids": ["` + goneUID + `"]}`, otherUID, running, owner.Stuck, false, 1},
+		"it has listed no pod yet":  {`"features": ["StuckPods"]`, agentUID, running, owner.Absent, true, 1},
+		"the report cannot be read": {"", agentUID, running, owner.Unknown, false, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var calls atomic.Int32
@@ -58,19 +59,19 @@ func TestPodIsStuckOnlyWhileItsAgentRuns(t *testing.T) {
 				}
 			}))
 			defer s.Close()
-			h := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: "shop", Pod: "web", PodUID: goneUID, Node: "n1"}}
+			h := owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: "shop", Pod: "web", PodUID: goneUID, Node: "n1"}}
 			successor := h
 			successor.PodUID = otherUID
-			some, err := Read(t.Context(), &rest.Config{Host: s.URL, QPS: -1}, []gc.Holder{h})
+			some, err := Read(t.Context(), &rest.Config{Host: s.URL, QPS: -1}, []owner.Holder{h})
 			if err != nil {
 				t.Fatal(err)
 			}
 			calls.Store(0)
-			if err := some.ReadStuckPods(t.Context(), []gc.Holder{successor}); err != nil || calls.Load() != 0 {
+			if err := some.ReadStuckPods(t.Context(), []owner.Holder{successor}); err != nil || calls.Load() != 0 {
 				t.Errorf("a pod that exists has cost %d calls: %v", calls.Load(), err)
 			}
-			err = some.ReadStuckPods(t.Context(), []gc.Holder{h})
-			if got := gc.PresenceOfPod(some, h); got != tt.want || calls.Load() != tt.calls || (err != nil) != (got == gc.Unknown) {
+			err = some.ReadStuckPods(t.Context(), []owner.Holder{h})
+			if got := gc.PresenceOfPod(some, h); got != tt.want || calls.Load() != tt.calls || (err != nil) != (got == owner.Unknown) {
 				t.Errorf("the pod is %v after %d calls: %v", got, calls.Load(), err)
 			}
 			if got := some.MayTurnOutStuck(h); got != tt.mayTurnOutStuck {
@@ -82,13 +83,13 @@ func TestPodIsStuckOnlyWhileItsAgentRuns(t *testing.T) {
 
 func TestReportsAreWatchedOnlyForAPodThatIsGone(t *testing.T) {
 	f := still(t, []*corev1.Pod{web(uidA)}, "node-1")
-	if is := gc.PresenceOfPod(f, holder(uidA)); is != gc.Present || len(f.reports.asked) != 0 {
+	if is := gc.PresenceOfPod(f, holder(uidA)); is != owner.Present || len(f.reports.asked) != 0 {
 		t.Errorf("a pod that exists is %v, and has caused %d questions", is, len(f.reports.asked))
 	}
-	if is := gc.PresenceOfPod(f, holder(uidB)); is != gc.Absent || len(f.reports.asked) != 1 {
+	if is := gc.PresenceOfPod(f, holder(uidB)); is != owner.Absent || len(f.reports.asked) != 1 {
 		t.Errorf("a pod that is gone is %v, and has caused %d questions", is, len(f.reports.asked))
 	}
-	for agentUID, want := range map[string]gc.Presence{uidA: gc.Stuck, hashA: gc.Absent} { // web stands for the agent
+	for agentUID, want := range map[string]owner.Presence{uidA: owner.Stuck, hashA: owner.Absent} { // web stands for the agent
 		report := &unstructured.Unstructured{Object: map[string]any{
 			"metadata": map[string]any{"name": "node-1"},
 			"status":   map[string]any{"podUID": agentUID, "stuckPods": map[string]any{"uids": []any{uidB}, "agentPod": "shop/web"}},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/wake"
 )
@@ -65,26 +66,26 @@ func (k *kubeVirt) run(ctx context.Context) {
 
 // VM implements gc.VMFacts. The first question makes Run watch KubeVirt's kinds. While a kind is
 // missing, forbidden or not read yet, a VM is gone only with its namespace, and none is running.
-func (f *Facts) VM(o block.Owner) gc.VM {
+func (f *Facts) VM(o block.Owner) owner.VM {
 	name := vmNameOf(o)
 	if !name.isValid() {
-		return gc.VM{}
+		return owner.VM{}
 	}
 	f.virt.noteQuestion()
 	vmUID, _, vmsCurrent := f.virt.vms.Get(name)
 	vmi, _, vmisCurrent := f.virt.instances.Get(name)
 	// The phase of an instance may be outdated while its node is not Ready.
-	vmi.Running = vmi.Running && f.Node(vmi.node) == gc.Present
+	vmi.Running = vmi.Running && f.Node(vmi.node) == owner.Present
 	vm := vmi.describeVM(o, vmUID)
 	switch {
 	case vmsCurrent && vmisCurrent:
 		return vm
 	case f.VMFault() != nil && f.isNamespaceGone(o.Namespace):
 		return instance{}.describeVM(o, "")
-	case vm.Is == gc.Present: // a stale cache may keep an address, but must not say that the guest runs
-		return gc.VM{Is: gc.Present}
+	case vm.Is == owner.Present: // a stale cache may keep an address, but must not say that the guest runs
+		return owner.VM{Is: owner.Present}
 	}
-	return gc.VM{}
+	return owner.VM{}
 }
 
 // ListVMs adds the present VMs to the Facts of [List]. After an error no VM counts as gone.
@@ -108,13 +109,13 @@ func (f *Facts) VMFault() error {
 func (f *Facts) VMsChanged() <-chan struct{} { return f.virt.changed }
 
 // VM implements gc.LiveVMFacts.
-func (l *Live) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
+func (l *Live) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 	if !vmNameOf(o).isValid() {
-		return gc.VM{}, errors.New("no VM is recorded")
+		return owner.VM{}, errors.New("no VM is recorded")
 	}
 	m, err := l.facts.server.readVM(ctx, vmNameOf(o))
 	if err != nil {
-		return gc.VM{}, err
+		return owner.VM{}, err
 	}
 	vm := m.vmi.describeVM(o, m.vmUID)
 	vm.Reported = m.reported
@@ -122,7 +123,7 @@ func (l *Live) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
 }
 
 // vmsNamedBy returns the names of the VMs that own the addresses of the holders.
-func vmsNamedBy(holders []gc.Holder) map[vmName]bool {
+func vmsNamedBy(holders []owner.Holder) map[vmName]bool {
 	names := map[vmName]bool{}
 	for _, h := range holders {
 		if name := vmNameOf(h.Owner); h.Type == block.VM && h.VMUID != "" && name.isValid() {
@@ -133,10 +134,10 @@ func vmsNamedBy(holders []gc.Holder) map[vmName]bool {
 }
 
 // VM implements gc.VMFacts.
-func (s *Some) VM(o block.Owner) gc.VM {
+func (s *Some) VM(o block.Owner) owner.VM {
 	m, read := s.vms[vmNameOf(o)]
 	if !read {
-		return gc.VM{}
+		return owner.VM{}
 	}
 	return m.vmi.describeVM(o, m.vmUID)
 }

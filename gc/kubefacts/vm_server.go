@@ -16,8 +16,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/guest"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
@@ -45,7 +45,7 @@ type instance struct {
 }
 
 // describeVM returns the state of the VM that o names.
-func (i instance) describeVM(o block.Owner, vmUID string) gc.VM {
+func (i instance) describeVM(o block.Owner, vmUID string) owner.VM {
 	vm := gc.VMOf(o, vmUID, i.VMI)
 	if i.run.HasGivenUp(o) {
 		return vm
@@ -135,7 +135,7 @@ func (s *server) readVM(ctx context.Context, n vmName) (vmObjects, error) {
 // the guest has shut down.
 func (s *server) listRunningLaunchers(ctx context.Context, namespace string, i instance) (launchers []pod, err error) {
 	n, err := s.readNode(ctx, i.node)
-	if n == nil || nodePresence(n) != gc.Present {
+	if n == nil || nodePresence(n) != owner.Present {
 		return nil, err
 	}
 	var list corev1.PodList

@@ -24,7 +24,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/internal/owner"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -48,10 +48,10 @@ func TestOnlyARunningGuestCounts(t *testing.T) {
 		}}
 		vmi.SetDeletionTimestamp(tt.deleted)
 		f := still(t, nil, "node-1")
-		if err := f.virt.instances.Set([]any{vmi}); err != nil || !reflect.DeepEqual(f.VM(db), gc.VM{Is: gc.Present}) {
+		if err := f.virt.instances.Set([]any{vmi}); err != nil || !reflect.DeepEqual(f.VM(db), owner.VM{Is: owner.Present}) {
 			t.Errorf("%+v, with one kind unread: %+v, %v", tt, f.VM(db), err)
 		}
-		if err := f.virt.vms.Set(nil); err != nil || !reflect.DeepEqual(f.VM(db), gc.VM{Is: gc.Present, Running: tt.want}) {
+		if err := f.virt.vms.Set(nil); err != nil || !reflect.DeepEqual(f.VM(db), owner.VM{Is: owner.Present, Running: tt.want}) {
 			t.Errorf("%+v: %+v, %v", tt, f.VM(db), err)
 		}
 	}
@@ -77,7 +77,7 @@ func TestVMsAreWatchedOnDemand(t *testing.T) {
 			}
 			f.VM(db)
 			<-time.After(time.Minute)
-			if vm := f.VM(db); calls.Load() == 0 || f.VMFault() == nil || vm.Is != gc.Unknown {
+			if vm := f.VM(db); calls.Load() == 0 || f.VMFault() == nil || vm.Is != owner.Unknown {
 				t.Fatalf("after a question: %d calls, %v, %+v", calls.Load(), f.VMFault(), vm)
 			}
 			<-time.After(idleTimeout + time.Second)
@@ -105,16 +105,16 @@ func TestCachedVM(t *testing.T) {
 	for name, tt := range map[string]struct {
 		vms, instances []any // nil: not read yet
 		of             block.Owner
-		want           gc.VM
+		want           owner.VM
 	}{
-		"both are gone":               {none, none, db, gc.VM{Is: gc.Absent}},
-		"the record has no name":      {none, none, block.Owner{Namespace: "shop", VMUID: uidA}, gc.VM{}},
-		"the record has no namespace": {none, none, block.Owner{VM: "db", VMUID: uidA}, gc.VM{}},
-		"VMs are not known":           {nil, none, db, gc.VM{}},
-		"instances are not known":     {none, nil, db, gc.VM{}},
-		"it is stopped":               {vm, none, db, gc.VM{Is: gc.Present}},
-		"a VM has adopted it":         {vm, []any{runningInstance("VirtualMachine")}, db, gc.VM{Is: gc.Present, AdoptedBy: "vm-2"}},
-		"a replica set controls it":   {none, []any{runningInstance("VirtualMachineInstanceReplicaSet")}, db, gc.VM{Is: gc.Present}},
+		"both are gone":               {none, none, db, owner.VM{Is: owner.Absent}},
+		"the record has no name":      {none, none, block.Owner{Namespace: "shop", VMUID: uidA}, owner.VM{}},
+		"the record has no namespace": {none, none, block.Owner{VM: "db", VMUID: uidA}, owner.VM{}},
+		"VMs are not known":           {nil, none, db, owner.VM{}},
+		"instances are not known":     {none, nil, db, owner.VM{}},
+		"it is stopped":               {vm, none, db, owner.VM{Is: owner.Present}},
+		"a VM has adopted it":         {vm, []any{runningInstance("VirtualMachine")}, db, owner.VM{Is: owner.Present, AdoptedBy: "vm-2"}},
+		"a replica set controls it":   {none, []any{runningInstance("VirtualMachineInstanceReplicaSet")}, db, owner.VM{Is: owner.Present}},
 	} {
 		f := served(t, nil)
 		fill(t, f.keepers.cacheOf(namespaceKind)) // A missing namespace counts only once a watch has failed.
@@ -140,16 +140,16 @@ func TestLiveVM(t *testing.T) {
 		return n
 	}
 	launcher := func(change ...func(*corev1.Pod)) any { return listOf("PodList", web(uidA, change...)) }
-	exists := gc.VM{Is: gc.Present}
-	runs := gc.VM{Is: gc.Present, Running: uidB, Reported: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}
+	exists := owner.VM{Is: owner.Present}
+	runs := owner.VM{Is: owner.Present, Running: uidB, Reported: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}
 	for name, tt := range map[string]struct {
 		changed map[string]any // nil deletes the object
-		want    gc.VM
+		want    owner.VM
 	}{
 		"it runs":                       {nil, runs},
 		"it is stopped":                 {map[string]any{vmiPath: nil}, exists},
 		"only the instance is left":     {map[string]any{vmPath: nil, vmiPath: runningInstance("")}, runs},
-		"both are gone":                 {map[string]any{vmPath: nil, vmiPath: nil}, gc.VM{Is: gc.Absent}},
+		"both are gone":                 {map[string]any{vmPath: nil, vmiPath: nil}, owner.VM{Is: owner.Absent}},
 		"it is starting":                {map[string]any{vmiPath: object("VirtualMachineInstance", "db", uidB, map[string]any{"status": map[string]any{"nodeName": "node-1"}})}, exists},
 		"its node is silent":            {map[string]any{nodePath: nodeThatIs(corev1.ConditionUnknown)}, exists},
 		"its node is deleted":           {map[string]any{nodePath: nil}, exists},
@@ -157,19 +157,19 @@ func TestLiveVM(t *testing.T) {
 		"its launcher has finished":     {map[string]any{launchers: launcher(in(corev1.PodSucceeded))}, exists},
 		"its launcher is being deleted": {map[string]any{launchers: launcher(deleted)}, exists},
 		"its launcher is elsewhere":     {map[string]any{launchers: launcher(func(p *corev1.Pod) { p.Spec.NodeName = "node-2" })}, exists},
-		"the VM cannot be read":         {map[string]any{namespacePath: shopNamespace, vmPath: garbage, vmiPath: nil}, gc.VM{}},
-		"nor can its namespace":         {map[string]any{namespacePath: garbage, vmPath: garbage}, gc.VM{}},
-		"its namespace is gone":         {map[string]any{vmPath: garbage}, gc.VM{Is: gc.Absent}},
+		"the VM cannot be read":         {map[string]any{namespacePath: shopNamespace, vmPath: garbage, vmiPath: nil}, owner.VM{}},
+		"nor can its namespace":         {map[string]any{namespacePath: garbage, vmPath: garbage}, owner.VM{}},
+		"its namespace is gone":         {map[string]any{vmPath: garbage}, owner.VM{Is: owner.Absent}},
 		"one launcher lacks a network":  {map[string]any{launchers: listOf("PodList", web(uidA, reports("10.0.0.5"), asksForLAN), web(uidB))}, owner.KeepingIdle(runs)},
-		"the instance cannot be read":   {map[string]any{vmPath: nil, vmiPath: garbage}, gc.VM{}},
-		"the node cannot be read":       {map[string]any{nodePath: garbage}, gc.VM{}},
-		"the launchers cannot be read":  {map[string]any{launchers: garbage}, gc.VM{}},
+		"the instance cannot be read":   {map[string]any{vmPath: nil, vmiPath: garbage}, owner.VM{}},
+		"the node cannot be read":       {map[string]any{nodePath: garbage}, owner.VM{}},
+		"the launchers cannot be read":  {map[string]any{launchers: garbage}, owner.VM{}},
 	} {
 		objects := map[string]any{nodePath: nodeThatIs(corev1.ConditionTrue), launchers: launcher(reports("10.0.0.5"))}
 		objects[vmPath], objects[vmiPath] = inOrder(object("VirtualMachine", "db", uidA, nil), runningInstance(""))
 		maps.Copy(objects, tt.changed)
 		maps.DeleteFunc(objects, func(_ string, o any) bool { return o == nil })
-		if got, err := served(t, objects).Live().VM(t.Context(), db); !reflect.DeepEqual(got, tt.want) || (err != nil) != (tt.want.Is == gc.Unknown) {
+		if got, err := served(t, objects).Live().VM(t.Context(), db); !reflect.DeepEqual(got, tt.want) || (err != nil) != (tt.want.Is == owner.Unknown) {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, tt.want)
 		}
 	}
@@ -177,7 +177,7 @@ func TestLiveVM(t *testing.T) {
 
 // The interface has moved to another network, and its launcher has another address (INV-2).
 func TestGuestKeepsTheAddressOfItsInterface(t *testing.T) {
-	for state, want := range map[string]gc.Presence{"up": gc.Waiting, "absent": gc.Unplugged} {
+	for state, want := range map[string]owner.Presence{"up": owner.Waiting, "absent": owner.Unplugged} {
 		vmi, f := runningInstance(""), still(t, nil, "node-1")
 		spec := `{"spec": {"networks": [{"name": "lan", "multus": {}}], "domain": {"devices": {"interfaces": [{"name": "lan", "state": "` + state + `"}]}}}}`
 		if err := errors.Join(json.Unmarshal([]byte(spec), &vmi.Object), f.virt.instances.Set([]any{vmi}), f.virt.vms.Set(nil)); err != nil {

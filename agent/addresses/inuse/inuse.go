@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/rules/permit"
@@ -157,10 +158,10 @@ func (c Cluster) listReservations(ctx context.Context, pools []pool.Pool) (reser
 
 // mayHaveSandbox is false if a working kubelet says that the pod has no sandbox.
 func mayHaveSandbox(facts Facts, pod block.Owner) bool {
-	if !facts.MayLackSandbox(pod.Namespace, pod.Pod) || facts.Node(pod.Node) != gc.Present {
+	if !facts.MayLackSandbox(pod.Namespace, pod.Pod) || facts.Node(pod.Node) != owner.Present {
 		return true
 	}
-	return facts.Owners(gc.Holder{Type: block.Workload, Owner: pod})[0] == gc.Terminating
+	return facts.Owners(owner.Holder{Type: block.Workload, Owner: pod})[0] == owner.Terminating
 }
 
 // FindPool returns the pool in which addr may get a record.

@@ -13,8 +13,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -29,21 +29,21 @@ type onePod struct {
 	pod          kubefacts.Pod
 	lacksSandbox bool
 	isStale      bool
-	node, owner  gc.Presence
+	node, owner  owner.Presence
 }
 
-func (f onePod) Node(string) gc.Presence                { return f.node }
-func (f onePod) Owners(...gc.Holder) []gc.Presence      { return []gc.Presence{f.owner} }
-func (onePod) NodesOfPodsWithClaims() map[string]string { return nil }
-func (f onePod) MayLackSandbox(_, _ string) bool        { return f.lacksSandbox }
-func (onePod) NodeUID(string) string                    { return "" }
-func (onePod) Fault() error                             { return nil }
+func (f onePod) Node(string) owner.Presence              { return f.node }
+func (f onePod) Owners(...owner.Holder) []owner.Presence { return []owner.Presence{f.owner} }
+func (onePod) NodesOfPodsWithClaims() map[string]string  { return nil }
+func (f onePod) MayLackSandbox(_, _ string) bool         { return f.lacksSandbox }
+func (onePod) NodeUID(string) string                     { return "" }
+func (onePod) Fault() error                              { return nil }
 
-func (f onePod) Reported(isWanted func(netip.Addr) bool) (iter.Seq[gc.Holder], bool) {
-	var holders []gc.Holder
+func (f onePod) Reported(isWanted func(netip.Addr) bool) (iter.Seq[owner.Holder], bool) {
+	var holders []owner.Holder
 	for _, addr := range f.pod.Addrs {
 		if isWanted(addr) {
-			holders = append(holders, gc.Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{PodUID: f.pod.UID}})
+			holders = append(holders, owner.Holder{Type: block.Workload, Addr: addr, Owner: block.Owner{PodUID: f.pod.UID}})
 		}
 	}
 	return slices.Values(holders), !f.isStale
@@ -87,9 +87,9 @@ func TestReportInAnAddressSpace(t *testing.T) {
 // A pod without a sandbox goes on reporting its last address, which may be another pod's by now (INV-2).
 func TestReportOfAPodWithoutASandbox(t *testing.T) {
 	for _, tt := range []struct {
-		node, owner gc.Presence
+		node, owner owner.Presence
 		want        int
-	}{{gc.Present, gc.Present, 0}, {gc.Silent, gc.Present, 1}, {gc.Present, gc.Terminating, 1}} {
+	}{{owner.Present, owner.Present, 0}, {owner.Silent, owner.Present, 1}, {owner.Present, owner.Terminating, 1}} {
 		c := clusterOf(&onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{reported.Addr}}, lacksSandbox: true, node: tt.node, owner: tt.owner})
 		if got := find(t, c.Find, lan().Spec); len(got) != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
@@ -163,7 +163,7 @@ func TestUnreadableOtherSpace(t *testing.T) {
 		apierrors.NewForbidden(schema.GroupResource{}, "", nil): nil,
 		apierrors.NewNotFound(schema.GroupResource{}, ""):       nil,
 	} {
-		c, blue := clusterOf(&onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{reported.Addr}}, node: gc.Present}), lan()
+		c, blue := clusterOf(&onePod{pod: kubefacts.Pod{Addrs: []netip.Addr{reported.Addr}}, node: owner.Present}), lan()
 		blue.Spec = pool.Spec{CIDR: blue.Spec.CIDR, AddressSpace: "blue", AssignmentMode: pool.Manual}.WithDefaults()
 		if _, err := c.Spaces.Open("blue").Pools.Create(t.Context(), blue.Name, blue); err != nil {
 			t.Fatal(err)

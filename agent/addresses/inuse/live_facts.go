@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 )
@@ -33,14 +34,14 @@ type LiveFacts struct {
 }
 
 // VM implements gc.LiveVMFacts.
-func (f LiveFacts) VM(ctx context.Context, o block.Owner) (gc.VM, error) {
+func (f LiveFacts) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 	vm, err := f.LiveReader.VM(ctx, o)
 	if err != nil || len(vm.Reported) == 0 {
 		return vm, err
 	}
 	launchers, err := f.ListLaunchers(ctx, o.Namespace, vm.Running)
 	if err != nil {
-		return gc.VM{}, err
+		return owner.VM{}, err
 	}
 	vm.Reported = slices.DeleteFunc(vm.Reported, func(addr netip.Addr) bool { return f.isApartInAll(ctx, launchers, o, addr) })
 	return vm, nil

@@ -8,15 +8,15 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
 // runningVM is a LiveReader whose VMs all run, and report one address.
 type runningVM struct{ LiveReader }
 
-func (runningVM) VM(context.Context, block.Owner) (gc.VM, error) {
-	return gc.VM{Is: gc.Present, Running: "vmi", Reported: []netip.Addr{reported.Addr}}, nil
+func (runningVM) VM(context.Context, block.Owner) (owner.VM, error) {
+	return owner.VM{Is: owner.Present, Running: "vmi", Reported: []netip.Addr{reported.Addr}}, nil
 }
 
 // A report on another network must not keep a VM's address (INV-3), and any doubt must (INV-2).
@@ -70,7 +70,7 @@ func TestStatusKeepsNoAddressOfASecondaryInterfaceInAnotherSpace(t *testing.T) {
 func TestVMIsUnknownWithoutItsLaunchers(t *testing.T) {
 	f := LiveFacts{LiveReader: runningVM{}}
 	f.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) { return nil, context.Canceled }
-	if vm, err := f.VM(t.Context(), block.Owner{}); err == nil || vm.Is != gc.Unknown {
+	if vm, err := f.VM(t.Context(), block.Owner{}); err == nil || vm.Is != owner.Unknown {
 		t.Errorf("got %+v, %v", vm, err)
 	}
 }

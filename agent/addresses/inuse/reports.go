@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/records/withheld"
@@ -57,7 +57,7 @@ type Judge struct {
 	Reservations []pool.Reservation
 	// ReadPod returns the zero value for a pod that does not exist.
 	ReadPod  func(ctx context.Context, namespace, name string) (kube.PodState, error)
-	ReadNode func(ctx context.Context, name string) gc.Presence
+	ReadNode func(ctx context.Context, name string) owner.Presence
 	// NamespaceLabels returns nil if the labels are unknown.
 	NamespaceLabels func(ctx context.Context, name string) map[string]string
 	Networks        *Networks
@@ -73,8 +73,8 @@ type verdict struct {
 
 // Select returns the reports that withhold their addresses. It reads each node once.
 func (j Judge) Select(ctx context.Context, reports []withheld.Report) []withheld.Report {
-	readNode, nodes := j.ReadNode, map[string]gc.Presence{}
-	j.ReadNode = func(ctx context.Context, name string) gc.Presence {
+	readNode, nodes := j.ReadNode, map[string]owner.Presence{}
+	j.ReadNode = func(ctx context.Context, name string) owner.Presence {
 		if _, isKnown := nodes[name]; !isKnown {
 			nodes[name] = readNode(ctx, name)
 		}
@@ -110,7 +110,7 @@ func (j Judge) decide(ctx context.Context, r withheld.Report) verdict {
 	}
 	node := j.ReadNode(ctx, r.Pod.Node)
 	// A kubelet that does not report may have started a sandbox since it reported none.
-	if node == gc.Absent || node == gc.OutOfService || (node == gc.Present && pod.LacksSandbox) {
+	if node == owner.Absent || node == owner.OutOfService || (node == owner.Present && pod.LacksSandbox) {
 		return verdict{}
 	}
 	return verdict{withholds: true}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
@@ -39,7 +39,7 @@ type scene struct {
 	report     withheld.Report
 	pod        kube.PodState
 	errOfPod   error
-	node       gc.Presence
+	node       owner.Presence
 	labels     map[string]string
 	config     string // of every NetworkAttachmentDefinition
 	podNetwork podnetwork.Network
@@ -51,7 +51,7 @@ func configOf(ipamType, space string) string {
 }
 
 func newScene() *scene {
-	return &scene{pool: lan(), report: reported, node: gc.Present, config: configOf("allod", ""), labels: map[string]string{"team": "a"}, pod: kube.PodState{
+	return &scene{pool: lan(), report: reported, node: owner.Present, config: configOf("allod", ""), labels: map[string]string{"team": "a"}, pod: kube.PodState{
 		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: selection.Parse("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
 		Secondary: []kubefacts.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
 	}}
@@ -64,7 +64,7 @@ func (s *scene) judge() Judge {
 			s.reads++
 			return s.pod, s.errOfPod
 		},
-		ReadNode: func(context.Context, string) gc.Presence {
+		ReadNode: func(context.Context, string) owner.Presence {
 			s.reads++
 			return s.node
 		},
@@ -114,7 +114,7 @@ func TestWhichReportsCount(t *testing.T) {
 	lacksSandbox := func(s *scene) { s.pod.LacksSandbox = true }
 	hasOther := func(s *scene) { s.report.HasOtherAddress = true }
 	unasked := func(s *scene) { s.pod.Networks = nil }
-	on := func(node gc.Presence) edit { return func(s *scene) { s.node = node } }
+	on := func(node owner.Presence) edit { return func(s *scene) { s.node = node } }
 	namespaces := func(selector string) edit { return func(s *scene) { s.pool.Spec.NamespaceSelector = selector } }
 	pods := func(selector string) edit {
 		return func(s *scene) {
@@ -156,11 +156,11 @@ func TestWhichReportsCount(t *testing.T) {
 		"its range":                       {[]edit{pods("app=web")}, true},
 		"another pod's range":             {[]edit{pods("app=db")}, false},
 		"the range excludes it":           {[]edit{pods("app!=web")}, false},
-		"its node is deleted":             {[]edit{on(gc.Absent)}, false},
-		"its node is out of service":      {[]edit{on(gc.OutOfService)}, false},
-		"its node cannot be read":         {[]edit{on(gc.Unknown)}, true},
+		"its node is deleted":             {[]edit{on(owner.Absent)}, false},
+		"its node is out of service":      {[]edit{on(owner.OutOfService)}, false},
+		"its node cannot be read":         {[]edit{on(owner.Unknown)}, true},
 		"it has no sandbox":               {[]edit{lacksSandbox}, false},
-		"the same, says a silent kubelet": {[]edit{lacksSandbox, on(gc.Silent)}, true},
+		"the same, says a silent kubelet": {[]edit{lacksSandbox, on(owner.Silent)}, true},
 	} {
 		s := newScene()
 		for _, edit := range tt.edits {
@@ -247,7 +247,7 @@ func TestReportOnAnotherNetworkFollowsOnlyTheNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene()
 		s.pool.Spec.AddressSpace = "blue"
-		r := Reserver{Cluster: clusterOf(&onePod{node: gc.Present}), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
+		r := Reserver{Cluster: clusterOf(&onePod{node: owner.Present}), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
 		for i, step := range []struct {
 			ipam         string
 			reads, lists int
@@ -265,7 +265,7 @@ func TestReportOnAnotherNetworkFollowsOnlyTheNetwork(t *testing.T) {
 
 func TestReservationFollowsTheVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, facts := newScene(), &onePod{node: gc.Present, owner: gc.Present}
+		s, facts := newScene(), &onePod{node: owner.Present, owner: owner.Present}
 		s.pod.Networks = nil
 		r := Reserver{Cluster: clusterOf(facts), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
 		found := withheld.Findings{Pools: []pool.Pool{s.pool}, Reports: []withheld.Report{reported}}
@@ -278,8 +278,8 @@ func TestReservationFollowsTheVerdicts(t *testing.T) {
 			{"it has just been requested", func() { s.pod = newScene().pod }, false},
 			{"the verdict has expired", func() { <-time.After(verdictLasts) }, true},
 			{"the pod has no sandbox", func() { facts.lacksSandbox = true }, false},
-			{"its node is silent", func() { facts.node = gc.Silent }, true},
-			{"its node is out of service", func() { facts.node = gc.OutOfService; <-time.After(verdictLasts) }, false},
+			{"its node is silent", func() { facts.node = owner.Silent }, true},
+			{"its node is out of service", func() { facts.node = owner.OutOfService; <-time.After(verdictLasts) }, false},
 			{"a device has the address", func() { found.Certain = []netip.Addr{reported.Addr} }, true},
 		} {
 			step.do()

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/addresses/reserve"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/withheld"
 )
 
@@ -94,7 +94,7 @@ func (r *Reserver) judgeReports(ctx context.Context, facts Facts, found withheld
 		return nil, err
 	}
 	judge := r.Judge
-	judge.Space, judge.ReadNode = found.Space, func(_ context.Context, name string) gc.Presence { return facts.Node(name) }
+	judge.Space, judge.ReadNode = found.Space, func(_ context.Context, name string) owner.Presence { return facts.Node(name) }
 	judge.Reservations = found.Reservations
 	if judge.Pools, err = r.Cluster.withoutMigrating(ctx, found.Pools); err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/block"
@@ -110,10 +111,10 @@ const retained = " type=sticky net=lan pod=shop/db-0 if=net1 keeper=StatefulSet.
 // everybody are the facts of a cluster in which every owner exists.
 type everybody struct{}
 
-func (everybody) Node(string) gc.Presence { return gc.Present }
+func (everybody) Node(string) owner.Presence { return owner.Present }
 
-func (everybody) Owners(of ...gc.Holder) []gc.Presence {
-	return slices.Repeat([]gc.Presence{gc.Present}, len(of))
+func (everybody) Owners(of ...owner.Holder) []owner.Presence {
+	return slices.Repeat([]owner.Presence{owner.Present}, len(of))
 }
 
 func put[K comparable, V any](key K, value V) datastore.Change[K, V] {

@@ -21,9 +21,9 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -80,7 +80,7 @@ func (c Cluster) NodesLacking(ctx context.Context, feature pool.Feature) ([]stri
 	}
 	var lacking []string
 	for _, n := range nodes {
-		if unreported[n.Name] && n.Is != gc.OutOfService {
+		if unreported[n.Name] && n.Is != owner.OutOfService {
 			lacking = append(lacking, n.Name)
 		}
 	}

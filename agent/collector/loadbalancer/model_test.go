@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -121,13 +122,16 @@ func (h *history) collect() {
 
 type noOwners struct{}
 
-func (noOwners) Node(string) gc.Presence              { return gc.Absent }
-func (noOwners) Owners(of ...gc.Holder) []gc.Presence { return make([]gc.Presence, len(of)) }
+func (noOwners) Node(string) owner.Presence                 { return owner.Absent }
+func (noOwners) Owners(of ...owner.Holder) []owner.Presence { return make([]owner.Presence, len(of)) }
 
 type noLiveOwners struct{}
 
-func (noLiveOwners) Node(context.Context, string) (gc.Presence, error)     { return gc.Absent, nil }
-func (noLiveOwners) Owner(context.Context, gc.Holder) (gc.Presence, error) { return gc.Unknown, nil }
+func (noLiveOwners) Node(context.Context, string) (owner.Presence, error) { return owner.Absent, nil }
+
+func (noLiveOwners) Owner(context.Context, owner.Holder) (owner.Presence, error) {
+	return owner.Unknown, nil
+}
 
 func (h *history) faultyLeader() {
 	l := h.leader()

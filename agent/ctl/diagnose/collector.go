@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 )
 
@@ -26,7 +26,7 @@ func judgeCollector(f Facts) Part {
 	p := Part{Name: Collector, State: OK}
 	leaderPod := f.findLeaderPod()
 	switch {
-	case f.collector.Presence == gc.Unknown:
+	case f.collector.Presence == owner.Unknown:
 		return unreadPart(Collector, "the collector's Lease", f.collector.Err)
 	case f.isCollectorDown():
 		p.Summary = "not running"
@@ -59,8 +59,8 @@ func (f Facts) findLeaderPod() *agents.Agent {
 // isCollectorDown reports whether no collector runs. The Lease looks valid for a while after the last collector has
 // ended, so the pods count too. A leader that is none of the pods may run outside the cluster.
 func (f Facts) isCollectorDown() bool {
-	if f.collector.Presence != gc.Present { // A new collector waits out the Lease of an earlier one, however old it is.
-		return f.collector.Presence == gc.Absent && !slices.ContainsFunc(f.collectorPods.value, f.hasPodJustStarted)
+	if f.collector.Presence != owner.Present { // A new collector waits out the Lease of an earlier one, however old it is.
+		return f.collector.Presence == owner.Absent && !slices.ContainsFunc(f.collectorPods.value, f.hasPodJustStarted)
 	}
 	mayRunElsewhere := f.collector.Leader != "" && f.findLeaderPod() == nil
 	if f.collectorPods.err != nil || mayRunElsewhere {

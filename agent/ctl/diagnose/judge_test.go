@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/block"
@@ -42,7 +42,7 @@ const ptpConfig = `{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": 
 
 // healthyFacts returns a healthy cluster with the nodes n1, n2 and so on. Each node probes the next one.
 func healthyFacts(nodes int) Facts {
-	f := Facts{now: now, collector: owners.Collector{Presence: gc.Present, Leader: "gc-1_X"}}
+	f := Facts{now: now, collector: owners.Collector{Presence: owner.Present, Leader: "gc-1_X"}}
 	f.agents.value, f.reports.value = map[string]agents.Agent{}, map[string]*v1alpha1.NodeReport{}
 	for i := 1; i <= nodes; i++ {
 		name := fmt.Sprint("n", i)
@@ -322,12 +322,12 @@ func TestJudge(t *testing.T) {
 			parts: "Collector=failed", findings: "CollectorDown", words: []string{"gc-1: CrashLoopBackOff"},
 		},
 		"a collector runs, and does not renew its Lease": {
-			change: func(_ *testing.T, f *Facts) { f.collector = owners.Collector{Presence: gc.Absent} },
+			change: func(_ *testing.T, f *Facts) { f.collector = owners.Collector{Presence: owner.Absent} },
 			parts:  "Collector=failed", findings: "CollectorDown", words: []string{"logs gc-1"},
 		},
 		"a new collector waits out an old Lease": {
 			change: func(_ *testing.T, f *Facts) {
-				f.collector, f.collectorPods.value[0].Started = owners.Collector{Presence: gc.Absent}, f.now
+				f.collector, f.collectorPods.value[0].Started = owners.Collector{Presence: owner.Absent}, f.now
 			},
 			healthy: true, findings: "NoLeader",
 		},

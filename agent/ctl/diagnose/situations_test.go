@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/subject"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -191,7 +191,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 		"no collector releases the blocks of a removed node, or serves a Service": {
 			change: func(_ *testing.T, f *Facts) {
 				f.removeNode()
-				f.collector = owners.Collector{Presence: gc.Absent}
+				f.collector = owners.Collector{Presence: owner.Absent}
 				f.audit.value.Problems = []view.Problem{{Code: audit.NodeMissing, Severity: audit.SeverityProblem, Object: "node n3", Subject: subject.Parse("node n3")}}
 				f.addService(config.DefaultLoadBalancerClass, plan.Condition{})
 			},

@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -64,8 +64,8 @@ func TestDetailsNeedVerbose(t *testing.T) {
 		Addresses: []view.HolderRow{{}, {}},
 		Findings:  findings{{What: "result"}, {What: "detail of a finding", isDetail: true}, {What: "warning"}},
 	}
-	e.Addresses[0].Reason, e.Addresses[0].Why = string(gc.OwnerExists), "detail of a record"
-	e.Addresses[1].Reason, e.Addresses[1].Why = string(gc.OwnerGone), "leak"
+	e.Addresses[0].Reason, e.Addresses[0].Why = string(owner.OwnerExists), "detail of a record"
+	e.Addresses[1].Reason, e.Addresses[1].Why = string(owner.OwnerGone), "leak"
 	var short strings.Builder
 	e.writeTo(page{w: &short, width: 120})
 	if text := short.String(); strings.Contains(text, "detail") || !strings.HasPrefix(text, "result") || !strings.Contains(text, "warning") || !strings.Contains(text, "leak") {

@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -126,7 +126,7 @@ func (p page) writeAllocations(label string, rows []view.HolderRow) {
 			place = view.DescribeDevice(a.IfName, a.ResourceClaim, a.Network)
 		}
 		place, why := strings.TrimLeft(place+output.Prefixed(", since ", a.Since), ", "), a.Why
-		if !p.isVerbose && gc.Reason(a.Reason) == gc.OwnerExists {
+		if !p.isVerbose && owner.Reason(a.Reason) == owner.OwnerExists {
 			place, why = "", ""
 		}
 		p.writeField(label, record, a.SourceDetails, a.MACDetails, place, a.VMDetails, why)

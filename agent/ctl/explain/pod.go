@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/ipam/block"
@@ -87,7 +87,7 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 	s := part.Snapshot()
 	k := podCase{s: s, places: placesOfPod(s, namespace, name)}
 
-	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
+	self := owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
 	var err error
 	if k.facts, err = owners.Read(ctx, st, s, append(owners.HoldersAt(k.places), self)); err != nil {
 		return nil, err
@@ -281,8 +281,8 @@ func isOfRunningPod(a view.HolderRow) bool {
 	if a.Sticky != "" && a.Node == "" {
 		return false // the pod has had a DEL, and needs another ADD
 	}
-	reason := gc.Reason(a.Reason)
-	return reason == gc.OwnerExists || reason == gc.OwnerEnding || reason == gc.StaticPod
+	reason := owner.Reason(a.Reason)
+	return reason == owner.OwnerExists || reason == owner.OwnerEnding || reason == owner.StaticPod
 }
 
 func (e *Explanation) writeTo(p page) {

@@ -16,8 +16,8 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/records/rebuilt"
@@ -264,7 +264,7 @@ func (k podCase) concludeWaiting(e *Explanation) {
 	}
 	awaited := k.awaitedPools()
 	switch {
-	case len(awaited) > 0 && k.collector.Presence == gc.Absent:
+	case len(awaited) > 0 && k.collector.Presence == owner.Absent:
 		causes = append(causes, explainMissingCollector("pool "+awaited[0]+" is not active, because no collector (allod-gc) is running to activate it"))
 	case len(awaited) > 0 && k.collector.Note != "":
 		e.Findings.add(k.collector.Note, "")

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/block"
@@ -154,7 +154,7 @@ func TestPodWithAnIPShowsWhatElseConcernsIt(t *testing.T) {
 		k.places = []snapshot.Place{{Addr: netip.MustParseAddr("10.0.0.5"), Slot: block.Slot{Active: block.Owner{Network: "lan"}}}}
 		k.health.IsBeside, k.health.found = true, []diagnose.Finding{{Cause: "note", State: diagnose.Note, Networks: []string{tc.network}}}
 		e := &Explanation{Reports: []string{"10.0.0.5"}, Addresses: []view.HolderRow{{}}}
-		e.Addresses[0].Reason = string(gc.OwnerExists)
+		e.Addresses[0].Reason = string(owner.OwnerExists)
 		k.setResult(e)
 		got := ""
 		for _, f := range e.Findings[1:] {
@@ -222,16 +222,16 @@ func TestBroadcastDependsOnTheMask(t *testing.T) {
 func TestOnlyAnExistingOwnerKeepsAStickyIP(t *testing.T) {
 	for _, tc := range []struct {
 		kind        string
-		is          gc.Presence
+		is          owner.Presence
 		retention   block.Retention
 		want, lacks string
 	}{
-		{block.StatefulSetKind, gc.Present, block.RetainWhenScaled, "stay after a scale-down", "will be released"},
-		{block.StatefulSetKind, gc.Present, block.ReleaseWhenScaled, "Use Retain", "stay after"},
-		{block.StatefulSetKind, gc.Absent, block.RetainWhenScaled, "will be released", "keeps"},
-		{block.StatefulSetKind, gc.Unknown, block.RetainWhenScaled, "unknown", "keeps"},
-		{block.ClaimKind, gc.Present, "", "keeps 10.0.0.5", "scale"},
-		{block.ClaimKind, gc.Absent, "", "will be released", "keeps"},
+		{block.StatefulSetKind, owner.Present, block.RetainWhenScaled, "stay after a scale-down", "will be released"},
+		{block.StatefulSetKind, owner.Present, block.ReleaseWhenScaled, "Use Retain", "stay after"},
+		{block.StatefulSetKind, owner.Absent, block.RetainWhenScaled, "will be released", "keeps"},
+		{block.StatefulSetKind, owner.Unknown, block.RetainWhenScaled, "unknown", "keeps"},
+		{block.ClaimKind, owner.Present, "", "keeps 10.0.0.5", "scale"},
+		{block.ClaimKind, owner.Absent, "", "will be released", "keeps"},
 	} {
 		owner := block.Owner{Namespace: "shop", Pod: "db-0", Keeper: block.NewKeeper(tc.kind, "db"), Retention: tc.retention}
 		at := snapshot.Place{Addr: netip.MustParseAddr("10.0.0.5"), Slot: block.Slot{State: block.Allocated, Type: block.Sticky, Handle: "h", Active: owner}}

@@ -19,9 +19,9 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam"
@@ -38,8 +38,8 @@ func readPodRecords(ctx context.Context, c *store.Cluster, part *store.Part, nam
 	// This first look at the pod only tells where its records are. The caller reads the pod again after the
 	// records (case D1), and reports a failure then.
 	var pod *corev1.Pod
-	self := gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
-	if some, err := kubefacts.Read(ctx, c.Config, []gc.Holder{self}); err == nil {
+	self := owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
+	if some, err := kubefacts.Read(ctx, c.Config, []owner.Holder{self}); err == nil {
 		pod = some.Pod(namespace, name)
 		if err := readUsedAddresses(ctx, part, some); err != nil {
 			return err

@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam/block"
@@ -144,7 +144,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 		return
 	}
 	collector := facts.Collector()
-	if collector.Presence != gc.Present {
+	if collector.Presence != owner.Present {
 		e.Findings.add(collector.Note, "")
 	}
 	var result Finding // It gets the verdict of status, if the Service is pending.
@@ -176,7 +176,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	case svc.Class != config.DefaultLoadBalancerClass:
 		result.Action = fmt.Sprintf("Create the Service again with spec.loadBalancerClass %s, or add %q to the collector's setting ALLOD_LOAD_BALANCER_CLASSES.", config.DefaultLoadBalancerClass, svc.Class)
 		e.setResult(fmt.Sprintf("%s and %s, most likely because its class (%s) is not served by Allod", state, lacks, cmp.Or(svc.Class, "none")), result)
-	case collector.Presence == gc.Absent:
+	case collector.Presence == owner.Absent:
 		result = explainMissingCollector(state + ", and no collector (allod-gc) is running to assign IPs to Services")
 		e.setResult(result.What, result)
 	default:

@@ -24,6 +24,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -55,7 +56,7 @@ func explainSticky(ctx context.Context, c *store.Cluster, p podCase, e *Explanat
 		return nil // the addresses of a launcher are kept for its VM
 	}
 	if pod.Controller.Kind() == block.StatefulSetKind { // the operator's role can read no other controller
-		some, err := kubefacts.Read(ctx, c.Config, []gc.Holder{{Type: block.Sticky, Owner: k.owner}})
+		some, err := kubefacts.Read(ctx, c.Config, []owner.Holder{{Type: block.Sticky, Owner: k.owner}})
 		if err != nil {
 			return err
 		}
@@ -217,10 +218,10 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 	}
 	keeper := s.Active.KeeperName()
 	switch k.keepers.Keeping(gc.HoldersOf(here[0].Addr, s)[0]).Keeper {
-	case gc.Present:
+	case owner.Present:
 		all = append(all, Finding{What: fmt.Sprintf("%s keeps %s for %s, because of %s", keeper, joinAddresses(here), a.IfName, keeping.By) +
 			output.Prefixed(". ", describeRetention(s.Active))})
-	case gc.Absent:
+	case owner.Absent:
 		all = append(all, Finding{
 			What:   fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, audit.KeeperFate(s.Active), joinAddresses(here)),
 			Action: "To keep the IPs, restore it before the pod is deleted.",

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/text/listing"
@@ -84,7 +85,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 	switch {
 	case !v.s.Settings().KubeVirtVMAddressPersistence && !o.Keeper.IsClaim(): // the next launcher gets new addresses
-	case v.Facts.Node(o.Node) == gc.Silent:
+	case v.Facts.Node(o.Node) == owner.Silent:
 		e.Findings.add(fmt.Sprintf("node %s is not Ready, and pod %s may still use the IPs there, so a restart or a migration has to wait", o.Node, o.Pod),
 			"If the machine is off, add the taint "+corev1.TaintNodeOutOfService+" to the node, or delete the node.")
 	case o.VMIUID != v.vmi.UID && !v.IsPodGone(o):
@@ -176,10 +177,10 @@ func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (al
 			continue
 		}
 		switch keepers.Keeping(holder).Keeper {
-		case gc.Present:
+		case owner.Present:
 			kept++
 			e.Findings.add(fmt.Sprintf("%s keeps %s, also after the VM is deleted", holder.KeeperName(), at.Addr), "")
-		case gc.Absent:
+		case owner.Absent:
 			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), audit.KeeperFate(holder.Owner), at.Addr),
 				"If the VM still names this IPAMClaim, create it again before the next start or migration.")
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -26,17 +26,17 @@ type vmStage struct {
 	vmCase
 	snapshottest.Cast
 	config datastore.Config
-	claim  gc.Presence // of every IPAMClaim
+	claim  owner.Presence // of every IPAMClaim
 }
 
 // castWithClaims adds IPAMClaims to the facts of a Cast.
 type castWithClaims struct {
 	snapshottest.Cast
-	claim gc.Presence
+	claim owner.Presence
 }
 
-func (c castWithClaims) Keeping(gc.Holder) gc.Keeping {
-	return gc.Keeping{Keeper: c.claim, Successor: gc.Absent}
+func (c castWithClaims) Keeping(owner.Holder) owner.Keeping {
+	return owner.Keeping{Keeper: c.claim, Successor: owner.Absent}
 }
 
 // stageVM returns a cluster of two nodes with a tunnel, after plant has changed it.
@@ -134,13 +134,13 @@ func TestExplainVM(t *testing.T) {
 			v.config.KubeVirtVMAddressPersistence = false
 			v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
 		}, "running/yes/yes", ""},
-		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = gc.Present }, "running/yes/yes", claimKeeps},
-		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = gc.Present, "" }, "running/yes/yes", claimKeeps},
+		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = owner.Present }, "running/yes/yes", claimKeeps},
+		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, disabled", running + ofClaim, "src", func(v *vmStage) {
-			v.claim, v.config.KubeVirtVMAddressPersistence = gc.Present, false
+			v.claim, v.config.KubeVirtVMAddressPersistence = owner.Present, false
 		}, "running/yes/yes", claimKeeps},
-		{"an IPAMClaim, deleted VM", stopped + ofClaim, "", func(v *vmStage) { v.claim, v.VMUID = gc.Present, "" }, "deleted//", claimKeeps},
-		{"a deleted IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = gc.Absent, "" }, "running/no/yes", "no longer keeps 10.64.0.65"},
+		{"an IPAMClaim, deleted VM", stopped + ofClaim, "", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "deleted//", claimKeeps},
+		{"a deleted IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Absent, "" }, "running/no/yes", "no longer keeps 10.64.0.65"},
 		{"strict", running, "src", func(v *vmStage) { v.config.StrictAffinity = true }, "running/on some nodes/no", "cannot move to node-b, because strictAffinity"},
 		{"strict, never started", snapshottest.LineWeb0, "", func(v *vmStage) { v.config.StrictAffinity = true }, "stopped/on some nodes/no", "strictAffinity will"},
 		{"all nodes are selected", running, "src", func(v *vmStage) { v.s.Pools[0].Spec.NodeSelector = "zone" }, "running/yes/yes", ""},
@@ -155,7 +155,7 @@ func TestExplainVM(t *testing.T) {
 			v.VMI.BridgedLinks, v.VMI.MACs = []string{"eth0"}, map[string]string{"eth0": "02:00:00:00:00:01"}
 		}, "running/yes/yes", ""},
 		{"decentralized", running, "src", func(v *vmStage) { v.VMI.Decentralized = true }, "running/yes/no", "without sendTo"},
-		{"silent node", running, "", func(v *vmStage) { v.NodesAre = gc.Silent }, "stopped/yes/yes", "out-of-service"},
+		{"silent node", running, "", func(v *vmStage) { v.NodesAre = owner.Silent }, "stopped/yes/yes", "out-of-service"},
 		{"old launcher", running, "src", func(v *vmStage) { v.VMI.UID = "i2" }, "running/yes/yes", "src of an earlier run is still running"},
 		{"old launcher without DEL", running, "", func(v *vmStage) { v.VMI.UID = "i2" }, "starting/yes/yes", "within seconds once the old sandbox is gone"},
 		{"no intent", stopped, "", func(v *vmStage) { v.s.Handles = nil }, "stopped/no/yes", "IPAMHandle"},

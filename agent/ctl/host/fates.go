@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -53,12 +54,12 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 	// Then decide on each, by the collector's rule.
 	for i, f := range out {
 		by, inUse := whyRunning[f.Slot.Active.ContainerID]
-		owner := gc.Absent
+		ownerIs := owner.Absent
 		switch {
 		case !ipam.SandboxOwns(f.Slot):
-			owner = gc.Unknown
+			ownerIs = owner.Unknown
 		case inUse:
-			owner = gc.Present
+			ownerIs = owner.Present
 		}
 		out[i].result, out[i].why = fateKeep, "it was not given to a container; release it by name"
 		if f.Slot.IsForeign() {
@@ -67,13 +68,13 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 		// A stopped container gets no grace period. Because 0 would turn the collection off, the period is
 		// 1 ns, and the owner counts as gone for that long.
 		const grace = time.Nanosecond
-		_, reason := gc.Classify(gc.HolderOf(f.Addr, f.Slot).Type, gc.Present, owner, gc.Policy{Grace: grace}, grace)
+		_, reason := gc.Classify(gc.HolderOf(f.Addr, f.Slot).Type, owner.Present, ownerIs, gc.Policy{Grace: grace}, grace)
 		switch reason {
-		case gc.Unreadable:
+		case owner.Unreadable:
 			out[i].why = "its record cannot be read (see \"allod-agent check\")"
-		case gc.OwnerExists:
+		case owner.OwnerExists:
 			out[i].result, out[i].why = fateInUse, by
-		case gc.OwnerGone:
+		case owner.OwnerGone:
 			out[i].result, out[i].why = fateRelease, ""
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
@@ -19,7 +20,7 @@ type place struct {
 	addr  netip.Addr
 }
 
-// FindAllocations returns the allocations that match, sorted so that those of a gc.Unit follow each other. An
+// FindAllocations returns the allocations that match, sorted so that those of an owner.Unit follow each other. An
 // allocation that cannot be read matches nothing. The type gc.Leak only locates an allocation here; it need
 // not be leaked.
 func FindAllocations(s snapshot.Snapshot, match func(gc.Leak) bool) []gc.Leak {
@@ -40,8 +41,8 @@ func FindAllocations(s snapshot.Snapshot, match func(gc.Leak) bool) []gc.Leak {
 }
 
 // HoldersOf returns the holders of the allocations.
-func HoldersOf(of []gc.Leak) []gc.Holder {
-	out := make([]gc.Holder, 0, len(of))
+func HoldersOf(of []gc.Leak) []owner.Holder {
+	out := make([]owner.Holder, 0, len(of))
 	for _, l := range of {
 		out = append(out, gc.HoldersOf(l.Addr, l.Slot)...)
 	}
@@ -49,8 +50,8 @@ func HoldersOf(of []gc.Leak) []gc.Holder {
 }
 
 // HoldersAt returns the holders of the allocated addresses among places.
-func HoldersAt(places []snapshot.Place) []gc.Holder {
-	var out []gc.Holder
+func HoldersAt(places []snapshot.Place) []owner.Holder {
+	var out []owner.Holder
 	for _, at := range places {
 		if at.Slot.State == block.Allocated {
 			out = append(out, gc.HoldersOf(at.Addr, at.Slot)...)

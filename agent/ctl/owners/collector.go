@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 )
 
 // How long ago the Lease of the collector may have been renewed.
@@ -33,10 +33,10 @@ const (
 // Collector says whether a collector works on a store. The zero value is for an embedded store,
 // which has no collector.
 type Collector struct {
-	Presence gc.Presence // Present, Absent or Unknown
-	Note     string      // advice for the operator; "" if a collector runs
-	Leader   string      // the holder of the Lease; "" if none runs, or while the leader changes
-	Err      error       // why the presence is Unknown
+	Presence owner.Presence // Present, Absent or Unknown
+	Note     string         // advice for the operator; "" if a collector runs
+	Leader   string         // the holder of the Lease; "" if none runs, or while the leader changes
+	Err      error          // why the presence is Unknown
 }
 
 // ReadCollector finds out whether a collector runs. It reads the Lease in the default namespace, and if nobody
@@ -45,7 +45,7 @@ type Collector struct {
 func ReadCollector(ctx context.Context, c *store.Cluster) Collector {
 	usual, err := c.API.Leases.Leases(config.DefaultLeaseNamespace).Get(ctx, config.DefaultLeaseName, metav1.GetOptions{})
 	if err == nil {
-		if found := collectorFromLeases(c.Records.Now(), *usual); found.Presence == gc.Present {
+		if found := collectorFromLeases(c.Records.Now(), *usual); found.Presence == owner.Present {
 			return found
 		}
 	}
@@ -81,11 +81,11 @@ func preferOwnNamespaces(ctx context.Context, core coreclient.PodsGetter, leases
 }
 
 func unknownCollector(err error) Collector {
-	return Collector{Presence: gc.Unknown, Err: err, Note: "it is unknown whether a collector runs: " + err.Error()}
+	return Collector{Presence: owner.Unknown, Err: err, Note: "it is unknown whether a collector runs: " + err.Error()}
 }
 
 func noCollector(why string) Collector {
-	return Collector{Presence: gc.Absent, Note: "no collector runs (" + why + "): leaked IPs are not released, and new or changed pools do not become active; " +
+	return Collector{Presence: owner.Absent, Note: "no collector runs (" + why + "): leaked IPs are not released, and new or changed pools do not become active; " +
 		"find the cause with \"kubectl get pods -A -l app.kubernetes.io/component=gc\", and in the logs of these pods"}
 }
 
@@ -116,7 +116,7 @@ func collectorFromLeases(now time.Time, leases ...coordinationv1.Lease) Collecto
 	case overdue > 0: // another collector is about to take over
 		holder = ""
 	}
-	return Collector{Presence: gc.Present, Leader: holder}
+	return Collector{Presence: owner.Present, Leader: holder}
 }
 
 // measureOverdue returns for how long a Lease has been expired, by the API server's time of its last write. The time in

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 )
 
 // A collector runs while its Lease is renewed, and while one replica takes over from another.
@@ -34,7 +34,7 @@ func TestCollectorBy(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			old, l := leaseOf("kube-system", "gc-0", now.Add(-time.Hour)), leaseOf("lab", tc.holder, now.Add(-tc.ago))
 			for _, all := range [][]coordinationv1.Lease{{l}, {old, l}, {l, old}} { // old is of an earlier installation
-				if got := collectorFromLeases(now, all...); (got.Presence == gc.Present) != tc.runs || !strings.Contains(got.Note, tc.note) {
+				if got := collectorFromLeases(now, all...); (got.Presence == owner.Present) != tc.runs || !strings.Contains(got.Note, tc.note) {
 					t.Errorf("%v: %s", got.Presence, got.Note)
 				}
 			}
@@ -55,11 +55,11 @@ func TestALeaseCountsWhereAllodHasPods(t *testing.T) {
 	for name, tt := range map[string]struct {
 		component string // of the pods in both namespaces
 		ago       time.Duration
-		want      gc.Presence
+		want      owner.Presence
 	}{
-		"the collector runs":          {nodepod.OfCollector, 0, gc.Present},
-		"only the agents run":         {nodepod.OfAgent, time.Hour, gc.Absent},
-		"no pod tells which is right": {"other", 0, gc.Unknown},
+		"the collector runs":          {nodepod.OfCollector, 0, owner.Present},
+		"only the agents run":         {nodepod.OfAgent, time.Hour, owner.Absent},
+		"no pod tells which is right": {"other", 0, owner.Unknown},
 	} {
 		leases := []coordinationv1.Lease{leaseOf(trusttest.Tenant, "user", now.Add(time.Hour)), leaseOf("lab", "gc-1", now.Add(-tt.ago))}
 		c := trusttest.NewCluster(t, trusttest.Pod("lab", tt.component), trusttest.Pod(trusttest.Tenant, tt.component))
@@ -73,9 +73,9 @@ func TestALeaseCountsWhereAllodHasPods(t *testing.T) {
 func TestExpiredLeaseHasNoLeader(t *testing.T) {
 	now := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 	for ago, want := range map[time.Duration]Collector{
-		10 * time.Second: {Presence: gc.Present, Leader: "gc-1"},
-		20 * time.Second: {Presence: gc.Present},
-		70 * time.Second: {Presence: gc.Absent},
+		10 * time.Second: {Presence: owner.Present, Leader: "gc-1"},
+		20 * time.Second: {Presence: owner.Present},
+		70 * time.Second: {Presence: owner.Absent},
 	} {
 		l := leaseOf("lab", "gc-1", now.Add(-ago))
 		l.Spec.LeaseDurationSeconds, l.ManagedFields = ptr.To[int32](15), []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: now.Add(-ago)}}}

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -30,7 +30,7 @@ func ConfirmFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 		return nil, nil
 	}
 	var addrs []netip.Addr
-	var holders []gc.Holder
+	var holders []owner.Holder
 	for _, f := range found {
 		holders = append(holders, f.Holders()...)
 		if f.Addr.IsValid() {

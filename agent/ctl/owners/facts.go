@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -59,7 +60,7 @@ func (o Facts) Instance(of block.Owner) vmipam.Instance {
 }
 
 // Ended returns when a pod ended. Only the results of Read know that; otherwise it returns the zero time.
-func (o Facts) Ended(h gc.Holder) time.Time {
+func (o Facts) Ended(h owner.Holder) time.Time {
 	if some, ok := o.Partial(); ok {
 		return some.Ended(h)
 	}
@@ -100,7 +101,7 @@ const EmbeddedKnowsNoPods = `an embedded store knows no pods; "allod-agent relea
 //
 // A tunnel address is kept as long as other addresses are in use on its node. So for a tunnel address Read
 // also looks up the owners of all addresses on that node.
-func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []gc.Holder) (Facts, error) {
+func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []owner.Holder) (Facts, error) {
 	if len(holders) == 0 {
 		return Unknown(""), nil
 	}
@@ -149,7 +150,9 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 	}
 	o.keeperFault = k.ListKeepers(ctx, HoldersAt(s.WhereInAllSpaces(gc.Outlives)))
 	hasGonePod := func(slot block.Slot) bool {
-		isGone := func(o block.Owner) bool { return k.Owners(gc.Holder{Type: block.Workload, Owner: o})[0] == gc.Absent }
+		isGone := func(o block.Owner) bool {
+			return k.Owners(owner.Holder{Type: block.Workload, Owner: o})[0] == owner.Absent
+		}
 		return isGone(slot.Active) || isGone(slot.Alternate)
 	}
 	o.sandboxFault = k.ReadStuckPods(ctx, HoldersAt(s.WhereInAllSpaces(hasGonePod)))
@@ -171,13 +174,13 @@ func unknownIfForbidden(c *store.Cluster, err error) (Facts, error) {
 // noFacts knows no pod, node or VM.
 type noFacts struct{}
 
-func (noFacts) Node(string) gc.Presence { return gc.Unknown }
+func (noFacts) Node(string) owner.Presence { return owner.Unknown }
 
-func (noFacts) Owners(of ...gc.Holder) []gc.Presence { return make([]gc.Presence, len(of)) }
+func (noFacts) Owners(of ...owner.Holder) []owner.Presence { return make([]owner.Presence, len(of)) }
 
-func (noFacts) VM(block.Owner) gc.VM { return gc.VM{} }
+func (noFacts) VM(block.Owner) owner.VM { return owner.VM{} }
 
-func (noFacts) Keeping(gc.Holder) gc.Keeping { return gc.Keeping{} }
+func (noFacts) Keeping(owner.Holder) owner.Keeping { return owner.Keeping{} }
 
 func (noFacts) StuckPods(string) gc.StuckPods { return gc.StuckPods{} }
 
@@ -194,7 +197,7 @@ func ReadWithUsers(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p
 			return unknownIfForbidden(c, err)
 		}
 		for _, u := range users {
-			of = append(of, gc.Holder{Type: block.Workload, Owner: block.Owner{Namespace: u.Namespace, Pod: u.Name, Node: u.Node}})
+			of = append(of, owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: u.Namespace, Pod: u.Name, Node: u.Node}})
 		}
 	}
 	return Read(ctx, c, s, of)

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -46,21 +47,21 @@ func (j Judgement) Suspect(space string, allocation gc.Leak) (gc.Leak, bool) {
 // Classify returns what the collector decides now about the address a in the block b. gc.Classify looks at one
 // address alone. The suspects add what only a look at all addresses shows: a sibling that is in use, a newer
 // address of the same owner, and the pods that keep a tunnel address.
-func (j Judgement) Classify(space string, b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, gc.Reason) {
+func (j Judgement) Classify(space string, b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, owner.Reason) {
 	h := gc.HolderOf(a, s)
-	node, owner := gc.PresenceOf(j.Facts, a, s)
+	node, ownerIs := gc.PresenceOf(j.Facts, a, s)
 	suspect, isSuspect := j.suspects[place{space, b, a}]
 	isTunnel := ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
 	switch {
-	case suspect.Reason == gc.SiblingIsInUse, isTunnel && isSuspect: // these depend on other addresses
+	case suspect.Reason == owner.SiblingIsInUse, isTunnel && isSuspect: // these depend on other addresses
 		return suspect.Verdict, suspect.Reason
-	case suspect.Reason == gc.OwnerHasAnother:
-		owner = gc.Superseded
+	case suspect.Reason == owner.OwnerHasAnother:
+		ownerIs = owner.Superseded
 	case isTunnel:
-		owner = gc.Present // it is no suspect, so its node or a pod there exists
+		ownerIs = owner.Present // it is no suspect, so its node or a pod there exists
 	}
 	const goneFor = 0 // only the collector knows how long an owner has been gone
-	return gc.Classify(h.Type, node, owner, j.Policy, goneFor)
+	return gc.Classify(h.Type, node, ownerIs, j.Policy, goneFor)
 }
 
 // WithCollector returns j with the state of the collector, if one of these addresses waits to be collected.
@@ -77,6 +78,6 @@ func (j Judgement) WithCollector(ctx context.Context, st store.Store, places []s
 }
 
 // DescribeReason says in words what the collector does with the address a, and why.
-func (j Judgement) DescribeReason(r gc.Reason, a netip.Addr, s block.Slot) string {
+func (j Judgement) DescribeReason(r owner.Reason, a netip.Addr, s block.Slot) string {
 	return audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence)
 }

@@ -21,10 +21,10 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -114,7 +114,7 @@ func indexLoadBalancers(services []*Service, err error) LoadBalancers {
 func (b LoadBalancers) All() ([]*Service, error) { return b.all, b.fault }
 
 // NamesKeeping returns the names of the Services that keep the address of h.
-func (b LoadBalancers) NamesKeeping(h gc.Holder) (names []string) {
+func (b LoadBalancers) NamesKeeping(h owner.Holder) (names []string) {
 	for _, s := range slices.Concat(b.ByOwner[h.Owner], b.ShownBy[h.Addr]) {
 		if s.Keeps(h.Addr, h.Owner) {
 			names = append(names, s.String())
@@ -125,19 +125,19 @@ func (b LoadBalancers) NamesKeeping(h gc.Holder) (names []string) {
 }
 
 // presenceOf says whether a Service still has the address of h. It serves as kubefacts.Kind.Owner.
-func (b LoadBalancers) presenceOf(h gc.Holder) gc.Presence {
+func (b LoadBalancers) presenceOf(h owner.Holder) owner.Presence {
 	switch {
 	case !b.isRead || !isService(h):
-		return gc.Unknown
+		return owner.Unknown
 	case len(b.NamesKeeping(h)) > 0:
-		return gc.Present
+		return owner.Present
 	}
-	return gc.Absent
+	return owner.Absent
 }
 
 // isService reports whether h is a Kubernetes Service. A LoadBalancer address that another program has allocated
 // through the library names no Service.
-func isService(h gc.Holder) bool { return h.Type == block.LoadBalancer && h.ServiceName() != "" }
+func isService(h owner.Holder) bool { return h.Type == block.LoadBalancer && h.ServiceName() != "" }
 
 // WithServices adds the Services to o, if they are needed and o lacks them. A missing permission is no
 // error: the Services are unknown then (INV-2).
@@ -175,13 +175,13 @@ func (o Facts) withLoadBalancers(c *store.Cluster, b LoadBalancers) (Facts, erro
 
 // newLiveServiceLookup returns a function that asks the API server whether a Service still has an address. Any
 // Service may show the address, so it lists all of type LoadBalancer, and reuses that list for a second.
-func newLiveServiceLookup(c *store.Cluster) func(context.Context, gc.Holder) (gc.Presence, error) {
+func newLiveServiceLookup(c *store.Cluster) func(context.Context, owner.Holder) (owner.Presence, error) {
 	var (
 		mu     sync.Mutex
 		last   LoadBalancers
 		readAt time.Time
 	)
-	return func(ctx context.Context, h gc.Holder) (gc.Presence, error) {
+	return func(ctx context.Context, h owner.Holder) (owner.Presence, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if time.Since(readAt) > time.Second {

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -23,10 +24,10 @@ type VMName struct{ Namespace, Name string }
 
 // withInstances reads the VirtualMachineInstance of each existing VM among the holders, and adds it to o. Only the
 // instance tells how far a migration is. A failed read is stored in o.vmFault, and is no error.
-func withInstances(ctx context.Context, c *store.Cluster, o Facts, of []gc.Holder) (Facts, error) {
+func withInstances(ctx context.Context, c *store.Cluster, o Facts, of []owner.Holder) (Facts, error) {
 	names := map[VMName]bool{}
 	for _, h := range of {
-		if h.Type == block.VM && o.VM(h.Owner).Is == gc.Present {
+		if h.Type == block.VM && o.VM(h.Owner).Is == owner.Present {
 			names[VMName{h.Namespace, h.VM}] = true
 		}
 	}
@@ -63,7 +64,7 @@ const (
 
 // IsPodGone reports whether the pod that o names is deleted or has ended, and is not stuck. It is also true if o names no pod.
 func (j Judgement) IsPodGone(o block.Owner) bool {
-	return !o.HasPod() || gc.PresenceOfPod(j.Facts, gc.Holder{Type: block.Workload, Owner: o}) == gc.Absent
+	return !o.HasPod() || gc.PresenceOfPod(j.Facts, owner.Holder{Type: block.Workload, Owner: o}) == owner.Absent
 }
 
 // VMState returns the state of the VM that has the address in s. details repeats the state for people, with the
@@ -83,9 +84,9 @@ func (j Judgement) VMState(s block.Slot) (state, details string) {
 		hasLiveTarget = !j.IsPodGone(alternate)
 	}
 	switch {
-	case vm.Is == gc.Unknown:
+	case vm.Is == owner.Unknown:
 		state = VMUnknown
-	case vm.Is == gc.Absent:
+	case vm.Is == owner.Absent:
 		state = VMDeleted
 	case hasLiveTarget:
 		state = VMMigrating

@@ -10,7 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
@@ -43,7 +43,7 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, s snapshot
 	judge := inuse.Judge{
 		Space: at.AddressSpace, Pools: []pool.Pool{at.Pool}, Reservations: s.In(at.AddressSpace).Reservations,
 		ReadPod: c.Reader.ReadPod, Networks: newNetworks(ctx, c),
-		ReadNode: func(_ context.Context, name string) gc.Presence { return o.Node(name) },
+		ReadNode: func(_ context.Context, name string) owner.Presence { return o.Node(name) },
 		NamespaceLabels: func(ctx context.Context, name string) map[string]string {
 			namespace, _ := c.Reader.Namespace(ctx, name) // without its labels the report counts
 			return namespace.Labels

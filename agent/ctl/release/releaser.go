@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/text/listing"
@@ -53,7 +54,7 @@ type Releaser struct {
 }
 
 // releaseNamed releases the addresses and handles that the operator has named. If one of them is refused, it
-// releases none. With an address it releases all addresses of the same gc.Unit (INV-9). onlySpace is the value of
+// releases none. With an address it releases all addresses of the same owner.Unit (INV-9). onlySpace is the value of
 // --address-space.
 func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs []netip.Addr, handles []string, onlySpace string) error {
 	spaces, err := selectSpaces(s, onlySpace)
@@ -62,7 +63,7 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 	}
 	type unitInSpace struct {
 		space string
-		gc.Unit
+		owner.Unit
 	}
 	namedUnits := map[unitInSpace]bool{}
 	var errs []error
@@ -186,16 +187,16 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 	leaked = Batch{space: s, owners: o.Live()}
 	j := owners.Judge(s, o)
 	for _, a := range all {
-		if a.Slot.OfVM() && o.VM(a.Slot.Active).Is == gc.Present {
+		if a.Slot.OfVM() && o.VM(a.Slot.Active).Is == owner.Present {
 			_, details := j.VMState(a.Slot)
 			why := fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errVMExists, details)
-			if l, _ := j.Suspect(space, a); l.Reason == gc.InterfaceGone {
+			if l, _ := j.Suspect(space, a); l.Reason == owner.InterfaceGone {
 				why = fmt.Errorf("%s is kept: its VM exists, and runs without it; the collector releases it if that lasts", DescribeAllocation(space, a))
 			}
 			refused = append(refused, why)
 			continue
 		}
-		if l, suspect := j.Suspect(space, a); suspect && l.Reason != gc.SiblingIsInUse {
+		if l, suspect := j.Suspect(space, a); suspect && l.Reason != owner.SiblingIsInUse {
 			leaked.leaks = append(leaked.leaks, l)
 			continue
 		}
@@ -205,11 +206,11 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 			continue
 		}
 		_, reason := j.Classify(space, a.Block, a.Addr, a.Slot)
-		if reason == gc.OwnerExists && a.Slot.Active.Pod != "" {
+		if reason == owner.OwnerExists && a.Slot.Active.Pod != "" {
 			refused = append(refused, fmt.Errorf("%s is kept: %w", DescribeAllocation(space, a), errPodExists))
 			continue
 		}
-		if reason == gc.Retained && a.Slot.IsSticky() {
+		if reason == owner.Retained && a.Slot.IsSticky() {
 			if why := checkRetainedIsUnwanted(space, a, o); why != nil {
 				refused = append(refused, why)
 			} else {
@@ -219,7 +220,7 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 			continue
 		}
 		_, why, _ := strings.Cut(j.DescribeReason(reason, a.Addr, a.Slot), ": ") // "kept" replaces the label, such as "In use"
-		if node := a.Slot.Active.Node; reason == gc.OwnerEnding && o.Node(node) == gc.Silent {
+		if node := a.Slot.Active.Node; reason == owner.OwnerEnding && o.Node(node) == owner.Silent {
 			why += ". Node " + node + " is not Ready. " + withheld.AdviceForDeadNode
 		}
 		refused = append(refused, fmt.Errorf("%s is kept: %s%s", DescribeAllocation(space, a), why, output.Prefixed(": ", o.WhyIncomplete())))
@@ -232,7 +233,7 @@ const reportDelay = 10 * time.Second
 
 // readOwners is owners.Read for a release. A pod may have been deleted by force a moment ago, and nothing tells when. So if its
 // node's agent would report a sandbox that still runs, the agent gets the time for that.
-func (r *Releaser) readOwners(ctx context.Context, s snapshot.Snapshot, holders []gc.Holder) (owners.Facts, error) {
+func (r *Releaser) readOwners(ctx context.Context, s snapshot.Snapshot, holders []owner.Holder) (owners.Facts, error) {
 	o, err := owners.Read(ctx, r.Store, s, holders)
 	if some, ok := o.Partial(); err != nil || !ok || !slices.ContainsFunc(holders, some.MayTurnOutStuck) {
 		return o, err
@@ -253,13 +254,13 @@ func checkRetainedIsUnwanted(space string, a gc.Leak, o owners.Facts) error {
 		return fmt.Errorf("%s is kept: its pod no longer exists, but may still run because node %s has seen no CNI DEL; after a release the next pod gets another address", DescribeAllocation(space, a), pod.Node)
 	case pod.Keeper.IsClaim(): // any pod may be waiting for it
 		return fmt.Errorf("%s is kept: %s exists; delete the claim", DescribeAllocation(space, a), pod.KeeperName())
-	case o.Keeping(gc.HolderOf(a.Addr, a.Slot)).Successor != gc.Absent:
+	case o.Keeping(gc.HolderOf(a.Addr, a.Slot)).Successor != owner.Absent:
 		return fmt.Errorf("%s is kept: a new pod with this name waits for it", DescribeAllocation(space, a))
 	}
 	return nil
 }
 
-// Release releases the allocations as the collector does, all addresses of a gc.Unit together, and prints what
+// Release releases the allocations as the collector does, all addresses of an owner.Unit together, and prints what
 // became of each. It stops soon after the first failure.
 func (r *Releaser) Release(ctx context.Context, batches ...Batch) error {
 	total := 0

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
@@ -153,7 +154,7 @@ func (r *Releaser) selectReported(ctx context.Context, s snapshot.Snapshot, leak
 	all := owners.FindAllocations(s, func(l gc.Leak) bool { return handles[l.Slot.Handle] })
 
 	// The addresses of a unit are released together, so one that is not in every report keeps them all (INV-9).
-	keptUnits := map[gc.Unit]bool{}
+	keptUnits := map[owner.Unit]bool{}
 	for _, l := range all {
 		if leaked[idOfAllocation(s.AddressSpace, l)] {
 			unchanged++

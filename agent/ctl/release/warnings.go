@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam/block"
@@ -62,15 +63,15 @@ func (r *Releaser) describeWithheld(ctx context.Context, s snapshot.Snapshot, at
 
 // warnOfLiveOwner says so if the owner in the record keeps the address at from others although the record is gone.
 func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place, record block.Slot) (string, error) {
-	var pods []gc.Holder
+	var pods []owner.Holder
 	for _, pod := range record.Sandboxes() {
-		pods = append(pods, gc.Holder{Type: block.Workload, Addr: at.Addr, Owner: pod})
+		pods = append(pods, owner.Holder{Type: block.Workload, Addr: at.Addr, Owner: pod})
 	}
 	guestNode, guestErr := findNodeOfGuest(ctx, c, record)
 	if len(pods) == 0 && guestNode == "" {
 		return "", guestErr
 	}
-	o, err := owners.Read(ctx, c, s, append(pods, gc.Holder{Owner: block.Owner{Node: guestNode}}))
+	o, err := owners.Read(ctx, c, s, append(pods, owner.Holder{Owner: block.Owner{Node: guestNode}}))
 	if err = cmp.Or(err, o.Refusal); err != nil {
 		return "", err
 	}
@@ -78,13 +79,13 @@ func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 	if err != nil {
 		return "", err
 	}
-	mayRun := func(node string) bool { return o.Node(node) == gc.Present || o.Node(node) == gc.Silent }
+	mayRun := func(node string) bool { return o.Node(node) == owner.Present || o.Node(node) == owner.Silent }
 	describeEnd := func(node string) string {
 		end := ". That ends when the pod ends"
 		if record.OfVM() {
 			end = ". That ends when you stop the VM"
 		}
-		if o.Node(node) == gc.Silent {
+		if o.Node(node) == owner.Silent {
 			end += ". Node " + node + " is not Ready. " + withheld.AdviceForDeadNode
 		}
 		return end
@@ -98,7 +99,7 @@ func warnOfLiveOwner(ctx context.Context, c *store.Cluster, s snapshot.Snapshot,
 		switch is := gc.PresenceOfPod(o, pod); {
 		case slices.ContainsFunc(withholders, func(w block.Owner) bool { return w.PodUID == pod.PodUID }):
 			return start + "It " + soonWithheld + ". " + again + describeEnd(pod.Node), nil
-		case mayRun(pod.Node) && (is == gc.Present || is == gc.Terminating || is == gc.Stuck):
+		case mayRun(pod.Node) && (is == owner.Present || is == owner.Terminating || is == owner.Stuck):
 			return start + again + describeEnd(pod.Node), nil
 		}
 	}

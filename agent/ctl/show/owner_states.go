@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/plaintext"
 )
@@ -59,7 +60,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 	for _, at := range places {
 		h := view.NewHolderRow(s, at, j)
 		switch {
-		case h.Reason == string(gc.OwnerExists), h.VMState == owners.VMUnknown, h.Sticky == view.StickyUnknown:
+		case h.Reason == string(owner.OwnerExists), h.VMState == owners.VMUnknown, h.Sticky == view.StickyUnknown:
 			// The reason would add nothing to the state.
 		case h.Sticky != "":
 			h.StickyDetails = h.Why

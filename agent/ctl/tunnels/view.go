@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -199,7 +199,7 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 		return problems
 	case isNodeGone:
 		add(NodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if neither Kubernetes nor the collector removes the endpoint, run "kubectl delete tunnelendpoints.ipam.allod.io %s"`, name)
-	case exists && n.Is != gc.Present:
+	case exists && n.Is != owner.Present:
 		add(NodeNotReady, `the Node is not Ready, so its pods may not answer and its report may be old; "kubectl describe node %s" says why`, name)
 	}
 	if !hasEndpoint {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam"
@@ -72,10 +73,10 @@ func drawSurroundings(rt *rapid.T, s snapshot.Snapshot) Surroundings {
 // everybody are the facts of a cluster in which every owner exists.
 type everybody struct{}
 
-func (everybody) Node(string) gc.Presence { return gc.Present }
+func (everybody) Node(string) owner.Presence { return owner.Present }
 
-func (everybody) Owners(of ...gc.Holder) []gc.Presence {
-	return slices.Repeat([]gc.Presence{gc.Present}, len(of))
+func (everybody) Owners(of ...owner.Holder) []owner.Presence {
+	return slices.Repeat([]owner.Presence{owner.Present}, len(of))
 }
 
 // stateOf returns the State of a collector that has read s.

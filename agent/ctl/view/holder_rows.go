@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/macreserved"
@@ -136,18 +137,18 @@ func (r *HolderRow) addClosedBlock(s snapshot.Snapshot, at snapshot.Place) {
 }
 
 // addRelease says when a leaked address will be released, or how to free the address of a dead node.
-func (r *HolderRow) addRelease(s block.Slot, j owners.Judgement, verdict gc.Verdict, reason gc.Reason) {
-	if reason == gc.NodeSilent && r.Node != "" {
+func (r *HolderRow) addRelease(s block.Slot, j owners.Judgement, verdict gc.Verdict, reason owner.Reason) {
+	if reason == owner.NodeSilent && r.Node != "" {
 		r.Advice = "Make sure that the machine is off. Then this command frees the IP: " +
 			"kubectl taint node " + plaintext.Argument(r.Node) + " node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
 	}
-	waitsForGrace := verdict == gc.Candidate && reason != gc.SiblingIsInUse
-	if !waitsForGrace || j.Collector.Presence != gc.Present {
+	waitsForGrace := verdict == gc.Candidate && reason != owner.SiblingIsInUse
+	if !waitsForGrace || j.Collector.Presence != owner.Present {
 		return
 	}
 	// Only the collector knows when the grace period began, so no time of day can be given.
 	r.AddReason("That time counts from when the running collector first saw the leak")
-	if reason == gc.OwnerGone && s.Active.HasPod() && s.Type.EndsWithSandbox() {
+	if reason == owner.OwnerGone && s.Active.HasPod() && s.Type.EndsWithSandbox() {
 		r.AddReason("The node releases the IP sooner if it gets the pod's CNI DEL, or sees that its sandbox is gone")
 	}
 }

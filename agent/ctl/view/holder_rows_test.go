@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -24,22 +24,22 @@ func TestHolderRow(t *testing.T) {
 	for _, tc := range []struct {
 		name            string
 		config          *datastore.Config
-		is              map[string]gc.Presence
-		node            gc.Presence
+		is              map[string]owner.Presence
+		node            owner.Presence
 		slots           []string
 		verdict, reason string
 	}{
-		{"its owner is there", nil, map[string]gc.Presence{"95f1": gc.Present}, gc.Present, nil, "kept", "OwnerExists"},
-		{"it reports another address", nil, map[string]gc.Presence{"95f1": gc.Unreported}, gc.Present, nil, "kept", "OwnerExists"},
-		{"it is being deleted", nil, map[string]gc.Presence{"95f1": gc.Terminating}, gc.Present, nil, "kept", "OwnerEnding"},
-		{"it is gone", nil, nil, gc.Present, nil, "candidate", "OwnerGone"},
-		{"it is gone, and nobody collects", &off, nil, gc.Present, nil, "kept", "CollectionOff"},
-		{"it is gone from a silent node", nil, nil, gc.Silent, nil, "kept", "NodeSilent"},
-		{"it is gone, its node is off, and nobody collects", &off, nil, gc.OutOfService, nil, "leaked", "NodeOutOfService"},
-		{"INV-9 a sibling is in use", nil, map[string]gc.Presence{"aaaa": gc.Present}, gc.Present, []string{snapshottest.LineWeb0, sibling}, "candidate", "SiblingIsInUse"},
-		{"a tunnel of a node that is off", nil, nil, gc.OutOfService, []string{tunnel}, "kept", "NodeExists"},
-		{"a tunnel of a node that is gone", nil, nil, gc.Absent, []string{tunnel}, "leaked", "NodeGone"},
-		{"a tunnel, and a pod there is left", nil, map[string]gc.Presence{"95f1": gc.Present}, gc.Absent, []string{tunnel, strings.Replace(snapshottest.LineWeb0, "1 ", "2 ", 1)}, "kept", "NodeHasPods"},
+		{"its owner is there", nil, map[string]owner.Presence{"95f1": owner.Present}, owner.Present, nil, "kept", "OwnerExists"},
+		{"it reports another address", nil, map[string]owner.Presence{"95f1": owner.Unreported}, owner.Present, nil, "kept", "OwnerExists"},
+		{"it is being deleted", nil, map[string]owner.Presence{"95f1": owner.Terminating}, owner.Present, nil, "kept", "OwnerEnding"},
+		{"it is gone", nil, nil, owner.Present, nil, "candidate", "OwnerGone"},
+		{"it is gone, and nobody collects", &off, nil, owner.Present, nil, "kept", "CollectionOff"},
+		{"it is gone from a silent node", nil, nil, owner.Silent, nil, "kept", "NodeSilent"},
+		{"it is gone, its node is off, and nobody collects", &off, nil, owner.OutOfService, nil, "leaked", "NodeOutOfService"},
+		{"INV-9 a sibling is in use", nil, map[string]owner.Presence{"aaaa": owner.Present}, owner.Present, []string{snapshottest.LineWeb0, sibling}, "candidate", "SiblingIsInUse"},
+		{"a tunnel of a node that is off", nil, nil, owner.OutOfService, []string{tunnel}, "kept", "NodeExists"},
+		{"a tunnel of a node that is gone", nil, nil, owner.Absent, []string{tunnel}, "leaked", "NodeGone"},
+		{"a tunnel, and a pod there is left", nil, map[string]owner.Presence{"95f1": owner.Present}, owner.Absent, []string{tunnel, strings.Replace(snapshottest.LineWeb0, "1 ", "2 ", 1)}, "kept", "NodeHasPods"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			s := snapshottest.Sound(t)
@@ -59,20 +59,20 @@ func TestHolderRow(t *testing.T) {
 }
 
 func TestHolderText(t *testing.T) {
-	running := owners.Collector{Presence: gc.Present}
+	running := owners.Collector{Presence: owner.Present}
 	for _, tc := range []struct {
 		name       string
-		node       gc.Presence
+		node       owner.Presence
 		collector  owners.Collector
 		isOneBlock bool // the pool has no other block
 		ordinal    int
 		want       string // "" for none of the three additions
 	}{
-		{name: "leaked", node: gc.Present, collector: running, ordinal: 1, want: "CNI DEL"},
-		{name: "leaked without a collector", node: gc.Present, collector: owners.Collector{Presence: gc.Absent}, ordinal: 1},
-		{name: "dead node", node: gc.Silent, ordinal: 1, want: "kubectl taint node node-a node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"},
-		{name: "broadcast address", node: gc.Present, isOneBlock: true, ordinal: 7, want: "broadcast address"},
-		{name: "last address of a block", node: gc.Present, ordinal: 7},
+		{name: "leaked", node: owner.Present, collector: running, ordinal: 1, want: "CNI DEL"},
+		{name: "leaked without a collector", node: owner.Present, collector: owners.Collector{Presence: owner.Absent}, ordinal: 1},
+		{name: "dead node", node: owner.Silent, ordinal: 1, want: "kubectl taint node node-a node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"},
+		{name: "broadcast address", node: owner.Present, isOneBlock: true, ordinal: 7, want: "broadcast address"},
+		{name: "last address of a block", node: owner.Present, ordinal: 7},
 	} {
 		s := snapshottest.Sound(t)
 		s.At = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)

@@ -5,6 +5,7 @@ package view
 import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -17,7 +18,7 @@ const (
 )
 
 // addOwnerState adds the state of the owner, for the kinds of owners that have states.
-func (r *HolderRow) addOwnerState(s block.Slot, j owners.Judgement, verdict gc.Verdict, reason gc.Reason) {
+func (r *HolderRow) addOwnerState(s block.Slot, j owners.Judgement, verdict gc.Verdict, reason owner.Reason) {
 	switch {
 	case s.OfVM():
 		r.VMState, r.VMDetails = j.VMState(s)
@@ -27,11 +28,11 @@ func (r *HolderRow) addOwnerState(s block.Slot, j owners.Judgement, verdict gc.V
 }
 
 // stickyState returns the state of a sticky address, and the state with its keeper in words.
-func stickyState(s block.Slot, verdict gc.Verdict, reason gc.Reason) (state, details string) {
+func stickyState(s block.Slot, verdict gc.Verdict, reason owner.Reason) (state, details string) {
 	switch {
-	case verdict != gc.Kept && reason != gc.SiblingIsInUse:
+	case verdict != gc.Kept && reason != owner.SiblingIsInUse:
 		state = StickyLeaked
-	case reason == gc.OwnerNotKnown:
+	case reason == owner.OwnerNotKnown:
 		state = StickyUnknown
 	case s.Retained():
 		state = StickyRetained

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 	clocktesting "k8s.io/utils/clock/testing"
@@ -21,7 +22,7 @@ import (
 // earlierPod is a cluster with a pod that has had no DEL.
 type earlierPod struct {
 	podrequest.LiveReader
-	pod, node gc.Presence
+	pod, node owner.Presence
 }
 
 func (p earlierPod) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
@@ -30,18 +31,18 @@ func (p earlierPod) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
 
 func TestWhoMayBeDisplaced(t *testing.T) {
 	for _, tt := range []struct {
-		pod, node gc.Presence
+		pod, node owner.Presence
 		wayOut    string // "" if the successor does not wait
 	}{
-		{gc.Present, gc.Present, "delete it without --force"},
-		{gc.Terminating, gc.Silent, "out-of-service"}, // case K8
-		{gc.Terminating, gc.OutOfService, "has not ended"},
-		{gc.Unknown, gc.Absent, "has not ended"},
-		{gc.Absent, gc.Present, "leakGracePeriod"}, // case K11
-		{gc.Absent, gc.Unknown, "leakGracePeriod"},
-		{gc.Absent, gc.Silent, "out-of-service"},
-		{gc.Absent, gc.OutOfService, ""},
-		{gc.Absent, gc.Absent, ""},
+		{owner.Present, owner.Present, "delete it without --force"},
+		{owner.Terminating, owner.Silent, "out-of-service"}, // case K8
+		{owner.Terminating, owner.OutOfService, "has not ended"},
+		{owner.Unknown, owner.Absent, "has not ended"},
+		{owner.Absent, owner.Present, "leakGracePeriod"}, // case K11
+		{owner.Absent, owner.Unknown, "leakGracePeriod"},
+		{owner.Absent, owner.Silent, "out-of-service"},
+		{owner.Absent, owner.OutOfService, ""},
+		{owner.Absent, owner.Absent, ""},
 	} {
 		err := Attacher{Pods: podrequest.Reader{Live: earlierPod{pod: tt.pod, node: tt.node}}}.mayDisplace(t.Context(), block.Owner{})
 		switch {

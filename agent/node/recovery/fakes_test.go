@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/rules/kept"
@@ -110,7 +110,7 @@ type answers struct {
 	allPools        []pool.Pool
 	cachedBlocks    []netip.Addr
 	lockHost        func() error
-	otherNode       gc.Presence
+	otherNode       owner.Presence
 	podNetwork      podnetwork.Network
 	podLists        int
 
@@ -147,7 +147,7 @@ func (fake) HurrySweep()                                {}
 func (fake) DoubtDels()                                 {}
 func (f fake) OpenUsed(context.Context) error           { return f.to.errs["OpenUsed"] }
 
-func (f fake) ReadNode(context.Context, string) gc.Presence { return f.to.otherNode }
+func (f fake) ReadNode(context.Context, string) owner.Presence { return f.to.otherNode }
 
 func (f fake) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
 	return f.to.fate, f.to.errs["Fate"]
@@ -227,7 +227,7 @@ var discard = slog.New(slog.DiscardHandler)
 // newAgent returns the agent of node-a, which has no container runtime.
 func newAgent(t *testing.T) (Agent, *answers) {
 	f := fake{to: &answers{
-		otherNode: gc.Present, fate: vmipam.Alive, inFlight: "none", lockHost: func() error { return nil }, errs: map[string]error{},
+		otherNode: owner.Present, fate: vmipam.Alive, inFlight: "none", lockHost: func() error { return nil }, errs: map[string]error{},
 		allPools: []pool.Pool{activePool("a", "10.0.0.0/8")}, config: datastore.Config{LeakGracePeriod: time.Hour},
 	}}
 	return Agent{

@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
@@ -79,7 +79,7 @@ type Reader interface {
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
 	ListLaunchers(ctx context.Context, namespace, vmiUID string) ([]kube.PodState, error)
 	ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error)
-	ReadNode(ctx context.Context, name string) gc.Presence
+	ReadNode(ctx context.Context, name string) owner.Presence
 }
 
 // Requests keeps recovery in step with the CNI requests.

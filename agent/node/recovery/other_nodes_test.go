@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -164,9 +164,9 @@ func TestWhichReportsOfOtherNodesCount(t *testing.T) {
 		want   int
 	}{
 		"its interface has another record": {func(c *neighbours) { must(t, c.book(addr3, slotOf(onNodeB("u1")))) }, 0},
-		"its node is out of service":       {func(c *neighbours) { c.otherNode = gc.OutOfService }, 0},
+		"its node is out of service":       {func(c *neighbours) { c.otherNode = owner.OutOfService }, 0},
 		"it has no sandbox":                {func(c *neighbours) { c.otherPods[0].LacksSandbox = true }, 0},
-		"the same, says a silent kubelet":  {func(c *neighbours) { c.otherPods[0].LacksSandbox, c.otherNode = true, gc.Silent }, 1},
+		"the same, says a silent kubelet":  {func(c *neighbours) { c.otherPods[0].LacksSandbox, c.otherNode = true, owner.Silent }, 1},
 		"the address is another pod's":     {recorded, 1},
 		"it is on another network":         {ofOtherPlugin, 1},
 		"both":                             {func(c *neighbours) { recorded(c); ofOtherPlugin(c) }, 0},

@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/rules/permit"
@@ -79,9 +79,9 @@ func (s *Space) selectCounted(ctx context.Context, reports []withheld.Report, po
 		ReadPod: func(_ context.Context, namespace, name string) (kube.PodState, error) {
 			return findPod(pods, func(p kube.PodState) bool { return p.Namespace == namespace && p.Name == name }), nil
 		},
-		ReadNode: func(ctx context.Context, node string) gc.Presence {
+		ReadNode: func(ctx context.Context, node string) owner.Presence {
 			if node == agent.Node {
-				return gc.Present
+				return owner.Present
 			}
 			return agent.Cluster.ReadNode(ctx, node)
 		},

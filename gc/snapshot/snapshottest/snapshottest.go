@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -82,12 +83,12 @@ func Sound(t testing.TB) snapshot.Snapshot {
 
 // Cast are the pods and nodes of a test: its audit.Facts.
 type Cast struct {
-	Nodes    []string    // the nodes that exist
-	NodesAre gc.Presence // of these nodes; the zero value stands for Present
+	Nodes    []string       // the nodes that exist
+	NodesAre owner.Presence // of these nodes; the zero value stands for Present
 	Pods     []kubefacts.Pod
 	// Is has the presence of pods by UID. Without an entry the pods in Pods are Present, and all
 	// others Absent.
-	Is map[string]gc.Presence
+	Is map[string]owner.Presence
 	// End has the time at which a pod ended, by UID.
 	End map[string]time.Time
 	// Reports makes a pod Unreported for addresses that it does not report.
@@ -104,41 +105,41 @@ type Cast struct {
 }
 
 // Node implements gc.Facts.
-func (c Cast) Node(name string) gc.Presence {
+func (c Cast) Node(name string) owner.Presence {
 	switch {
 	case c.Live == nil && !slices.Contains(c.Nodes, name):
-		return gc.Absent
-	case c.NodesAre != gc.Unknown:
+		return owner.Absent
+	case c.NodesAre != owner.Unknown:
 		return c.NodesAre
 	}
-	return gc.Present
+	return owner.Present
 }
 
 // Owners implements gc.Facts.
-func (c Cast) Owners(of ...gc.Holder) []gc.Presence { return gc.Each(of, c.owner) }
+func (c Cast) Owners(of ...owner.Holder) []owner.Presence { return gc.Each(of, c.owner) }
 
-func (c Cast) owner(h gc.Holder) gc.Presence {
+func (c Cast) owner(h owner.Holder) owner.Presence {
 	if is, ok := c.Is[h.PodUID]; ok {
 		return is
 	}
 	if c.Live != nil {
-		return map[bool]gc.Presence{true: gc.Present, false: gc.Absent}[c.Live[h.PodUID]]
+		return map[bool]owner.Presence{true: owner.Present, false: owner.Absent}[c.Live[h.PodUID]]
 	}
 	i := slices.IndexFunc(c.Pods, func(p kubefacts.Pod) bool { return p.UID == h.PodUID })
 	switch {
 	case i < 0:
-		return gc.Absent
+		return owner.Absent
 	case c.Reports && !slices.Contains(c.Pods[i].Addrs, h.Addr):
-		return gc.Unreported
+		return owner.Unreported
 	}
-	return gc.Present
+	return owner.Present
 }
 
 // Used implements audit.Facts.
 func (c Cast) Used() iter.Seq[kubefacts.Pod] { return slices.Values(c.Pods) }
 
 // Ended returns when a pod ended.
-func (c Cast) Ended(h gc.Holder) time.Time { return c.End[h.PodUID] }
+func (c Cast) Ended(h owner.Holder) time.Time { return c.End[h.PodUID] }
 
 // Running returns a pod of node-a that reports addr.
 func Running(name, uid, addr string) kubefacts.Pod {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -52,9 +53,9 @@ func (c *Cast) HandOff() *vmipam.Migration {
 }
 
 // VM implements gc.VMFacts.
-func (c Cast) VM(o block.Owner) gc.VM {
+func (c Cast) VM(o block.Owner) owner.VM {
 	if c.NoKubeVirt != nil {
-		return gc.VM{}
+		return owner.VM{}
 	}
 	return gc.VMOf(o, c.VMUID, gc.VMI{UID: c.VMI.UID, VMUID: c.VMI.VMUID, Running: c.VMI.Node != ""})
 }

@@ -25,6 +25,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -76,7 +77,7 @@ func TestKubeVirtCollector(t *testing.T) {
 	kept := g.lives(t)
 	listed, err := kubefacts.List(ctx, g.cfg, func(int) {})
 	must(t, err)
-	if err := listed.ListVMs(ctx); err != nil || listed.VM(nobody).Is != gc.Absent {
+	if err := listed.ListVMs(ctx); err != nil || listed.VM(nobody).Is != owner.Absent {
 		t.Errorf("listed: %+v, %v", listed.VM(nobody), err)
 	}
 	must(t, g.virt.Remove(ctx))
@@ -105,16 +106,16 @@ func (g *guests) lives(t *testing.T) netip.Addr {
 	must(t, stopped.Orphan(ctx))
 	must(t, stopped.Adopt(ctx))
 	g.awaitEarlyPass(t)
-	g.awaitVM(t, kept, gc.VM{Is: gc.Present, Running: string(stopped.InstanceUID), AdoptedBy: string(stopped.UID)})
+	g.awaitVM(t, kept, owner.VM{Is: owner.Present, Running: string(stopped.InstanceUID), AdoptedBy: string(stopped.UID)})
 	g.collect(t, kept, second, third)
 
 	must(t, stopped.Stop(ctx))
 	must(t, deleted.Delete(ctx))
 	must(t, g.virt.SetPhase(ctx, unplugged.Pod, corev1.PodSucceeded)) // KubeVirt does not notice
-	g.awaitVM(t, kept, gc.VM{Is: gc.Present})
-	g.awaitVM(t, second, gc.VM{Is: gc.Absent})
+	g.awaitVM(t, kept, owner.VM{Is: owner.Present})
+	g.awaitVM(t, second, owner.VM{Is: owner.Absent})
 	last := gc.HoldersOf(third, g.slot(t, third))[1]
-	g.await(t, "the cache has no running launcher", func() bool { return g.facts.Owners(last)[0] == gc.Absent }, g.fault)
+	g.await(t, "the cache has no running launcher", func() bool { return g.facts.Owners(last)[0] == owner.Absent }, g.fault)
 	g.collect(t, kept, third) // cases K43, K44
 	if g.slot(t, kept).Active.HasPod() || g.slot(t, third).Active.HasPod() {
 		t.Fatalf("dead owners are left (case D18): %v", g.held(t, "vms"))
@@ -125,7 +126,7 @@ func (g *guests) lives(t *testing.T) netip.Addr {
 	pod, err := unplugged.Start(ctx, "node-a")
 	must(t, err)
 	must(t, g.virt.SetPhase(ctx, pod, corev1.PodRunning))
-	g.awaitVM(t, third, gc.VM{Is: gc.Present, Running: string(unplugged.InstanceUID)})
+	g.awaitVM(t, third, owner.VM{Is: owner.Present, Running: string(unplugged.InstanceUID)})
 	report := func(ips string) {
 		status := fmt.Sprintf(`{"metadata": {"annotations": {"k8s.v1.cni.cncf.io/network-status": %q}}}`, `[{"ips": [`+ips+`]}]`)
 		_, err := g.core.CoreV1().Pods(pod.Namespace).Patch(ctx, pod.Name, "application/merge-patch+json", []byte(status), metav1.PatchOptions{})
@@ -171,13 +172,13 @@ func (g *guests) launch(t *testing.T, name string) (*virt.VM, netip.Addr) {
 	pod, err := vm.Start(t.Context(), "node-a")
 	must(t, err)
 	must(t, g.virt.SetPhase(t.Context(), pod, corev1.PodRunning))
-	got, o := g.attach(t, "node-a", pod.Name, string(pod.UID), "vms"), owner("node-a", pod.Name, string(pod.UID))
+	got, o := g.attach(t, "node-a", pod.Name, string(pod.UID), "vms"), podOwner("node-a", pod.Name, string(pod.UID))
 	o.VM, o.VMUID, o.VMIUID = name, string(vm.UID), string(vm.InstanceUID)
 	u := block.OwnerUpdate{Type: new(block.VM), Handle: new(block.HandleID("net.default-" + name)), Active: &o}
 	_, err = g.library.SetOwner(t.Context(), got.Addr, u, block.OwnerPrecondition{Seq: got.Seq})
 	must(t, err)
-	h := gc.Holder{Type: block.Workload, Owner: o}
-	g.await(t, "the cache has the launcher", func() bool { return g.facts.Owners(h)[0] == gc.Present }, g.fault)
+	h := owner.Holder{Type: block.Workload, Owner: o}
+	g.await(t, "the cache has the launcher", func() bool { return g.facts.Owners(h)[0] == owner.Present }, g.fault)
 	return vm, got.Addr
 }
 
@@ -200,7 +201,7 @@ func (g *guests) awaitEarlyPass(t *testing.T) {
 }
 
 // awaitVM waits until the cache has this state of a VM. A single read must find the same.
-func (g *guests) awaitVM(t *testing.T, a netip.Addr, want gc.VM) {
+func (g *guests) awaitVM(t *testing.T, a netip.Addr, want owner.VM) {
 	t.Helper()
 	s := g.slot(t, a)
 	g.await(t, fmt.Sprintf("%s is %+v", s.Active.VM, want), func() bool { return reflect.DeepEqual(g.facts.VM(s.Active), want) }, g.fault)
@@ -215,10 +216,10 @@ func (g *guests) awaitVM(t *testing.T, a netip.Addr, want gc.VM) {
 func (g *guests) awaitUnknown(t *testing.T) {
 	t.Helper()
 	const advice = "check that the CRDs of kubevirt.io are installed"
-	g.await(t, "VMs are unknown", func() bool { return g.facts.VM(nobody).Is == gc.Unknown && strings.Contains(g.fault(), advice) }, g.fault)
-	some, err := kubefacts.Read(t.Context(), g.cfg, []gc.Holder{{Type: block.VM, Owner: nobody}})
+	g.await(t, "VMs are unknown", func() bool { return g.facts.VM(nobody).Is == owner.Unknown && strings.Contains(g.fault(), advice) }, g.fault)
+	some, err := kubefacts.Read(t.Context(), g.cfg, []owner.Holder{{Type: block.VM, Owner: nobody}})
 	must(t, err)
-	if got := some.VM(nobody); got.Is != gc.Unknown || !strings.Contains(fmt.Sprint(some.VMFault()), advice) {
+	if got := some.VM(nobody); got.Is != owner.Unknown || !strings.Contains(fmt.Sprint(some.VMFault()), advice) {
 		t.Errorf("read %+v, %v", got, some.VMFault())
 	}
 }

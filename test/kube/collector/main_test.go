@@ -248,7 +248,7 @@ func (c *cluster) pod(t *testing.T, node, name, of string) ipam.Assignment {
 	return c.attach(t, node, name, string(p.UID), of)
 }
 
-func owner(node, name, uid string) block.Owner {
+func podOwner(node, name, uid string) block.Owner {
 	return block.Owner{Network: "net", Namespace: "default", Pod: name, PodUID: uid, ContainerID: name, IfName: "eth0", Node: node}
 }
 
@@ -256,7 +256,7 @@ func owner(node, name, uid string) block.Owner {
 func (c *cluster) attach(t *testing.T, node, name, uid, of string) ipam.Assignment {
 	t.Helper()
 	got, err := c.library.Attach(t.Context(), ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
-		Num4: 1, Host: pool.Node{Name: node}, Use: pool.UseWorkload, Owner: owner(node, name, uid), Pools4: []string{of},
+		Num4: 1, Host: pool.Node{Name: node}, Use: pool.UseWorkload, Owner: podOwner(node, name, uid), Pools4: []string{of},
 	}})
 	must(t, err)
 	return got.V4[0]

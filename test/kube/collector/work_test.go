@@ -142,7 +142,7 @@ func TestPoolsAndLeaks(t *testing.T) {
 
 	c.remove(t, v1alpha1.KindPool, "small")
 	c.awaitConditions(t, "small", "Allocatable=False Terminating", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
-	o := owner("node-a", "live", "")
+	o := podOwner("node-a", "live", "")
 	_, err := c.library.Detach(t.Context(), ipam.DetachRequest{Attachment: o.Attachment(), Node: o.Node})
 	must(t, err)
 	c.await(t, "the pool is gone", func() bool {

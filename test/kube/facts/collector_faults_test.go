@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -23,9 +23,9 @@ func TestNothingGoesWithoutServer(t *testing.T) {
 	c := newCluster(t, s)
 	o := know(t, s.Config()).synced()
 	first, gone := c.add("first", nil), c.add("gone", nil)
-	o.is(first, gc.Present)
+	o.is(first, owner.Present)
 	c.deletePod("gone")
-	o.is(gone, gc.Absent)
+	o.is(gone, owner.Absent)
 
 	o.log.Take()
 	s.Kill()
@@ -34,10 +34,10 @@ func TestNothingGoesWithoutServer(t *testing.T) {
 	}
 	other := first
 	other.PodUID = "95f1c2d4-0c1e-4f6d-8b2a-3f0c9e4f6d11"
-	if a, b, n := o.Owners(first)[0], o.Owners(other)[0], o.Node("elsewhere"); a != gc.Present || b != gc.Unknown || n != gc.Unknown {
+	if a, b, n := o.Owners(first)[0], o.Owners(other)[0], o.Node("elsewhere"); a != owner.Present || b != owner.Unknown || n != owner.Unknown {
 		t.Errorf("without a server a pod is %v, one that is gone %v, and a node that is gone %v", a, b, n)
 	}
-	if got, err := o.live.Owner(t.Context(), other); got != gc.Unknown || err == nil {
+	if got, err := o.live.Owner(t.Context(), other); got != owner.Unknown || err == nil {
 		t.Errorf("live it is %v, %v", got, err)
 	}
 	if n := o.log.Count("WARN"); n != 2 {
@@ -46,9 +46,9 @@ func TestNothingGoesWithoutServer(t *testing.T) {
 	must(t, s.Restart(t.Context()))
 	c.deletePod("first")
 	second := c.add("second", nil)
-	o.is(first, gc.Absent)
-	o.is(second, gc.Present)
-	fixture.Await(t, "nodes are watched again", func() bool { return o.Node("elsewhere") == gc.Absent }, nil)
+	o.is(first, owner.Absent)
+	o.is(second, owner.Present)
+	fixture.Await(t, "nodes are watched again", func() bool { return o.Node("elsewhere") == owner.Absent }, nil)
 	toldOnce(t, o.log)
 }
 
@@ -61,15 +61,15 @@ func TestRestoredBackup(t *testing.T) {
 	must(t, s.Backup(t.Context()))
 	o := know(t, s.Config()).synced()
 	c.deletePod("kept")
-	var lost gc.Holder
+	var lost owner.Holder
 	for i := range 200 { // to raise the revision
 		lost = c.add(fmt.Sprint("lost-", i), nil)
 	}
-	o.is(lost, gc.Present)
-	fixture.Await(t, "the pod is gone", func() bool { return o.Owners(kept)[0] == gc.Absent }, nil)
+	o.is(lost, owner.Present)
+	fixture.Await(t, "the pod is gone", func() bool { return o.Owners(kept)[0] == owner.Absent }, nil)
 	must(t, s.Restore(t.Context()))
-	o.is(kept, gc.Present)
-	o.is(lost, gc.Absent)
+	o.is(kept, owner.Present)
+	o.is(lost, owner.Absent)
 }
 
 // Case C6: the log names a missing permission once, and no owner counts as deleted. The
@@ -91,12 +91,12 @@ func TestCollectorRights(t *testing.T) {
 	if err := o.WaitSynced(ctx); err == nil || !strings.Contains(err.Error(), "needs the verbs list and watch on pods") {
 		t.Errorf("waited for the pods: %v", err)
 	}
-	if got := o.Owners(h)[0]; got != gc.Unknown {
+	if got := o.Owners(h)[0]; got != owner.Unknown {
 		t.Errorf("a pod that nobody may see is %v", got)
 	}
 	grant(t, "collector", kubefacts.Rights)
-	o.synced().is(h, gc.Present)
+	o.synced().is(h, owner.Present)
 	c.deletePod("web")
-	o.is(h, gc.Absent)
+	o.is(h, owner.Absent)
 	toldOnce(t, o.log)
 }

@@ -13,16 +13,16 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/test/fixture"
 )
 
 // add makes a pod and returns it as the holder of 10.0.0.5.
-func (c *cluster) add(name string, annotations map[string]string) gc.Holder {
+func (c *cluster) add(name string, annotations map[string]string) owner.Holder {
 	c.t.Helper()
-	return gc.Holder{
+	return owner.Holder{
 		Type: block.Workload, Addr: netip.MustParseAddr("10.0.0.5"),
 		Owner: block.Owner{Namespace: c.namespace, Pod: name, PodUID: c.pod(name, annotations), Node: c.node},
 	}
@@ -57,14 +57,14 @@ func (o *known) synced() *known {
 }
 
 // is waits until Facts know this presence of a holder. The API server must say the same.
-func (o *known) is(h gc.Holder, want gc.Presence) {
+func (o *known) is(h owner.Holder, want owner.Presence) {
 	o.t.Helper()
 	o.isLive(h, want)
 	fixture.Await(o.t, "pod "+h.Pod+" is "+want.String(), func() bool { return o.Owners(h)[0] == want }, nil)
 	o.isLive(h, want)
 }
 
-func (o *known) isLive(h gc.Holder, want gc.Presence) {
+func (o *known) isLive(h owner.Holder, want owner.Presence) {
 	o.t.Helper()
 	if got, err := o.live.Owner(o.t.Context(), h); got != want || err != nil {
 		o.t.Errorf("live, pod %s with UID %s is %v, %v; want %v", h.Pod, h.PodUID, got, err, want)

@@ -15,8 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -27,13 +27,13 @@ func TestPodMadeAnew(t *testing.T) {
 	o := know(t, server.Config()).synced()
 	for range 20 {
 		old := c.add("web-0", nil)
-		o.isLive(old, gc.Present)
+		o.isLive(old, owner.Present)
 		c.deletePod("web-0")
-		o.isLive(old, gc.Absent)
+		o.isLive(old, owner.Absent)
 		anew := c.add("web-0", nil)
-		o.isLive(anew, gc.Present)
-		o.isLive(old, gc.Absent)
-		fixture.Await(t, "the watch has it", func() bool { return o.Owners(anew)[0] == gc.Present && o.Owners(old)[0] == gc.Absent }, nil)
+		o.isLive(anew, owner.Present)
+		o.isLive(old, owner.Absent)
+		fixture.Await(t, "the watch has it", func() bool { return o.Owners(anew)[0] == owner.Present && o.Owners(old)[0] == owner.Absent }, nil)
 		c.deletePod("web-0")
 	}
 	if n := o.gets.Count("whole"); n != 0 {
@@ -46,10 +46,10 @@ func TestFinishedPod(t *testing.T) {
 	c := newCluster(t, server)
 	o := know(t, server.Config()).synced()
 	h := c.add("job", nil)
-	o.is(h, gc.Present)
+	o.is(h, owner.Present)
 	c.report("job", corev1.PodFailed, "10.0.0.5")
-	fixture.Await(t, "it has failed", func() bool { return o.Owners(h)[0] == gc.Absent }, nil)
-	o.isLive(h, gc.Absent)
+	fixture.Await(t, "it has failed", func() bool { return o.Owners(h)[0] == owner.Absent }, nil)
+	o.isLive(h, owner.Absent)
 	for p := range o.Used() {
 		if p.Namespace == c.namespace {
 			t.Errorf("it uses an address: %+v", p)
@@ -63,12 +63,12 @@ func TestReportedAddress(t *testing.T) {
 	o := know(t, server.Config()).synced()
 	h := c.add("web", nil)
 	c.report("web", corev1.PodRunning, "10.0.0.6")
-	fixture.Await(t, "it reports another address", func() bool { return o.Owners(h)[0] == gc.Unreported }, nil)
-	o.isLive(h, gc.Unreported)
+	fixture.Await(t, "it reports another address", func() bool { return o.Owners(h)[0] == owner.Unreported }, nil)
+	o.isLive(h, owner.Unreported)
 	c.report("web", corev1.PodRunning, "10.0.0.5")
-	o.is(h, gc.Present)
+	o.is(h, owner.Present)
 	must(t, c.server.Core().CoreV1().Pods(c.namespace).Delete(t.Context(), "web", metav1.DeleteOptions{GracePeriodSeconds: new(int64(30))}))
-	o.is(h, gc.Terminating)
+	o.is(h, owner.Terminating)
 }
 
 // Case S6: a static pod is known by the hash in its mirror pod. Without a mirror pod nothing is
@@ -79,23 +79,23 @@ func TestMirrorPodIsKept(t *testing.T) {
 	o := know(t, server.Config()).synced()
 	h := c.add("dns", map[string]string{"kubernetes.io/config.mirror": hash, "kubernetes.io/config.hash": hash})
 	h.PodUID = hash
-	o.is(h, gc.Present)
+	o.is(h, owner.Present)
 	c.deletePod("dns")
-	o.is(h, gc.NodeBound)
+	o.is(h, owner.NodeBound)
 }
 
 // Case D5: a deleted node is absent, and present again when it is created again.
 func TestNodeAddedAgain(t *testing.T) {
 	c := newCluster(t, server)
 	o := know(t, server.Config()).synced()
-	is := func(want gc.Presence) {
+	is := func(want owner.Presence) {
 		t.Helper()
 		fixture.Await(t, "the node is "+want.String(), func() bool { return o.Node(c.node) == want }, nil)
 		if got, err := o.live.Node(t.Context(), c.node); got != want || err != nil {
 			t.Errorf("live it is %v, %v; want %v", got, err, want)
 		}
 	}
-	is(gc.Present)
+	is(owner.Present)
 	select {
 	case <-o.NodeGone():
 		t.Error("a node is gone, and none was deleted")
@@ -107,9 +107,9 @@ func TestNodeAddedAgain(t *testing.T) {
 	case <-t.Context().Done():
 		t.Fatal("nobody says that the node is gone")
 	}
-	is(gc.Absent)
+	is(owner.Absent)
 	c.addNode()
-	is(gc.Present)
+	is(owner.Present)
 }
 
 // A list for one question returns the same objects as a watch, also in several pages.
@@ -144,7 +144,7 @@ func TestList(t *testing.T) {
 	if d := cmp.Diff(used(f), used(o.Facts)); d != "" || len(used(f)) != all {
 		t.Errorf("%d pods; -list +watch:\n%s", len(used(f)), d)
 	}
-	if f.Node(c.node) != gc.Present || f.Node("elsewhere") != gc.Absent {
+	if f.Node(c.node) != owner.Present || f.Node("elsewhere") != owner.Absent {
 		t.Errorf("the node is %v, another %v", f.Node(c.node), f.Node("elsewhere"))
 	}
 	if _, err := kubefacts.List(t.Context(), server.ConfigFor(""), func(int) {}); err == nil || !strings.Contains(err.Error(), "needs the verb list on nodes") && !strings.Contains(err.Error(), "renew") {

@@ -25,6 +25,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -266,7 +267,7 @@ func afterAllGrace(ctx context.Context) []row {
 	store := must(kubestore.New(cfg, kubestore.Options{}))
 	facts := must(kubefacts.List(ctx, cfg, func(int) {}))
 	Expect(facts.ListVMs(ctx)).To(Succeed())
-	Expect(facts.ListKeepers(ctx, []gc.Holder{{Type: block.VM, Owner: block.Owner{Keeper: block.NewKeeper(block.ClaimKind, "any")}}})).To(Succeed())
+	Expect(facts.ListKeepers(ctx, []owner.Holder{{Type: block.VM, Owner: block.Owner{Keeper: block.NewKeeper(block.ClaimKind, "any")}}})).To(Succeed())
 	clock := clocktesting.NewFakePassiveClock(time.Now())
 	runner := gc.NewRunner(gc.Options{Store: store.Store(), Client: ipam.New(store.Store(), ipam.Options{}), Clock: clock, Facts: facts, Live: facts.Live()})
 	Expect(runner.Once(ctx, func(d time.Duration) { clock.SetTime(clock.Now().Add(d)) })).To(Succeed())

@@ -5,7 +5,8 @@ package owner
 // Reason explains a verdict of gc.Classify. The texts never change, because reports and scripts rely on them.
 type Reason string
 
-// The reasons. The last five come with a Candidate or a Leaked, the others with a Kept.
+// The reasons. The last five come with a Candidate or a Leaked, SiblingIsInUse comes with a Candidate, and
+// the others come with a Kept.
 const (
 	Reserved         Reason = "Reserved"    // the host reserves the address (Windows) and releases it with the block
 	Unreadable       Reason = "Unreadable"  // the record cannot be read
