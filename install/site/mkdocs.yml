@@ -54,7 +54,6 @@ nav:
       - permissions.md
       - metrics.md
       - alerts.md
-      - source-builds.md
   - Design:
       - design/README.md
       - design/code-map.md

@@ -126,10 +126,10 @@ func (p *planner) planFlannelEnd() {
 	case !p.hasSharedPools:
 		p.addEndStep("remove the record of the migration", nil)
 		p.Note("each node has a pool of its own; add a pool with vxlanMode for nodes that join later (docs/migrate.md#flannel)")
-	case lacksNodeSubnets: // an older version has begun the migration
+	case lacksNodeSubnets: // Only the cluster's settings keep each node to its subnet.
 		p.addEndStep("remove the record of the migration, and set autoAllocateBlocks: true, maxBlocksPerHost: 1",
 			map[string]any{"strictAffinity": true, "autoAllocateBlocks": true, "maxBlocksPerHost": int64(1)})
-		p.Note("strictAffinity and maxBlocksPerHost stay set for all pools; docs/source-builds.md says how to replace them with nodeSubnets")
+		p.Note("strictAffinity and maxBlocksPerHost stay set for all pools; you can replace them with nodeSubnets (docs/migrate.md#replace-strictaffinity-with-nodesubnets)")
 	default:
 		restored := maps.Clone(p.record.Before)
 		maps.DeleteFunc(restored, func(field string, _ any) bool { return field != "strictAffinity" && field != "autoAllocateBlocks" })
