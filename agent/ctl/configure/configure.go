@@ -223,7 +223,7 @@ migration. With --strict-affinity a VM cannot take its addresses to another node
 (docs/kubevirt.md).
 
 What the settings mean, and which go together, is in docs/resources.md.
-"allod-agent show --configuration" prints the present values.`,
+"allod-agent show configuration" prints the present values.`,
 		Example: `  allod-agent configure --ip-cooldown 60s
   allod-agent configure --strict-affinity --max-blocks-per-host 4 --dry-run
   allod-agent configure --strict-affinity=false
@@ -265,7 +265,7 @@ What the settings mean, and which go together, is in docs/resources.md.
 			}
 		}
 		if len(given) == 0 {
-			return config.UsageError{Err: errors.New(`no setting is given; "allod-agent show --configuration" prints the current settings`)}
+			return config.UsageError{Err: errors.New(`no setting is given; "allod-agent show configuration" prints the current settings`)}
 		}
 		return runConfigure(cmd, ds, given, want, dryRun)
 	}

@@ -46,7 +46,7 @@ type evidence struct {
 }
 
 const (
-	noteOlderVersions    = "This is what the journal shows. It lacks whatever an older version of Allod did during a rollback."
+	noteFromJournal      = "This is what the journal shows."
 	noteNoRelease        = "The release is not in the journal. The host may have crashed, or the store was replaced."
 	noteNoReleaseOnNodes = `The release is not in a node's journal. Probably the collector or "allod-agent release" released the IP. ` +
 		"The collector logs its releases: kubectl logs -n kube-system -l app.kubernetes.io/component=gc --tail=-1"
@@ -90,7 +90,7 @@ func (ev evidence) answerAt(line timeline, at time.Time) Answer {
 	if len(a.Notes) > 0 {
 		return a
 	}
-	a.Result, a.Notes = Nobody, []string{noteOlderVersions}
+	a.Result, a.Notes = Nobody, []string{noteFromJournal}
 	if ev.isCluster {
 		a.Notes = append(a.Notes, "All current nodes were asked. The journals of deleted nodes are not included.")
 	}

@@ -20,7 +20,7 @@ import (
 // fate says what "release --stopped" does with an allocated address.
 type fate struct {
 	gc.Leak
-	row    view.AddressRow // as "show --addresses" has it
+	row    view.AddressRow // as "show addresses" has it
 	result string          // one of the three below
 	why    string          // "" for an address to release
 }

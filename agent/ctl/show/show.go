@@ -67,7 +67,7 @@ type showOptions struct {
 
 	// parse sets the remaining fields.
 	subject string
-	// isFlagForm is true if no argument names the subject. This older form ignores the namespace of the context,
+	// isFlagForm is true if no argument names the subject. This form ignores the namespace of the context,
 	// and takes an unknown node for one without addresses.
 	isFlagForm bool
 	names      []string     // the arguments after the subject
@@ -94,7 +94,7 @@ show never changes anything.
 
 Like kubectl, "show addresses" and "show borrowed" list the namespace of the current
 context. With -A, --pool, --node or an IP address they list all namespaces, unless -n names
-one. The older flags, such as --addresses, list all namespaces.
+one. The flags --addresses and --borrowed list all namespaces.
 
 -o wide adds columns, such as the state of a VM or a sticky address, and never shortens a
 value. -o csv has these columns for a spreadsheet. -o netbox is CSV for the bulk import of
@@ -238,7 +238,7 @@ func (o *showOptions) parse(cmd *cobra.Command, args []string) error {
 func (o *showOptions) checkFilters() error {
 	listsAddresses := (o.subject == subjectAddresses || o.subject == subjectBorrowed) && o.ip == ""
 	hasNodes := listsAddresses || o.subject == subjectTunnels || (o.subject == subjectBlocks && !o.isFlagForm)
-	// As in kubectl, a namespace is no error for objects without one. The older forms refuse it.
+	// As in kubectl, a namespace is no error for objects without one. The flag form refuses it.
 	ignoresNamespace := !o.isFlagForm && o.subject != subjectTunnels && !listsAddresses && o.ip == ""
 	hasPools := o.subject != subjectTunnels && o.subject != subjectConfiguration
 	switch {
