@@ -55,8 +55,8 @@ type file struct {
 // The values for ifUnknown of isEdited.
 const assumeEdited, assumeUnedited = true, false
 
-// isEdited reports whether somebody has changed f since its installation. An old version of Allod
-// recorded no digests. For its files the result is ifUnknown.
+// isEdited reports whether somebody has changed f since its installation. If the record has no digest
+// of f, the result is ifUnknown.
 func (s state) isEdited(f file, ifUnknown bool) bool {
 	wrote, known := s.wrote[f.name]
 	switch {
@@ -200,7 +200,7 @@ type record struct {
 
 // recoverRecord returns the record that a reboot has deleted. If Allod is not installed, the result has no Files.
 func recoverRecord(h Host) (record, error) {
-	// The uninstall of an older version leaves the copy behind.
+	// A copy without the agent is left over from an uninstallation.
 	if isInstalled, err := exists(h.Path(Agent)); !isInstalled {
 		return record{Wrote: map[string][]string{}}, err
 	}
@@ -208,7 +208,7 @@ func recoverRecord(h Host) (record, error) {
 	if err != nil || r.Files != nil {
 		return r, err
 	}
-	// An older version wrote no copy, but this file shows that it has installed the binaries.
+	// Without a copy, this file shows that Allod has installed the binaries.
 	hasPaths, err := exists(h.Path(hostpaths.File))
 	if hasPaths {
 		r.Files = []string{Agent, Plugin}

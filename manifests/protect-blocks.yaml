@@ -33,7 +33,7 @@ spec:
     expression: dyn(oldObject).?spec.?slots.orValue([]).all(line, line.matches('^[0-9]+ cooling ') || line.contains(' type=windowsReserved') || line.contains(' type=foreign '))
   - name: isAllowed
     expression: dyn(oldObject).metadata.?annotations[?'ipam.allod.io/allow-deletion'].orValue('') == 'true'
-  # The rollback to whereabouts, also that of older versions, deletes each block at the version that it has copied.
+  # The rollback to whereabouts deletes each block at the version that it has copied.
   # kubectl sends no such precondition. A pool that it shares with converted Services can have their name.
   - name: isRollback
     expression: >-

@@ -29,8 +29,8 @@ type Underlay struct {
 	Public, Internal Pair
 	// Path is the narrowest path to another node.
 	Path Path
-	// FollowsPath says that Path limits the MTU, and not NIC. It is false on a node whose tunnel is older than this
-	// rule, because an upgrade must not change the MTU.
+	// FollowsPath says that Path limits the MTU, and not NIC. It is false on a node whose TunnelEndpoint lacks
+	// [FollowsPathAnnotation], because an upgrade must not change the MTU.
 	FollowsPath bool
 }
 

@@ -84,10 +84,9 @@ func (r *run) readPeers(ctx context.Context, cfg *rest.Config, reader *kube.Read
 
 // choosePodMTU returns the MTU with which the packets of pods fit into every tunnel, or 0 if it is not known.
 //
-// The MTU follows the narrowest path to another node. Earlier versions followed the interface with the
-// node's address, and an upgrade must not change the MTU. A node therefore keeps an installed MTU that
-// matches the earlier rule, until its TunnelEndpoint has [tunnel.FollowsPathAnnotation] or the operator
-// chooses its underlay address.
+// The MTU follows the narrowest path to another node. But an installed MTU may follow the interface with the
+// node's address, and an upgrade must not change it. The node keeps such an MTU until its TunnelEndpoint has
+// [tunnel.FollowsPathAnnotation], or the operator chooses its underlay address.
 func (r *run) choosePodMTU() (int, error) {
 	if !r.isMTUDerived() {
 		return r.settings.MTU, nil
@@ -101,8 +100,8 @@ func (r *run) choosePodMTU() (int, error) {
 		node.InternalIPs = r.settings.NodeAddresses
 	}
 	underlay, errPath := r.findUnderlay(node, r.settings.Underlay, r.mtuFacts.peers)
-	earlierMTU, errEarlier := r.findInterfaceMTU()
-	if err := cmp.Or(errPath, errEarlier); err != nil {
+	interfaceMTU, errInterface := r.findInterfaceMTU()
+	if err := cmp.Or(errPath, errInterface); err != nil {
 		return 0, fmt.Errorf("MTU of pods: %w; set ALLOD_MTU (--mtu)", err)
 	}
 	if !underlay.Addrs.First().IsValid() {
@@ -111,11 +110,11 @@ func (r *run) choosePodMTU() (int, error) {
 	underlay.FollowsPath = true
 	mtu, bottleneck := r.raiseMTUForIPv6(underlay.PodMTU()), underlay.Bottleneck()
 
-	hasEarlierMTU := isInstalled && installed == earlierMTU
+	followsInterface := isInstalled && installed == interfaceMTU
 	hasOptedIn := r.mtuFacts.followsPath || r.isUnderlayChosen()
-	isOfEarlierVersion := hasEarlierMTU && !hasOptedIn
+	keepsInstalled := followsInterface && !hasOptedIn
 	switch {
-	case isOfEarlierVersion && mtu < installed:
+	case keepsInstalled && mtu < installed:
 		r.options.Warn(`pods keep the MTU %d, but a tunnel through %s has room for only %d: run "kubectl annotate tunnelendpoints.ipam.allod.io %s %s=true", and install again`,
 			installed, bottleneck.NIC, mtu, r.settings.Node, tunnel.FollowsPathAnnotation)
 	case bottleneck.MTU == 0:
@@ -123,13 +122,13 @@ func (r *run) choosePodMTU() (int, error) {
 	case mtu > underlay.PodMTU():
 		r.options.Warn("pods need the MTU %d for IPv6, but a tunnel over %s may carry only %d: if you use a tunnel, raise the MTU of %[2]s", mtu, bottleneck.NIC, underlay.PodMTU())
 	}
-	if isOfEarlierVersion {
+	if keepsInstalled {
 		return installed, nil
 	}
 	return mtu, nil
 }
 
-// findInterfaceMTU returns the MTU that earlier versions gave pods. It followed the interface with the node's address.
+// findInterfaceMTU returns the MTU for pods that follows from the interface with the node's address.
 func (r *run) findInterfaceMTU() (int, error) {
 	if len(r.settings.NodeAddresses) == 0 {
 		return 0, nil

@@ -37,8 +37,8 @@ type deviceBackend struct {
 	facts   podrequest.Facts
 	// sandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
 	sandboxes func(context.Context) (map[string]sweep.Sandbox, error)
-	// queue has the releases that the store has not accepted. It has its own directory, because direct mode and older
-	// agents would take such an entry for the DEL of an unknown sandbox, and drop it.
+	// queue has the releases that the store has not accepted. It has its own directory, because direct mode
+	// would take such an entry for the DEL of an unknown sandbox, and drop it.
 	queue   *delqueue.Queue
 	answers answeredAddresses
 }

@@ -30,7 +30,7 @@ func (a *audit) checkLabels(b snapshot.Block, object subject.Subject) {
 		wanted[v1alpha1.LabelAddressSpace] = a.AddressSpace
 	}
 	stored := maps.Clone(b.Labels)
-	for _, labels := range []map[string]string{wanted, stored} { // older versions do not write the labels of VMs
+	for _, labels := range []map[string]string{wanted, stored} { // a stored block may lack the labels of VMs
 		maps.DeleteFunc(labels, func(key, _ string) bool { return strings.HasPrefix(key, v1alpha1.LabelVMPrefix) })
 	}
 	var diff []string

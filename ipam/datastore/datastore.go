@@ -84,7 +84,7 @@ type Query struct {
 	Space []block.Space // blocks: any of these labels
 	Empty bool          // blocks: only with the label for empty blocks
 	// Sticky selects the blocks that have an address with this block.Slot.StickyHandle or block.Owner.VMKey.
-	// It may select more: an older version leaves the label when it releases the address.
+	// It may select more: a stored block may still have the label of a released address.
 	Sticky block.HandleID
 	// MayBeStale allows an answer from a cache that lags. Never conclude from such an answer
 	// that an object does not exist (INV-10). Its entries are safe for a compare-and-swap.

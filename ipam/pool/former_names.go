@@ -33,7 +33,7 @@ func FindMeant(pools []Pool, want string) []Pool {
 	return successors
 }
 
-// listFormerNames returns FormerNames. 04ad5e65 has stored none, but the name of a part that it has split off ends in its number.
+// listFormerNames returns FormerNames. A stored part of a split pool may have none, but its name ends in its number.
 func (p Pool) listFormerNames() []string {
 	if len(p.FormerNames) > 0 || p.Succeeds == "" {
 		return p.FormerNames

@@ -120,7 +120,7 @@ func ValidateAddressSpace(field, name string) error {
 
 // validateAddressSpace checks the rules for a pool in an address space. Its addresses exist several times,
 // so nodes can neither route them nor give them to pods that did not ask for the space. The mode has no
-// default, because an older version, which ignores the space, must see Manual too.
+// default, so that the stored spec always says Manual.
 func (s Spec) validateAddressSpace() []error {
 	if s.AddressSpace == "" {
 		return nil

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package reserve maintains IPReservations for the addresses of nodes and Services that lie in pools. These are
-// ordinary reservations, so direct mode and older versions obey them, and no node has to watch all Nodes.
+// ordinary reservations, so direct mode obeys them, and no node has to watch all Nodes.
 // The package never changes a reservation with another name.
 package reserve
 

@@ -318,7 +318,8 @@ func (f Facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 	}
 }
 
-// addBroadcastUsers warns of pods that have the broadcast address of their pool. Older versions assigned it.
+// addBroadcastUsers warns of pods that have the broadcast address of their pool. No ADD assigns it, but a stored
+// record may have it.
 func (f Facts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
 	finder := snapshot.NewFinder(s)
 	for _, candidate := range s.Pools {

@@ -20,7 +20,7 @@ type SandboxError struct {
 	Message string
 	// Network is the network on which Multus has failed, or "". Cause is the error of its plugin, or else Message.
 	Network, Cause string
-	// Refusal is zero unless the error is Allod's, and of a version that names its cause.
+	// Refusal is zero unless the error is Allod's, and has a tag with its cause.
 	Refusal refusal.Cause
 }
 
@@ -66,7 +66,7 @@ func ParseSandboxError(message string) SandboxError {
 	return e
 }
 
-// IsAbout reports whether the error names an address or a pool. That of an older agent has only its words.
+// IsAbout reports whether the error names an address or a pool. An error without a tag has only its words.
 func (e SandboxError) IsAbout(subject string) bool {
 	if e.Refusal.Code != "" {
 		return slices.Contains(e.Refusal.Subjects, subject)

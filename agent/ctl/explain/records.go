@@ -288,7 +288,7 @@ func readPoolRecords(ctx context.Context, part *store.Part, k *poolCase) error {
 }
 
 // readVMRecords adds the addresses of a VM and of its launchers, with the affinities of their blocks, and sets v.s.
-// It searches all blocks, because older versions write no label for a VM, and no label names its launchers.
+// It searches all blocks, because a stored block may lack the label of a VM, and no label names its launchers.
 func readVMRecords(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCase) error {
 	// As in readPodRecords, the caller reads the instance again, and reports a failure then.
 	_, v.vmi, _ = readVM(ctx, c, v.VMName)

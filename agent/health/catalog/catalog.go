@@ -20,7 +20,7 @@ type Cause struct {
 
 // MachineCheck is a cause that an agent finds on its machine.
 type MachineCheck struct {
-	// Condition is in the NodeReport only while it is False, because older commands take any that is not True for a problem.
+	// Condition is in the NodeReport only while it is False, because the commands take any that is not True for a problem.
 	Condition string
 	Part      string // of status; "" if it reads the details from other fields
 	Cause

@@ -57,8 +57,8 @@ func (s *survey) canSharePools() bool {
 // address that the old allocator still gives out. It has the CIDR of the old range (case X8).
 //
 // If host-local hands out only a part of the subnet, that part is a range of the pool. The range is Automatic, so it
-// also serves a network that an older version has rewritten to name only the pool. If an older version has made the
-// pool, it has a reservation instead. An existing pool keeps its CIDR and its ranges, which the operator may have edited.
+// also serves a rewritten network that names only the pool. A stored pool may have a reservation instead of the
+// range. An existing pool keeps its CIDR and its ranges, which the operator may have edited.
 func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 	spec := pool.Spec{
 		CIDR: r.Subnet, BlockSize: onnode.BlockSize(r.Subnet), Gateway: pool.Gateway{Addr: r.Gateway}, AssignmentMode: pool.Manual,
@@ -107,7 +107,7 @@ type missingObjects struct {
 	pools       []pool.Pool
 	features    []pool.Feature // of the pools that do not exist yet
 	terminating []string       // pools whose deletion an interrupted rollback has begun
-	// leftovers are the reservations that an older version has written for pools that do not exist yet.
+	// leftovers are the reservations that an interrupted migration has written for pools that do not exist yet.
 	leftovers []string
 }
 

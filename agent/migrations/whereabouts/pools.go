@@ -34,8 +34,7 @@ func (r *addrRange) wantedPool(disabled bool) pool.Pool {
 
 // planSpec returns the spec of the pool for r. A pool that has served keeps its spec, because the operator may have
 // changed it. Once whereabouts is being closed, a pool also keeps its ranges, because rewritten networks name them.
-// It then only gets further ranges for new networks. If it has no ranges, as after a move of an older version, it
-// gets none.
+// It then only gets further ranges for new networks. If it has no ranges, it gets none.
 func (r *addrRange) planSpec() pool.Spec {
 	spec := pool.Spec{CIDR: r.cidr, AddressSpace: r.space, AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload}}
 	if r.pool != nil {

@@ -39,8 +39,8 @@ type Entry struct {
 	Addresses []Address `json:"addresses"`
 	GuestIPs  []GuestIP `json:"leases,omitempty"`
 	Wiring    Wiring    `json:"wiring,omitzero"` // zero if the entry comes from records
-	Role      Role      `json:"role,omitempty"`  // "" if an older version has written the entry
-	// Netns is unknown if the entry comes from records, or from an older version, and once the plugin has deleted the interface.
+	Role      Role      `json:"role,omitempty"`  // a stored entry may have none
+	// Netns is unknown if the entry comes from records or was stored without it, and once the plugin has deleted the interface.
 	Netns agentapi.Netns `json:"netns,omitzero"`
 	// Routers are the gateways of the interface's routes.
 	Routers []netip.Addr `json:"routers,omitempty"`
@@ -136,7 +136,7 @@ func (e Entry) WithGuestIPs(guestIPs []GuestIP) Entry {
 // Whether the sandbox has had a guest at all shows only later, in the pod's next ADD or in the instance.
 func (e Entry) asParted() Entry {
 	e.IsParted = true
-	mayBeSecondary := e.Role == "" && e.Wiring.Link != "" // older versions have kept a copy of such an entry
+	mayBeSecondary := e.Role == "" && e.Wiring.Link != "" // without a role, only the link suggests the network
 	if e.VM != "" && !e.IsGuess && (e.IsOnSecondaryNetwork() || mayBeSecondary) {
 		for _, a := range e.Addresses {
 			e.GuestIPs = append(slices.Clip(e.GuestIPs), GuestIP{Addr: a.Addr, Space: e.Space, Network: e.Network, Seq: a.Seq})

@@ -27,7 +27,7 @@ const (
 type entry struct {
 	Version int       `json:"version"`
 	Node    string    `json:"node,omitempty"`   // "": unknown, so the node with this disk
-	Stores  []string  `json:"stores,omitempty"` // see Queue.Stores; older versions wrote none
+	Stores  []string  `json:"stores,omitempty"` // see Queue.Stores; if there are none, see possibleStores
 	Queued  time.Time `json:"queued"`
 	agentapi.DelRequest
 	Why    string `json:"why,omitempty"`    // for people

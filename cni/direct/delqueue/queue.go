@@ -41,7 +41,7 @@ type Queue struct {
 	// queue leaves the DELs of other stores alone.
 	Stores []string
 	// Holds, unless nil, reports whether the store has an address of an attachment. Drain asks it
-	// about DELs that an older version has queued for an unknown store, and Run about those that it has given up.
+	// about DELs whose entries name no store, and Run about those that it has given up.
 	Holds func(context.Context, agentapi.Attachment) (bool, error)
 
 	dir   string

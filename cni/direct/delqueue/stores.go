@@ -24,8 +24,8 @@ var errOtherStore = fmt.Errorf("the DEL is for another store: %w", fs.ErrNotExis
 
 // possibleStores returns the stores that may have the addresses of e, or nil if they are unknown.
 //
-// Older versions did not write the store into the entry, so it is inferred. Only the queue of a cluster
-// knew the node's name, and the error of an embedded store contains the store's path.
+// If the entry names no store, the store is inferred. Among such entries, only those of a cluster
+// have the node's name, and the error of an embedded store contains the store's path.
 func (e entry) possibleStores() []string {
 	if e.Stores != nil {
 		return e.Stores

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package rebuilt has the rules for a record that no ADD has written. Allod makes such a record from the report of a
-// running pod when a pool becomes active. Older versions also made them after a loss.
+// running pod when a pool becomes active. A stored one may also stand in for a lost record.
 //
 // A rebuilt record is a guess. The report may be that of an earlier sandbox. It names neither the sandbox nor the
 // address space, and at best suggests the name of the network. The record keeps the handle of its pod until an ADD

@@ -12,8 +12,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// The journal of a host has a refused ADD only as the text of its error, also from released versions. So the sentence
-// that calls a pool full is written and read here.
+// The journal of a host has a refused ADD only as the text of its error. So the sentence that calls a pool full is
+// stored data, and is written and read here.
 
 // DescribePart names a pool, or those of its ranges that serve a request.
 func DescribePart(poolName, ranges string) string {

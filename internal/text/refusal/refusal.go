@@ -44,8 +44,8 @@ func (c Cause) Tag() string {
 	return tagStart + strings.Join(append([]string{string(c.Code)}, c.Subjects...), " ") + "]"
 }
 
-// Cut returns the cause in the text of an error, and the text without its tag. The cause is zero for the error of another
-// program or an older version. The text can quote the pod's author, so only the last tag counts.
+// Cut returns the cause in the text of an error, and the text without its tag. The cause is zero for an error without a tag,
+// such as that of another program. The text can quote the pod's author, so only the last tag counts.
 func Cut(text string) (_ Cause, rest string) {
 	i := strings.LastIndex(text, tagStart)
 	if i < 0 {

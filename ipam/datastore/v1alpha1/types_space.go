@@ -4,8 +4,8 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// The records of an address space have kinds of their own. Older versions list all blocks and affinities,
-// and would take those of a space for the default space's, or stop at their names.
+// The records of an address space have kinds of their own. So a list of the ordinary blocks or
+// affinities has only those of the default space.
 //
 // The rules of a CRD cannot read labels, so manifests/rbac/fence.yaml ties the name to LabelAddressSpace.
 

@@ -28,7 +28,7 @@ func BookReported(ctx context.Context, homes home.Homes, v *records.View, bookin
 	})
 }
 
-// reportDelay is the time for which an owner may go on reporting an address that it has released. An older release may
+// reportDelay is the time for which an owner may go on reporting an address that it has released. A release before that may
 // come from a backup, and the owner may have the address again.
 const reportDelay = time.Minute
 

@@ -27,9 +27,7 @@ const (
 // PoolFinalizer keeps a deleted pool in the store while blocks of the pool exist.
 const PoolFinalizer = Group + "/pool"
 
-// SpacePoolFinalizer is the finalizer of a pool in an address space. Older versions do not know it. So their
-// collector, which cannot see the pool's blocks, does not remove it, and their agents take the pool for
-// inactive.
+// SpacePoolFinalizer is the finalizer of a pool in an address space.
 const SpacePoolFinalizer = Group + "/address-space-pool"
 
 // FinalizerOf returns the finalizer of the pools in an address space.

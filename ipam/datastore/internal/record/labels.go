@@ -20,14 +20,13 @@ const (
 	LabelSpace = Group + "/space"
 	LabelEmpty = Group + "/empty"
 	LabelOwner = Group + "/owner"
-	// LabelAddressSpace has the address space of a record. LabelSpace is older, and is about free addresses.
+	// LabelAddressSpace has the address space of a record. LabelSpace, in contrast, is about free addresses.
 	LabelAddressSpace = Group + "/address-space"
 
 	nodePrefix = "node." + Group + "/"
 	podPrefix  = "pod." + Group + "/"
 
-	// VMPrefix begins the labels of VMs. They have a prefix of their own, because version 186699b removes
-	// and reports a label of a pod that it does not expect.
+	// VMPrefix begins the labels of VMs.
 	VMPrefix = "vm." + Group + "/"
 
 	// annotationPool has the name of the pool if the name is no legal label.

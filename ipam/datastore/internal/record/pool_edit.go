@@ -65,7 +65,7 @@ func parseEdits(p *pool.Pool, status PoolStatus) {
 	i := slices.IndexFunc(status.Conditions, func(c Condition) bool { return c.Type == ConditionEditPending })
 	replacesRefusedEdit := i >= 0 && p.Generation != p.Status.ObservedGeneration // so that taking it back stops no ADD
 	inEffect := active
-	if status.ActiveGeneration != p.Status.ObservedGeneration { // An older collector activates a new gateway without recording it.
+	if status.ActiveGeneration != p.Status.ObservedGeneration { // The status may be for a new gateway that activeSpec lacks.
 		inEffect.Gateway = p.Spec.Gateway
 	}
 	if admission.IsEdit(inEffect, p.Spec) || replacesRefusedEdit {

@@ -10,9 +10,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// An older version ignores the fields of a spec that it does not know, and would hand out the whole CIDR of
-// a pool with ranges. In an embedded store such a pool therefore names its features behind its CIDR. An
-// older version cannot parse that, so it refuses the store, and its error shows this text.
+// A program ignores the fields of a spec that it does not know, and could then hand out addresses that they
+// exclude. In an embedded store a pool therefore names its features behind its CIDR, after this text.
 const featureMark = " needs a newer Allod, with the features "
 
 // Marked returns the form of o for an embedded store.
