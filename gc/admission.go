@@ -18,8 +18,8 @@ import (
 const admissionRecheck = 10 * time.Minute
 
 // admissionHints limits the admissions that may change nothing, because each of them lists all blocks. The State
-// does not know the features of the agents, nor whether the CRD can store the active spec of a pool. So a pool that
-// waits for either causes one admission after each hint that the result may be another.
+// does not know whether the CRD can store the active spec of a pool. So a pool that lacks it causes one admission
+// after each hint that the result may be another.
 type admissionHints struct {
 	count int       // all hints so far
 	tried int       // the count at the pass before the last successful admission
@@ -28,16 +28,6 @@ type admissionHints struct {
 	isUrgent bool
 	// narrowing are the CIDRs of the pools whose edit waited for blocks at the last pass.
 	narrowing []netip.Prefix
-	// hasNewFeatures says that a pool waited for the agents at the last pass, or was about to.
-	hasNewFeatures bool
-}
-
-// noteAgents notes that the agents, the nodes or the nodes with blocks have changed.
-func (h *admissionHints) noteAgents() {
-	if h.hasNewFeatures {
-		h.count++
-		h.isUrgent = true
-	}
 }
 
 // noteUnused notes that a block has no address any more, or that a block or an affinity was deleted.
@@ -48,7 +38,7 @@ func (h *admissionHints) noteUnused(cidr netip.Prefix) {
 // planAdmission decides whether the Plan calls ipam.Client.ReconcilePools.
 func (p *pass) planAdmission() {
 	hints := &p.state.hints
-	hints.isUrgent, hints.narrowing, hints.hasNewFeatures = false, nil, false
+	hints.isUrgent, hints.narrowing = false, nil
 	if p.now.Sub(hints.timed) >= admissionRecheck {
 		hints.count++
 		hints.timed = p.now
@@ -56,7 +46,6 @@ func (p *pass) planAdmission() {
 	p.plan.Admit, p.plan.hints = p.state.Unadmitted(), hints.count
 	for _, q := range p.pools {
 		hints.isUrgent = hints.isUrgent || q.Deleting // Its last owner may go at any time, and its blocks then need several passes.
-		hints.hasNewFeatures = hints.hasNewFeatures || len(q.NewFeatures()) > 0
 		if q.Edit != nil && q.Edit.Reason == pool.ReasonAddressesInUse {
 			hints.narrowing = append(hints.narrowing, q.Spec.CIDR)
 			p.planNarrowing(q)
@@ -91,7 +80,7 @@ func holdsUp(h packedSlot) bool { return admission.HoldsUp(h.slot()) }
 // Unadmitted reports whether admission has something to store: another decision of [pool.Decide], the guard of a
 // pool's ranges, or a pool's active spec. It is cheap enough to call after each change of a pool.
 //
-// A pool that waits for the agents, or whose active spec an older CRD drops, counts only until the next admission has
+// A pool whose active spec an older CRD drops counts only until the next admission has
 // succeeded. It counts again after a change that may have removed the obstacle.
 func (s *State) Unadmitted() bool {
 	pools := slices.Collect(maps.Values(s.pools.Items))
@@ -99,7 +88,6 @@ func (s *State) Unadmitted() bool {
 	evidence := pool.Evidence{
 		Ranges:        make([]pool.Range, 0, len(s.blocks.Items)+len(s.affinities.Items)),
 		IsAllocated:   func(a netip.Addr) bool { h := s.heldAt(a, pools); return h != nil && holdsUp(*h) },
-		Lacking:       map[pool.Feature][]string{},
 		ExplainSpread: s.explainSpread,
 	}
 	for cidr, r := range s.blocks.Items {
@@ -108,20 +96,16 @@ func (s *State) Unadmitted() bool {
 	for k, a := range s.affinities.Items {
 		evidence.Ranges = append(evidence.Ranges, pool.Range{Pool: a.Pool, CIDR: k.CIDR})
 	}
-	// Assume that every new feature must wait. A pool whose status does not say so yet then needs an admission.
-	for _, feature := range pool.KnownFeatures() {
-		evidence.Lacking[feature] = []string{unknownNode}
-	}
 	for i, want := range pool.Decide(pools, evidence) {
 		stored := pools[i]
 		// The guard of a pool in an address space is in the default space and depends on its pools. The State lacks both.
 		isInSpace := stored.Spec.AddressSpace != ""
 		_, isGuardWrong := pool.PlanGuard(stored, want, reservations, nil)
-		if (isGuardWrong && !isInSpace) || !withoutWaitingNodes(stored).HasSameDecision(withoutWaitingNodes(want)) {
+		if (isGuardWrong && !isInSpace) || !stored.HasSameDecision(want) {
 			return true
 		}
 		isUnrecorded := want.IsSpecRecorded && !stored.IsSpecRecorded
-		if s.hints.count != s.hints.tried && (isUnrecorded || isInSpace || IsWaitingForAgents(stored)) {
+		if s.hints.count != s.hints.tried && (isUnrecorded || isInSpace) {
 			return true
 		}
 	}
@@ -142,22 +126,4 @@ func (s *State) explainSpread(of netip.Prefix) string {
 		blocks[cidr] = summary
 	}
 	return blocks.ExplainSpread(of)
-}
-
-// IsWaitingForAgents reports whether p, or its edit, is held back until all agents report its features.
-func IsWaitingForAgents(p pool.Pool) bool {
-	return p.Status.Reason == pool.ReasonWaitingForAgents || (p.Edit != nil && p.Edit.Reason == pool.ReasonWaitingForAgents)
-}
-
-// withoutWaitingNodes returns p without the messages that name the nodes for which it waits.
-func withoutWaitingNodes(p pool.Pool) pool.Pool {
-	if p.Status.Reason == pool.ReasonWaitingForAgents {
-		p.Status.Message = ""
-	}
-	if p.Edit != nil && p.Edit.Reason == pool.ReasonWaitingForAgents {
-		edit := *p.Edit
-		edit.Message = ""
-		p.Edit = &edit
-	}
-	return p
 }

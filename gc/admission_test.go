@@ -18,16 +18,13 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // editedCluster has a running collector and the active pool "v4", 10.0.0.0/28 with two blocks.
 type editedCluster struct {
 	*reportingCluster
-	agentsChanged wake.Signal
-	hasOldAgent   atomic.Bool
-	hasOldCRD     atomic.Bool  // it drops the active spec
-	admissions    atomic.Int64 // each lists all blocks
+	hasOldCRD  atomic.Bool  // it drops the active spec
+	admissions atomic.Int64 // each lists all blocks
 }
 
 // countedPools counts the strict lists, with which admission begins.
@@ -47,7 +44,7 @@ func testEdits(t *testing.T, hasOldCRD bool, test func(c *editedCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		mem := memstore.New(memstore.Options{AdmitLater: true})
-		c := &editedCluster{reportingCluster: &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]owner.Holder{}}, agentsChanged: wake.New()}
+		c := &editedCluster{reportingCluster: &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]owner.Holder{}}}
 		c.hasOldCRD.Store(hasOldCRD)
 		store := c.store
 		store.Pools = countedPools{store.Pools, &c.admissions}
@@ -55,13 +52,8 @@ func testEdits(t *testing.T, hasOldCRD bool, test func(c *editedCluster)) {
 			e.Value.IsSpecRecorded = e.Value.IsSpecRecorded && !c.hasOldCRD.Load()
 			return c.store.PoolStatus(ctx, e)
 		}
-		client := ipam.New(store, ipam.Options{InUse: c.inUse, NodesLacking: func(context.Context, pool.Feature) ([]string, error) {
-			if c.hasOldAgent.Load() {
-				return []string{"node-a"}, nil
-			}
-			return nil, nil
-		}})
-		r := NewRunner(Options{Store: store, Client: client, Facts: c, Live: livePods{c.reportingCluster}, InUse: c.inUse, AgentsChanged: c.agentsChanged})
+		client := ipam.New(store, ipam.Options{InUse: c.inUse})
+		r := NewRunner(Options{Store: store, Client: client, Facts: c, Live: livePods{c.reportingCluster}, InUse: c.inUse})
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -217,21 +209,14 @@ func TestWideningFollowsTheOverlappingPool(t *testing.T) {
 	})
 }
 
-func TestRangesWaitForAgentsAndKeepTheirGuard(t *testing.T) {
+func TestRangesKeepTheirGuard(t *testing.T) {
 	testEdits(t, false, func(c *editedCluster) {
 		c.run("node-a", "outside", netip.MustParseAddr("10.0.0.9"))
 		labelBefore := listAll(c.reportingCluster, c.store.Blocks)[0].Value.Space
-		c.hasOldAgent.Store(true)
-		if p := c.edit("10.0.0.0/28", firstAddresses); !IsWaitingForAgents(p) {
-			c.t.Fatalf("the edit is %+v; want it to wait", p.Edit)
+		if p := c.edit("10.0.0.0/28", firstAddresses); len(p.Spec.Ranges) != 1 {
+			c.t.Fatalf("the edit is %+v; want it in effect", p.Edit)
 		}
-		c.wantQuiet(rechecksPerHour)
-		c.hasOldAgent.Store(false)
-		c.agentsChanged.Notify()
 		after(minPassInterval + 2*changeDelay)
-		if p := c.getPool(); len(p.Spec.Ranges) != 1 {
-			c.t.Fatalf("after the upgrade of the agent the edit is %+v", p.Edit)
-		}
 		if label := listAll(c.reportingCluster, c.store.Blocks)[0].Value.Space; label == labelBefore {
 			c.t.Errorf("the block outside the ranges still has the label %v", label)
 		}

@@ -200,7 +200,7 @@ func (d usageDescs) collect(out chan<- prometheus.Metric, u pool.Usage, isRestUn
 var (
 	poolUsage       = newUsageDescs("ipam_ippool_", "pool", "ippool")
 	rangeUsage      = newUsageDescs("ipam_ippool_range_", "range", "ippool", "range")
-	poolEditPending = poolDesc("ipam_ippool_edit_pending", "1 if a change of cidr, ranges, gateway or nodeSubnets is not in effect yet, or a new pool waits for the agents.")
+	poolEditPending = poolDesc("ipam_ippool_edit_pending", "1 if a change of cidr, ranges, gateway or nodeSubnets is not in effect yet.")
 	poolServes      = poolDesc("ipam_ippool_allocatable", "1 if the pool allocates addresses, 0 if it is disabled, deleted or refused.")
 
 	nodeBlocks     = nodeDesc("ipam_blocks", "Blocks, by the node that has them.")
@@ -298,7 +298,7 @@ func collectPool(out chan<- prometheus.Metric, p PoolUse) {
 	}
 	for d, isTrue := range map[*prometheus.Desc]bool{
 		poolServes:      isActive,
-		poolEditPending: p.Pool.Edit != nil || IsWaitingForAgents(p.Pool),
+		poolEditPending: p.Pool.Edit != nil,
 	} {
 		v := 0.0
 		if isTrue && !p.Pool.Deleting {

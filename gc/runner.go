@@ -33,9 +33,6 @@ type Options struct {
 	Observer Observer
 	// Hurry, unless nil, makes the next pass come early, for example because a node is gone.
 	Hurry <-chan struct{}
-	// AgentsChanged, unless nil, receives a value when the answer of ipam.Options.NodesLacking may have changed.
-	// Without it a pool that waits for the agents is checked every ten minutes.
-	AgentsChanged <-chan struct{}
 	// DefaultPoolsChanged, unless nil, receives a value when the CIDRs of the default address space have changed.
 	// The guards of the pools of other spaces depend on them. Without it they are checked every ten minutes.
 	DefaultPoolsChanged <-chan struct{}
@@ -198,11 +195,6 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 			}
 		case <-r.Hurry:
 			next.fireEarly(minPassInterval)
-		case <-r.AgentsChanged:
-			s.hints.noteAgents()
-			if s.hints.isUrgent {
-				next.fireEarly(minPassInterval)
-			}
 		case <-r.DefaultPoolsChanged:
 			s.hints.count++
 			next.fireEarly(minPassInterval)

@@ -128,7 +128,6 @@ func (s *State) ApplyAffinity(c datastore.Change[datastore.AffinityKey, datastor
 		}
 		if e.Kind == watchmap.Deleted {
 			s.hints.noteUnused(e.Key.CIDR)
-			s.hints.noteAgents()
 		}
 	})
 }
@@ -157,11 +156,10 @@ func (s *State) notePool(e poolEvent) {
 	if hasNewSpec || before.UID != after.UID || before.Deleting != after.Deleting {
 		s.poolChanged = true
 	}
-	// An older version may have activated the pool, and the agents may have changed before it began to wait.
+	// Admission records the active spec of a pool whose status lacks it.
 	hasNewStatus := before.Status != after.Status || before.IsSpecRecorded
 	lacksActiveSpec := after.Status.HasActiveSpec() && !after.IsSpecRecorded
-	beginsToWait := IsWaitingForAgents(after) && !IsWaitingForAgents(before)
-	if (hasNewStatus && lacksActiveSpec) || beginsToWait {
+	if hasNewStatus && lacksActiveSpec {
 		s.hints.count++
 	}
 	// Reservations may have changed while no collector ran.

@@ -43,9 +43,6 @@ type Options struct {
 	// InUse, unless nil, makes ReconcilePools record the addresses in use in a pool before it
 	// activates the pool.
 	InUse InUseFunc
-	// NodesLacking, unless nil, returns the nodes whose agent does not report a feature. ReconcilePools lets no
-	// pool begin to use the feature while there is one.
-	NodesLacking func(context.Context, pool.Feature) ([]string, error)
 	// Changed, unless nil, is called for each address that the Client has allocated, released or given to
 	// another owner, after the store has confirmed the write. It gets the context of the request, and may be
 	// called concurrently. A write that ends with ErrUnknownOutcome is not reported.
@@ -100,7 +97,7 @@ func New(s datastore.Store, o Options) *Client {
 	store.Commits = commit.NewGroup(s.Blocks, store.Backoff, group)
 	return &Client{
 		store: store, homes: homes, guard: o.Guard,
-		pools: pooladmin.Admin{Homes: homes, InUse: o.InUse, NodesLacking: o.NodesLacking, NodeTypes: listNodeTypes()},
+		pools: pooladmin.Admin{Homes: homes, InUse: o.InUse, NodeTypes: listNodeTypes()},
 	}
 }
 

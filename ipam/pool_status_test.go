@@ -363,24 +363,18 @@ func TestNarrowingWaitsForItsBroadcastAddress(t *testing.T) {
 }
 
 // An older agent ignores ranges, and would give out the addresses of other machines. So a pool with ranges waits for
-// the reservation of the rest, and for all agents to know ranges (INV-1).
+// the reservation of the rest (INV-1).
 func TestPoolWithRangesWaitsForItsGuards(t *testing.T) {
-	lacking := func(err error, nodes ...string) Options {
-		return Options{NodesLacking: func(context.Context, pool.Feature) ([]string, error) { return nodes, err }}
-	}
 	for name, tt := range map[string]struct {
-		options             Options
 		isRefused, isActive bool
 	}{
-		"nothing is in the way":      {lacking(nil), false, true},
-		"an agent is older":          {lacking(nil, "node-b"), false, false},
-		"the versions are unknown":   {lacking(errMayNot), false, false},
-		"the reservation is refused": {lacking(nil), true, false},
+		"nothing is in the way":      {false, true},
+		"the reservation is refused": {true, false},
 	} {
 		w := newWorld(t)
 		w.admitLater()
 		w.pool("lan", "10.0.0.0/28", withRanges(30, rangeOf("pods", "10.0.0.4/30")))
-		err := w.reconcileRefusing("reservations", tt.options, func(string) bool { return tt.isRefused })
+		err := w.reconcileRefusing("reservations", Options{}, func(string) bool { return tt.isRefused })
 		if s, _ := w.statusOf("lan"); s.Allocatable != tt.isActive {
 			t.Errorf("%s: %v, and the pool is %+v", name, err, s)
 		}

@@ -23,7 +23,6 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/addresses/reserve"
-	"github.com/allod/allod/agent/collector/featuregate"
 	"github.com/allod/allod/agent/collector/loadbalancer"
 	"github.com/allod/allod/agent/collector/loadbalancer/kubeservices"
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
@@ -198,7 +197,6 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 		c.policies.wake()
 		c.reserver.wake()
 		c.janitor.wake()
-		c.spaces.noteAgents()
 	}
 	return c.buildAllocators(cfg, store, client, occupied)
 }
@@ -220,15 +218,8 @@ func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, cl
 		},
 		NamespaceLabels: func(_ context.Context, name string) map[string]string { return c.services.NamespaceLabels(name) },
 	}
-	gate := featuregate.Cluster{API: cfg, Affinities: store.Store().Affinities, Nodes: c.awaitNodes}
-	c.spaces.watchAgents = func(ctx context.Context, changed func()) {
-		if err := gate.Watch(ctx, c.log, changed); err != nil {
-			c.log.WarnContext(ctx, "the agents are not watched", "err", err)
-		}
-	}
 	options := ipam.Options{
 		Clock: store, Log: c.log, Retried: c.process.Retried, InUse: inUse.Find, Changed: serviceReporter{log: c.log}.logChange,
-		NodesLacking: gate.NodesLacking,
 	}
 	ipamClient := ipam.New(reserve.BeforeActivation(store.Store(), occupied.list), options)
 	c.balancer = loadbalancer.New(loadbalancer.Options{
@@ -256,12 +247,6 @@ func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, cl
 		return gc.NewRunner(o)
 	}
 	return nil
-}
-
-// awaitNodes returns the nodes, once they have been listed.
-func (c *Collector) awaitNodes(ctx context.Context) ([]kubefacts.Node, error) {
-	_, err := c.awaitFacts(ctx)
-	return c.facts.Nodes(), err
 }
 
 // awaitFacts waits for the first list of pods and nodes. It has a timeout, because the work that needs the facts

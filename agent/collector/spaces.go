@@ -30,13 +30,10 @@ type spaceRunners struct {
 	withBlocks func(ctx context.Context, node string) ([]string, error)
 	// newRunner returns the Runner of a space. It completes o, which has the Observer and the signals.
 	newRunner func(space string, o gc.Options) *gc.Runner
-	// watchAgents calls changed after each change of the agents' features, until ctx ends.
-	watchAgents func(ctx context.Context, changed func())
-	report      *reporter
+	report    *reporter
 
 	hasListedBlocks bool
 	defaultCIDRs    map[netip.Prefix]bool // of the pools of the default space, at the last reconcile
-	stopAgentWatch  func()                // nil while no pool waits for the agents
 
 	mu      sync.Mutex
 	running map[string]spaceRunner // only reconcile writes it
@@ -44,8 +41,8 @@ type spaceRunners struct {
 
 // spaceRunner controls the Runner of one space.
 type spaceRunner struct {
-	hurry, agentsChanged, defaultPoolsChanged wake.Signal
-	stop                                      func()
+	hurry, defaultPoolsChanged wake.Signal
+	stop                       func()
 }
 
 // spacesPause is short, because the first pool of a space is not active until its Runner has started.
@@ -57,7 +54,6 @@ func (s *spaceRunners) run(ctx context.Context) error {
 	for _, r := range s.running {
 		r.stop()
 	}
-	s.setAgentWatch(ctx, false)
 	return nil
 }
 
@@ -78,7 +74,6 @@ func (s *spaceRunners) reconcile(ctx context.Context) (done bool) {
 	}
 	s.startRunners(ctx, slices.Collect(maps.Keys(wanted)))
 	s.noteDefaultPools(pools)
-	s.setAgentWatch(ctx, slices.ContainsFunc(pools, gc.IsWaitingForAgents))
 	if s.hasListedBlocks {
 		return true
 	}
@@ -102,9 +97,9 @@ func (s *spaceRunners) startRunners(ctx context.Context, spaces []string) {
 		if _, isRunning := s.running[space]; isRunning {
 			continue
 		}
-		r := spaceRunner{hurry: wake.New(), agentsChanged: wake.New(), defaultPoolsChanged: wake.New()}
+		r := spaceRunner{hurry: wake.New(), defaultPoolsChanged: wake.New()}
 		runner := s.newRunner(space, gc.Options{
-			Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry, AgentsChanged: r.agentsChanged, DefaultPoolsChanged: r.defaultPoolsChanged,
+			Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry, DefaultPoolsChanged: r.defaultPoolsChanged,
 		})
 		r.stop = startUntilStopped(ctx, func(ctx context.Context) {
 			_ = runner.Run(ctx) // the only error is the end of ctx
@@ -140,33 +135,12 @@ func (s *spaceRunners) noteDefaultPools(pools []pool.Pool) {
 	}
 }
 
-// setAgentWatch starts or stops the watch of the agents. It runs only while a pool waits for them, because every
-// node writes its NodeReport.
-func (s *spaceRunners) setAgentWatch(ctx context.Context, isNeeded bool) {
-	switch isRunning := s.stopAgentWatch != nil; {
-	case isNeeded && !isRunning:
-		s.stopAgentWatch = startUntilStopped(ctx, func(ctx context.Context) { s.watchAgents(ctx, s.noteAgents) })
-	case !isNeeded && isRunning:
-		s.stopAgentWatch()
-		s.stopAgentWatch = nil
-	}
-}
-
 // hurry makes the next pass of each Runner come early. It does not block.
 func (s *spaceRunners) hurry() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range s.running {
 		r.hurry.Notify()
-	}
-}
-
-// noteAgents tells each Runner that the agents or the nodes have changed. It does not block.
-func (s *spaceRunners) noteAgents() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, r := range s.running {
-		r.agentsChanged.Notify()
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // Source is an allocator from which addresses move to Allod.
@@ -128,6 +127,4 @@ type Store interface {
 	Change(ctx context.Context, fn func(context.Context, *ipam.Client) error) error
 	// InSpace returns the Store whose Change works on another address space.
 	InSpace(name string) Store
-	// NodesLacking returns the nodes whose agent does not report a feature. An embedded store has none.
-	NodesLacking(ctx context.Context, feature pool.Feature) ([]string, error)
 }

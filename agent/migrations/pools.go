@@ -3,8 +3,6 @@
 package migrations
 
 import (
-	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -12,7 +10,6 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -74,26 +71,6 @@ func ListReferences(p pool.Pool, used *netipx.IPSet) (references []string) {
 		return []string{p.Name}
 	}
 	return references
-}
-
-// RefuseOldAgents adds an obstacle if the agents of some nodes lack one of the features of the planned pools. Such a
-// pool would not serve after the old allocator has been closed.
-func (p *Plan) RefuseOldAgents(ctx context.Context, store Store, features []pool.Feature) error {
-	for _, feature := range pool.KnownFeatures() {
-		if !slices.Contains(features, feature) {
-			continue
-		}
-		nodes, err := store.NodesLacking(ctx, feature)
-		if err != nil {
-			return fmt.Errorf("find the versions of the node agents: %w", err)
-		}
-		if len(nodes) > 0 {
-			p.Refuse("node "+listing.FirstFew(nodes), fmt.Sprintf("the node agent does not report the feature %s, which the new pools need", feature),
-				"upgrade or restart the agent (docs/upgrade.md)")
-			break
-		}
-	}
-	return nil
 }
 
 // IsInUse reports whether an address of p is allocated. No advice may then be to delete the pool.

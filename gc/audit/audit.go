@@ -162,12 +162,6 @@ func (a *audit) checkPools(occupied []pool.Occupied) {
 	for _, p := range pool.Admit(a.Pools, a.CIDRs()) {
 		admitted[p.Name] = p.Status
 	}
-	for _, p := range a.Pools { // The audit does not know the agents, so it trusts what admission says about them.
-		isWaiting := p.Status.Reason == pool.ReasonWaitingForAgents && p.Status.ObservedGeneration == p.Generation
-		if isWaiting && (admitted[p.Name].Allocatable || admitted[p.Name].Reason == pool.ReasonCIDROverlap) { // the latter in a rename
-			admitted[p.Name] = p.Status
-		}
-	}
 	standings := snapshot.Standings(a.Pools)
 	for _, p := range a.Pools {
 		a.checkPoolValid(p)

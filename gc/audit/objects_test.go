@@ -4,7 +4,6 @@ package audit
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 
@@ -141,16 +140,6 @@ func TestRenameIsNoSplit(t *testing.T) {
 	s.Pools[0].Deleting, s.Pools[1].Succeeds = true, s.Pools[0].UID
 	s.Pools = pool.Admit(s.Pools, nil)
 	if found := Objects(s, nil); len(found) > 0 {
-		t.Errorf("got %+v", found)
-	}
-}
-
-func TestRenameThatWaitsForAgentsHasNoOutdatedStatus(t *testing.T) {
-	s := withTwin(t)
-	s.Pools[0].Deleting = true
-	s.Pools = pool.Admit(s.Pools, nil)
-	s.Pools[1].Status.Reason = pool.ReasonWaitingForAgents
-	if found := Objects(s, nil); slices.ContainsFunc(found, func(f Finding) bool { return f.Code == PoolStatusOutdated }) {
 		t.Errorf("got %+v", found)
 	}
 }

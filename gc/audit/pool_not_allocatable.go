@@ -19,7 +19,7 @@ func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
 	cause, todo := steps.Cut(standing.Message)
 	found := a.add(PoolNotAllocatable, subject.Pool(p.Name), "%s: %s", standing.Status, cause)
 	found.Action = cmp.Or(todo, found.Action)
-	if standing.Status == pool.ReasonWaitingForAgents || standing.Status == snapshot.UnknownFeature {
+	if standing.Status == snapshot.UnknownFeature {
 		found.Action = "complete the upgrade of Allod: its agents, its collector and this program"
 	}
 }

@@ -23,7 +23,6 @@ var Statuses = []struct{ Status, Meaning string }{
 	{pool.ReasonCIDROverlap, "overlaps a pool that takes precedence"},
 	{pool.ReasonInvalid, "its spec is invalid"},
 	{pool.ReasonBlockSizeConflict, "has blocks of another size"},
-	{pool.ReasonWaitingForAgents, "uses a feature that the agents of some nodes lack"},
 	{UnknownFeature, "needs a newer version of Allod"},
 	{NotAdmitted, "new or changed, and not active yet"},
 }

@@ -23,8 +23,6 @@ type Edit struct {
 
 // Further reasons of a status or of an [Edit].
 const (
-	// ReasonWaitingForAgents means that the agent of some node does not report a feature of the spec.
-	ReasonWaitingForAgents = "WaitingForAgents"
 	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks, that a new gateway is in use, or
 	// that a node has addresses outside the one block that NodeSubnets would leave it.
 	ReasonAddressesInUse = "AddressesInUse"
@@ -239,29 +237,14 @@ type Evidence struct {
 	Ranges []Range // all blocks and affinities
 	// IsAllocated may be nil. It is asked only about the addresses of pools that have an edit, or have never been active.
 	IsAllocated func(netip.Addr) bool
-	// Lacking has the nodes whose agent does not report a feature. It is read only for pools with
-	// [Pool.NewFeatures].
-	Lacking map[Feature][]string
 	// ExplainSpread may be nil. It names the second blocks, and the borrowed and kept addresses in a CIDR, and returns
 	// "" if there are none. It is asked only about pools whose edit sets NodeSubnets.
 	ExplainSpread func(netip.Prefix) string
 }
 
-// NewFeatures returns the features of the written spec that are not in effect yet.
-func (p Pool) NewFeatures() []Feature {
-	features := p.Written().Features()
-	if p.Deleting {
-		return nil
-	}
-	if !p.IsSpecRecorded && p.Edit == nil && !hasGrantedRange(p.Status) {
-		return features
-	}
-	return slices.DeleteFunc(features, func(f Feature) bool { return slices.Contains(p.Spec.Features(), f) })
-}
-
 // Decide is the whole admission of a store in which it is a step of its own. It accepts or refuses each
-// [Edit], lets a waiting pool succeed a deleted one with the same CIDR, applies [Reconcile], and holds back new pools until all
-// agents know their features and their gateway is free. It returns the pools in the order given, and does not change its arguments.
+// [Edit], lets a waiting pool succeed a deleted one with the same CIDR, applies [Reconcile], and holds back new pools until
+// their gateway is free. It returns the pools in the order given, and does not change its arguments.
 func Decide(pools []Pool, ev Evidence) []Pool {
 	edited := slices.Clone(pools)
 	for i, p := range pools {
@@ -293,9 +276,6 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 
 // holdBackIfNew returns the status of p, which [Reconcile] has decided for the stored pool was.
 func holdBackIfNew(was, p Pool, ev Evidence) Status {
-	if why := explainWaiting(was.NewFeatures(), ev.Lacking); why != "" && was.Edit == nil && p.Status.HasActiveSpec() {
-		return Status{Finalizer: was.Status.Finalizer, Reason: ReasonWaitingForAgents, Message: why, ObservedGeneration: p.Generation}
-	}
 	// A split chooses another gateway for its part by itself.
 	if isNew := !was.Status.Finalizer && was.Succeeds == ""; isNew && p.Status.Allocatable {
 		if o := p.findGatewayObstacle(distinctCIDRs(ev.Ranges), ev.IsAllocated); o != (Obstacle{}) {
@@ -339,7 +319,7 @@ func decideEdit(p Pool, pools []Pool, ev Evidence) Pool {
 	p.Edit = &edit
 	knownToOlder := next
 	knownToOlder.NodeSubnets = p.Spec.NodeSubnets
-	if (obstacle.Reason == ReasonWaitingForAgents && !p.changesBlocks()) || reflect.DeepEqual(knownToOlder, p.Spec) {
+	if reflect.DeepEqual(knownToOlder, p.Spec) {
 		// An older agent reads the written spec, and uses the pool only if the status is for that generation.
 		// Its blocks are the same and the guard keeps it inside the ranges, so it may go on.
 		p.Generation = edit.Generation
@@ -363,9 +343,6 @@ func findEditObstacle(p Pool, pools []Pool, ev Evidence) Obstacle {
 		if why := ev.ExplainSpread(p.Spec.CIDR); why != "" {
 			return Obstacle{ReasonAddressesInUse, why}
 		}
-	}
-	if why := explainWaiting(p.NewFeatures(), ev.Lacking); why != "" {
-		return Obstacle{ReasonWaitingForAgents, why}
 	}
 	return Obstacle{}
 }

@@ -37,7 +37,6 @@ func TestDecideEdit(t *testing.T) {
 		}
 		return ev
 	}
-	oldAgent := Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}}
 	for _, c := range []struct {
 		name     string
 		pools    []Pool
@@ -45,7 +44,6 @@ func TestDecideEdit(t *testing.T) {
 		want     string // the reason why the edit waits, or "" if it is in effect
 	}{
 		{"widen", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, blocks("10.0.1.0/26"), ""},
-		{"widen beside an older agent", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, oldAgent, ""},
 		{"widen over a pool", []Pool{edited(lan, toCIDR("10.0.0.0/22")), neighbour}, Evidence{}, ReasonCIDROverlap},
 		{"widen over blocks of another size", []Pool{edited(lan, toCIDR("10.0.0.0/22"))}, blocks("10.0.3.0/28"), ReasonBlockSizeConflict},
 		{"widen, and move the gateway", []Pool{edited(routed, func(s *Spec) {
@@ -62,7 +60,6 @@ func TestDecideEdit(t *testing.T) {
 			Ranges: blocks("10.0.0.0/26").Ranges, IsAllocated: isAmong("10.0.0.1"),
 		}, ReasonAddressesInUse},
 		{"add ranges", []Pool{edited(lan, addRange)}, blocks("10.0.1.0/26"), ""},
-		{"add ranges beside an older agent", []Pool{edited(lan, addRange)}, oldAgent, ReasonWaitingForAgents},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			before, decided := c.pools[0], Decide(c.pools, c.evidence)
@@ -159,36 +156,34 @@ func TestWidenedPoolKeepsItsFormerNameAndEnds(t *testing.T) {
 	}
 }
 
-func TestFeaturesHoldBackOnlyTheirPool(t *testing.T) {
+func TestUnknownFeatureHoldsBackOnlyItsPool(t *testing.T) {
 	ranged := valid("ranged", "10.1.0.0/24", ranges(named("", "10.1.0.10")))
 	fromNewerVersion := valid("newer", "10.2.0.0/24", was(ReasonOK))
 	fromNewerVersion.Features = []Feature{"Later"}
 	pools := []Pool{valid("plain", "10.0.0.0/24"), ranged, fromNewerVersion}
 
-	pools = Decide(pools, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}})
-	if got := names(Select(pools, request()).Pools); !slices.Equal(got, []string{"plain"}) || pools[1].Status.Reason != ReasonWaitingForAgents {
-		t.Errorf("with an older agent %v serve, and the pool with ranges has %+v", got, pools[1].Status)
-	}
 	pools = Decide(pools, Evidence{})
-	pools = Decide(pools, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"joins-later"}}})
 	if got := names(Select(pools, request()).Pools); !slices.Equal(got, []string{"plain", "ranged"}) {
-		t.Errorf("after an older agent has joined, %v serve", got)
+		t.Errorf("%v serve", got)
 	}
 	if !pools[2].HasSameDecision(fromNewerVersion) || !slices.Equal(pools[2].Features, fromNewerVersion.Features) {
 		t.Errorf("the pool of a newer version was changed to %+v", pools[2])
 	}
 }
 
-func TestDisabledPoolWaitsForAgentsToo(t *testing.T) {
-	p := valid("ranged", "10.1.0.0/24", ranges(named("", "10.1.0.10")))
-	oldAgent := Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}}
-	for _, disabled := range []bool{true, false} {
-		p.Spec.Disabled = disabled
-		p.Generation++
-		p = Decide([]Pool{p}, oldAgent)[0]
-	}
-	if p.Status.Reason != ReasonWaitingForAgents {
-		t.Errorf("a pool that was created disabled has %+v after it is enabled", p.Status)
+// A stored status can have a reason that this version never writes.
+func TestPoolsThatWaitForAgentsAreActivated(t *testing.T) {
+	const reason = "WaitingForAgents"
+	own := named("", "10.0.0.10")
+	created := valid("created", "10.0.0.0/24", ranges(own))
+	created.Status = Status{Reason: reason, ObservedGeneration: created.Generation}
+	changed := edited(valid("changed", "10.0.0.0/24"), func(s *Spec) { s.Ranges = []AddressRange{own} })
+	changed.Edit.Reason, changed.Edit.Generation = reason, changed.Generation
+	for _, stored := range []Pool{created, changed} {
+		got := Decide([]Pool{stored}, Evidence{})[0]
+		if !got.Status.Allocatable || got.Edit != nil || len(got.Spec.Ranges) != 1 || stored.HasSameDecision(got) {
+			t.Errorf("got %+v, with the edit %+v", got, got.Edit)
+		}
 	}
 }
 
@@ -219,11 +214,8 @@ func TestPoolServesUntilItsFirstRangesTakeEffect(t *testing.T) {
 		s.Ranges[0].NamespaceSelector = "team=a"
 		s.Ranges[1].AllowedUses = []Use{UseLoadBalancer}
 	})
-	waiting := Decide([]Pool{undecided}, Evidence{Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}})[0]
 	accepted := Decide([]Pool{undecided}, Evidence{})[0]
 	for name, u := range map[string]Unassignable{
-		"while the edit waits":          NewUnassignable(waiting, []Reservation{waiting.Guard()}),
-		"for an older version":          NewUnassignable(valid("lan", "10.0.0.0/24"), []Reservation{waiting.Guard()}),
 		"between the guard and the end": NewUnassignable(undecided, []Reservation{accepted.Guard()}),
 	} {
 		if inside, outside := netip.MustParseAddr("10.0.0.10"), netip.MustParseAddr("10.0.0.20"); u.Contains(inside) || !u.Contains(outside) {

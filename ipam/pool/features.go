@@ -55,18 +55,6 @@ func (p Pool) CheckFeatures() error {
 	return nil
 }
 
-// explainWaiting returns why a spec with these features cannot take effect, or "". lacking has the nodes
-// whose agent does not report each feature.
-func explainWaiting(features []Feature, lacking map[Feature][]string) string {
-	for _, f := range features {
-		if nodes := lacking[f]; len(nodes) > 0 {
-			return fmt.Sprintf("the agents of these nodes do not report the feature %s: %s (%d in all); upgrade or restart them",
-				f, listNames(slices.Clone(nodes)), len(nodes))
-		}
-	}
-	return ""
-}
-
 const (
 	guardPrefix = "allod-ranges-"
 	// maxGuardCIDRs is the size of the largest reservation that the API server accepts.

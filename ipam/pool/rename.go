@@ -76,14 +76,10 @@ func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
 // to its pods, or open a LAN pool to them.
 func (s Spec) LacksMarkOf(old Spec) bool { return old.PodNetwork && !s.IsMadeForPodNetwork() }
 
-// explain returns the status of the waiting pool p with the obstacle in it. The reason stays that of [Admit], unless it
-// is the one that only admission can know.
+// explain returns the status of the waiting pool p with the obstacle in it. The reason stays that of [Admit].
 func (r rename) explain(p Pool) Status {
 	s := p.Status
 	s.Message = fmt.Sprintf("pool %s cannot take over from pool %s: %s", p.Name, r.of, r.obstacle.Message)
-	if r.obstacle.Reason == ReasonWaitingForAgents {
-		s.Reason = ReasonWaitingForAgents
-	}
 	return s
 }
 

@@ -36,7 +36,7 @@ func TestRename(t *testing.T) {
 		"both are for the pod network": {marked, marked, ReasonOK},
 		"only the old one is":          {marked, same, ReasonCIDROverlap},
 		"a gateway in use":             {same, withGateway("10.0.0.7"), ReasonCIDROverlap},
-		"a feature that nodes lack":    {same, withRanges, ReasonWaitingForAgents},
+		"its first ranges":             {same, withRanges, ReasonOK},
 		"an invalid spec":              {same, withGateway("10.9.0.1"), ReasonCIDROverlap},
 		"another block size":           {same, spec(func(s *Spec) { s.BlockSize = 27 }), ReasonCIDROverlap},
 		"a pool for Services":          {same, spec(func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} }), ReasonCIDROverlap},
@@ -48,7 +48,7 @@ func TestRename(t *testing.T) {
 		c.old(&old)
 		old.Spec = old.Spec.WithDefaults()
 		pools := []Pool{old, valid("office", "10.0.0.0/24", c.next)}
-		ev := Evidence{Ranges: []Range{blockOfLAN}, IsAllocated: isAmong("10.0.0.7"), Lacking: map[Feature][]string{FeatureRanges: {"node-a"}}}
+		ev := Evidence{Ranges: []Range{blockOfLAN}, IsAllocated: isAmong("10.0.0.7")}
 		takesOver := c.want == ReasonOK || c.want == ReasonDisabled
 		for round := range 2 {
 			pools = Decide(pools, ev)

@@ -72,8 +72,7 @@ spec:
         summary: 'Only {{ $value | humanizePercentage }} of range {{ $labels.range }} in IP pool {{ $labels.ippool }} is free'
         description: 'Add addresses to the range. To see who uses the pool: kubectl allod show addresses --pool {{ $labels.ippool }}'
         runbook_url: docs/alerts.md#allodrangealmostexhausted
-    # Either Allod has refused [an edit](docs/pools.md#widen-or-narrow-a-pool), or the pool waits for agents that are not
-    # upgraded yet.
+    # Usually Allod has refused [an edit](docs/pools.md#widen-or-narrow-a-pool).
     - alert: AllodPoolEditPending
       expr: max by (ippool) (max_over_time(ipam_ippool_edit_pending{job=~".*allod.*"}[5m])) == 1
       for: 30m

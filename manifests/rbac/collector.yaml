@@ -37,7 +37,7 @@ rules:
   verbs: [get, list, watch, create, update, delete]   # create: for Services, and for a VM whose IPAMHandle was deleted
 - apiGroups: [ipam.allod.io]
   resources: [nodereports]
-  verbs: [list, watch]                                # the agents' features, the stuck pods, and whether NetworkPolicies are enforced
+  verbs: [list, watch]                                # the stuck pods, and whether NetworkPolicies are enforced
 - apiGroups: [kubevirt.io]
   resources: [virtualmachines, virtualmachineinstances]
   verbs: [get, list, watch]                           # used only while a VM has an address

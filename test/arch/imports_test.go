@@ -308,7 +308,7 @@ func TestImportsCanFail(t *testing.T) {
 		{name: "a shared package imports a migration", pkg: "agent/installation/preflight", imports: module + "/agent/migrations", bad: true},
 		{name: "a check imports access to Kubernetes", pkg: "agent/health/webhooks", imports: module + "/agent/kube/apiclient"},
 		{name: "access to Kubernetes imports a check", pkg: "agent/kube", imports: module + "/agent/health/nodecheck", bad: true},
-		{name: "the node agent imports from the collector", pkg: "agent/node", imports: module + "/agent/collector/featuregate", bad: true},
+		{name: "the node agent imports from the collector", pkg: "agent/node", imports: module + "/agent/collector", bad: true},
 		{name: "a part nobody placed", pkg: "agent/helpers", imports: module + "/ipam", bad: true},
 		{name: "the command migrate imports one", pkg: "agent/ctl/migrate", imports: module + "/agent/migrations"},
 		{name: "the demonstration imports the agent", pkg: "test/demo", imports: module + "/agent/ctl", bad: true},

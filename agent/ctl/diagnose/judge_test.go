@@ -382,12 +382,12 @@ func TestJudge(t *testing.T) {
 			},
 			healthy: true, parts: "Pools=warning", findings: "RangeFull", words: []string{"Range shop of pool lan"},
 		},
-		"an edit waits for the agents": {
+		"an edit is refused": {
 			change: func(_ *testing.T, f *Facts) {
 				p := f.defaultPool()
-				p.Edit = &pool.Edit{Spec: p.Spec, Reason: pool.ReasonWaitingForAgents, Message: "node n2 is older"}
+				p.Edit = &pool.Edit{Spec: p.Spec, Reason: pool.ReasonCIDROverlap, Message: "it would overlap pool next"}
 			},
-			healthy: true, parts: "Pools=warning", findings: "PoolEditPending", words: []string{"node n2 is older"},
+			healthy: true, parts: "Pools=warning", findings: "PoolEditPending", words: []string{"it would overlap pool next"},
 		},
 		"a rollback of the CRDs has removed the ranges": {
 			change: func(_ *testing.T, f *Facts) {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/collector/featuregate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
@@ -16,7 +15,6 @@ import (
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // moveStore adapts a store.Store to migrations.Store.
@@ -101,15 +99,6 @@ func (m moveStore) Change(ctx context.Context, fn func(context.Context, *ipam.Cl
 
 // InSpace implements migrations.Store.
 func (m moveStore) InSpace(name string) migrations.Store { return moveStore{m.st.InSpace(name), m.p} }
-
-// NodesLacking implements migrations.Store.
-func (m moveStore) NodesLacking(ctx context.Context, feature pool.Feature) ([]string, error) {
-	c, ok := m.st.Cluster()
-	if !ok {
-		return nil, nil
-	}
-	return featuregate.Cluster{API: c.Config, Affinities: c.Records.Store().Affinities}.NodesLacking(ctx, feature)
-}
 
 // NewMoveStore returns st as the store of a migration.
 func NewMoveStore(st store.Store, p *output.Progress) migrations.Store { return moveStore{st, p} }

@@ -63,8 +63,7 @@ It warns if a pool with IPs in use loses its tunnel, its NAT or its use for pods
 contains addresses of nodes or Services. A pool that is being deleted comes back with its IPs.
 
 The cidr of a pool can be widened if that overlaps no other pool, and narrowed if no IP
-outside is in use. Its ranges can change at any time; no owner loses its IP. On Kubernetes
-the first ranges, and a pool in an address space, wait until all agents support them.
+outside is in use. Its ranges can change at any time; no owner loses its IP.
 
 The addressSpace cannot change. The blockSize cannot change while blocks of another
 size exist, and the gateway cannot become an address that is in use. A pool that

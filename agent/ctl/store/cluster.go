@@ -18,7 +18,6 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/addresses/reserve"
-	"github.com/allod/allod/agent/collector/featuregate"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/kube"
@@ -98,7 +97,7 @@ func (c *Cluster) newClient() *ipam.Client {
 	tables := reserve.BeforeActivation(c.Tables(), c.OccupiedAddresses)
 	listFacts := func(ctx context.Context) (inuse.Facts, error) { return c.listFacts(ctx) }
 	inUse := inuse.Cluster{API: c.Config, Facts: listFacts, Spaces: c.Records.Store().Spaces}
-	return ipam.New(tables, ipam.Options{Clock: c.Records, Log: c.log, InUse: inUse.Find, NodesLacking: c.findNodesLacking})
+	return ipam.New(tables, ipam.Options{Clock: c.Records, Log: c.log, InUse: inUse.Find})
 }
 
 // InSpace implements Store.
@@ -126,15 +125,6 @@ func (c *Cluster) listFacts(ctx context.Context) (*kubefacts.Facts, error) {
 		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
 	}
 	return facts, err
-}
-
-// findNodesLacking is an ipam.Options.NodesLacking for the client of any address space.
-func (c *Cluster) findNodesLacking(ctx context.Context, feature pool.Feature) ([]string, error) {
-	nodes, err := featuregate.Cluster{API: c.Config, Affinities: c.Records.Store().Affinities}.NodesLacking(ctx, feature)
-	if IsForbidden(err) {
-		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
-	}
-	return nodes, err
 }
 
 // String implements Store.

@@ -66,7 +66,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 // one that can be restored, a new gateway must not be allocated, a new block size must fit the existing blocks, and a new CIDR must
 // have no obstacle. before is one address space of the store. It returns the pools of that space as they would be
 // after the writes and their activation.
-func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object, lacking map[pool.Feature][]string) ([]pool.Pool, error) {
+func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object) ([]pool.Pool, error) {
 	pools := slices.Clone(before.Pools) // as they would be afterwards
 	var errs []error
 	for _, next := range poolsAmong(objects) { // the write refuses an unreadable pool
@@ -99,14 +99,14 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 	if len(errs) > 0 { // Admission would repeat these errors.
 		return pools, errors.Join(errs...)
 	}
-	pools = predictAdmission(before, pools, lacking)
+	pools = predictAdmission(before, pools)
 	for _, p := range pools {
 		ref := Ref{KindPool, p.Name}
 		if p.Edit == nil || !slices.Contains(refsOf(objects), ref) {
 			continue
 		}
-		// An edit may wait for the agents, and the write refuses an invalid one.
-		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonWaitingForAgents, pool.ReasonInvalid}, p.Edit.Reason) {
+		// The write refuses an invalid edit.
+		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonInvalid}, p.Edit.Reason) {
 			cause, todo := steps.Cut(p.Edit.Message)
 			err := fmt.Errorf("%s: %s", ref, cause)
 			if todo != "" {
@@ -130,9 +130,9 @@ func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
 }
 
 // predictAdmission returns the pools of one address space as admission will decide them. before has its blocks.
-func predictAdmission(before snapshot.Snapshot, pools []pool.Pool, lacking map[pool.Feature][]string) []pool.Pool {
+func predictAdmission(before snapshot.Snapshot, pools []pool.Pool) []pool.Pool {
 	blocks := admission.SummarizeAll(before.Values())
-	ev := pool.Evidence{Lacking: lacking, IsAllocated: blocks.IsInUse, ExplainSpread: blocks.ExplainSpread}
+	ev := pool.Evidence{IsAllocated: blocks.IsInUse, ExplainSpread: blocks.ExplainSpread}
 	for _, cidr := range before.CIDRs() {
 		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return admission.IsCutOff(p, cidr) })
 		if !isReleased {
@@ -145,20 +145,6 @@ func predictAdmission(before snapshot.Snapshot, pools []pool.Pool, lacking map[p
 		pools = pool.Decide(pools, ev)
 	}
 	return pools
-}
-
-// predictNodesLacking returns the nodes whose agent lacks a feature of the pools among objects. It ignores
-// failures, because the result only serves a warning. Admission asks again, and holds a pool back if that fails.
-func (c *Cluster) predictNodesLacking(ctx context.Context, objects []v1alpha1.Object) map[pool.Feature][]string {
-	lacking := map[pool.Feature][]string{}
-	for _, p := range poolsAmong(objects) {
-		for _, feature := range p.Spec.Features() {
-			if _, isKnown := lacking[feature]; !isKnown {
-				lacking[feature], _ = c.findNodesLacking(ctx, feature)
-			}
-		}
-	}
-	return lacking
 }
 
 func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
@@ -174,9 +160,8 @@ func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
 func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
 	var pools []pool.Pool
 	var errs []error
-	lacking := c.predictNodesLacking(ctx, objects)
 	for _, space := range listAffectedSpaces(objects) {
-		predicted, err := checkRulesBetweenObjects(before.In(space), objects, lacking)
+		predicted, err := checkRulesBetweenObjects(before.In(space), objects)
 		pools, errs = append(pools, predicted...), append(errs, err)
 	}
 	errs = append(errs, checkNoGuards(refsOf(objects), slices.Concat(before.AllPools(), pools)),

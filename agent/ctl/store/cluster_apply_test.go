@@ -73,7 +73,7 @@ func TestPredictionOfAnEdit(t *testing.T) {
 		if isRefused {
 			want = before.Pools[0].Spec.CIDR
 		}
-		pools, err := checkRulesBetweenObjects(before, []v1alpha1.Object{v1alpha1.FromPool(next)}, nil)
+		pools, err := checkRulesBetweenObjects(before, []v1alpha1.Object{v1alpha1.FromPool(next)})
 		if got := pools[0].Spec.CIDR; got != want || (err != nil) != isRefused {
 			t.Errorf("%s: got %s, %v; want %s, refused: %t", cidr, got, err, want, isRefused)
 		}

@@ -134,7 +134,7 @@ func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bo
 			pools[i].Spec.PodNetwork = true
 		}
 	}
-	for _, q := range predictAdmission(s, pools, nil) {
+	for _, q := range predictAdmission(s, pools) {
 		if admission.IsRename(p, q) {
 			return q, true
 		}

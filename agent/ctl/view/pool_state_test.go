@@ -16,9 +16,8 @@ import (
 
 func TestStateOfAnEditedPool(t *testing.T) {
 	for reason, want := range map[string]string{
-		"":                          pool.ReasonOK,
-		pool.ReasonCIDROverlap:      poolstate.EditPending,
-		pool.ReasonWaitingForAgents: poolstate.EditPending,
+		"":                     pool.ReasonOK,
+		pool.ReasonCIDROverlap: poolstate.EditPending,
 	} {
 		s := snapshottest.Sound(t)
 		p := &s.Pools[0]

@@ -160,9 +160,6 @@ func (p *planner) planPools(ctx context.Context, nodes []*node) error {
 	}
 	unfinished := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == migrations.Finished })
 	missing := p.findMissingObjects(unfinished)
-	if err := p.RefuseOldAgents(ctx, p.store, missing.features); err != nil {
-		return err
-	}
 	if missing.terminating != nil || missing.leftovers != nil {
 		p.addStep("delete the pools and reservations that an interrupted command has left", func(ctx context.Context) error {
 			return p.store.Delete(ctx, missing.terminating, missing.leftovers)

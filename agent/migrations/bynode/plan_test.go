@@ -28,14 +28,7 @@ import (
 )
 
 // accepting is a store that accepts every rehearsal.
-type accepting struct {
-	migrations.Store
-	oldNodes []string // their agents have no features
-}
-
-func (a accepting) NodesLacking(context.Context, pool.Feature) ([]string, error) {
-	return a.oldNodes, nil
-}
+type accepting struct{ migrations.Store }
 
 func (accepting) Apply(context.Context, bool, ...v1alpha1.Object) error { return nil }
 
@@ -112,11 +105,6 @@ func TestForward(t *testing.T) {
 			p.stored.Pools = []pool.Pool{widened(p.poolFor(p.nodes[0], p.nodes[0].Ranges[0]))}
 		}, "set its cidr back to 10.244.0.0/24"},
 		{"two nodes with one host name", migration.HostLocal, two, func(p *planner) { p.nodes[1].Labels = p.nodes[0].Labels }, "another node has the same"},
-		{"a range that an agent does not know", migration.HostLocal, two, func(p *planner) {
-			p.store = accepting{oldNodes: []string{"b"}}
-			p.nodes[0].limitTo("10.244.0.8-10.244.0.80")
-		}, "node b the node agent does not report the feature Ranges"},
-		{"whole subnets need no feature", migration.HostLocal, two, func(p *planner) { p.store = accepting{oldNodes: []string{"b"}} }, "create IPPool"},
 		{"a reservation of an older version without its pool", migration.HostLocal, two, func(p *planner) {
 			p.stored.Reservations = []pool.Reservation{{Name: "host-local-10.244.0.0-24"}}
 		}, "an interrupted command has left\ncreate IPPool"},

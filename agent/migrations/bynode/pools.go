@@ -105,8 +105,7 @@ func selectorOf(n *node) string { return corev1.LabelHostname + "=" + n.Labels[c
 // missingObjects has the objects that are missing in the store.
 type missingObjects struct {
 	pools       []pool.Pool
-	features    []pool.Feature // of the pools that do not exist yet
-	terminating []string       // pools whose deletion an interrupted rollback has begun
+	terminating []string // pools whose deletion an interrupted rollback has begun
 	// leftovers are the reservations that an interrupted migration has written for pools that do not exist yet.
 	leftovers []string
 }
@@ -135,7 +134,6 @@ func (p *planner) findMissingObjects(nodes []*node) (missing missingObjects) {
 			if exists && !stored.Deleting {
 				continue
 			}
-			missing.features = append(missing.features, want.Spec.Features()...)
 			if slices.ContainsFunc(p.stored.Reservations, func(v pool.Reservation) bool { return v.Name == want.Name }) {
 				missing.leftovers = append(missing.leftovers, want.Name)
 			}

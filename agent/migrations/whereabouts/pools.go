@@ -181,13 +181,3 @@ func (w *world) reservedCIDRs(name string) []netip.Prefix {
 	}
 	return nil
 }
-
-// listNewFeatures returns the features that the pools are about to use for the first time.
-func (w *world) listNewFeatures() (features []pool.Feature) {
-	for _, r := range w.rangesInUse() {
-		if r.pool == nil || !slices.Equal(r.pool.Spec.Features(), r.spec.Features()) || w.direction == migration.Rollback {
-			features = append(features, r.spec.Features()...)
-		}
-	}
-	return features
-}

@@ -173,13 +173,11 @@ func TestMoveThatAnOlderVersionBegan(t *testing.T) {
 	s.allod.Pools[0].Spec.Ranges = nil
 	s.allod.Reservations = []pool.Reservation{{Name: "whereabouts-10.1.0.0-24", CIDRs: []netip.Prefix{prefix("10.1.0.0/26"), prefix("10.1.0.128/25")}}}
 	equal(t, "before the close", s.layout(), "range a [10.1.0.64/26]", "a [10.1.0.0-24/a]")
-	equal(t, "features", s.world().listNewFeatures(), pool.FeatureRanges)
 	_, needless := s.world().outdatedReservations(beforeFinish)
 	equal(t, "deleted", needless, "whereabouts-10.1.0.0-24")
 
 	s.advance(closed)
 	w := s.world()
-	equal(t, "features after the close", w.listNewFeatures())
 	equal(t, "references after the close", ipamOf(t, w, w.networks[0]).IPv4Pools, "whereabouts-10.1.0.0-24")
 	unassignable := pool.NewUnassignable(w.ranges[0].wantedPool(asEnabled), []pool.Reservation{w.ranges[0].wantedReservation(afterFinish)})
 	isOffered := func(a string) bool { return !unassignable.Contains(addr(a)) }

@@ -90,9 +90,6 @@ func (s *Source) Plan(ctx context.Context, r migrations.Request) (migrations.Pla
 		return s.planFinish(w), nil
 	}
 	plan := s.planForward(w)
-	if err := plan.RefuseOldAgents(ctx, s.store, w.listNewFeatures()); err != nil {
-		return plan, err
-	}
 	if objects := w.newPools(); len(plan.Obstacles) == 0 && len(objects) > 0 {
 		err = s.store.Apply(ctx, dryRun, objects...)
 	}

@@ -19,9 +19,8 @@ type poolEntry = datastore.Entry[string, pool.Pool]
 // Admin changes the pools of one store. Its methods are safe for concurrent use.
 type Admin struct {
 	home.Homes
-	// InUse and NodesLacking are those of ipam.Options, and may be nil.
-	InUse        func(context.Context, []pool.Pool) (iter.Seq[booking.Booking], error)
-	NodesLacking func(context.Context, pool.Feature) ([]string, error)
+	// InUse is that of ipam.Options, and may be nil.
+	InUse func(context.Context, []pool.Pool) (iter.Seq[booking.Booking], error)
 	// NodeTypes are the types of the addresses that belong to a node itself.
 	NodeTypes []block.Type
 }

@@ -85,9 +85,7 @@ type admissionState struct {
 	// reservations are read before the pools; see storeGuard.
 	reservations    []reservationEntry
 	errReservations error
-	ofDefaultSpace  []pool.Pool               // nil unless the store is that of another address space
-	lacking         map[pool.Feature][]string // see Admin.NodesLacking
-	errLacking      error                     // why lacking is incomplete
+	ofDefaultSpace  []pool.Pool // nil unless the store is that of another address space
 }
 
 func (r *admissionState) pools() []pool.Pool {
@@ -151,7 +149,6 @@ func (c Admin) readAdmission(ctx context.Context) (*admissionState, error) {
 	for _, use := range blocks.Kept {
 		r.blocks[use.CIDR] = use
 	}
-	r.lacking, r.errLacking = c.findNodesLacking(ctx, changing)
 	return r, nil
 }
 
@@ -185,7 +182,7 @@ func subtractPrefix(wide, narrow netip.Prefix) []netip.Prefix {
 
 // decide returns the pools of r as admission wants them.
 func (r *admissionState) decide() []pool.Pool {
-	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, Lacking: r.lacking, ExplainSpread: r.blocks.ExplainSpread})
+	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, ExplainSpread: r.blocks.ExplainSpread})
 }
 
 // storeAdmission writes each status that differs from the decision, at the revision of the pool that was
@@ -208,11 +205,6 @@ func (c Admin) storeAdmission(ctx context.Context, r *admissionState) (wrote, ou
 		}
 		if slices.ContainsFunc(w.after, func(name string) bool { return failed[name] }) {
 			continue // errs has the reason already
-		}
-		if r.errLacking != nil && len(seen.Value.NewFeatures()) > 0 {
-			failed[seen.Key] = true
-			errs = append(errs, fmt.Errorf("IP pool %s waits until the versions of the agents are known: %w", seen.Key, r.errLacking))
-			continue
 		}
 		if err := unrecorded[seen.Key]; err != nil {
 			errs = append(errs, fmt.Errorf("IP pool %s is not active until the IP addresses of running pods are recorded in it: %w", seen.Key, err))

@@ -20,27 +20,6 @@ import (
 
 type reservationEntry = datastore.Entry[string, pool.Reservation]
 
-// findNodesLacking asks Admin.NodesLacking about each feature that one of the pools is about to use.
-func (c Admin) findNodesLacking(ctx context.Context, pools []pool.Pool) (map[pool.Feature][]string, error) {
-	lacking := map[pool.Feature][]string{}
-	if c.NodesLacking == nil {
-		return lacking, nil
-	}
-	for _, p := range pools {
-		for _, feature := range p.NewFeatures() {
-			if _, isKnown := lacking[feature]; isKnown {
-				continue
-			}
-			nodes, err := c.NodesLacking(ctx, feature)
-			if err != nil {
-				return lacking, err
-			}
-			lacking[feature] = nodes
-		}
-	}
-	return lacking, nil
-}
-
 // listPoolsOfDefaultSpace returns the pools that the guards of another address space must leave out.
 func (c Admin) listPoolsOfDefaultSpace(ctx context.Context) (pools []pool.Pool, err error) {
 	if c.Store.AddressSpace() == "" {

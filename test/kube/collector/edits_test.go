@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,26 +37,6 @@ func isRefusedFor(reason string) func(pool.Pool) bool {
 	return func(p pool.Pool) bool { return p.Edit != nil && p.Edit.Reason == reason }
 }
 
-// agentPod creates the pod of a node's agent, and returns its UID.
-func (c *cluster) agentPod(t *testing.T, node string) string {
-	t.Helper()
-	p := apiserver.Pod(node, metav1.ObjectMeta{
-		Name: "agent-" + node, Labels: map[string]string{"app.kubernetes.io/name": "allod", "app.kubernetes.io/component": "node"},
-	})
-	p.Spec.HostNetwork = true
-	p, err := c.server.CreatePod(t.Context(), p)
-	must(t, err)
-	return string(p.UID)
-}
-
-// reportFeatures writes the NodeReport of a node's agent.
-func (c *cluster) reportFeatures(t *testing.T, node, podUID string, features ...pool.Feature) {
-	t.Helper()
-	list := strings.ReplaceAll(fmt.Sprint(features), " ", ", ")
-	must(t, c.server.Apply(t.Context(), fmt.Appendf(nil, "{apiVersion: %s, kind: %s, metadata: {name: %s}, status: {podUID: %q, features: %s}}",
-		v1alpha1.APIVersion, v1alpha1.KindNodeReport, node, podUID, list)))
-}
-
 // reportAddress puts an address into the status of a pod, which it creates if it does not exist.
 func (c *cluster) reportAddress(t *testing.T, node, name string, addr netip.Addr) {
 	t.Helper()
@@ -67,37 +46,22 @@ func (c *cluster) reportAddress(t *testing.T, node, name string, addr netip.Addr
 	must(t, c.server.SetPodStatus(t.Context(), "default", name, corev1.PodRunning, addr))
 }
 
-// An edit that adds ranges waits for the one agent that lacks the feature, and the pool serves meanwhile.
-func TestRangesWaitForAgents(t *testing.T) {
+// The first ranges of a pool take effect, although no agent has written a NodeReport.
+func TestFirstRanges(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	for _, node := range []string{"node-a", "node-b", "without-agent"} {
-		c.node(t, node)
-	}
-	c.reportFeatures(t, "node-a", c.agentPod(t, "node-a"), pool.KnownFeatures()...)
-	older := c.agentPod(t, "node-b")
-	c.reportFeatures(t, "node-b", older)
+	c.node(t, "node-a")
 	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/24")
 	c.only = c.start(t, "only")
 	c.awaitPool(t, "lan", "is active", isActive)
+	c.pod(t, "node-a", "before", "lan")
 
 	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/24, ranges: [{addresses: [10.1.0.10-10.1.0.19]}]")
-	why := c.awaitPool(t, "lan", "waits for the agents", isRefusedFor(pool.ReasonWaitingForAgents)).Edit.Message
-	if !strings.Contains(why, "node-b") || strings.Contains(why, "node-a") || strings.Contains(why, "without-agent") {
-		t.Errorf("the edit waits with the message %q; want it to name only node-b", why)
-	}
-	c.pod(t, "node-a", "meanwhile", "lan")
-	c.only.awaitMetric(`ipam_ippool_edit_pending{ippool="lan"}`, "1")
-
-	c.reportFeatures(t, "node-b", older, pool.KnownFeatures()...)
 	p := c.awaitPool(t, "lan", "has its ranges", isActive)
-	if got := c.pod(t, "node-b", "afterwards", "lan").Addr; p.Spec.IsOutsideRanges(got) || len(p.Spec.Ranges) != 1 {
+	if got := c.pod(t, "node-a", "afterwards", "lan").Addr; p.Spec.IsOutsideRanges(got) || len(p.Spec.Ranges) != 1 {
 		t.Errorf("a pod got %v from the ranges %v", got, p.Spec.Ranges)
 	}
 	c.only.awaitMetric(`ipam_ippool_range_size{ippool="lan",range="10.1.0.10-10.1.0.19"}`, "10")
-	if used := rightsOf(t, c.only); !used["watch nodereports."+v1alpha1.Group] {
-		t.Error("the collector has not watched the NodeReports")
-	}
 }
 
 // The addresses of nodes and running pods in the new part of a pool are protected before it serves. A narrower CIDR
@@ -108,7 +72,6 @@ func TestWideningAndNarrowing(t *testing.T) {
 	c.node(t, "node-a")
 	c.setInternalIP(t, "node-a", "10.1.0.20")
 	c.reportAddress(t, "node-a", "foreign", netip.MustParseAddr("10.1.0.21"))
-	c.reportFeatures(t, "node-a", "", pool.KnownFeatures()...)
 	c.apply(t, v1alpha1.KindPool, "lan", "cidr: 10.1.0.0/28, blockSize: 29")
 	c.only = c.start(t, "only")
 	c.awaitPool(t, "lan", "is active", isActive)

@@ -38,7 +38,6 @@ func TestAddressSpaces(t *testing.T) {
 	c := newCluster(t)
 	c.node(t, "node-a")
 	c.setInternalIP(t, "node-a", "10.1.0.6")
-	c.reportFeatures(t, "node-a", "", pool.KnownFeatures()...)
 	c.only = c.start(t, "only")
 	const subnet = "cidr: 10.1.0.0/29, blockSize: 29, assignmentMode: Manual"
 	blue, green := c.inSpace("blue"), c.inSpace("green")

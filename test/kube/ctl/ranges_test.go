@@ -30,50 +30,10 @@ func addFrom(t *testing.T, space, requested string, o block.Owner) netip.Addr {
 	return got.V4[0].Addr
 }
 
-// startNewAgent is startReportingAgent for an agent that knows all features of pools.
-func startNewAgent(t *testing.T, node string) *reportingAgent {
-	t.Helper()
-	a := startReportingAgent(t, node)
-	a.upgrade(t)
-	return a
-}
-
-func (a *reportingAgent) upgrade(t *testing.T) {
-	t.Helper()
-	for _, feature := range pool.KnownFeatures() {
-		a.Features = append(a.Features, string(feature))
-	}
-	a.publish(t)
-}
-
-// The first ranges, and a pool in an address space, wait until every agent supports them. A dry run predicts that.
-func TestApplyWaitsForAgents(t *testing.T) {
-	administrator(t)
-	o := account(t, "operator", nil)
-	o.apply(poolManifest("lan", "cidr: 10.9.0.0/24")).ends(0)
-	older := startReportingAgent(t, "n1")
-	manifests := poolManifest("lan", "cidr: 10.9.0.0/24, ranges: [{addresses: [10.9.0.10-10.9.0.19]}]") +
-		poolManifest("blue", "cidr: 10.9.0.0/24, addressSpace: blue, assignmentMode: Manual")
-	warnings := []string{
-		"ippool/lan keeps its former settings until the edit takes effect: WaitingForAgents",
-		"ippool/blue is not active and assigns no IP addresses: WaitingForAgents", "n1",
-	}
-	o.run(manifests, "apply", "-f", "-", "--dry-run").ends(0, warnings...)
-	o.apply(manifests).ends(0, warnings...)
-	o.apply(manifests).ends(0, warnings...).ends(0, "ippool/lan unchanged")
-	o.run("", "show").ends(0, "An edit of pool lan is not in effect", "WaitingForAgents").lacks("RANGE")
-	o.run("", "check").ends(3, "PoolNotAllocatable: pool blue", "complete the upgrade").lacks("PoolStatusOutdated")
-
-	older.upgrade(t)
-	o.apply(manifests).ends(0).lacks("warning", "unchanged")
-	o.run("", "show").ends(0, "10.9.0.10-10.9.0.19").lacks("WaitingForAgents")
-	o.run("", "check").ends(0, "0 problems, 0 notices")
-}
-
 func TestEditRanges(t *testing.T) {
 	administrator(t)
 	o := account(t, "operator", nil)
-	startNewAgent(t, "n1")
+	startReportingAgent(t, "n1")
 	const unnamed = "{addresses: [10.9.0.10-10.9.0.19]}"
 	o.apply(poolManifest("lan", "cidr: 10.9.0.0/24, gateway: 10.9.0.1, ranges: ["+unnamed+", {name: shop, addresses: [10.9.0.200]}]")).ends(0).lacks("warning")
 	till := start(t, "n1", "till")
@@ -105,7 +65,7 @@ func TestEditRanges(t *testing.T) {
 func TestResize(t *testing.T) {
 	administrator(t)
 	o := account(t, "operator", nil)
-	startNewAgent(t, "n1")
+	startReportingAgent(t, "n1")
 	lan := func(cidr string) string { return poolManifest("lan", "blockSize: 26, cidr: "+cidr) }
 	o.apply(lan("10.9.0.0/24") + poolManifest("neighbour", "cidr: 10.9.1.0/24")).ends(0)
 	o.apply(lan("10.9.0.0/23")).ends(1, "nothing was changed", "would overlap pool neighbour").lacks("kube-proxy")
@@ -132,7 +92,7 @@ func TestResize(t *testing.T) {
 func TestAddressSpaces(t *testing.T) {
 	administrator(t)
 	o := account(t, "operator", nil)
-	startNewAgent(t, "n1")
+	startReportingAgent(t, "n1")
 	const addresses = "cidr: 10.9.0.0/24, ranges: [{addresses: [10.9.0.10]}]"
 	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0") + poolManifest("lan", addresses) +
 		poolManifest("blue", addresses+", addressSpace: blue, assignmentMode: Manual")).ends(0).lacks("warning")
