@@ -3,9 +3,9 @@
 package agentapi
 
 import (
-	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,15 +15,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/iotest"
 	"time"
 )
 
 var addOne = AddRequest{Attachment: Attachment{Network: "n", ContainerID: "c", IfName: "eth0"}, Num4: 1}
 
 const (
-	withLength = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 7\r\nConnection: close\r\n\r\n{\"a\":1}"
-	inChunks   = "HTTP/1.1 422 Unprocessable Entity\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{\"\r\nA\r\ncode\":11} \r\n0\r\n\r\n"
+	success = "HTTP/1.0 200 OK\r\nContent-Type: application/json\r\nContent-Length: 8\r\n\r\n{\"a\":{}}"
+	refusal = "HTTP/1.0 422 Unprocessable Entity\r\n\r\n{\"code\":11}"
 )
 
 // listen returns a unix socket that is closed at the end of the test.
@@ -52,38 +51,7 @@ func serveOnce(t *testing.T, serve func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// skipRequest reads one request from conn.
-func skipRequest(conn io.Reader) {
-	if r, err := http.ReadRequest(bufio.NewReader(conn)); err == nil {
-		_, _ = io.Copy(io.Discard, r.Body)
-	}
-}
-
-// A released agent gets the same bytes as from a released plugin, whose client was set up like this.
-func TestRequestIsThatOfNetHTTP(t *testing.T) {
-	const body = `{"network":"n"}`
-	received := make(chan string, 1)
-	socket := serveOnce(t, func(conn net.Conn) {
-		var text strings.Builder
-		skipRequest(io.TeeReader(conn, &text))
-		received <- text.String()
-		_, _ = io.WriteString(conn, withLength)
-	})
-	client := http.Client{Transport: &http.Transport{
-		DialContext:       func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) },
-		DisableKeepAlives: true, DisableCompression: true,
-	}}
-	resp, err := client.Post("http://agent"+PathAdd, ContentType, strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	resp.Body.Close()
-	if got, want := string(formatRequest(PathAdd, []byte(body))), <-received; got != want {
-		t.Errorf("request %q, want %q", got, want)
-	}
-}
-
-// The server of net/http announces the length of up to 2,048 bytes, and sends more in chunks.
+// For HTTP/1.1, the server of net/http would send more than 2,048 bytes in chunks.
 func TestRepliesOfEverySize(t *testing.T) {
 	l := listen(t)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -101,7 +69,7 @@ func TestRepliesOfEverySize(t *testing.T) {
 	server.SetKeepAlivesEnabled(false)
 	go server.Serve(l) //nolint:errcheck // it ends with the error of Close
 	defer server.Close()
-	for _, c := range []struct{ size, pieces int }{{0, 1}, {2048, 1}, {2049, 1}, {1, 5000}, {MaxReply, 1}, {MaxReply + 1, 1}, {MaxReply / 4, 5}} {
+	for _, c := range []struct{ size, pieces int }{{0, 1}, {2048, 1}, {2049, 1}, {1, 5000}, {MaxReply - 1024, 1}, {MaxReply + 1, 1}, {MaxReply / 4, 5}} {
 		resp, err := NewClient(l.Addr().String()).exchange(t.Context(), formatRequest(fmt.Sprintf("/%d/%d", c.size, c.pieces), nil))
 		total := c.size * c.pieces
 		switch {
@@ -115,37 +83,31 @@ func TestRepliesOfEverySize(t *testing.T) {
 
 // An agent that is killed while it answers has not answered, wherever the response ends.
 func TestTruncatedResponseIsAnError(t *testing.T) {
-	for _, whole := range []string{withLength, inChunks} {
+	for _, whole := range []string{success, refusal} {
 		for n := range len(whole) + 1 {
-			resp, err := readResponse(iotest.OneByteReader(strings.NewReader(whole[:n])))
-			if isWhole := n == len(whole); isWhole != (err == nil) {
-				t.Errorf("%q: body %q, error %v", whole[:n], resp.body, err)
+			// The request stays unread, so the connection ends with a reset.
+			socket := serveOnce(t, func(conn net.Conn) {
+				_, _ = conn.Read(make([]byte, 1))
+				_, _ = io.WriteString(conn, whole[:n])
+			})
+			_, err := NewClient(socket).Add(t.Context(), addOne)
+			if isCut := n < len(whole); isCut != errors.Is(err, ErrNoAnswer) {
+				t.Errorf("%q: error %v", whole[:n], err)
 			}
 		}
 	}
 }
 
 func TestEndlessHeaderIsAnError(t *testing.T) {
-	text := strings.NewReader("HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", 4*maxResponseHeader) + "\r\n\r\n{}")
+	text := strings.NewReader("HTTP/1.0 200 OK\r\nX: " + strings.Repeat("x", 2*MaxReply) + "\r\n\r\n{}")
 	if _, err := readResponse(text); err == nil || text.Len() == 0 {
 		t.Errorf("error %v with %d bytes left", err, text.Len())
 	}
 }
 
-// The call returns with the end of the reply, and does not wait until the agent closes the connection.
-func TestReplyOnAnOpenConnection(t *testing.T) {
-	socket := serveOnce(t, func(conn net.Conn) {
-		_, _ = io.WriteString(conn, withLength)
-		_, _ = io.Copy(io.Discard, conn)
-	})
-	if _, err := NewClient(socket).Add(t.Context(), addOne); err != nil {
-		t.Error(err)
-	}
-}
-
 // An agent may refuse a long request and close the connection while the client still writes.
 func TestRefusalBeforeTheEndOfTheRequest(t *testing.T) {
-	socket := serveOnce(t, func(conn net.Conn) { _, _ = io.WriteString(conn, inChunks) })
+	socket := serveOnce(t, func(conn net.Conn) { _, _ = io.WriteString(conn, refusal) })
 	long := addOne
 	long.ContainerID = strings.Repeat("c", MaxRequest)
 	_, err := NewClient(socket).Add(t.Context(), long)
@@ -162,10 +124,9 @@ func TestCallEndsWithItsContext(t *testing.T) {
 	}{
 		"while writing":   {containerID: strings.Repeat("c", MaxRequest)},
 		"before a reply":  {containerID: "c"},
-		"in the headers":  {containerID: "c", sent: withLength[:30]},
-		"in the body":     {containerID: "c", sent: withLength[:len(withLength)-1]},
-		"between chunks":  {containerID: "c", sent: inChunks[:len(inChunks)-5]},
-		"in an open body": {containerID: "c", sent: "HTTP/1.1 200 OK\r\n\r\n{}"},
+		"in the headers":  {containerID: "c", sent: success[:30]},
+		"in the body":     {containerID: "c", sent: success[:len(success)-1]},
+		"in an open body": {containerID: "c", sent: "HTTP/1.0 200 OK\r\n\r\n{}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -194,66 +155,28 @@ func TestCallEndsAtItsDeadline(t *testing.T) {
 	}
 }
 
-// FuzzResponse: if readResponse accepts a response, net/http reads the same status and body from it.
-func FuzzResponse(f *testing.F) {
-	for _, seed := range []string{
-		withLength, inChunks,
-		"HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n404 page not found",
-		"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
-		"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nTrailer: X\r\n\r\n1;x=y\r\na\r\n0\r\nX: y\r\n\r\n",
-		"HTTP/1.1 200 OK\nContent-Length: +2\nContent-Length:\n 2\n\n{}",
-		"HTTP/1.1 204 No Content\r\nContent-Length: 2\r\n\r\n{}",
-		"HTTP/1.0 100 Continue\r\n\r\n" + withLength,
-	} {
-		f.Add([]byte(seed))
-	}
-	f.Fuzz(func(t *testing.T, text []byte) {
-		got, err := readResponse(bytes.NewReader(text))
-		if err != nil {
-			return
-		}
-		want, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(text)), &http.Request{Method: http.MethodPost})
-		if err != nil {
-			t.Fatalf("net/http refuses the response: %v", err)
-		}
-		defer want.Body.Close()
-		body, err := io.ReadAll(want.Body)
-		if err != nil || got.code != want.StatusCode || got.status != want.Status || !bytes.Equal(got.body, body) {
-			t.Errorf("got %q %q; net/http reads %q %q, %v", got.status, got.body, want.Status, body, err)
-		}
-	})
-}
-
-// FuzzReply: for any response that net/http writes, the client reads the same body. It returns a valid reply
-// or an error with a code. An error of the agent is never a success.
+// FuzzReply: for any response, the client returns a valid reply or an error with a code. Only the status 200 with a
+// body of JSON is a success.
 func FuzzReply(f *testing.F) {
-	f.Add(uint16(200), false, []byte(`{"addresses":[{"addr":"10.0.0.1","block":"10.0.0.0/26","pool":"10.0.0.0/16","gateway":"10.0.0.1"}]}`))
-	f.Add(uint16(200), true, []byte(`{"addresses":[{"addr":"","block":"","pool":""}]}`))
-	f.Add(uint16(422), true, []byte(`{"code":11,"msg":"full","details":"x"}`))
-	f.Add(uint16(404), false, []byte(`404 page not found`))
-	f.Fuzz(func(t *testing.T, status uint16, isChunked bool, body []byte) {
-		written := http.Response{
-			StatusCode: int(status), ProtoMajor: 1, ProtoMinor: 1, Close: true,
-			Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)),
-		}
-		if isChunked {
-			written.TransferEncoding = []string{"chunked"}
-		}
-		var text bytes.Buffer
-		if err := written.Write(&text); err != nil {
-			t.Fatal(err)
-		}
-		resp, err := readResponse(&text)
-		hasBody := status >= 200 && status <= 999 && status != http.StatusNoContent && status != http.StatusNotModified
-		if !hasBody || len(body) > MaxReply {
+	for _, seed := range []string{
+		success, refusal,
+		"HTTP/1.0 200 OK\r\n\r\n" + `{"addresses":[{"addr":"10.0.0.1","block":"10.0.0.0/26","pool":"10.0.0.0/16","gateway":"10.0.0.1"}]}`,
+		"HTTP/1.0 200 OK\r\n\r\n" + `{"addresses":[{"addr":"","block":"","pool":""}]}`,
+		"HTTP/1.0 404 Not Found\r\n\r\n404 page not found",
+		"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n",
+		"SMTP 200 OK\r\n\r\n{}",
+	} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		resp, err := readResponse(strings.NewReader(text))
+		if err != nil {
 			return
-		}
-		if err != nil || resp.code != int(status) || !bytes.Equal(resp.body, body) {
-			t.Fatalf("read status %d and body %q, %v", resp.code, resp.body, err)
 		}
 		_, err = decodeReply[AddReply](NewClient("/s"), resp)
-		if err == nil && status != http.StatusOK {
-			t.Errorf("status %d is success", status)
+		isOK := strings.HasPrefix(text, "HTTP/") && resp.code == http.StatusOK && json.Valid(resp.body)
+		if err == nil && !isOK {
+			t.Errorf("%q is a success", text)
 		}
 		if err != nil && AsError(err).Code == 0 {
 			t.Errorf("no code: %v", err)

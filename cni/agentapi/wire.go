@@ -25,7 +25,7 @@ const (
 	ContentType = "application/json"
 	// MaxRequest is in bytes. A request has room for a GC list of about 20,000 attachments.
 	MaxRequest = 4 << 20
-	// MaxReply is in bytes.
+	// MaxReply is in bytes, and includes the headers.
 	MaxReply = 1 << 20
 	// maxAddrs is the highest number of addresses of each family in a request.
 	maxAddrs = 64
@@ -56,19 +56,15 @@ func DecodeLimited(r io.Reader, limit int64, v any) error {
 	return json.Unmarshal(data, v)
 }
 
-// readLimited reads r to its end, which must come after at most limit bytes.
+// readLimited reads r to its end, which must come after at most limit bytes. If a read fails, it also returns
+// the bytes before the failure.
 func readLimited(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if err != nil {
-		return nil, err
-	}
 	if int64(len(data)) > limit {
-		return nil, tooLongError(limit)
+		return nil, fmt.Errorf("longer than %d bytes", limit)
 	}
-	return data, nil
+	return data, err
 }
-
-func tooLongError(limit int64) error { return fmt.Errorf("longer than %d bytes", limit) }
 
 func (a Attachment) validate() error {
 	switch {
