@@ -70,8 +70,8 @@ const (
 // the unit execute the agent, and the kubeconfig names the token.
 var installOrder = []string{Agent, hostpaths.File, Plugin, Unit, Token, Kubeconfig, KubeconfigPath, Conflist}
 
-// unrecorded are the files that the stored record never lists, because the released versions refuse a name that they
-// do not know. No other program writes a file of such a name, so it is always Allod's.
+// unrecorded are the files that the stored record never lists. No other program writes a file of such a name,
+// so it is always Allod's.
 var unrecorded = []string{KubeconfigPath, hostpaths.File}
 
 // editable are the files that people edit.

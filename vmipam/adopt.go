@@ -12,7 +12,7 @@ import (
 )
 
 // Adopt hands an address of a running launcher to its VM. The launcher got the address as an ordinary
-// pod: from an older version, while persistence was disabled, or after a restore of the store. Adopt
+// pod: for example while persistence was disabled, or after a restore of the store. Adopt
 // does nothing while persistence is disabled, or if h has changed since it was read.
 func (c *Client) Adopt(ctx context.Context, k Cluster, l Launcher, h ipam.Holding) error {
 	config, err := c.readConfig(ctx)

@@ -262,7 +262,7 @@ func (a arrival) rank(s ipam.Located) int {
 		return 3
 	case a.isOfClaim(s.Slot):
 		return 4
-	case s.Active.VMUID == a.Owner.VMUID: // older versions gave a re-created VM new addresses
+	case s.Active.VMUID == a.Owner.VMUID: // the store may also have the addresses of a deleted VM of this name
 		return 5
 	}
 	return 6

@@ -41,7 +41,7 @@ func (v podNetworkValues) check(ctx context.Context, client dynamic.Interface) e
 	}
 	for _, resource := range resources {
 		err := forEach(ctx, client.Resource(v1alpha1.GroupVersion.WithResource(resource)), resource, v.checkObject)
-		if err != nil && !apierrors.IsNotFound(err) { // An older version lacks some CRDs.
+		if err != nil && !apierrors.IsNotFound(err) { // A CRD may be missing.
 			return err
 		}
 	}

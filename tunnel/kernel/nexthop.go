@@ -16,7 +16,7 @@ import (
 // object is hashed by the object's ID. Package tunnel knows nothing of this: both forms read as the same Route.
 const (
 	// maxPlainGateways is the number of gateways on a link up to which routes name their gateway themselves. Up to
-	// there the comparisons cost little, and older agents can delete every route.
+	// there the comparisons cost little.
 	maxPlainGateways = 1000
 	// The IDs of Allod's nexthops start with the byte of its protocol. FRR, systemd-networkd and the kernel count from 1.
 	firstNexthopID = tunnel.Protocol << 24
@@ -33,8 +33,7 @@ const (
 func isInNexthopIDRange(id uint32) bool { return id&^nexthopIDMask == firstNexthopID }
 
 // mayUseNexthop reports whether r is an IPv4 route to a block, through a tunnel with gateways.
-//   - The kernel deletes a nexthop and its routes when the link loses its carrier, which a tunnel link never does.
-//   - A stale route to a single IP, which an older agent could not delete, would cut off the IP's next owner.
+// The kernel deletes a nexthop and its routes when the link loses its carrier, which a tunnel link never does.
 func mayUseNexthop(r tunnel.Route) bool {
 	isToBlock := r.Dst.Addr().Is4() && !r.Dst.IsSingleIP()
 	isLikePlanned := r.Metric == tunnel.Metric && r.TOS == 0 && !r.Detour && !r.Altered
@@ -231,7 +230,7 @@ func (k *Kernel) readNexthops(table gatewayTable) (map[uint32]*nexthop, error) {
 	return byID, nil
 }
 
-// removeUnusedNexthops deletes the nexthops that a killed process, an older agent or another program has left without
+// removeUnusedNexthops deletes the nexthops that a killed process or another program has left without
 // routes. It spares the nexthops of wanted gateways: deleting a nexthop deletes its routes, so a route that the dump has
 // missed must not depend on it.
 func (k *Kernel) removeUnusedNexthops(all map[uint32]*nexthop, want []tunnel.Route) {

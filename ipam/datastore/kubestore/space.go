@@ -39,7 +39,7 @@ func (s *Store) tablesOf(space string) datastore.Store {
 }
 
 // newRecordTable returns the table of blocks, affinities or handles in an address space. Outside the default
-// space they are objects of other kinds, which older versions never list. Their name begins with the name
+// space they are objects of other kinds. Their name begins with the name
 // of the space, and a label has it too.
 func newRecordTable[K comparable, V any](b base, c codec.Codec[K, V], space string, spec reflect.Type) *table[K, V] {
 	t := newTable(b, codecInSpace(c, space), skipUnreadable, spec)
