@@ -134,7 +134,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 func newPlainAdder(b *backend, s *space, lib *ipam.Client) *adder {
 	pods := podrequest.Reader{Node: s.node, Facts: plainFacts{}, Log: s.log}
 	return &adder{
-		node: addsteps.Node{Self: s.Node, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
+		node: addsteps.Node{Self: s.Node, Records: lib, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
 		recorder: s.recovery.Recorder, withTimeout: s.WithTimeout, agent: b, space: s,
 	}
 }

@@ -85,8 +85,7 @@ type AddRequest struct {
 	// AddressSpace is the address space of the network, "" for the default space. An older agent
 	// ignores this field, so the plugin requires the same name in the reply.
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// Probe, unless nil, says that the plugin probes the addresses. An older agent ignores this field, and sends
-	// no AddReply.Probe.
+	// Probe, unless nil, says that the plugin probes the addresses.
 	Probe *ProbeReport `json:"probe,omitempty"`
 	// MainPlugin is the type of the plugin that calls Allod, and HostLink the link of the host that its configuration names.
 	// Both only serve the diagnosis.

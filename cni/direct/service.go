@@ -26,9 +26,9 @@ const RequestTimeout = 10 * time.Second
 
 // Library has the methods of ipam.Client that a Service calls.
 type Library interface {
+	addsteps.ProbeRecords
 	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	AttachmentIPs(ctx context.Context, a block.Attachment, node string) ([]ipam.Assignment, error)
-	AssignmentAttributes(ctx context.Context, a netip.Addr) (ipam.Attributes, error)
 	Detach(ctx context.Context, r ipam.DetachRequest) ([]netip.Addr, error)
 	DetachOthers(ctx context.Context, network, node string, valid []block.Attachment) ([]netip.Addr, error)
 }
@@ -176,8 +176,7 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 
 // describeNode returns what the steps of an ADD need of s.
 func (s *Service) describeNode() *addsteps.Node {
-	n := &addsteps.Node{Self: s.Node, AddressSpace: s.AddressSpace, HostAddrs: s.HostAddrs, Permits: s.Permits}
-	n.Records, _ = s.IPAM.(addsteps.ProbeRecords) // Library is released, so it cannot get these methods.
+	n := &addsteps.Node{Self: s.Node, AddressSpace: s.AddressSpace, Records: s.IPAM, HostAddrs: s.HostAddrs, Permits: s.Permits}
 	if s.Router != nil {
 		openOwn := func() *ipam.Client { return s.Router.Open(s.AddressSpace).Client }
 		n.Spaces = &addsteps.Spaces{Store: s.Router.Store, ListPools: s.Router.ListPools, OpenOwn: openOwn}

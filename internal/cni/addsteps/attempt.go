@@ -20,7 +20,7 @@ import (
 type Node struct {
 	Self         pool.Node
 	AddressSpace string
-	// Records is nil if the library cannot serve probes.
+	// Records is needed only for requests with a probe.
 	Records ProbeRecords
 	// Spaces is nil if there is only one address space.
 	Spaces *Spaces

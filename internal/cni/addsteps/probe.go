@@ -21,8 +21,8 @@ type ProbeRecords interface {
 	RecordStrangers(ctx context.Context, r ipam.StrangerReport) error
 }
 
-// hasProbe reports whether the plugin probes, and the library can serve that.
-func (a *Attempt) hasProbe() bool { return a.request.Probe != nil && a.node.Records != nil }
+// hasProbe reports whether the plugin probes.
+func (a *Attempt) hasProbe() bool { return a.request.Probe != nil }
 
 // prepareProbe records the strangers that the plugin has found, and notes what orderProbes needs.
 func (a *Attempt) prepareProbe(ctx context.Context) (err error) {
