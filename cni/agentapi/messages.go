@@ -82,8 +82,7 @@ type AddRequest struct {
 	// Routers are the gateways of the network's routes, which the attachment gets only as static addresses. An older
 	// agent ignores this field.
 	Routers []netip.Addr `json:"routers,omitempty"`
-	// AddressSpace is the address space of the network, "" for the default space. An older agent
-	// ignores this field, so the plugin requires the same name in the reply.
+	// AddressSpace is the address space of the network, "" for the default space.
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// Probe, unless nil, says that the plugin probes the addresses.
 	Probe *ProbeReport `json:"probe,omitempty"`
@@ -131,7 +130,8 @@ type AddReply struct {
 	// Asked replaces Num4, Num6 and Addrs of the request, if annotations of the pod or its
 	// namespace changed them. Otherwise Asked is nil.
 	Asked *Asked `json:"asked,omitempty"`
-	// AddressSpace is the address space in which the addresses are allocated.
+	// AddressSpace is the address space in which the addresses are allocated. The plugin of 04ad5e65 refuses a
+	// reply that does not repeat the space of its request.
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// FormerCIDRs has, by Address.Pool, the CIDRs that a pool had before it was widened or narrowed. An
 	// older agent sends none.
@@ -184,7 +184,7 @@ type CheckRequest struct {
 	Attachment
 	Pod   Pod          `json:"pod,omitzero"`
 	Addrs []netip.Addr `json:"addrs"`
-	// AddressSpace is as in AddRequest. The plugin requires the same name in an Error with CodeMismatch.
+	// AddressSpace is as in AddRequest.
 	AddressSpace string `json:"addressSpace,omitempty"`
 }
 
@@ -245,7 +245,8 @@ type Error struct {
 	// Handover, unless nil, asks the plugin to serve the request in direct mode. An older plugin
 	// ignores the field, and reports the error.
 	Handover *Handover `json:"handover,omitempty"`
-	// AddressSpace is the address space in which a CHECK has found a mismatch.
+	// AddressSpace is the address space in which a CHECK has found a mismatch. The plugin of 04ad5e65 ignores a
+	// mismatch that does not repeat the space of its request.
 	AddressSpace string `json:"addressSpace,omitempty"`
 }
 

@@ -51,6 +51,21 @@ func TestAddReply(t *testing.T) {
 	}
 }
 
+// The plugin of 04ad5e65 refuses a reply, and ignores a mismatch, that does not repeat the address space.
+func TestAnswersRepeatTheAddressSpace(t *testing.T) {
+	s, _, _ := service(t)
+	s.AddressSpace = "blue"
+	reply, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, AddressSpace: "blue"})
+	if err != nil || reply.AddressSpace != "blue" {
+		t.Errorf("ADD: %+v, %v", reply, err)
+	}
+	other := []netip.Addr{netip.MustParseAddr("10.9.9.9")}
+	e := agentapi.AsError(s.Check(t.Context(), agentapi.CheckRequest{Attachment: attachment("c1"), Addrs: other, AddressSpace: "blue"}))
+	if e == nil || e.Code != agentapi.CodeMismatch || e.AddressSpace != "blue" {
+		t.Errorf("CHECK: %#v", e)
+	}
+}
+
 // If an ADD requests a gateway other than the pool's, it takes no address, and the container keeps
 // the addresses it has (INV-2, INV-3).
 func TestOtherGateway(t *testing.T) {

@@ -19,24 +19,17 @@ func TestAddressSpaceHasTheNamesOfPools(t *testing.T) {
 	}
 }
 
-// An older agent ignores the address space, and answers for the default one.
-func TestAgentMustConfirmTheAddressSpace(t *testing.T) {
+func TestRequestsNameTheAddressSpace(t *testing.T) {
 	stdin := strings.Replace(conf(`"addressSpace":"blue"`), `"ipam"`, `"prevResult":{"ips":[{"address":"10.0.0.5/16"}]},"ipam"`, 1)
-	for _, answersFor := range []string{"blue", ""} {
-		isConfirmed := answersFor == "blue"
-		r := &recorder{reply: agentapi.AddReply{Addresses: []agentapi.Address{given(t, "v4")}, AddressSpace: answersFor}}
-		_, err := over(r).serveAdd(t.Context(), cmdArgs(stdin, ""))
-		if add, _ := r.got[0].(agentapi.AddRequest); add.AddressSpace != "blue" {
-			t.Errorf("the backend got %+v", r.got[0])
-		}
-		_, isReleased := r.got[len(r.got)-1].(agentapi.DelRequest)
-		if (err == nil) != isConfirmed || isReleased == isConfirmed {
-			t.Errorf("ADD with a reply for %q: %v, released: %t", answersFor, err, isReleased)
-		}
+	r := &recorder{reply: agentapi.AddReply{Addresses: []agentapi.Address{given(t, "v4")}, AddressSpace: "blue"}}
+	_, err := over(r).serveAdd(t.Context(), cmdArgs(stdin, ""))
+	if add, _ := r.got[0].(agentapi.AddRequest); err != nil || add.AddressSpace != "blue" {
+		t.Errorf("ADD: %v; the backend got %+v", err, r.got[0])
+	}
 
-		r = &recorder{err: &agentapi.Error{Code: agentapi.CodeMismatch, Msg: "10.0.0.5 is free", AddressSpace: answersFor}}
-		if err := over(r).serveCheck(t.Context(), cmdArgs(stdin, "")); (err != nil) != isConfirmed {
-			t.Errorf("CHECK with a mismatch in %q: %v", answersFor, err)
-		}
+	r = &recorder{err: &agentapi.Error{Code: agentapi.CodeMismatch, Msg: "10.0.0.5 is free", AddressSpace: "blue"}}
+	err = over(r).serveCheck(t.Context(), cmdArgs(stdin, ""))
+	if check, _ := r.got[0].(agentapi.CheckRequest); err == nil || check.AddressSpace != "blue" {
+		t.Errorf("CHECK with a mismatch: %v; the backend got %+v", err, r.got[0])
 	}
 }

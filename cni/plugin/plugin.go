@@ -182,8 +182,7 @@ func (p Plugin) serveCheck(ctx context.Context, call call) error {
 	if err == nil {
 		return nil
 	}
-	// An older agent compares with the default address space, whichever space the request names.
-	if e := agentapi.AsError(err); e.Code != agentapi.CodeMismatch || e.AddressSpace != r.AddressSpace {
+	if agentapi.AsError(err).Code != agentapi.CodeMismatch {
 		slog.Warn("CHECK succeeds without an answer from the store", "err", plaintext.Message(err.Error()))
 		return nil
 	}

@@ -35,16 +35,16 @@ func (c Conf) checkCanProbe() error {
 	return nil
 }
 
-// allocate is addInSpace, with a probe if the network has one. A probe that is only implied must not stop a pod that
+// allocate sends r to b, with a probe if the network has one. A probe that is only implied must not stop a pod that
 // would start without it. So it is left out if the link is not connected.
 func (c Conf) allocate(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, link podLink) (agentapi.AddReply, error) {
 	if !c.Probe {
-		return addInSpace(ctx, b, r)
+		return AddWithoutOldLinks(ctx, b, r, removeOldLink)
 	}
 	if !c.isProbeTyped {
 		if err := link.CheckConnected(); err != nil {
 			warnOfSkip("the IPs are not probed", r.IfName, err)
-			return addInSpace(ctx, b, r)
+			return AddWithoutOldLinks(ctx, b, r, removeOldLink)
 		}
 	}
 	return c.addAndProbe(ctx, b, r, link)
@@ -65,7 +65,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 	}()
 
 	for round := 0; ; round++ {
-		reply, err = addInSpace(ctx, b, r)
+		reply, err = AddWithoutOldLinks(ctx, b, r, removeOldLink)
 		if err != nil && len(r.Probe.Found) > 0 {
 			return reply, addProxyAdvice(err)
 		}

@@ -94,29 +94,6 @@ func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
 	return r.CheckGateways(reply.Addresses)
 }
 
-// addInSpace sends r to b, and checks the address space of the reply.
-func addInSpace(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest) (agentapi.AddReply, error) {
-	reply, err := AddWithoutOldLinks(ctx, b, r, removeOldLink)
-	if err != nil {
-		return reply, err
-	}
-	return reply, releaseUnlessInSpace(ctx, b, r, reply)
-}
-
-// releaseUnlessInSpace returns an error, and releases the addresses, if the reply does not confirm the address
-// space of r. An older agent ignores the space, and allocates from the default one.
-func releaseUnlessInSpace(ctx context.Context, b agentapi.Backend, r agentapi.AddRequest, reply agentapi.AddReply) error {
-	if reply.AddressSpace == r.AddressSpace {
-		return nil
-	}
-	releaseRefused(ctx, b, r)
-	return &agentapi.Error{
-		Code:    agentapi.CodeTryAgain,
-		Msg:     fmt.Sprintf("the node agent does not support ipam.addressSpace %q", r.AddressSpace),
-		Details: "upgrade allod-agent on this node",
-	}
-}
-
 // releaseTimeout limits the release after a failed ADD, whose own time may be over.
 const releaseTimeout = 10 * time.Second
 
