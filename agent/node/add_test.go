@@ -199,7 +199,7 @@ func TestUnusableKubeconfig(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := agentapi.AsError(b.Status(t.Context(), agentapi.StatusRequest{}))
+		e := agentapi.AsError(b.Status(t.Context()))
 		if e == nil || e.Code != agentapi.CodeNotAvailable || !strings.Contains(e.Error(), says) || strings.Contains(e.Error(), "s3cr3t") {
 			t.Errorf("got %v; want code 50 that says %q and quotes nothing", e, says)
 		}

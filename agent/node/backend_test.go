@@ -359,7 +359,7 @@ func TestCheckWhileTheStoreIsCompared(t *testing.T) {
 		}
 		b.recovery.Compared.Shut()
 	}
-	if err := b.Status(t.Context(), agentapi.StatusRequest{Num4: 1}); err != nil {
+	if err := b.Status(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

@@ -111,8 +111,8 @@ func (h *handoverBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
 
 // Status implements agentapi.Backend. Without the agent's token, direct mode's credential decides whether
 // pods can start.
-func (h *handoverBackend) Status(ctx context.Context, r agentapi.StatusRequest) error {
-	err := h.backend.Status(ctx, r)
+func (h *handoverBackend) Status(ctx context.Context) error {
+	err := h.backend.Status(ctx)
 	revoked := h.account.Revoked()
 	if revoked == nil {
 		return err

@@ -52,9 +52,9 @@ func (c *Client) GC(ctx context.Context, r GCRequest) error {
 	return err
 }
 
-// Status asks whether the agent can serve an Add of a network.
-func (c *Client) Status(ctx context.Context, r StatusRequest) error {
-	_, err := postRequest[EmptyMessage](ctx, c, PathStatus, r)
+// Status asks whether the agent can serve an Add.
+func (c *Client) Status(ctx context.Context) error {
+	_, err := postRequest[EmptyMessage](ctx, c, PathStatus, EmptyMessage{})
 	return err
 }
 

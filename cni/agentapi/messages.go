@@ -27,7 +27,7 @@ type Backend interface {
 	GC(ctx context.Context, r GCRequest) error
 	// Status returns CodeNotAvailable if a lasting fault of this node keeps it from serving an
 	// Add.
-	Status(ctx context.Context, r StatusRequest) error
+	Status(ctx context.Context) error
 }
 
 // Attachment identifies one interface of one sandbox on one network. Every request has
@@ -202,19 +202,6 @@ type DelRequest struct {
 	// edited since the ADD. A backend sets it for a DEL that comes straight from the runtime. It is neither sent nor
 	// queued: by the time of a replay the sandbox may have an interface of this name on another network.
 	AnyNetwork bool `json:"-"`
-}
-
-// StatusRequest has the fields that an AddRequest of the network would have. Only an older agent
-// uses these fields: it checks whether such an Add can succeed. An older plugin sends all fields
-// zero, which means any address.
-type StatusRequest struct {
-	Num4        int      `json:"num4,omitempty"`
-	Num6        int      `json:"num6,omitempty"`
-	Pools4      []string `json:"pools4,omitempty"`
-	Pools6      []string `json:"pools6,omitempty"`
-	NeedGateway bool     `json:"needGateway,omitempty"`
-	BlockMask   bool     `json:"blockMask,omitempty"`
-	Segment     bool     `json:"segment,omitempty"`
 }
 
 // GCRequest lists all attachments of a network that are still in use on this node. An empty

@@ -101,12 +101,7 @@ func (r AddRequest) validate() error {
 	return nil
 }
 
-func (r StatusRequest) validate() error {
-	if !isValidCount(r.Num4) || !isValidCount(r.Num6) {
-		return fmt.Errorf("num4, num6: %d and %d: want 0 to %d each", r.Num4, r.Num6, maxAddrs)
-	}
-	return nil
-}
+func (EmptyMessage) validate() error { return nil }
 
 func (r CheckRequest) validate() error {
 	if err := r.Attachment.validate(); err != nil {

@@ -46,8 +46,8 @@ func (f fallback) GC(ctx context.Context, r agentapi.GCRequest) error {
 	return f.fallBackIfUnserved(f.agent.GC(ctx, r), func(b agentapi.Backend) error { return b.GC(ctx, r) })
 }
 
-func (f fallback) Status(ctx context.Context, r agentapi.StatusRequest) error {
-	return f.fallBackIfUnserved(f.agent.Status(ctx, r), func(b agentapi.Backend) error { return b.Status(ctx, r) })
+func (f fallback) Status(ctx context.Context) error {
+	return f.fallBackIfUnserved(f.agent.Status(ctx), func(b agentapi.Backend) error { return b.Status(ctx) })
 }
 
 // Del uses direct mode if the agent sends no reply. An error in the agent's reply is final unless it

@@ -51,7 +51,7 @@ func TestAnAnswerStands(t *testing.T) {
 			"CHECK":  f.Check(t.Context(), agentapi.CheckRequest{}),
 			"DEL":    f.Del(t.Context(), agentapi.DelRequest{}),
 			"GC":     f.GC(t.Context(), agentapi.GCRequest{}),
-			"STATUS": f.Status(t.Context(), agentapi.StatusRequest{}),
+			"STATUS": f.Status(t.Context()),
 		} {
 			if !errors.Is(err, want) {
 				t.Errorf("%s: got %v, want %v", verb, err, want)
@@ -72,7 +72,7 @@ func TestHandover(t *testing.T) {
 	for verb, err := range map[string]error{
 		"ADD":    addErr,
 		"GC":     f.GC(t.Context(), agentapi.GCRequest{Network: a.Network, Valid: []agentapi.Attachment{}}),
-		"STATUS": f.Status(t.Context(), agentapi.StatusRequest{}),
+		"STATUS": f.Status(t.Context()),
 	} {
 		if !errors.Is(err, wentDirect) {
 			t.Errorf("%s: %v", verb, err)

@@ -31,7 +31,7 @@ func (r Refusing) Check(context.Context, agentapi.CheckRequest) error { return r
 func (r Refusing) GC(context.Context, agentapi.GCRequest) error { return r.Why }
 
 // Status implements agentapi.Backend.
-func (r Refusing) Status(context.Context, agentapi.StatusRequest) error { return statusError(r.Why) }
+func (r Refusing) Status(context.Context) error { return statusError(r.Why) }
 
 // statusError returns the error of STATUS for a fault of the node, or nil if why is nil.
 func statusError(why error) error {

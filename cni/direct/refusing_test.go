@@ -27,7 +27,7 @@ func TestRefusing(t *testing.T) {
 			t.Errorf("%s: %v", verb, err)
 		}
 	}
-	if e := agentapi.AsError(b.Status(t.Context(), agentapi.StatusRequest{})); e == nil || e.Code != agentapi.CodeNotAvailable || !strings.Contains(e.Msg, why.Msg) {
+	if e := agentapi.AsError(b.Status(t.Context())); e == nil || e.Code != agentapi.CodeNotAvailable || !strings.Contains(e.Msg, why.Msg) {
 		t.Errorf("STATUS: %v", e)
 	}
 	if err := b.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")}); err != nil {

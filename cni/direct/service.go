@@ -307,7 +307,7 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 // Status implements agentapi.Backend. It checks only Lacks, and not pools, permissions or the API
 // server. Their faults fail an ADD, but a failing STATUS would take down the whole node with all
 // its running pods.
-func (s *Service) Status(ctx context.Context, _ agentapi.StatusRequest) error {
+func (s *Service) Status(ctx context.Context) error {
 	if s.Lacks == nil {
 		return nil
 	}

@@ -172,7 +172,7 @@ func TestUnreachableStore(t *testing.T) {
 			t.Errorf("%s: %v, want code 11", name, err)
 		}
 	}
-	if err := s.Status(t.Context(), agentapi.StatusRequest{Num4: 1}); err != nil {
+	if err := s.Status(t.Context()); err != nil {
 		t.Errorf("STATUS: %v; the store is not this node's matter", err)
 	}
 }
@@ -202,7 +202,7 @@ func TestStatus(t *testing.T) {
 	s := &Service{IPAM: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{}), Node: pool.Node{Name: "n"}}
 	for _, lacks := range []error{nil, errors.New("no credential")} {
 		s.Lacks = func(context.Context) error { return lacks }
-		err := s.Status(t.Context(), agentapi.StatusRequest{Num4: 1, Num6: 1, Pools4: []string{"nope"}})
+		err := s.Status(t.Context())
 		if lacks == nil && err == nil {
 			continue
 		}

@@ -245,9 +245,7 @@ func (p Plugin) serveStatus(ctx context.Context, call call) error {
 		}
 		return &e
 	}
-	err = p.withBackend(ctx, c, statusTimeout, func(ctx context.Context, b agentapi.Backend) error {
-		return b.Status(ctx, buildStatusRequest(c))
-	})
+	err = p.withBackend(ctx, c, statusTimeout, func(ctx context.Context, b agentapi.Backend) error { return b.Status(ctx) })
 	if err != nil && agentapi.AsError(err).Code != agentapi.CodeNotAvailable {
 		return nil
 	}

@@ -29,17 +29,24 @@ func buildAddRequest(call call, c Conf, args cniArgs) (agentapi.AddRequest, erro
 	if err != nil {
 		return agentapi.AddRequest{}, err
 	}
-	want := buildStatusRequest(c)
-	if len(static) > 0 {
-		want.Num4, want.Num6 = countFamily(static, IPv4), countFamily(static, IPv6)
+	var num4, num6 int
+	if slices.Contains(c.Families, IPv4) {
+		num4 = 1
 	}
-	if err := c.checkCount(want.Num4, want.Num6); err != nil {
+	if slices.Contains(c.Families, IPv6) {
+		num6 = 1
+	}
+	if len(static) > 0 {
+		num4, num6 = countFamily(static, IPv4), countFamily(static, IPv6)
+	}
+	if err := c.checkCount(num4, num6); err != nil {
 		return agentapi.AddRequest{}, err
 	}
 	return agentapi.AddRequest{
 		Attachment: attachmentOf(call, c), Pod: args.pod, Addrs: static,
-		Num4: want.Num4, Num6: want.Num6, Pools4: want.Pools4, Pools6: want.Pools6,
-		NeedGateway: want.NeedGateway, BlockMask: want.BlockMask, HostMask: c.Mask == MaskHost, Segment: want.Segment,
+		Num4: num4, Num6: num6, Pools4: c.IPv4Pools, Pools6: c.IPv6Pools,
+		NeedGateway: c.NeedGateway, BlockMask: c.Mask == MaskBlock, HostMask: c.Mask == MaskHost,
+		Segment:  c.Segment && c.Mask != MaskHost, // a prefix of one address has no broadcast address
 		Gateways: asked.gateways, Routers: c.listRouters(), AddressSpace: c.AddressSpace,
 		MainPlugin: c.Type, HostLink: c.hostLink, UsesDefaultLink: c.usesDefaultLink,
 		ImpliesRoutes: c.impliesRoutes(),
@@ -104,23 +111,6 @@ func releaseRefused(ctx context.Context, b agentapi.Backend, r agentapi.AddReque
 	if err := b.Del(ctx, agentapi.DelRequest{Attachment: r.Attachment, Pod: r.Pod}); err != nil {
 		slog.Warn("the addresses of a refused ADD stay allocated until the runtime's DEL", "err", err)
 	}
-}
-
-// buildStatusRequest returns what the network asks for if a pod has no requests of its own. STATUS sends
-// it as it is, and an ADD starts from it.
-func buildStatusRequest(c Conf) agentapi.StatusRequest {
-	r := agentapi.StatusRequest{
-		Pools4: c.IPv4Pools, Pools6: c.IPv6Pools, NeedGateway: c.NeedGateway, BlockMask: c.Mask == MaskBlock,
-		Segment: c.Segment && c.Mask != MaskHost, // a prefix of one address has no broadcast address
-	}
-	for _, f := range c.Families {
-		if f == IPv4 {
-			r.Num4 = 1
-		} else {
-			r.Num6 = 1
-		}
-	}
-	return r
 }
 
 // buildCheckRequest returns the request of a CHECK, with the addresses of prevResult.

@@ -39,7 +39,7 @@ func (r *recorder) Del(_ context.Context, q agentapi.DelRequest) error { r.got =
 
 func (r *recorder) GC(_ context.Context, q agentapi.GCRequest) error { r.got = q; return r.err }
 
-func (r *recorder) Status(_ context.Context, q agentapi.StatusRequest) error { r.got = q; return r.err }
+func (r *recorder) Status(context.Context) error { r.got = "status"; return r.err }
 
 var (
 	eth0    = agentapi.Attachment{Network: "k8s-pod-network", ContainerID: "3f9c", IfName: "eth0"}
@@ -105,10 +105,7 @@ func TestEveryRequestArrivesAsSent(t *testing.T) {
 		"del without a pod": {func(ctx context.Context, b agentapi.Backend) error { return b.Del(ctx, del) }, del},
 		"gc":                {func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, gc) }, gc},
 		"gc, nothing valid": {func(ctx context.Context, b agentapi.Backend) error { return b.GC(ctx, gcNone) }, gcNone},
-		"status": {func(ctx context.Context, b agentapi.Backend) error {
-			return b.Status(ctx, agentapi.StatusRequest{Num6: 1, Pools6: []string{"v6"}, NeedGateway: true})
-		}, agentapi.StatusRequest{Num6: 1, Pools6: []string{"v6"}, NeedGateway: true}},
-		"status of an older plugin": {func(ctx context.Context, b agentapi.Backend) error { return b.Status(ctx, agentapi.StatusRequest{}) }, agentapi.StatusRequest{}},
+		"status":            {func(ctx context.Context, b agentapi.Backend) error { return b.Status(ctx) }, "status"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &recorder{reply: reply}
@@ -136,7 +133,7 @@ func TestErrorsKeepTheirCode(t *testing.T) {
 		"not running": {&agentapi.Error{Code: agentapi.CodeNotAvailable, Msg: "starting"}, agentapi.Error{Code: agentapi.CodeNotAvailable, Msg: "starting"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			err := serve(t, &recorder{err: c.err}).Status(t.Context(), agentapi.StatusRequest{})
+			err := serve(t, &recorder{err: c.err}).Status(t.Context())
 			e, ok := errors.AsType[*agentapi.Error](err)
 			if !ok {
 				t.Fatalf("got %T %v, want *Error", err, err)
@@ -209,7 +206,7 @@ func TestOnlyAFailedConnectIsNotConnected(t *testing.T) {
 func TestDeadlineIsNotAFailedConnect(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	err := agentapi.NewClient(filepath.Join(t.TempDir(), "none")).Status(ctx, agentapi.StatusRequest{})
+	err := agentapi.NewClient(filepath.Join(t.TempDir(), "none")).Status(ctx)
 	if !errors.Is(err, context.Canceled) || errors.Is(err, agentapi.ErrNotConnected) {
 		t.Errorf("got %v", err)
 	}

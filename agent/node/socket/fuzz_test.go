@@ -83,4 +83,4 @@ func (b strictBackend) GC(_ context.Context, r agentapi.GCRequest) error {
 	return nil
 }
 
-func (b strictBackend) Status(context.Context, agentapi.StatusRequest) error { return nil }
+func (b strictBackend) Status(context.Context) error { return nil }

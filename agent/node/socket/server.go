@@ -47,8 +47,8 @@ func Handler(b agentapi.Backend) http.Handler {
 	registerVerb(mux, agentapi.PathGC, func(ctx context.Context, r agentapi.GCRequest) (agentapi.EmptyMessage, error) {
 		return agentapi.EmptyMessage{}, b.GC(ctx, r)
 	})
-	registerVerb(mux, agentapi.PathStatus, func(ctx context.Context, r agentapi.StatusRequest) (agentapi.EmptyMessage, error) {
-		return agentapi.EmptyMessage{}, b.Status(ctx, r)
+	registerVerb(mux, agentapi.PathStatus, func(ctx context.Context, _ agentapi.EmptyMessage) (agentapi.EmptyMessage, error) {
+		return agentapi.EmptyMessage{}, b.Status(ctx)
 	})
 	return mux
 }

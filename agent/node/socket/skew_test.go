@@ -36,6 +36,8 @@ var exchanges = map[string]struct {
 	ask   func(context.Context, agentapi.Backend) (agentapi.AddReply, error)
 	reply agentapi.AddReply
 	err   *agentapi.Error
+	// isRequestUnread says that no agent reads the fields of the recorded request, so the plugin need not send them.
+	isRequestUnread bool
 }{
 	"add": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
 		return b.Add(ctx, agentapi.AddRequest{
@@ -64,10 +66,8 @@ var exchanges = map[string]struct {
 		return agentapi.AddReply{}, b.GC(ctx, agentapi.GCRequest{Network: eth0.Network, Valid: []agentapi.Attachment{}})
 	}},
 	"status": {ask: func(ctx context.Context, b agentapi.Backend) (agentapi.AddReply, error) {
-		return agentapi.AddReply{}, b.Status(ctx, agentapi.StatusRequest{
-			Num4: 1, Num6: 2, Pools4: []string{"a"}, Pools6: []string{"b"}, NeedGateway: true, BlockMask: true,
-		})
-	}},
+		return agentapi.AddReply{}, b.Status(ctx)
+	}, isRequestUnread: true},
 }
 
 var (
@@ -120,7 +120,7 @@ func TestPeersOfAnotherVersion(t *testing.T) {
 				if diff := cmp.Diff(c.reply, reply, compare) + cmp.Diff(c.err, agentapi.AsError(err)); diff != "" {
 					t.Errorf("the plugin reads (-meant +read):\n%s", diff)
 				}
-				if lacks := missing("request", old.Request, agent.got); lacks != nil || agent.path != old.Path {
+				if lacks := missing("request", old.Request, agent.got); (lacks != nil && !c.isRequestUnread) || agent.path != old.Path {
 					t.Errorf("%s: %v", agent.path, lacks)
 				}
 			})
