@@ -4,12 +4,8 @@ package config
 
 import (
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
-	"strings"
-
-	"github.com/allod/allod/cni/agentapi"
 )
 
 // EnvCallLog names a file. The modes of allod-agent log each call to an API server there, one per line.
@@ -23,17 +19,4 @@ func CallLog() (string, error) {
 		return "", fmt.Errorf("%s: %q is not an absolute path", EnvCallLog, path)
 	}
 	return path, nil
-}
-
-// InUse returns the addresses that the node agent passed along when it handed a request over to direct mode.
-func InUse() ([]netip.Addr, error) {
-	var addrs []netip.Addr
-	for text := range strings.FieldsFuncSeq(os.Getenv(agentapi.EnvInUse), func(r rune) bool { return r == ',' }) {
-		addr, err := netip.ParseAddr(text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", agentapi.EnvInUse, err)
-		}
-		addrs = append(addrs, addr)
-	}
-	return addrs, nil
 }

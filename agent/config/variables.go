@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -53,9 +52,12 @@ func unknownVariablesIn(environment []string) (warnings []string) {
 	return warnings
 }
 
+// envInUse has no effect. It causes no warning, because the plugin of 04ad5e65 sets it for direct mode.
+const envInUse = "ALLOD_IN_USE"
+
 // knownVariables returns the variables of all commands, because the containers of a pod share one ConfigMap.
 func knownVariables() []string {
-	names := []string{EnvConfig, EnvDatastore, EnvDatastorePath, EnvKubeconfig, EnvCallLog, agentapi.EnvInUse}
+	names := []string{EnvConfig, EnvDatastore, EnvDatastorePath, EnvKubeconfig, EnvCallLog, envInUse}
 	for _, s := range slices.Concat(new(Node).settings(), new(GC).settings(), new(NetworkPolicy).settings()) {
 		names = append(names, s.envName())
 	}

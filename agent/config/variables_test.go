@@ -39,7 +39,7 @@ func TestAnUnknownVariableGetsTheNearestName(t *testing.T) {
 }
 
 func TestOtherVariablesGetNoWarning(t *testing.T) {
-	if got := unknownVariablesIn([]string{"ALLOD_MUT=", "ALLODIAL=1", "MY_ALLOD_MUT=1", "ALLOD_BIN=/bin", "nonsense"}); got != nil {
+	if got := unknownVariablesIn([]string{"ALLOD_MUT=", "ALLODIAL=1", "MY_ALLOD_MUT=1", "ALLOD_BIN=/bin", "ALLOD_IN_USE=10.0.0.1", "nonsense"}); got != nil {
 		t.Errorf("%q", got)
 	}
 }

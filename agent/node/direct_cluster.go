@@ -17,7 +17,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podattach"
@@ -176,8 +175,7 @@ func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.R
 }
 
 // newGuard returns the Guard of an applicant. A pod from another plugin or an older version has no entry, and direct
-// mode may not list pods. So it also avoids the addresses on the interfaces of the node's containers, which it reads once,
-// and those that the agent has named in a handover.
+// mode may not list pods. So it also avoids the addresses on the interfaces of the node's containers, which it reads once.
 //
 // A container does not show its network. A named address space is isolated, so there an interface without an entry is taken
 // to be on another network, and does not keep a static address from the applicant. Any other address can be skipped in doubt.
@@ -198,18 +196,16 @@ func (n directNode) newGuard(router *direct.Router, recorder *recovery.Recorder,
 		}
 		return used
 	}
-	ofPods, errOfPods := config.InUse()
 	var once sync.Once
 	var used []netip.Addr
 	return &ipam.Guard{
 		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
 			once.Do(func() { used = listUsed(ctx) })
 			ofEntries, err := recorder.ListWithheld(ctx, who, cidr, uid)
-			return slices.Concat(ofEntries, used, ofPods), errors.Join(err, errOfPods, context.Cause(ctx))
+			return slices.Concat(ofEntries, used), errors.Join(err, context.Cause(ctx))
 		},
 		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
-			isKept, err := recorder.IsKeptFrom(ctx, who, h, isNeeded)
-			return isKept || slices.Contains(ofPods, h.Addr), errors.Join(err, errOfPods)
+			return recorder.IsKeptFrom(ctx, who, h, isNeeded)
 		},
 	}
 }

@@ -61,30 +61,6 @@ func directModeIn(t *testing.T, dir, node, space string) (agentapi.Backend, *del
 	return b, queue
 }
 
-// The agent names these addresses because a restored store may call them free (INV-1).
-func TestDirectModeAvoidsTheAddressesOfAHandover(t *testing.T) {
-	b, _ := directModeOn(t, "node-a")
-	d := b.(*direct.Locked)
-	node := directNode{name: "node-a", machine: machine{look: func(context.Context, []string) (containers.Signs, error) { return containers.Signs{}, nil }}}
-	recorder := d.Checker.(*recovery.Recorder)
-	recorder.Store = memstore.New(memstore.Options{}).Store()
-	named := heldBy("u1", "c1", "192.0.2.7")
-	for _, text := range []string{"192.0.2.7", "damaged"} {
-		t.Setenv(agentapi.EnvInUse, text)
-		guard, isDamaged := node.newGuard(d.Router, recorder, recovery.Applicant{}), text == "damaged"
-		if got, err := guard.Withheld(t.Context(), netip.Prefix{}, ""); (err != nil) != isDamaged || slices.Contains(got, named.Addr) == isDamaged {
-			t.Errorf("%s: withheld are %v, %v", text, got, err)
-		}
-		if got, err := guard.IsDisputed(t.Context(), named, false); (err != nil) != isDamaged || got == isDamaged {
-			t.Errorf("%s: it is disputed: %t, %v", text, got, err)
-		}
-		// A sticky pod would be told to release an address of the node.
-		if got, _ := direct.HostAddrs(); slices.Contains(got, named.Addr) {
-			t.Errorf("%s: it counts as the node's", text)
-		}
-	}
-}
-
 // The agent ignores another plugin's pod in a named address space, so a static IP must not depend on whether the agent runs.
 func TestContainerBlocksAStaticAddressOnlyInTheDefaultSpace(t *testing.T) {
 	static, other := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("10.0.0.6")

@@ -7,13 +7,10 @@ package node
 import (
 	"cmp"
 	"context"
-	"net/netip"
-	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
 
-	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 )
 
@@ -50,7 +47,7 @@ func (h *handoverBackend) Add(ctx context.Context, r agentapi.AddRequest) (agent
 		return reply, err
 	}
 	h.dels.forget(r.Attachment, r.Pod.UID)
-	return reply, h.handOver(ctx, err, h.inUseBesides(r))
+	return reply, h.handOver(ctx, err)
 }
 
 // suspectsLoss reports whether the store may lack addresses that are in use: the agent has read the store, but has
@@ -59,23 +56,6 @@ func (h *handoverBackend) Add(ctx context.Context, r agentapi.AddRequest) (agent
 func (h *handoverBackend) suspectsLoss(space string) bool {
 	s := h.findSpace(space)
 	return s != nil && s.recovery.Ready.IsShut() && !s.recovery.Cache.ReadAt().IsZero()
-}
-
-// inUseBesides returns the addresses that the ledger has for other pods than that of r, in its address space.
-//
-// Direct mode must not assign these addresses, even if the store calls them free. During an upgrade it may be of a
-// version that does not read the ledger.
-func (h *handoverBackend) inUseBesides(r agentapi.AddRequest) (addrs []netip.Addr) {
-	for _, e := range h.ledger.Select(func(e ledger.Entry) bool { return e.Space == r.AddressSpace }) {
-		if e.ContainerID == r.ContainerID || (r.Pod.UID != "" && e.PodUID == r.Pod.UID) {
-			continue
-		}
-		for _, a := range e.Addresses {
-			addrs = append(addrs, a.Addr)
-		}
-	}
-	slices.SortFunc(addrs, netip.Addr.Compare)
-	return addrs
 }
 
 // Del implements agentapi.Backend. The DEL is queued before it is handed over, so it completes even if
@@ -88,7 +68,7 @@ func (h *handoverBackend) Del(ctx context.Context, r agentapi.DelRequest) error 
 	r.AnyNetwork = true     // as direct mode will serve it
 	const isCertain = false // nothing has been released yet; see servedDel
 	h.dels.add(r, time.Now(), isCertain)
-	return h.handOver(ctx, queuedBecause, nil)
+	return h.handOver(ctx, queuedBecause)
 }
 
 // Check implements agentapi.Backend.
@@ -97,7 +77,7 @@ func (h *handoverBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 	if !h.account.IsCause(err) || h.suspectsLoss(r.AddressSpace) {
 		return err
 	}
-	return h.handOver(ctx, err, nil)
+	return h.handOver(ctx, err)
 }
 
 // GC implements agentapi.Backend.
@@ -106,7 +86,7 @@ func (h *handoverBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
 	if !h.account.IsCause(err) {
 		return err
 	}
-	return h.handOver(ctx, err, nil)
+	return h.handOver(ctx, err)
 }
 
 // Status implements agentapi.Backend. Without the agent's token, direct mode's credential decides whether
@@ -117,16 +97,15 @@ func (h *handoverBackend) Status(ctx context.Context) error {
 	if revoked == nil {
 		return err
 	}
-	return h.handOver(ctx, cmp.Or(err, revoked), nil)
+	return h.handOver(ctx, cmp.Or(err, revoked))
 }
 
-// handOver returns why as an error that tells the plugin to use direct mode. inUse has the addresses that direct
-// mode must not assign; only an ADD needs them.
-func (h *handoverBackend) handOver(ctx context.Context, why error, inUse []netip.Addr) error {
+// handOver returns why as an error that tells the plugin to use direct mode.
+func (h *handoverBackend) handOver(ctx context.Context, why error) error {
 	h.warning.Do(func() {
 		h.log.WarnContext(ctx, "the API server refuses the agent, so direct mode serves the requests of this node", "err", why)
 	})
 	e := *agentapi.AsError(why)
-	e.Handover = &agentapi.Handover{InUse: inUse}
+	e.Handover = &agentapi.Handover{}
 	return &e
 }

@@ -241,14 +241,7 @@ type Error struct {
 // credential of its own. The agent has stopped working on the request, so no request is served twice.
 //
 // A DEL with a Handover has succeeded: the agent has queued it, and direct mode can complete it sooner.
-type Handover struct {
-	// InUse are the addresses that the agent knows other pods of the node to have. An ADD must not get
-	// one of them, even if the store has lost their records.
-	InUse []netip.Addr `json:"inUse,omitempty"`
-}
-
-// EnvInUse passes Handover.InUse from the plugin to direct mode, as addresses with commas between them.
-const EnvInUse = "ALLOD_IN_USE"
+type Handover struct{}
 
 // HandoverOf returns the Handover in err, or nil.
 func HandoverOf(err error) *Handover {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -23,7 +22,7 @@ const agentName = "allod-agent"
 // execAgent returns only if this fails. The error has CodeTryAgain for every verb: even a DEL must
 // be repeated, because nothing was released.
 func execAgent(c plugin.Conf, agentGone error) error {
-	err := replaceProcess(c, agentapi.HandoverOf(agentGone))
+	err := replaceProcess(c)
 	return &agentapi.Error{
 		Code:    agentapi.CodeTryAgain,
 		Msg:     fmt.Sprintf("the node agent is unavailable: %v; direct mode has failed too: %v", agentGone, err),
@@ -31,8 +30,8 @@ func execAgent(c plugin.Conf, agentGone error) error {
 	}
 }
 
-// replaceProcess prepares stdin and the environment, and executes the agent. It never returns nil.
-func replaceProcess(c plugin.Conf, handover *agentapi.Handover) error {
+// replaceProcess prepares stdin, and executes the agent. It never returns nil.
+func replaceProcess(c plugin.Conf) error {
 	path, err := agentPath(c)
 	if err != nil {
 		return err
@@ -40,23 +39,8 @@ func replaceProcess(c plugin.Conf, handover *agentapi.Handover) error {
 	if err := replayStdin(c.Raw); err != nil {
 		return err
 	}
-	if err := passInUse(handover); err != nil {
-		return err
-	}
 	err = syscall.Exec(path, []string{path, "cni"}, os.Environ())
 	return &os.PathError{Op: "exec", Path: path, Err: err}
-}
-
-// passInUse puts the addresses of a handover into the environment. h may be nil.
-func passInUse(h *agentapi.Handover) error {
-	if h == nil {
-		return nil
-	}
-	var texts []string
-	for _, addr := range h.InUse {
-		texts = append(texts, addr.String())
-	}
-	return os.Setenv(agentapi.EnvInUse, strings.Join(texts, ","))
 }
 
 func agentPath(c plugin.Conf) (string, error) {
