@@ -35,7 +35,6 @@ const HostRoot = "/host-root"
 // Error is the failure of a pod on one node, while the API server works.
 type Error struct {
 	What, Action string
-	Outdated     bool // the node has an older version of Allod than the command needs
 }
 
 func (e *Error) Error() string { return strings.TrimSuffix(e.What+"; "+e.Action, "; ") }

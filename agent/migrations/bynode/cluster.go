@@ -52,8 +52,8 @@ func OnCluster(source string, cfg *rest.Config, store migrations.Store, o Option
 	return &Mover{Options: o, source: source, store: store, cluster: c}, nil
 }
 
-// readInto fills in the cluster's part of a survey: the record of the move, the nodes with their agents, the
-// collectors, the pods that earlier commands have left, and Flannel's DaemonSet.
+// readInto fills in the cluster's part of a survey: the record of the move, the nodes with their agents,
+// the pods that earlier commands have left, and Flannel's DaemonSet.
 func (c *cluster) readInto(ctx context.Context, source string, s *survey) error {
 	records, err := c.records.All(ctx)
 	if err != nil {
@@ -84,13 +84,11 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		switch {
 		case isOfMove && podstatus.HasEnded(&p):
 			s.leftoverPods = append(s.leftoverPods, p)
-		case p.Status.Phase != corev1.PodRunning: // only running agents and collectors count
+		case p.Status.Phase != corev1.PodRunning: // only running agents count
 		case trust.IsOwnPod(&p, nodepod.OfAgent) && mayBeCopied: // its image will run with the host's files
 			agents[p.Spec.NodeName] = &pods[i]
 		case trust.IsOwnPod(&p, nodepod.OfAgent):
 			lookalikes[p.Spec.NodeName] = p.Namespace + "/" + p.Name
-		case trust.IsOwnPod(&p, nodepod.OfCollector):
-			s.collectors = append(s.collectors, p)
 		}
 	}
 	for i := range nodes {

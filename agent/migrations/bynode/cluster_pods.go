@@ -29,22 +29,19 @@ func (c *cluster) runTask(ctx context.Context, n *node, t onnode.Task) (r onnode
 	end := pod.Status.ContainerStatuses[0].State.Terminated
 	switch unreadable := json.Unmarshal([]byte(end.Message), &r) != nil; {
 	case unreadable && nodepod.UnknownCommand(end):
-		return r, &nodepod.Error{What: `its node agent is older than this command, and knows neither the migration nor "gateway: second"`, Action: upgradeAction, Outdated: true}
+		return r, &nodepod.Error{What: "its node agent is older than this command", Action: upgradeAction}
 	case unreadable:
 		return r, &nodepod.Error{What: strings.TrimSpace(fmt.Sprintf("its pod %s has ended without a report, with exit code %d %s %s", pod.Name, end.ExitCode, end.Reason, end.Message))}
 	case r.Error != "":
 		return r, &nodepod.Error{What: r.Error}
 	case imageOf(pod) != imageOf(n.agent):
-		return r, &nodepod.Error{What: "its node agent runs an older image than the one that has the name " + n.agent.Spec.Containers[0].Image + " today", Action: "restart the agent's pod", Outdated: true}
+		return r, &nodepod.Error{What: "its node agent runs an older image than the one that has the name " + n.agent.Spec.Containers[0].Image + " today", Action: "restart the agent's pod"}
 	}
 	return r, nil
 }
 
-// imageOf identifies the program of a pod; "" for no pod.
+// imageOf identifies the program of a pod.
 func imageOf(p *corev1.Pod) string {
-	if p == nil {
-		return ""
-	}
 	own := p.Spec.Containers[0]
 	i := slices.IndexFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == own.Name })
 	if i < 0 {

@@ -67,21 +67,19 @@ func TestOnlyAPodOfAllodsDaemonSetIsCopied(t *testing.T) {
 	}
 }
 
-func TestAUsersPodIsNeitherCollectorNorLeftover(t *testing.T) {
+func TestAUsersPodIsNoLeftover(t *testing.T) {
 	objects := []runtime.Object{trusttest.DaemonSet("lab", nodepod.OfAgent)}
 	for _, namespace := range []string{"lab", trusttest.Tenant} {
 		probe := trusttest.Pod(namespace, moveComponent)
 		probe.Spec.HostNetwork, probe.Status.Phase = false, corev1.PodSucceeded
-		objects = append(objects, probe, trusttest.Pod(namespace, nodepod.OfCollector))
+		objects = append(objects, probe)
 	}
 	s, err := readCluster(t, migration.HostLocal, objects...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, pods := range [][]corev1.Pod{s.collectors, s.leftoverPods} {
-		if len(pods) != 1 || pods[0].Namespace != "lab" {
-			t.Errorf("got %d pods, want only that of namespace lab", len(pods))
-		}
+	if pods := s.leftoverPods; len(pods) != 1 || pods[0].Namespace != "lab" {
+		t.Errorf("got %d pods, want only that of namespace lab", len(pods))
 	}
 }
 

@@ -85,7 +85,6 @@ func (p *planner) planFlannelFinish(ctx context.Context) error {
 	p.refuseNodes(p.nodes)
 	p.refuseUnmoved(p.nodes)
 	p.refuseSettings()
-	p.refuseOldVersions()
 	p.Obstacles = append(p.Obstacles, p.obstaclesToFinish()...)
 	nodes := p.nodesWhere(func(n *node) bool { return n.State != migrations.Finished })
 	for _, n := range p.nodesWhere(func(n *node) bool { return n.joinedLate && !n.Native }) {

@@ -23,7 +23,6 @@ func (p *planner) planForward(ctx context.Context) error {
 	nodes := p.nodesWhere(func(n *node) bool { return n.chosen })
 	p.refuseNodes(nodes)
 	p.refuseSettings()
-	p.refuseOldVersions()
 	for _, o := range p.obstaclesToFinish() {
 		p.Note("--finish will be refused: %s: %s; %s", o.Object, o.What, o.Action)
 	}
@@ -127,27 +126,6 @@ func (p *planner) refuseSettings() {
 			"set nodeNetwork to Disabled; --finish enables it")
 	case !p.hasSharedPools && !c.AutoAllocateBlocks:
 		p.Refuse("IPAMConfiguration default", "autoAllocateBlocks is false, so no node could take a block of its pool", "set autoAllocateBlocks to true")
-	}
-}
-
-// refuseOldVersions refuses agents and collectors that are too old for shared pools, which have the setting
-// "gateway: second". Such an agent would refuse its ADDs. An agent is new enough if it could inspect its node, and
-// a collector if it has the image of such an agent.
-func (p *planner) refuseOldVersions() {
-	if !p.hasSharedPools {
-		return
-	}
-	for _, n := range p.nodes {
-		if n.hasOutdatedAgent && !n.chosen { // refuseNodes has added the obstacles of the chosen nodes
-			p.Obstacles = append(p.Obstacles, n.Obstacles...)
-		}
-	}
-	for i, c := range p.collectors {
-		// One look stands for all nodes with the same image, see nodesToInspect.
-		withSameImage := p.nodesWhere(func(n *node) bool { return imageOf(n.agent) == imageOf(&p.collectors[i]) })
-		if len(withSameImage) == 0 || slices.ContainsFunc(withSameImage, func(n *node) bool { return n.hasOutdatedAgent }) {
-			p.Refuse("pod "+c.Namespace+"/"+c.Name, `the collector does not run the image of an up-to-date node agent, and may not know "gateway: second"`, upgradeAction)
-		}
 	}
 }
 

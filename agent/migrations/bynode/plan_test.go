@@ -86,10 +86,6 @@ func TestForward(t *testing.T) {
 			p.stored.Pools = []pool.Pool{workloadPool("flannel-10.244.0.0-16", "10.244.0.0/16")}
 			p.stored.Pools[0].Spec.Gateway.Second = true
 		}, "its range 10.244.0.0/25 is not a block"},
-		{"an older collector", migration.Flannel, two, func(p *planner) { p.collectors = []corev1.Pod{*podWith("old")} }, "the collector does not run the image"},
-		{"a collector as old as two nodes, with a look at one", migration.Flannel, two, func(p *planner) {
-			p.collectors, p.nodes[0].hasOutdatedAgent, p.nodes[1].chosen = []corev1.Pod{*podWith("allod")}, true, false
-		}, "the collector does not run the image"},
 		{"a node's address in the network", migration.Flannel, two, func(p *planner) {
 			p.nodes[1].InternalIPs = []netip.Addr{netip.MustParseAddr("10.244.200.1")}
 		}, "its own address 10.244.200.1 lies in"},
@@ -261,14 +257,14 @@ func TestFinishGivesAWidenedPoolItsTunnel(t *testing.T) {
 	}
 }
 
-// With --node a look is also needed at one node of every other version.
-func TestToLook(t *testing.T) {
-	p := plannerFor(migration.Flannel, migration.Forward, "10.244.0.0/24", "10.244.1.0/24", "10.244.2.0/24", "10.244.3.0/24")
-	for i, image := range []string{"new", "old", "old", "new"} {
-		p.nodes[i].agent, p.nodes[i].chosen = podWith(image), i == 3
-	}
-	if got := p.nodesToInspect(migrations.Request{Direction: migration.Forward}); !slices.Equal(got, []*node{p.nodes[3], p.nodes[1]}) {
-		t.Errorf("%d nodes, the first is %s", len(got), got[0].name)
+func TestOnlyTheFinishLooksAtNodesThatAreNotChosen(t *testing.T) {
+	p := plannerFor(migration.Flannel, migration.Forward, "10.244.0.0/24", "10.244.1.0/24", "10.244.2.0/24")
+	p.nodes[0].chosen = false
+	p.nodes[2].addObstacle("bring the node back", "it is not Ready")
+	for direction, want := range map[migration.Direction][]*node{migration.Forward: p.nodes[1:2], migration.Finish: p.nodes[:2]} {
+		if got := p.nodesToInspect(migrations.Request{Direction: direction}); !slices.Equal(got, want) {
+			t.Errorf("%s: got %d nodes, want %d", direction, len(got), len(want))
+		}
 	}
 }
 

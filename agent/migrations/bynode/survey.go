@@ -33,9 +33,8 @@ const maxParallelLooks = 16
 type survey struct {
 	record         migration.Record
 	stored         snapshot.Snapshot
-	flannel        *daemonSet // nil: the source is host-local, or Flannel was not found
-	nodes          []*node    // by name
-	collectors     []corev1.Pod
+	flannel        *daemonSet            // nil: the source is host-local, or Flannel was not found
+	nodes          []*node               // by name
 	leftoverPods   []corev1.Pod          // ended pods of earlier commands
 	hasSharedPools bool                  // see [survey.canSharePools]
 	obstacles      []migrations.Obstacle // reasons why no node was looked at
@@ -52,7 +51,6 @@ type node struct {
 	agent             *corev1.Pod
 	lookalike         string           // a pod that looks like the agent, but is not of Allod's DaemonSet
 	chosen            bool             // the command is for this node
-	hasOutdatedAgent  bool             // its agent knows no move
 	joinedLate        bool             // it has joined after the finish began, so Flannel never ran on it
 	formerBlocks      []snapshot.Block // unused blocks of a range that it had before
 	onnode.Report
@@ -180,33 +178,10 @@ func (s *survey) checkNodeObject(n *node) {
 }
 
 // nodesToInspect returns the nodes that the command works on: the chosen ones, or all for the finish of a move
-// from Flannel. With Flannel it adds one node for each other image of the agent, because the pools affect all
-// agents. Nodes that have an obstacle already are left out.
-func (s *survey) nodesToInspect(r migrations.Request) (nodes []*node) {
+// from Flannel. Nodes that have an obstacle already are left out.
+func (s *survey) nodesToInspect(r migrations.Request) []*node {
 	needsAll := s.flannel != nil && r.Direction == migration.Finish
-	images := map[string]bool{}
-	var others []*node
-	for _, n := range s.nodes {
-		if n.Obstacles != nil {
-			continue
-		}
-		if n.chosen || needsAll {
-			nodes = append(nodes, n)
-			images[imageOf(n.agent)] = true
-		} else {
-			others = append(others, n)
-		}
-	}
-	if s.flannel == nil {
-		return nodes
-	}
-	for _, n := range others {
-		if image := imageOf(n.agent); !images[image] {
-			nodes = append(nodes, n)
-			images[image] = true
-		}
-	}
-	return nodes
+	return s.nodesWhere(func(n *node) bool { return n.Obstacles == nil && (n.chosen || needsAll) })
 }
 
 // inspectNodes fills in the reports of nodes. A node that fails gets an obstacle. Only an error of the API server
@@ -223,7 +198,6 @@ func (m *Mover) inspectNodes(ctx context.Context, s *survey, nodes []*node) erro
 			failure, failed := errors.AsType[*nodepod.Error](err)
 			switch {
 			case failed:
-				n.hasOutdatedAgent = failure.Outdated
 				n.addObstacle(cmp.Or(failure.Action, "remove the cause on the node, and repeat the command"), "%s", failure.What)
 			case err != nil:
 				return err

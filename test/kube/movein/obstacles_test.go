@@ -45,13 +45,12 @@ var obstacles = []obstacle{
 		says: "IPPool default what its range 10.244.0.0/16, with blocks of /26, overlaps",
 	},
 	{
-		name: "an agent on another node that does not know gateway: second",
+		name: "an agent that does not know the command",
 		make: func(_ *cluster, n *node) func() {
 			n.addAgentPod(oldImage)
 			return func() { n.addAgentPod("allod") }
 		},
-		flags: []string{"--node", "node-a"},
-		says:  `node node-b what its node agent is older than this command, and knows neither the migration nor "gateway: second"`,
+		says: "node node-b what its node agent is older than this command",
 	},
 	{
 		name: "a node without an agent",
