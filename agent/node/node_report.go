@@ -30,7 +30,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		Changed: a.notePathChange, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
 	a.enforcer = &networkpolicy.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
-	features := []string{v1alpha1.FeatureHistory, nodecheck.Feature}
+	features := []string{nodecheck.Feature}
 	for _, f := range pool.KnownFeatures() {
 		features = append(features, string(f))
 	}

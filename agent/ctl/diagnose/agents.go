@@ -311,7 +311,7 @@ func (f Facts) silentAgentFinding(nodes []node) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return f.withComplaint(Finding{
 		Code: "ReportMissing", Nodes: names,
-		Cause:    fmt.Sprintf("The agent has not reported its health on %s. It is too old to report, it lacks the permission, or its NodeReport was deleted.", nameAll("node", names)),
+		Cause:    fmt.Sprintf("The agent has not reported its health on %s. It lacks the permission, or its NodeReport was deleted.", nameAll("node", names)),
 		Evidence: []string{fmt.Sprintf("Pod %s runs the image %s.", agent.Pod, agent.Image)},
 		Command:  podCommand("logs", agent),
 	})

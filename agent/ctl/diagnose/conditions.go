@@ -7,12 +7,10 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/text/steps"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -42,21 +40,13 @@ func (f Facts) addMachineChecks(p *Part, earlier causes) {
 	}
 }
 
-// listConditions returns the conditions of a node's current report. It adds the one that an older agent lacks.
+// listConditions returns the conditions of a node's current report.
 func (f Facts) listConditions(n node) []metav1.Condition {
 	report := f.currentReport(n)
 	if report == nil {
 		return nil
 	}
-	status := report.Status
-	isJudged := slices.Contains(status.Features, nodecheck.Feature) // by a plugin that may be newer than this program
-	if isJudged || meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionCNIConfigured) {
-		return status.Conditions
-	}
-	if network := f.networkOf(report); network.Refusal != nil {
-		return append(slices.Clone(status.Conditions), podnetwork.DescribeRefusal(network, status.CNI.File))
-	}
-	return status.Conditions
+	return report.Status.Conditions
 }
 
 // addConditions adds a finding for each cause in the wanted conditions that are not True.

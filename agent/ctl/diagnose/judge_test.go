@@ -287,7 +287,7 @@ func TestJudge(t *testing.T) {
 			},
 			healthy: true, parts: "Network=unknown", findings: "PathUnknown", network: "3 paths unproven",
 		},
-		"an older agent has no report": {
+		"an agent has no report": {
 			change: func(_ *testing.T, f *Facts) { delete(f.reports.value, "n1") },
 			parts:  "Agents=unknown Network=unknown", findings: "ReportMissing", words: []string{"node n1", "4 minutes"},
 		},
@@ -632,13 +632,5 @@ func TestHasForeignIP(t *testing.T) {
 		if pod.Spec.HostNetwork = true; hasForeignIP(pod, pools) {
 			t.Errorf("%q counts with hostNetwork", ip)
 		}
-	}
-}
-
-func TestNewPathOfAnOlderAgentIsAwaited(t *testing.T) {
-	var path tunnels.Path
-	path.Result, path.Cause = v1alpha1.PathUnknown, "The path is new, and its first probes have not succeeded yet."
-	if got := pathFinding([]tunnels.Path{path}); !got.IsAwaited {
-		t.Errorf("got %+v", got)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -90,9 +89,9 @@ func (f Facts) addNodesWithoutProxy(p *Part) {
 	}
 }
 
-// lacksServices reports whether an agent checks Services, and has never seen them work.
+// lacksServices reports whether an agent has never seen Services work.
 func lacksServices(report *v1alpha1.NodeReport) bool {
-	return slices.Contains(report.Status.Features, nodecheck.Feature) && meta.FindStatusCondition(report.Status.Conditions, nodecheck.ServicesReachable) == nil
+	return meta.FindStatusCondition(report.Status.Conditions, nodecheck.ServicesReachable) == nil
 }
 
 // compareProxySettings checks that kube-proxy recognizes the packets of pods, and returns a summary. Only the pools that

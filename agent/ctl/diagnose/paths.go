@@ -159,9 +159,8 @@ func pathFinding(paths []tunnels.Path) Finding {
 		where = "to or from node " + onEveryPath[0]
 	}
 	found.Cause = fmt.Sprintf("%s on %s %s.", cause, output.Count(len(paths), "path"), where)
-	isPendingOnOlderAgent := strings.HasPrefix(first.Cause, "The path is new")
 	switch {
-	case first.Pending || isPendingOnOlderAgent: // It gets its result within a minute, and may be broken.
+	case first.Pending: // It gets its result within a minute, and may be broken.
 		found.State, found.IsAwaited = Note, true
 	case first.Result == v1alpha1.PathUnknown:
 		found.State, found.Tolerated = Unknown, true

@@ -45,8 +45,17 @@ func (f *Facts) makeUnready(node string) {
 	f.changeAgent(node, func(a *agents.Agent) { a.Ready = false })
 }
 
+// runProxies gives each node a running pod of kube-proxy.
+func (f *Facts) runProxies() {
+	f.proxyPods = map[string]agents.Agent{}
+	for _, n := range f.nodes.value {
+		f.proxyPods[n.name] = agents.Agent{Namespace: "kube-system", Pod: "proxy-" + n.name, Running: true}
+	}
+}
+
 func (f *Facts) crashProxy(node string) {
-	f.proxyPods = map[string]agents.Agent{node: {Namespace: "kube-system", Pod: "proxy-" + node, State: "CrashLoopBackOff", HasFailed: true}}
+	f.runProxies()
+	f.proxyPods[node] = agents.Agent{Namespace: "kube-system", Pod: "proxy-" + node, State: "CrashLoopBackOff", HasFailed: true}
 }
 
 func (f *Facts) addTunnelProblem(code tunnel.Reason, nodes ...string) {
@@ -91,7 +100,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 	for name, tt := range map[string]judgement{
 		"a firewall reload has removed the rules for Services and hostPorts": {
 			change: func(_ *testing.T, f *Facts) {
-				f.proxyPods = map[string]agents.Agent{"n2": {Namespace: "kube-system", Pod: "proxy-n2", Running: true}}
+				f.runProxies()
 				f.fail("n2", "HostPortsForwarded", "HostPortRulesLost", "Delete shop/web.")
 				f.fail("n2", nodecheck.ServicesReachable, "ServicesUnreachable", "Services do not work.")
 			},
@@ -109,7 +118,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 		"kube-proxy is on some nodes only": {
 			change: func(_ *testing.T, f *Facts) {
 				f.proxyPods = map[string]agents.Agent{"n1": {Pod: "proxy-n1", Running: true}}
-				f.report("n2").Features = append(f.report("n2").Features, nodecheck.Feature)
+				f.report("n3").Conditions = []metav1.Condition{{Type: nodecheck.ServicesReachable, Status: metav1.ConditionTrue}}
 			},
 			healthy: true, parts: "kube-proxy=warning", findings: "KubeProxyMissing", words: []string{"node n2"},
 		},
@@ -228,14 +237,8 @@ func TestEvidenceOfTheNodes(t *testing.T) {
 			change: func(_ *testing.T, f *Facts) { f.fail("n2", "Later", "New", "") },
 			parts:  "Agents=failed", findings: "New",
 		},
-		"an older agent does not judge its configuration": {
-			change: func(_ *testing.T, f *Facts) { f.report("n1").CNI.Config = misspelt },
-			parts:  "Agents=failed", findings: "InvalidConfiguration", words: []string{"ipv4Pool"},
-		},
 		"a newer agent knows more keys": {
-			change: func(_ *testing.T, f *Facts) {
-				f.report("n1").CNI.Config, f.report("n1").Features = misspelt, []string{v1alpha1.FeatureProbes, nodecheck.Feature}
-			},
+			change:  func(_ *testing.T, f *Facts) { f.report("n1").CNI.Config = misspelt },
 			healthy: true,
 		},
 		"a node is not Ready for another reason": {
@@ -274,7 +277,8 @@ func TestEvidenceOfTheNodes(t *testing.T) {
 		"kube-proxy has not read its new settings": {
 			change: func(_ *testing.T, f *Facts) {
 				f.kubeProxy.value.ConfigMaps = map[string]map[string]string{"kube-proxy": {"config.conf": "clusterCIDR: 10.64.0.0/16"}}
-				f.kubeProxy.value.changed, f.proxyPods = now, map[string]agents.Agent{"n1": {Running: true}}
+				f.kubeProxy.value.changed = now
+				f.runProxies()
 			},
 			healthy: true, findings: "KubeProxyOutdated",
 		},
@@ -354,7 +358,8 @@ func TestOrdinaryOperations(t *testing.T) {
 		"it has stopped":                 {change: func(_ *testing.T, f *Facts) { f.rollOut(time.Hour) }, healthy: true, parts: "Agents=warning", findings: "RolloutUnfinished"},
 		"kube-proxy is being replaced": {
 			change: func(_ *testing.T, f *Facts) {
-				f.proxyPods = map[string]agents.Agent{"n2": {Pod: "proxy", Changed: now}}
+				f.runProxies()
+				f.proxyPods["n2"] = agents.Agent{Pod: "proxy", Changed: now}
 				f.fail("n2", nodecheck.ServicesReachable, "ServicesUnreachable", "")
 			},
 			healthy: true,

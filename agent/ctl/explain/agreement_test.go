@@ -72,6 +72,7 @@ var faults = []struct {
 	}},
 	{"a key is misspelt", func(_ generatedCluster, n *clustertest.Node) {
 		n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, `"allod"`, `"allod","ipv4Pool":[]`, 1)
+		failCondition(n, v1alpha1.ConditionCNIConfigured, "InvalidConfiguration", "Allod refuses the key ipv4Pool.")
 	}},
 	{"pods ask for IPv6", func(_ generatedCluster, n *clustertest.Node) {
 		n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, `"allod"`, `"allod","families":["IPv6"]`, 1)
@@ -207,7 +208,6 @@ func TestExplainKnowsThatANodeMayBeLeftOut(t *testing.T) {
 func TestExplainKnowsThatOtherNodesHaveKubeProxy(t *testing.T) {
 	s, nodes := clustertest.NewHealthyCluster(t, 2)
 	nodes[1].Proxy = nil
-	nodes[1].Report.Status.Features = append(nodes[1].Report.Status.Features, nodecheck.Feature)
 	s.PutNodes(nodes)
 	if e := explainAsData(t, s, "node/n1"); e.Findings[0].Code != "KubeProxyMissing" {
 		t.Errorf("got %+v", e)

@@ -3,13 +3,14 @@
 package explain
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
-	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -71,7 +72,7 @@ func (h nodeHealth) harmsPod(f diagnose.Finding, pod string, isRoutedByNode bool
 	case "NodeUnreachable":
 		return true
 	case "PodRouteLost", "HostPortRulesLost":
-		return h.Report != nil && nodecheck.AffectsPod(h.Report.Status, f.Code, pod)
+		return h.Report != nil && slices.Contains(h.Report.Status.AffectedPods[f.Code], pod)
 	}
 	isOfAgent := !h.IsBeside && f.Part == diagnose.Agents && f.Stops(h.Name, diagnose.Traffic) // Without an agent the node's routes become stale.
 	isOfNetwork := f.Part == diagnose.Network || f.Stops(h.Name, diagnose.ClusterIPs)

@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -77,7 +78,10 @@ func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
 		"CNI unknown":       {plant: setCondition(1, metav1.ConditionUnknown), want: "cause is unknown"},
 		"other IPAM":        {plant: replace("allod", "host-local"), want: "another CNI plugin"},
 		"other IPAM's type": {plant: replace(`"ptp","ipam":{"type":"allod"}`, `"macvlan","ipam":{"type":"dhcp"}`), want: "macvlan"},
-		"invalid config":    {plant: replace(`"allod"`, `"allod","mask":"nonsense"`), want: "ipam.mask"},
+		"invalid config": {plant: func(n *node) {
+			replace(`"allod"`, `"allod","mask":"nonsense"`)(n)
+			failCondition(n, v1alpha1.ConditionCNIConfigured, "InvalidConfiguration", "Allod refuses ipam.mask.")
+		}, want: "ipam.mask"},
 		"Multus":            {plant: replace(`"ptp","ipam":{"type":"allod"}`, `"multus-shim"`), want: "assumed"},
 		"truncated config":  {plant: replace("]}", ""), want: "assumed"},
 		"outdated report":   {plant: func(n *node) { n.Agent.UID = "newer" }, want: "assumed"},
@@ -180,11 +184,9 @@ func TestResultStartsWithTheNetworkThatFails(t *testing.T) {
 func TestCutOffPodsAreThoseThatTheAgentNames(t *testing.T) {
 	for _, tc := range []struct {
 		inMessage string
-		listed    map[string][]string // nil for an older agent
+		listed    map[string][]string
 		isCutOff  bool
 	}{
-		{"shop/web-0 (10.64.0.2: its link is gone)", nil, true},
-		{"shop/web-01 (10.64.0.3: its link is gone)", nil, false},
 		{"shop/a and 1 more", map[string][]string{"PodRouteLost": {"shop/a", "shop/web-0"}}, true},
 		{"shop/a and 1 more", map[string][]string{"PodRouteLost": {"shop/a", "shop/b"}}, false},
 	} {

@@ -111,10 +111,6 @@ func (p *Path) judgeService(s *side, service string) {
 	// Old rules keep old Services working, so the Service "kubernetes" does not prove that kube-proxy runs.
 	checkProxy := fmt.Sprintf("check that kube-proxy, or the program that replaces it, runs on node %s", s.Node)
 	switch {
-	case answer == "":
-		p.addStep(step, Unknown, "not tested")
-		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("The agent on node %s is too old to test a Service.", s.Node), "Upgrade it.")
-		return
 	case answer == probe.Echoed:
 		p.addStep(step, OK, "a %s", connection)
 		return

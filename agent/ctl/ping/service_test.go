@@ -66,7 +66,6 @@ func TestPingService(t *testing.T) {
 		{probe.Refused, probe.Echoed, ServiceUnreachable, "no ready pod"},
 		{probe.Silent, probe.Echoed, ServiceUnreachable, "NetworkPolicy"},
 		{probe.Silent, probe.Silent, ServicesUnreachable, "kube-proxy"},
-		{"", "", v1alpha1.PathUnknown, "too old"},
 	} {
 		w := newWorld()
 		w.to, w.services = End{Service: "shop/db", IPs: []netip.Addr{ip}, Port: 80}, map[netip.Addr]probe.Answer{ip: tt.answer, kubernetes: tt.control}

@@ -7,16 +7,15 @@ package nodecheck
 import (
 	"net/netip"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-// Feature is in the NodeReport of an agent that judges its network configuration, and checks its machine.
+// Feature is in every NodeReport. It tells the commands of 04ad5e65 that the agent judges its network configuration,
+// and checks its machine.
 const Feature = "NodeChecks"
 
 // ServicesReachable is the only condition about the machine that a NodeReport also has while it is True, as evidence.
@@ -50,18 +49,6 @@ func IsBeside(report *v1alpha1.NodeReport) bool {
 	}
 	c := meta.FindStatusCondition(report.Status.Conditions, v1alpha1.ConditionCNIConfigured)
 	return c != nil && (c.Reason == OtherPodNetwork || c.Reason == PluginNotSearched)
-}
-
-// AffectsPod reports whether a node names a pod, given as NAMESPACE/NAME, for the failed check with this reason.
-func AffectsPod(status v1alpha1.NodeReportStatus, reason, pod string) bool {
-	if pods, isListed := status.AffectedPods[reason]; isListed {
-		return slices.Contains(pods, pod)
-	}
-	// An older agent has only its message. If that counts "more" pods than it names, each pod may be among them.
-	return slices.ContainsFunc(status.Conditions, func(c metav1.Condition) bool {
-		words := strings.Fields(strings.NewReplacer(",", " ", ". ", " ").Replace(c.Message + " "))
-		return c.Reason == reason && (slices.Contains(words, pod) || slices.Contains(words, "more"))
-	})
 }
 
 // DescribeNetworks returns what the nodes report about the networks on which pods have addresses of a pool.

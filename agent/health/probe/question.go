@@ -28,7 +28,7 @@ type Reply struct {
 	Path      Observation    `json:"path,omitzero"`
 	LocalPod  PodObservation `json:"localPod,omitzero"`
 	RemotePod PodObservation `json:"remotePod,omitzero"`
-	// Service is empty if the agent is too old. KubernetesService tells whether any Service works, if that one does not.
+	// KubernetesService tells whether any Service works, if that of the Question does not.
 	Service           Answer `json:"service,omitempty"`
 	KubernetesService Answer `json:"kubernetesService,omitempty"`
 }

@@ -112,7 +112,6 @@ const (
 // The features that a NodeReport can list.
 const (
 	FeatureProbes    = "Probes"    // the agent probes its peers and answers "ping"
-	FeatureHistory   = "History"   // the agent keeps a journal for "who-has --at"
 	FeatureStuckPods = "StuckPods" // the agent asks the container runtime, and reports the stuck pods
 )
 

@@ -6,7 +6,7 @@ metadata:
 status:
   version: v0.1.0
   podUID: 0c7d7a52-64a1-4d0b-8f0e-5b1c2d3e4f5a
-  features: [Probes, History]
+  features: [Probes, NodeChecks]
   stuckPods: { uids: [95f1c2d4-0c1e-4f6d-8b2a-3f0c9e4f6d11], agentPod: kube-system/allod-x7k2p }
   cni:
     file: /etc/cni/net.d/10-allod.conflist
