@@ -124,7 +124,7 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		if n.space == "" && !hasUsedSpaces(n.stateDir) {
 			return nil, nil
 		}
-		return listSpacesWithBlocks(ctx, n.store, n.name)
+		return n.store.WithBlocks(ctx, n.name)
 	})
 	add := func(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
 		router.Open(r.AddressSpace)

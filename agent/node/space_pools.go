@@ -15,8 +15,6 @@ import (
 	"strings"
 	"sync"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"github.com/allod/allod/internal/watch/watchmap"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -101,16 +99,6 @@ func markSpacesUsed(stateDir string) {
 func hasUsedSpaces(stateDir string) bool {
 	_, err := os.Stat(filepath.Join(stateDir, spacesMarker))
 	return err == nil
-}
-
-// listSpacesWithBlocks returns the address spaces in which the node has blocks. An account that may not list them
-// has the permissions of an older version, and cannot have allocated there.
-func listSpacesWithBlocks(ctx context.Context, store *datastore.Spaces, node string) ([]string, error) {
-	names, err := store.WithBlocks(ctx, node)
-	if apierrors.IsForbidden(err) {
-		return nil, nil
-	}
-	return names, err
 }
 
 // ListAllPools implements recovery.Spaces.

@@ -241,7 +241,7 @@ func (all *spaces) discover(ctx context.Context) error {
 		return nil
 	}
 	all.openInLedger()
-	names, err := listSpacesWithBlocks(ctx, all.store.Spaces, all.node)
+	names, err := all.store.Spaces.WithBlocks(ctx, all.node)
 	for _, name := range names {
 		all.open(name)
 	}

@@ -32,8 +32,8 @@ func listLinkAddresses(ctx context.Context, n Node) (uses []usage.Use, err error
 	return uses, nil
 }
 
-// listEndpointAddresses returns the addresses in the TunnelEndpoints whose Node exists, or none if an older
-// installation lacks the CRD or the permission.
+// listEndpointAddresses returns the addresses in the TunnelEndpoints whose Node exists, or none without
+// the CRD or the permission. An installation without a pod network lacks that permission.
 func listEndpointAddresses(ctx context.Context, api *rest.Config, pools []pool.Pool, nodeUID func(name string) string) ([]usage.Use, error) {
 	if !slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.HasTunnel() }) {
 		return nil, nil

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -26,7 +25,7 @@ func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapsh
 		return nil, nil
 	}
 	reports, err := agents.ReportsWith(ctx, c, catalog.Find(string(audit.BridgeMismatch)).Condition)
-	if err != nil && !store.IsForbidden(err) && !apierrors.IsNotFound(err) { // an older version has no NodeReports
+	if err != nil && !store.IsForbidden(err) {
 		return nil, c.Diagnose(err)
 	}
 	return listBridgeFindings(reports), nil

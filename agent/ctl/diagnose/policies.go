@@ -5,7 +5,6 @@ package diagnose
 import (
 	"fmt"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/health/enforcement"
@@ -60,11 +59,8 @@ func judgePolicies(f Facts) []Part {
 		p.State = Unknown
 	}
 	if mayHaveGaps {
-		unread := unreadFinding("NetworkPolicies", f.hasPolicies.err)
-		// The roles of an older version lack this permission, and an upgrade must not change the exit code.
-		unread.Tolerated = apierrors.IsForbidden(f.hasPolicies.err)
 		p.Summary = "cannot be read"
-		p.add(unread)
+		p.add(unreadFinding("NetworkPolicies", f.hasPolicies.err))
 	}
 	for _, problem := range v.Problems {
 		found := Finding{Code: problem.Code(), State: stateOfPolicyProblem(problem), Cause: problem.Cause(), Nodes: problem.Nodes}

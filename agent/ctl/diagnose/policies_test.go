@@ -60,8 +60,8 @@ func TestPolicies(t *testing.T) {
 			conditions: []string{works, works}, change: func(f *Facts) { f.report("n2").PodUID = "earlier" },
 			part: "unknown: enforced on 1/2 nodes", findings: "ReportMissing[n2]", unhealthy: true,
 		},
-		"the role of an older version":           {change: noPermission, part: "unknown: cannot be read", findings: "PermissionMissing[]"},
-		"the older role where all nodes enforce": {conditions: []string{works, works}, change: noPermission, part: "ok: enforced on 2/2 nodes"},
+		"no permission":                         {change: noPermission, part: "unknown: cannot be read", findings: "PermissionMissing[]", unhealthy: true},
+		"no permission where all nodes enforce": {conditions: []string{works, works}, change: noPermission, part: "ok: enforced on 2/2 nodes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := healthyFacts(2)

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
@@ -31,9 +30,7 @@ const Unseen = "Allod does not see a secondary network beyond the node's link: i
 // addSecondaryNetworks returns a summary of the links.
 func (f Facts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
 	if err := cmp.Or(f.definitions.err, f.misplaced.err); err != nil {
-		unread := unreadFinding("NetworkAttachmentDefinitions or StatefulSets", err)
-		unread.Tolerated = apierrors.IsForbidden(err) // the roles of an older version lack the permission
-		p.add(unread)
+		p.add(unreadFinding("NetworkAttachmentDefinitions or StatefulSets", err))
 	}
 	summary = f.addLinks(p)
 	f.addLinkMisfits(p)

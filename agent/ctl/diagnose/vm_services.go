@@ -127,9 +127,7 @@ func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 // addVMServices adds one warning for each namespace, because one command can patch its Services. It returns their number.
 func (f Facts) addVMServices(p *Part) (count int) {
 	if f.vmServices.err != nil {
-		unread := unreadFinding("the objects that tell whether Services survive a VM's migration", f.vmServices.err)
-		unread.Tolerated = apierrors.IsForbidden(f.vmServices.err) // the roles of an older version lack the permission
-		p.add(unread)
+		p.add(unreadFinding("the objects that tell whether Services survive a VM's migration", f.vmServices.err))
 		return 0
 	}
 	var byNamespace groups[string, vmService]

@@ -46,7 +46,7 @@ func (c *exposedVM) editRecord(oldAndNew ...string) {
 
 func TestServicesOfAVM(t *testing.T) {
 	const policy, binding = "MutatingAdmissionPolicy", "MutatingAdmissionPolicyBinding"
-	const patch, install, unknown, gate = "patch db", "install or patch db", "tolerated", "check the gate"
+	const patch, install, unknown, gate = "patch db", "install or patch db", "unknown", "check the gate"
 	disable := func(c *exposedVM) { c.config.KubeVirtVMAddressPersistence = false }
 	asPod := []string{"type=vm vm=db vmuid=vm-db", "type=workload"}
 	for name, tt := range map[string]struct {
@@ -63,7 +63,7 @@ func TestServicesOfAVM(t *testing.T) {
 			c.installPolicy("v1beta1", policy, binding)
 			c.PutInstance("bridge: {}", `conditions: [{type: LiveMigratable, status: "False"}]`)
 		}, ""},
-		"an older role":    {func(c *exposedVM) { c.installPolicy("v1"); c.Refuse("mutatingadmissionpolicies") }, unknown},
+		"no permission":    {func(c *exposedVM) { c.installPolicy("v1"); c.Refuse("mutatingadmissionpolicies") }, unknown},
 		"unreadable VMs":   {func(c *exposedVM) { c.Refuse("virtualmachineinstances") }, unknown},
 		"two Services":     {func(c *exposedVM) { c.Put(&c.service); c.service.Name, c.service.UID = "ssh", "ssh" }, "patch db ssh"},
 		"it was patched":   {func(c *exposedVM) { c.service.Spec.PublishNotReadyAddresses = true }, ""},
@@ -125,12 +125,12 @@ func TestServicesOfAVM(t *testing.T) {
 				_, names, _ := strings.Cut(found.Command.String(), "kubectl patch service -n shop ")
 				names, _, _ = strings.Cut(names, " -")
 				switch {
+				case found.Code == "PermissionMissing" && found.IsProblem():
+					got += unknown
 				case found.IsProblem():
 					t.Errorf("%+v is a problem", found)
 				case found.Code == "EndpointsPolicyInBeta":
 					got += gate
-				case found.Tolerated:
-					got += unknown
 				case strings.Contains(found.Next, "vmEndpointsPolicy"):
 					got += "install or patch " + names
 				default:

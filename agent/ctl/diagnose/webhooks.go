@@ -4,7 +4,6 @@ package diagnose
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/health/webhooks"
 )
@@ -12,9 +11,7 @@ import (
 // addWebhooks warns of the webhooks that can keep the cluster down. One that does so explains why agents and pods wait.
 func (f Facts) addWebhooks(p *Part) {
 	if f.webhooks.err != nil {
-		unread := unreadFinding("admission webhooks", f.webhooks.err)
-		unread.Tolerated = apierrors.IsForbidden(f.webhooks.err) // the roles of an older version lack the permission
-		p.add(unread)
+		p.add(unreadFinding("admission webhooks", f.webhooks.err))
 	}
 	needsAllod := func(pod *corev1.Pod) bool { return f.mayUseAllod(pod.Spec.NodeName, listNetworks(pod)) }
 	for _, w := range f.webhooks.value {

@@ -177,20 +177,13 @@ func (c *Cluster) readKinds(ctx context.Context, kinds []snapshot.Kind, p *outpu
 			count += len(page)
 			p.Count("reading %s: %d", kind.Table, count)
 		})
-		if err != nil && !isAbsentKind(s, kind, err) {
+		if err != nil {
 			return snapshot.Snapshot{}, c.Diagnose(err)
 		}
 	}
 	s.Sort()
 	s.At = c.Records.Now()
 	return s.In(c.space), nil
-}
-
-// isAbsentKind reports whether a list has failed with err only because the CRDs and roles of an older installation
-// lack the kinds of address spaces. Then s has no pool in such a space either.
-func isAbsentKind(s snapshot.Snapshot, kind snapshot.Kind, err error) bool {
-	isUnavailable := apierrors.IsNotFound(err) || IsForbidden(err)
-	return isUnavailable && kind.IsInSpace() && len(s.AllPools()) == len(s.Pools)
 }
 
 // Change implements Store. fn writes one object after the other. With rehearse the API server only

@@ -321,11 +321,6 @@ func (p *Part) addMatching(ctx context.Context, selections []Selection, matches 
 				}
 				return nil
 			})
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			if isAbsentKind(p.s, kind, err) {
-				return nil
-			}
 			return p.cluster.Diagnose(err)
 		})
 	}

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
@@ -57,9 +55,8 @@ type podInterface struct {
 // readOthers returns the requests of the other interfaces that are Allod's, and the pools if there are any such.
 func (rd Reader) readOthers(ctx context.Context, i podInterface) (others []agentapi.AddRequest, pools []pool.Pool, err error) {
 	others, err = ReadNetworks(ctx, rd.Live, i.pod)
-	if apierrors.IsForbidden(err) { // the role is older than the program
-		rd.Log.WarnContext(ctx, "an interface is served as if it were the pod's only one", "namespace", i.Pod.Namespace, "pod", i.Pod.Name, "err", err)
-		return nil, nil, nil
+	if err != nil {
+		return nil, nil, err
 	}
 	self := slices.IndexFunc(others, func(n agentapi.AddRequest) bool { return n.Network == i.Network && n.IfName == i.IfName })
 	if self < 0 && i.IfName != vmipam.FirstInterface { // Multus has added a network, and so numbers the interfaces otherwise
@@ -69,7 +66,7 @@ func (rd Reader) readOthers(ctx context.Context, i podInterface) (others []agent
 		others = slices.Delete(others, self, self+1)
 	}
 	if len(others) == 0 {
-		return nil, nil, err
+		return nil, nil, nil
 	}
 	for n := range others {
 		others[n] = i.applyEntry(others[n])

@@ -105,7 +105,7 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{"a,blue", "10.1.0.5", "[10.1.0.5][10.1.0.5]"},
 		{"a", "10.2.0.5", "[10.2.0.5]"},
 		{"a,sriov", "10.2.0.5", "[10.2.0.5]"},
-		{"a,secret", "10.2.0.5", "[10.2.0.5]"},
+		{"a,secret", "10.2.0.5", "refused"},
 		{"a" + strings.Repeat(",sriov", selection.MaxNetworks-1), "10.1.0.5", "[10.1.0.5]"},
 		{"a" + strings.Repeat(",sriov", selection.MaxNetworks), "10.1.0.5", "refused"},
 		{"a,flaky", "10.2.0.5", "refused"},
@@ -155,7 +155,7 @@ func TestEachReplicaAsksForItsOwnAddresses(t *testing.T) {
 }
 
 func TestSiblingsHaveTheNetworksNameAndCouldGetTheAddress(t *testing.T) {
-	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "a,sriov": "[]", "secret,secret": "[net2]"} {
+	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "a,sriov": "[]", "sriov,sriov": "[net2]"} {
 		i := podInterface{pod: kube.Meta{Networks: selection.Parse(networks, "shop")}}
 		i.Network, i.IfName, i.Pools4 = "a", "net1", []string{"a"}
 		if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err != nil || fmt.Sprint(got) != want {

@@ -9,7 +9,6 @@ import (
 	"reflect"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -74,14 +73,11 @@ func codecInSpace[K comparable, V any](plain codec.Codec[K, V], space string) co
 	return c
 }
 
-// listSpacesWithBlocks implements datastore.Spaces.WithBlocks. Without the CRD there is no such block.
+// listSpacesWithBlocks implements datastore.Spaces.WithBlocks.
 func (s *Store) listSpacesWithBlocks(ctx context.Context, node string) ([]string, error) {
 	const kind = v1alpha1.KindSpaceBlock
 	selector := v1alpha1.LabelSelector(v1alpha1.KindBlock, datastore.Query{Node: node})
 	items, _, err := s.base.list(ctx, v1alpha1.Resource(kind).Resource, selector, consistentList, nil)
-	if apierrors.IsNotFound(err) {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, translateCallError(verbList, kind, "", err)
 	}
