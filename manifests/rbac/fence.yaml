@@ -124,17 +124,14 @@ spec:
   # - free and cooling slots, and its own;
   # - addresses that follow a pod from node to node: those of VMs and their launchers, and sticky ones;
   # - the records of machines that have answered a probe, which belong to no node;
-  # - the ordinals that the last owner of a block had reserved;
-  # - the order of any slot's fields, because the version 791aff3 writes the fields that it does not know last.
+  # - the ordinals that the last owner of a block had reserved.
   - expression: >-
       !variables.writesBlock || variables.changes.all(slot,
         size(slot.was) == 0 || size(slot.was) > 1 && slot.was[1] == 'cooling' ||
         sets.intersects(variables.ownFields, slot.was) ||
         'type=vm' in slot.was || 'type=sticky' in slot.was || 'type=foreign' in slot.was ||
         slot.was.exists(word, word.startsWith('pod=') && word.contains('/virt-launcher-')) ||
-        'type=windowsReserved' in slot.was && variables.affinityAfter != variables.affinityBefore ||
-        size(slot.was) == size(slot.now) && size(slot.was) > 3 && [1, 2, 3].all(i, slot.was[i] == slot.now[i]) &&
-          sets.contains(slot.now, slot.was))
+        'type=windowsReserved' in slot.was && variables.affinityAfter != variables.affinityBefore)
     message: a node may not change a slot that is not its own
     reason: Forbidden
   # An allocation names another node or a Service only if it did so before. A migration swaps node and alt-node.

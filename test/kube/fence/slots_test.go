@@ -122,12 +122,12 @@ var _ = Describe("A node's token", func() {
 		Entry("gives a sticky address back after a failed ADD", sticky("node="+me), sticky("node="+other), allowed),
 		Entry("writes the line of a slot whose line has lost its ordinal", "5allocated", "5 allocated - 0\n5allocated", allowed),
 		Entry("leaves its sticky address", sticky("node="+me), sticky("uid=u1"), allowed),
-		Entry("writes another node's fields in another order", pod(other)+" later=1", strings.Replace(pod(other), " net=", " later=1 net=", 1), allowed),
 		Entry("writes the line of a slot that was lost", free, "5 allocated - 0", allowed),
 		Entry("keeps a line that it cannot read", unread+"\n"+unread, unread+"\n"+unread+"\n7"+pod(me)[1:], allowed),
 
 		Entry("releases no slot of another node", pod(other), cooling(other), notItsOwn),
 		Entry("gives no slot of another node to a stranger", pod(other), stranger, notItsOwn),
+		Entry("reorders no fields of another node", pod(other)+" later=1", strings.Replace(pod(other), " net=", " later=1 net=", 1), notItsOwn),
 		Entry("drops no slot of another node", pod(other), free, notItsOwn),
 		Entry("takes no slot of another node", pod(other), pod(me), notItsOwn),
 		Entry("does not join the slot of another node", pod(other), pod(other)+" alt-node="+me, notItsOwn),
