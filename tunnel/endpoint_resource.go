@@ -78,9 +78,6 @@ func EndpointOf(o *v1alpha1.TunnelEndpoint) Endpoint {
 // address or key is unusable.
 func (e *Endpoint) parseTunnels(s *v1alpha1.TunnelEndpointSpec) {
 	active, standby := parseSet(s.Tunnels), parseSet(s.StandbyTunnels)
-	if len(s.Tunnels)+len(s.StandbyTunnels) == 0 { // an agent that knows only VXLAN publishes no list
-		active = VXLAN.Types()
-	}
 	listed := active | standby
 	usable := IPIP.Types() // IPIP needs neither a MAC address nor a key
 	macField, keyField := e.linkFields(s)

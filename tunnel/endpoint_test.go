@@ -40,13 +40,13 @@ func TestConditions(t *testing.T) {
 // endpoint leads to an object that the kernel refuses, or to a route outside the pools.
 func FuzzEndpoint(f *testing.F) {
 	for _, spec := range []string{
-		`{"underlayAddress":"192.0.2.12","vtepMAC":"66:00:00:00:00:01","mtu":1400,"hostRoutes":[{"addr":"10.64.0.9","sequence":"7"},{"addr":"192.0.2.1","sequence":"7"}]}`,
-		`{"underlayV6Address":"2001:db8::1","vtepV6MAC":"66:00:00:00:00:01","vxlanTunnelAddress":"10.64.0.2"}`,
+		`{"underlayAddress":"192.0.2.12","tunnels":["vxlan","vxlan-v6"],"vtepMAC":"66:00:00:00:00:01","mtu":1400,"hostRoutes":[{"addr":"10.64.0.9","sequence":"7"},{"addr":"192.0.2.1","sequence":"7"}]}`,
+		`{"underlayV6Address":"2001:db8::1","tunnels":["vxlan","vxlan-v6"],"vtepV6MAC":"66:00:00:00:00:01","vxlanTunnelAddress":"10.64.0.2"}`,
 		`{"underlayAddress":"192.0.2.12","underlayNetwork":"192.0.2.12/24","underlayV6Network":"::/0","tunnels":["ipip","wireguard","geneve"],"standbyTunnels":["ipip","vxlan"]}`,
 		`{"underlayV6Address":"2001:db8::1","standbyTunnels":["wireguard-v6"],"wireguardV6PublicKey":"BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBA="}`,
-		`{"underlayAddress":"224.0.0.1","vtepMAC":"66:00:00:00:00:01"}`,
-		`{"underlayAddress":"192.0.2.12","vtepMAC":"ff:ff:ff:ff:ff:ff"}`,
-		`{"underlayAddress":"192.0.2.12","vtepMAC":"66:00:00:00:00:01","mtu":600,"hostRoutes":[{"addr":"fd00:64::9%x","sequence":"1"}]}`,
+		`{"underlayAddress":"224.0.0.1","tunnels":["vxlan","vxlan-v6"],"vtepMAC":"66:00:00:00:00:01"}`,
+		`{"underlayAddress":"192.0.2.12","tunnels":["vxlan","vxlan-v6"],"vtepMAC":"ff:ff:ff:ff:ff:ff"}`,
+		`{"underlayAddress":"192.0.2.12","tunnels":["vxlan","vxlan-v6"],"vtepMAC":"66:00:00:00:00:01","mtu":600,"hostRoutes":[{"addr":"fd00:64::9%x","sequence":"1"}]}`,
 	} {
 		f.Add(spec)
 	}

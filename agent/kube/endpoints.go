@@ -94,14 +94,7 @@ func (e *Endpoints) Publish(ctx context.Context, want tunnel.Endpoint) (wrote bo
 	if err != nil {
 		return false, fmt.Errorf("publish TunnelEndpoint %s: %w", want.Node, kubewatch.Advised(err, "the verbs get, create and update on "+endpointsResource))
 	}
-	if stored == nil { // the API server has want already, and the watch lags
-		return false, nil
-	}
-	storedTunnels := len(stored.Spec.Tunnels) + len(stored.Spec.StandbyTunnels)
-	if want.Tunnels() != 0 && storedTunnels == 0 {
-		return false, fmt.Errorf("the API server has dropped the field tunnels of TunnelEndpoint %s, so only VXLAN works; apply manifests/crds of this version", want.Node)
-	}
-	return true, nil
+	return stored != nil, nil // nil: the API server has want already, and the watch lags
 }
 
 // Withdraw deletes the endpoint of a node, if it exists.

@@ -37,7 +37,7 @@ func (v View) whyTunnelsOutdated(e tunnel.Endpoint) string {
 		lacking = 0
 	}
 	var unwanted tunnel.Set
-	// Compare by encapsulation and not by address family, because an older agent appears to have VXLAN for both.
+	// Compare by encapsulation and not by address family, because both families share one link.
 	for _, encap := range tunnel.Encaps() {
 		if !v.wanted.Uses(encap) {
 			unwanted |= e.Tunnels() & encap.Types()

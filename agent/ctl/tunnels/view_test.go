@@ -171,7 +171,7 @@ func TestTunnelProblems(t *testing.T) {
 			"Off Off Off; notice NoTunnelledPool []", "needs vxlanMode",
 		},
 		{
-			"an older agent", func(f *Facts) { f.set("", tunnel.VXLAN.Types()) },
+			"VXLAN for a family without a pool", func(f *Facts) { f.set("", tunnel.VXLAN.Types()) },
 			"Ready Ready Ready", "",
 		},
 		{

@@ -91,8 +91,6 @@ type TunnelEndpointSpec struct {
 	UnderlayV6Network string `json:"underlayV6Network,omitempty"`
 	// Tunnels are the tunnels that the node wants or sends through: vxlan, vxlan-v6, ipip,
 	// wireguard, wireguard-v6. A name with -v6 carries IPv6 pods. Later versions may add names.
-	// An endpoint with a MAC address, but without tunnels and standbyTunnels, is from an older
-	// agent and has VXLAN.
 	//
 	// +optional
 	// +listType=atomic

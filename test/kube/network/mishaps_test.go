@@ -241,7 +241,7 @@ var _ = Describe("after a mishap", Ordered, func() {
 		p.kubectl(ctx, "patch", "node", dead.Name, "--subresource=status", "--type=merge", "-p", `{"status":{"conditions":[{"type":"Ready","status":"Unknown"}]}}`)
 		uid := p.kubectl(ctx, "get", "node", dead.Name, "-o", "jsonpath={.metadata.uid}")
 		Expect(p.Server.Apply(ctx, fmt.Appendf(nil, `{apiVersion: ipam.allod.io/v1alpha1, kind: TunnelEndpoint,
-  metadata: {name: dead, annotations: {ipam.allod.io/underlay-claim: "9"}}, spec: {nodeUID: %q, underlayAddress: %s, vtepMAC: "02:00:00:00:00:09"}}`, uid, p.b.IPs[0]))).To(Succeed())
+  metadata: {name: dead, annotations: {ipam.allod.io/underlay-claim: "9"}}, spec: {nodeUID: %q, underlayAddress: %s, tunnels: [vxlan], vtepMAC: "02:00:00:00:00:09"}}`, uid, p.b.IPs[0]))).To(Succeed())
 		Eventually(ctx, dead.Endpoint).Should(HaveField("Annotations", HaveKey("ipam.allod.io/node-not-ready")))
 		awaitPasses(ctx, p.a)
 		p.across().Works(ctx)
