@@ -70,17 +70,15 @@ type AddRequest struct {
 	// gateway must be in the same block.
 	BlockMask bool `json:"blockMask,omitempty"`
 	// HostMask means that the address will be configured as a prefix of one address, which has no
-	// broadcast address. An older agent ignores this field.
+	// broadcast address.
 	HostMask bool `json:"hostMask,omitempty"`
 	// Segment means that the interface will be on a layer-2 segment that several hosts or containers
 	// share (bridge, macvlan, ipvlan). There the first and the last address of a prefix have
 	// a special meaning. Segment is never set with a prefix of one address.
 	Segment bool `json:"segment,omitempty"`
-	// Gateways are the required gateways of the addresses. An older agent ignores this field,
-	// so the plugin calls CheckGateways on the reply.
+	// Gateways are the required gateways of the addresses.
 	Gateways []netip.Addr `json:"gateways,omitempty"`
-	// Routers are the gateways of the network's routes, which the attachment gets only as static addresses. An older
-	// agent ignores this field.
+	// Routers are the gateways of the network's routes, which the attachment gets only as static addresses.
 	Routers []netip.Addr `json:"routers,omitempty"`
 	// AddressSpace is the address space of the network, "" for the default space.
 	AddressSpace string `json:"addressSpace,omitempty"`
@@ -133,13 +131,12 @@ type AddReply struct {
 	// AddressSpace is the address space in which the addresses are allocated. The plugin of 04ad5e65 refuses a
 	// reply that does not repeat the space of its request.
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// FormerCIDRs has, by Address.Pool, the CIDRs that a pool had before it was widened or narrowed. An
-	// older agent sends none.
+	// FormerCIDRs has, by Address.Pool, the CIDRs that a pool had before it was widened or narrowed.
 	FormerCIDRs map[netip.Prefix][]netip.Prefix `json:"formerCIDRs,omitempty"`
 	// Probe answers AddRequest.Probe.
 	Probe *ProbeOrder `json:"probe,omitempty"`
 	// AwaitsGuest says that the pod is the target of a live migration, and that the guest will take the interface
-	// over. Until then the guest has the addresses on another node. An older agent never sets it.
+	// over. Until then the guest has the addresses on another node.
 	AwaitsGuest bool `json:"awaitsGuest,omitempty"`
 	// IsNotFirst answers AddRequest.ImpliesRoutes. It says that the interface is the first neither of the pod nor of its
 	// guest. An older agent never sets it, and a guest then gets a default route on each network, instead of on none.
@@ -195,8 +192,7 @@ type DelRequest struct {
 	Pod Pod `json:"pod,omitzero"`
 	// AddressSpace is that of the network. Only there does the request release addresses by Pod.
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// Netns is the path of the sandbox's network namespace, or "" if it has none any more. An older agent
-	// ignores this field.
+	// Netns is the path of the sandbox's network namespace, or "" if it has none any more.
 	Netns string `json:"netns,omitempty"`
 	// AnyNetwork makes the request match the sandbox and interface under any name of the network, which may have been
 	// edited since the ADD. A backend sets it for a DEL that comes straight from the runtime. It is neither sent nor
@@ -229,8 +225,7 @@ type Error struct {
 	Code    uint   `json:"code"`
 	Msg     string `json:"msg"`
 	Details string `json:"details,omitempty"`
-	// Handover, unless nil, asks the plugin to serve the request in direct mode. An older plugin
-	// ignores the field, and reports the error.
+	// Handover, unless nil, asks the plugin to serve the request in direct mode.
 	Handover *Handover `json:"handover,omitempty"`
 	// AddressSpace is the address space in which a CHECK has found a mismatch. The plugin of 04ad5e65 ignores a
 	// mismatch that does not repeat the space of its request.

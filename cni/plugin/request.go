@@ -76,7 +76,7 @@ func (c Conf) checkCount(num4, num6 int) error {
 	}
 }
 
-// checkReply returns an error if the reply does not have the addresses and gateways that r asks for. If annotations
+// checkReply returns an error if the reply does not have the addresses that r asks for. If annotations
 // have changed the request, reply.Asked replaces the addresses of r. No interface may get an address from a reply
 // that fails this check.
 func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
@@ -98,7 +98,7 @@ func checkReply(r agentapi.AddRequest, reply agentapi.AddReply) error {
 			return fmt.Errorf("the backend's reply lacks %s, a requested address", a)
 		}
 	}
-	return r.CheckGateways(reply.Addresses)
+	return nil
 }
 
 // releaseTimeout limits the release after a failed ADD, whose own time may be over.

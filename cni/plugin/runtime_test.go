@@ -114,19 +114,16 @@ func TestRangesChoosePools(t *testing.T) {
 	}
 }
 
-// An ADD succeeds if the runtime requests the pool's gateway, and fails for any other gateway.
-// The same holds with an agent that does not know the field.
-func TestGatewayIsThePools(t *testing.T) {
-	for gateway, served := range map[string]bool{"10.64.0.1": true, "10.64.0.2": false} {
+func TestBackendLearnsTheRequestedGateway(t *testing.T) {
+	for _, gateway := range []string{"10.64.0.1", "10.64.0.2"} {
 		ranges := `"runtimeConfig":{"ipRanges":[[{"subnet":"10.64.0.0/16","gateway":"` + gateway + `"}]]},"ipam"`
 		for _, call := range []call{
 			cmdArgs(conf(""), "GATEWAY="+gateway),
 			cmdArgs(strings.Replace(conf(""), `"ipam"`, ranges, 1), ""),
 		} {
 			r := &recorder{reply: agentapi.AddReply{Addresses: []agentapi.Address{given(t, "v4")}}}
-			_, err := over(r).serveAdd(t.Context(), call)
-			if (err == nil) != served || err != nil && !strings.Contains(err.Error(), "asks for gateway 10.64.0.2") {
-				t.Errorf("%s: %v", gateway, err)
+			if _, err := over(r).serveAdd(t.Context(), call); err != nil {
+				t.Fatalf("%s: %v", gateway, err)
 			}
 			if asked := r.got[0].(agentapi.AddRequest).Gateways; !slices.Equal(asked, addrs(gateway)) {
 				t.Errorf("the backend was asked for gateways %v, want %s", asked, gateway)
