@@ -24,7 +24,7 @@ const (
 	// maxIDAttempts limits the IDs that one route tries, if other programs hold them.
 	maxIDAttempts = 8
 	// nexthopMark is the initcwnd of a route with a nexthop. It is the kernel's default, so it changes nothing for TCP.
-	// Older agents cannot delete such a route. The mark makes them take it for altered, and replace it when they start.
+	// The agent of 04ad5e65 takes such a route for altered if it lacks the mark.
 	nexthopMark = 10
 	// rtaNexthopID is RTA_NH_ID, which package unix lacks.
 	rtaNexthopID = 30
