@@ -121,7 +121,7 @@ func TestWhichRecordsADELAndAGCTake(t *testing.T) {
 					got = stays
 				case after.State == block.Cooling:
 					got = released
-				case after.Active.Node != "node-a" && after.Alternate.IsZero() && (after.Active == other) == (before.Active == other):
+				case after.Active.Node != "node-a" && after.Alternate == (block.Owner{}) && (after.Active == other) == (before.Active == other):
 					got = cleared
 				}
 				if got != want {

@@ -273,7 +273,7 @@ func (w *world) record(addr netip.Addr, s block.Slot) {
 	w.t.Helper()
 	booking := Booking{Addr: addr, Type: s.Type, Handle: s.Handle, Owner: s.Active}
 	w.create(nil, w.c.Book(w.t.Context(), pool.Node{Name: "node-a"}, []Booking{booking})[0])
-	if !s.Alternate.IsZero() {
+	if s.Alternate != (block.Owner{}) {
 		w.setOwner(addr, block.OwnerUpdate{Alternate: &s.Alternate})
 	}
 }

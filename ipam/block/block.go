@@ -9,8 +9,6 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"go4.org/netipx"
 )
 
 // Format is the newest wire format this version writes. A block of a newer
@@ -375,9 +373,6 @@ func (b Block) checkSlot(i int, s Slot) error {
 	}
 	return nil
 }
-
-// Range returns the first and last address of the block.
-func (b Block) Range() netipx.IPRange { return netipx.RangeOfPrefix(b.CIDR) }
 
 // advanceSeq returns a new sequence number: max(seq+1, now) (INV-15).
 func (b *Block) advanceSeq(now time.Time) uint64 {

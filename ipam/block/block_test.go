@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"go4.org/netipx"
 )
 
 var t0 = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
@@ -96,7 +98,7 @@ func TestEndsOfAddressSpaceC1C5(t *testing.T) {
 			if b.Size() != tc.size {
 				t.Fatalf("Size = %d, want %d", b.Size(), tc.size)
 			}
-			r := b.Range()
+			r := netipx.RangeOfPrefix(b.CIDR)
 			if r.From().String() != tc.first || r.To().String() != tc.last {
 				t.Fatalf("Range = %v, want %s-%s", r, tc.first, tc.last)
 			}
@@ -216,9 +218,6 @@ func TestSamePodNeedsAUID(t *testing.T) {
 				t.Errorf("SamePod = %v, want %v", got, tc.want)
 			}
 		})
-	}
-	if pod.IsZero() || !(Owner{}).IsZero() {
-		t.Error("IsZero")
 	}
 	noUID := change(func(o *Owner) { o.PodUID = "" })
 	if noUID.SamePod(noUID) {

@@ -68,9 +68,6 @@ func (o Owner) WithoutPod() Owner {
 	return o
 }
 
-// IsZero reports whether o is nobody.
-func (o Owner) IsZero() bool { return o == Owner{} }
-
 // PodName returns the pod as people write it: NAMESPACE/NAME. Containers of podman have no
 // namespace, and are their name alone. "" without a pod.
 func (o Owner) PodName() string {

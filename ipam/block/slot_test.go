@@ -115,7 +115,7 @@ func TestLabelsNameEveryOwner(t *testing.T) {
 			t.Errorf("%s: %+v, want %v and %v", name, got, tt.keys, tt.nodes)
 		}
 		b, _ = b.ReleaseHandle("h", t0)
-		if s, _ := b.Slot(b.Addr(0)); len(b.Labels().Sticky)+len(b.Nodes()) > 0 || !s.Alternate.IsZero() {
+		if s, _ := b.Slot(b.Addr(0)); len(b.Labels().Sticky)+len(b.Nodes()) > 0 || s.Alternate != (Owner{}) {
 			t.Errorf("%s, released: %+v with the record %+v", name, b.Labels(), s)
 		}
 	}

@@ -16,19 +16,6 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// Underlay finds the interface of a node with these InternalIPs. It needs no privilege.
-//
-// Deprecated: FindUnderlay also knows the other sources of the address, and the path to the peers.
-func Underlay(addrs []netip.Addr) (tunnel.Underlay, error) {
-	k, err := Open(SysctlDir)
-	if err != nil {
-		return tunnel.Underlay{}, err
-	}
-	defer k.Close()
-	h, err := k.readInterfaces(tunnel.PairOf(addrs...))
-	return h.Underlay, err
-}
-
 // FindUnderlay predicts the underlay of a node whose agent has not started yet. A cloud controller may give the Node
 // its addresses later, so the source of the default route stands in for them. FindUnderlay needs no privilege.
 func FindUnderlay(node tunnel.NodeAddresses, s tunnel.Selector, peers []netip.Addr) (tunnel.Underlay, error) {

@@ -148,7 +148,7 @@ func TestStoreRestoredAndWrittenUnderIdleNodes(t *testing.T) {
 	var free netip.Addr // in a block of node-a
 	for _, e := range c.blocks() {
 		if e.Value.Affinity == block.Host("node-a") {
-			free = e.Value.Range().To()
+			free = e.Value.Addr(e.Value.Size() - 1)
 		}
 	}
 	other := c.node("node-c", nil)
