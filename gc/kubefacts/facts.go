@@ -10,8 +10,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -50,8 +48,6 @@ type Facts struct {
 	keepers *keepers
 	reports *nodeReports
 	visit   func(metav1.Object) // see ListAndVisit; nil otherwise
-	made    time.Time
-	hasPods atomic.Bool // the first list of pods is complete
 }
 
 // Kind answers for the owners of one kind, from memory and from the API server, as
@@ -79,14 +75,12 @@ const otherwise = "until they are, none is treated as deleted"
 func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 	f := &Facts{
 		server:  s,
-		made:    time.Now(),
 		keepers: newKeepers(s, log),
 		reports: newNodeReports(s, log),
 		virt:    newKubeVirt(s.vmListWatch(), s.instanceListWatch(), log),
 	}
 	f.pods = kubewatch.New(kubewatch.Source[key, *namedPod]{
 		Resource: pods, Server: which, Trim: withVisit(f, f.trimPod), Latest: true, Otherwise: otherwise, Log: log,
-		Observe: func(kubewatch.Event[key, *namedPod]) { f.hasPods.Store(true) },
 	})
 	f.nodes = kubewatch.New(kubewatch.Source[string, Node]{
 		Resource: nodes, Server: s.nodeListWatch(), Trim: withVisit(f, trimNode), Latest: true, Otherwise: otherwise, Log: log, Same: Node.equal,

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 	"unique"
 
 	corev1 "k8s.io/api/core/v1"
@@ -112,9 +111,6 @@ type namedPod struct {
 	pod
 	namespace unique.Handle[string]
 	name      string
-	// The times are in seconds, because a time.Time would take six times the memory.
-	created  uint32 // since 1970
-	reported uint32 // since the Facts were made, rounded up; 0 if there was no new report after the first list
 }
 
 // trimPod copies the needed fields of a pod. For an unchanged pod it returns the copy that f has, so that a new list
@@ -126,24 +122,10 @@ func (f *Facts) trimPod(o metav1.Object) (key, *namedPod, bool) {
 	}
 	k, p, namespace := keyOf(whole.Namespace, whole.Name), podOf(whole), unique.Make(whole.Namespace)
 	known, exists, _ := f.pods.Get(k)
-	if !exists || known.namespace != namespace || known.name != whole.Name || known.uid != p.uid {
-		known = &namedPod{}
-	} else if known.equal(&p) {
+	if exists && known.namespace == namespace && known.name == whole.Name && known.equal(&p) {
 		return k, known, true
 	}
-	named := &namedPod{p, namespace, strings.Clone(whole.Name), uint32(whole.CreationTimestamp.Unix()), known.reported}
-	if f.hasPods.Load() && p.isNewReport(known) {
-		named.reported = uint32(time.Since(f.made)/time.Second) + 1
-	}
-	return k, named, true
-}
-
-// isNewReport reports whether p has its first addresses, or other addresses in its status than before. A further change of
-// the annotation does not count, because the pod's author can make any number of them.
-func (p *pod) isNewReport(before *namedPod) bool {
-	addrs, earlier := p.addrs(), before.addrs()
-	isFirst := len(addrs) > 0 && len(earlier) == 0 && before.reported == 0
-	return isFirst || !slices.Equal(addrs[:p.inStatus], earlier[:before.inStatus])
+	return k, &namedPod{p, namespace, strings.Clone(whole.Name)}, true
 }
 
 // key is a hash of namespace and name. A pass looks up a million owners, and spends most of this

@@ -6,8 +6,6 @@ import (
 	"cmp"
 	"iter"
 	"net/netip"
-	"slices"
-	"time"
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
@@ -23,24 +21,14 @@ var (
 // Reported implements gc.ReportFacts.
 func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[owner.Holder], current bool) {
 	_, _, current = f.pods.Get(0) // only asks whether the watch works
-	return listReports(f.pods.All, wanted), current
+	return f.listReports(wanted), current
 }
 
-// NewlyReported is like Reported, for the pods that have reported their addresses after the first list. wanted selects
-// among them by the pod's creation time, and by the time at which f has seen the report. It must neither block nor use f.
-func (f *Facts) NewlyReported(wanted func(created, reported time.Time) bool) (holders []owner.Holder, current bool) {
-	_, _, current = f.pods.Get(0)
-	isWanted := func(p *namedPod) bool {
-		return p.reported != 0 && wanted(time.Unix(int64(p.created), 0), f.made.Add(time.Duration(p.reported)*time.Second))
-	}
-	return slices.Collect(listReports(func() []*namedPod { return f.pods.Select(isWanted) }, netip.Addr.IsValid)), current
-}
-
-// listReports yields the wanted addresses of pods. It lists the pods anew for each iteration.
-func listReports(listPods func() []*namedPod, wanted func(netip.Addr) bool) iter.Seq[owner.Holder] {
+// listReports yields the wanted addresses of all pods. It lists the pods again for each iteration.
+func (f *Facts) listReports(wanted func(netip.Addr) bool) iter.Seq[owner.Holder] {
 	return func(yield func(owner.Holder) bool) {
 		var annotated []owner.Holder // they come last, because a pod's author can forge them
-		for _, p := range listPods() {
+		for _, p := range f.pods.All() {
 			if p.finished || p.hostNetwork || p.node.Value() == "" {
 				continue
 			}

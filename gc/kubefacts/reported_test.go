@@ -7,11 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
@@ -55,69 +52,6 @@ func TestReported(t *testing.T) {
 	if _, current := served(t, nil).Reported(netip.Addr.IsValid); current {
 		t.Error("the reports count as complete before the first list of pods")
 	}
-}
-
-func TestNewlyReported(t *testing.T) {
-	second := annotated(multus.StatusKey, `[{"interface":"net1","ips":["10.1.0.1"]}]`)
-	for name, tt := range map[string]struct {
-		listed, changed *corev1.Pod
-		want            string
-	}{
-		"the first address":             {web(uidA, reports(), second), web(uidA, reports("10.0.0.5"), second), "[10.0.0.5 10.1.0.1]"},
-		"another address":               {web(uidA, reports("10.0.0.4")), web(uidA, reports("10.0.0.5")), "[10.0.0.5]"},
-		"a new pod":                     {web(uidA, reports("10.0.0.5")), web(uidB, reports("10.0.0.5")), "[10.0.0.5]"},
-		"an annotation, and no status":  {web(uidA, reports()), web(uidA, reports(), second), "[10.1.0.1]"},
-		"an annotation beside a status": {web(uidA, reports("10.0.0.5")), web(uidA, reports("10.0.0.5"), second), "[]"},
-		"no change":                     {web(uidA, reports("10.0.0.5")), web(uidA, reports("10.0.0.5")), "[]"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				createdAt := time.Now().Add(-time.Hour)
-				tt.changed.CreationTimestamp = metav1.NewTime(createdAt)
-				f := still(t, []*corev1.Pod{tt.listed})
-				<-time.After(time.Minute)
-				roundedUp := time.Now().Add(time.Second)
-				fill(t, f.pods, tt.changed)
-				<-time.After(time.Minute)
-				tt.changed.DeletionTimestamp = &metav1.Time{} // a change of another kind keeps the times
-				fill(t, f.pods, tt.changed)
-				holders, current := f.NewlyReported(func(created, reported time.Time) bool {
-					if !created.Equal(createdAt) || !reported.Equal(roundedUp) {
-						t.Errorf("created %v and reported %v, want %v and %v", created, reported, createdAt, roundedUp)
-					}
-					return true
-				})
-				var got []netip.Addr
-				for _, h := range holders {
-					got = append(got, h.Addr)
-				}
-				if fmt.Sprint(got) != tt.want || !current {
-					t.Errorf("got %v, current %t; want %s", got, current, tt.want)
-				}
-				if unwanted, _ := f.NewlyReported(func(_, _ time.Time) bool { return false }); len(unwanted) > 0 {
-					t.Errorf("got %v, although no pod is wanted", unwanted)
-				}
-			})
-		})
-	}
-	if _, current := served(t, nil).NewlyReported(nil); current {
-		t.Error("the reports count as complete before the first list of pods")
-	}
-}
-
-// A pod without a sandbox must not get ever more addresses recorded by removing and forging its annotation.
-func TestOnlyTheFirstAnnotationIsNew(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		forged := web(uidA, reports(), annotated(multus.StatusKey, `[{"interface":"net1","ips":["10.1.0.1"]}]`))
-		f := still(t, nil)
-		fill(t, f.pods, forged)
-		<-time.After(time.Minute)
-		fill(t, f.pods, web(uidA, reports()))
-		fill(t, f.pods, forged)
-		if got, _ := f.NewlyReported(func(_, reported time.Time) bool { return reported.After(time.Now()) }); len(got) > 0 {
-			t.Errorf("the second annotation counts as new: %v", got)
-		}
-	})
 }
 
 // Only the report of its own interface can show that a pod lacks an address (INV-2).
