@@ -13,7 +13,6 @@ import (
 
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/ipamclaim"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
@@ -96,7 +95,7 @@ type PodState struct {
 	IPs []netip.Addr // from its status
 	// Secondary are its further addresses, from Multus. The pod's author can forge them. Their interface may be "",
 	// and is never the first one.
-	Secondary []kubefacts.ReportedAddress
+	Secondary []ReportedAddress
 	// ResourceClaims are the names of its claims for devices, in its namespace.
 	ResourceClaims []string
 	HostNetwork    bool // the pod uses the node's addresses and has none of its own
@@ -110,6 +109,16 @@ type PodState struct {
 	HasSandbox bool
 	// LacksNetwork says that the pod asks Multus for a network, and may have started without Multus.
 	LacksNetwork bool
+}
+
+// ReportedAddress is an address in the annotation network-status of a pod.
+type ReportedAddress struct {
+	Addr netip.Addr
+	// Interface is "" if the annotation has no valid name for it.
+	Interface string
+	// Definition is the name of the NetworkAttachmentDefinition, without its namespace. Most
+	// networks have the same name in their CNI configuration. It is "" if the name is not valid.
+	Definition string
 }
 
 // PodStateOf copies the fields of a pod that Allod uses.
@@ -139,7 +148,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 		if a.Interface == podstatus.FirstInterface {
 			a.Interface = ""
 		}
-		s.Secondary = append(s.Secondary, kubefacts.ReportedAddress{Addr: a.Addr, Interface: a.Interface, Definition: a.Definition()})
+		s.Secondary = append(s.Secondary, ReportedAddress{Addr: a.Addr, Interface: a.Interface, Definition: a.Definition()})
 	}
 	return s
 }

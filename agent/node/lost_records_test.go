@@ -23,7 +23,6 @@ import (
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/kubeobjects/selection"
@@ -392,7 +391,7 @@ func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
 		n.tunnels = []usage.Use{{Addr: onLink, Owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}}
 		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
 			p.Networks = selection.Parse("lan", "shop")
-			p.Secondary = []kubefacts.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
+			p.Secondary = []kube.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
 		}))
 		n.createPool("p", "10.0.0.0/29", 29)
 		if got := n.run("u2"); got == secondary || got == onLink {

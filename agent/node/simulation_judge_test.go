@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
@@ -451,11 +451,11 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 	switch {
 	case s.IsSticky():
 		p := w.objects.pods[s.Active.Pod]
-		return w.objects.hasKeepers && (p.hasEnded || !p.hasLeft(s.Active.Network) || slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == at.addr }))
+		return w.objects.hasKeepers && (p.hasEnded || !p.hasLeft(s.Active.Network) || slices.ContainsFunc(p.listReports(), func(r kube.ReportedAddress) bool { return r.Addr == at.addr }))
 	case s.OfVM():
 		guest := w.objects.pods[w.objects.vm.guestPod]
 		mayBeLeased := slices.Contains(w.objects.vm.listLinks(), s.Active.IfName) && s.Active.VMIUID == w.objects.vm.instance.UID
-		isReported := slices.ContainsFunc(guest.listReports(), func(r kubefacts.ReportedAddress) bool {
+		isReported := slices.ContainsFunc(guest.listReports(), func(r kube.ReportedAddress) bool {
 			isOfOtherSpace := r.Interface == "eth0" && at.space != "" && s.Active.IfName != "eth0"
 			return r.Addr == at.addr && r.Definition != foreignNetwork.definition && !isOfOtherSpace
 		})

@@ -16,11 +16,11 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 )
 
@@ -197,9 +197,9 @@ func (n *simNode) startSandbox(p pod) (s *sandbox, isRunning bool) {
 }
 
 // listSecondary returns what Multus reports for a sandbox whose ADDs have succeeded.
-func (s *sandbox) listSecondary() (annotated []kubefacts.ReportedAddress) {
+func (s *sandbox) listSecondary() (annotated []kube.ReportedAddress) {
 	for _, i := range s.interfaces[1:] {
-		r := kubefacts.ReportedAddress{Interface: i.name, Definition: i.network.definition}
+		r := kube.ReportedAddress{Interface: i.name, Definition: i.network.definition}
 		if len(i.addrs) > 0 {
 			r.Addr = i.addrs[0]
 		}

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podattach"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam"
@@ -77,7 +77,7 @@ func (w *world) listHolds(p pod, i *iface) map[hold]bool {
 			holds[hold{addr, o.PodUID}] = true
 		}
 		for _, other := range w.objects.pods {
-			if slices.ContainsFunc(other.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == addr }) {
+			if slices.ContainsFunc(other.listReports(), func(r kube.ReportedAddress) bool { return r.Addr == addr }) {
 				holds[hold{addr, other.uid}] = true
 			}
 		}

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -483,7 +483,7 @@ func (w *world) createKeepers() {
 // forge adds the last address that the victim reports to the annotation of another pod.
 func (w *world) forge(forger, victim pod) {
 	if reports := victim.listReports(); len(reports) > 0 {
-		forged := kubefacts.ReportedAddress{Addr: reports[len(reports)-1].Addr, Interface: "net1", Definition: lanNetwork.definition}
+		forged := kube.ReportedAddress{Addr: reports[len(reports)-1].Addr, Interface: "net1", Definition: lanNetwork.definition}
 		w.editPod(forger, func(p *pod) { p.annotated = append(slices.Clone(p.annotated), forged) })
 	}
 }

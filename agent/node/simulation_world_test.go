@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
+	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -138,7 +138,7 @@ type pod struct {
 	name, uid, node      string
 	created              time.Time
 	status               []netip.Addr
-	annotated            []kubefacts.ReportedAddress // an interface without IPAM has the zero address
+	annotated            []kube.ReportedAddress // an interface without IPAM has the zero address
 	isDeleting, hasEnded bool
 	lacksSandbox         bool             // as its condition says
 	launcher             *vmipam.Launcher // nil unless it runs the VM
@@ -147,15 +147,15 @@ type pod struct {
 }
 
 // listReports returns the addresses in the status, and then those in the annotation.
-func (p pod) listReports() (list []kubefacts.ReportedAddress) {
+func (p pod) listReports() (list []kube.ReportedAddress) {
 	for _, addr := range p.status {
-		list = append(list, kubefacts.ReportedAddress{Addr: addr, Interface: "eth0"})
+		list = append(list, kube.ReportedAddress{Addr: addr, Interface: "eth0"})
 	}
-	return slices.DeleteFunc(append(list, p.annotated...), func(r kubefacts.ReportedAddress) bool { return !r.Addr.IsValid() })
+	return slices.DeleteFunc(append(list, p.annotated...), func(r kube.ReportedAddress) bool { return !r.Addr.IsValid() })
 }
 
 func (p pod) reports(addr netip.Addr, ifName string) bool {
-	return slices.ContainsFunc(p.listReports(), func(r kubefacts.ReportedAddress) bool { return r.Addr == addr && r.Interface == ifName })
+	return slices.ContainsFunc(p.listReports(), func(r kube.ReportedAddress) bool { return r.Addr == addr && r.Interface == ifName })
 }
 
 // objects are the objects of Kubernetes at one moment. They do not change.

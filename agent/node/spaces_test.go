@@ -15,7 +15,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -54,7 +53,7 @@ func (n *lossyNode) addIn(space, uid string) error {
 	if err != nil {
 		return err
 	}
-	p.Secondary = []kubefacts.ReportedAddress{{Addr: reply.Addresses[0].Addr, Interface: "net1", Definition: "net" + space}}
+	p.Secondary = []kube.ReportedAddress{{Addr: reply.Addresses[0].Addr, Interface: "net1", Definition: "net" + space}}
 	n.report(p)
 	return nil
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 )
 
@@ -58,7 +57,7 @@ func (n *Networks) MayServe(ctx context.Context, space string, networks []select
 // result is false, and err is the error of that read, if any.
 func (n *Networks) IsApart(ctx context.Context, space string, pod kube.PodState, addr netip.Addr) (_ bool, err error) {
 	networks := slices.DeleteFunc(slices.Clone(pod.Networks), func(network selection.Network) bool {
-		return !slices.ContainsFunc(pod.Secondary, func(a kubefacts.ReportedAddress) bool {
+		return !slices.ContainsFunc(pod.Secondary, func(a kube.ReportedAddress) bool {
 			return a.Addr == addr && cmp.Or(a.Interface, network.Interface) == network.Interface
 		})
 	})

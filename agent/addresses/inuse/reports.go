@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/podstatus"
 	"github.com/allod/allod/internal/kubeobjects/selection"
@@ -131,7 +130,7 @@ func listNetworksOf(pod kube.PodState, r withheld.Report) (networks []selection.
 		return pod.FirstNetwork, true
 	}
 	for _, n := range pod.Networks {
-		i := slices.IndexFunc(pod.Secondary, func(a kubefacts.ReportedAddress) bool {
+		i := slices.IndexFunc(pod.Secondary, func(a kube.ReportedAddress) bool {
 			return cmp.Or(a.Interface, n.Interface) == n.Interface && a.Addr.Is4() == r.Addr.Is4()
 		})
 		if i >= 0 && pod.Secondary[i].Addr == r.Addr {

@@ -14,7 +14,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/internal/records/withheld"
@@ -53,7 +52,7 @@ func configOf(ipamType, space string) string {
 func newScene() *scene {
 	return &scene{pool: lan(), report: reported, node: owner.Present, config: configOf("allod", ""), labels: map[string]string{"team": "a"}, pod: kube.PodState{
 		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: selection.Parse("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
-		Secondary: []kubefacts.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
+		Secondary: []kube.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
 	}}
 }
 
@@ -126,7 +125,7 @@ func TestWhichReportsCount(t *testing.T) {
 	}
 	follows := func(addr string) edit {
 		return func(s *scene) {
-			s.pod.Secondary = slices.Insert(s.pod.Secondary, 0, kubefacts.ReportedAddress{Addr: netip.MustParseAddr(addr), Interface: "net1"})
+			s.pod.Secondary = slices.Insert(s.pod.Secondary, 0, kube.ReportedAddress{Addr: netip.MustParseAddr(addr), Interface: "net1"})
 		}
 	}
 	for name, tt := range map[string]struct {

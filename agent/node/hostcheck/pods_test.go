@@ -17,7 +17,6 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/report"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -113,7 +112,7 @@ func TestPodLinks(t *testing.T) {
 		"bridge":                {isAgentNew: true, change: func(s *scene) { s.network.Plugin = "bridge" }},
 		"an earlier network":    {change: func(s *scene) { s.record.Active.Network = "old" }, err: "route"},
 		"a secondary network": {change: func(s *scene) {
-			s.pod.IPs, s.pod.Secondary = nil, []kubefacts.ReportedAddress{{Addr: podIP, Interface: "net1"}}
+			s.pod.IPs, s.pod.Secondary = nil, []kube.ReportedAddress{{Addr: podIP, Interface: "net1"}}
 		}, err: "route"},
 		"another pod's IP":     {change: func(s *scene) { s.record.Active.PodUID = "u2" }},
 		"released":             {change: func(s *scene) { s.record.State = block.Free }},

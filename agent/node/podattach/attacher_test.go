@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -176,7 +175,7 @@ func TestTargetGetsTheIPThatItsSourceReports(t *testing.T) {
 		lists := 0
 		a.Pods.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) {
 			lists++
-			reports := []kubefacts.ReportedAddress{{Addr: netip.MustParseAddr(tt.reported), Interface: tt.link}}
+			reports := []kube.ReportedAddress{{Addr: netip.MustParseAddr(tt.reported), Interface: tt.link}}
 			return []kube.PodState{{Meta: kube.Meta{Node: tt.node}, Secondary: reports}}, nil
 		}
 		r := requestOn("eth0")

@@ -18,7 +18,6 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
@@ -77,7 +76,7 @@ func isReported(pod kube.PodState, addr netip.Addr) bool {
 
 // isDisproved reports whether the interface of o has an entry with other addresses than h, and that entry is the later one.
 func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
-	mayBeOnAnyInterface := slices.ContainsFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool { return r.Addr == h.Addr && r.Interface == "" })
+	mayBeOnAnyInterface := slices.ContainsFunc(pod.Secondary, func(r kube.ReportedAddress) bool { return r.Addr == h.Addr && r.Interface == "" })
 	if pod.LacksNetwork && rebuilt.MayBeOfAnyNetwork(o) && !slices.Contains(pod.IPs, h.Addr) {
 		return false
 	}
@@ -140,7 +139,7 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 		return nil
 	}
 	o.IfName, o.ContainerID = cmp.Or(o.IfName, vmipam.FirstInterface), sandbox.ID
-	annotated := slices.IndexFunc(pod.Secondary, func(r kubefacts.ReportedAddress) bool { return r.Addr == held[0].Addr && r.Interface == o.IfName })
+	annotated := slices.IndexFunc(pod.Secondary, func(r kube.ReportedAddress) bool { return r.Addr == held[0].Addr && r.Interface == o.IfName })
 	if annotated >= 0 {
 		o.Network = cmp.Or(o.Network, pod.Secondary[annotated].Definition)
 	} else if o.Network == "" && slices.Contains(pod.IPs, held[0].Addr) {

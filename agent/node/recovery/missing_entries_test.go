@@ -10,7 +10,6 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -43,7 +42,7 @@ func TestMissingEntries(t *testing.T) {
 	annotated := func(on string, addr netip.Addr) func(testSpace) {
 		return func(s testSpace) {
 			hasOther(func(*ledger.Entry) {})(s)
-			s.pods[0].IPs[0], s.pods[0].Secondary = addr3, []kubefacts.ReportedAddress{{Addr: addr, Interface: on}}
+			s.pods[0].IPs[0], s.pods[0].Secondary = addr3, []kube.ReportedAddress{{Addr: addr, Interface: on}}
 		}
 	}
 	for _, tt := range []struct {
@@ -131,7 +130,7 @@ func TestGuessThatMayOutliveItsPodNamesNoSandbox(t *testing.T) {
 	} {
 		s := newSpace(t)
 		s.pods, s.sandboxes = []kube.PodState{adoptPod("u1", "192.0.2.1", change)}, ready("u1")
-		s.pods[0].Secondary = []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net2", Definition: "lab"}, {Addr: addr2, Interface: "net1", Definition: "lan"}}
+		s.pods[0].Secondary = []kube.ReportedAddress{{Addr: addr2, Interface: "net2", Definition: "lab"}, {Addr: addr2, Interface: "net1", Definition: "lan"}}
 		must(t, s.book(addr2, with(reportedSlot(), func(s *block.Slot) { s.Active.IfName = "net1" })), s.compare())
 		s.wantHolders(addr2, "unnamed", "u1?")
 		if got := s.readRecord(addr2).Active.Network; got != "lan" {

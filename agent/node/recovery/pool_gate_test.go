@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -141,7 +140,7 @@ func TestEachKindOfUseHoldsUpANewPool(t *testing.T) {
 	}
 	for name, prepare := range map[string]func(testAdopter){
 		"a pod's status":     report(adoptPod("u1", addr.String(), nil)),
-		"a second interface": report(kube.PodState{Secondary: []kubefacts.ReportedAddress{{Addr: addr}}}),
+		"a second interface": report(kube.PodState{Secondary: []kube.ReportedAddress{{Addr: addr}}}),
 		"a lost device":      func(a testAdopter) { a.lostDevices = []usage.Use{{Addr: addr}} },
 		"an entry":           func(a testAdopter) { must(t, a.Ledger.Put(entryOf("u1", addr.String()))) },
 		"another source": func(a testAdopter) {

@@ -13,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/records/withheld"
@@ -44,7 +43,7 @@ func (s *Space) listOwnReports(ctx context.Context, q blockQuery) (reports []wit
 		lacksEntry := func(addr netip.Addr) bool {
 			return cidr.Contains(addr) && !agent.Ledger.HasHolder(addr, func(e ledger.Entry) bool { return isPodOf(e, p) })
 		}
-		return slices.ContainsFunc(p.IPs, lacksEntry) || slices.ContainsFunc(p.Secondary, func(r kubefacts.ReportedAddress) bool { return lacksEntry(r.Addr) })
+		return slices.ContainsFunc(p.IPs, lacksEntry) || slices.ContainsFunc(p.Secondary, func(r kube.ReportedAddress) bool { return lacksEntry(r.Addr) })
 	})
 	cached, _ := s.Cache.Known(cidr)
 	for _, p := range pods {

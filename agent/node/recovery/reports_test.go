@@ -13,7 +13,6 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -26,7 +25,7 @@ func TestReportOfThisNodeOnlyWithholds(t *testing.T) {
 	annotate := func(networks string) func(testSpace) {
 		return func(s testSpace) {
 			p := &s.pods[0]
-			p.IPs, p.Networks, p.Secondary = nil, selection.Parse(networks, "shop"), []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+			p.IPs, p.Networks, p.Secondary = nil, selection.Parse(networks, "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 		}
 	}
 	for _, tt := range []struct {
@@ -123,7 +122,7 @@ func TestRecordFromAReportOutlivesOnlyOnAServedNetwork(t *testing.T) {
 	onPodNetwork := adoptPod("u1", "10.0.0.2", nil)
 	onFirst := with(onPodNetwork, func(p *kube.PodState) { p.FirstNetwork = selection.Parse("lan", "shop") })
 	onSecond := adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-		p.Networks, p.Secondary = selection.Parse("lan", "shop"), []kubefacts.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+		p.Networks, p.Secondary = selection.Parse("lan", "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 	})
 	for name, tt := range map[string]struct {
 		pod                 kube.PodState

@@ -3,6 +3,7 @@
 package podstatus
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,6 +61,39 @@ func TestRead(t *testing.T) {
 			}
 			if strings.Join(got, " ") != tt.want || r.HasUnreadable != tt.hasUnreadable {
 				t.Errorf("got %q, %t; want %q, %t", got, r.HasUnreadable, tt.want, tt.hasUnreadable)
+			}
+		})
+	}
+}
+
+func TestReadAnnotation(t *testing.T) {
+	many := `[{"ips":["10.0.0.1"` + strings.Repeat(`,"10.0.0.1"`, MaxAnnotated) + `]}]`
+	for _, tt := range []struct {
+		name, text string
+		want       []string
+		ok         bool
+	}{
+		{"none", "", nil, true},
+		{"as Multus writes it", `[{
+			"name": "k8s-pod-network", "interface": "eth0", "ips": ["10.0.0.5", "fd00::5"], "mac": "c2:b0:57:49:47:f1", "default": true, "dns": {}, "gateway": ["10.0.0.1"]
+		},{
+			"name": "default/storage", "interface": "net1", "ips": ["10.1.0.1"], "dns": {}
+		}]`, []string{"10.0.0.5", "fd00::5", "10.1.0.1"}, true},
+		{"with the length of the prefix", `[{"ips":["10.0.0.5/24"]}]`, []string{"10.0.0.5"}, true},
+		{"an interface without addresses", `[{"name":"a"},{"name":"b","ips":null}]`, nil, true},
+		{"cut short", `[{"ips":["10.0.0.5"]`, nil, false},
+		{"an object", `{"ips":["10.0.0.5"]}`, nil, false},
+		{"other types", `[{"ips":"10.0.0.5"}]`, nil, false},
+		{"too many", many, slices.Repeat([]string{"10.0.0.1"}, MaxAnnotated), false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			annotated, ok := ReadAnnotation(map[string]string{multus.StatusKey: tt.text}, MaxAnnotated)
+			var got []string
+			for _, a := range annotated {
+				got = append(got, a.Addr.String())
+			}
+			if !slices.Equal(got, tt.want) || ok != tt.ok {
+				t.Errorf("%q, %t; want %q, %t", got, ok, tt.want, tt.ok)
 			}
 		})
 	}
