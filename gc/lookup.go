@@ -14,9 +14,6 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// Outlives reports whether an address stays allocated after the DEL of its pod, as that of a VM does.
-func Outlives(s block.Slot) bool { return owner.Outlives(s) }
-
 // HoldersOf returns the holder of an allocated address. If the address outlives its pods, its sandboxes
 // follow as holders of the type block.Workload.
 func HoldersOf(a netip.Addr, s block.Slot) []owner.Holder {

@@ -150,15 +150,15 @@ func (r Releaser) confirmLeaks(ctx context.Context, fates []Fate) (failed []erro
 	// If one address of a Unit must stay, all of them stay (INV-9).
 	kept := map[owner.Unit]error{}
 	for _, f := range fates {
-		if f.Err != nil && kept[UnitOf(f.Slot)] == nil {
-			kept[UnitOf(f.Slot)] = f.Err
+		if f.Err != nil && kept[owner.UnitOf(f.Slot)] == nil {
+			kept[owner.UnitOf(f.Slot)] = f.Err
 		}
 		if f.Err != nil && !f.Owned() {
 			failed = append(failed, f.Err)
 		}
 	}
 	for i := range fates {
-		fates[i].Err = cmp.Or(fates[i].Err, kept[UnitOf(fates[i].Slot)])
+		fates[i].Err = cmp.Or(fates[i].Err, kept[owner.UnitOf(fates[i].Slot)])
 	}
 	return failed
 }

@@ -9,11 +9,7 @@ import (
 
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/ipam/block"
 )
-
-// UnitOf returns the unit of an allocation.
-func UnitOf(s block.Slot) owner.Unit { return owner.UnitOf(s) }
 
 // hashUnit returns the hash of u. A Unit with only a handle is hashed as the text of its handle, so that
 // packedSlot.unitHash gets the same value without building the Unit.
@@ -40,7 +36,7 @@ func (p *pass) planReleases() {
 		case l.Reason == owner.OwnerHasAnother && rebuilt.Is(l.Slot): // the pod's present addresses may have the same handle
 			leakedUnits = append(leakedUnits, []int{i})
 		default:
-			k := hashUnit(UnitOf(l.Slot), seed)
+			k := hashUnit(owner.UnitOf(l.Slot), seed)
 			byUnit[k] = append(byUnit[k], i)
 		}
 	}
@@ -84,7 +80,7 @@ func (p *pass) planReleases() {
 // unitHash returns the hash of the Unit. A packed slot has the handle in two parts.
 func (h *packedSlot) unitHash(seed maphash.Seed) uint64 {
 	if h.other != nil {
-		return hashUnit(UnitOf(*h.other), seed)
+		return hashUnit(owner.UnitOf(*h.other), seed)
 	}
 	var m maphash.Hash
 	m.SetSeed(seed)

@@ -14,7 +14,7 @@ func (a *audit) checkDuplicateAddresses(outer, inner snapshot.Block) {
 		outerSlot, ok := outer.Slot(addr)
 		if ok && innerSlot.State == block.Allocated && outerSlot.State == block.Allocated {
 			a.add(DuplicateAddress, subject.Address(addr), "allocated to %s in block %s and to %s in block %s",
-				snapshot.OwnerOf(outerSlot), outer.CIDR, snapshot.OwnerOf(innerSlot), inner.CIDR)
+				outerSlot.Owner().String(), outer.CIDR, innerSlot.Owner().String(), inner.CIDR)
 		}
 	}
 }

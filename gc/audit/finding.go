@@ -37,7 +37,7 @@ type Finding struct {
 	// UsedBy is the pod that uses the address without having it.
 	UsedBy *block.Owner
 
-	users *[]block.Owner // the pods that use the address at the same time; a pointer keeps Finding comparable
+	users []block.Owner // the pods that use the address at the same time
 }
 
 // Holders returns the owners whose existence decided about a finding of [Owners].
@@ -53,10 +53,8 @@ func (f Finding) Holders() []owner.Holder {
 	if f.UsedBy != nil {
 		out = append(out, owner.Holder{Type: block.Workload, Addr: f.Addr, Owner: *f.UsedBy})
 	}
-	if f.users != nil {
-		for _, o := range *f.users {
-			out = append(out, owner.Holder{Type: block.Workload, Addr: f.Addr, Owner: o})
-		}
+	for _, o := range f.users {
+		out = append(out, owner.Holder{Type: block.Workload, Addr: f.Addr, Owner: o})
 	}
 	return out
 }

@@ -17,7 +17,7 @@ import (
 func (a *audit) checkGateway(b snapshot.Block, p pool.Pool) {
 	gateway := p.GatewayOf(b.CIDR)
 	if s, ok := b.Slot(gateway); gateway.IsValid() && ok && s.State == block.Allocated && !s.IsForeign() {
-		owner := snapshot.OwnerOf(s)
+		owner := s.Owner().String()
 		if s.Active.Pod != "" {
 			owner += ", handle " + string(s.Handle)
 		}

@@ -5,8 +5,6 @@ package audit
 import (
 	"maps"
 	"slices"
-
-	"github.com/allod/allod/gc/owner"
 )
 
 // Severity says whether somebody has to act.
@@ -95,15 +93,6 @@ type advice struct {
 
 // placeholder stands for the name of the object in an action.
 const placeholder = "NAME"
-
-// NewVMAddress tells an operator how a VM gets rid of an address.
-const NewVMAddress = owner.NewVMAddress
-
-// NewStickyAddress tells an operator how a sticky pod gets rid of an address.
-const NewStickyAddress = owner.NewStickyAddress
-
-// NewServiceAddress tells an operator how a Service gets rid of an address.
-const NewServiceAddress = owner.NewServiceAddress
 
 // A damaged embedded store is restored from a backup. On a cluster that would mean restoring all of etcd.
 const (

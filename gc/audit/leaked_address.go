@@ -81,6 +81,3 @@ func describeLeak(l gc.Leak) string {
 	}
 	return subject + " was deleted or has finished"
 }
-
-// KeeperFate says how the keeper of o can have given up its address.
-func KeeperFate(o block.Owner) string { return owner.KeeperFate(o) }

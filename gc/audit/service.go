@@ -120,7 +120,7 @@ func (a *audit) checkShownAddress(s Service, addr netip.Addr, places []snapshot.
 	case allocated && slot.Type == block.LoadBalancer && !slot.OfService():
 		return // a user of the library may have assigned it to this Service
 	case slot.OfService():
-		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is still allocated to %s", addr, snapshot.OwnerOf(slot))
+		found = a.add(ServiceAddressUnrecorded, object, "it shows %s, which is still allocated to %s", addr, slot.Owner().String())
 	case allocated:
 		found = a.add(ServiceAddressConflict, object, "it shows %s, which is allocated to %s", addr, slot.DescribeOwner())
 	case isSetAside, at.Pool.Spec.AllowsAt(addr, pool.UseLoadBalancer):

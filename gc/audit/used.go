@@ -220,7 +220,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		var found *Finding
 		switch {
 		case at.Slot.State == block.Allocated:
-			found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", users, snapshot.OwnerOf(at.Slot))
+			found = a.add(UsedByAnother, object, "used by %s, and allocated to %s", users, at.Slot.Owner().String())
 			found.Allocation = &at
 		case isInReservation(s, use.Addr), isInNoRangeForContainers(at.Pool.Spec, use.Addr):
 			continue

@@ -72,7 +72,7 @@ var vmCases = []struct {
 	{"no intent", stopped, "", func(s *vmStage) { s.Handles = nil }, HandleIncomplete, "net.shop-db does not exist"},
 	{"an empty intent", stopped, "", func(s *vmStage) { s.Handles["net.shop-db"] = datastore.Handle{} }, HandleIncomplete, "does not list it"},
 	{"an unreadable intent", stopped, "", func(s *vmStage) {
-		s.Handles, s.Unreadable = nil, []snapshot.Unreadable{{Object: snapshot.HandleObject("net.shop-db"), Err: errors.New("no JSON")}}
+		s.Handles, s.Unreadable = nil, []snapshot.Unreadable{{Object: s.HandleObject("net.shop-db"), Err: errors.New("no JSON")}}
 	}, UnreadableObject, "no JSON"},
 	{"INV-2 no KubeVirt", stopped, "", func(s *vmStage) { s.VMUID, s.NoKubeVirt = "", errors.New("no CRD") }, UnknownVirtualMachines, "no CRD"},
 }
@@ -114,7 +114,7 @@ func TestAdviceForVMs(t *testing.T) {
 	for want, s := range map[bool]snapshot.Snapshot{true: vm, false: snapshottest.Sound(t)} {
 		s.Pools[0].Spec.Gateway = pool.Gateway{Addr: s.Blocks[0].Addr(1)}
 		f := Objects(s, nil)[0]
-		if f.Code != GatewayInUse || strings.Contains(f.What, "VM shop/db") != want || strings.Contains(f.Action, NewVMAddress) != want {
+		if f.Code != GatewayInUse || strings.Contains(f.What, "VM shop/db") != want || strings.Contains(f.Action, owner.NewVMAddress) != want {
 			t.Errorf("with a VM %v: %s: %s", want, f.What, f.Action)
 		}
 	}

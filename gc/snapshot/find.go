@@ -184,19 +184,10 @@ func (at Place) ReservedBy(rs []pool.Reservation) string {
 	return "a waiting edit makes it the broadcast address of pool " + p.Name
 }
 
-// OwnerOf names the owner of an allocated address for people. It is the text of [block.Slot.Owner].
-func OwnerOf(s block.Slot) string { return s.Owner().String() }
-
-// BlockObject returns the Object of an unreadable block of the default address space.
-func BlockObject(cidr netip.Prefix) string { return "block " + v1alpha1.BlockName(cidr) }
-
 // BlockObject returns the Object of an unreadable block of this address space.
 func (s Snapshot) BlockObject(cidr netip.Prefix) string {
 	return "block " + s.qualify(v1alpha1.BlockName(cidr))
 }
-
-// HandleObject returns the Object of an unreadable IPAMHandle of the default address space.
-func HandleObject(id block.HandleID) string { return "handle " + v1alpha1.HandleName(id) }
 
 // HandleObject returns the Object of an unreadable handle of this address space.
 func (s Snapshot) HandleObject(id block.HandleID) string {

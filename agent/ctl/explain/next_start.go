@@ -91,7 +91,7 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 		switch {
 		case holder.State == block.Allocated && !holder.IsForeign() && !isOfSameVM:
 			return Finding{
-				What:   what + ", but " + snapshot.OwnerOf(holder) + " has that IP",
+				What:   what + ", but " + holder.Owner().String() + " has that IP",
 				Action: "Give that owner or the MAC reservation another IP. Until then, a start has to wait (docs/static-ips.md).",
 			}
 		case isListed:

@@ -22,7 +22,6 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
@@ -223,7 +222,7 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 			output.Prefixed(". ", describeRetention(s.Active))})
 	case owner.Absent:
 		all = append(all, Finding{
-			What:   fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, audit.KeeperFate(s.Active), joinAddresses(here)),
+			What:   fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, owner.KeeperFate(s.Active), joinAddresses(here)),
 			Action: "To keep the IPs, restore it before the pod is deleted.",
 		})
 	default:

@@ -181,7 +181,7 @@ func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (al
 			kept++
 			e.Findings.add(fmt.Sprintf("%s keeps %s, also after the VM is deleted", holder.KeeperName(), at.Addr), "")
 		case owner.Absent:
-			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), audit.KeeperFate(holder.Owner), at.Addr),
+			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), owner.KeeperFate(holder.Owner), at.Addr),
 				"If the VM still names this IPAMClaim, create it again before the next start or migration.")
 		}
 	}

@@ -34,7 +34,7 @@ func FindAllocations(s snapshot.Snapshot, match func(gc.Leak) bool) []gc.Leak {
 		}
 	}
 	slices.SortStableFunc(out, func(x, y gc.Leak) int {
-		a, b := gc.UnitOf(x.Slot), gc.UnitOf(y.Slot)
+		a, b := owner.UnitOf(x.Slot), owner.UnitOf(y.Slot)
 		return cmp.Or(cmp.Compare(a.Handle, b.Handle), cmp.Compare(a.IfName, b.IfName), cmp.Compare(x.Slot.Active.Pod, y.Slot.Active.Pod))
 	})
 	return out

@@ -148,7 +148,7 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 	if len(vms) > 0 {
 		o.vmFault = k.ListVMs(ctx)
 	}
-	o.keeperFault = k.ListKeepers(ctx, HoldersAt(s.WhereInAllSpaces(gc.Outlives)))
+	o.keeperFault = k.ListKeepers(ctx, HoldersAt(s.WhereInAllSpaces(owner.Outlives)))
 	hasGonePod := func(slot block.Slot) bool {
 		isGone := func(o block.Owner) bool {
 			return k.Owners(owner.Holder{Type: block.Workload, Owner: o})[0] == owner.Absent

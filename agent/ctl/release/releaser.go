@@ -19,7 +19,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/records/withheld"
@@ -30,7 +29,7 @@ import (
 
 // DescribeAllocation names an address of an address space, and its owner.
 func DescribeAllocation(space string, l gc.Leak) string {
-	return fmt.Sprintf("%s%s (%s)", l.Addr, output.InSpace(space), snapshot.OwnerOf(l.Slot))
+	return fmt.Sprintf("%s%s (%s)", l.Addr, output.InSpace(space), l.Slot.Owner().String())
 }
 
 // Batch has the allocations to release in one address space.
@@ -81,7 +80,7 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 			case row.UnknownOwner:
 				errs = append(errs, fmt.Errorf("%s: its record cannot be read (see \"allod-agent check\")", a))
 			case row.State == snapshot.StateAllocated:
-				namedUnits[unitInSpace{at.AddressSpace, gc.UnitOf(at.Slot)}] = true
+				namedUnits[unitInSpace{at.AddressSpace, owner.UnitOf(at.Slot)}] = true
 			default:
 				r.Say("%s%s is not in use: %s", a, output.InSpace(at.AddressSpace), row.State)
 				r.warn(r.describeWithheld(ctx, s.In(at.AddressSpace), at))
@@ -93,7 +92,7 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 	hasAddress := map[block.HandleID]bool{}
 	for _, space := range spaces {
 		all := owners.FindAllocations(space, func(l gc.Leak) bool {
-			return slices.Contains(handles, string(l.Slot.Handle)) || namedUnits[unitInSpace{space.AddressSpace, gc.UnitOf(l.Slot)}]
+			return slices.Contains(handles, string(l.Slot.Handle)) || namedUnits[unitInSpace{space.AddressSpace, owner.UnitOf(l.Slot)}]
 		})
 		for _, l := range all {
 			hasAddress[l.Slot.Handle] = true
@@ -155,9 +154,9 @@ func checkOneSpace(places []snapshot.Place) error {
 func adviseAfterRefusal(why error) string {
 	switch {
 	case errors.Is(why, errVMExists):
-		return audit.NewVMAddress + ". If the VM still runs, two pods can then have the same IP"
+		return owner.NewVMAddress + ". If the VM still runs, two pods can then have the same IP"
 	case errors.Is(why, errServiceHasIt):
-		return audit.NewServiceAddress
+		return owner.NewServiceAddress
 	case errors.Is(why, errPodExists):
 		return "to give this IP to another workload, see docs/static-ips.md#give-an-ip-to-another-workload"
 	}

@@ -159,13 +159,13 @@ func (r *Releaser) selectReported(ctx context.Context, s snapshot.Snapshot, leak
 		if leaked[idOfAllocation(s.AddressSpace, l)] {
 			unchanged++
 		} else {
-			keptUnits[gc.UnitOf(l.Slot)] = true
+			keptUnits[owner.UnitOf(l.Slot)] = true
 		}
 	}
 	var candidates []gc.Leak
 	for _, l := range all {
 		switch {
-		case !keptUnits[gc.UnitOf(l.Slot)]:
+		case !keptUnits[owner.UnitOf(l.Slot)]:
 			candidates = append(candidates, l)
 		case leaked[idOfAllocation(s.AddressSpace, l)]:
 			r.reportSkipped(s.AddressSpace, l, "its handle has an address that is not in every report")

@@ -12,7 +12,6 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam/plaintext"
@@ -34,7 +33,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 	rowOf := func(at snapshot.Place) *view.AddressRow {
 		return rowsToFill[rowKey{at.AddressSpace, at.Block.CIDR.String(), at.Addr.String()}]
 	}
-	places := slices.DeleteFunc(s.WhereInAllSpaces(gc.Outlives), func(at snapshot.Place) bool { return rowOf(at) == nil })
+	places := slices.DeleteFunc(s.WhereInAllSpaces(owner.Outlives), func(at snapshot.Place) bool { return rowOf(at) == nil })
 	if len(places) == 0 {
 		return nil
 	}

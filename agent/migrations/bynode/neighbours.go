@@ -12,7 +12,6 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/migrations/onnode"
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -148,7 +147,7 @@ func (p *planner) refuseLentAddresses(n *node, own hostlocal.Range) {
 	usable := own.Usable()
 	for _, at := range p.stored.Where(isPodAllocation) {
 		if network := at.Slot.Active.Network; n.hasNeighbour(network) && usable.Contains(at.Addr) {
-			p.Refuse("address "+at.Addr.String(), fmt.Sprintf("%s of network %s has it, and host-local would give it again", snapshot.OwnerOf(at.Slot), network),
+			p.Refuse("address "+at.Addr.String(), fmt.Sprintf("%s of network %s has it, and host-local would give it again", at.Slot.Owner().String(), network),
 				`stop the owner, or use "allod-agent release" if it has ended`)
 		}
 	}

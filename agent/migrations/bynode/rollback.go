@@ -89,7 +89,7 @@ func (p *planner) refuseAddedAddresses(nodes []*node) {
 			}
 			if isAdded && slices.ContainsFunc(nodes, isUser) {
 				p.Refuse("address "+at.Addr.String(),
-					fmt.Sprintf("%s has it from the widened IPPool %s, and %s knows only %s", snapshot.OwnerOf(at.Slot), made.Name, p.source, original),
+					fmt.Sprintf("%s has it from the widened IPPool %s, and %s knows only %s", at.Slot.Owner().String(), made.Name, p.source, original),
 					fmt.Sprintf(`stop the owner, or use "allod-agent release" if it has ended; then set the pool's cidr back to %s`, original))
 			}
 		}
@@ -213,7 +213,7 @@ func (p *planner) releaseLinks(ctx context.Context, blocks []snapshot.Block) err
 	var releases []ipam.Release
 	for _, b := range blocks {
 		if a, s, found := findPodAllocation(b); found {
-			return fmt.Errorf(`%s is still allocated to %s on node %s; roll that node back, or use "allod-agent release" if its machine is gone for good`, a, snapshot.OwnerOf(s), s.Active.Node)
+			return fmt.Errorf(`%s is still allocated to %s on node %s; roll that node back, or use "allod-agent release" if its machine is gone for good`, a, s.Owner().String(), s.Active.Node)
 		}
 		for a, s := range b.All() {
 			if s.State == block.Allocated {

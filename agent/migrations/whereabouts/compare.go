@@ -261,7 +261,7 @@ func (c *comparison) chooseOwner(a netip.Addr, recorded block.Slot) {
 	case isRecorded(best) && isRecordCurrent, mayBeAssignedByAllod && best.isWeak:
 		c.booked++
 	case exists && !recorded.Type.EndsWithSandbox() && !c.isCopy(recorded), mayBeAssignedByAllod && c.mayStillUse(a, recorded):
-		c.addConflict(a, "pod "+podNameOf(owner), snapshot.OwnerOf(recorded)+" in Allod")
+		c.addConflict(a, "pod "+podNameOf(owner), recorded.Owner().String()+" in Allod")
 	default:
 		b := ipam.Booking{Addr: a, Handle: ipam.SandboxHandle(owner.Network, owner.ContainerID), Type: block.Workload, Owner: owner, Replaces: recorded.Seq}
 		if owner.ContainerID == "" {

@@ -167,12 +167,12 @@ func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block)
 			case r.isShared() && place.Slot.Type == block.LoadBalancer:
 			case place.Slot.Alternate.MigrationUID != "" && w.podOf(place.Slot.Alternate) != nil:
 				obstacles = append(obstacles, migrations.Obstacle{
-					Object: "address " + place.Addr.String(), What: fmt.Sprintf("%s is migrating with it, and whereabouts can record only one pod", snapshot.OwnerOf(place.Slot)),
+					Object: "address " + place.Addr.String(), What: fmt.Sprintf("%s is migrating with it, and whereabouts can record only one pod", place.Slot.Owner().String()),
 					Action: "repeat the command when the VM has arrived",
 				})
 			case o.Pod == "":
 				obstacles = append(obstacles, migrations.Obstacle{
-					Object: "address " + place.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", snapshot.OwnerOf(place.Slot)),
+					Object: "address " + place.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", place.Slot.Owner().String()),
 					Action: `start, restart or delete the owner, or use "allod-agent release"`,
 				})
 			case len(targets) == 0:

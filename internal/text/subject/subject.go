@@ -36,7 +36,7 @@ func Node(name string) Subject { return Of(KindNode, name) }
 // Pool returns the subject for a pool.
 func Pool(name string) Subject { return Of(KindPool, name) }
 
-// Parse is the inverse of [Subject.String], for released types that have a subject only as text.
+// Parse is the inverse of [Subject.String], for callers that have a subject only as text.
 func Parse(text string) Subject {
 	kind, name, _ := strings.Cut(text, " ")
 	return Of(Kind(kind), name)
