@@ -43,7 +43,7 @@ func TestDocumentedExamples(t *testing.T) {
 			for object := range strings.SplitSeq(code, "\n---\n") {
 				if kind == "yaml" && strings.Contains(object, "apiVersion: "+v1alpha1.Group+"/") {
 					manifests++
-					if _, err := v1alpha1.DecodeManifest(strings.NewReader(object)); err != nil {
+					if _, _, err := v1alpha1.ReadManifest(strings.NewReader(object), nil); err != nil {
 						t.Errorf("%s: %v:\n%s", page, err, object)
 					}
 				}

@@ -35,7 +35,7 @@ func (r reader) follow(code string) error {
 		if !strings.Contains(object, "\nkind: IPPool\n") || !strings.Contains(object, v1alpha1.Group) {
 			continue
 		}
-		objects, err := v1alpha1.DecodeManifest(strings.NewReader(object))
+		objects, _, err := v1alpha1.ReadManifest(strings.NewReader(object), nil)
 		if err != nil {
 			return err
 		}

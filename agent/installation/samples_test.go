@@ -26,7 +26,7 @@ func poolsOf(t *testing.T, path string) map[string]pool.Pool {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	objects, err := v1alpha1.DecodeManifest(f)
+	objects, _, err := v1alpha1.ReadManifest(f, nil)
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}

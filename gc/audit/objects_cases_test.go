@@ -215,7 +215,7 @@ var objectCases = []struct {
 		plant: func(_ *testing.T, s *stage) {
 			l := maps.Clone(s.Blocks[0].Labels)
 			delete(l, v1alpha1.NodeLabel("node-a"))
-			l[v1alpha1.LabelEmpty] = "true"
+			l["ipam.allod.io/empty"] = "true"
 			l[v1alpha1.LabelSpace] = "full"
 			l["somebody.example/else"] = "kept"
 			s.Blocks[0].Labels = l

@@ -23,7 +23,7 @@ func cilium(version, name, spec string) string {
 // convertText returns a line for each range that the manifest becomes, and the warnings.
 func convertText(manifest string) (ranges, warnings []string, err error) {
 	var c Converter
-	if _, err := v1alpha1.DecodeMixedManifest(strings.NewReader(manifest), c.Read); err != nil {
+	if _, _, err := v1alpha1.ReadManifest(strings.NewReader(manifest), c.Read); err != nil {
 		return nil, nil, err
 	}
 	objects, err := c.Pools()

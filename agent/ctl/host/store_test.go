@@ -82,7 +82,7 @@ func TestApplySamples(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			text, err := os.ReadFile(file)
 			must(t, err)
-			objects, err := v1alpha1.DecodeManifest(bytes.NewReader(text))
+			objects, _, err := v1alpha1.ReadManifest(bytes.NewReader(text), nil)
 			must(t, err)
 			st := embeddedStore{path: filepath.Join(t.TempDir(), "ipam.db")}
 			for _, want := range []string{store.Created, store.Unchanged} {

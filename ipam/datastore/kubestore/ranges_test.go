@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/internal/record"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -31,7 +32,7 @@ func TestListRanges(t *testing.T) {
 	for _, text := range []string{"10.0.0.64/26", "fd00::40/122", "fd00::/122", "::100/120", "1:2:3:4:5:6:7:0/120"} {
 		cidr := netip.MustParsePrefix(text)
 		for space, name := range map[string]string{"": v1alpha1.BlockName(cidr), "blue": v1alpha1.NameInSpace("blue", v1alpha1.BlockName(cidr))} {
-			got, err := listRanges(t, space, fmt.Sprintf(`[{"metadata":{"name":%q,"labels":{%q:"p"}}}]`, name, v1alpha1.LabelPool))
+			got, err := listRanges(t, space, fmt.Sprintf(`[{"metadata":{"name":%q,"labels":{%q:"p"}}}]`, name, record.LabelPool))
 			if err != nil || !slices.Equal(got, []pool.Range{{Pool: "p", CIDR: cidr}}) {
 				t.Errorf("block %s: %v, %v", name, got, err)
 			}

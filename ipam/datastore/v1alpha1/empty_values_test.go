@@ -55,7 +55,7 @@ func TestPoolsAndReservationsReadTheSameSpellings(t *testing.T) {
 		"192.168.10.8−192.168.10.11", " 192.168.10.8/30\t",
 	} {
 		manifest := lanManifest + fmt.Sprintf("  ranges: [{addresses: [%q]}]\n---\n", text) + fmt.Sprintf(reservation, text)
-		objects, err := DecodeManifest(strings.NewReader(manifest))
+		objects, _, err := ReadManifest(strings.NewReader(manifest), nil)
 		if err != nil {
 			t.Errorf("%q: %v", text, err)
 			continue
@@ -85,7 +85,7 @@ func TestLimitsOfAManifest(t *testing.T) {
 		"errors in each of all": {strings.Repeat("a: [\n---\n", 10*maxErrors), maxErrors + 1},
 	} {
 		got := 0
-		if _, err := DecodeManifest(strings.NewReader(tt.text)); err != nil {
+		if _, _, err := ReadManifest(strings.NewReader(tt.text), nil); err != nil {
 			got = strings.Count(err.Error(), "\n") + 1
 		}
 		if got != tt.maxErrors {

@@ -25,9 +25,9 @@ func covered(t *testing.T, spec any) {
 	}
 }
 
-// FuzzDecodeManifest: an accepted object can be written as YAML and is accepted again with the
+// FuzzReadManifest: an accepted object can be written as YAML and is accepted again with the
 // same value. An error names a line.
-func FuzzDecodeManifest(f *testing.F) {
+func FuzzReadManifest(f *testing.F) {
 	text, err := os.ReadFile("testdata/manifest.yaml")
 	if err != nil {
 		f.Fatal(err)
@@ -37,7 +37,7 @@ func FuzzDecodeManifest(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		objects, err := DecodeManifest(bytes.NewReader(data))
+		objects, _, err := ReadManifest(bytes.NewReader(data), nil)
 		if err != nil {
 			if !strings.HasPrefix(err.Error(), "line ") && !strings.HasPrefix(err.Error(), "manifest: ") {
 				t.Fatalf("error names no line: %v", err)
@@ -53,7 +53,7 @@ func FuzzDecodeManifest(f *testing.F) {
 			again.WriteString(separator)
 			again.Write(y)
 		}
-		got, err := DecodeManifest(&again)
+		got, _, err := ReadManifest(&again, nil)
 		if err != nil {
 			t.Fatalf("its own output is refused: %v\n%s", err, again.String())
 		}

@@ -3,7 +3,6 @@
 package v1alpha1
 
 import (
-	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/internal/record"
 )
@@ -11,9 +10,7 @@ import (
 // Queries select by these labels. They are derived from the object and written together with
 // it.
 const (
-	LabelPool  = record.LabelPool
 	LabelSpace = record.LabelSpace
-	LabelEmpty = record.LabelEmpty
 	LabelOwner = record.LabelOwner
 	// LabelAddressSpace has the address space of an AddressSpaceBlock, AddressSpaceAffinity or AddressSpaceHandle.
 	LabelAddressSpace = record.LabelAddressSpace
@@ -30,13 +27,6 @@ const (
 // name can be too long for a label key.
 func NodeLabel(node string) string { return record.NodeLabel(node) }
 
-// PoolLabel returns the value of LabelPool for a pool: its name, or a hash of its name if the
-// name is too long for a label.
-func PoolLabel(pool string) string { return record.PoolLabel(pool) }
-
-// OwnerLabel returns the value of LabelOwner for the node or virtual home of an affinity.
-func OwnerLabel(o block.Affinity) string { return record.OwnerLabel(o) }
-
 // Own reports whether this version writes the label or annotation key. An update keeps all
 // other labels and annotations, also those under our domain, because a newer version may select
 // by them.
@@ -50,9 +40,6 @@ func Match(kind string, labels map[string]string, q datastore.Query) bool {
 // LabelSelector returns q as a label selector of Kubernetes. It selects the same objects as
 // Match. It is empty if q selects everything.
 func LabelSelector(kind string, q datastore.Query) string { return record.LabelSelector(kind, q) }
-
-// Selects reports whether q restricts a list of this kind.
-func Selects(kind string, q datastore.Query) bool { return record.Selects(kind, q) }
 
 // Adopt returns the labels or annotations for an update of an object: a copy of updated, and the keys of
 // stored that other writers have set (see [Own]).

@@ -58,30 +58,22 @@ func (o *IPPool) objectMeta() *metav1.ObjectMeta            { return &o.ObjectMe
 func (o *IPReservation) objectMeta() *metav1.ObjectMeta     { return &o.ObjectMeta }
 func (o *IPAMConfiguration) objectMeta() *metav1.ObjectMeta { return &o.ObjectMeta }
 
-// DecodeManifest reads a manifest strictly and validates each object. The manifest may have
-// YAML documents, several JSON values, and lists of objects such as those from kubectl, in
-// UTF-8, or in UTF-16 with a byte order mark. Empty documents and the status of an object are
-// ignored. The ranges and addresses of a reservation become CIDRs. YAML must pass [CheckYAML].
-//
-// The error joins all errors; each begins with its line and names the field. After an error no
-// object is returned.
-func DecodeManifest(r io.Reader) ([]Object, error) { return DecodeMixedManifest(r, nil) }
-
 // ForeignReader gets the type and the JSON of an object of another API group or version. It reports
 // whether it knows the type. An error that begins with the path of a field gets the line of that field.
 //
 // +kubebuilder:object:generate=false
 type ForeignReader func(t metav1.TypeMeta, object []byte) (isKnown bool, err error)
 
-// DecodeMixedManifest is [DecodeManifest] for a manifest that may also have objects of other products.
-// It passes these to foreign, and refuses those that foreign does not know.
-func DecodeMixedManifest(r io.Reader, foreign ForeignReader) ([]Object, error) {
-	objects, _, err := ReadManifest(r, foreign)
-	return objects, err
-}
-
-// ReadManifest is [DecodeMixedManifest], and also returns a warning for each empty value that restricts nothing. Each
-// begins with its line.
+// ReadManifest reads a manifest strictly and validates each object. The manifest may have
+// YAML documents, several JSON values, and lists of objects such as those from kubectl, in
+// UTF-8, or in UTF-16 with a byte order mark. Empty documents and the status of an object are
+// ignored. The ranges and addresses of a reservation become CIDRs. YAML must pass [CheckYAML].
+//
+// Objects of other products are passed to foreign, and refused if foreign is nil or does not know them.
+// Each empty value that restricts nothing gets a warning, which begins with its line.
+//
+// The error joins all errors; each begins with its line and names the field. After an error no
+// object is returned.
 func ReadManifest(r io.Reader, foreign ForeignReader) (objects []Object, warnings []string, err error) {
 	data, err := input.Read(r)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 	separator = "---\n"
 )
 
-func TestDecodeManifest(t *testing.T) {
+func TestReadManifest(t *testing.T) {
 	text, err := os.ReadFile("testdata/manifest.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestDecodeManifest(t *testing.T) {
 		"as it is": string(text),
 		"from DOS": strings.ReplaceAll(string(text), "\n", "\r\n"),
 	} {
-		objects, err := DecodeManifest(strings.NewReader(data))
+		objects, _, err := ReadManifest(strings.NewReader(data), nil)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -48,7 +48,7 @@ func TestDecodeManifest(t *testing.T) {
 	}
 }
 
-func TestDecodeManifestRefuses(t *testing.T) {
+func TestReadManifestRefuses(t *testing.T) {
 	for name, tt := range map[string]struct{ in, want string }{
 		"unknown field":             {goodPool + "  # x\nbogus: 1\n", `line 6: unknown field "bogus"`},
 		"unknown field in the spec": {goodRes + separator + head + "kind: IPPool\nmetadata: {name: q}\nspec: {cidr: 10.0.0.0/16, blocksize: 26}\n", `line 9: unknown field "spec.blocksize": write blockSize; letter case counts`},
@@ -86,7 +86,7 @@ func TestDecodeManifestRefuses(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			objects, err := DecodeManifest(strings.NewReader(tt.in))
+			objects, _, err := ReadManifest(strings.NewReader(tt.in), nil)
 			if err == nil || !strings.Contains(err.Error(), tt.want) || objects != nil {
 				t.Errorf("%d objects, error %v; want %q", len(objects), err, tt.want)
 			}
@@ -94,9 +94,9 @@ func TestDecodeManifestRefuses(t *testing.T) {
 	}
 }
 
-func TestDecodeManifestReportsEverything(t *testing.T) {
-	_, err := DecodeManifest(strings.NewReader(
-		head + "kind: IPPool\nmetadata: {name: p}\nspec: {cidr: wrong, gateway: wrong}\n" + separator + "kind: Pod\n"))
+func TestReadManifestReportsEverything(t *testing.T) {
+	_, _, err := ReadManifest(strings.NewReader(
+		head+"kind: IPPool\nmetadata: {name: p}\nspec: {cidr: wrong, gateway: wrong}\n"+separator+"kind: Pod\n"), nil)
 	for _, want := range []string{"line 4: IPPool/p: spec.cidr", "line 4: IPPool/p: spec.gateway", "line 6: apiVersion"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v; want it to say %q", err, want)
@@ -104,17 +104,17 @@ func TestDecodeManifestReportsEverything(t *testing.T) {
 	}
 }
 
-func TestDecodeManifestOfNothing(t *testing.T) {
+func TestReadManifestOfNothing(t *testing.T) {
 	for _, in := range []string{"", "\n \n", "---\n---\n", "# a comment\n", separator + "# one\n" + separator} {
-		if objects, err := DecodeManifest(strings.NewReader(in)); err != nil || len(objects) != 0 {
+		if objects, _, err := ReadManifest(strings.NewReader(in), nil); err != nil || len(objects) != 0 {
 			t.Errorf("%q: %d objects, %v; want none", in, len(objects), err)
 		}
 	}
 }
 
-func TestDecodeManifestReadError(t *testing.T) {
+func TestReadManifestReadError(t *testing.T) {
 	broken := errors.New("disk on fire")
-	if _, err := DecodeManifest(iotest.ErrReader(broken)); !errors.Is(err, broken) {
+	if _, _, err := ReadManifest(iotest.ErrReader(broken), nil); !errors.Is(err, broken) {
 		t.Errorf("error %v; want %v", err, broken)
 	}
 }

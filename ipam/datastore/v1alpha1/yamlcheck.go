@@ -16,7 +16,7 @@ import (
 // CheckYAML returns an error for YAML that a decoder would not read as it was typed: an unknown
 // tag, as in a selector "!gpu" without quotes, and a number with a leading zero. It also refuses
 // invalid YAML, and a text that is larger than [MaxManifest] once its aliases are expanded. Each
-// error begins with its line. [DecodeManifest] makes the same checks.
+// error begins with its line. [ReadManifest] makes the same checks.
 //
 // textKeys are the keys whose values the caller reads as text, so that 007 stays 007.
 func CheckYAML(data []byte, textKeys ...string) error {

@@ -38,7 +38,7 @@ func TestMisreadYAMLIsRefused(t *testing.T) {
 		"{\"kind\": \"IPPool\",\n\"spec\": {\"blockSize\":\n026}}": {"line 3: ", "leading zero"},
 		poolWith("allowedUses: &a [*a]"):                           {"line 6: ", "inside its own anchor"},
 	} {
-		_, err := DecodeManifest(strings.NewReader(manifest))
+		_, _, err := ReadManifest(strings.NewReader(manifest), nil)
 		for _, words := range want {
 			if err == nil || !strings.Contains(err.Error(), words) {
 				t.Errorf("%s\ngives %v, want an error with %q", manifest, err, words)
@@ -58,7 +58,7 @@ func TestYAMLIsReadAsTyped(t *testing.T) {
 		"namespaceSelector: &s \"!gpu\"\n  nodeSelector: *s":       "!gpu",
 		"<<: {nodeSelector: gpu}\n  allowedUses: !!seq [Workload]": "gpu",
 	} {
-		objects, err := DecodeManifest(strings.NewReader(poolWith(fields)))
+		objects, _, err := ReadManifest(strings.NewReader(poolWith(fields)), nil)
 		if err != nil {
 			t.Errorf("%s: %v", fields, err)
 			continue
@@ -82,7 +82,7 @@ func TestAliasExpansionIsLimited(t *testing.T) {
 		"documents that are small alone": strings.Repeat(document(10_000, 100), 20),
 		"aliases of aliases":             nested,
 	} {
-		_, err := DecodeManifest(strings.NewReader(manifest))
+		_, _, err := ReadManifest(strings.NewReader(manifest), nil)
 		for _, err := range []error{err, CheckYAML([]byte(manifest))} {
 			if err == nil || !strings.Contains(err.Error(), "expands the file to more than") {
 				t.Errorf("%s: %.200v", name, err)

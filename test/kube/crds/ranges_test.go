@@ -65,7 +65,7 @@ func asApplied(t *testing.T, o *unstructured.Unstructured) *unstructured.Unstruc
 	if err != nil {
 		t.Fatal(err)
 	}
-	objects, err := v1alpha1.DecodeManifest(bytes.NewReader(text))
+	objects, _, err := v1alpha1.ReadManifest(bytes.NewReader(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -155,7 +155,7 @@ func libraryRefuses(o *unstructured.Unstructured) error {
 		if err != nil {
 			return err
 		}
-		_, err = v1alpha1.DecodeManifest(bytes.NewReader(text))
+		_, _, err = v1alpha1.ReadManifest(bytes.NewReader(text), nil)
 		return err
 	case *v1alpha1.IPAMBlock:
 		b, err := obj.Block()
