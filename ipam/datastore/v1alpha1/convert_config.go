@@ -128,16 +128,12 @@ func (o *IPReservation) Validate() error {
 func FromConfig(c datastore.Config) *IPAMConfiguration {
 	o := record.FromConfig(c)
 	s := o.Spec
-	var natExcept *[]string
-	if s.NATExcept != nil {
-		natExcept = &s.NATExcept
-	}
 	return &IPAMConfiguration{TypeMeta: typeMetaOf(KindConfiguration), ObjectMeta: objectMeta(o.Meta), Spec: IPAMConfigurationSpec{
 		StrictAffinity: s.StrictAffinity, AutoAllocateBlocks: s.AutoAllocateBlocks, MaxBlocksPerHost: s.MaxBlocksPerHost,
 		KubeVirtVMAddressPersistence: Persistence(s.KubeVirtVMAddressPersistence),
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
 		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
-		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort, NATExcept: natExcept,
+		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort, NATExcept: s.NATExcept,
 		NetworkPolicyEnforcer: s.NetworkPolicyEnforcer,
 	}}
 }
@@ -146,16 +142,12 @@ func FromConfig(c datastore.Config) *IPAMConfiguration {
 // whose text cannot be parsed; the value's Faults name them, too.
 func (o *IPAMConfiguration) Config() (datastore.Config, error) {
 	s := o.Spec
-	var natExcept []string
-	if s.NATExcept != nil {
-		natExcept = *s.NATExcept
-	}
 	return (&record.Config{Meta: recordMeta(o.ObjectMeta), Spec: record.ConfigSpec{
 		StrictAffinity: s.StrictAffinity, AutoAllocateBlocks: s.AutoAllocateBlocks, MaxBlocksPerHost: s.MaxBlocksPerHost,
 		KubeVirtVMAddressPersistence: string(s.KubeVirtVMAddressPersistence),
 		IPCooldownSeconds:            s.IPCooldownSeconds, LeakGracePeriod: s.LeakGracePeriod,
 		NodeNetwork: s.NodeNetwork, VXLANVNI: s.VXLANVNI, VXLANPort: s.VXLANPort,
-		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort, NATExcept: natExcept,
+		WireGuard: s.WireGuard, WireGuardPort: s.WireGuardPort, NATExcept: s.NATExcept,
 		NetworkPolicyEnforcer: s.NetworkPolicyEnforcer,
 	}}).Config()
 }

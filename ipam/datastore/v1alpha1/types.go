@@ -458,8 +458,6 @@ type IPAMConfigurationSpec struct {
 	WireGuardPort int `json:"wireguardPort,omitempty"`
 	// NATExcept lists destination CIDRs that natOutgoing does not apply to. These destinations see the pod's own IP,
 	// so they need a route back to the pods.
-	// ---
-	// The pointer keeps this struct comparable, as it is in released versions.
 	//
 	// +optional
 	// +listType=atomic
@@ -467,7 +465,7 @@ type IPAMConfigurationSpec struct {
 	// +kubebuilder:validation:items:MaxLength=49
 	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,messageExpression=`self.contains('ffff:') ? self + ' is an IPv4-mapped IPv6 CIDR, or no CIDR; write it as IPv4, like 10.0.0.0/16' : '"' + self + '" is no CIDR such as 10.0.0.0/16'`
 	// +kubebuilder:validation:items:XValidation:rule=`!isCIDR(self) || cidr(self).masked() in [cidr(self)]`,messageExpression=`self + ' has host bits set; write them as 0'`
-	NATExcept *[]string `json:"natExcept,omitempty"`
+	NATExcept []string `json:"natExcept,omitempty"`
 	// NetworkPolicyEnforcer names another program that enforces NetworkPolicies, such as kube-router. Any text keeps
 	// Allod's own enforcer idle by default, and ends the warnings about unenforced policies. Allod does not check that the program runs.
 	//

@@ -449,12 +449,8 @@ func (in *IPAMConfigurationSpec) DeepCopyInto(out *IPAMConfigurationSpec) {
 	}
 	if in.NATExcept != nil {
 		in, out := &in.NATExcept, &out.NATExcept
-		*out = new([]string)
-		if **in != nil {
-			in, out := *in, *out
-			*out = make([]string, len(*in))
-			copy(*out, *in)
-		}
+		*out = make([]string, len(*in))
+		copy(*out, *in)
 	}
 }
 
