@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // The types of datastore.
@@ -160,7 +160,7 @@ func (f datastoreHints) detectType() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot choose the datastore: %w; or set --%s", err, FlagDatastore)
 	}
-	nodeKubeconfig = cmp.Or(nodeKubeconfig, plugin.DefaultKubeconfig)
+	nodeKubeconfig = cmp.Or(nodeKubeconfig, hostpaths.DefaultKubeconfig)
 	switch there, err := f.exists(nodeKubeconfig); {
 	case err != nil:
 		return "", fmt.Errorf("cannot choose the datastore: %w; set --%s", err, FlagDatastore)

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/tunnel"
 )
@@ -125,7 +124,7 @@ func (s *Install) addHostFlags(cmd *cobra.Command) {
 // AddUninstallFlags gives cmd the flags of uninstall.
 func (s *Install) AddUninstallFlags(cmd *cobra.Command) {
 	s.addHostFlags(cmd)
-	s.StateDir, s.RunDir = plugin.DefaultStateDir, filepath.Dir(plugin.DefaultSocket)
+	s.StateDir, s.RunDir = hostpaths.DefaultStateDir, filepath.Dir(hostpaths.DefaultSocket)
 	fs := cmd.Flags()
 	fs.Func(flagStateDir, "state `directory` of the node agent, which has the WireGuard key (env ALLOD_STATE_DIR); default: "+s.StateDir, field[string]{&s.StateDir, parseAbsolutePath}.Set)
 	fs.Func(flagRunDir, "`directory` of the node agent's socket and lock file (env ALLOD_RUN_DIR); default: "+s.RunDir, field[string]{&s.RunDir, parseAbsolutePath}.Set)

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // DefaultHTTPAddress is the address of the node agent's metrics and probes. The agent uses the
@@ -69,10 +69,10 @@ func (n *Node) settings() []setting {
 		{"node-name", "", field[string]{&n.Name, parseNodeName}, "name of this node's Node object; required"},
 		{"pod-uid", "", field[string]{&n.PodUID, parseString}, "UID of the agent's own pod, used to identify the node's container runtime; default: use any running pod with an IP address from Allod"},
 		{"kubeconfig", "", field[string]{&n.Kubeconfig, parseInputPath}, "kubeconfig for the API server; default: the service account of the agent's pod"},
-		{"socket", plugin.DefaultSocket, field[string]{&n.Socket, parseAbsolutePath}, "Unix socket on which the agent serves the CNI plugin"},
+		{"socket", hostpaths.DefaultSocket, field[string]{&n.Socket, parseAbsolutePath}, "Unix socket on which the agent serves the CNI plugin"},
 		{"dranet-socket", "", field[string]{&n.DRANETSocket, parseOptionalPath}, "Unix socket on which the agent serves the profile webhook of DRANET; default: none"},
-		{"lock-file", plugin.DefaultLockFile, field[string]{&n.LockFile, parseAbsolutePath}, "lock file that the agent shares with direct mode"},
-		{"state-dir", plugin.DefaultStateDir, field[string]{&n.StateDir, parseAbsolutePath}, "directory for queued releases, the IP address history and the WireGuard key; it must survive a reboot"},
+		{"lock-file", hostpaths.DefaultLockFile, field[string]{&n.LockFile, parseAbsolutePath}, "lock file that the agent shares with direct mode"},
+		{"state-dir", hostpaths.DefaultStateDir, field[string]{&n.StateDir, parseAbsolutePath}, "directory for queued releases, the IP address history and the WireGuard key; it must survive a reboot"},
 		{"cri-socket", "", field[string]{&n.CRISocket, parseCRISocket}, "socket of the container runtime, or " + Off + "; default: the socket of containerd, CRI-O or k3s that runs this node's pods"},
 		{flagConfDir, DefaultConfDir, field[string]{&n.ConfDir, parseAbsolutePath}, "directory of the CNI network configurations, where the agent finds the pod network"},
 		{flagBinDir, DefaultBinDir, field[string]{&n.BinDir, parseAbsolutePath}, "directory of the CNI plugins, where the agent looks for missing plugins"},

@@ -14,8 +14,8 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // addCredential adds to sources the token and the kubeconfig with which the plugin reaches the API server in
@@ -37,7 +37,7 @@ func (r *run) addCredential(sources map[string]install.Source, cfg *rest.Config)
 	// The file KubeconfigPath tells the plugin and uninstall where the kubeconfig is. The standard
 	// directories do not need it, but a file from an earlier installation must be kept up to date.
 	kubeconfig := r.options.Path(install.Kubeconfig)
-	isStandard := kubeconfig == plugin.DefaultKubeconfig && filepath.Clean(r.settings.BinDir) == config.DefaultBinDir
+	isStandard := kubeconfig == hostpaths.DefaultKubeconfig && filepath.Clean(r.settings.BinDir) == config.DefaultBinDir
 	if !isStandard || exists(r.options.Path(install.KubeconfigPath)) {
 		sources[install.KubeconfigPath] = install.Public(kubeconfig + "\n")
 	}

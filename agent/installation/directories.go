@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
@@ -36,7 +37,7 @@ func (r *run) inRunDir(path string) string {
 	return filepath.Join(r.settings.RunDir, filepath.Base(path))
 }
 
-func (r *run) socketLockPath() string { return r.inRunDir(plugin.DefaultSocket) + ".lock" }
+func (r *run) socketLockPath() string { return r.inRunDir(hostpaths.DefaultSocket) + ".lock" }
 
 // isAgentRunning reports whether a node agent holds the lock of its socket. A dry run for the whole
 // cluster ignores the agent, because the real run ends the agent first.
@@ -59,7 +60,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 		r.options.Warn("%s and %s stay, because a node agent runs. To remove them, end the agent and run the command again", r.settings.RunDir, r.settings.StateDir)
 		return nil
 	}
-	hostLock := r.inRunDir(plugin.DefaultLockFile)
+	hostLock := r.inRunDir(hostpaths.DefaultLockFile)
 	purgesStore := r.settings.Purge && exists(r.settings.Datastore)
 	needsLock := exists(hostLock) || purgesStore
 	if needsLock && !r.settings.DryRun {
@@ -78,7 +79,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 		}
 	}
 	markers, _ := filepath.Glob(r.inRunDir(direct.MarkerPattern)) // a bad pattern matches nothing
-	own := slices.Concat(markers, []string{r.inRunDir(plugin.DefaultSocket), r.inRunDir(readyFileName), r.inRunDir(journal.MarkerName), r.socketLockPath(), hostLock})
+	own := slices.Concat(markers, []string{r.inRunDir(hostpaths.DefaultSocket), r.inRunDir(readyFileName), r.inRunDir(journal.MarkerName), r.socketLockPath(), hostLock})
 	probes, _ := filepath.Glob(hostLock + plugin.ProbeMarkerInfix + "*")
 	own = append(append(own, probes...), hostLock+plugin.BridgeLockSuffix, ledger.Dir(hostLock))
 	return r.removeDir(r.settings.RunDir, own, nil)

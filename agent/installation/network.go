@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/internal/text/input"
 )
 
@@ -51,7 +52,7 @@ func (r *run) renderDefaultNetwork(mtu int) ([]byte, error) {
 	}
 	n := install.Network{Families: s.Families, OneHost: !s.Cluster(), OldRuntime: r.hasOldRuntime, DisableCheck: r.hasCRIO, ReadyFile: s.ReadyFile, MTU: mtu}
 	kubeconfig := r.options.Path(install.Kubeconfig)
-	if s.Cluster() && kubeconfig != plugin.DefaultKubeconfig {
+	if s.Cluster() && kubeconfig != hostpaths.DefaultKubeconfig {
 		n.Kubeconfig = kubeconfig
 	}
 	return n.Render()
@@ -73,7 +74,7 @@ func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 		return nil, fmt.Errorf("network configuration %s: %w", file, err)
 	}
 	kubeconfig := r.options.Path(install.Kubeconfig)
-	namesOtherKubeconfig := named != kubeconfig && named != plugin.DefaultKubeconfig
+	namesOtherKubeconfig := named != kubeconfig && named != hostpaths.DefaultKubeconfig
 	if r.settings.Cluster() && namesOtherKubeconfig {
 		r.options.Warn("direct mode will read the kubeconfig %s, but %s is installed: correct or remove ipam.datastore.kubeconfig in %s", named, kubeconfig, file)
 	}
@@ -185,7 +186,7 @@ func checkNetwork(text []byte) (kubeconfig string, err error) {
 			return "", fmt.Errorf("plugins[%d] has no type", i)
 		case p.Type == install.Plugin || p.IPAM.Type == install.Plugin:
 			usesAllod = true
-			kubeconfig = cmp.Or(p.IPAM.Datastore.Kubeconfig, plugin.DefaultKubeconfig)
+			kubeconfig = cmp.Or(p.IPAM.Datastore.Kubeconfig, hostpaths.DefaultKubeconfig)
 		case p.IPAM.Type != "":
 			others += fmt.Sprintf("; %s takes its addresses from %q", p.Type, p.IPAM.Type)
 		}

@@ -12,15 +12,15 @@ import (
 	"github.com/containernetworking/cni/libcni"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 func TestCheckNetwork(t *testing.T) {
 	for name, tt := range map[string]struct{ text, kubeconfig, err string }{
-		"ipam":            {`{"name":"n","plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`, plugin.DefaultKubeconfig, ""},
+		"ipam":            {`{"name":"n","plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`, hostpaths.DefaultKubeconfig, ""},
 		"second plugin":   {`{"name":"n","plugins":[{"type":"x"},{"type":"ptp","ipam":{"type":"allod","datastore":{"kubeconfig":"/k"}}}]}`, "/k", ""},
-		"itself":          {`{"name":"n","plugins":[{"type":"allod"}]}`, plugin.DefaultKubeconfig, ""},
+		"itself":          {`{"name":"n","plugins":[{"type":"allod"}]}`, hostpaths.DefaultKubeconfig, ""},
 		"another IPAM":    {`{"name":"n","plugins":[{"type":"ptp","ipam":{"type":"host-local"}}]}`, "", `"ipam": {"type": "allod"}; ptp takes its addresses from "host-local"`},
 		"no IPAM":         {`{"name":"n","plugins":[{"type":"portmap"}]}`, "", "no plugin in its list"},
 		"one plugin":      {`{"name":"n","type":"ptp","ipam":{"type":"allod"}}`, "", "configuration of one plugin; put that into a list"},
@@ -34,10 +34,10 @@ func TestCheckNetwork(t *testing.T) {
 		"no type":         {`{"name":"n","plugins":[{"ipam":{"type":"allod"}}]}`, "", "plugins[0] has no type"},
 		"no version":      {`{"name":"n","cniVersion":1,"plugins":[{"type":"allod"}]}`, "", "cniVersion"},
 		"unknown version": {`{"name":"n","cniVersion":"1.2.0","plugins":[{"type":"allod"}]}`, "", `cniVersion 1.2.0 does not exist: use one of 0.1.0, `},
-		"two versions":    {`{"name":"n","cniVersion":"1.0.0","cniVersions":["1.0.0","9.0.0"],"plugins":[{"type":"allod"}]}`, plugin.DefaultKubeconfig, ""},
+		"two versions":    {`{"name":"n","cniVersion":"1.0.0","cniVersions":["1.0.0","9.0.0"],"plugins":[{"type":"allod"}]}`, hostpaths.DefaultKubeconfig, ""},
 		"half a version":  {`{"name":"n","cniVersion":"v1","plugins":[{"type":"allod"}]}`, "", `cniVersion "v1"`},
 		"no bool":         {`{"name":"n","disableGC":1,"plugins":[{"type":"allod"}]}`, "", "disableGC: want true or false"},
-		"a bool as text":  {`{"name":"n","disableGC":"True","plugins":[{"type":"allod"}]}`, plugin.DefaultKubeconfig, ""},
+		"a bool as text":  {`{"name":"n","disableGC":"True","plugins":[{"type":"allod"}]}`, hostpaths.DefaultKubeconfig, ""},
 		"null":            {"null", "", "no object"},
 		"twice":           {`{"name":"n","plugins":[{"type":"allod"}],"plugins":[{"type":"ptp"}]}`, "", `duplicate field "plugins"`},
 		"no JSON":         {"{\n\"name\": \"n\",\n}", "", "line 3: not JSON: invalid character '}'"},
@@ -65,7 +65,7 @@ func TestRendered(t *testing.T) {
 		}
 		want := path
 		if path == "" {
-			want = plugin.DefaultKubeconfig
+			want = hostpaths.DefaultKubeconfig
 		}
 		if got, err := checkNetwork(text); got != want || err != nil {
 			t.Errorf("kubeconfig %q, %v; want %q", got, err, want)

@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -124,7 +125,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	s.metrics.FoundStrangers(len(r.Probe.NewStrangers()))
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
-		return reply, direct.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
+		return reply, addsteps.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
 	}
 	state.abandoned = func() error {
 		if space.recovery.Ready.IsShut() {
@@ -291,7 +292,7 @@ func (s *backend) replayQueuedDel(ctx context.Context, a agentapi.Attachment) er
 func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
-		return direct.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
+		return addsteps.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
 	}
 	leave, err := s.turns.take(ctx, r.Attachment)
 	if err != nil {

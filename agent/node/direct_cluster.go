@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/direct/journal"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -66,7 +67,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	if err != nil {
 		return nil, err
 	}
-	stateDir := cmp.Or(c.StateDir, plugin.DefaultStateDir)
+	stateDir := cmp.Or(c.StateDir, hostpaths.DefaultStateDir)
 	dels := queue(name)
 	dels.Refusal = kube.Refusal
 	b := directNode{

@@ -190,7 +190,7 @@ func (b *embeddedBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
 		return err
 	}
 	if err := b.releaseUnusedRecovered(journal.WithCause(ctx, journal.ByGC)); err != nil {
-		return Coded(err)
+		return addsteps.Coded(err)
 	}
 	return nil
 }
@@ -208,7 +208,7 @@ func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 	}
 	held, lookupErr := b.Router.Open(r.AddressSpace).Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
 	if lookupErr != nil {
-		return Coded(lookupErr)
+		return addsteps.Coded(lookupErr)
 	}
 	r.Addrs = slices.DeleteFunc(slices.Clone(r.Addrs), func(addr netip.Addr) bool {
 		return slices.ContainsFunc(held, func(h ipam.Assignment) bool { return h.Addr == addr })

@@ -19,7 +19,7 @@ const kubeconfigPathFile = "allod.kubeconfig-path"
 // InstalledKubeconfig returns the path of direct mode's kubeconfig that an installation has noted in
 // its directory of plugins. The result is "" if there is no note, as with the standard directories.
 //
-// The path differs from plugin.DefaultKubeconfig if the runtime has its network configurations in
+// The path differs from hostpaths.DefaultKubeconfig if the runtime has its network configurations in
 // another directory, as with k3s. A NetworkAttachmentDefinition is the same for all nodes, and should
 // not have to name that path.
 func InstalledKubeconfig(binDir string) (string, error) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 func TestInstalledKubeconfig(t *testing.T) {
@@ -57,11 +58,11 @@ func TestFindStoreChoosesTheKubeconfig(t *testing.T) {
 		named       bool
 		want        string
 	}{
-		"no note beside this program": {"", false, plugin.DefaultKubeconfig},
+		"no note beside this program": {"", false, hostpaths.DefaultKubeconfig},
 		"the agent lies elsewhere":    {"/usr/bin/allod-agent", false, installed},
-		"the default path is named":   {"/usr/bin/allod-agent", true, plugin.DefaultKubeconfig},
+		"the default path is named":   {"/usr/bin/allod-agent", true, hostpaths.DefaultKubeconfig},
 	} {
-		store := plugin.Datastore{Type: plugin.StoreKubernetes, Kubeconfig: plugin.DefaultKubeconfig, NamesKubeconfig: tt.named}
+		store := plugin.Datastore{Type: plugin.StoreKubernetes, Kubeconfig: hostpaths.DefaultKubeconfig, NamesKubeconfig: tt.named}
 		got, _, err := findStore(plugin.Conf{Datastore: store, AgentBinary: tt.agentBinary, PluginPath: oddPath})
 		if err != nil || got.Datastore.Kubeconfig != tt.want {
 			t.Errorf("%s: got %q, %v; want %q", name, got.Datastore.Kubeconfig, err, tt.want)

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -58,7 +59,7 @@ func StoreOf(c plugin.Conf) (plugin.StoreType, error) {
 // findStore returns the kind of store, and c with the installed kubeconfig in place of the default one.
 func findStore(c plugin.Conf) (plugin.Conf, plugin.StoreType, error) {
 	d := c.Datastore
-	hasDefaultKubeconfig := d.Kubeconfig == plugin.DefaultKubeconfig && !d.NamesKubeconfig
+	hasDefaultKubeconfig := d.Kubeconfig == hostpaths.DefaultKubeconfig && !d.NamesKubeconfig
 	if d.Type != plugin.StoreBolt && hasDefaultKubeconfig {
 		path, err := InstalledKubeconfig(pluginDir(c))
 		if err != nil {
@@ -94,7 +95,7 @@ func newStderrLoggerAt(level slog.Level) *slog.Logger {
 }
 
 func newQueue(c plugin.Conf, node string, log *slog.Logger) *delqueue.Queue {
-	return delqueue.New(QueueDir(cmp.Or(c.StateDir, plugin.DefaultStateDir)), node, log)
+	return delqueue.New(QueueDir(cmp.Or(c.StateDir, hostpaths.DefaultStateDir)), node, log)
 }
 
 // withoutStore returns the backend for a host with an unusable store. err is the reason.

@@ -194,7 +194,7 @@ func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	defer cancel()
 	held, err := s.IPAM.AttachmentIPs(ctx, toBlockAttachment(r.Attachment), s.Node.Name)
 	if err != nil {
-		return Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
+		return addsteps.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
 	}
 	var wrong []string
 	for _, a := range r.Addrs {
@@ -253,7 +253,7 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 	defer cancel()
 	if s.Checker != nil {
 		if err := s.Checker.BeginDel(r); err != nil {
-			return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
+			return nil, addsteps.Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
 		}
 		defer s.Checker.FinishDel(r)
 	}
@@ -273,7 +273,7 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 		return err
 	})
 	if err != nil {
-		return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
+		return nil, addsteps.Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
 	}
 	return had, nil
 }
@@ -299,7 +299,7 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 		return err
 	})
 	if err != nil {
-		return Coded(fmt.Errorf("GC of network %s: %w", r.Network, err))
+		return addsteps.Coded(fmt.Errorf("GC of network %s: %w", r.Network, err))
 	}
 	return nil
 }
@@ -315,7 +315,3 @@ func (s *Service) Status(ctx context.Context) error {
 }
 
 func toBlockAttachment(a agentapi.Attachment) block.Attachment { return block.Attachment(a) }
-
-// Coded adds the CNI code to an error of the library: 7 (CodeBadConfig) if an operator must change
-// a setting, else 11 (CodeTryAgain).
-func Coded(err error) error { return addsteps.Coded(err) }

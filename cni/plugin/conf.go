@@ -9,7 +9,6 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // Conf is a decoded network configuration, with defaults filled in: the whole ipam
@@ -29,7 +28,7 @@ type Conf struct {
 	AgentBinary string // "": allod-agent in the directory of allod
 	NodeName    string // "": the node name in the token, or the host's name
 	LockFile    string
-	StateDir    string // "": the directory of the embedded store, or DefaultStateDir
+	StateDir    string // "": the directory of the embedded store, or hostpaths.DefaultStateDir
 	ReadyFile   string // an ADD is refused until this file exists; "": none
 	Datastore   Datastore
 
@@ -139,15 +138,6 @@ type Datastore struct {
 	// default by the path of the installed kubeconfig.
 	NamesKubeconfig bool
 }
-
-// Default paths.
-const (
-	DefaultSocket        = hostpaths.DefaultSocket
-	DefaultLockFile      = hostpaths.DefaultLockFile
-	DefaultStateDir      = hostpaths.DefaultStateDir
-	DefaultDatastorePath = hostpaths.DefaultStore
-	DefaultKubeconfig    = hostpaths.DefaultKubeconfig
-)
 
 // BridgeLockSuffix, appended to Conf.LockFile, names the lock that covers changes to the address of a bridge.
 const BridgeLockSuffix = ".bridge"

@@ -46,12 +46,12 @@ func (f pathField) path() hostpaths.Path { return hostpaths.Path{Key: f.key, Val
 func (c *Conf) listPathFields() []pathField {
 	return []pathField{
 		{hostpaths.AgentBinary, &c.AgentBinary, ""},
-		{hostpaths.Socket, &c.Socket, DefaultSocket},
-		{hostpaths.LockFile, &c.LockFile, DefaultLockFile},
+		{hostpaths.Socket, &c.Socket, hostpaths.DefaultSocket},
+		{hostpaths.LockFile, &c.LockFile, hostpaths.DefaultLockFile},
 		{hostpaths.StateDir, &c.StateDir, ""},
 		{hostpaths.ReadyFile, &c.ReadyFile, ""},
-		{hostpaths.Kubeconfig, &c.Datastore.Kubeconfig, DefaultKubeconfig},
-		{hostpaths.Store, &c.Datastore.Path, DefaultDatastorePath},
+		{hostpaths.Kubeconfig, &c.Datastore.Kubeconfig, hostpaths.DefaultKubeconfig},
+		{hostpaths.Store, &c.Datastore.Path, hostpaths.DefaultStore},
 	}
 }
 

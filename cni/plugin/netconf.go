@@ -15,6 +15,7 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 // strictness selects the treatment of invalid fields.
@@ -79,9 +80,9 @@ func parseConf(stdin []byte, how strictness) (Conf, error) {
 	}
 	c := Conf{
 		Mask:      MaskPool,
-		Socket:    DefaultSocket,
-		LockFile:  DefaultLockFile,
-		Datastore: Datastore{Path: DefaultDatastorePath, Kubeconfig: DefaultKubeconfig},
+		Socket:    hostpaths.DefaultSocket,
+		LockFile:  hostpaths.DefaultLockFile,
+		Datastore: Datastore{Path: hostpaths.DefaultStore, Kubeconfig: hostpaths.DefaultKubeconfig},
 		Raw:       stdin,
 	}
 	errs := []error{

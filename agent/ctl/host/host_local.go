@@ -17,8 +17,8 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/onnode"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -54,7 +54,7 @@ func describeHost(m migrate.HostMigration) (onnode.Host, error) {
 		}
 	}
 	settings := conflist.Object{"datastore": conflist.Object{"type": config.Bolt, "path": m.StorePath}}
-	if m.LockFile != plugin.DefaultLockFile {
+	if m.LockFile != hostpaths.DefaultLockFile {
 		settings["lockFile"] = m.LockFile
 	}
 	return onnode.Host{

@@ -18,8 +18,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -57,7 +57,7 @@ func (b embeddedStore) openToRead() kv.DB { return boltstore.New(b.path, boltsto
 
 // openToWrite returns the database behind the guard that notices a lost or restored file.
 func (b embeddedStore) openToWrite() *direct.GuardedDB {
-	return direct.Guard(b.path, plugin.DefaultLockFile)
+	return direct.Guard(b.path, hostpaths.DefaultLockFile)
 }
 
 // Snapshot implements store.Store. It reads everything in one transaction.

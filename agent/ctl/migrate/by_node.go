@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/bynode"
-	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/internal/host/hostpaths"
 )
 
 func flannelCommand(ds store.Opener, host Host) *cobra.Command {
@@ -89,7 +89,7 @@ func (o *nodeOptions) addFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.Network, "network", "", "without Kubernetes, the name of the network; default: the only one that uses host-local")
 	fs.StringVar(&o.confDir, "cni-conf-dir", config.DefaultConfDir, "without Kubernetes, the directory of the network configurations")
 	fs.StringVar(&o.binDir, "cni-bin-dir", config.DefaultBinDir, "without Kubernetes, the directory in which the runtime finds the plugin allod")
-	fs.StringVar(&o.lockFile, "lock-file", plugin.DefaultLockFile, "without Kubernetes, the plugin's lock file")
+	fs.StringVar(&o.lockFile, "lock-file", hostpaths.DefaultLockFile, "without Kubernetes, the plugin's lock file")
 	fs.BoolVar(&o.wholeHost, "whole-host", false, "without Kubernetes, set this if the host is itself a system container, such as LXC or systemd-nspawn")
 }
 

@@ -103,7 +103,7 @@ func TestWhoHasNamesNodesAndServicesInItsFirstLine(t *testing.T) {
 		}
 		list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
 		var text strings.Builder
-		list.WriteTable(&text)
+		list.WriteText(&text, output.DefaultWidth)
 		if first, _, _ := strings.Cut(text.String(), "\n"); !strings.Contains(first, want) {
 			t.Errorf("want %q first, got %s(%v)", want, &text, err)
 		}

@@ -29,7 +29,7 @@ func TestWithheldAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list.WriteTable(t.Output())
+	list.WriteText(t.Output(), output.DefaultWidth)
 	row := list.Addresses[0]
 	if len(row.UsedBy) != 1 || !strings.Contains(row.Why, "shop/reporter") || !strings.Contains(row.Advice, "agent of node n1") {
 		t.Errorf("want only the pod reporter, and what ends the wait: %+v", row)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/gc/snapshot/snapshottest"
@@ -85,7 +86,7 @@ func TestHolderText(t *testing.T) {
 		j.Collector = tc.collector
 		row := NewHolderRow(s, at, j)
 		var text strings.Builder
-		HolderList{Addresses: []HolderRow{row}}.WriteTable(&text)
+		HolderList{Addresses: []HolderRow{row}}.WriteText(&text, output.DefaultWidth)
 		hasAddition := row.Advice+row.Warning != "" || strings.Contains(row.Why, "CNI DEL")
 		if s.At = s.At.Add(time.Minute); NewHolderRow(s, at, j).Why != row.Why {
 			t.Errorf("%s: the answer moves with the clock: %s", tc.name, row.Why)

@@ -20,9 +20,6 @@ import (
 	"github.com/allod/allod/ipam/plaintext"
 )
 
-// WriteTable prints the list for people, at the default width.
-func (l HolderList) WriteTable(w io.Writer) { l.WriteText(w, output.DefaultWidth) }
-
 // WriteText prints a paragraph for each address: the answer in one sentence, and then labelled details.
 func (l HolderList) WriteText(w io.Writer, width int) {
 	p := paragraphs{w: w, width: width}

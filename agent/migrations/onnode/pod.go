@@ -29,8 +29,8 @@ import (
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
@@ -135,9 +135,9 @@ func (t Task) hostPath(path string) string {
 
 // pluginSettings returns the keys of the ipam object for which the agent does not have the plugin's default.
 func (t Task) pluginSettings(o config.Node) conflist.Object {
-	settings := conflist.Object{"datastore": conflist.Object{"type": config.Kubernetes, "kubeconfig": t.hostPath(cmp.Or(o.DirectKubeconfig, plugin.DefaultKubeconfig))}}
+	settings := conflist.Object{"datastore": conflist.Object{"type": config.Kubernetes, "kubeconfig": t.hostPath(cmp.Or(o.DirectKubeconfig, hostpaths.DefaultKubeconfig))}}
 	for _, s := range []struct{ key, path, standard string }{
-		{"socket", o.Socket, plugin.DefaultSocket}, {"lockFile", o.LockFile, plugin.DefaultLockFile}, {"stateDir", o.StateDir, plugin.DefaultStateDir},
+		{"socket", o.Socket, hostpaths.DefaultSocket}, {"lockFile", o.LockFile, hostpaths.DefaultLockFile}, {"stateDir", o.StateDir, hostpaths.DefaultStateDir},
 	} {
 		if path := t.hostPath(s.path); path != s.standard {
 			settings[s.key] = path

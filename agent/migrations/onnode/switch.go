@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/host/hostpaths"
 	"github.com/allod/allod/ipam"
 )
 
@@ -119,7 +119,7 @@ func (w *taskRun) endEntries(matches func(ledger.Entry) bool) error {
 	if err != nil {
 		return err
 	}
-	l := ledger.New(w.Lock.Path, plugin.DefaultStateDir, bootID, slog.Default()) // ending an entry writes nothing there
+	l := ledger.New(w.Lock.Path, hostpaths.DefaultStateDir, bootID, slog.Default()) // ending an entry writes nothing there
 	if err := l.Load(); err != nil {
 		return err
 	}
