@@ -44,7 +44,7 @@ type Finding struct {
 // For a node the holder has only the name of the node.
 func (f Finding) Holders() []owner.Holder {
 	if f.Code == NodeMissing {
-		return []owner.Holder{{Owner: block.Owner{Node: subject.Parse(f.Object).Name}}} // A caller's own finding may lack Subject.
+		return []owner.Holder{{Owner: block.Owner{Node: f.Subject.Name}}}
 	}
 	var out []owner.Holder
 	if at := f.Allocation; at != nil {
