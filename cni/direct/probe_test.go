@@ -197,18 +197,15 @@ func TestAddFailsIfAStrangerKeepsItsAddress(t *testing.T) {
 	}
 }
 
-// oneVM is a cluster whose pods are the launchers of one VM.
+// oneVM is a Library for which all pods are the launchers of one VM.
 type oneVM struct {
-	Cluster
+	*ipam.Client
 	vms       *vmipam.Client
 	migration string
 }
 
-func (c *oneVM) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
-	return Informed{AddRequest: r, Attach: func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-		r.HostLabels = nil
-		return c.vms.Attach(ctx, c, vmipam.Launcher{VMI: "db", VMIUID: "i1", MigrationUID: c.migration}, r)
-	}}, nil
+func (c *oneVM) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+	return c.vms.Attach(ctx, c, vmipam.Launcher{VMI: "db", VMIUID: "i1", MigrationUID: c.migration}, r)
 }
 
 func (*oneVM) Instance(context.Context, string, string) (vmipam.Instance, error) {
@@ -219,8 +216,9 @@ func (*oneVM) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return v
 
 func TestProbeOrderOfVM(t *testing.T) {
 	s, store := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
-	cluster := &oneVM{vms: vmipam.New(s.IPAM.(*ipam.Client), store, nil)}
-	s.Cluster = cluster
+	client := s.IPAM.(*ipam.Client)
+	vm := &oneVM{Client: client, vms: vmipam.New(client, store, nil)}
+	s.IPAM = vm
 	first, second := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	expect := func(pod, sandbox string, report agentapi.ProbeReport, addr netip.Addr, want agentapi.ProbeOrder) {
 		t.Helper()
@@ -240,6 +238,6 @@ func TestProbeOrderOfVM(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("restarted", "c3", none, second, agentapi.ProbeOrder{Kept: []netip.Addr{second}})
-	s.Node.Name, cluster.migration = "node-b", "m1"
+	s.Node.Name, vm.migration = "node-b", "m1"
 	expect("target", "c4", none, second, agentapi.ProbeOrder{})
 }

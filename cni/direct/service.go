@@ -33,14 +33,6 @@ type Library interface {
 	DetachOthers(ctx context.Context, network, node string, valid []block.Attachment) ([]netip.Addr, error)
 }
 
-// Cluster gives a Service the objects of Kubernetes that influence an ADD.
-type Cluster interface {
-	// Inform applies the annotations of the pod and of its namespace to an ADD.
-	Inform(ctx context.Context, r agentapi.AddRequest) (Informed, error)
-	// NodeLabels returns the labels of the Service's node.
-	NodeLabels(ctx context.Context) (map[string]string, error)
-}
-
 // sandboxChecker knows which sandboxes of the node have which addresses.
 type sandboxChecker interface {
 	// FindNetwork returns the name under which the interface of r has got addresses, or else the name in r.
@@ -63,27 +55,6 @@ func (c delChecker) IsStillUsed(ctx context.Context, h ipam.Holding) bool {
 	return c.checker.IsStillUsed(ctx, c.del, h)
 }
 
-// Informed is an ADD request to which Cluster.Inform has applied the annotations.
-type Informed struct {
-	agentapi.AddRequest
-	Namespace   pool.Namespace    // of the pod; with labels if they are known
-	PodLabels   map[string]string // for the podSelector of ranges; nil if they are unknown
-	By          string            // the annotations that chose the pools, for messages; "" if none did
-	AwaitsGuest bool              // see agentapi.AddReply
-	MAC         string            // as in ipam.AutoAssignRequest
-	AddrsOfHost bool              // as in ipam.AutoAssignRequest
-	// Attach, unless nil, serves the request instead of Library.Attach: the pod's addresses
-	// are sticky, or belong to its VM.
-	Attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
-}
-
-func (r Informed) toRequest() addsteps.Request {
-	return addsteps.Request{
-		AddRequest: r.AddRequest, Routing: addsteps.RoutingOf(r.AddRequest),
-		Namespace: r.Namespace, PodLabels: r.PodLabels, By: r.By, AwaitsGuest: r.AwaitsGuest, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost,
-	}
-}
-
 // Service serves the CNI verbs of one node with the ipam library. It implements
 // agentapi.Backend. Requests of one attachment must not overlap: the caller sees to that.
 type Service struct {
@@ -93,9 +64,6 @@ type Service struct {
 	AddressSpace string
 	// Router leads to the other address spaces. Without one the Service serves every request from its own space.
 	Router *Router
-	// Cluster, unless nil, changes each ADD by what Kubernetes knows about its pod. Otherwise the network configuration
-	// alone counts. Allod's own node agent does not use it, because it runs the steps of an ADD itself.
-	Cluster Cluster
 	// Checker keeps a DEL and a GC from releasing an address that another sandbox has. It is nil on a host without
 	// Kubernetes, where the store alone knows the containers.
 	Checker sandboxChecker
@@ -132,7 +100,8 @@ func (s *Service) withRequestTimeout(ctx context.Context) (context.Context, cont
 
 var _ agentapi.Backend = (*Service)(nil)
 
-// Add implements agentapi.Backend.
+// Add implements agentapi.Backend. The network configuration alone counts: in a cluster, package agent/node runs the
+// steps of an ADD itself.
 func (s *Service) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
 	return s.AddUnless(ctx, r, nil)
 }
@@ -146,24 +115,14 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	defer cancel()
 	node := s.describeNode()
 	node.IsDelQueued = isDelQueued
-	informed := Informed{AddRequest: r, Namespace: pool.Namespace{Name: r.Pod.Namespace}}
-	if s.Cluster != nil {
-		var err error
-		if informed, err = s.Cluster.Inform(ctx, r); err != nil {
-			return agentapi.AddReply{}, node.WordReadError(informed.toRequest(), err)
-		}
-	}
-	if informed.Attach == nil {
-		informed.Attach = s.IPAM.Attach
-	}
-	request := informed.toRequest()
+	request := addsteps.Request{AddRequest: r, Routing: addsteps.RoutingOf(r), Namespace: pool.Namespace{Name: r.Pod.Namespace}}
 	attempt, err := node.Begin(ctx, request)
 	if err != nil {
 		return agentapi.AddReply{}, node.WordError(request, err)
 	}
 	attempt.ToLibrary.Abandoned = abandoned
 	attempt.ToLibrary.Accept = func(got ipam.Assigned) error { return attempt.Verify(ctx, got) }
-	got, err := informed.Attach(ctx, attempt.ToLibrary)
+	got, err := s.IPAM.Attach(ctx, attempt.ToLibrary)
 	if err != nil {
 		return agentapi.AddReply{}, node.WordError(request, attempt.Fail(ctx, err))
 	}
@@ -180,9 +139,6 @@ func (s *Service) describeNode() *addsteps.Node {
 	if s.Router != nil {
 		openOwn := func() *ipam.Client { return s.Router.Open(s.AddressSpace).Client }
 		n.Spaces = &addsteps.Spaces{Store: s.Router.Store, ListPools: s.Router.ListPools, OpenOwn: openOwn}
-	}
-	if s.Cluster != nil {
-		n.ReadLabels = s.Cluster.NodeLabels
 	}
 	return n
 }

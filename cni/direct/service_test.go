@@ -296,21 +296,9 @@ func TestAddRecordsItsOwner(t *testing.T) {
 	}
 }
 
-// unreadablePod is a Cluster that cannot read the pod of an ADD.
-type unreadablePod struct {
-	attachThrough
-	err error
-}
-
-func (c unreadablePod) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
-	return Informed{AddRequest: r}, c.err
-}
-
 // An address that has not passed each check may be in use elsewhere (INV-1).
 func TestAddThatCannotBeCheckedKeepsNoAddress(t *testing.T) {
 	for name, change := range map[string]func(*Service){
-		"the pod cannot be read":           func(s *Service) { s.Cluster = unreadablePod{err: memstore.ErrUnreachable} },
-		"the pod is refused":               func(s *Service) { s.Cluster = unreadablePod{err: &agentapi.Error{Code: agentapi.CodeBadConfig}} },
 		"the host's addresses are unknown": func(s *Service) { s.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported } },
 		"the second address is not permitted": func(s *Service) {
 			calls := 0
@@ -327,29 +315,5 @@ func TestAddThatCannotBeCheckedKeepsNoAddress(t *testing.T) {
 		if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 2}); err == nil || len(held(t, mem)) > 0 {
 			t.Errorf("%s: %v, and held by %v", name, err, held(t, mem))
 		}
-	}
-}
-
-// asksFor is a Cluster whose pod has an annotation with a static address.
-type asksFor struct {
-	attachThrough
-	addr netip.Addr
-}
-
-func (c asksFor) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
-	r.Addrs = []netip.Addr{c.addr}
-	return Informed{AddRequest: r}, nil
-}
-
-// A second pod that asks for the same address must be refused, and not get another one (INV-1).
-func TestAddServesWhatTheAnnotationsAskFor(t *testing.T) {
-	s, _, _ := service(t)
-	want := netip.MustParseAddr("10.0.0.6")
-	s.Cluster = asksFor{addr: want}
-	if got := add(t, s, "c1"); got.Addr != want {
-		t.Errorf("got %s, want %s", got.Addr, want)
-	}
-	if got, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1}); !errors.Is(err, ipam.ErrAddressInUse) {
-		t.Errorf("the second pod: %v, %v", got, err)
 	}
 }

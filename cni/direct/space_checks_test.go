@@ -14,14 +14,15 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// attachThrough is a Cluster that serves each ADD with its own function.
-type attachThrough func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
-
-func (f attachThrough) Inform(_ context.Context, r agentapi.AddRequest) (Informed, error) {
-	return Informed{AddRequest: r, Attach: f}, nil
+// attachThrough is a Library that serves each ADD with its own function.
+type attachThrough struct {
+	*ipam.Client
+	attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
 }
 
-func (attachThrough) NodeLabels(context.Context) (map[string]string, error) { return nil, nil }
+func (l attachThrough) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+	return l.attach(ctx, r)
+}
 
 // Two nodes have different spaces for one network, and its first two ADDs overlap.
 func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
@@ -41,12 +42,12 @@ func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
 	}
 	blue, red := openOn("node-a", "blue"), openOn("node-b", "red")
 
-	blue.Cluster = attachThrough(func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+	blue.IPAM = attachThrough{blue.Client, func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		if _, err := red.Add(ctx, agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1, AddressSpace: "red"}); err != nil {
 			t.Fatal(err)
 		}
 		return blue.Client.Attach(ctx, r)
-	})
+	}}
 	got, err := blue.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, AddressSpace: "blue"})
 	if err == nil || agentapi.AsError(err).Code != agentapi.CodeBadConfig {
 		t.Errorf("the second ADD returned %v, %v; want it refused", got, err)
