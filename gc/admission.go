@@ -18,8 +18,8 @@ import (
 const admissionRecheck = 10 * time.Minute
 
 // admissionHints limits the admissions that may change nothing, because each of them lists all blocks. The State
-// does not know whether the CRD can store the active spec of a pool. So a pool that lacks it causes one admission
-// after each hint that the result may be another.
+// does not know whether the CRD can store the active spec of a pool, nor the pools of other address spaces. So a pool
+// without an active spec, or a range copy without a pool, causes one admission after each hint that the result may be another.
 type admissionHints struct {
 	count int       // all hints so far
 	tried int       // the count at the pass before the last successful admission
@@ -77,14 +77,22 @@ func (p *pass) planNarrowing(q pool.Pool) {
 
 func holdsUp(h packedSlot) bool { return admission.HoldsUp(h.slot()) }
 
-// Unadmitted reports whether admission has something to store: another decision of [pool.Decide], the guard of a
-// pool's ranges, or a pool's active spec. It is cheap enough to call after each change of a pool.
+// Unadmitted reports whether admission has something to do: to store another decision of [pool.Decide] or a pool's
+// active spec, or to delete a range copy. It is cheap enough to call after each change of a pool.
 //
-// A pool whose active spec an older CRD drops counts only until the next admission has
-// succeeded. It counts again after a change that may have removed the obstacle.
+// What the State cannot predict counts only until the next admission has succeeded, and again after each hint.
 func (s *State) Unadmitted() bool {
 	pools := slices.Collect(maps.Values(s.pools.Items))
-	reservations := slices.Collect(maps.Values(s.reservations.Items))
+	hasNewHint := s.hints.count != s.hints.tried
+	for _, r := range s.reservations.Items {
+		if !r.IsRangeCopy() || r.AddressSpace != "" {
+			continue
+		}
+		mayBeOfOtherSpace := !slices.ContainsFunc(pools, func(p pool.Pool) bool { return r.Name == pool.RangeCopyName(p.Name) })
+		if slices.ContainsFunc(pools, r.IsSupersededBy) || (mayBeOfOtherSpace && hasNewHint) {
+			return true
+		}
+	}
 	evidence := pool.Evidence{
 		Ranges:        make([]pool.Range, 0, len(s.blocks.Items)+len(s.affinities.Items)),
 		IsAllocated:   func(a netip.Addr) bool { h := s.heldAt(a, pools); return h != nil && holdsUp(*h) },
@@ -98,14 +106,8 @@ func (s *State) Unadmitted() bool {
 	}
 	for i, want := range pool.Decide(pools, evidence) {
 		stored := pools[i]
-		// The guard of a pool in an address space is in the default space and depends on its pools. The State lacks both.
-		isInSpace := stored.Spec.AddressSpace != ""
-		_, isGuardWrong := pool.PlanGuard(stored, want, reservations, nil)
-		if (isGuardWrong && !isInSpace) || !stored.HasSameDecision(want) {
-			return true
-		}
 		isUnrecorded := want.IsSpecRecorded && !stored.IsSpecRecorded
-		if s.hints.count != s.hints.tried && (isUnrecorded || isInSpace) {
+		if !stored.HasSameDecision(want) || (isUnrecorded && hasNewHint) {
 			return true
 		}
 	}

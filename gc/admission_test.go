@@ -5,7 +5,6 @@ package gc
 import (
 	"context"
 	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -209,7 +208,7 @@ func TestWideningFollowsTheOverlappingPool(t *testing.T) {
 	})
 }
 
-func TestRangesKeepTheirGuard(t *testing.T) {
+func TestFirstRangesChangeTheLabels(t *testing.T) {
 	testEdits(t, false, func(c *editedCluster) {
 		c.run("node-a", "outside", netip.MustParseAddr("10.0.0.9"))
 		labelBefore := listAll(c.reportingCluster, c.store.Blocks)[0].Value.Space
@@ -221,23 +220,38 @@ func TestRangesKeepTheirGuard(t *testing.T) {
 			c.t.Errorf("the block outside the ranges still has the label %v", label)
 		}
 		c.wantQuiet(0)
+	})
+}
 
-		guard := listAll(c.reportingCluster, c.store.Reservations)[0]
-		wantRepaired := func(damage string) {
+// No pool changes, and the Runner does not see the pool of the other address space.
+func TestRestoredRangeCopiesAreDeleted(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		restore := func(poolName string) (left int) {
+			r := pool.Reservation{Name: pool.RangeCopyName(poolName), CIDRs: []netip.Prefix{netip.MustParsePrefix("10.0.0.8/29")}}
+			_, err := c.store.Reservations.Create(c.t.Context(), r.Name, r)
+			c.must(err)
 			after(changeDelay)
 			synctest.Wait()
-			if all := listAll(c.reportingCluster, c.store.Reservations); len(all) != 1 || !slices.Equal(all[0].Value.CIDRs, guard.Value.CIDRs) {
-				c.t.Errorf("after the guard was %s the reservations are %v", damage, all)
-			}
-			after(time.Minute)
+			return len(listAll(c.reportingCluster, c.store.Reservations))
 		}
-		changed := guard
-		changed.Value.CIDRs = guard.Value.CIDRs[:1]
-		_, err := c.store.Reservations.Update(c.t.Context(), changed)
+		if restore("v4") != 1 {
+			c.t.Fatal("the copy of lost ranges is deleted")
+		}
+		c.wantQuiet(0)
+		c.edit("10.0.0.0/28", firstAddresses)
+		blue := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), AddressSpace: "blue", AssignmentMode: pool.Manual}
+		_, err := c.store.Spaces.Pools.Create(c.t.Context(), "blue", pool.Pool{Name: "blue", Spec: blue.WithDefaults()})
 		c.must(err)
-		wantRepaired("changed")
-		deleteAll(c.reportingCluster, c.store.Reservations)
-		wantRepaired("deleted")
+		for _, name := range []string{"v4", "blue", "v4", "blue"} {
+			c.wantQuiet(0)
+			if n := restore(name); n > 0 {
+				c.t.Fatalf("%d reservations are left after the copy of %s was restored", n, name)
+			}
+		}
+		if restore("missing") != 1 {
+			c.t.Error("the copy of a missing pool is deleted")
+		}
+		c.wantQuiet(rechecksPerHour)
 	})
 }
 

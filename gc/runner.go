@@ -33,9 +33,6 @@ type Options struct {
 	Observer Observer
 	// Hurry, unless nil, makes the next pass come early, for example because a node is gone.
 	Hurry <-chan struct{}
-	// DefaultPoolsChanged, unless nil, receives a value when the CIDRs of the default address space have changed.
-	// The guards of the pools of other spaces depend on them. Without it they are checked every ten minutes.
-	DefaultPoolsChanged <-chan struct{}
 	// Workers is the number of live reads at the same time; 0 means DefaultWorkers.
 	Workers int
 	// InUse, unless nil, makes the Runner record the addresses in use again after the store has lost them.
@@ -194,9 +191,6 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 				next.fireWithin(changeDelay)
 			}
 		case <-r.Hurry:
-			next.fireEarly(minPassInterval)
-		case <-r.DefaultPoolsChanged:
-			s.hints.count++
 			next.fireEarly(minPassInterval)
 		case report := <-done:
 			isWorking = false

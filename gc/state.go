@@ -46,8 +46,8 @@ type State struct {
 	labelsToCheck []netip.Prefix
 	// ahead is the difference between the clock that stamps the store and the clock of this process.
 	ahead time.Duration
-	// poolChanged: an operator has changed a pool since the last pass and waits for the result, or the guard of a
-	// pool's ranges has changed.
+	// poolChanged: an operator has changed a pool since the last pass and waits for the result, or a range copy
+	// was written.
 	poolChanged bool
 	hints       admissionHints
 	usage       usageChanges
@@ -190,7 +190,10 @@ func editGeneration(p pool.Pool) int64 {
 // blocks need new labels.
 func (s *State) ApplyReservation(c datastore.Change[string, pool.Reservation]) {
 	s.reservations.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e watchmap.Event[string, pool.Reservation]) {
-		s.poolChanged = s.poolChanged || e.Before.IsGuard() // older versions leave the ranges until it is repaired
+		if e.After.IsRangeCopy() {
+			s.poolChanged = true
+			s.hints.count++
+		}
 		switch before, after := e.Before.Prefixes(), e.After.Prefixes(); {
 		case len(before) == 0 && !s.reservations.IsSynced():
 			s.labelsToCheck = append(s.labelsToCheck, after...)

@@ -201,9 +201,6 @@ func TestNodeSubnetsAreRefusedWhileANodeIsSpread(t *testing.T) {
 			if p.Spec.NodeSubnets || !p.Status.Allocatable || (p.Edit != nil && !strings.Contains(p.Edit.Message, "node "+node)) {
 				w.t.Fatalf("the pool is %+v", p)
 			}
-			if p.Edit != nil && p.Status.ObservedGeneration != p.Edit.Generation {
-				w.t.Errorf("an older agent would stop using the pool: %+v", p)
-			}
 			w.mustDetach(spread.Owner)
 			_ = w.c.ReleaseAffinity(w.t.Context(), datastore.AffinityKey{Owner: block.Host(node), CIDR: netip.MustParsePrefix("10.0.0.8/29")}, true) // only node-a has it
 			if p := edit(set); !p.Spec.NodeSubnets || p.Edit != nil || !slices.Contains(p.Features, pool.FeatureNodeSubnets) {

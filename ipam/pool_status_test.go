@@ -362,25 +362,6 @@ func TestNarrowingWaitsForItsBroadcastAddress(t *testing.T) {
 	}
 }
 
-// An older agent ignores ranges, and would give out the addresses of other machines. So a pool with ranges waits for
-// the reservation of the rest (INV-1).
-func TestPoolWithRangesWaitsForItsGuards(t *testing.T) {
-	for name, tt := range map[string]struct {
-		isRefused, isActive bool
-	}{
-		"nothing is in the way":      {false, true},
-		"the reservation is refused": {true, false},
-	} {
-		w := newWorld(t)
-		w.admitLater()
-		w.pool("lan", "10.0.0.0/28", withRanges(30, rangeOf("pods", "10.0.0.4/30")))
-		err := w.reconcileRefusing("reservations", Options{}, func(string) bool { return tt.isRefused })
-		if s, _ := w.statusOf("lan"); s.Allocatable != tt.isActive {
-			t.Errorf("%s: %v, and the pool is %+v", name, err, s)
-		}
-	}
-}
-
 // A narrower CIDR takes a block from its node only if it lies outside, and no block outside is in use (INV-2).
 func TestNarrowingReleasesOnlyUnusedBlocksOutside(t *testing.T) {
 	for when, wantHomes := range map[string]int{"never": 1, "before": 3, "meanwhile": 2} {

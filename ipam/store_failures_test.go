@@ -47,19 +47,13 @@ func failEachCall(t *testing.T, isChosen func(scenario) bool) {
 					if failed.Index == 0 {
 						return
 					}
-					if !errors.Is(err, errMayNot) && !s.canDoWithout(failed) {
+					if !errors.Is(err, errMayNot) {
 						t.Errorf("call %d (%v) fails, and the caller gets %v", call, failed, err)
 					}
 				}
 			})
 		})
 	}
-}
-
-// canDoWithout reports whether the scenario may go on after the call op has failed.
-func (s scenario) canDoWithout(op memstore.Op) bool {
-	readsGuards := isCall(memstore.List, "reservations")(op) // admission needs them only for pools with ranges
-	return readsGuards && (s.method == "ReconcilePools" || s.method == "SplitPool")
 }
 
 func TestFailedCallFailsTheADD(t *testing.T) {

@@ -5,7 +5,6 @@ package collector
 import (
 	"context"
 	"maps"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -28,12 +27,11 @@ type spaceRunners struct {
 	pools func() ([]pool.Pool, bool)
 	// withBlocks is datastore.Spaces.WithBlocks.
 	withBlocks func(ctx context.Context, node string) ([]string, error)
-	// newRunner returns the Runner of a space. It completes o, which has the Observer and the signals.
+	// newRunner returns the Runner of a space. It completes o, which has the Observer and Hurry.
 	newRunner func(space string, o gc.Options) *gc.Runner
 	report    *reporter
 
 	hasListedBlocks bool
-	defaultCIDRs    map[netip.Prefix]bool // of the pools of the default space, at the last reconcile
 
 	mu      sync.Mutex
 	running map[string]spaceRunner // only reconcile writes it
@@ -41,8 +39,8 @@ type spaceRunners struct {
 
 // spaceRunner controls the Runner of one space.
 type spaceRunner struct {
-	hurry, defaultPoolsChanged wake.Signal
-	stop                       func()
+	hurry wake.Signal
+	stop  func()
 }
 
 // spacesPause is short, because the first pool of a space is not active until its Runner has started.
@@ -73,7 +71,6 @@ func (s *spaceRunners) reconcile(ctx context.Context) (done bool) {
 		}
 	}
 	s.startRunners(ctx, slices.Collect(maps.Keys(wanted)))
-	s.noteDefaultPools(pools)
 	if s.hasListedBlocks {
 		return true
 	}
@@ -97,10 +94,8 @@ func (s *spaceRunners) startRunners(ctx context.Context, spaces []string) {
 		if _, isRunning := s.running[space]; isRunning {
 			continue
 		}
-		r := spaceRunner{hurry: wake.New(), defaultPoolsChanged: wake.New()}
-		runner := s.newRunner(space, gc.Options{
-			Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry, DefaultPoolsChanged: r.defaultPoolsChanged,
-		})
+		r := spaceRunner{hurry: wake.New()}
+		runner := s.newRunner(space, gc.Options{Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry})
 		r.stop = startUntilStopped(ctx, func(ctx context.Context) {
 			_ = runner.Run(ctx) // the only error is the end of ctx
 		})
@@ -114,25 +109,6 @@ func (s *spaceRunners) stopRunner(space string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, space)
-}
-
-// noteDefaultPools tells the Runners of the other spaces if the default space has gained or lost addresses.
-func (s *spaceRunners) noteDefaultPools(pools []pool.Pool) {
-	cidrs := map[netip.Prefix]bool{}
-	for _, p := range pools {
-		if p.Spec.AddressSpace == "" {
-			cidrs[p.Footprint()] = true
-		}
-	}
-	if maps.Equal(cidrs, s.defaultCIDRs) {
-		return
-	}
-	s.defaultCIDRs = cidrs
-	for space, r := range s.running {
-		if space != "" {
-			r.defaultPoolsChanged.Notify()
-		}
-	}
 }
 
 // hurry makes the next pass of each Runner come early. It does not block.

@@ -511,6 +511,11 @@ func (w *world) checkAudit() {
 	var s snapshot.Snapshot
 	w.must(w.mem.View(w.ctx, func(tx kv.Tx) error { s = snapshot.Read(tx); return nil }))
 	s.At = time.Now()
+	for _, r := range s.Reservations {
+		if slices.ContainsFunc(s.AllPools(), r.IsSupersededBy) {
+			w.fail(auditFails, r.Name, "the range copy %s is not deleted", r.Name)
+		}
+	}
 	o := w.objects
 	for _, f := range append(audit.Objects(s, nil), audit.Owners(s, collectorFacts{func() (objects, bool) { return o, true }})...) {
 		lacksSpaceLabel := f.Code == audit.LabelsDisagree && f.AddressSpace != "" // only the store of an API server writes it

@@ -253,6 +253,7 @@ var stepKinds = []stepKind{
 	{"back-up", 1, false, nil, func(w *world, _ []string) { w.backup = &backup{w.mem.Snapshot(), w.objects.pods} }},
 	{"restore", 1, true, nil, func(w *world, _ []string) { w.restoreRecords(); w.restorePods() }},
 	{"restore-records", 1, true, nil, func(w *world, _ []string) { w.restoreRecords() }},
+	{"restore-range-copy", 1, true, []argument{{"lan", "blue"}}, func(w *world, a []string) { w.restoreRangeCopy(a[0]) }},
 	{"widen", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = podNetwork.cidrs[0] }) }},
 	{"narrow", 1, false, nil, func(w *world, _ []string) { w.editPool("v4", func(s *pool.Spec) { s.CIDR = firstCIDR }) }},
 	{"disable", 1, true, []argument{{"v4", "v6", "lan", "blue", "dock"}}, func(w *world, a []string) {
@@ -586,6 +587,19 @@ func (w *world) install() {
 			spec.BlockSize--
 		}
 		_, err := store.Spaces.Open(spec.AddressSpace).Pools.Create(w.ctx, name, pool.Pool{Name: name, Spec: spec.WithDefaults()})
+		w.must(err)
+	}
+}
+
+// restoreRangeCopy writes a range copy that would close the whole pool if anybody obeyed it.
+func (w *world) restoreRangeCopy(name string) {
+	e, err := w.mem.Store().Spaces.Pools.Get(w.ctx, name)
+	if err != nil {
+		return
+	}
+	w.judge.mayActivate, w.calm.poolEditedAt = true, time.Now()
+	r := pool.Reservation{Name: pool.RangeCopyName(name), CIDRs: []netip.Prefix{e.Value.Spec.CIDR}}
+	if _, err := w.mem.Store().Reservations.Create(w.ctx, r.Name, r); !errors.Is(err, datastore.ErrExists) {
 		w.must(err)
 	}
 }

@@ -77,12 +77,6 @@ func (p Pool) changesBlocks() bool {
 	return written.CIDR != p.Spec.CIDR || written.BlockSize != p.Spec.BlockSize
 }
 
-// isEditSeenByOlderVersions reports whether the status says "active" for the generation of an edit that
-// still waits; see decideEdit.
-func (p Pool) isEditSeenByOlderVersions() bool {
-	return p.Edit != nil && p.Edit.Generation == p.Generation
-}
-
 // AcceptsBlock reports whether a host may begin to use the block cidr as far as an edit is concerned. A
 // host asks this after it has written its affinity. So while an edit is open, either admission sees the
 // affinity, or the host gives up a block that the edited pool would not have.
@@ -267,9 +261,6 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 		}
 		p.IsSpecRecorded = p.Status.HasActiveSpec()
 		p.Features = p.Spec.Features()
-		if p.isEditSeenByOlderVersions() && len(p.Edit.Spec.Ranges) > 0 && len(p.Spec.Ranges) == 0 {
-			p.Features = append(p.Features, FeatureRanges) // it has a guard
-		}
 	}
 	return out
 }
@@ -317,13 +308,6 @@ func decideEdit(p Pool, pools []Pool, ev Evidence) Pool {
 	}
 	edit.Reason, edit.Message = obstacle.Reason, obstacle.Message
 	p.Edit = &edit
-	knownToOlder := next
-	knownToOlder.NodeSubnets = p.Spec.NodeSubnets
-	if reflect.DeepEqual(knownToOlder, p.Spec) {
-		// An older agent reads the written spec, and uses the pool only if the status is for that generation.
-		// Its blocks are the same and the guard keeps it inside the ranges, so it may go on.
-		p.Generation = edit.Generation
-	}
 	return p
 }
 

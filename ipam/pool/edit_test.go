@@ -187,59 +187,6 @@ func TestPoolsThatWaitForAgentsAreActivated(t *testing.T) {
 	}
 }
 
-func TestGuardOfAddressSpaceSparesTheDefaultSpace(t *testing.T) {
-	p := valid("blue", "10.0.0.0/23", was(ReasonOK))
-	p.Spec.AddressSpace = "blue"
-	guard, _ := PlanGuard(p, p, nil, []Pool{valid("lan", "10.0.0.0/24")})
-	if want := cidrs("10.0.1.0/24"); !slices.Equal(guard.CIDRs, want) {
-		t.Errorf("guard %v, want %v", guard.CIDRs, want)
-	}
-	addr := netip.MustParseAddr("10.0.1.7")
-	if NewUnassignable(p, []Reservation{guard}).Contains(addr) {
-		t.Error("the guard withholds an address in its own space")
-	}
-	if NewUnassignable(valid("later", "10.0.1.0/24"), []Reservation{guard}).Contains(addr) {
-		t.Error("the guard withholds an address of another pool")
-	}
-	p.Spec.AddressSpace = "" // as after a rollback of the CRDs
-	if !NewUnassignable(p, []Reservation{guard}).Contains(addr) {
-		t.Error("a pool that has lost its space assigns the addresses of that space")
-	}
-}
-
-// No new range is for all pods, so the final guard closes the whole pool.
-func TestPoolServesUntilItsFirstRangesTakeEffect(t *testing.T) {
-	undecided := edited(valid("lan", "10.0.0.0/24"), func(s *Spec) {
-		s.Ranges = []AddressRange{named("", "10.0.0.10-10.0.0.19"), named("services", "10.0.0.20")}
-		s.Ranges[0].NamespaceSelector = "team=a"
-		s.Ranges[1].AllowedUses = []Use{UseLoadBalancer}
-	})
-	accepted := Decide([]Pool{undecided}, Evidence{})[0]
-	for name, u := range map[string]Unassignable{
-		"between the guard and the end": NewUnassignable(undecided, []Reservation{accepted.Guard()}),
-	} {
-		if inside, outside := netip.MustParseAddr("10.0.0.10"), netip.MustParseAddr("10.0.0.20"); u.Contains(inside) || !u.Contains(outside) {
-			t.Errorf("%s: withholds %v: %v, and %v: %v", name, inside, u.Contains(inside), outside, u.Contains(outside))
-		}
-	}
-}
-
-func TestGuardOutlivesLostRanges(t *testing.T) {
-	p := Decide([]Pool{valid("lan", "10.0.0.0/24", ranges(named("", "10.0.0.0/25")))}, Evidence{})[0]
-	stored := []Reservation{p.Guard()}
-
-	removed := p
-	removed.Spec.Ranges = nil
-	if guard, differs := PlanGuard(p, removed, stored, nil); !differs || len(guard.CIDRs) > 0 {
-		t.Errorf("the operator removed the ranges: guard %v, differs %v; want it deleted", guard.CIDRs, differs)
-	}
-	pruned := removed // older CRDs drop the ranges and the list of features
-	pruned.Features = nil
-	if _, differs := PlanGuard(pruned, pruned, stored, nil); differs || !NewUnassignable(pruned, stored).Contains(netip.MustParseAddr("10.0.0.200")) {
-		t.Error("a rollback of the CRDs opens the addresses outside the ranges")
-	}
-}
-
 func TestOnlyAFormerSubnetOfPodsLosesItsEnds(t *testing.T) {
 	p := valid("lan", "10.0.0.16/28", func(s *Pool) { s.Spec.AllowedUses = []Use{UseLoadBalancer} })
 	for _, next := range []string{"10.0.0.0/24", "10.0.0.0/23"} {
@@ -250,14 +197,5 @@ func TestOnlyAFormerSubnetOfPodsLosesItsEnds(t *testing.T) {
 		if got := u.Contains(netip.MustParseAddr(a)); got != want {
 			t.Errorf("%s is withheld: %v, want %v", a, got, want)
 		}
-	}
-}
-
-func TestNodeSubnetsKeepTheGuardOfLostRanges(t *testing.T) {
-	p := valid("lan", "10.0.0.0/24", was(ReasonOK))
-	p.Spec.NodeSubnets, p.Features = true, []Feature{FeatureNodeSubnets}
-	guard := Reservation{Name: GuardName("lan"), CIDRs: []netip.Prefix{cidr("10.0.0.0/25")}}
-	if _, isDeleted := PlanGuard(p, p, []Reservation{guard}, nil); isDeleted || !guard.AppliesTo(p) {
-		t.Errorf("the guard is deleted: %t; it applies: %t", isDeleted, guard.AppliesTo(p))
 	}
 }

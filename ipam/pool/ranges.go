@@ -68,10 +68,6 @@ func (r AddressRange) Contains(a netip.Addr) bool {
 	return slices.ContainsFunc(r.Intervals(), func(i netipx.IPRange) bool { return i.Contains(a) })
 }
 
-func (r AddressRange) hasSelector() bool {
-	return r.NamespaceSelector != "" || r.PodSelector != "" || r.ServiceSelector != ""
-}
-
 // UsesOf returns the uses that the range r of this pool allows.
 func (s Spec) UsesOf(r AddressRange) []Use {
 	if len(r.AllowedUses) > 0 {

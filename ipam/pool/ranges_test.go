@@ -136,10 +136,8 @@ func TestRangesAgreeWithEnumeration(t *testing.T) {
 		var rangeOf map[netip.Addr]int
 		p.Spec.Ranges, rangeOf = drawRanges(t, p)
 
-		// This version ignores the guard. An older one ignores the ranges, and has only the guard.
-		guard := p.Guard()
-		u := NewUnassignable(p, append(slices.Clone(reservations), guard))
-		forOlderVersion := unassignableOf(p, append(slices.Clone(reservations), guard))
+		rangeCopy := Reservation{Name: RangeCopyName(p.Name), CIDRs: []netip.Prefix{p.Spec.CIDR}} // It must have no effect.
+		u := NewUnassignable(p, append(slices.Clone(reservations), rangeCopy))
 		var unassignable int64
 		assignable := make([]int64, len(p.Spec.Ranges))
 		for _, a := range addressesOf(p.Spec.CIDR) {
@@ -147,9 +145,6 @@ func TestRangesAgreeWithEnumeration(t *testing.T) {
 			want := withoutRanges[a] || !isInRange
 			if u.Contains(a) != want {
 				t.Fatalf("%v is unassignable: %v, want %v", a, u.Contains(a), want)
-			}
-			if isForAll := !want && i == 0; forOlderVersion[a] == isForAll {
-				t.Fatalf("an older version may assign %v: %v, want %v", a, !forOlderVersion[a], isForAll)
 			}
 			if want {
 				unassignable++

@@ -34,9 +34,6 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 		u.addGateway(p.Edit.Spec.Gateway)
 	}
 	for _, r := range rs {
-		if r.IsGuard() && r.Name == GuardName(p.Name) {
-			u.spans = append(u.spans, p.withheldUntilRanges()...)
-		}
 		if !r.AppliesTo(p) {
 			continue
 		}

@@ -787,15 +787,6 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: an older version of Allod cannot activate a pool with ranges, an
-            address space or a changed CIDR; upgrade the collector, and wait until
-            it has set status.activeGeneration
-          rule: '!(has(self.spec.ranges) || self.spec.?addressSpace.orValue("") !=
-            "" || (isCIDR(self.spec.cidr) && has(self.status) && has(self.status.activeCIDR)
-            && isCIDR(self.status.activeCIDR) && !(cidr(self.status.activeCIDR) in
-            [cidr(self.spec.cidr)]))) || !has(self.status) || !has(self.status.conditions)
-            || self.status.conditions.all(c, c.type != ''Allocatable'' || c.status
-            != ''True'' || c.?observedGeneration.orValue(0) == self.status.?activeGeneration.orValue(-1))'
         - fieldPath: .spec.cidr
           messageExpression: '''cannot change from '' + oldSelf.spec.cidr + '' to
             '' + self.spec.cidr + ''; choose a CIDR that contains the old one or lies

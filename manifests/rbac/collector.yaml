@@ -22,7 +22,7 @@ rules:
   verbs: [list, watch]
 - apiGroups: [ipam.allod.io]
   resources: [ipreservations]
-  verbs: [list, watch, create, update, delete]        # it reserves the addresses of nodes and Services, and those outside a pool's ranges
+  verbs: [list, watch, create, update, delete]        # it reserves the addresses of nodes and Services
 - apiGroups: [ipam.allod.io]
   resources: [tunnelendpoints]
   verbs: [get, list, watch, patch, delete]            # patch, delete: the endpoints of dead and deleted nodes

@@ -38,6 +38,7 @@ var lists = map[string]struct {
 
 // knownMissing has recorded names that no longer exist, and the reason why nobody needs them or users gain.
 var knownMissing = map[string]string{
+	".reservations[].guardOf":                        "Allod deletes the reservations that had it",
 	"values.networkPolicy.enabled has the limits []": "its enum has both booleans, and also auto",
 }
 

@@ -389,9 +389,15 @@ func TestJudge(t *testing.T) {
 			},
 			healthy: true, parts: "Pools=warning", findings: "PoolEditPending", words: []string{"it would overlap pool next"},
 		},
+		"a backup has brought a range copy back": {
+			change: func(_ *testing.T, f *Facts) {
+				f.snapshot.value.Reservations = []pool.Reservation{{Name: pool.RangeCopyName(f.addRangedPool("shop").Name)}}
+			},
+			healthy: true,
+		},
 		"a rollback of the CRDs has removed the ranges": {
 			change: func(_ *testing.T, f *Facts) {
-				f.snapshot.value.Reservations = []pool.Reservation{f.addRangedPool("shop").Guard()}
+				f.snapshot.value.Reservations = []pool.Reservation{{Name: pool.RangeCopyName(f.addRangedPool("shop").Name)}}
 				f.snapshot.value.Pools[1].Spec.Ranges = nil
 			},
 			healthy: true, parts: "Pools=warning", findings: "RangesLost", words: []string{"allod-ranges-lan"},

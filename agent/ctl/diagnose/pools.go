@@ -83,7 +83,7 @@ func judgePools(f Facts, earlier causes) Part {
 			p.add(f.nearlyFullFinding(u))
 		}
 	}
-	f.addLeftoverGuards(&p)
+	f.addLostRanges(&p)
 	f.addSharedPools(&p)
 	f.addPoolsWithoutGateway(&p, demands)
 	f.addLANPoolsOnPodNetwork(&p, demands)

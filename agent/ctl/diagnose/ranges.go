@@ -90,13 +90,12 @@ func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
 	})
 }
 
-// addLeftoverGuards warns of the reservations that Allod has written for ranges that no pool has any more. That is
+// addLostRanges warns of the copies of ranges that no pool has any more. That is
 // the state after a rollback of the CRDs, when the reservation alone keeps pods out of the rest of the subnet.
-func (f Facts) addLeftoverGuards(p *Part) {
+func (f Facts) addLostRanges(p *Part) {
 	s := f.snapshot.value
 	for _, r := range s.Reservations {
-		isInUse := slices.ContainsFunc(s.AllPools(), func(of pool.Pool) bool { return store.IsGuardOfRanges(r.Name, of) })
-		if !r.IsGuard() || isInUse {
+		if !r.IsRangeCopy() || slices.ContainsFunc(s.AllPools(), r.IsSupersededBy) {
 			continue
 		}
 		p.add(Finding{

@@ -44,7 +44,7 @@ func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1
 	return err
 }
 
-// Delete implements migrations.Store. The pools go first, because the guard of an existing pool cannot be deleted.
+// Delete implements migrations.Store. The pools go first, because the reservations protect the addresses in them.
 func (m moveStore) Delete(ctx context.Context, pools, reservations []string) error {
 	if err := m.deleteExisting(ctx, pools, nil); err != nil {
 		return err

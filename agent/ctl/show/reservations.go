@@ -29,10 +29,10 @@ type ReservationRow struct {
 	Pools []ReservedRow `json:"pools"`
 
 	AddressSpace string `json:"addressSpace,omitempty"`
-	// GuardOf is the pool for whose ranges Allod maintains the reservation. Only older versions obey it.
-	GuardOf string `json:"guardOf,omitempty"`
 	// Hosts has a row for each address of each host.
 	Hosts []view.HostRow `json:"hosts,omitempty"`
+
+	isSuperseded bool // it is a range copy that withholds nothing
 }
 
 // ReservedRow counts the addresses of a pool that a reservation covers. Counts are decimal strings,
@@ -63,9 +63,7 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 			row.Hosts = append(row.Hosts, view.NewHostRow(host, s.Pools))
 		}
 		prefixes := r.Prefixes()
-		if i := slices.IndexFunc(allPools, func(p pool.Pool) bool { return store.IsGuardOfRanges(r.Name, p) }); i >= 0 {
-			row.GuardOf = allPools[i].Name
-		}
+		row.isSuperseded = slices.ContainsFunc(allPools, r.IsSupersededBy)
 		for i, p := range s.Pools {
 			// Only the reservation is to be counted, so leave out whatever else withholds addresses.
 			plain := pool.Pool{Name: p.Name, Spec: pool.Spec{CIDR: p.Spec.CIDR, BlockSize: p.Spec.BlockSize, AddressSpace: s.AddressSpace}}
@@ -122,12 +120,12 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		}
 		list.Reservations = append(list.Reservations, r)
 		name, exported := r.Name, r.ReservedCIDRs
-		if r.GuardOf != "" {
+		if r.isSuperseded {
 			exported = nil // It also covers ranges whose addresses are assigned.
 		}
-		if r.GuardOf != "" && o.format.isForPeople() {
+		if r.isSuperseded && o.format.isForPeople() {
 			name += " (Allod's own)"
-			notes = append(notes, "note: "+r.Name+" needs no attention. It keeps the ranges of pool "+r.GuardOf+" in force after a rollback of Allod.")
+			notes = append(notes, "note: "+r.Name+" has no effect, and Allod will delete it.")
 		}
 		isOfWithheld := pool.Reservation{Name: r.Name}.IsPartOf(withheld.ReservationName(r.AddressSpace))
 		if isOfWithheld {

@@ -164,8 +164,7 @@ func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot,
 		predicted, err := checkRulesBetweenObjects(before.In(space), objects)
 		pools, errs = append(pools, predicted...), append(errs, err)
 	}
-	errs = append(errs, checkNoGuards(refsOf(objects), slices.Concat(before.AllPools(), pools)),
-		checkNoListIsReplaced(before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)))
+	errs = append(errs, checkNoListIsReplaced(before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)))
 	var done []Applied
 	for _, o := range objects {
 		a, err := c.writeObject(ctx, c.dryRun.Store(), o)

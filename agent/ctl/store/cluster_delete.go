@@ -39,7 +39,7 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 	if err != nil {
 		return nil, cli.NothingChanged(err)
 	}
-	errs := []error{checkNoGuards(refs, before.AllPools())}
+	var errs []error
 	for _, r := range refs {
 		space := findSpaceOf(before, r)
 		if err := errors.Join(checkDeletable(space, r, refs...), c.rehearseDelete(ctx, space, r)); err != nil {

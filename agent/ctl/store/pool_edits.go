@@ -152,23 +152,3 @@ func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
 		}
 	}
 }
-
-// checkNoGuards refuses a change or the deletion of the reservations that belong to the ranges of these pools.
-// Admission would undo it, and this version would ignore the reservation meanwhile.
-func checkNoGuards(refs []Ref, pools []pool.Pool) error {
-	var errs []error
-	for _, r := range refs {
-		isGuarded := func(p pool.Pool) bool { return r.Kind == KindReservation && IsGuardOfRanges(r.Name, p) }
-		if i := slices.IndexFunc(pools, isGuarded); i >= 0 {
-			errs = append(errs, fmt.Errorf("%s: it is Allod's own, and limits what older versions assign from pool %s; "+
-				"leave it out, and change the pool's spec.ranges instead", r, pools[i].Name))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// IsGuardOfRanges reports whether admission maintains the reservation with this name for the ranges of p, which may
-// be those of a waiting edit.
-func IsGuardOfRanges(name string, p pool.Pool) bool {
-	return name == pool.GuardName(p.Name) && !pool.Reservation{Name: name}.AppliesTo(p)
-}

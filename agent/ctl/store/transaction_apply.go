@@ -51,7 +51,7 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 	warnOfSelectors(done, pools)
 	warnOfInactivePools(done, pools)
 	noteChangedGateways(done, was, pools)
-	return done, errors.Join(checkBlockSizeChanges(pools, was), checkSharedSubnetsStay(pools, was), checkNoGuards(refsOf(objects), pools), checkNoHosts(objects))
+	return done, errors.Join(checkBlockSizeChanges(pools, was), checkSharedSubnetsStay(pools, was), checkNoHosts(objects))
 }
 
 // checkSharedSubnetsStay refuses a new CIDR for a pool that shares its subnet with a network of host-local. Their

@@ -16,8 +16,7 @@ import (
 // DeleteInTransaction deletes objects from s, which is a transaction of an embedded store. The error names
 // every refused object; the caller must then end the transaction without a write.
 func DeleteInTransaction(ctx context.Context, s datastore.Store, refs []Ref) error {
-	pools, _ := listAllPools(ctx, s) // An unreadable pool must not keep other objects from being deleted.
-	errs := []error{checkNoGuards(refs, pools)}
+	var errs []error
 	for _, r := range refs {
 		var err error
 		switch r.Kind {

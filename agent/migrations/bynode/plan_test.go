@@ -162,7 +162,7 @@ func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
 	p := plannerFor(migration.HostLocal, migration.Rollback, "10.1.0.0/24", "10.2.0.0/24", "10.3.0.0/24")
 	for _, n := range p.nodes {
 		of := p.poolFor(n, n.Ranges[0])
-		p.stored.Pools, p.stored.Reservations = append(p.stored.Pools, of), append(p.stored.Reservations, pool.Reservation{Name: of.Name}, pool.Reservation{Name: pool.GuardName(of.Name)})
+		p.stored.Pools, p.stored.Reservations = append(p.stored.Pools, of), append(p.stored.Reservations, pool.Reservation{Name: of.Name}, pool.Reservation{Name: pool.RangeCopyName(of.Name)})
 	}
 	p.stored.Pools = append(p.stored.Pools, workloadPool("own", "10.9.0.0/16"))
 	p.nodes[0].State, p.nodes[1].State, p.nodes = migrations.Finished, migrations.Moved, p.nodes[:2]

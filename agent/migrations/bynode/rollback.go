@@ -132,9 +132,11 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 		}
 	}
 	for _, reservation := range p.stored.Reservations {
-		// Older versions have written a reservation with the name of the pool. The guard is deleted with its pool,
-		// unless a late write of the collector has brought it back.
-		isOfPool := func(name string) bool { return reservation.Name == name || reservation.Name == pool.GuardName(name) }
+		// Older versions have written a reservation with the name of the pool. A range copy outlasts a pool
+		// that has lost its ranges.
+		isOfPool := func(name string) bool {
+			return reservation.Name == name || reservation.Name == pool.RangeCopyName(name)
+		}
 		hasReservedRange := func(n *node) bool {
 			return slices.ContainsFunc(n.Ranges, func(own hostlocal.Range) bool { return isOfPool(migration.PoolName(p.source, own.Subnet)) })
 		}

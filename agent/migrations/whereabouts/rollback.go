@@ -76,8 +76,8 @@ func (w *world) rangesToReturn() []*addrRange {
 func (w *world) objectsToDelete() (pools, reservations []string) {
 	for _, r := range filter(w.ranges, func(r *addrRange) bool { return !r.isFinished() }) {
 		names := []string{r.ownName()}
-		if !r.isShared() { // The guard is deleted with its pool, unless a late write of the collector has brought it back.
-			names = append(names, pool.GuardName(r.poolName()))
+		if !r.isShared() { // A range copy outlasts a pool that has lost its ranges.
+			names = append(names, pool.RangeCopyName(r.poolName()))
 		}
 		if r.pool != nil && !r.isShared() {
 			pools = append(pools, r.poolName())

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // Within returns a DB inside an open transaction, so that several writes of a store become one.
@@ -45,7 +46,19 @@ func Batch(tx Tx, o Options, write func(datastore.Store) error) error {
 		return err
 	}
 	for _, space := range slices.Sorted(maps.Keys(e.batches)) {
-		if err := e.finishBatch(inSpace(tx, space), e.batches[space]); err != nil {
+		b := e.batches[space]
+		superseding := b.replaced
+		if b.hasRangeCopy { // Its pool may be in another space, and need not have changed.
+			all, err := loadPools(tx)
+			if err != nil {
+				return err
+			}
+			superseding = append(superseding, all.pools...)
+		}
+		if err := deleteRangeCopies(tx, superseding); err != nil {
+			return err
+		}
+		if err := e.finishBatch(inSpace(tx, space), b); err != nil {
 			return err
 		}
 	}
@@ -83,6 +96,8 @@ func (all batches) of(space string) *batch {
 // batch is the work that [Batch] postpones until the end.
 type batch struct {
 	hasPoolChanges bool
+	hasRangeCopy   bool           // one was written
+	replaced       []pool.Pool    // the changed and deleted pools, as they were
 	rank           map[string]int // the new pools, numbered from 1 in the order of their creation
 	relabel        []netip.Prefix // the ranges whose blocks may need other labels
 }

@@ -88,6 +88,7 @@ func reservationKind(e *engine) kind[string, pool.Reservation] {
 			if e.batches != nil {
 				b := e.batches.of(space)
 				b.relabel = append(b.relabel, cidrs...)
+				b.hasRangeCopy = b.hasRangeCopy || (changed != nil && changed.IsRangeCopy())
 				return nil
 			}
 			return e.relabelBlocks(inSpace(tx, space), overlapsAny(cidrs), anyPool)

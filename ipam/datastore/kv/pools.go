@@ -143,13 +143,21 @@ func (e *engine) afterPoolWrite(tx Tx, name string, old, changed *pool.Pool) err
 	if changed != nil && old != nil {
 		needsLabels = old.Spec.Gateway != changed.Spec.Gateway || !old.Spec.HasSameAddresses(changed.Spec)
 	}
+	var replaced []pool.Pool
+	if old != nil {
+		replaced = append(replaced, *old)
+	}
 	if e.batches != nil {
 		b := e.batches.of(space)
 		b.notePool(name, old == nil)
+		b.replaced = append(b.replaced, replaced...)
 		if needsLabels {
 			b.relabel = append(b.relabel, changed.Spec.CIDR)
 		}
 		return nil
+	}
+	if err := deleteRangeCopies(tx, replaced); err != nil {
+		return err
 	}
 	if err := e.admitPoolsAgain(tx, nil); err != nil {
 		return err
@@ -158,6 +166,22 @@ func (e *engine) afterPoolWrite(tx Tx, name string, old, changed *pool.Pool) err
 		return nil
 	}
 	return e.relabelBlocks(tx, func(cidr netip.Prefix) bool { return isWithin(cidr, changed.Spec.CIDR) }, changed.Name)
+}
+
+// deleteRangeCopies deletes the range copies that the pools supersede. After a change or a deletion it must get the
+// pool as it was, or the copy of removed ranges would begin to apply.
+func deleteRangeCopies(tx Tx, pools []pool.Pool) error {
+	for _, p := range pools {
+		name := pool.RangeCopyName(p.Name)
+		raw, exists := tx.Get(Reservations, name)
+		if !exists || decodeSpace(raw) != "" || !p.SupersedesRangeCopy() {
+			continue
+		}
+		if err := tx.Delete(Reservations, name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // admitAgainIfAffected runs admission if a new or deleted block or affinity can change a decision: a pool cannot
@@ -180,6 +204,9 @@ func (e *engine) admitAgainIfAffected(tx Tx, cidr netip.Prefix) error {
 func (e *engine) admitPoolsAgain(tx Tx, rank map[string]int) error {
 	s, err := loadPools(tx)
 	if err != nil {
+		return err
+	}
+	if err := deleteRangeCopies(tx, s.pools); err != nil {
 		return err
 	}
 	var cidrs []netip.Prefix

@@ -15,10 +15,9 @@ import (
 // endless cost for "a == b" and refuses the CRD. They avoid containsCIDR, which misses most subnets
 // in 1.31 and 1.32.
 //
-// Three rules of IPPool read its status. The first two keep an older collector from activating a spec that it
-// would misread; such a collector writes neither activeGeneration nor activeSpec. The third keeps the block size
-// while the CIDR changes. It does not apply while another CIDR waits, so that the operator can take that back.
-// Admission then compares the new spec with the active one.
+// Some rules of IPPool read its status. One keeps the CIDR of a pool without an activeSpec, which could not go on
+// serving while its edit waits. Another keeps the block size while the CIDR changes. It does not apply while another
+// CIDR waits, so that the operator can take that back. Admission then compares the new spec with the active one.
 //
 // Deleting a CRD deletes all its records. The annotations of each CRD keep Argo CD, Flux and Helm from that.
 
@@ -27,7 +26,6 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster,shortName=ipp,categories=allod
 // +kubebuilder:metadata:annotations={"argocd.argoproj.io/sync-options=Prune=false,Delete=false","argocd.argoproj.io/compare-options=IgnoreExtraneous","helm.sh/resource-policy=keep","kustomize.toolkit.fluxcd.io/prune=disabled"}
-// +kubebuilder:validation:XValidation:rule=`!(has(self.spec.ranges) || self.spec.?addressSpace.orValue("") != "" || (isCIDR(self.spec.cidr) && has(self.status) && has(self.status.activeCIDR) && isCIDR(self.status.activeCIDR) && !(cidr(self.status.activeCIDR) in [cidr(self.spec.cidr)]))) || !has(self.status) || !has(self.status.conditions) || self.status.conditions.all(c, c.type != 'Allocatable' || c.status != 'True' || c.?observedGeneration.orValue(0) == self.status.?activeGeneration.orValue(-1))`,message=`an older version of Allod cannot activate a pool with ranges, an address space or a changed CIDR; upgrade the collector, and wait until it has set status.activeGeneration`
 // +kubebuilder:validation:XValidation:rule=`self.spec.cidr == oldSelf.spec.cidr || self.spec.cidr == oldSelf.?status.?activeCIDR.orValue("") || (isCIDR(self.spec.cidr) && isCIDR(oldSelf.spec.cidr) && (cidr(self.spec.cidr).containsIP(cidr(oldSelf.spec.cidr).ip()) || cidr(oldSelf.spec.cidr).containsIP(cidr(self.spec.cidr).ip())))`,messageExpression=`'cannot change from ' + oldSelf.spec.cidr + ' to ' + self.spec.cidr + '; choose a CIDR that contains the old one or lies in it, or create another pool. For a LAN, see docs/pools.md#move-a-lan-to-another-subnet'`,fieldPath=.spec.cidr
 // +kubebuilder:validation:XValidation:rule=`!isCIDR(self.spec.cidr) || !isCIDR(oldSelf.spec.cidr) || cidr(self.spec.cidr) in [cidr(oldSelf.spec.cidr)] || oldSelf.?status.?activeSpec.orValue("") != ""`,message=`cannot change before this version of Allod has activated the pool; upgrade the collector, or delete and recreate a pool that never was active`,fieldPath=.spec.cidr
 // +kubebuilder:validation:XValidation:rule=`!isCIDR(self.spec.cidr) || !isCIDR(oldSelf.spec.cidr) || cidr(self.spec.cidr) in [cidr(oldSelf.spec.cidr)] || (has(oldSelf.status) && has(oldSelf.status.activeCIDR) && isCIDR(oldSelf.status.activeCIDR) && !(cidr(oldSelf.status.activeCIDR) in [cidr(oldSelf.spec.cidr)])) || !(cidr(self.spec.cidr).containsIP(cidr(oldSelf.spec.cidr).ip()) || cidr(oldSelf.spec.cidr).containsIP(cidr(self.spec.cidr).ip())) || [(oldSelf.spec.?blockSize.orValue(0) != 0 ? oldSelf.spec.blockSize : [cidr(oldSelf.spec.cidr).prefixLength(), oldSelf.spec.cidr.contains(':') ? 122 : 26].max())].all(old, (self.spec.?blockSize.orValue(0) != 0 ? self.spec.blockSize : [cidr(self.spec.cidr).prefixLength(), self.spec.cidr.contains(':') ? 122 : 26].max()) == old || cidr(self.spec.cidr).prefixLength() > old)`,messageExpression=`[(oldSelf.spec.?blockSize.orValue(0) != 0 ? oldSelf.spec.blockSize : [cidr(oldSelf.spec.cidr).prefixLength(), oldSelf.spec.cidr.contains(':') ? 122 : 26].max())].map(old, 'cannot change from %d to %d together with spec.cidr; set it to %d'.format([old, (self.spec.?blockSize.orValue(0) != 0 ? self.spec.blockSize : [cidr(self.spec.cidr).prefixLength(), self.spec.cidr.contains(':') ? 122 : 26].max()), old]))[0]`,fieldPath=.spec.blockSize

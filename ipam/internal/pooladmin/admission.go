@@ -82,10 +82,6 @@ type admissionState struct {
 	// blocks has the blocks in the ranges of pools that may become active or have an edit.
 	blocks     admission.Blocks
 	affinities []datastore.AffinityKey
-	// reservations are read before the pools; see storeGuard.
-	reservations    []reservationEntry
-	errReservations error
-	ofDefaultSpace  []pool.Pool // nil unless the store is that of another address space
 }
 
 func (r *admissionState) pools() []pool.Pool {
@@ -118,17 +114,8 @@ func (r *admissionState) isDecisionStored(current []poolEntry) bool {
 func (c Admin) readAdmission(ctx context.Context) (*admissionState, error) {
 	r := &admissionState{}
 	var err error
-	// An unreadable reservation must not keep a pool from being deleted. Only a guard needs the list.
-	guards := c.Store.Reservations
-	if c.Store.AddressSpace() != "" {
-		guards = datastore.ReservationsIn(c.Store.Spaces.Reservations, "")
-	}
-	r.reservations, r.errReservations = guards.List(ctx, datastore.Query{})
 	if r.entries, err = c.Store.Pools.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
-	}
-	if r.ofDefaultSpace, err = c.listPoolsOfDefaultSpace(ctx); err != nil {
-		return nil, err
 	}
 	restart := func() { r.affinities, r.ranges = nil, nil }
 	err = datastore.Scan(ctx, c.Store.Affinities, datastore.Query{Strict: true}, restart, func(e records.AffinityEntry) {
@@ -197,7 +184,8 @@ func (c Admin) storeAdmission(ctx context.Context, r *admissionState) (wrote, ou
 	refuse, grant := r.planWrites()
 	unrecorded := c.recordBeforeActivation(ctx, r, grant)
 	failed := map[string]bool{}
-	var errs []error
+	errCopies := c.deleteRangeCopies(ctx, r.pools())
+	errs := []error{errCopies}
 	for _, w := range slices.Concat(refuse, grant) {
 		seen := r.entries[w.index]
 		if ctx.Err() != nil {
@@ -206,14 +194,15 @@ func (c Admin) storeAdmission(ctx context.Context, r *admissionState) (wrote, ou
 		if slices.ContainsFunc(w.after, func(name string) bool { return failed[name] }) {
 			continue // errs has the reason already
 		}
+		if errCopies != nil && wouldStrandRangeCopy(seen.Value, w.want) {
+			failed[seen.Key] = true
+			continue
+		}
 		if err := unrecorded[seen.Key]; err != nil {
 			errs = append(errs, fmt.Errorf("IP pool %s is not active until the IP addresses of running pods are recorded in it: %w", seen.Key, err))
 			continue
 		}
-		err := c.storeGuard(ctx, r, seen.Value, w.want)
-		if err == nil {
-			err = c.storeStatus(ctx, seen, w.want)
-		}
+		err := c.storeStatus(ctx, seen, w.want)
 		switch {
 		case err == nil:
 			wrote = true
@@ -244,7 +233,7 @@ func (r *admissionState) planWrites() (refuse, grant []statusWrite) {
 	for i, want := range decided {
 		seen := r.entries[i].Value
 		isWidened := want.Spec.CIDR.Bits() < seen.Spec.CIDR.Bits()
-		if (!want.Status.Allocatable && !isWidened) || !r.needsWrite(seen, want) {
+		if (!want.Status.Allocatable && !isWidened) || !needsWrite(seen, want) {
 			continue
 		}
 		w := statusWrite{index: i, want: want}
@@ -263,7 +252,7 @@ func (r *admissionState) planWrites() (refuse, grant []statusWrite) {
 	}
 	for i, want := range decided {
 		isRival := overlapsGrant[i] && (!want.Status.Allocatable || want.Edit != nil)
-		if !isGranted[i] && want.CheckFeatures() == nil && (isRival || r.needsWrite(r.entries[i].Value, want)) {
+		if !isGranted[i] && want.CheckFeatures() == nil && (isRival || needsWrite(r.entries[i].Value, want)) {
 			refuse = append(refuse, statusWrite{index: i, want: want})
 		}
 	}
@@ -271,10 +260,9 @@ func (r *admissionState) planWrites() (refuse, grant []statusWrite) {
 }
 
 // needsWrite reports whether the store lacks a part of the decision about a pool.
-func (r *admissionState) needsWrite(seen, want pool.Pool) bool {
-	_, isGuardWrong := r.planGuard(seen, want)
+func needsWrite(seen, want pool.Pool) bool {
 	isUnrecorded := want.IsSpecRecorded && !seen.IsSpecRecorded
-	return !seen.HasSameDecision(want) || isUnrecorded || (isGuardWrong && r.errReservations == nil)
+	return !seen.HasSameDecision(want) || isUnrecorded
 }
 
 // storeStatus stores the status of a pool that is still at the revision that was judged. It also succeeds

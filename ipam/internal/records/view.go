@@ -80,9 +80,9 @@ func (v *View) UnassignableIn(p pool.Pool) pool.Unassignable {
 	return u
 }
 
-// IsClosedByGuard reports whether p has the guard of ranges that it lacks.
-func (v *View) IsClosedByGuard(p pool.Pool) bool {
-	return slices.ContainsFunc(v.Reservations, func(r pool.Reservation) bool { return r.IsGuard() && r.AppliesTo(p) })
+// IsClosedByRangeCopy reports whether p has a copy of ranges that it lacks.
+func (v *View) IsClosedByRangeCopy(p pool.Pool) bool {
+	return slices.ContainsFunc(v.Reservations, func(r pool.Reservation) bool { return r.IsRangeCopy() && r.AppliesTo(p) })
 }
 
 // PoolOf returns the pool that a block or an affinity belongs to ([pool.OfBlock]). name is the pool that it

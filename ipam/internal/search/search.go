@@ -135,7 +135,7 @@ func (s *Searcher) selectForSearch(ctx context.Context, w Want) (pool.Selection,
 	if err != nil {
 		return sel, err
 	}
-	if (len(sel.Pools) == 0 && !s.home.View.IsLive) || slices.ContainsFunc(sel.Pools, s.home.View.IsClosedByGuard) {
+	if (len(sel.Pools) == 0 && !s.home.View.IsLive) || slices.ContainsFunc(sel.Pools, s.home.View.IsClosedByRangeCopy) {
 		if err := s.home.RefreshView(ctx); err != nil {
 			return sel, err
 		}

@@ -5,6 +5,7 @@
 package collector
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -48,14 +50,11 @@ func TestAddressSpaces(t *testing.T) {
 		c.awaitConditions(t, name, "Allocatable=True OK", "Exhausted=False AddressesLeft", "Overlapping=False NoOverlap", "OverlapsCluster=False NoOverlap")
 	}
 	c.awaitReserved(t)
-	awaitGuard := func(isWanted bool) {
-		t.Helper()
-		c.await(t, fmt.Sprint("the guard of green exists: ", isWanted), func() bool {
-			_, err := c.store.Store().Reservations.Get(t.Context(), pool.GuardName("green"))
-			return (err == nil) == isWanted
-		}, c.only.Log)
-	}
-	awaitGuard(true)
+	c.apply(t, v1alpha1.KindReservation, pool.RangeCopyName("green"), "reservedCIDRs: [10.1.0.0/29]")
+	c.await(t, "the restored range copy of green is deleted", func() bool {
+		_, err := c.store.Store().Reservations.Get(t.Context(), pool.RangeCopyName("green"))
+		return errors.Is(err, datastore.ErrNotFound)
+	}, c.only.Log)
 
 	live := green.pod(t, "node-a", "live", "green").Addr
 	c.reportAddress(t, "node-a", "live", live)
@@ -72,10 +71,6 @@ func TestAddressSpaces(t *testing.T) {
 	if want := (map[string]string{"blue": "map[]", "green": fmt.Sprintf("map[%v:live]", live), "plain": "map[]"}); !maps.Equal(got, want) {
 		t.Errorf("the pools have %v, want %v", got, want)
 	}
-
-	awaitGuard(false) // Older agents must go on serving the pool of the default space.
-	c.remove(t, v1alpha1.KindPool, "plain")
-	awaitGuard(true)
 
 	c.remove(t, v1alpha1.KindPool, "blue")
 	c.await(t, "the pool and its metrics are gone", func() bool {

@@ -235,7 +235,7 @@ func (c *cluster) awaitReserved(t *testing.T, want ...string) {
 		got = nil
 		for _, r := range all {
 			for _, cidr := range r.Value.CIDRs {
-				if strings.HasPrefix(r.Key, "allod-") && !r.Value.IsGuard() {
+				if strings.HasPrefix(r.Key, "allod-") {
 					got = append(got, cidr.String())
 				}
 			}

@@ -46,11 +46,12 @@ func TestEditRanges(t *testing.T) {
 	start(t, "n1", "late", func(p *corev1.Pod) { p.Annotations = map[string]string{"ipam.allod.io/ipv4pools": `["lan/shop"]`} })
 	o.explain("pod shop/late").ends(0, "range shop of pool lan is full")
 
-	// The reservation for older versions is not the operator's to change.
-	guard := pool.GuardName("lan")
-	o.run("", "show", "reservations").ends(0, guard+" (Allod's own)")
-	o.run("", "delete", "ipreservation/"+guard).ends(1, "it is Allod's own")
-	o.apply(apiserver.Manifest(v1alpha1.KindReservation, guard, "reservedCIDRs: [10.9.0.5]")).ends(1, "it is Allod's own")
+	// A backup can have a range copy, which also covers the address of till.
+	before := o.run("", "show", "pools").ends(0)
+	rangeCopy := pool.RangeCopyName("lan")
+	o.apply(apiserver.Manifest(v1alpha1.KindReservation, rangeCopy, "reservedCIDRs: [10.9.0.0/24]")).ends(0).lacks("warning")
+	o.run("", "show", "reservations").ends(0).lacks(rangeCopy)
+	o.run("", "show", "pools").ends(0, before.out)
 
 	o.apply(poolManifest("lan", "cidr: 10.9.0.0/24, gateway: 10.9.0.1, ranges: ["+unnamed+"]")).ends(0, "has 1 IP in use outside its ranges")
 	o.run("", "check").ends(0, "notice OutsideRanges: address 10.9.0.200", "shop/till")
@@ -59,7 +60,6 @@ func TestEditRanges(t *testing.T) {
 	vanish(t, till)
 	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "ipCooldownSeconds: 0")).ends(0)
 	o.run("", "delete", "ippool/lan").ends(0)
-	o.run("", "show", "reservations").ends(0).lacks(guard)
 }
 
 func TestResize(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -41,12 +40,6 @@ func patchPool(t *testing.T, name, patch string, subresource ...string) error {
 	pools := raw.Resource(v1alpha1.Resource(v1alpha1.KindPool))
 	_, err := pools.Patch(context.WithoutCancel(t.Context()), name, types.MergePatchType, []byte(patch), metav1.PatchOptions{}, subresource...)
 	return err
-}
-
-// activateAsOlderCollector writes the status as a collector does that knows neither ranges nor edits.
-func activateAsOlderCollector(t *testing.T, name string) error {
-	const patch = `{"status":{"conditions":[{"type":"Allocatable","status":"True","reason":"OK","message":"","observedGeneration":%d,"lastTransitionTime":%q}]}}`
-	return patchPool(t, name, fmt.Sprintf(patch, object(t, v1alpha1.KindPool, name).GetGeneration(), epoch.Format(time.RFC3339)), "status")
 }
 
 func (s editedSpace) createPool(name, spec string) {
@@ -161,64 +154,25 @@ func TestRefusedEditIsTakenBack(t *testing.T) {
 func TestRangesAreEdited(t *testing.T) {
 	store, _ := open(t)
 	s := newEditedSpace(t, store.Store())
-	expectGuard := func(want string) {
-		t.Helper()
-		e, err := s.tables.Reservations.Get(t.Context(), pool.GuardName("lan"))
-		if got := fmt.Sprint(e.Value.CIDRs); got != want || (err != nil && !errors.Is(err, datastore.ErrNotFound)) {
-			t.Fatalf("the reservation for older agents has %s, error %v; want %s", got, err, want)
-		}
-	}
 	s.createPool("lan", `"cidr":"10.0.0.0/28","ranges":[{"addresses":["10.0.0.4-10.0.0.7"]}]`)
 	s.reconcile("lan", "10.0.0.0/28", "")
-	expectGuard("[10.0.0.0/30 10.0.0.8/29]")
 	s.startPod("first", "lan", "10.0.0.4/30")
 
 	s.editPool("lan", `"ranges":[{"addresses":["10.0.0.8/30"]},{"name":"shop","addresses":["10.0.0.13"]}]`)
 	s.startPod("before-admission", "lan", "10.0.0.4/30")
 	s.reconcile("lan", "10.0.0.0/28", "")
-	expectGuard("[10.0.0.0/29 10.0.0.12/30]")
 	s.startPod("second", "lan", "10.0.0.8/30")
 	s.startPod("shop", "lan/shop", "10.0.0.13")
 	s.stopPod("first") // It has kept its address outside the ranges.
 
+	rangeCopy := pool.Reservation{Name: pool.RangeCopyName("lan"), CIDRs: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/28")}}
+	if _, err := s.tables.Reservations.Create(t.Context(), rangeCopy.Name, rangeCopy); err != nil {
+		t.Fatal(err)
+	}
+	s.startPod("beside-the-copy", "lan", "10.0.0.8/30")
 	s.editPool("lan", `"ranges":null`)
 	s.reconcile("lan", "10.0.0.0/28", "")
-	expectGuard("[]")
-}
-
-// The API server keeps an older collector from activating a spec that it would misread.
-func TestOlderCollectorCannotActivate(t *testing.T) {
-	const plain, ranges = `"cidr":"10.0.0.0/24"`, `"ranges":[{"addresses":["10.0.0.7"]}]`
-	for name, tt := range map[string]struct {
-		space, spec string
-		edit        string // of the active pool; "" for a new pool
-		isRefused   bool
-	}{
-		"a plain pool":     {spec: plain},
-		"a plain edit":     {spec: plain, edit: `"natOutgoing":true`},
-		"ranges":           {spec: plain + "," + ranges, isRefused: true},
-		"an address space": {space: "blue", spec: plain + `,"addressSpace":"blue","assignmentMode":"Manual"`, isRefused: true},
-		"new ranges":       {spec: plain, edit: ranges, isRefused: true},
-		"NAT with ranges":  {spec: plain + "," + ranges, edit: `"natOutgoing":true`, isRefused: true},
-		"a wider CIDR":     {spec: plain, edit: `"cidr":"10.0.0.0/23"`, isRefused: true},
-		"a narrower CIDR":  {spec: plain, edit: `"cidr":"10.0.0.0/25"`, isRefused: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			store, _ := open(t)
-			s := newEditedSpace(t, store.Store().Spaces.Open(tt.space))
-			s.createPool("lan", tt.spec)
-			if tt.edit != "" {
-				s.reconcile("lan", "10.0.0.0/24", "")
-				s.editPool("lan", tt.edit)
-			}
-			err := activateAsOlderCollector(t, "lan")
-			if (err != nil) != tt.isRefused || (err != nil && !strings.Contains(err.Error(), "upgrade the collector")) {
-				t.Errorf("the older collector gets the error %v; want a refusal: %t", err, tt.isRefused)
-			}
-			written, _, _ := unstructured.NestedString(object(t, v1alpha1.KindPool, "lan").Object, "spec", "cidr")
-			s.reconcile("lan", written, "")
-		})
-	}
+	s.startPod("without-ranges", "lan", "10.0.0.0/28")
 }
 
 // Without a recorded spec, a pool could not go on serving while its edit waits.
@@ -227,14 +181,12 @@ func TestEditWaitsForTheUpgradedCollector(t *testing.T) {
 	s := newEditedSpace(t, store.Store())
 	s.createPool("lan", `"cidr":"10.0.0.0/24"`)
 	admit(t, store, "lan")
-	edits := []string{`"cidr":"10.0.0.0/23"`, `"ranges":[{"addresses":["10.0.0.7"]}]`}
-	for _, edit := range edits {
-		if err := patchPool(t, "lan", `{"spec":{`+edit+`}}`); err == nil || !strings.Contains(err.Error(), "upgrade the collector") {
-			t.Errorf("%s gives %v; want the advice to upgrade the collector", edit, err)
-		}
+	const edit = `"cidr":"10.0.0.0/23"`
+	if err := patchPool(t, "lan", `{"spec":{`+edit+`}}`); err == nil || !strings.Contains(err.Error(), "upgrade the collector") {
+		t.Errorf("got %v; want the advice to upgrade the collector", err)
 	}
 	s.reconcile("lan", "10.0.0.0/24", "")
-	s.editPool("lan", strings.Join(edits, ","))
+	s.editPool("lan", edit)
 	s.reconcile("lan", "10.0.0.0/23", "")
 }
 
