@@ -7,6 +7,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -14,17 +15,17 @@ import (
 
 // requiredAccess returns the permissions that the collector needs. manifests/rbac/collector.yaml grants the
 // same ones. Tests compare this list, the manifest and the calls that the collector makes.
-func requiredAccess(o config.GC) []kube.Access {
-	required := func(kind, subresource string, verbs ...string) kube.Access {
-		return kube.Access{Group: v1alpha1.Group, Resource: v1alpha1.Resource(kind).Resource + subresource, Verbs: verbs}
+func requiredAccess(o config.GC) []auth.Access {
+	required := func(kind, subresource string, verbs ...string) auth.Access {
+		return auth.Access{Group: v1alpha1.Group, Resource: v1alpha1.Resource(kind).Resource + subresource, Verbs: verbs}
 	}
 	// The collector becomes ready without the optional permissions, such as those for VMs, StatefulSets
 	// and Services, and still releases the leaked addresses of pods.
-	optional := func(r schema.GroupVersionResource, verbs ...string) kube.Access {
-		return kube.Access{Group: r.Group, Resource: r.Resource, Verbs: verbs, Optional: true}
+	optional := func(r schema.GroupVersionResource, verbs ...string) auth.Access {
+		return auth.Access{Group: r.Group, Resource: r.Resource, Verbs: verbs, Optional: true}
 	}
 	const leases = "coordination.k8s.io"
-	return []kube.Access{
+	return []auth.Access{
 		required(v1alpha1.KindPool, "", "get", "list", "watch", "patch"),
 		required(v1alpha1.KindPool, "/status", "patch"),
 		required(v1alpha1.KindReservation, "", "list", "watch"),
@@ -54,7 +55,7 @@ func requiredAccess(o config.GC) []kube.Access {
 		optional(schema.GroupVersionResource{Resource: "namespaces"}, "get", "list", "watch"),
 		optional(v1alpha1.Resource(v1alpha1.KindReservation), "create", "update", "delete"),
 		optional(v1alpha1.Resource(v1alpha1.KindTunnelEndpoint), "get", "list", "watch", "patch", "delete").ForPodNetwork(),
-		optional(schema.GroupVersionResource{Group: kube.ServicesAccess.Group, Resource: kube.ServicesAccess.Resource}, "list", "watch"),
+		optional(kube.ServiceCIDRs, "list", "watch"),
 		{Group: leases, Resource: "leases", Verbs: []string{"create"}, Namespace: o.LeaseNamespace},
 		{Group: leases, Resource: "leases", Verbs: []string{"get", "update"}, Namespace: o.LeaseNamespace, Name: o.LeaseName},
 		{Resource: "events", Verbs: []string{"create", "patch"}, Namespace: defaultEventNamespace},

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/auth"
 )
 
 // The manifest grants the rights that the collector checks at its start. A test of
@@ -25,7 +25,7 @@ func TestAccessIsTheManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	var granted, listed []string
-	add := func(to *[]string, a kube.Access) {
+	add := func(to *[]string, a auth.Access) {
 		for _, verb := range a.Verbs {
 			a.Verbs = []string{verb}
 			*to = append(*to, a.String())
@@ -47,7 +47,7 @@ func TestAccessIsTheManifest(t *testing.T) {
 	for _, role := range roles {
 		for _, rule := range role.Rules {
 			for _, resource := range rule.Resources {
-				a := kube.Access{Group: rule.APIGroups[0], Resource: resource, Verbs: rule.Verbs, Namespace: in[role.Name]}
+				a := auth.Access{Group: rule.APIGroups[0], Resource: resource, Verbs: rule.Verbs, Namespace: in[role.Name]}
 				if len(rule.ResourceNames) > 0 {
 					a.Name = rule.ResourceNames[0]
 				}

@@ -29,6 +29,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/monitoring"
@@ -47,7 +48,7 @@ type Collector struct {
 	registry *prometheus.Registry
 	metrics  *gc.Metrics
 	process  *monitoring.Process
-	rights   *kube.Rights
+	rights   *auth.Rights
 	election *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
@@ -73,20 +74,20 @@ func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, er
 	c.registry.MustRegister(c.metrics)
 
 	agent := "allod-agent/" + version + " (gc)"
-	cfg, err := kube.InCluster(agent) // a kubeconfig replaces both results
+	cfg, err := auth.InCluster(agent) // a kubeconfig replaces both results
 	if o.Kubeconfig != "" {
-		cfg, err = kube.Config(o.Kubeconfig, agent)
+		cfg, err = auth.Config(o.Kubeconfig, agent)
 	}
 	if err != nil {
 		return nil, err
 	}
 	cfg.Wrap(c.process.CountCalls)
 	if callLog != "" {
-		if err := kube.LogCalls(cfg, callLog); err != nil {
+		if err := apiclient.LogCalls(cfg, callLog); err != nil {
 			return nil, err
 		}
 	}
-	c.rights = kube.NewRights(cfg, kube.SelectAccess(requiredAccess(o), o.WithoutPodNetwork), log)
+	c.rights = auth.NewRights(cfg, auth.SelectAccess(requiredAccess(o), o.WithoutPodNetwork), log)
 	cfg.Wrap(c.rights.Watch)
 	if c.election, err = newElection(cfg, o, log); err != nil {
 		return nil, err
@@ -96,7 +97,7 @@ func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, er
 	cfg = rest.CopyConfig(cfg)
 	cfg.RateLimiter = flowcontrol.NewTokenBucketRateLimiter(float32(o.APIRate), o.APIBurst)
 	cfg.Wrap(c.election.lease.guardWrites)
-	cfg.Wrap(kube.WithTimeouts)
+	cfg.Wrap(apiclient.WithTimeouts)
 	return c, c.buildLeaderParts(cfg)
 }
 

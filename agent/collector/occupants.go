@@ -96,7 +96,7 @@ func (o *occupants) serviceRanges(ctx context.Context) ([]pool.Occupied, error) 
 		return o.ranges, nil
 	}
 	ranges, err := o.services(ctx)
-	if err != nil && !apierrors.IsForbidden(err) { // kube.Rights reports a missing permission.
+	if err != nil && !apierrors.IsForbidden(err) { // auth.Rights reports a missing permission.
 		return nil, err
 	}
 	o.ranges, o.rangesReadAt = ranges, time.Now()
@@ -112,7 +112,7 @@ func (o *occupants) forgetServices() {
 }
 
 // awaitMachines waits until nodes and endpoints have been listed. It does not wait for endpoints that the
-// collector cannot read, because pools must still become active. kube.Rights reports a missing permission.
+// collector cannot read, because pools must still become active. auth.Rights reports a missing permission.
 func (c *Collector) awaitMachines(ctx context.Context) error {
 	if err := c.facts.WaitNodes(ctx); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/internal/text/input"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // Flag and environment variable for the file of settings.
@@ -147,7 +147,7 @@ func parseFile(path string, raw []byte, all []setting) (map[string]fileSetting, 
 	if err := d.Decode(&next); !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%s: the file has more than one YAML document; keep only one", path)
 	}
-	if err := v1alpha1.CheckYAML(raw, textSettings(all)...); err != nil {
+	if err := manifest.CheckYAML(raw, textSettings(all)...); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	top := doc.Content[0]

@@ -13,7 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/host/hostpaths"
 )
@@ -21,7 +21,7 @@ import (
 // addCredential adds to sources the token and the kubeconfig with which the plugin reaches the API server in
 // direct mode.
 func (r *run) addCredential(sources map[string]install.Source, cfg *rest.Config) error {
-	t, err := kube.NewNodeToken(cfg, kube.Credential{
+	t, err := auth.NewNodeToken(cfg, auth.Credential{
 		Node: r.settings.Node, Account: r.settings.DirectAccount, Kubeconfig: r.options.Path(install.Kubeconfig),
 	}, nil)
 	if err != nil {
@@ -46,16 +46,16 @@ func (r *run) addCredential(sources map[string]install.Source, cfg *rest.Config)
 
 func (r *run) loadRESTConfig(userAgent string) (*rest.Config, error) {
 	if path := r.settings.Kubeconfig; path != "" {
-		return kube.Config(path, userAgent)
+		return auth.Config(path, userAgent)
 	}
-	return kube.InCluster(userAgent)
+	return auth.InCluster(userAgent)
 }
 
 // tokenSource is the install.Source of the node's token. If a token exists already, a failed renewal
 // is only a warning, because the agent must start even while the API server is unreachable. The agent
 // then tries the renewal again.
 type tokenSource struct {
-	*kube.NodeToken
+	*auth.NodeToken
 	inPod bool // this process uses the API server's Service address
 	warn  func(format string, args ...any)
 }

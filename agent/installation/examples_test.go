@@ -11,6 +11,7 @@ import (
 
 	"github.com/containernetworking/cni/libcni"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -43,7 +44,7 @@ func TestDocumentedExamples(t *testing.T) {
 			for object := range strings.SplitSeq(code, "\n---\n") {
 				if kind == "yaml" && strings.Contains(object, "apiVersion: "+v1alpha1.Group+"/") {
 					manifests++
-					if _, _, err := v1alpha1.ReadManifest(strings.NewReader(object), nil); err != nil {
+					if _, _, err := manifest.ReadManifest(strings.NewReader(object), nil); err != nil {
 						t.Errorf("%s: %v:\n%s", page, err, object)
 					}
 				}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -35,7 +36,7 @@ func (r reader) follow(code string) error {
 		if !strings.Contains(object, "\nkind: IPPool\n") || !strings.Contains(object, v1alpha1.Group) {
 			continue
 		}
-		objects, _, err := v1alpha1.ReadManifest(strings.NewReader(object), nil)
+		objects, _, err := manifest.ReadManifest(strings.NewReader(object), nil)
 		if err != nil {
 			return err
 		}

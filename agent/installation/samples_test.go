@@ -12,6 +12,7 @@ import (
 
 	"github.com/containernetworking/cni/libcni"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -26,7 +27,7 @@ func poolsOf(t *testing.T, path string) map[string]pool.Pool {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	objects, _, err := v1alpha1.ReadManifest(f, nil)
+	objects, _, err := manifest.ReadManifest(f, nil)
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}

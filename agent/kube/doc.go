@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kube connects the modes of the agent to the API server. It reads kubeconfigs, keeps the
-// credential of direct mode, checks what an account may do, and reads pods, namespaces and nodes:
-// one by one (Reader) or from watches (Facts). It makes no decision about addresses.
+// Package kube reads pods, namespaces, nodes, VMs and Services from the API server: one by one ([Reader]) or from
+// watches ([Facts]). It also writes TunnelEndpoints. It makes no decision about addresses.
 package kube

@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects/selection"
 )
@@ -92,7 +93,7 @@ func TestLogCalls(t *testing.T) {
 		return http.StatusNotFound, status(http.StatusNotFound, metav1.StatusReasonNotFound)
 	})
 	path := filepath.Join(t.TempDir(), "calls")
-	if err := LogCalls(cfg, path); err != nil {
+	if err := apiclient.LogCalls(cfg, path); err != nil {
 		t.Fatal(err)
 	}
 	r, err := NewReader(cfg)
@@ -113,7 +114,7 @@ func TestLogCalls(t *testing.T) {
 	if err := os.Symlink(path, link); err != nil {
 		t.Fatal(err)
 	}
-	if err := LogCalls(cfg, link); err == nil {
+	if err := apiclient.LogCalls(cfg, link); err == nil {
 		t.Error("a link was followed")
 	}
 }
@@ -183,7 +184,7 @@ func TestRefusedReadIsNoEmptyAnswer(t *testing.T) {
 	_, _, errs["ReadGuest"] = r.ReadGuest(t.Context(), "shop", "db")
 	_, errs["ListLaunchers"] = r.ListLaunchers(t.Context(), "shop", "i1")
 	_, errs["ExternalIPs"] = (&ExternalIPs{API: r.cfg}).Find(t.Context(), netip.Addr{})
-	errs["CheckHealth"] = CheckHealth(r.cfg)(t.Context())
+	errs["CheckHealth"] = apiclient.CheckHealth(r.cfg)(t.Context())
 	for name, err := range errs {
 		if !apierrors.IsForbidden(err) {
 			t.Errorf("%s: %v", name, err)

@@ -13,6 +13,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube/apiclient"
@@ -25,8 +26,8 @@ type Services struct {
 	server string // URL of the API server; in a pod its host is usually the address of a Service
 }
 
-// ServicesAccess is the right that Services needs.
-var ServicesAccess = Access{Group: "networking.k8s.io", Resource: "servicecidrs", Verbs: []string{"list"}, Optional: true}
+// ServiceCIDRs is the resource that Services lists. Its version depends on the cluster.
+var ServiceCIDRs = schema.GroupVersionResource{Group: "networking.k8s.io", Resource: "servicecidrs"}
 
 // NewServices makes no call.
 func NewServices(cfg *rest.Config) (*Services, error) {
@@ -73,7 +74,7 @@ func (s *Services) Watch(ctx context.Context, changed func()) (err error) {
 var serviceCIDRVersions = []string{"v1", "v1beta1"}
 
 func (s *Services) newRequest(version string) *rest.Request {
-	return s.client.Get().AbsPath("/apis", ServicesAccess.Group, version, ServicesAccess.Resource)
+	return s.client.Get().AbsPath("/apis", ServiceCIDRs.Group, version, ServiceCIDRs.Resource)
 }
 
 // serverAddress returns the API server's address. It is invalid if the URL has a host name.

@@ -6,6 +6,7 @@ package node
 
 import (
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -14,7 +15,7 @@ import (
 
 // agentAccess has the rights that the node agent needs. manifests/rbac/agent.yaml grants the same
 // rights. A test compares this list, the manifest and the calls made.
-var agentAccess = []kube.Access{
+var agentAccess = []auth.Access{
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindPool).Resource, Verbs: []string{"get", "list", "watch"}},
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindReservation).Resource, Verbs: []string{"list", "watch"}},
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindConfiguration).Resource, Verbs: []string{"list", "watch"}},
@@ -45,5 +46,5 @@ var agentAccess = []kube.Access{
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindNodeReport).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only the network between nodes needs the rest.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindTunnelEndpoint).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true, IsForPodNetwork: true},
-	kube.ServicesAccess.ForPodNetwork(),
+	auth.Access{Group: kube.ServiceCIDRs.Group, Resource: kube.ServiceCIDRs.Resource, Verbs: []string{"list"}, Optional: true}.ForPodNetwork(),
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// timeLimiter is context.WithTimeout, or kube.Pace.WithTimeout.
+// timeLimiter is context.WithTimeout, or apiclient.Pace.WithTimeout.
 type timeLimiter = func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 
 // adder serves the ADDs of one address space, in the agent and in direct mode.

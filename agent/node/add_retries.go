@@ -9,7 +9,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/text/refusal"
@@ -44,7 +44,7 @@ type addState struct {
 // prepareRetry looks for a cause of err that can be removed, removes it, and reports whether there was one.
 func (a *adder) prepareRetry(ctx context.Context, state *addState, err error) bool {
 	defer func() { state.refusal = nil }()
-	if ctx.Err() != nil || kube.IsOutage(err) {
+	if ctx.Err() != nil || apiclient.IsOutage(err) {
 		return false
 	}
 	return a.dropEndedHolders(ctx, state) ||

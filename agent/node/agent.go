@@ -21,6 +21,8 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/dranet"
@@ -65,8 +67,8 @@ type Agent struct {
 	registry     *prometheus.Registry
 	metrics      *monitoring.Metrics
 	cfg          *rest.Config
-	pace         *kube.Pace
-	connections  *kube.Connections
+	pace         *apiclient.Pace
+	connections  *apiclient.Connections
 	acquisitions unfinishedAcquisitions
 	hostAddrs    linkaddr.Host
 	machine      machine
@@ -81,8 +83,8 @@ type Agent struct {
 	network *network.Network
 	monitor *vms.Monitor
 	sweeper *sweep.Sweeper // nil: no runtime is asked
-	rights  *kube.Rights
-	token   *kube.NodeToken // nil: the agent does not renew direct mode's token
+	rights  *auth.Rights
+	token   *auth.NodeToken // nil: the agent does not renew direct mode's token
 
 	reporter *report.Reporter
 	prober   *probe.Prober
@@ -94,7 +96,7 @@ type Agent struct {
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
-	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: kube.NewPace(), connections: kube.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
+	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: apiclient.NewPace(), connections: apiclient.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
 	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), wake.New()
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
@@ -138,8 +140,8 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	}
 	defaultSpace.awaitNetwork = a.network.Await
 	if o.DirectKubeconfig != "" {
-		credential := kube.Credential{Node: o.Name, Account: o.DirectAccount, Kubeconfig: o.DirectKubeconfig}
-		if a.token, err = kube.NewNodeToken(a.cfg, credential, log); err != nil {
+		credential := auth.Credential{Node: o.Name, Account: o.DirectAccount, Kubeconfig: o.DirectKubeconfig}
+		if a.token, err = auth.NewNodeToken(a.cfg, credential, log); err != nil {
 			return nil, err
 		}
 		a.metrics.WatchToken(a.token.Expires)
@@ -168,7 +170,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	o := a.settings
 	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
-	a.queue.Refusal = kube.Refusal
+	a.queue.Refusal = apiclient.Refusal
 	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
 		return rebuilt.Holds(h.Slot, block.Attachment(key))
 	})
@@ -184,7 +186,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 		a.devices = &deviceBackend{
 			backend: a.backend, facts: a.cluster, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, a.log),
 		}
-		a.devices.queue.Refusal = kube.Refusal
+		a.devices.queue.Refusal = apiclient.Refusal
 		a.devices.queue.Holds = a.newHoldsFunc(isKeyOfAddress)
 	}
 	a.buildSweeper(runtimes)
@@ -240,9 +242,9 @@ func (a *Agent) listQueues() []*delqueue.Queue {
 func (a *Agent) configureClient(version, callLog string) (err error) {
 	userAgent := "allod-agent/" + version + " (node)"
 	if a.settings.Kubeconfig != "" {
-		a.cfg, err = kube.Config(a.settings.Kubeconfig, userAgent)
+		a.cfg, err = auth.Config(a.settings.Kubeconfig, userAgent)
 	} else {
-		a.cfg, err = kube.InCluster(userAgent)
+		a.cfg, err = auth.InCluster(userAgent)
 	}
 	if err != nil {
 		return err
@@ -250,15 +252,15 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 	a.cfg.Wrap(a.connections.Watch)
 	a.cfg.Wrap(a.metrics.CountCalls)
 	a.cfg.Wrap(a.pace.Watch)
-	a.pace.CheckHealth = kube.CheckHealth(a.cfg)
+	a.pace.CheckHealth = apiclient.CheckHealth(a.cfg)
 	if callLog != "" {
-		if err := kube.LogCalls(a.cfg, callLog); err != nil {
+		if err := apiclient.LogCalls(a.cfg, callLog); err != nil {
 			return err
 		}
 	}
-	a.rights = kube.NewRights(a.cfg, kube.SelectAccess(agentAccess, a.settings.Network.WithoutPodNetwork), a.log)
+	a.rights = auth.NewRights(a.cfg, auth.SelectAccess(agentAccess, a.settings.Network.WithoutPodNetwork), a.log)
 	a.cfg.Wrap(a.rights.Watch)
-	boundNode, err := kube.BoundNode(a.cfg)
+	boundNode, err := auth.BoundNode(a.cfg)
 	if err != nil {
 		return err
 	}
@@ -431,7 +433,7 @@ func (a *Agent) newHTTPServer() monitoring.Server {
 }
 
 // reachAPIServer makes one call to the API server.
-func (a *Agent) reachAPIServer(ctx context.Context) error { return kube.Reach(ctx, a.cfg) }
+func (a *Agent) reachAPIServer(ctx context.Context) error { return auth.Reach(ctx, a.cfg) }
 
 func (a *Agent) readNodeUID(ctx context.Context) (string, error) {
 	node, err := a.cluster.Node(ctx, a.settings.Name)

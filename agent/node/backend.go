@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
@@ -29,7 +29,7 @@ import (
 
 // Limits of a request, counted from its turn. If the store does not answer, an ADD fails within ten
 // seconds, including the release of its addresses, and a DEL is queued. While the store answers slowly,
-// kube.Pace extends the limits.
+// apiclient.Pace extends the limits.
 const (
 	addTimeout     = 6 * time.Second
 	cleanupTimeout = 2 * time.Second
@@ -193,7 +193,7 @@ func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addSta
 // attachment's turn and the host lock, and no DEL of the attachment is queued.
 func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
 	wantsOtherAddress := len(r.Probe.NewStrangers()) > 0
-	if s.cachedAddresses == nil || wantsOtherAddress || !kube.IsOutage(addErr) || s.recovery.Ready.IsShut() {
+	if s.cachedAddresses == nil || wantsOtherAddress || !apiclient.IsOutage(addErr) || s.recovery.Ready.IsShut() {
 		return agentapi.AddReply{}, addErr
 	}
 	reply := s.cachedAddresses(ctx, r)

@@ -17,7 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
@@ -371,7 +371,7 @@ func TestSilentStore(t *testing.T) {
 		s, mem, _ := service(t)
 		store, faults := mem.Client("agent")
 		s.IPAM, s.Timeout = ipam.New(store, ipam.Options{CleanupTimeout: cleanupTimeout}), addTimeout
-		s.WithTimeout = kube.NewPace().WithTimeout
+		s.WithTimeout = apiclient.NewPace().WithTimeout
 		b := newBackend(s, t.TempDir(), func() {})
 		for silentFrom := range 8 { // number of calls that are answered
 			one := attachment(fmt.Sprint(silentFrom))

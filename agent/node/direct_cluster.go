@@ -18,6 +18,8 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
@@ -38,19 +40,19 @@ import (
 
 // newClusterBackend returns a Backend that uses the API server of the configured kubeconfig.
 func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *delqueue.Queue, log *slog.Logger) (agentapi.Backend, error) {
-	cfg, err := kube.Config(c.Datastore.Kubeconfig, "allod-agent/"+m.Version+" (direct)")
+	cfg, err := auth.Config(c.Datastore.Kubeconfig, "allod-agent/"+m.Version+" (direct)")
 	if err != nil {
 		return nil, kubeconfigError(err)
 	}
-	pace := kube.NewPace()
+	pace := apiclient.NewPace()
 	cfg.Wrap(pace.Watch)
-	pace.CheckHealth = kube.CheckHealth(cfg)
+	pace.CheckHealth = apiclient.CheckHealth(cfg)
 	if m.CallLog != "" {
-		if err := kube.LogCalls(cfg, m.CallLog); err != nil {
+		if err := apiclient.LogCalls(cfg, m.CallLog); err != nil {
 			log.Warn("calls are not logged", "err", err) // the request is served without the log
 		}
 	}
-	bound, err := kube.BoundNode(cfg)
+	bound, err := auth.BoundNode(cfg)
 	if err != nil {
 		return nil, kubeconfigError(err)
 	}
@@ -69,7 +71,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	}
 	stateDir := cmp.Or(c.StateDir, hostpaths.DefaultStateDir)
 	dels := queue(name)
-	dels.Refusal = kube.Refusal
+	dels.Refusal = apiclient.Refusal
 	b := directNode{
 		name: name, stateDir: stateDir, space: c.AddressSpace, netns: c.Netns,
 		store: store.Store().Spaces, clock: store, facts: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
@@ -77,7 +79,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 		permits: newPodCIDRCheck(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
 	}.newBackend(direct.HostLock{Path: c.LockFile}, dels)
-	b.Lacks = func(ctx context.Context) error { return errors.Join(kube.CheckCredential(ctx, cfg), dels.Writable()) }
+	b.Lacks = func(ctx context.Context) error { return errors.Join(auth.CheckCredential(ctx, cfg), dels.Writable()) }
 	if errName != nil {
 		// The node's name is not known, so the DEL searches the blocks of every node for the
 		// attachment.
@@ -237,7 +239,7 @@ func listUnrecorded(interfaces []containers.Interface, holdings []ipam.Holding) 
 // the installation may write the file soon.
 func kubeconfigError(err error) error {
 	details := ""
-	if errors.Is(err, kube.ErrNoKubeconfig) {
+	if errors.Is(err, auth.ErrNoKubeconfig) {
 		details = "the installation writes it; or set ipam.datastore.kubeconfig, or datastore type \"bolt\""
 	}
 	return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: err.Error(), Details: details}

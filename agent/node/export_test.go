@@ -18,7 +18,8 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
@@ -84,8 +85,8 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 	cfg := &rest.Config{Host: "http://api.invalid", Transport: noTransport{}}
 	a := &Agent{
 		settings: config.Node{Name: n.Name, PodUID: "agent", StateDir: n.Dir, LockFile: n.lockFile(), ConfDir: filepath.Join(n.Dir, "net.d")},
-		log:      n.Log, cfg: cfg, rights: kube.NewRights(cfg, agentAccess, n.Log), metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"),
-		pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
+		log:      n.Log, cfg: cfg, rights: auth.NewRights(cfg, agentAccess, n.Log), metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"),
+		pace: apiclient.NewPace(), acquisitions: newUnfinishedAcquisitions(),
 		cluster: cluster{nodeFacts: n.Facts, live: n.Live, claims: n.Claims, clock: n.Clock}, machine: n.describeMachine(),
 	}
 	a.buildAllocator(n.Store, n.Runtimes)

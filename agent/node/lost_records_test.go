@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/podattach"
@@ -156,7 +157,7 @@ type lossyHost struct {
 }
 
 func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Node {
-	h := lossyHost{recoveryHost{&Agent{backend: b, pace: kube.NewPace()}}, n}
+	h := lossyHost{recoveryHost{&Agent{backend: b, pace: apiclient.NewPace()}}, n}
 	return recovery.New(recovery.Agent{
 		Node: "node-a", Store: store.Spaces, Host: h, Cluster: h, Requests: h, Spaces: b.spaces, Sources: h,
 		Ledger: b.ledger, Networks: &inuse.Networks{ReadPodNetwork: func() podnetwork.Network { return podnetwork.Network{} }},

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/direct/delqueue"
@@ -27,7 +27,7 @@ type cachingAgent struct {
 	mem    *memstore.Store
 	memory *warm.Store
 	faults *memstore.Faults
-	pace   *kube.Pace
+	pace   *apiclient.Pace
 }
 
 // startCachingAgent starts an agent on a store with a pool of each family, in blocks of four addresses.
@@ -39,7 +39,7 @@ func startCachingAgent(t *testing.T) cachingAgent {
 		t.Fatal(err)
 	}
 	store, faults := mem.Client("agent")
-	a := cachingAgent{mem: mem, memory: warm.New(store, s.Node.Name, warm.Options{}), faults: faults, pace: kube.NewPace()}
+	a := cachingAgent{mem: mem, memory: warm.New(store, s.Node.Name, warm.Options{}), faults: faults, pace: apiclient.NewPace()}
 	claims := newUnfinishedAcquisitions()
 	s.IPAM = ipam.New(a.memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: a.memory.Known, Continue: claims.add}})
 	s.Timeout, s.WithTimeout = addTimeout, a.pace.WithTimeout

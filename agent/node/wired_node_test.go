@@ -33,6 +33,8 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/network"
@@ -198,8 +200,8 @@ func (n *wiredNode) start() {
 	registry := prometheus.NewRegistry()
 	a := &Agent{
 		settings: config.Node{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
-		registry: registry, metrics: monitoring.NewMetrics(registry, "test"), pace: kube.NewPace(), acquisitions: newUnfinishedAcquisitions(),
-		rights: kube.NewRights(cfg, agentAccess, log), machine: n.describeMachine(),
+		registry: registry, metrics: monitoring.NewMetrics(registry, "test"), pace: apiclient.NewPace(), acquisitions: newUnfinishedAcquisitions(),
+		rights: auth.NewRights(cfg, agentAccess, log), machine: n.describeMachine(),
 	}
 	a.settings.StateDir, a.settings.LockFile, a.settings.DRANETSocket = n.dir, lock.Path, "unused"
 	var errs [2]error

@@ -62,7 +62,8 @@ var layers = []layer{
 	{pkg: "ipam/datastore", own: []string{"ipam/block", "ipam/pool"}},
 	{pkg: "internal/watch/watchmap", own: []string{"ipam/datastore"}},
 	{pkg: "ipam/datastore/internal/record", own: append([]string{"internal/rules/admission", "internal/text/macaddr", "ipam/internal/labels"}, domain...)},
-	{pkg: "ipam/datastore/v1alpha1", own: append([]string{"internal/rules/macreserved", "internal/text/input", "internal/text/macaddr", "ipam/datastore/internal/record", "ipam/internal/labels"}, domain...), libs: []string{"go.yaml.in/yaml/v3", "go4.org/netipx", "golang.org/x/text/...", "k8s.io/apimachinery/...", "sigs.k8s.io/json", "sigs.k8s.io/yaml"}},
+	{pkg: "ipam/datastore/v1alpha1", own: append([]string{"internal/rules/macreserved", "internal/text/macaddr", "ipam/datastore/internal/record", "ipam/internal/labels"}, domain...), libs: []string{"k8s.io/apimachinery/..."}},
+	{pkg: "internal/manifest", own: []string{"internal/text/input", "ipam/datastore/v1alpha1", "ipam/pool"}, libs: []string{"go.yaml.in/yaml/v3", "golang.org/x/text/...", "k8s.io/apimachinery/...", "sigs.k8s.io/json", "sigs.k8s.io/yaml"}},
 	{pkg: "ipam/datastore/codec", own: append([]string{"ipam/datastore/internal/record", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/..."}},
 	{pkg: "ipam/datastore/kv", own: append([]string{"internal/rules/admission", "ipam/datastore/internal/record"}, domain...), libs: []string{"k8s.io/utils/clock"}},
 	{pkg: "ipam/datastore/kubestore", own: append([]string{"internal/watch/relist", "ipam/datastore/codec", "ipam/datastore/v1alpha1"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/clock"}},
@@ -114,7 +115,7 @@ var layers = []layer{
 	{pkg: "install", own: []string{"internal/host/hostpaths", "internal/text/input", "internal/host/tmpfs"}, libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/collector/loadbalancer/plan", own: append([]string{"agent/health/advice", "agent/kube/annotation", "internal/rules/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
 	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct/...", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
-	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube"}, libs: anyLib}, // they test that package
+	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube/..."}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/store", own: []string{"test/...", "agent/kube", "ipam/...", "tunnel"}, libs: anyLib},
 	{pkg: "test/kube/kubelet", own: []string{"test/...", "ipam/...", "agent/node/sweep"}, libs: anyLib},

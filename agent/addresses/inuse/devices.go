@@ -18,7 +18,7 @@ import (
 )
 
 // This file is the source for the addresses that pods have on DRANET's devices. Only their ResourceClaims report them.
-// An installation that lacks the permission has none; kube.Rights reports that.
+// An installation that lacks the permission has none; auth.Rights reports that.
 
 // claimsAtOnce limits the pods whose claims are read at the same time.
 const claimsAtOnce = 8

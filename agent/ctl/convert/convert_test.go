@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -21,9 +22,9 @@ func cilium(version, name, spec string) string {
 }
 
 // convertText returns a line for each range that the manifest becomes, and the warnings.
-func convertText(manifest string) (ranges, warnings []string, err error) {
+func convertText(text string) (ranges, warnings []string, err error) {
 	var c Converter
-	if _, _, err := v1alpha1.ReadManifest(strings.NewReader(manifest), c.Read); err != nil {
+	if _, _, err := manifest.ReadManifest(strings.NewReader(text), c.Read); err != nil {
 		return nil, nil, err
 	}
 	objects, err := c.Pools()

@@ -54,7 +54,7 @@ var readers = map[metav1.TypeMeta]func(s *source, object []byte) error{
 	{APIVersion: ciliumAlphaVersion, Kind: ciliumKind}:        (*source).readCilium,
 }
 
-// Refuse is the v1alpha1.ForeignReader of apply without --convert.
+// Refuse is the manifest.ForeignReader of apply without --convert.
 func Refuse(t metav1.TypeMeta, _ []byte) (isKnown bool, err error) {
 	if readers[t] == nil {
 		return false, nil
@@ -62,7 +62,7 @@ func Refuse(t metav1.TypeMeta, _ []byte) (isKnown bool, err error) {
 	return true, fmt.Errorf("kind: %s is not a kind of Allod; add --convert to make an IPPool of it", t.Kind)
 }
 
-// Read is a v1alpha1.ForeignReader. It skips the other kinds that are not Allod's with a warning, because
+// Read is a manifest.ForeignReader. It skips the other kinds that are not Allod's with a warning, because
 // a pool is usually in one file with its advertisement or its namespace.
 func (c *Converter) Read(t metav1.TypeMeta, object []byte) (isKnown bool, err error) {
 	group, _, _ := strings.Cut(t.APIVersion, "/")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -42,7 +43,7 @@ func TestMergeWithStored(t *testing.T) {
 		var stored []pool.Pool
 		for line := range strings.SplitSeq(tt.stored, "\n") {
 			name, spec, _ := strings.Cut(line, ": ")
-			objects, _, err := v1alpha1.ReadManifest(strings.NewReader(fmt.Sprintf("{apiVersion: %s, kind: IPPool, metadata: {name: %s}, spec: {%s}}", v1alpha1.APIVersion, name, spec)), nil)
+			objects, _, err := manifest.ReadManifest(strings.NewReader(fmt.Sprintf("{apiVersion: %s, kind: IPPool, metadata: {name: %s}, spec: {%s}}", v1alpha1.APIVersion, name, spec)), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -50,7 +51,7 @@ func TestMergeWithStored(t *testing.T) {
 			stored = append(stored, p)
 		}
 		var c Converter
-		_, _, errRead := v1alpha1.ReadManifest(strings.NewReader(metalLB("api", "addresses: ["+tt.addresses+"]")), c.Read)
+		_, _, errRead := manifest.ReadManifest(strings.NewReader(metalLB("api", "addresses: ["+tt.addresses+"]")), c.Read)
 		objects, errPools := c.Pools()
 		if err := errors.Join(errRead, errPools); err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/ipam/plaintext"
 )
 
@@ -42,12 +42,12 @@ func findComplaint(log string) (c complaint) {
 		}
 		kind := otherWarning
 		switch {
-		case has(kube.LogTokenAccepted):
+		case has(auth.LogTokenAccepted):
 			c = complaint{}
 			continue
-		case has(kube.LogTokenRefused):
+		case has(auth.LogTokenRefused):
 			kind = tokenRefused
-		case has(kube.LogRightsMissing):
+		case has(auth.LogRightsMissing):
 			kind = rightsMissing
 		case has(nodecheck.LogReportRefused):
 			kind = reportRefused

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
 	"github.com/allod/allod/internal/kubeobjects/staticpod"
 )
@@ -98,7 +98,7 @@ func TestFindComplaint(t *testing.T) {
 		level   slog.Level
 		message string
 	}
-	refused, accepted, noise := line{slog.LevelError, kube.LogTokenRefused}, line{slog.LevelInfo, kube.LogTokenAccepted}, line{slog.LevelWarn, "no watch"}
+	refused, accepted, noise := line{slog.LevelError, auth.LogTokenRefused}, line{slog.LevelInfo, auth.LogTokenAccepted}, line{slog.LevelWarn, "no watch"}
 	for _, tt := range []struct {
 		lines []line
 		want  complaintKind
@@ -108,14 +108,14 @@ func TestFindComplaint(t *testing.T) {
 		{[]line{noise}, otherWarning},
 		{[]line{refused, noise}, tokenRefused},
 		{[]line{refused, accepted}, noComplaint},
-		{[]line{{slog.LevelError, kube.LogRightsMissing}, noise}, rightsMissing},
+		{[]line{{slog.LevelError, auth.LogRightsMissing}, noise}, rightsMissing},
 		{[]line{{slog.LevelWarn, nodecheck.LogReportRefused + ", so"}}, reportRefused},
 	} {
 		var text, json strings.Builder
 		const cause = `it says "no"`
 		for _, l := range tt.lines {
 			for _, h := range []slog.Handler{slog.NewTextHandler(&text, nil), slog.NewJSONHandler(&json, nil)} {
-				slog.New(h).Log(t.Context(), l.level, l.message, "err", cause, "pod", `x msg="`+kube.LogTokenRefused)
+				slog.New(h).Log(t.Context(), l.level, l.message, "err", cause, "pod", `x msg="`+auth.LogTokenRefused)
 			}
 		}
 		for _, log := range []string{text.String(), json.String()} {

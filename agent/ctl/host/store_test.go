@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
@@ -82,7 +83,7 @@ func TestApplySamples(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			text, err := os.ReadFile(file)
 			must(t, err)
-			objects, _, err := v1alpha1.ReadManifest(bytes.NewReader(text), nil)
+			objects, _, err := manifest.ReadManifest(bytes.NewReader(text), nil)
 			must(t, err)
 			st := embeddedStore{path: filepath.Join(t.TempDir(), "ipam.db")}
 			for _, want := range []string{store.Created, store.Unchanged} {

@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -187,11 +188,11 @@ func checkManifest(t *testing.T, list List) {
 	t.Helper()
 	want := v1alpha1.FromReservation(pool.Reservation{Name: "imported", Hosts: list.Machines})
 	for _, format := range []output.Format{output.YAML, output.JSON} {
-		var manifest bytes.Buffer
-		if err := format.Write(&manifest, want, nil); err != nil {
+		var text bytes.Buffer
+		if err := format.Write(&text, want, nil); err != nil {
 			t.Fatal(err)
 		}
-		objects, _, err := v1alpha1.ReadManifest(&manifest, nil)
+		objects, _, err := manifest.ReadManifest(&text, nil)
 		if err != nil {
 			t.Fatalf("%s: %v", format, err)
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -19,7 +20,7 @@ import (
 // "-" for stdin. Of a directory it reads *.yaml, *.yml and *.json by name, and no subdirectories. If
 // anything is wrong, it returns all errors together and no objects. foreign reads the objects of other
 // products, and converted then returns what has become of them.
-func readManifests(sources []string, stdin io.Reader, errOut io.Writer, foreign v1alpha1.ForeignReader, converted func() ([]v1alpha1.Object, error)) ([]v1alpha1.Object, error) {
+func readManifests(sources []string, stdin io.Reader, errOut io.Writer, foreign manifest.ForeignReader, converted func() ([]v1alpha1.Object, error)) ([]v1alpha1.Object, error) {
 	var (
 		objects []v1alpha1.Object
 		errs    []error
@@ -101,7 +102,7 @@ func manifestsIn(folder string) ([]string, error) {
 }
 
 // readManifest reads one file, or stdin. Each error, and each warning that it prints, names the file.
-func readManifest(name string, stdin io.Reader, errOut io.Writer, foreign v1alpha1.ForeignReader) ([]v1alpha1.Object, error) {
+func readManifest(name string, stdin io.Reader, errOut io.Writer, foreign manifest.ForeignReader) ([]v1alpha1.Object, error) {
 	r := stdin
 	if name == "-" {
 		name = "standard input"
@@ -113,7 +114,7 @@ func readManifest(name string, stdin io.Reader, errOut io.Writer, foreign v1alph
 		defer func() { _ = f.Close() }() // read only
 		r = f
 	}
-	objects, warnings, err := v1alpha1.ReadManifest(r, foreign)
+	objects, warnings, err := manifest.ReadManifest(r, foreign)
 	if err != nil {
 		return nil, cli.PrefixErrors(name, err)
 	}

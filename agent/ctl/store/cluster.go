@@ -67,7 +67,7 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 	if contextName != "" {
 		c.Name += " (context " + contextName + ")"
 	}
-	cfg.Wrap(kube.WithTimeouts)
+	cfg.Wrap(apiclient.WithTimeouts)
 	log := slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: plaintext.ReplaceAttr}))
 	o := kubestore.Options{UserAgent: userAgent, Log: log}
 	if c.Records, err = kubestore.New(cfg, o); err != nil {

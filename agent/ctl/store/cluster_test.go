@@ -18,7 +18,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 )
 
@@ -55,7 +55,7 @@ func TestClusterFailures(t *testing.T) {
 	for _, path := range []string{"", "/half"} {
 		cfg := &rest.Config{Host: server.URL + path}
 		cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {
-			return kube.Timeouts{Next: next, Timeout: 50 * time.Millisecond}
+			return apiclient.Timeouts{Next: next, Timeout: 50 * time.Millisecond}
 		})
 		_, err := clusterAt(t, cfg).Snapshot(t.Context(), quiet)
 		if err == nil || !strings.Contains(err.Error(), "does not answer") {

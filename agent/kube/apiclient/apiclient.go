@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package apiclient makes the agent's clients of the API server. No function makes a call or changes the
-// configuration that it gets: the user agent, the rate limit and the timeouts are the caller's.
+// Package apiclient makes the agent's clients of the API server, and has the transports that limit, pace and log their
+// calls. A constructor neither makes a call nor changes the configuration that it gets.
 package apiclient
 
 import (

@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/node/sweep"
@@ -71,14 +72,14 @@ func Command() *cobra.Command {
 // configuration means the same as for the runtime.
 func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Writer) (Report, error) {
 	const agent = "allod-agent (migrate)"
-	cfg, err := kube.InCluster(agent)
+	cfg, err := auth.InCluster(agent)
 	if o.Kubeconfig != "" {
-		cfg, err = kube.Config(o.Kubeconfig, agent)
+		cfg, err = auth.Config(o.Kubeconfig, agent)
 	}
 	if err != nil {
 		return Report{}, err
 	}
-	cfg.Wrap(kube.WithTimeouts)
+	cfg.Wrap(apiclient.WithTimeouts)
 	store, errStore := kubestore.New(cfg, kubestore.Options{Log: slog.New(slog.NewTextHandler(out, nil))})
 	core, errCore := apiclient.Core(cfg)
 	api, errAPI := apiclient.Dynamic(cfg)

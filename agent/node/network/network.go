@@ -71,7 +71,7 @@ type Agent struct {
 	AddressChanged func(context.Context, netip.Addr)
 	Metrics        *Metrics
 	Log            *slog.Logger
-	// WithTimeout limits work that waits for the API server; see kube.Pace.
+	// WithTimeout limits work that waits for the API server; see apiclient.Pace.
 	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 

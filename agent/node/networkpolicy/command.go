@@ -17,7 +17,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/monitoring"
 )
 
@@ -47,9 +48,9 @@ exists. More: docs/network-policy.md.`,
 
 func run(ctx context.Context, settings config.NetworkPolicy, version, callLog string, log *slog.Logger) error {
 	agent := "allod-agent/" + version + " (network-policy)"
-	cfg, err := kube.InCluster(agent) // a kubeconfig replaces both results
+	cfg, err := auth.InCluster(agent) // a kubeconfig replaces both results
 	if settings.Kubeconfig != "" {
-		cfg, err = kube.Config(settings.Kubeconfig, agent)
+		cfg, err = auth.Config(settings.Kubeconfig, agent)
 	}
 	if err != nil {
 		return err
@@ -57,7 +58,7 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 	registry := prometheus.NewRegistry()
 	cfg.Wrap(monitoring.NewProcess(registry, version).CountCalls)
 	if callLog != "" {
-		if err := kube.LogCalls(cfg, callLog); err != nil {
+		if err := apiclient.LogCalls(cfg, callLog); err != nil {
 			return err
 		}
 	}

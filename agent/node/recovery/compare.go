@@ -19,6 +19,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/internal/records/usage"
@@ -257,7 +258,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err := a.Spaces.OpenUsed(ctx); kube.IsOutage(err) { // a space that the API server refuses must not stop this one
+	if err := a.Spaces.OpenUsed(ctx); apiclient.IsOutage(err) { // a space that the API server refuses must not stop this one
 		return s, err
 	}
 	others, err := a.listOtherUses(ctx, lost, held, s.sandboxes)

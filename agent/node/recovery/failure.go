@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -45,7 +45,7 @@ func (f Failure) isAllAllocated() bool {
 
 // DropEnded drops the reports or entries that have ended unnoticed, and reports whether there were any.
 func (rec *Recorder) DropEnded(ctx context.Context, f Failure) bool {
-	return !kube.IsOutage(f.Err) && !f.isAllAllocated() && rec.Recheck(ctx, f)
+	return !apiclient.IsOutage(f.Err) && !f.isAllAllocated() && rec.Recheck(ctx, f)
 }
 
 // Exempt are addresses that the collector withholds, but not from the pod that reports them.

@@ -42,7 +42,7 @@ type Agent struct {
 	InFlight func(block.Attachment) bool                     // reports whether a request is being served
 	Promoted func(error)                                     // counts an attempt
 	Log      *slog.Logger
-	// WithTimeout limits work that waits for the API server; see kube.Pace.
+	// WithTimeout limits work that waits for the API server; see apiclient.Pace.
 	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 

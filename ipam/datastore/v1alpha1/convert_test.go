@@ -5,13 +5,11 @@ package v1alpha1
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"net/netip"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -441,16 +439,5 @@ func TestAdopt(t *testing.T) {
 	}
 	if got := Adopt(nil, map[string]string{"team": "a"}); got["team"] != "a" {
 		t.Errorf("Adopt(nil) = %v", got)
-	}
-}
-
-func TestPrefixEachKeepsWrappers(t *testing.T) {
-	inner := fmt.Errorf("spec.cidr: %w", errors.Join(errors.New("a"), errors.New("b")))
-	var got []string
-	for _, e := range prefixEach("document 1: ", errors.Join(inner, errors.New("c"))) {
-		got = append(got, e.Error())
-	}
-	if want := []string{"document 1: spec.cidr: a\nb", "document 1: c"}; !slices.Equal(got, want) {
-		t.Errorf("%q; want %q", got, want)
 	}
 }

@@ -7,7 +7,7 @@
 //
 // Objects of older and newer versions can be read: missing fields get their defaults, and an
 // update keeps unknown fields of a block, and all labels and annotations that this version does
-// not write ([Own]). A manifest of an operator is read strictly, by [ReadManifest]. The
+// not write ([Own]). Package manifest reads what an operator applies. This
 // package does no I/O and must not know stores.
 package v1alpha1
 

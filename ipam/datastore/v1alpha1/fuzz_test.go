@@ -3,65 +3,14 @@
 package v1alpha1
 
 import (
-	"bytes"
 	"encoding/json"
 	"os"
-	"reflect"
-	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/ipam/block"
 )
-
-func covered(t *testing.T, spec any) {
-	t.Helper()
-	v := reflect.ValueOf(spec)
-	for i := range v.NumField() {
-		if v.Field(i).IsZero() {
-			t.Errorf("%T: the sample leaves %s out", spec, v.Type().Field(i).Name)
-		}
-	}
-}
-
-// FuzzReadManifest: an accepted object can be written as YAML and is accepted again with the
-// same value. An error names a line.
-func FuzzReadManifest(f *testing.F) {
-	text, err := os.ReadFile("testdata/manifest.yaml")
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(text)
-	for _, s := range []string{goodPool, goodRes + separator + goodPool, "", "---", "...\n", "a: &a [*a]\n", "{", "--- # x\n" + goodPool, exported, "[" + `{"a":1}` + "]{", "\xff\xfe{\x00}\x00"} {
-		f.Add([]byte(s))
-	}
-	f.Fuzz(func(t *testing.T, data []byte) {
-		objects, _, err := ReadManifest(bytes.NewReader(data), nil)
-		if err != nil {
-			if !strings.HasPrefix(err.Error(), "line ") && !strings.HasPrefix(err.Error(), "manifest: ") {
-				t.Fatalf("error names no line: %v", err)
-			}
-			return
-		}
-		var again bytes.Buffer
-		for _, o := range objects {
-			y, err := yaml.Marshal(o)
-			if err != nil {
-				t.Fatal(err)
-			}
-			again.WriteString(separator)
-			again.Write(y)
-		}
-		got, _, err := ReadManifest(&again, nil)
-		if err != nil {
-			t.Fatalf("its own output is refused: %v\n%s", err, again.String())
-		}
-		if d := diff(objects, got); d != "" {
-			t.Fatalf("(-want +got):\n%s", d)
-		}
-	})
-}
 
 // fuzzStored reads stored JSON and converts it to a value, an object and a value again. Both
 // values must be equal.

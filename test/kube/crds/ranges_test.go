@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -65,7 +66,7 @@ func asApplied(t *testing.T, o *unstructured.Unstructured) *unstructured.Unstruc
 	if err != nil {
 		t.Fatal(err)
 	}
-	objects, _, err := v1alpha1.ReadManifest(bytes.NewReader(text), nil)
+	objects, _, err := manifest.ReadManifest(bytes.NewReader(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,7 @@ import (
 	kjson "sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
 
+	"github.com/allod/allod/internal/manifest"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/kube/apiserver"
 )
@@ -155,7 +156,7 @@ func libraryRefuses(o *unstructured.Unstructured) error {
 		if err != nil {
 			return err
 		}
-		_, _, err = v1alpha1.ReadManifest(bytes.NewReader(text), nil)
+		_, _, err = manifest.ReadManifest(bytes.NewReader(text), nil)
 		return err
 	case *v1alpha1.IPAMBlock:
 		b, err := obj.Block()

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -29,7 +30,7 @@ type observed struct {
 func observe(c *cluster, cfg *rest.Config) *observed {
 	c.t.Helper()
 	o := &observed{t: c.t, calls: filepath.Join(c.t.TempDir(), "calls"), log: &fixture.Log{}}
-	must(c.t, kube.LogCalls(cfg, o.calls))
+	must(c.t, apiclient.LogCalls(cfg, o.calls))
 	var err error
 	o.Facts, err = kube.NewFacts(cfg, c.node, slog.New(slog.NewTextHandler(o.log, nil)))
 	must(c.t, err)
