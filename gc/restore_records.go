@@ -23,7 +23,7 @@ const opRestore = "record the addresses of running pods"
 // restoreRecords compares the store with the addresses in use after each sign of a loss, until ctx ends. It does not
 // wait for a pass, because another node can acquire a lost block at any moment.
 func (r *Runner) restoreRecords(ctx context.Context) error {
-	pauses := backoff.Exponential{First: 200 * time.Millisecond, Max: minPassInterval}
+	pauses := backoff.Backoff{First: 200 * time.Millisecond, Max: minPassInterval}
 	again := time.NewTicker(calmInterval)
 	defer again.Stop()
 	for {

@@ -84,7 +84,7 @@ func NewRunner(o Options) *Runner {
 	o.Workers = cmp.Or(o.Workers, DefaultWorkers)
 	return &Runner{
 		Options: o, vms: vmipam.New(o.Client, o.Store, o.Log),
-		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1), reportsDue: wake.New(),
+		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1), reportsDue: wake.NewSignal(),
 	}
 }
 
@@ -125,7 +125,7 @@ func (r *Runner) Run(ctx context.Context) error {
 func watchTable[K comparable, V any](
 	ctx context.Context, r *Runner, t datastore.Table[K, V], what string, apply func(*State, datastore.Change[K, V]),
 ) error {
-	return follow.Table(ctx, t, what, r.Log, func(c datastore.Change[K, V]) {
+	return follow.Follow(ctx, t, what, r.Log, func(c datastore.Change[K, V]) {
 		select {
 		case r.changes <- func(s *State) { apply(s, c) }:
 		case <-ctx.Done():

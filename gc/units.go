@@ -33,7 +33,7 @@ func (p *pass) planReleases() {
 		l := &p.suspects[i]
 		switch {
 		case l.Verdict != Leaked:
-		case l.Reason == owner.OwnerHasAnother && rebuilt.Is(l.Slot): // the pod's present addresses may have the same handle
+		case l.Reason == owner.OwnerHasAnother && rebuilt.IsRebuilt(l.Slot): // the pod's present addresses may have the same handle
 			leakedUnits = append(leakedUnits, []int{i})
 		default:
 			k := hashUnit(owner.UnitOf(l.Slot), seed)

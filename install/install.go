@@ -44,7 +44,7 @@ type Options struct {
 	isBinDirReadOnly bool // the record's copy is left to the next Install
 
 	after      func(step) error      // for tests: called after each step; an error ends the run
-	isInMemory func(dir string) bool // for tests: replaces tmpfs.Contains
+	isInMemory func(dir string) bool // for tests: replaces tmpfs.IsOnTmpfs
 }
 
 // Install writes the files of sources, by name, to the host. Files without a source stay as they
@@ -164,7 +164,7 @@ func (o Options) run(ctx context.Context, sources map[string]Source, plan func(s
 		}
 	}
 	if o.isInMemory == nil {
-		o.isInMemory = tmpfs.Contains
+		o.isInMemory = tmpfs.IsOnTmpfs
 	}
 	s, err := readState(ctx, o.Host, sources, o.isInMemory(o.ConfDir))
 	if err != nil {

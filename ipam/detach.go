@@ -70,7 +70,7 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 	filter := releaseFilter{
 		released: func(s block.Slot) bool {
 			endsWithPod := isKnownByPod(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod)
-			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || rebuilt.HoldsForDel(s, r.Attachment, r.AnyNetwork))
+			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || rebuilt.MayHoldForDel(s, r.Attachment, r.AnyNetwork))
 		},
 		cleared: func(o block.Owner) bool {
 			isSameInterface := o.ContainerID == r.ContainerID && o.IfName == r.IfName

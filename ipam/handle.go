@@ -30,7 +30,7 @@ func SandboxHandle(network, containerID string) block.HandleID {
 // WorkloadHandle is the handle of an allocation known by its workload:
 // <namespace>.<pod>.
 func WorkloadHandle(namespace, pod string) block.HandleID {
-	return rebuilt.Handle(namespace, pod)
+	return rebuilt.RebuiltHandle(namespace, pod)
 }
 
 // TunnelHandle is the handle of a node's tunnel address of a type; "" for a type that is no

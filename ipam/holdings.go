@@ -74,7 +74,7 @@ func (r AssignRequest) isSamePod(addr netip.Addr, s block.Slot, isSoleHost bool)
 	if o.ContainerID != me.ContainerID && slices.Contains(r.Addrs, addr) {
 		o.Network = me.Network // After a rename of the network, the pod would wait for its own address.
 	}
-	if rebuilt.Is(s) && me.ContainerID != "" {
+	if rebuilt.IsRebuilt(s) && me.ContainerID != "" {
 		return o.Node == me.Node && rebuilt.IsOfInterface(o, me.PodUID, me.Attachment())
 	}
 	return o.SamePod(me)
@@ -100,7 +100,7 @@ func (r AssignRequest) isForSandbox() bool {
 // isSameOwner reports whether s belongs to the owner of the request.
 func (r AssignRequest) isSameOwner(s block.Slot) bool {
 	if r.isForSandbox() {
-		return rebuilt.Holds(s, r.Owner.Attachment())
+		return rebuilt.MayHold(s, r.Owner.Attachment())
 	}
 	if r.isSticky() {
 		return s.Handle == r.Handle && kept.Interface{Owner: r.Owner}.FindTie(netip.Addr{}, s.Active) == kept.Own

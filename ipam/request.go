@@ -101,7 +101,7 @@ func (r AssignRequest) mayUseAnyBlock() bool {
 
 // isStatic reports whether the addresses that r names are all that it wants of a family.
 func (r AssignRequest) isStatic(f pool.Family) bool {
-	return macreserved.IsStatic(f, r.Addrs, r.AddrsOfHost)
+	return macreserved.IsFamilyStatic(f, r.Addrs, r.AddrsOfHost)
 }
 
 func validateReserved(v4, v6 block.HostReserved) error {

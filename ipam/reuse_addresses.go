@@ -88,7 +88,7 @@ func (a *assigner) listUndisputed(ctx context.Context, listed []Holding) (holdin
 			holdings = append(holdings, h)
 		case a.needs(h):
 			return nil, nil, fmt.Errorf("%s: %w", h.Addr, errDisputed)
-		case !rebuilt.Is(h.slot): // the agent or the collector releases a rebuilt record
+		case !rebuilt.IsRebuilt(h.slot): // the agent or the collector releases a rebuilt record
 			disputed = append(disputed, h.asRelease())
 		}
 	}

@@ -158,7 +158,7 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding,
 			return nil, fmt.Errorf("%s: %w: the sandbox of pod %s on node %s has not been removed yet (no DEL)", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
 		}
 		if err := s.MayDisplace(ctx, o); err != nil {
-			return nil, occupied.ByRecord(fmt.Errorf("%s: %w", h.Addr, err), h.Addr, o)
+			return nil, occupied.OccupiedByRecord(fmt.Errorf("%s: %w", h.Addr, err), h.Addr, o)
 		}
 	}
 	return listed, nil

@@ -124,7 +124,7 @@ func (c *Client) attachOnce(ctx context.Context, k Cluster, a arrival) (none ipa
 			return none, err
 		}
 		if obstacle := fate.Obstacle(h.By); obstacle != "" {
-			return none, occupied.ByRecord(fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle), h.Addr, h.By)
+			return none, occupied.OccupiedByRecord(fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle), h.Addr, h.By)
 		}
 	}
 

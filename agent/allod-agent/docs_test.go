@@ -58,7 +58,7 @@ func commandSections(parent, plugin *cobra.Command) string {
 		b.WriteString("\n\n")
 		if usage := strings.TrimSuffix(cmd.UseLine(), " [flags]"); usage != cmd.CommandPath() {
 			if inPlugin != nil {
-				usage = strings.Replace(usage, "allod-agent", string(advice.Plugin), 1)
+				usage = strings.Replace(usage, "allod-agent", string(advice.KubectlPlugin), 1)
 			}
 			fmt.Fprintf(&b, "```text\n%s\n```\n\n", usage)
 		}

@@ -115,7 +115,7 @@ func joinCodes(gaps []enforcement.Problem) string {
 func describeGaps(gaps []enforcement.Problem) string {
 	next, command := gaps[0].Advice()
 	if len(gaps) > 1 {
-		next, command = "Other nodes do not enforce them either. To see all causes:", advice.Own("status")
+		next, command = "Other nodes do not enforce them either. To see all causes:", advice.OwnCommand("status")
 	}
-	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(advice.Plugin), maxEventLength)
+	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(advice.KubectlPlugin), maxEventLength)
 }

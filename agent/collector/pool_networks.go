@@ -30,7 +30,7 @@ type poolNetworks struct {
 func newPoolNetworks(api rest.Interface, changed func(), log *slog.Logger) *poolNetworks {
 	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
 	isSame := func(x, y []v1alpha1.NetworkReport) bool { return reflect.DeepEqual(x, y) }
-	return &poolNetworks{needed: wake.New(), byNode: kubewatch.New(kubewatch.Source[string, []v1alpha1.NetworkReport]{
+	return &poolNetworks{needed: wake.NewSignal(), byNode: kubewatch.New(kubewatch.Source[string, []v1alpha1.NetworkReport]{
 		Resource: resource, Group: v1alpha1.Group, Latest: true, Log: log, Changed: changed, Same: isSame,
 		Otherwise: "until they are, a full pool of a LAN may not count as exhausted",
 		Server:    cache.NewListWatchFromClient(api, resource, metav1.NamespaceAll, fields.Everything()),

@@ -93,7 +93,7 @@ type releasedLeaks struct {
 
 func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
 	return &reporter{
-		Metrics: m, log: log, changed: wake.New(), findNetworks: func(string) fullness.Networks { return fullness.Networks{} },
+		Metrics: m, log: log, changed: wake.NewSignal(), findNetworks: func(string) fullness.Networks { return fullness.Networks{} },
 		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
 		newClaims: map[string][]gc.ClaimUse{}, lastPass: map[string]time.Time{},
 	}

@@ -128,7 +128,7 @@ type mirror[V any] struct {
 // follow keeps the copy up to date until ctx ends. It does not call changed for a write that leaves the value as it
 // was, such as that of a pool's usage.
 func (m *mirror[V]) follow(ctx context.Context, t datastore.Table[string, V], what string, log *slog.Logger, changed func()) {
-	_ = follow.Table(ctx, t, what, log, func(c datastore.Change[string, V]) { // the only error is the end of ctx
+	_ = follow.Follow(ctx, t, what, log, func(c datastore.Change[string, V]) { // the only error is the end of ctx
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.objects.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e watchmap.Event[string, V]) {

@@ -94,7 +94,7 @@ func (s *spaceRunners) startRunners(ctx context.Context, spaces []string) {
 		if _, isRunning := s.running[space]; isRunning {
 			continue
 		}
-		r := spaceRunner{hurry: wake.New()}
+		r := spaceRunner{hurry: wake.NewSignal()}
 		runner := s.newRunner(space, gc.Options{Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry})
 		r.stop = startUntilStopped(ctx, func(ctx context.Context) {
 			_ = runner.Run(ctx) // the only error is the end of ctx

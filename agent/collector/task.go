@@ -19,7 +19,7 @@ type task struct {
 	pause time.Duration
 }
 
-func newTask(pause time.Duration) task { return task{wake.New(), pause} }
+func newTask(pause time.Duration) task { return task{wake.NewSignal(), pause} }
 
 // wake makes a pass due. It does not block.
 func (t task) wake() { t.changed.Notify() }

@@ -17,7 +17,7 @@ type adviceWriter struct {
 }
 
 func (w adviceWriter) Write(p []byte) (int, error) {
-	if _, err := w.file.WriteString(advice.Plugin.Quote(string(p))); err != nil {
+	if _, err := w.file.WriteString(advice.KubectlPlugin.Quote(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil

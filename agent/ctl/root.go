@@ -127,7 +127,7 @@ func NewRoot(p Program) *cobra.Command {
 		},
 	})
 	if p.IsPlugin {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: string(advice.Plugin)}
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: string(advice.KubectlPlugin)}
 		advisePlugin(root)
 	}
 	if p.OpenEmbedded == nil {

@@ -42,6 +42,6 @@ func (r *Reader) Machine(ctx context.Context, node string) (Machine, error) {
 	c := nodestatus.FindReadyCondition(&o)
 	return Machine{
 		UID: string(o.UID), SystemUUID: o.Status.NodeInfo.SystemUUID,
-		Ready: nodestatus.Read(&o) == nodestatus.Ready, Since: c.LastTransitionTime.Time, Seen: c.LastHeartbeatTime.Time,
+		Ready: nodestatus.ReadNodeState(&o) == nodestatus.NodeReady, Since: c.LastTransitionTime.Time, Seen: c.LastHeartbeatTime.Time,
 	}, nil
 }

@@ -43,7 +43,7 @@ type Meta struct {
 // ConfigHash returns the UID that the kubelet made up for a static pod, from the annotation of its
 // mirror pod. The container runtime knows the static pod by this UID (case S6). For other objects
 // ConfigHash returns "".
-func (m Meta) ConfigHash() string { return staticpod.UID(m.Annotations) }
+func (m Meta) ConfigHash() string { return staticpod.StaticPodUID(m.Annotations) }
 
 // Is reports whether uid, as a container runtime gives it, means this object.
 func (m Meta) Is(uid string) bool { return uid != "" && (uid == m.UID || uid == m.ConfigHash()) }
@@ -68,8 +68,8 @@ func metaOf(o metav1.Object) Meta {
 		m.Controller = block.NewKeeper(schema.FromAPIVersionAndKind(c.APIVersion, c.Kind).GroupKind().String(), c.Name)
 	}
 	m.Launcher = LauncherOf(o)
-	m.Networks = selection.Parse(o.GetAnnotations()[multus.NetworksKey], o.GetNamespace())
-	m.FirstNetwork = selection.Parse(o.GetAnnotations()[multus.DefaultNetworkKey], metav1.NamespaceSystem) // Multus's own by default
+	m.Networks = selection.ParseNetworks(o.GetAnnotations()[multus.NetworksKey], o.GetNamespace())
+	m.FirstNetwork = selection.ParseNetworks(o.GetAnnotations()[multus.DefaultNetworkKey], metav1.NamespaceSystem) // Multus's own by default
 	m.NearMisses = annotation.NearMisses(o.GetAnnotations())
 	for key, value := range o.GetAnnotations() {
 		if !isKeptAnnotation(key) && !ipamclaim.Mentioned(key, value) {
@@ -140,7 +140,7 @@ func PodStateOf(p *corev1.Pod) PodState {
 			}
 		}
 	}
-	report := podstatus.Read(p)
+	report := podstatus.ReadPodReport(p)
 	s.IPs = report.IPs
 	for _, a := range report.Annotated {
 		// Multus reports a new sandbox before the kubelet does, so the address counts. But a record of the first interface

@@ -49,7 +49,7 @@ func (a *adder) waitForEndingHolder(ctx context.Context, state *addState) bool {
 	if a.agent == nil || state.refusal == nil {
 		return false
 	}
-	refused, isHeld := errors.AsType[*occupied.Error](state.refusal.Err)
+	refused, isHeld := errors.AsType[*occupied.OccupiedError](state.refusal.Err)
 	wait := &state.holderWait
 	if !isHeld || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.By) {
 		return false

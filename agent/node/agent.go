@@ -97,7 +97,7 @@ type Agent struct {
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
 	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: apiclient.NewPace(), connections: apiclient.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
-	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), wake.New()
+	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), wake.NewSignal()
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
 	}
@@ -172,7 +172,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = apiclient.Refusal
 	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
-		return rebuilt.Holds(h.Slot, block.Attachment(key))
+		return rebuilt.MayHold(h.Slot, block.Attachment(key))
 	})
 	entries := ledger.New(o.LockFile, o.StateDir, a.machine.bootID, a.log)
 	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
@@ -342,7 +342,7 @@ func (a *Agent) buildSweeper(runtimes []sweep.Source) {
 		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
 		Reread: a.backend.rereadBlocks, Holdings: a.listHoldings, MarkListed: a.backend.markListed, Detach: a.backend.detachLost,
 		MarkForgotten: a.backend.markForgotten,
-		InFlight:      a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: wake.New(), Uptime: a.machine.uptime,
+		InFlight:      a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: wake.NewSignal(), Uptime: a.machine.uptime,
 		Report: func(counts map[sweep.Result]int) {
 			for result, n := range counts {
 				a.metrics.Swept(string(result), n)

@@ -391,7 +391,7 @@ func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
 		n := newLossyNode(t)
 		n.tunnels = []usage.Use{{Addr: onLink, Owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}}
 		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-			p.Networks = selection.Parse("lan", "shop")
+			p.Networks = selection.ParseNetworks("lan", "shop")
 			p.Secondary = []kube.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
 		}))
 		n.createPool("p", "10.0.0.0/29", 29)

@@ -337,7 +337,7 @@ func (w *world) undoes(at place, now, was block.Slot) bool {
 	switch {
 	case now.OfVM() && len(now.Sandboxes()) == 0:
 		return was.OfVM() && w.calm.guestHad[at] != now.Active.VMIUID
-	case rebuilt.Is(now) && w.judge.mayActivate:
+	case rebuilt.IsRebuilt(now) && w.judge.mayActivate:
 		return false
 	}
 	return now.Active.PodUID != "" && now.Active.PodUID == was.Active.PodUID && !w.mayRun(now.Active)

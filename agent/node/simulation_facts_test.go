@@ -48,10 +48,10 @@ func (o objects) presenceOfNode(name string) owner.Presence {
 	if is == owner.OutOfService {
 		n.Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeOutOfService}}
 	}
-	switch state := nodestatus.Read(n); {
+	switch state := nodestatus.ReadNodeState(n); {
 	case state.CanRunDeletedPods():
 		return owner.Silent
-	case state == nodestatus.OutOfService:
+	case state == nodestatus.NodeOutOfService:
 		return owner.OutOfService
 	}
 	return owner.Present
@@ -60,8 +60,8 @@ func (o objects) presenceOfNode(name string) owner.Presence {
 func (o objects) presenceOfPod(h owner.Holder) owner.Presence {
 	p, exists := o.pods[h.Pod]
 	reports := p.readReports()
-	isThis := func(r podstatus.Address) bool { return r.Addr == h.Addr }
-	isInItsPlace := func(r podstatus.Address) bool {
+	isThis := func(r podstatus.AnnotatedAddress) bool { return r.Addr == h.Addr }
+	isInItsPlace := func(r podstatus.AnnotatedAddress) bool {
 		return r.Addr.Is4() == h.Addr.Is4() && (r.Interface == h.IfName || r.Interface == "" || h.IfName == "")
 	}
 	switch {
@@ -83,7 +83,7 @@ func (o objects) keeping(h owner.Holder) owner.Keeping {
 		k.Keeper = owner.Present
 	}
 	p, exists := o.pods[h.Pod]
-	isReported := slices.ContainsFunc(p.readReports(), func(r podstatus.Address) bool { return r.Addr == h.Addr })
+	isReported := slices.ContainsFunc(p.readReports(), func(r podstatus.AnnotatedAddress) bool { return r.Addr == h.Addr })
 	switch {
 	case !exists, p.state().Terminal, h.Keeper.IsClaim():
 		k.Successor = owner.Absent
@@ -130,13 +130,13 @@ func (p pod) object() *corev1.Pod {
 }
 
 // readReports returns the addresses that Allod reads from the pod, with those of the status first.
-func (p pod) readReports() (list []podstatus.Address) {
+func (p pod) readReports() (list []podstatus.AnnotatedAddress) {
 	if p.parsed != nil {
 		return p.parsed.reports
 	}
-	report := podstatus.Read(p.object())
+	report := podstatus.ReadPodReport(p.object())
 	for _, addr := range report.IPs {
-		list = append(list, podstatus.Address{Addr: addr, Interface: podstatus.FirstInterface})
+		list = append(list, podstatus.AnnotatedAddress{Addr: addr, Interface: podstatus.FirstInterface})
 	}
 	return append(list, report.Annotated...)
 }
@@ -144,7 +144,7 @@ func (p pod) readReports() (list []podstatus.Address) {
 // parsedPod has what Allod reads from a pod. Reading it for each question would take most of a run's time.
 type parsedPod struct {
 	state   kube.PodState
-	reports []podstatus.Address
+	reports []podstatus.AnnotatedAddress
 }
 
 func (p pod) state() kube.PodState {
@@ -226,8 +226,8 @@ func (f collectorFacts) Keeping(h owner.Holder) owner.Keeping {
 
 func (f collectorFacts) IsOnOtherInterface(h owner.Holder) bool {
 	o, _ := f.read()
-	reports := slices.DeleteFunc(slices.Clone(o.pods[h.Pod].readReports()), func(r podstatus.Address) bool { return r.Addr != h.Addr })
-	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r podstatus.Address) bool { return r.Interface == "" || r.Interface == h.IfName })
+	reports := slices.DeleteFunc(slices.Clone(o.pods[h.Pod].readReports()), func(r podstatus.AnnotatedAddress) bool { return r.Addr != h.Addr })
+	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r podstatus.AnnotatedAddress) bool { return r.Interface == "" || r.Interface == h.IfName })
 }
 
 func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.Holder], bool) {
@@ -252,7 +252,7 @@ func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
 	o, _ := f.read()
 	var pods []kubefacts.Pod
 	for _, p := range o.pods {
-		report := podstatus.Read(p.object())
+		report := podstatus.ReadPodReport(p.object())
 		used := kubefacts.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: report.IPs}
 		for _, r := range report.Annotated {
 			if !slices.Contains(used.Addrs, r.Addr) {

@@ -333,7 +333,7 @@ func (w *world) write(by string, do func() error) error {
 		}
 	}
 	for at, now := range l.records {
-		isFromReport := rebuilt.Is(now) && now.Active.ContainerID == "" && now.Active.PodUID != before[at].Active.PodUID
+		isFromReport := rebuilt.IsRebuilt(now) && now.Active.ContainerID == "" && now.Active.PodUID != before[at].Active.PodUID
 		if isFromReport && (!l.mayActivate || before[at].State == block.Allocated) {
 			w.fail(wrongOwner, at.addr.String(), "%s has made %s %s", by, at, describe(now))
 		}
@@ -464,7 +464,7 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		return true
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
-	case rebuilt.Is(s): // a pool's activation has made it from a report, so it may last until its pod ends
+	case rebuilt.IsRebuilt(s): // a pool's activation has made it from a report, so it may last until its pod ends
 		if p := w.objects.pods[s.Active.Pod]; p.uid == s.Active.PodUID && !p.hasEnded {
 			return true
 		}

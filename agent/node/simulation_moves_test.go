@@ -116,7 +116,7 @@ func (w *world) addCostOfWaiting(c *addCall, budget int) int {
 
 // checkHasWaited fails if the agent has refused a fixed address too early, although all its holders were ending.
 func (w *world) checkHasWaited(c *addCall, s *sandbox, i *iface, err error) {
-	cause, _ := refusal.Find(err)
+	cause, _ := refusal.FindCause(err)
 	isOccupied := errors.Is(err, ipam.ErrAddressInUse) || errors.Is(err, podattach.ErrStillUsed) || errors.Is(err, vmipam.ErrOwnerRuns) ||
 		cause.Code == refusal.AddressWithheld
 	if !isOccupied || w.calm.harm != harmless || !c.areHoldersEnding || w.options.has("cooldown") || w.isEnding(s.pod.uid) {

@@ -75,7 +75,7 @@ type delivery struct {
 
 // newProcess returns a process that watches nothing yet. The caller holds the mutex.
 func (w *world) newProcess(name string, l *link) *process {
-	p := &process{w: w, name: name, link: l, arrived: wake.New(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
+	p := &process{w: w, name: name, link: l, arrived: wake.NewSignal(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
 	if w.options.has("lag") {
 		p.lag = time.Duration(w.random.Int64N(int64(maxLag)))
 	}
@@ -325,7 +325,7 @@ func (w *world) startCollector(name string) {
 		networks := &inuse.Networks{ReadConfig: nodeFacts{process: p}.NetworkConfig, ReadPodNetwork: func() podnetwork.Network { return inuse.AssumePodNetwork(false) }}
 		judge := inuse.Judge{ReadPod: p.ReadPod, Networks: networks, NamespaceLabels: func(context.Context, string) map[string]string { return nil }}
 		options := ipam.Options{Clock: p, InUse: inUse.Find, Log: log}
-		services, servicesChanged := &serviceFacts{p: p}, wake.New()
+		services, servicesChanged := &serviceFacts{p: p}, wake.NewSignal()
 		balancer := loadbalancer.New(loadbalancer.Options{
 			Settings: plan.Settings{Classes: []string{serviceClass}}, Store: store, Clock: p, Cluster: services, Observer: services, Log: log,
 			NewClient: func(tracked datastore.Store) *ipam.Client { return ipam.New(tracked, options) }, ServicesChanged: servicesChanged,
@@ -336,7 +336,7 @@ func (w *world) startCollector(name string) {
 			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, InUse: inUse.FindInSources, Log: log}
 			o.Live = inuse.LiveFacts{LiveReader: liveFacts{p}, Space: space, Networks: networks, ListLaunchers: nodeFacts{process: p}.ListLaunchers}
 			o.Facts, o.Reports, o.Reserver = watchedReports{facts, p}, facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}
-			hurry := wake.New()
+			hurry := wake.NewSignal()
 			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)
 			if space == "" {
 				o.Store = balancer.Tap(o.Store)

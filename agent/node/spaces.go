@@ -58,7 +58,7 @@ func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
 }
 
 func namesSandboxOf(h ipam.Holding, r agentapi.DelRequest) bool {
-	return rebuilt.HoldsForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
+	return rebuilt.MayHoldForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
 }
 
 const (
@@ -93,7 +93,7 @@ type spaces struct {
 func newSpaces(store datastore.Store, node, stateDir string, l *ledger.Ledger, build func(datastore.Store) *space, log *slog.Logger) *spaces {
 	all := &spaces{
 		store: store, node: node, stateDir: stateDir, ledger: l, build: build, log: log,
-		changed: wake.New(), discovering: semaphore.NewWeighted(1),
+		changed: wake.NewSignal(), discovering: semaphore.NewWeighted(1),
 	}
 	all.pools = &allPools{table: store.Spaces.Pools, spacesChanged: all.requestSearch}
 	all.store.Pools = datastore.PoolsIn(watchmap.Tap[string, pool.Pool]{Table: store.Spaces.Pools, See: all.pools.applyChange}, "")
@@ -148,7 +148,7 @@ func (all *spaces) open(name string) *space {
 // run runs the parts of each space, and searches for further spaces, until ctx ends or a part fails.
 func (all *spaces) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	searchDue := wake.New()
+	searchDue := wake.NewSignal()
 	g.Go(func() error { return all.runSearches(ctx, searchDue) })
 	for started := 0; ; {
 		for _, s := range all.list()[started:] {

@@ -36,7 +36,7 @@ func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 	sometimes := rate.Sometimes{Interval: time.Minute}
 	for {
 		select {
-		case <-time.After(beat.UntilNext(stickyInterval)):
+		case <-time.After(beat.UntilNextBeat(stickyInterval)):
 		case <-ctx.Done():
 			return nil
 		}
@@ -109,7 +109,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if (tied && !keeping.Pinned) || !s.recovery.MayOutlive(ctx, pod, h) {
 			return nil
 		}
-		if o.Keeper.IsClaim() && rebuilt.Is(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
+		if o.Keeper.IsClaim() && rebuilt.IsRebuilt(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
 			claim, err := a.cluster.claims.Get(ctx, o.Namespace, o.Keeper.Name())
 			if err != nil {
 				return err
@@ -121,7 +121,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 			return err
 		}
 		isInUse := func(other ipam.Holding) bool { return !other.Retained() && other.Active.PodUID == o.PodUID }
-		if rebuilt.Is(h.Slot) && slices.ContainsFunc(others, isInUse) {
+		if rebuilt.IsRebuilt(h.Slot) && slices.ContainsFunc(others, isInUse) {
 			return nil // the record comes from the report of an earlier sandbox, and ends with that report
 		}
 		if isQueued, err := a.queue.Has(agentapi.Attachment(h.Active.Attachment())); isQueued || err != nil {

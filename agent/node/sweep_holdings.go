@@ -50,7 +50,7 @@ func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err erro
 		for _, h := range space.recovery.ListCached() {
 			for _, o := range []block.Owner{h.Active, h.Alternate} {
 				// No DEL ends an ordinary record without a sandbox that a user of the library has made.
-				isOfLibrary := o.ContainerID == "" && h.Type.EndsWithSandbox() && !rebuilt.Is(h.Slot)
+				isOfLibrary := o.ContainerID == "" && h.Type.EndsWithSandbox() && !rebuilt.IsRebuilt(h.Slot)
 				if o.Node != a.settings.Name || h.Unknown() || isOfLibrary {
 					continue
 				}

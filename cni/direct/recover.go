@@ -264,7 +264,7 @@ func (r records) isRecorded(slot block.Slot, guests []containers.Interface, isLo
 	case relation == usage.OfAnother:
 		// Nothing ties the record to the guest. It is believed unless the store is an older copy, the
 		// recorded container was found in another namespace, or no ADD has written it.
-		return !r.isOutdated && !isLocated && !rebuilt.Is(slot)
+		return !r.isOutdated && !isLocated && !rebuilt.IsRebuilt(slot)
 	}
 	return relation == usage.Recorded || !r.isOutdated // The container may have renamed its interface.
 }

@@ -27,7 +27,7 @@ func (a *audit) checkAffinityOfBlock(b snapshot.Block, object subject.Subject) {
 
 // checkAffinity compares an affinity with its block.
 func (a *audit) checkAffinity(affinity snapshot.Affinity) {
-	object := subject.Of("affinity", fmt.Sprintf("%s of %s", affinity.Key.CIDR, affinity.Key.Owner))
+	object := subject.About("affinity", fmt.Sprintf("%s of %s", affinity.Key.CIDR, affinity.Key.Owner))
 	b, ok := a.byCIDR[affinity.Key.CIDR]
 	if !ok {
 		switch affinity.State {

@@ -179,7 +179,7 @@ func (a *audit) checkPools(occupied []pool.Occupied) {
 
 // checkBlock looks at one block.
 func (a *audit) checkBlock(b snapshot.Block) {
-	object := subject.Of("block", b.CIDR.String())
+	object := subject.About("block", b.CIDR.String())
 	a.reportUnreadableLines(b, object)
 	a.checkBlockValid(b, object)
 	a.checkFormat(b, object)

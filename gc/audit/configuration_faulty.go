@@ -13,6 +13,6 @@ func (a *audit) checkConfiguration() {
 		return
 	}
 	if err := a.Config.Validate(); err != nil {
-		a.add(ConfigurationFaulty, subject.Of("configuration", datastore.DefaultConfig), "%s", oneLine(err))
+		a.add(ConfigurationFaulty, subject.About("configuration", datastore.DefaultConfig), "%s", oneLine(err))
 	}
 }

@@ -32,7 +32,7 @@ func (a *audit) reportForeignAddresses() {
 			names = append(names[:maxNamed], "…")
 		}
 		if len(cidrs) > 0 {
-			found := a.add(ForeignAddresses, subject.Pool(p.Name), "other machines use %d of its IPs: %s", len(cidrs), strings.Join(names, ", "))
+			found := a.add(ForeignAddresses, subject.AboutPool(p.Name), "other machines use %d of its IPs: %s", len(cidrs), strings.Join(names, ", "))
 			found.Manifest = a.formatReservation(p, cidrs)
 		}
 	}

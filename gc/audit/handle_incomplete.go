@@ -23,7 +23,7 @@ func (a *audit) checkHandles() {
 		if !exists {
 			fault = "does not exist"
 		}
-		found := a.add(HandleIncomplete, subject.Address(at.Addr), "allocated to %s, and the IPAMHandle of %s %s", at.Slot.Owner().String(), id, fault)
+		found := a.add(HandleIncomplete, subject.AboutAddress(at.Addr), "allocated to %s, and the IPAMHandle of %s %s", at.Slot.Owner().String(), id, fault)
 		found.Addr, found.Allocation = at.Addr, &at
 	}
 }

@@ -11,9 +11,9 @@ import (
 func (a *audit) checkHosts() {
 	for _, f := range permit.FindReservationFaults(a.Reservations, a.Pools) {
 		if f.IsConflict {
-			a.add(HostConflict, subject.Of("reservation", f.Reservation), "%s", f.What)
+			a.add(HostConflict, subject.About("reservation", f.Reservation), "%s", f.What)
 		} else {
-			a.add(HostOutsidePools, subject.Of("reservation", f.Reservation), "%s", f.What)
+			a.add(HostOutsidePools, subject.About("reservation", f.Reservation), "%s", f.What)
 		}
 	}
 }

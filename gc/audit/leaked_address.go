@@ -38,7 +38,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 			if !slot.Since.IsZero() {
 				since = " since " + slot.Since.UTC().Format(time.RFC3339)
 			}
-			found := a.add(LeakedAddress, subject.Address(addr), "allocated to %s%s, and %s", slot.DescribeOwner(), since, describeLeak(l))
+			found := a.add(LeakedAddress, subject.AboutAddress(addr), "allocated to %s%s, and %s", slot.DescribeOwner(), since, describeLeak(l))
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
 			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home, AddressSpace: a.AddressSpace}, l.Reason
 			if l.Reason == owner.InterfaceGone && !owner.IsPod(slot.Type) { // the owner exists, so a release needs --force

@@ -16,14 +16,14 @@ import (
 // reportOutsideRanges reports the owners whose address is in none of the ranges that its pool has for them.
 func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 	for _, at := range b.OutsideRanges(p) {
-		if len(macreserved.WithAddr(a.Reservations, at.Addr)) > 0 {
+		if len(macreserved.ListEntriesOfAddr(a.Reservations, at.Addr)) > 0 {
 			continue // an administrator has listed it
 		}
 		where := "no range of pool " + p.Name
 		if r, isInRange := p.Spec.RangeOf(at.Addr); isInRange {
 			where = fmt.Sprintf("range %v of pool %s, which allows only %v", r, p.Name, p.Spec.UsesOf(r))
 		}
-		found := a.add(OutsideRanges, subject.Address(at.Addr), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
+		found := a.add(OutsideRanges, subject.AboutAddress(at.Addr), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
 		if at.Slot.Active.HasPod() && !at.Slot.Outlives() {
 			found.Action = "if the pod asks for this IP, add it to a range for pods, or the pod cannot start again. Otherwise nothing; or, " + adviseOnLeaving(at)

@@ -26,7 +26,7 @@ func (a *audit) checkOverlappingBlocks() {
 			open = open[:len(open)-1]
 		}
 		for _, outer := range open {
-			a.add(OverlappingBlocks, subject.Of("block", b.CIDR.String()), "it lies in block %s of pool %s; its own pool is %s", outer.CIDR, outer.Pool, b.Pool)
+			a.add(OverlappingBlocks, subject.About("block", b.CIDR.String()), "it lies in block %s of pool %s; its own pool is %s", outer.CIDR, outer.Pool, b.Pool)
 			a.checkDuplicateAddresses(outer, b)
 		}
 		open = append(open, b)

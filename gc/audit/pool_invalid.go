@@ -10,6 +10,6 @@ import (
 // checkPoolValid reports a pool that breaks the rules of pool.Validate.
 func (a *audit) checkPoolValid(p pool.Pool) {
 	if err := p.Validate(); err != nil {
-		a.add(PoolInvalid, subject.Pool(p.Name), "%s", oneLine(err))
+		a.add(PoolInvalid, subject.AboutPool(p.Name), "%s", oneLine(err))
 	}
 }

@@ -16,8 +16,8 @@ func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
 	if standing.Intended() || standing.Status == snapshot.NotAdmitted { // checkPoolStatus reports NotAdmitted
 		return
 	}
-	cause, todo := steps.Cut(standing.Message)
-	found := a.add(PoolNotAllocatable, subject.Pool(p.Name), "%s: %s", standing.Status, cause)
+	cause, todo := steps.CutAdvice(standing.Message)
+	found := a.add(PoolNotAllocatable, subject.AboutPool(p.Name), "%s: %s", standing.Status, cause)
 	found.Action = cmp.Or(todo, found.Action)
 	if standing.Status == snapshot.UnknownFeature {
 		found.Action = "complete the upgrade of Allod: its agents, its collector and this program"

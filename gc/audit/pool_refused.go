@@ -21,7 +21,7 @@ func (a *audit) checkPoolOccupants(p pool.Pool, occupied []pool.Occupied) {
 	slices.SortFunc(inside, compareOccupied)
 	for _, o := range inside {
 		if why := tunnel.Refusal(p, []pool.Occupied{o}); why != "" {
-			a.add(PoolRefused, subject.Parse(o.By), "%s", why)
+			a.add(PoolRefused, subject.ParseSubject(o.By), "%s", why)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 // checkPoolSplit reports a split that is not complete.
 func (a *audit) checkPoolSplit(p pool.Pool) {
 	if parts := a.Successors(p); len(parts) > 0 && !admission.IsRename(p, a.byPool[parts[0]]) { // The collector completes a rename.
-		a.add(PoolSplit, subject.Pool(p.Name), "it is being split into %s", strings.Join(parts, ", "))
+		a.add(PoolSplit, subject.AboutPool(p.Name), "it is being split into %s", strings.Join(parts, ", "))
 	}
 }
 

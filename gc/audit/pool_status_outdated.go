@@ -14,7 +14,7 @@ import (
 // checkPoolStatus reports a pool whose stored status is not want, which pool.Admit decides now.
 func (a *audit) checkPoolStatus(p pool.Pool, want pool.Status) {
 	if what := describeOutdatedStatus(p, want); what != "" && !p.Deleting {
-		a.add(PoolStatusOutdated, subject.Pool(p.Name), "%s", what)
+		a.add(PoolStatusOutdated, subject.AboutPool(p.Name), "%s", what)
 	}
 }
 

@@ -17,7 +17,7 @@ func (a *audit) checkPoolFinalizer(p pool.Pool, want pool.Status) {
 	isStatusCurrent := describeOutdatedStatus(p, want) == ""
 	lacksFinalizer := !p.Status.Finalizer && !a.Embedded
 	if isStatusCurrent && lacksFinalizer && a.hasBlocks(p) {
-		a.add(PoolUnprotected, subject.Pool(p.Name), "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
+		a.add(PoolUnprotected, subject.AboutPool(p.Name), "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
 	}
 }
 

@@ -8,7 +8,7 @@ import "github.com/allod/allod/internal/text/subject"
 func (a *audit) checkReservations() {
 	for _, r := range a.Reservations {
 		if err := r.Validate(); err != nil {
-			a.add(ReservationInvalid, subject.Of("reservation", r.Name), "%s", oneLine(err))
+			a.add(ReservationInvalid, subject.About("reservation", r.Name), "%s", oneLine(err))
 		}
 	}
 }

@@ -29,6 +29,6 @@ func (a *audit) reportRetainedAddresses(f Facts) {
 		if len(addrs) > named {
 			more = ", …"
 		}
-		a.add(RetainedAddresses, subject.Parse(keeper), "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
+		a.add(RetainedAddresses, subject.ParseSubject(keeper), "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
 	}
 }

@@ -8,6 +8,6 @@ import "github.com/allod/allod/internal/text/subject"
 // (INV-2).
 func (a *audit) reportUnknownKeepers(f Facts) {
 	if keepers, ok := f.(interface{ KeeperFault() error }); ok && keepers.KeeperFault() != nil {
-		a.add(UnknownKeepers, subject.Of("sticky", "addresses"), "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
+		a.add(UnknownKeepers, subject.About("sticky", "addresses"), "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
 	}
 }

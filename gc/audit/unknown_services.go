@@ -9,7 +9,7 @@ import (
 
 // reportUnknownServices reports that Services cannot be read. Such Services never count as deleted (INV-2).
 func (a *audit) reportUnknownServices(err error) {
-	found := a.add(UnknownServices, subject.Of("resource", "services"), "Services cannot be read: %s", oneLine(err))
+	found := a.add(UnknownServices, subject.About("resource", "services"), "Services cannot be read: %s", oneLine(err))
 	if len(a.Where(block.Slot.OfService)) == 0 {
 		found.Severity = SeverityNotice
 	}

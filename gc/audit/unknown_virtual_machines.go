@@ -8,6 +8,6 @@ import "github.com/allod/allod/internal/text/subject"
 // (INV-2).
 func (a *audit) reportUnknownVMs(f Facts) {
 	if err := f.VMFault(); err != nil && len(a.vms) > 0 {
-		a.add(UnknownVirtualMachines, subject.Of("group", "kubevirt.io"), "VMs have addresses (%d), and cannot be read: %s", len(a.vms), oneLine(err))
+		a.add(UnknownVirtualMachines, subject.About("group", "kubevirt.io"), "VMs have addresses (%d), and cannot be read: %s", len(a.vms), oneLine(err))
 	}
 }

@@ -10,7 +10,7 @@ import (
 // reportUnreadableObjects reports the objects that do not decode.
 func (a *audit) reportUnreadableObjects() {
 	for _, u := range a.Unreadable {
-		a.add(UnreadableObject, subject.Parse(u.Object), "%v", u.Err)
+		a.add(UnreadableObject, subject.ParseSubject(u.Object), "%v", u.Err)
 	}
 }
 

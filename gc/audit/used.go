@@ -44,7 +44,7 @@ func (a *audit) checkUsedAddresses(f Facts) {
 func (a *audit) findOwnPlaces(finder snapshot.Finder, addr netip.Addr) []snapshot.Place {
 	places := finder.Find(addr)
 	isOwn := func(at snapshot.Place) bool {
-		isGiven := at.Slot.State == block.Allocated && !rebuilt.Is(at.Slot) && !at.Slot.IsForeign()
+		isGiven := at.Slot.State == block.Allocated && !rebuilt.IsRebuilt(at.Slot) && !at.Slot.IsForeign()
 		return isGiven || !permit.IsLeftToOthers(at.Pool, addr, a.Reservations)
 	}
 	if !slices.ContainsFunc(places, isOwn) {
@@ -128,7 +128,7 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 	if isEnding && !isWithheld {
 		return // a pod reports its address until it is gone, and the address may be released before
 	}
-	object := subject.Address(addr)
+	object := subject.AboutAddress(addr)
 	pod := fmt.Sprintf("pod %s/%s on node %s", p.Namespace, p.Name, p.Node)
 	var found *Finding
 	switch {
@@ -216,7 +216,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		if len(places) == 0 {
 			continue
 		}
-		at, object, users := places[0], subject.Address(use.Addr), strings.Join(use.Interfaces, " and by ")
+		at, object, users := places[0], subject.AboutAddress(use.Addr), strings.Join(use.Interfaces, " and by ")
 		var found *Finding
 		switch {
 		case at.Slot.State == block.Allocated:

@@ -57,7 +57,7 @@ func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Fi
 			}
 		}
 		if len(users) > 1 && !mayHaveSeveralUsers(finder.Find(addr)) && !isOneVM(users) {
-			found := a.add(UsedTwice, subject.Address(addr), "used by %s", strings.Join(names, " and by "))
+			found := a.add(UsedTwice, subject.AboutAddress(addr), "used by %s", strings.Join(names, " and by "))
 			found.Addr, found.users = addr, users
 		}
 	}

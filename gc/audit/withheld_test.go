@@ -74,7 +74,7 @@ func TestOnlyAConfirmedAffinityInAClusterClosesABlockWithoutAHome(t *testing.T) 
 	} {
 		a := newAudit(snapshottest.Sound(t))
 		a.Embedded = tt.isEmbedded
-		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, subject.Of("affinity", ""))
+		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, subject.About("affinity", ""))
 		if len(a.findings) != 1 || a.findings[0].Code != tt.want {
 			t.Errorf("%s: found %+v", name, a.findings)
 		}

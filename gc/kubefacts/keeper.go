@@ -46,7 +46,7 @@ type keeperCache struct {
 }
 
 func newKeepers(s *server, log *slog.Logger) *keepers {
-	return &keepers{server: s, log: log, known: wake.New(), added: wake.New(), byKind: map[string]*keeperCache{}}
+	return &keepers{server: s, log: log, known: wake.NewSignal(), added: wake.NewSignal(), byKind: map[string]*keeperCache{}}
 }
 
 // cacheOf returns the cache of a kind of keepers. It creates a missing cache, and tells run about it.

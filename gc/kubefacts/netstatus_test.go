@@ -38,7 +38,7 @@ func FuzzNetworkStatus(f *testing.F) {
 				t.Errorf("it reports %v and does not", a)
 			}
 		}
-		annotated, ok := podstatus.ReadAnnotation(map[string]string{multus.StatusKey: text}, podstatus.MaxAnnotated)
+		annotated, ok := podstatus.ReadAnnotatedAddresses(map[string]string{multus.StatusKey: text}, podstatus.MaxAnnotated)
 		for _, a := range annotated {
 			ok = ok && slices.Contains(addrs, a.Addr.Unmap())
 		}

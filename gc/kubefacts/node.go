@@ -141,10 +141,10 @@ func trimNode(o metav1.Object) (string, Node, bool) {
 
 // nodePresence returns Present, Silent or OutOfService for an existing node.
 func nodePresence(n *corev1.Node) owner.Presence {
-	switch state := nodestatus.Read(n); {
+	switch state := nodestatus.ReadNodeState(n); {
 	case state.CanRunDeletedPods():
 		return owner.Silent
-	case state == nodestatus.OutOfService:
+	case state == nodestatus.NodeOutOfService:
 		return owner.OutOfService
 	}
 	return owner.Present

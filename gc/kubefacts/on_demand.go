@@ -22,7 +22,7 @@ type demand struct {
 	watching atomic.Bool
 }
 
-func newDemand() *demand { return &demand{asked: wake.New()} }
+func newDemand() *demand { return &demand{asked: wake.NewSignal()} }
 
 func (d *demand) noteQuestion() { d.asked.Notify() }
 

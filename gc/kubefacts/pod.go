@@ -76,7 +76,7 @@ func (p *pod) equal(o *pod) bool { return p.podFields == o.podFields && slices.E
 
 // podFromMetadata returns a pod with the fields that the metadata has.
 func podFromMetadata(o metav1.Object) pod {
-	p := pod{podFields: podFields{static: strings.Clone(staticpod.UID(o.GetAnnotations())), deleting: o.GetDeletionTimestamp() != nil}}
+	p := pod{podFields: podFields{static: strings.Clone(staticpod.StaticPodUID(o.GetAnnotations())), deleting: o.GetDeletionTimestamp() != nil}}
 	p.uid, _ = parseUID(string(o.GetUID()))
 	return p
 }
@@ -90,7 +90,7 @@ func podOf(o *corev1.Pod) pod {
 	p.hasClaims = len(o.Spec.ResourceClaims) > 0 || o.Status.ExtendedResourceClaimStatus != nil
 	p.hasStopped = slices.ContainsFunc(o.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Running == nil })
 	p.lacksSandbox, p.lacksNetwork = podstatus.LacksSandbox(o), podstatus.LacksNetwork(o)
-	report := podstatus.Read(o)
+	report := podstatus.ReadPodReport(o)
 	p.hasUnreadable, p.inStatus = report.HasUnreadable, uint8(len(report.IPs))
 	addrs := report.IPs
 	var interfaces strings.Builder

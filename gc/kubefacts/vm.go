@@ -34,7 +34,7 @@ type kubeVirt struct {
 
 func newKubeVirt(vms, instances *cache.ListWatch, log *slog.Logger) *kubeVirt {
 	const otherwise = "until they are, all VMs keep their addresses"
-	k := &kubeVirt{demand: newDemand(), changed: wake.New()}
+	k := &kubeVirt{demand: newDemand(), changed: wake.NewSignal()}
 	k.vms = kubewatch.New(kubewatch.Source[vmName, string]{
 		Resource: VMResource.Resource, Group: VMResource.Group, Server: vms, Trim: trimVM, Latest: true, Otherwise: otherwise, Log: log,
 	})

@@ -80,7 +80,7 @@ func New[K comparable, V any](of Source[K, V]) *Objects[K, V] {
 	if of.Observe == nil {
 		of.Observe = func(Event[K, V]) {}
 	}
-	return &Objects[K, V]{source: of, synced: make(chan struct{}), gone: wake.New()}
+	return &Objects[K, V]{source: of, synced: make(chan struct{}), gone: wake.NewSignal()}
 }
 
 // Get returns the object with a key, and whether it exists. If current is false, changes may be

@@ -47,7 +47,7 @@ func (w *Objects[K, V]) list(ctx context.Context, o metav1.ListOptions, isForWat
 	all := &internalversion.List{}
 	for {
 		page, err := w.source.Server.ListWithContext(ctx, o)
-		if resumed, ok := paging.Resume(o, err); ok && !isForWatch {
+		if resumed, ok := paging.ResumeList(o, err); ok && !isForWatch {
 			if o = resumed; o.Continue == "" {
 				all.Items = nil
 			}

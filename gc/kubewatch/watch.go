@@ -67,7 +67,7 @@ type calls[K comparable, V any] struct {
 	opened      time.Time // start of the last WATCH
 	due         time.Time // planned end of the last WATCH, or the end of the last LIST
 	broken      bool      // the last WATCH failed or was interrupted, and no other has been opened since
-	nextList    relist.Deadline
+	nextList    relist.RelistDeadline
 }
 
 // errListDue ends the reflector's watch, so that it lists again. It is no fault.
@@ -103,7 +103,7 @@ func (c *calls[K, V]) openWatch(ctx context.Context, o metav1.ListOptions) (apiw
 		return stream, nil
 	}
 	if isDown := !apierrors.IsTooManyRequests(err); isDown { // as in a restore, so the next list gets the shortest delay
-		c.broken, c.nextList = true, relist.Deadline{}
+		c.broken, c.nextList = true, relist.RelistDeadline{}
 	}
 	c.recordFault(ctx, err) // the reflector may try again without returning the error
 	return nil, err

@@ -113,7 +113,7 @@ func UnitOf(s block.Slot) Unit {
 	if k := KindOf(s.Type); k.Unit != nil && k.IsNamedBy(s) {
 		return k.Unit(s)
 	}
-	if rebuilt.Is(s) { // pods that follow each other under one name share the handle
+	if rebuilt.IsRebuilt(s) { // pods that follow each other under one name share the handle
 		return Unit{Handle: s.Handle, Sandbox: s.Active.PodUID}
 	}
 	return Unit{Handle: s.Handle}

@@ -58,7 +58,7 @@ var Kinds = withKindsInSpaces([]Kind{
 		return r.Name, func() { s.addReservation(r) }, err
 	})},
 	{v1alpha1.KindConfiguration, kv.Config, newAddFunc("configuration", func(s *Snapshot, text *json.RawMessage) (string, func(), error) {
-		_, c, _, err := codec.Config().Decode(*text) // as stores read it
+		_, c, _, err := codec.ConfigCodec().Decode(*text) // as stores read it
 		return datastore.DefaultConfig, func() { s.Config = &c }, err
 	})},
 	{v1alpha1.KindAffinity, kv.Affinities, newAddFunc("affinity", func(s *Snapshot, o *v1alpha1.BlockAffinity) (string, func(), error) {

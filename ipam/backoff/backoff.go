@@ -10,24 +10,24 @@ import (
 	"time"
 )
 
-// Exponential is a series of pauses that starts at First and doubles up to Max.
-type Exponential struct {
+// Backoff is a series of pauses that starts at First and doubles up to Max.
+type Backoff struct {
 	First, Max time.Duration
 
 	last time.Duration
 }
 
 // Next returns the next pause.
-func (e *Exponential) Next() time.Duration {
+func (e *Backoff) Next() time.Duration {
 	e.last = min(max(2*e.last, e.First), e.Max)
 	return e.last
 }
 
 // Last returns the last result of Next, or 0 at the start of the series.
-func (e *Exponential) Last() time.Duration { return e.last }
+func (e *Backoff) Last() time.Duration { return e.last }
 
 // Reset starts the series again.
-func (e *Exponential) Reset() { e.last = 0 }
+func (e *Backoff) Reset() { e.last = 0 }
 
 // Jitter returns a random duration between 0.5 and 1.5 times d, so that processes that failed together do
 // not retry together. d must be positive.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestExponential(t *testing.T) {
-	e := Exponential{First: 3, Max: 20}
+	e := Backoff{First: 3, Max: 20}
 	for range 2 {
 		for i, want := range []time.Duration{3, 6, 12, 20, 20} {
 			if got := e.Next(); got != want || e.Last() != want {

@@ -53,7 +53,7 @@ func ParseSelections(text string) ([]Selection, error) {
 // position. Multus can add networks that the annotation lacks, so such a name is only a guess.
 func SecondaryInterfaces(text string) []string {
 	var names []string
-	for _, n := range selection.Parse(text, "") {
+	for _, n := range selection.ParseNetworks(text, "") {
 		names = append(names, n.Interface)
 	}
 	return names

@@ -124,7 +124,7 @@ func (r Reservation) Validate() error {
 	}
 	for i, h := range r.Hosts {
 		if err := h.validate(); err != nil {
-			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, macaddr.NameEntry(err, h.Name)))
+			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, macaddr.NameMACReservation(err, h.Name)))
 		}
 	}
 	for i, c := range r.CIDRs {
@@ -137,7 +137,7 @@ func (r Reservation) Validate() error {
 
 // validate returns the first fault of h, beginning with the name of its field.
 func (h Host) validate() error {
-	switch mac, err := macaddr.Parse(h.MAC); {
+	switch mac, err := macaddr.ParseMAC(h.MAC); {
 	case err != nil:
 		return fmt.Errorf("mac: %w", err)
 	case mac != h.MAC:

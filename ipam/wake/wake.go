@@ -4,11 +4,11 @@
 package wake
 
 // Signal wakes the one goroutine that receives from it. It remembers a single notification: all that
-// arrive while the goroutine is busy cause one more round, and none is lost. Call [New] to make one.
+// arrive while the goroutine is busy cause one more round, and none is lost. Call [NewSignal] to make one.
 type Signal chan struct{}
 
-// New returns a Signal without a pending notification.
-func New() Signal { return make(Signal, 1) }
+// NewSignal returns a Signal without a pending notification.
+func NewSignal() Signal { return make(Signal, 1) }
 
 // Notify makes a notification pending. It never blocks.
 func (s Signal) Notify() {

@@ -5,7 +5,7 @@ package wake
 import "testing"
 
 func TestNotificationsAreMerged(t *testing.T) {
-	s := New()
+	s := NewSignal()
 	if s.IsPending() {
 		t.Fatal("a new Signal is pending")
 	}
@@ -21,7 +21,7 @@ func TestNotificationsAreMerged(t *testing.T) {
 }
 
 func TestClear(t *testing.T) {
-	idle, pending := New(), New()
+	idle, pending := NewSignal(), NewSignal()
 	pending.Notify()
 	Clear(idle, nil, pending)
 	if pending.IsPending() {

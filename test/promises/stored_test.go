@@ -224,7 +224,7 @@ func TestStoredDeviceQueue(t *testing.T) {
 			if o.GetKind() != v1alpha1.KindBlock {
 				continue
 			}
-			_, b, _, err := codec.Blocks().Decode(encodeJSON(t, o.Object))
+			_, b, _, err := codec.BlockCodec().Decode(encodeJSON(t, o.Object))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -51,7 +51,7 @@ func configOf(ipamType, space string) string {
 
 func newScene() *scene {
 	return &scene{pool: lan(), report: reported, node: owner.Present, config: configOf("allod", ""), labels: map[string]string{"team": "a"}, pod: kube.PodState{
-		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: selection.Parse("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
+		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: selection.ParseNetworks("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
 		Secondary: []kube.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
 	}}
 }
@@ -176,7 +176,7 @@ func TestWhomAReportHoldsBack(t *testing.T) {
 	first := func(isWithoutPodNetwork bool, named string) func(*scene) {
 		return func(s *scene) {
 			inStatus(s)
-			s.podNetwork, s.pod.FirstNetwork = AssumePodNetwork(isWithoutPodNetwork), selection.Parse(named, "shop")
+			s.podNetwork, s.pod.FirstNetwork = AssumePodNetwork(isWithoutPodNetwork), selection.ParseNetworks(named, "shop")
 		}
 	}
 	for name, tt := range map[string]struct {

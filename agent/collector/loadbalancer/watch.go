@@ -71,7 +71,7 @@ type blockSummary struct {
 
 func newStoreWatch() *storeWatch {
 	return &storeWatch{
-		changed: wake.New(), synced: make(chan struct{}),
+		changed: wake.NewSignal(), synced: make(chan struct{}),
 		blocks: map[netip.Prefix]blockSummary{}, pools: map[string]pool.Pool{}, changes: newStoreChanges(),
 	}
 }

@@ -35,7 +35,7 @@ func judgeAgents(f Facts, earlier causes) Part {
 	if len(f.nodes.value) == 0 && f.scope == everything {
 		p.add(Finding{
 			Code: "NoNodes", Cause: "The cluster has no Linux node, so no agent runs.",
-			Command: advice.Kubectl("get nodes"),
+			Command: advice.KubectlCommand("get nodes"),
 		})
 	}
 	total := len(f.nodes.value)
@@ -211,17 +211,19 @@ func namesOf(nodes []node) []string {
 	return names
 }
 
-func explainNodeCommand(node string) advice.Command { return advice.Own("explain node %s", node) }
+func explainNodeCommand(node string) advice.Command {
+	return advice.OwnCommand("explain node %s", node)
+}
 
 // podCommand returns a kubectl command, such as "logs", for a pod.
 func podCommand(verb string, pod agents.Agent) advice.Command {
-	return advice.Kubectl("-n %s "+verb+" %s", pod.Namespace, pod.Pod)
+	return advice.KubectlCommand("-n %s "+verb+" %s", pod.Namespace, pod.Pod)
 }
 
 // adviseStoppedPod returns the next step for a pod that does not run.
 func adviseStoppedPod(pod agents.Agent) (next string, command advice.Command) {
 	if strings.HasSuffix(pod.State, "CrashLoopBackOff") || strings.HasSuffix(pod.State, "Error") {
-		return "Read its log:", advice.Kubectl("-n %s logs %s --all-containers --ignore-errors", pod.Namespace, pod.Pod)
+		return "Read its log:", advice.KubectlCommand("-n %s logs %s --all-containers --ignore-errors", pod.Namespace, pod.Pod)
 	}
 	return "Read the pod's Events:", podCommand("describe pod", pod)
 }
@@ -237,10 +239,10 @@ func (f Facts) missingAgentFinding(nodes []node) Finding {
 	found := Finding{
 		Code: "AgentMissing", Nodes: names,
 		Cause:   fmt.Sprintf("No agent runs on %s: there is no agent pod.", nameAll("node", names)),
-		Command: advice.Kubectl("describe daemonset -A -l " + ofAllod),
+		Command: advice.KubectlCommand("describe daemonset -A -l " + ofAllod),
 	}
 	if f.isUninstalled() {
-		found.Next, found.Command = adviseInstallation, advice.Kubectl("get daemonsets,deployments -A -l "+ofAllod)
+		found.Next, found.Command = adviseInstallation, advice.KubectlCommand("get daemonsets,deployments -A -l "+ofAllod)
 	}
 	first := nodes[0].name
 	report := f.reports.value[first]

@@ -18,7 +18,7 @@ import (
 const collectorDown = "CollectorDown"
 
 func listCollectorPods() advice.Command {
-	return advice.Kubectl("get pods -A -o wide -l " + trust.Selector(nodepod.OfCollector))
+	return advice.KubectlCommand("get pods -A -o wide -l " + trust.Selector(nodepod.OfCollector))
 }
 
 // judgeCollector checks that a collector holds the Lease.
@@ -78,7 +78,7 @@ func (f Facts) collectorDownFinding() Finding {
 	if f.collectorPods.err == nil && len(f.collectorPods.value) == 0 {
 		found.Evidence = append(found.Evidence, "The cluster has no collector pod.")
 		found.Next = "Check the replicas and Events of the Deployment allod-gc:"
-		found.Command = advice.Kubectl("describe deployment -A -l " + ofAllod)
+		found.Command = advice.KubectlCommand("describe deployment -A -l " + ofAllod)
 	}
 	if f.isUninstalled() {
 		found.Next = adviseInstallation

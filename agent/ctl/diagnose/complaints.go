@@ -76,7 +76,7 @@ func (f Facts) withComplaint(found Finding) Finding {
 	switch c.kind {
 	case tokenRefused:
 		found.Code, found.Cause = "CredentialRefused", fmt.Sprintf("The API server refuses the token of the agent on %s.", nodes)
-		found.Command = advice.Kubectl("-n %s delete pod -l "+ofAllod, f.agents.value[name].Namespace)
+		found.Command = advice.KubectlCommand("-n %s delete pod -l "+ofAllod, f.agents.value[name].Namespace)
 	case rightsMissing, reportRefused:
 		found.Code, found.Cause = "PermissionDenied", fmt.Sprintf("The agent on %s lacks a permission or a CRD, so it cannot report its health.", nodes)
 		found.Command = advice.Command{}

@@ -175,23 +175,23 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 	switch why.Code {
 	case refusal.BadAnnotation, refusal.AddressCooling, refusal.ReplicasShareIP:
 	case refusal.ReplicaIPsChanged:
-		found.Command = advice.Own("show addresses -n %s", pod.namespace)
+		found.Command = advice.OwnCommand("show addresses -n %s", pod.namespace)
 	case refusal.PoolFull:
-		found.Next, found.Command = "For details:", advice.Own("explain pool %s", subject) // Only the pool's records tell what helps.
+		found.Next, found.Command = "For details:", advice.OwnCommand("explain pool %s", subject) // Only the pool's records tell what helps.
 	case refusal.NoEligiblePool:
-		found.Command = advice.Own("explain pod %s", pod.namespace+"/"+pod.name)
+		found.Command = advice.OwnCommand("explain pod %s", pod.namespace+"/"+pod.name)
 	case refusal.AddressNotAllowed:
-		found.Command = advice.Own("show pools")
+		found.Command = advice.OwnCommand("show pools")
 	case refusal.AddressInUse, refusal.AddressWithheld:
-		found.Command = advice.Own("who-has %s", subject)
+		found.Command = advice.OwnCommand("who-has %s", subject)
 	case refusal.AddressKept:
 		addr, err := netip.ParseAddr(subject)
 		if err != nil || addr.Is4In6() || slices.ContainsFunc(f.snapshot.value.Find(addr), func(at snapshot.Place) bool { return len(at.Slot.Sandboxes()) > 0 }) {
 			return found // The Event is old or forged.
 		}
-		found.Command = advice.Own("release %s", subject)
+		found.Command = advice.OwnCommand("release %s", subject)
 		if slices.ContainsFunc(f.snapshot.value.FindInAllSpaces(addr), func(at snapshot.Place) bool { return f.mayBeWantedByOthers(at, pod.namespace) }) {
-			found.Next, found.Command = "Choose another IP, or ask its owner whether it may be released. To see the owner:", advice.Own("who-has %s", subject)
+			found.Next, found.Command = "Choose another IP, or ask its owner whether it may be released. To see the owner:", advice.OwnCommand("who-has %s", subject)
 		}
 	case refusal.WebhookDown:
 		i := slices.IndexFunc(f.webhooks.value, func(w webhooks.Webhook) bool { return w.Name == subject })
@@ -200,7 +200,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 		}
 		found.Cause, found.Command = "The admission webhook "+subject+" is down, and blocks Allod's writes.", f.webhooks.value[i].Exempt()
 	case refusal.RolloutBlocked:
-		found.Command = advice.Kubectl(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
+		found.Command = advice.KubectlCommand(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
 	case refusal.OwnerUnreachable:
 		found.Command = explainNodeCommand(subject) // The Event can be old or forged, so it is no reason for a taint.
 	case refusal.OwnerEnding:

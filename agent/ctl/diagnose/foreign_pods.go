@@ -74,7 +74,7 @@ func (f Facts) addForeignPods(p *Part) {
 	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
 	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, listing.FirstFew(names))
 	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
-	found.Command = advice.Kubectl("delete pod -n %s %s", first.namespace, first.name)
+	found.Command = advice.KubectlCommand("delete pod -n %s %s", first.namespace, first.name)
 	p.Summary = fmt.Sprintf("%d outside the pools", len(names))
 	p.add(found)
 }

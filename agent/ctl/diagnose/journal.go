@@ -42,7 +42,7 @@ func judgeADDs(f Facts) Part {
 			Cause: fmt.Sprintf("A container got no IP on network %s: %s", network, withFullStop(plaintext.Shorten(last.Error, maxEventLength))),
 			Evidence: []string{fmt.Sprintf("Allod has refused %s there, the last at %s. None has succeeded since.",
 				output.Count(len(refusals), "CNI ADD"), f.timeAndAge(last.Time))},
-			Command: advice.Own("show"),
+			Command: advice.OwnCommand("show"),
 		}
 		if f.now.Sub(last.Time) > freshRefusal {
 			found.State = Warning

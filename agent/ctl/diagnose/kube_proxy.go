@@ -84,7 +84,7 @@ func (f Facts) addNodesWithoutProxy(p *Part) {
 		p.add(Finding{
 			Code: "KubeProxyMissing", Nodes: names,
 			Cause:   fmt.Sprintf("kube-proxy has no pod on %s, and no connection to a Service has worked there.", nameAll("node", names)),
-			Command: advice.Kubectl("-n kube-system describe daemonset kube-proxy"),
+			Command: advice.KubectlCommand("-n kube-system describe daemonset kube-proxy"),
 		})
 	}
 }
@@ -154,7 +154,7 @@ func (f Facts) addUnappliedSettings(p *Part) {
 		p.add(Finding{
 			Code:    "KubeProxyOutdated",
 			Cause:   fmt.Sprintf("kube-proxy on %s has started before its ConfigMap was changed, so it may still use the former settings.", nameAll("node", names)),
-			Command: advice.Kubectl("-n kube-system rollout restart daemonset kube-proxy"),
+			Command: advice.KubectlCommand("-n kube-system rollout restart daemonset kube-proxy"),
 		})
 	}
 }

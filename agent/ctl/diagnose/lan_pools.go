@@ -49,7 +49,7 @@ func (f Facts) addLANPoolsOnPodNetwork(p *Part, demands []demand) {
 			continue
 		}
 		p.add(Finding{
-			Code: "LANPoolOnPodNetwork", Pools: []string{candidate.Name}, Command: advice.Own("show addresses -A --pool %s", candidate.Name),
+			Code: "LANPoolOnPodNetwork", Pools: []string{candidate.Name}, Command: advice.OwnCommand("show addresses -A --pool %s", candidate.Name),
 			Cause:    fmt.Sprintf("Pool %s counts as a LAN pool, but has IPs on the pod network, which gets no new ones from it.", candidate.Name),
 			Evidence: []string{"These are " + listing.FirstFew(uses) + ".", "If the pool's gateway is a router, their nodes answer for that router."},
 		})

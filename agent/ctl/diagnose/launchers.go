@@ -50,14 +50,14 @@ func describeLauncher(pod *corev1.Pod) (l launcher, isLauncher bool) {
 	l = launcher{
 		vm:   owners.VMName{Namespace: pod.Namespace, Name: state.Launcher.VMI},
 		name: pod.Name, uid: string(pod.UID), node: pod.Spec.NodeName, vmiUID: state.Launcher.VMIUID,
-		labels: pod.Labels, ips: podstatus.Read(pod).IPs, lastWrite: owners.LastWrite(pod),
+		labels: pod.Labels, ips: podstatus.ReadPodReport(pod).IPs, lastWrite: owners.LastWrite(pod),
 	}
 	for _, asked := range podrequest.ListAllStatic(pod.Name, state.Meta) {
 		l.staticIPs = append(l.staticIPs, asked.Addr)
 	}
 	// A pod that Multus has started got all the networks that it asked for then.
 	wasStartedByMultus := !podstatus.LacksNetwork(pod)
-	l.hasLateNetwork = wasStartedByMultus && len(podstatus.ListLacking(pod)) > 0
+	l.hasLateNetwork = wasStartedByMultus && len(podstatus.ListLackingNetworks(pod)) > 0
 	return l, true
 }
 

@@ -87,17 +87,17 @@ func (f Facts) addTunnelProblems(p *Part, earlier causes) {
 	}
 	var byCode groups[key, nodeMessage]
 	var removed []string
-	for _, problem := range f.tunnels.value.Problems {
-		if problem.Code == tunnels.NodeMissing {
-			removed = append(removed, problem.Nodes...)
+	for _, listed := range f.tunnels.value.Problems {
+		if listed.Code == tunnels.NodeMissing {
+			removed = append(removed, listed.Nodes...)
 			continue
 		}
-		if len(problem.Nodes) == 0 {
-			f.addClusterProblem(p, problem)
+		if len(listed.Nodes) == 0 {
+			f.addClusterProblem(p, listed)
 		}
-		for _, name := range problem.Nodes {
-			if state := f.judgeTunnelProblem(problem, name, earlier); state != OK {
-				byCode.add(key{problem.Code, state}, nodeMessage{name, problem.Message})
+		for _, name := range listed.Nodes {
+			if state := f.judgeTunnelProblem(listed, name, earlier); state != OK {
+				byCode.add(key{listed.Code, state}, nodeMessage{name, listed.Message})
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func (f Facts) addTunnelProblems(p *Part, earlier causes) {
 	for k, messages := range byCode.all {
 		found := findingOfMessages(messages)
 		found.Code, found.State, found.IsAwaited = string(k.code), k.state, k.state == Note
-		found.Next, found.Command = "For details:", advice.Own("show tunnels")
+		found.Next, found.Command = "For details:", advice.OwnCommand("show tunnels")
 		if k.state != Warning && k.code != tunnel.ForwardingBlocked { // The probes are not forwarded.
 			found.effects = Traffic
 		}
@@ -115,21 +115,21 @@ func (f Facts) addTunnelProblems(p *Part, earlier causes) {
 
 // judgeTunnelProblem returns the state of a node's problem, or OK if another finding has the cause. What a node without
 // a running agent has published is outdated.
-func (f Facts) judgeTunnelProblem(problem tunnels.Problem, name string, earlier causes) State {
+func (f Facts) judgeTunnelProblem(listed tunnels.Problem, name string, earlier causes) State {
 	n, isLinux := f.findNode(name)
 	hasNoAgent := n.isDown || f.isInOperation(n) || (f.agents.err == nil && !f.agents.value[name].Running)
 	isNew := func(p pool.Pool) bool {
-		return problem.Code == tunnels.EndpointOutdated && f.isWithin(startPatience, p.Created)
+		return listed.Code == tunnels.EndpointOutdated && f.isWithin(startPatience, p.Created)
 	}
-	isLate := problem.Code == tunnels.NoEndpoint || problem.Code == tunnels.EndpointOutdated
+	isLate := listed.Code == tunnels.NoEndpoint || listed.Code == tunnels.EndpointOutdated
 	switch {
-	case f.nodes.err == nil && (!isLinux || hasNoAgent), problem.Code == tunnels.NodeNotReady:
+	case f.nodes.err == nil && (!isLinux || hasNoAgent), listed.Code == tunnels.NodeNotReady:
 		return OK
-	case (isLate || problem.Code == tunnel.EndpointRefused) && earlier.ofNode(name, Traffic) != nil:
+	case (isLate || listed.Code == tunnel.EndpointRefused) && earlier.ofNode(name, Traffic) != nil:
 		return OK
 	case isLate && (f.hasJustStarted(name) || slices.ContainsFunc(f.snapshot.value.Pools, isNew)):
 		return Note
-	case problem.Severity == audit.SeverityProblem:
+	case listed.Severity == audit.SeverityProblem:
 		return Failed
 	}
 	return Warning
@@ -137,15 +137,15 @@ func (f Facts) judgeTunnelProblem(problem tunnels.Problem, name string, earlier 
 
 // addClusterProblem adds a problem of "show tunnels" that concerns no single node. A cluster without tunnels is
 // fine, unless a pool asks for one.
-func (f Facts) addClusterProblem(p *Part, problem tunnels.Problem) {
-	found := Finding{Code: string(problem.Code), State: Failed, Cause: sentence(problem.Message), affectsAllNodes: true}
-	found.Next, found.Command = "For details:", advice.Own("show tunnels")
-	if problem.Severity == audit.SeverityProblem {
+func (f Facts) addClusterProblem(p *Part, listed tunnels.Problem) {
+	found := Finding{Code: string(listed.Code), State: Failed, Cause: sentence(listed.Message), affectsAllNodes: true}
+	found.Next, found.Command = "For details:", advice.OwnCommand("show tunnels")
+	if listed.Severity == audit.SeverityProblem {
 		p.add(found)
 		return
 	}
 	i := slices.IndexFunc(f.snapshot.value.Pools, isTunnelledPodPool)
-	if problem.Code == tunnels.NetworkOff && i >= 0 {
+	if listed.Code == tunnels.NetworkOff && i >= 0 {
 		found.State, found.affectsAllNodes = Warning, false
 		found.Evidence = []string{fmt.Sprintf("Pool %s asks for a tunnel.", f.snapshot.value.Pools[i].Name)}
 		p.add(found)

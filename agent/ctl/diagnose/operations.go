@@ -103,7 +103,7 @@ func (f Facts) isLeaving(n node) bool {
 func (f Facts) isInOperation(n node) bool { return f.isStarting(n) || f.isLeaving(n) }
 
 func awaitedNote(code, cause string, nodes []string) Finding {
-	return Finding{Code: code, IsAwaited: true, Cause: cause, Nodes: nodes, Command: advice.Own("status --wait")}
+	return Finding{Code: code, IsAwaited: true, Cause: cause, Nodes: nodes, Command: advice.OwnCommand("status --wait")}
 }
 
 func (f Facts) startingAgentFinding(nodes []node) Finding {
@@ -123,7 +123,7 @@ func leavingNodeFinding(names []string) Finding {
 	return Finding{
 		Code: "NodeLeaving", IsAwaited: true, Nodes: names,
 		Cause:   sentence(fmt.Sprintf("%s %s drained or out of service, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
-		Command: advice.Kubectl("delete node %s", names[0]),
+		Command: advice.KubectlCommand("delete node %s", names[0]),
 	}
 }
 
@@ -152,7 +152,7 @@ func (f Facts) addRemovedNodes(p *Part, earlier causes, names []string) {
 		p.add(Finding{
 			Code: string(tunnels.NodeMissing), State: Failed, Nodes: overdue, Cause: describe(overdue),
 			Evidence: []string{fmt.Sprintf("Node %s was deleted at %s.", overdue[0], f.timeAndAge(f.nodeRemovals[overdue[0]]))},
-			Next:     "Read the collector's log. To see what is left:", Command: advice.Own("check"),
+			Next:     "Read the collector's log. To see what is left:", Command: advice.OwnCommand("check"),
 		})
 	}
 }
@@ -170,7 +170,7 @@ func (f Facts) addRollout(p *Part, versions groups[string, node]) {
 	}
 	found := Finding{
 		Code: "RolloutUnfinished", IsAwaited: isUnfinished, Cause: "A rollout has replaced only some of the agents.",
-		Command: advice.Kubectl("get daemonset -A -l " + ofAllod),
+		Command: advice.KubectlCommand("get daemonset -A -l " + ofAllod),
 	}
 	if len(versions.keys) > 1 {
 		var each []string

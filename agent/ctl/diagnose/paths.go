@@ -144,7 +144,7 @@ func pathFinding(paths []tunnels.Path) Finding {
 		Code: "Path" + string(first.Result), State: Failed,
 		Evidence: []string{fmt.Sprintf("From %s to %s: %s", first.From, first.Peer, withFullStop(strings.TrimPrefix(first.Cause, cause+": ")))},
 		Next:     strings.TrimSpace(sentence(first.Remedy) + " Then test it:"),
-		Command:  advice.Own("ping node/%s node/%s", first.From, first.Peer),
+		Command:  advice.OwnCommand("ping node/%s node/%s", first.From, first.Peer),
 	}
 	var onEveryPath []string
 	for name, n := range pathsOf {

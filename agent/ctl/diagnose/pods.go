@@ -108,7 +108,7 @@ func (f Facts) failingPodFinding(pods []pendingPod) Finding {
 	found.Nodes, found.Evidence = listNodesOf(pods), append(found.Evidence, f.describeWait(pods))
 	if found.Reason == "" {
 		found.Evidence = slices.Insert(found.Evidence, 0, "That is the error in an Event of the pod, on "+nameAll("node", found.Nodes)+".")
-		found.Command = advice.Own("explain pod %s", first.namespace+"/"+first.name)
+		found.Command = advice.OwnCommand("explain pod %s", first.namespace+"/"+first.name)
 	}
 	if found = found.complete(); found.State == Failed && f.isWithin(patience, first.since) {
 		found.State = Warning
@@ -177,7 +177,7 @@ func (f Facts) stalledPodFinding(pods []pendingPod) Finding {
 	found := Finding{
 		Code: "PodsStalled", Nodes: listNodesOf(pods), Evidence: []string{f.describeWait(pods), "No error is recorded yet."},
 		Next:    "Look for a hung CNI plugin on node " + first.node + ", and read the logs of its kubelet and runtime. For the pod's volumes and Events:",
-		Command: advice.Kubectl("describe pod -n %s %s", first.namespace, first.name),
+		Command: advice.KubectlCommand("describe pod -n %s %s", first.namespace, first.name),
 	}
 	if first.event != "" {
 		found.Evidence[1] = first.quoteEvent()

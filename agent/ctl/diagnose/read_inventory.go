@@ -96,8 +96,8 @@ func describeNode(whole *corev1.Node) node {
 		}
 	}
 	if c := nodestatus.FindReadyCondition(whole); c.Status != "" { // A node whose kubelet has yet to report is not down.
-		state := nodestatus.Read(whole)
-		n.isReady, n.isDown, n.readySince = state == nodestatus.Ready, !state.IsReporting(), c.LastTransitionTime.Time
+		state := nodestatus.ReadNodeState(whole)
+		n.isReady, n.isDown, n.readySince = state == nodestatus.NodeReady, !state.IsReporting(), c.LastTransitionTime.Time
 		if !n.isReady {
 			n.whyUnready = cmp.Or(c.Message, "its condition Ready is "+string(c.Status))
 		}
@@ -147,7 +147,7 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	case LacksSandbox(pod):
 		in.pending[name()] = pendingPod{
 			namespace: pod.Namespace, name: pod.Name, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod),
-			uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID), networks: listNetworks(pod),
+			uid: cmp.Or(staticpod.StaticPodUID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID), networks: listNetworks(pod),
 		}
 	}
 }

@@ -33,7 +33,7 @@ type runningPod struct {
 	name, uid, node string // name is NAMESPACE/NAME
 	networks        []selection.Network
 	lacking         []selection.Network
-	report          podstatus.Report
+	report          podstatus.PodReport
 	statefulSet     string   // NAMESPACE/NAME
 	ours, misspelt  []string // the keys of its annotations for Allod
 	unmet           string   // the key by which it asks another product for an IP of our pools, and has not got it
@@ -45,8 +45,8 @@ func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters 
 		return p, false
 	}
 	p = runningPod{
-		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(staticpod.UID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
-		networks: listNetworks(pod), lacking: podstatus.ListLacking(pod), report: podstatus.Read(pod),
+		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(staticpod.StaticPodUID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
+		networks: listNetworks(pod), lacking: podstatus.ListLackingNetworks(pod), report: podstatus.ReadPodReport(pod),
 		ours: listOurKeys(pod.Annotations),
 	}
 	for _, key := range annotation.NearMisses(pod.Annotations) {
@@ -68,7 +68,7 @@ func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters 
 // lacksAnyOf reports whether one of the addresses lies in a pool, and the pod does not report it.
 func (p runningPod) lacksAnyOf(addrs []netip.Addr, pools []pool.Pool) bool {
 	return slices.ContainsFunc(addrs, func(addr netip.Addr) bool {
-		isReported := slices.Contains(p.report.IPs, addr) || slices.ContainsFunc(p.report.Annotated, func(a podstatus.Address) bool { return a.Addr == addr })
+		isReported := slices.Contains(p.report.IPs, addr) || slices.ContainsFunc(p.report.Annotated, func(a podstatus.AnnotatedAddress) bool { return a.Addr == addr })
 		return !isReported && slices.ContainsFunc(pools, func(of pool.Pool) bool { return of.Spec.CIDR.Contains(addr) })
 	})
 }
@@ -85,11 +85,11 @@ func listOurKeys(annotations map[string]string) (keys []string) {
 
 // listNetworks returns the networks that a pod asks Multus for. Multus looks for that of eth0 in kube-system.
 func listNetworks(pod *corev1.Pod) []selection.Network {
-	first := selection.Parse(pod.Annotations[multus.DefaultNetworkKey], metav1.NamespaceSystem)
+	first := selection.ParseNetworks(pod.Annotations[multus.DefaultNetworkKey], metav1.NamespaceSystem)
 	for i := range first {
 		first[i].Interface = podstatus.FirstInterface
 	}
-	return append(first, selection.Parse(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
+	return append(first, selection.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
 }
 
 func (f Facts) hasSignsOfMultus() bool {

@@ -43,12 +43,12 @@ func judgeRecords(f Facts, earlier causes) Part {
 }
 
 // partOfProblem returns the part that reports a finding of check, or "" if a part finds that out by itself.
-func (f Facts) partOfProblem(problem view.Problem) PartName {
-	switch problem.Code {
+func (f Facts) partOfProblem(listed view.Problem) PartName {
+	switch listed.Code {
 	case audit.ServiceWaits, audit.UnknownServices:
 		return ""
 	case audit.PoolStatusOutdated:
-		if !f.isEmbedded && f.isAwaitingActivation(problem.Subject.NameOf(subject.KindPool)) {
+		if !f.isEmbedded && f.isAwaitingActivation(listed.Subject.NameOf(subject.KindPool)) {
 			return ""
 		}
 		return Pools
@@ -68,15 +68,15 @@ func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
 		object   string // of a finding whose advice fits no other object
 	}
 	var byCode groups[key, view.Problem]
-	for _, problem := range f.audit.value.Problems {
-		isOfInterest := problem.Severity == audit.SeverityProblem || problem.UsedBy != nil ||
-			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating, audit.ForeignAddresses}, problem.Code)
-		if isOfInterest && f.partOfProblem(problem) == p.Name && !f.isConsequence(problem, earlier) {
-			k := key{code: problem.Code, severity: problem.Severity}
-			if problem.Code == audit.PoolNotAllocatable {
-				k.object = problem.Object
+	for _, listed := range f.audit.value.Problems {
+		isOfInterest := listed.Severity == audit.SeverityProblem || listed.UsedBy != nil ||
+			slices.Contains([]audit.Code{audit.LeakedAddress, audit.MoveUnderWay, audit.PoolTerminating, audit.ForeignAddresses}, listed.Code)
+		if isOfInterest && f.partOfProblem(listed) == p.Name && !f.isConsequence(listed, earlier) {
+			k := key{code: listed.Code, severity: listed.Severity}
+			if listed.Code == audit.PoolNotAllocatable {
+				k.object = listed.Object
 			}
-			byCode.add(k, problem)
+			byCode.add(k, listed)
 		}
 	}
 	for k, group := range byCode.all {
@@ -91,17 +91,17 @@ func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
 }
 
 // isConsequence reports whether an earlier finding has the cause of a finding of check.
-func (f Facts) isConsequence(problem view.Problem, earlier causes) bool {
+func (f Facts) isConsequence(listed view.Problem, earlier causes) bool {
 	return earlier.find(func(c *Finding) bool {
 		switch {
-		case problem.Code == audit.UsedNotAllocated && problem.UsedBy != nil:
-			return c.Code == "PoolSharedWithPlugin" && slices.Contains(c.Pods, problem.UsedBy.Namespace+"/"+problem.UsedBy.Pod)
-		case problem.Code == audit.NodeMissing:
-			return c.Code == collectorDown && slices.Contains(c.Nodes, problem.Subject.NameOf(subject.KindNode))
-		case problem.Code == audit.OccupiedAddress && (c.Code == nodeRenamed || c.Code == string(tunnel.EndpointRefused)):
+		case listed.Code == audit.UsedNotAllocated && listed.UsedBy != nil:
+			return c.Code == "PoolSharedWithPlugin" && slices.Contains(c.Pods, listed.UsedBy.Namespace+"/"+listed.UsedBy.Pod)
+		case listed.Code == audit.NodeMissing:
+			return c.Code == collectorDown && slices.Contains(c.Nodes, listed.Subject.NameOf(subject.KindNode))
+		case listed.Code == audit.OccupiedAddress && (c.Code == nodeRenamed || c.Code == string(tunnel.EndpointRefused)):
 			return slices.ContainsFunc(c.Nodes, func(name string) bool {
 				n, _ := f.findNode(name)
-				return problem.Subject == subject.Address(n.internal)
+				return listed.Subject == subject.AboutAddress(n.internal)
 			})
 		}
 		return false
@@ -127,9 +127,9 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 		}
 	}
 	var objects []string
-	for _, problem := range group {
-		objects = append(objects, problem.Object+output.InSpace(problem.AddressSpace))
-		if name := problem.Subject.NameOf(subject.KindPool); name != "" {
+	for _, listed := range group {
+		objects = append(objects, listed.Object+output.InSpace(listed.AddressSpace))
+		if name := listed.Subject.NameOf(subject.KindPool); name != "" {
 			found.Pools = append(found.Pools, name)
 		}
 	}
@@ -138,7 +138,7 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	}
 	if len(group) > 1 {
 		found.Evidence = append(found.Evidence, "The same applies to "+listing.FirstFew(objects[1:])+".")
-		found.Next, found.Command = found.Next+" To list all:", advice.Own("check")
+		found.Next, found.Command = found.Next+" To list all:", advice.OwnCommand("check")
 	}
 	return found
 }
@@ -148,14 +148,14 @@ func judgeUnreachableStore(f Facts) Part {
 	found := Finding{
 		Code: "APIServerUnreachable", Cause: sentence(output.OneLine(f.unreachable)),
 		Evidence: []string{"Running pods keep their IPs. If the nodes cannot reach it either, new pods wait."},
-		Command:  advice.Kubectl("get --raw /readyz"),
+		Command:  advice.KubectlCommand("get --raw /readyz"),
 	}
 	p := Part{Name: APIServer, Summary: "unreachable"}
 	if f.isEmbedded {
 		p = Part{Name: Store, Summary: "cannot be read"}
 		found.Code, found.Evidence = "StoreUnreadable", nil
 		// The error of the store has the remedy.
-		found.Command = advice.Own("status --datastore kubernetes")
+		found.Command = advice.OwnCommand("status --datastore kubernetes")
 	}
 	p.add(found)
 	return p
@@ -166,7 +166,7 @@ func judgeMissingInstallation() Part {
 	p := Part{Name: Installation, Summary: "not found"}
 	p.add(Finding{
 		Code: "NotInstalled", Cause: "Allod is not installed: the cluster has neither its CRDs nor its pods.",
-		Command: advice.Own("preflight"),
+		Command: advice.OwnCommand("preflight"),
 	})
 	return p
 }

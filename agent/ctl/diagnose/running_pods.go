@@ -54,7 +54,7 @@ func (f Facts) addMisfittingIPs(p *Part) {
 		for _, a := range pod.report.Annotated {
 			if slices.Contains(f.added[pod.uid], a.Interface) && f.isOutsideNetwork(a.Network, a.Addr) {
 				p.add(Finding{
-					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: advice.Own("explain pod %s", pod.name),
+					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: advice.OwnCommand("explain pod %s", pod.name),
 					Cause: fmt.Sprintf("Pod %s has %s, which is outside the pools of its network, and so may not work there.", pod.name, a.Addr),
 				})
 			}
@@ -73,17 +73,17 @@ func (f Facts) isOutsideNetwork(definition string, addr netip.Addr) bool {
 // addMisfittingReservations warns of the interfaces whose MAC reservation lies outside the pools of their network, as after a
 // move to another subnet. An ADD gives them an automatic IP.
 func (f Facts) addMisfittingReservations(p *Part) {
-	reserved := map[string][]macreserved.Entry{} // by MAC address
-	for _, e := range macreserved.ListAll(f.snapshot.value.AllReservations()...) {
+	reserved := map[string][]macreserved.MACEntry{} // by MAC address
+	for _, e := range macreserved.ListMACEntries(f.snapshot.value.AllReservations()...) {
 		reserved[e.MAC] = append(reserved[e.MAC], e)
 	}
 	var pods groups[string, string] // by definition
-	examples := map[string]macreserved.Entry{}
+	examples := map[string]macreserved.MACEntry{}
 	for _, pod := range f.runningPods {
 		for _, n := range pod.networks {
-			mac, _ := macaddr.Parse(n.MAC) // Multus starts no pod with a malformed one.
+			mac, _ := macaddr.ParseMAC(n.MAC) // Multus starts no pod with a malformed one.
 			entries := reserved[mac]
-			fits := func(e macreserved.Entry) bool { return !f.isOutsideNetwork(n.Definition(), e.Addr) }
+			fits := func(e macreserved.MACEntry) bool { return !f.isOutsideNetwork(n.Definition(), e.Addr) }
 			if len(entries) > 0 && slices.Contains(f.added[pod.uid], n.Interface) && !pod.mayAskForIP() && !slices.ContainsFunc(entries, fits) {
 				pods.add(n.Definition(), pod.name)
 				examples[n.Definition()] = cmp.Or(examples[n.Definition()], entries[0])
@@ -92,7 +92,7 @@ func (f Facts) addMisfittingReservations(p *Part) {
 	}
 	for name, pods := range pods.all {
 		p.add(Finding{
-			Code: "ReservationOutsideNetwork", Pods: pods, Command: advice.Own("explain pod %s", pods[0]),
+			Code: "ReservationOutsideNetwork", Pods: pods, Command: advice.OwnCommand("explain pod %s", pods[0]),
 			Cause:    fmt.Sprintf("The MAC reservation of %s does not apply, because its IP is outside the pools of network %s.", nameAll("pod", pods), name),
 			Evidence: append([]string{fmt.Sprintf("%s is reserved for %s.", examples[name].Addr, examples[name])}, f.describePoolsOf(name)...),
 		})
@@ -118,7 +118,7 @@ func (f Facts) addRouterUsers(p *Part, definition string) {
 				continue
 			}
 			p.add(Finding{
-				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{f.runningPods[i].name}, Command: advice.Own("who-has %s", router.String()),
+				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{f.runningPods[i].name}, Command: advice.OwnCommand("who-has %s", router.String()),
 				Cause: fmt.Sprintf("Network %s names %s as a gateway, but that IP is allocated to %s.", definition, router, at.Slot.DescribeOwner()),
 			})
 		}
@@ -143,7 +143,7 @@ func (f Facts) findAddedInterfaces() map[string][]string {
 	for _, b := range f.snapshot.value.AllBlocks() {
 		for _, slot := range b.All() {
 			for _, o := range slot.Sandboxes() {
-				if _, isWanted := added[o.PodUID]; isWanted && !rebuilt.Is(slot) {
+				if _, isWanted := added[o.PodUID]; isWanted && !rebuilt.IsRebuilt(slot) {
 					added[o.PodUID] = append(added[o.PodUID], o.IfName)
 				}
 			}
@@ -219,7 +219,7 @@ func (f Facts) addIgnoredAnnotations(p *Part) {
 	for why, pods := range byCause.all {
 		p.add(Finding{
 			Code: "AnnotationIgnored", Pods: pods, Cause: why, Evidence: []string{"That concerns " + nameAll("pod", pods) + "."},
-			Command: advice.Own("explain pod %s", pods[0]),
+			Command: advice.OwnCommand("explain pod %s", pods[0]),
 		})
 	}
 }

@@ -62,7 +62,7 @@ func ParseSandboxError(message string) SandboxError {
 	if match := multusError.FindStringSubmatch(e.Message); match != nil {
 		e.Network, e.Cause = match[1], runtimePrefix.ReplaceAllString(match[2], "")
 	}
-	e.Refusal, e.Cause = refusal.Cut(e.Cause)
+	e.Refusal, e.Cause = refusal.CutTag(e.Cause)
 	return e
 }
 

@@ -108,7 +108,7 @@ func (f Facts) addLinks(p *Part) (summary string) {
 // namespacedCommand returns a command of kubectl for the object NAMESPACE/NAME.
 func namespacedCommand(verb, object string) advice.Command {
 	namespace, name, _ := strings.Cut(object, "/")
-	return advice.Kubectl(verb+" -n %s %s", namespace, name)
+	return advice.KubectlCommand(verb+" -n %s %s", namespace, name)
 }
 
 func editDefinitionCommand(name string) advice.Command {
@@ -183,7 +183,7 @@ func (f Facts) addUnsearchedPlugins(p *Part) {
 	}
 	if len(messages) > 0 {
 		found := findingOfMessages(messages)
-		found.Code, found.Command = nodecheck.PluginNotSearched, advice.Own("preflight --pod-network=false")
+		found.Code, found.Command = nodecheck.PluginNotSearched, advice.OwnCommand("preflight --pod-network=false")
 		p.add(found)
 	}
 }

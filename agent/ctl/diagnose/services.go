@@ -95,7 +95,7 @@ func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Serv
 	found := Finding{
 		Code: "Service" + string(reason), State: Failed,
 		Evidence: []string{sentence(nameAll("Service", names) + verbFor(len(names), " is", " are") + " pending")},
-		Next:     "For details:", Command: advice.Own("explain service %s", first.String()),
+		Next:     "For details:", Command: advice.OwnCommand("explain service %s", first.String()),
 	}
 	switch reason {
 	case noClass: // Another controller may be about to assign the IP.
@@ -108,7 +108,7 @@ func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Serv
 			found.State = Warning
 		}
 	default:
-		cause, todo := steps.Cut(first.Condition.Message)
+		cause, todo := steps.CutAdvice(first.Condition.Message)
 		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(plaintext.Shorten(cause, maxEventLength)))
 		if todo != "" {
 			found.Next = withFullStop(plaintext.Shorten(todo, maxEventLength)) + " " + found.Next

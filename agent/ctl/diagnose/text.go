@@ -67,7 +67,7 @@ func unreadFinding(what string, err error) Finding {
 	case errors.As(err, new(*trust.AmbiguousError)):
 		f.Code, f.Cause = "SeveralInstallations", "Allod seems to be installed more than once."
 		f.Evidence = []string{sentence(output.OneLine(err))}
-		f.Command = advice.Kubectl("get pods -A -o wide -l " + ofAllod)
+		f.Command = advice.KubectlCommand("get pods -A -o wide -l " + ofAllod)
 	case apierrors.IsForbidden(err):
 		f.Code, f.Cause = "PermissionMissing", "This account has no permission to read "+what+"."
 	case apierrors.IsNotFound(err):

@@ -109,10 +109,10 @@ func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 	for _, space := range f.snapshot.value.Spaces() {
 		for _, at := range space.Find(ip) {
 			isOfLauncher := slices.ContainsFunc(at.Slot.Sandboxes(), func(o block.Owner) bool { return o.PodUID == l.uid })
-			if !isOfLauncher || rebuilt.Is(at.Slot) { // A record from the pod's status may have the IP of another plugin.
+			if !isOfLauncher || rebuilt.IsRebuilt(at.Slot) { // A record from the pod's status may have the IP of another plugin.
 				continue
 			}
-			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(macreserved.WithAddr(space.Reservations, ip)) > 0
+			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(macreserved.ListEntriesOfAddr(space.Reservations, ip)) > 0
 			located := ipam.Located{Pool: at.Pool, Home: at.Block.Affinity}
 			located.Slot = at.Slot
 			canBeTarget := func(n node) bool {
@@ -156,7 +156,7 @@ func (f Facts) addVMServices(p *Part) (count int) {
 			Code:     "MigrationBreaksService",
 			Cause:    fmt.Sprintf("%s can refuse connections during and after a live migration of %s.", nameAll("Service", fullNames), nameAll("VM", vms)),
 			Evidence: []string{"Both pods of a migrating VM have the same IP, and kube-proxy may choose the one that is not ready."},
-			Command:  advice.Kubectl(patch, append([]string{namespace}, names...)...),
+			Command:  advice.KubectlCommand(patch, append([]string{namespace}, names...)...),
 		}.complete()
 		if isLocal {
 			found.Evidence = append(found.Evidence, "With externalTrafficPolicy Local, publishNotReadyAddresses can leave a load balancer sending connections to the VM's old node.")

@@ -89,7 +89,7 @@ func TestServicesOfAVM(t *testing.T) {
 		"another pod's IP":    {func(c *exposedVM) { c.launcher.UID = "other" }, ""},
 		"not yet the VM's IP": {func(c *exposedVM) { c.editRecord(asPod...) }, patch},
 		"only a reported IP": {func(c *exposedVM) {
-			c.editRecord(append(asPod, "net.shop-db", string(rebuilt.Handle("shop", c.launcher.Name)))...)
+			c.editRecord(append(asPod, "net.shop-db", string(rebuilt.RebuiltHandle("shop", c.launcher.Name)))...)
 		}, ""},
 		"no persistence": {disable, ""},
 		"but a static IP": {func(c *exposedVM) {

@@ -52,7 +52,7 @@ func readWarnings(ctx context.Context, c *store.Cluster, pod *corev1.Pod) ([]cor
 }
 
 func selectEventsOf(pod *corev1.Pod, events []corev1.Event) []corev1.Event {
-	staticUID := staticpod.UID(pod.Annotations)
+	staticUID := staticpod.StaticPodUID(pod.Annotations)
 	events = slices.DeleteFunc(events, func(e corev1.Event) bool {
 		isOfStaticPod := staticUID != "" && string(e.InvolvedObject.UID) == staticUID
 		return e.InvolvedObject.UID != pod.UID && !isOfStaticPod

@@ -43,7 +43,7 @@ func TestTextFitsAndCommandsStayWhole(t *testing.T) {
 	const command = "explain pod shop/a-pod-with-a-rather-long-name"
 	e := &Explanation{
 		Annotations: map[string]string{"key": strings.Repeat("x", 300)},
-		Findings:    findings{{What: strings.Repeat(`see "allod-agent show" `, 30), Action: strings.Repeat("word ", 20) + "then:", Command: advice.Own(command)}},
+		Findings:    findings{{What: strings.Repeat(`see "allod-agent show" `, 30), Action: strings.Repeat("word ", 20) + "then:", Command: advice.OwnCommand(command)}},
 	}
 	for _, width := range []int{80, 120} {
 		text := render(e, width)

@@ -51,7 +51,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 	for a, places := range byName {
 		i := interfaceCase{places: places}
 		i.request.AddRequest, i.isAssumed = k.findConfiguration(configured, a, places)
-		if i.isAssumed && rebuilt.Is(places[0].Slot) {
+		if i.isAssumed && rebuilt.IsRebuilt(places[0].Slot) {
 			continue // A record from the pod's status may have the IP of another plugin.
 		}
 		known.servesFirst = known.servesFirst || a.IfName == vmipam.FirstInterface
@@ -72,7 +72,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 		var err error
 		i.request, err = reader.Read(ctx, sent)
 		if coded, isCoded := errors.AsType[*agentapi.Error](err); isCoded && coded.Code == agentapi.CodeBadConfig {
-			_, text := refusal.Cut(output.OneLine(err))
+			_, text := refusal.CutTag(output.OneLine(err))
 			i.refusal = strings.TrimPrefix(text, "pod "+namespace+"/"+k.name+": ")
 		} else if err != nil {
 			unread = append(unread, cannotTell("what interface "+sent.IfName+" asks for", err))

@@ -20,8 +20,8 @@ import (
 // listAddrsOfMACs returns the addresses that are reserved for the MAC addresses of a VM's interfaces.
 func listAddrsOfMACs(s snapshot.Snapshot, macs map[string]string) (addrs []netip.Addr) {
 	for _, text := range macs {
-		mac, _ := macaddr.Parse(text) // KubeVirt refuses a malformed one
-		for _, e := range macreserved.WithMAC(s.AllReservations(), mac) {
+		mac, _ := macaddr.ParseMAC(text) // KubeVirt refuses a malformed one
+		for _, e := range macreserved.ListEntriesOfMAC(s.AllReservations(), mac) {
 			addrs = append(addrs, e.Addr)
 		}
 	}
@@ -77,15 +77,15 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 	if obstacle := k.findObstacle(r, next); obstacle != "" {
 		return Finding{What: "the next start will fail: " + obstacle}
 	}
-	entries := macreserved.WithMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
-	entries = slices.DeleteFunc(entries, func(e macreserved.Entry) bool { return e.Addr.Is4() != at.Addr.Is4() })
-	compare := func(e macreserved.Entry) string {
+	entries := macreserved.ListEntriesOfMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
+	entries = slices.DeleteFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
+	compare := func(e macreserved.MACEntry) string {
 		return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", r.IfName, at.Addr, e.Addr, e.Reservation, e.MAC)
 	}
-	isListed := slices.ContainsFunc(entries, func(e macreserved.Entry) bool { return e.Addr == at.Addr })
+	isListed := slices.ContainsFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr == at.Addr })
 
 	if next.Source == choice.Reserved && next.Addr != at.Addr {
-		what := compare(entries[slices.IndexFunc(entries, func(e macreserved.Entry) bool { return e.Addr == next.Addr })])
+		what := compare(entries[slices.IndexFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr == next.Addr })])
 		holder := k.s.In(at.AddressSpace).Find(next.Addr)[0].Slot
 		isOfSameVM := holder.Active.VMUID != "" && holder.Active.VMUID == at.Slot.Active.VMUID // it may change its interface
 		switch {
@@ -137,7 +137,7 @@ func (k requestCase) findObstacle(r podrequest.Request, ip choice.IP) string {
 	if len(selected.Pools) == 0 {
 		return lead + "pool " + selected.Skipped[0].Pool + " is not eligible: " + selected.Skipped[0].Reason
 	}
-	if err := permit.CheckFitsLAN(macreserved.WithAddr(reservations, ip.Addr)[0], selected.Pools[0], reservations); err != nil {
+	if err := permit.CheckFitsLAN(macreserved.ListEntriesOfAddr(reservations, ip.Addr)[0], selected.Pools[0], reservations); err != nil {
 		return err.Error()
 	}
 	return ""

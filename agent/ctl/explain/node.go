@@ -76,7 +76,7 @@ func explainNode(ctx context.Context, st store.Store, part *store.Part, name str
 		e := &NodeExplanation{Node: name, State: "Unknown", Blocks: blocksOfNode(s, name)}
 		e.Summary = e.Findings.setResult("", Finding{
 			What:   "only the blocks of node " + name + " are known, because the embedded store of a single host has no agents",
-			Action: "For a cluster, add --datastore kubernetes. For this host:", Command: advice.Own("status"),
+			Action: "For a cluster, add --datastore kubernetes. For this host:", Command: advice.OwnCommand("status"),
 		})
 		return e, nil
 	}
@@ -108,7 +108,7 @@ func blocksOfNode(s snapshot.Snapshot, name string) []view.BlockRow {
 
 func (k nodeCase) buildExplanation() *NodeExplanation {
 	e := &NodeExplanation{Node: k.Name, State: k.State, Blocks: blocksOfNode(k.s, k.Name), WaitingPods: k.waiting}
-	own := advice.Own("explain node %s", k.Name)
+	own := advice.OwnCommand("explain node %s", k.Name)
 	problems, others := fromDiagnosis(k.found, own, diagnose.Finding.IsProblem), fromDiagnosis(k.found, own, isNoProblem)
 	if k.isMissing() {
 		e.Summary = e.Findings.concludeWithCauses("", slices.Concat(k.startObstacles(), problems, others))

@@ -57,7 +57,7 @@ func (h nodeHealth) unknowns() []Finding { return fromDiagnosis(h.unread, advice
 // startObstacles returns the findings that keep new pods on the node from getting an IP, whatever the pools have.
 func (h nodeHealth) startObstacles() []Finding {
 	if h.isMissing() {
-		return []Finding{{What: "node " + h.Name + " does not exist", Action: "List the nodes:", Command: advice.Kubectl("get nodes")}}
+		return []Finding{{What: "node " + h.Name + " does not exist", Action: "List the nodes:", Command: advice.KubectlCommand("get nodes")}}
 	}
 	return h.list(func(f diagnose.Finding) bool { return f.Part != diagnose.Pools && f.Stops(h.Name, diagnose.NewPods) })
 }

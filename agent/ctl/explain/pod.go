@@ -194,7 +194,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	}
 	k.health, k.collector = newNodeHealth(facts, e.Pod.Node), facts.Collector()
 	if found, isKnown := facts.ExplainWait(e.Pod.Namespace, e.Pod.Pod); isKnown {
-		k.failure = fromDiagnosis([]diagnose.Finding{found}, advice.Own("explain pod %s", e.name()), nil)
+		k.failure = fromDiagnosis([]diagnose.Finding{found}, advice.OwnCommand("explain pod %s", e.name()), nil)
 	}
 	if k.network, err = readNetwork(ctx, part, k.health); err != nil {
 		return err
@@ -246,7 +246,7 @@ func (e *Explanation) addLauncherFinding(vm string) {
 		}
 	}
 	name := e.Pod.Namespace + "/" + vm
-	e.Findings.addAll(Finding{What: "the pod is a launcher of VM " + name + role, Command: advice.Own("explain vm %s", name)})
+	e.Findings.addAll(Finding{What: "the pod is a launcher of VM " + name + role, Command: advice.OwnCommand("explain vm %s", name)})
 }
 
 // whyNoAddressNeeded says why a pod gets no address, for Explanation.conclude. It returns the zero value if the
@@ -266,7 +266,7 @@ func whyNoAddressNeeded(p *corev1.Pod) Finding {
 }
 
 func describePodCommand(p *corev1.Pod) advice.Command {
-	return advice.Kubectl("describe pod -n %s %s", p.Namespace, p.Name)
+	return advice.KubectlCommand("describe pod -n %s %s", p.Namespace, p.Name)
 }
 
 // isOfRunningPod reports whether an address under the pod's name belongs to the pod as it runs now, and not

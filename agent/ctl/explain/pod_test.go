@@ -141,7 +141,7 @@ func TestOldSandboxFailureExplainsNothing(t *testing.T) {
 
 func TestForeignPodGetsNoCommandForAnotherPod(t *testing.T) {
 	k := podCase{pod: &corev1.Pod{}}
-	k.health.found = []diagnose.Finding{{Code: "PodsOutsidePools", Cause: "Two pods.", Command: advice.Kubectl("delete pod other")}}
+	k.health.found = []diagnose.Finding{{Code: "PodsOutsidePools", Cause: "Two pods.", Command: advice.KubectlCommand("delete pod other")}}
 	e := &Explanation{}
 	if k.concludeForeign(e, "has another plugin's IP"); len(e.Findings) == 0 || e.Findings[0].Command != (advice.Command{}) {
 		t.Errorf("got %+v", e.Findings)

@@ -94,7 +94,7 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 		}
 		result := Finding{What: " does not exist", Action: "The existing pools are " + listing.FirstFew(names) + "."}
 		if len(names) == 0 {
-			result.Action, result.Command = "No pool exists. Create an IPPool:", advice.Own("apply -f FILE")
+			result.Action, result.Command = "No pool exists. Create an IPPool:", advice.OwnCommand("apply -f FILE")
 		}
 		e := &PoolExplanation{Name: name}
 		e.Summary = e.Findings.setResult("pool "+name, result)
@@ -211,9 +211,9 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets, RangesOnly: spec.RangesOnly,
 		},
 	}
-	isOfOtherObject := func(f audit.Finding) bool { return f.Subject != subject.Pool(p.Name) }
+	isOfOtherObject := func(f audit.Finding) bool { return f.Subject != subject.AboutPool(p.Name) }
 	report := diagnose.Judge(k.facts.WithRecords(k.s.In("")).WithAudit(slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)))
-	found, own := report.AboutPool(p.Name), advice.Own("explain pool %s", p.Name)
+	found, own := report.AboutPool(p.Name), advice.OwnCommand("explain pool %s", p.Name)
 	hasFinding := func(code string) bool {
 		return slices.ContainsFunc(found, func(f diagnose.Finding) bool { return f.Code == code })
 	}
@@ -258,7 +258,7 @@ func describeState(row view.PoolRow) Finding {
 
 // explainMissingCollector returns the finding for something that waits for a collector.
 func explainMissingCollector(what string) Finding {
-	return Finding{What: what, Action: "Find out why it is down:", Command: advice.Kubectl("get deployments,pods -A -l app.kubernetes.io/component=gc")}
+	return Finding{What: what, Action: "Find out why it is down:", Command: advice.KubectlCommand("get deployments,pods -A -l app.kubernetes.io/component=gc")}
 }
 
 // explainRouting says where the pods of a pool may not be able to connect. hasNetwork is whether the agents
@@ -286,7 +286,7 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 	if !hasNetwork {
 		all = append(all, Finding{
 			What:   "Allod sets up no tunnel and no NAT for any pool, because nodeNetwork is not Enabled",
-			Action: "If no other software connects your nodes:", Command: advice.Own("configure --node-network Enabled"),
+			Action: "If no other software connects your nodes:", Command: advice.OwnCommand("configure --node-network Enabled"),
 		})
 	}
 	return all

@@ -73,7 +73,7 @@ func (k requestCase) explainOccupied(static []podrequest.StaticRequest) (all fin
 			if holders := at.Slot.Sandboxes(); len(holders) > 0 && !slices.ContainsFunc(holders, k.isPod) {
 				all.addAll(Finding{
 					What:   fmt.Sprintf("pod %s still has %s%s, which %s asks for", holders[0].PodName(), asked.Addr, output.InSpace(at.AddressSpace), asked.By),
-					Action: "If that pod is being deleted, this one waits for its end. To see its state:", Command: advice.Own("who-has %s", asked.Addr.String()),
+					Action: "If that pod is being deleted, this one waits for its end. To see its state:", Command: advice.OwnCommand("who-has %s", asked.Addr.String()),
 				})
 			}
 		}

@@ -41,7 +41,7 @@ func TestRequestsWithoutTheirEffect(t *testing.T) {
 		if err := errors.Join(errNew, err); err != nil {
 			t.Fatal(err)
 		}
-		k := requestCase{pod: kube.Meta{UID: "u1", Networks: selection.Parse(tt.network, "shop"), Annotations: map[string]string{tt.key: tt.value}}}
+		k := requestCase{pod: kube.Meta{UID: "u1", Networks: selection.ParseNetworks(tt.network, "shop"), Annotations: map[string]string{tt.key: tt.value}}}
 		k.s.Blocks, k.s.Pools = []snapshot.Block{{Block: b}}, []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}}
 		if got := k.explainIneffective(t.Context(), poolPerNetwork{}); (len(got) == 0) != (tt.named == "") || !strings.Contains(fmt.Sprint(got), tt.named) {
 			t.Errorf("%+v: %v", tt, got)

@@ -72,7 +72,7 @@ func explainService(ctx context.Context, st store.Store, part *store.Part, names
 		return nil, c.Diagnose(err)
 	case len(found) == 0:
 		e.Type = "Gone"
-		e.setResult("does not exist", Finding{Action: "List the Services:", Command: advice.Kubectl("get services -n %s", namespace)})
+		e.setResult("does not exist", Finding{Action: "List the Services:", Command: advice.KubectlCommand("get services -n %s", namespace)})
 	default:
 		svc = found[0]
 		e.addServiceFields(svc)
@@ -138,7 +138,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	if !svc.LoadBalancer {
 		var next Finding
 		if e.Type != string(corev1.ServiceTypeExternalName) {
-			next.Action, next.Command = "To test it from a pod:", advice.Own("ping POD svc/%s/%s", e.Namespace, e.Service)
+			next.Action, next.Command = "To test it from a pod:", advice.OwnCommand("ping POD svc/%s/%s", e.Namespace, e.Service)
 		}
 		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", next)
 		return
@@ -163,7 +163,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	const lacks = "lacks the condition " + plan.ConditionType
 	switch {
 	case svc.Condition.Waits():
-		cause, todo := steps.Cut(e.Message)
+		cause, todo := steps.CutAdvice(e.Message)
 		if todo != "" {
 			result.Action = toSentence(todo)
 		}

@@ -155,7 +155,7 @@ func explainFailingTargets(ctx context.Context, c *store.Cluster, vmi vmipam.Ins
 		} else if event := lastSandboxEvent(warnings, now); event != nil {
 			found = append(found, Finding{
 				What:   fmt.Sprintf("the migration to node %s is waiting for its target pod %s, because %s", pod.Spec.NodeName, name, event.explain().What),
-				Action: "For details:", Command: advice.Own("explain pod %s", name),
+				Action: "For details:", Command: advice.OwnCommand("explain pod %s", name),
 			})
 		}
 	}
@@ -203,7 +203,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 	case owners.VMUnknown:
 		e.Findings.add("the state of the VM is unknown, so only its recorded IPs are shown: "+v.unknown, "")
 	case owners.VMAbsent, owners.VMDeleted:
-		e.Findings.addAll(Finding{What: "the VM does not exist", Action: "List the VMs:", Command: advice.Kubectl("get vm,vmi -n %s", v.Namespace)})
+		e.Findings.addAll(Finding{What: "the VM does not exist", Action: "List the VMs:", Command: advice.KubectlCommand("get vm,vmi -n %s", v.Namespace)})
 		v.explainIPAMClaims(e, earlier)
 	default:
 		e.Findings.addAll(v.ofTargets...)

@@ -63,7 +63,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 		if a.Node != "" && isRoutedElsewhere {
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("packets for %s go to node %s, but its active pod is on node %s", a.Address, a.RoutedTo, a.Node),
-				Action: "If this lasts, check the tunnels of both nodes:", Command: advice.Own("show tunnels"),
+				Action: "If this lasts, check the tunnels of both nodes:", Command: advice.OwnCommand("show tunnels"),
 			})
 		}
 	}
@@ -71,7 +71,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 	case v.vmi.UID != "" && !hasLauncher:
 		e.Findings.addAll(cmp.Or(v.ofLauncher, Finding{
 			What:   "the VM's launcher pod has no IP address from Allod",
-			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.Kubectl("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
+			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.KubectlCommand("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
 		}))
 		if v.ofLauncher != (Finding{}) {
 			e.whyItWaits = e.Findings[len(e.Findings)-1]
@@ -104,14 +104,14 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	// An IPAMClaim keeps an address whatever the setting is, and also without a VirtualMachine.
 	allHaveClaims := v.explainIPAMClaims(e, own)
 	lacksHost := func(at snapshot.Place) bool {
-		return len(macreserved.WithAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
+		return len(macreserved.ListEntriesOfAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
 	}
 	allHaveHosts := len(own) > 0 && !slices.ContainsFunc(own, lacksHost)
 	if !config.KubeVirtVMAddressPersistence && !allHaveClaims && !allHaveHosts {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
 		e.Findings.addAll(Finding{
 			What:    "the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",
-			Command: advice.Own("configure --kubevirt-vm-address-persistence Enabled"),
+			Command: advice.OwnCommand("configure --kubevirt-vm-address-persistence Enabled"),
 		})
 		return
 	}
@@ -134,7 +134,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		e.SurvivesMigration = survivesNot
 		e.Findings.addAll(Finding{
 			What:    "the setting strictAffinity will tie the VM's IPs to the node on which it starts next",
-			Command: advice.Own("configure --strict-affinity=false"),
+			Command: advice.OwnCommand("configure --strict-affinity=false"),
 		})
 	}
 	network := v.network.View()
@@ -146,7 +146,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 			e.SurvivesRestart = survivesNot
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
-				Action: "If Allod serves that network, do not restart the VM yet. If this lasts, check the agent and its version:", Command: advice.Own("explain node %s", at.Slot.Active.Node),
+				Action: "If Allod serves that network, do not restart the VM yet. If this lasts, check the agent and its version:", Command: advice.OwnCommand("explain node %s", at.Slot.Active.Node),
 			})
 		}
 		v.explainPinning(e, at)

@@ -103,7 +103,7 @@ func (t vmTemplate) predictLauncher(vm owners.VMName, places []snapshot.Place) k
 		if n.Multus == nil || len(links) == 0 {
 			continue
 		}
-		for _, selected := range selection.Parse(n.Multus.NetworkName, vm.Namespace) {
+		for _, selected := range selection.ParseNetworks(n.Multus.NetworkName, vm.Namespace) {
 			selected.Interface = links[0]
 			if i := slices.IndexFunc(places, func(at snapshot.Place) bool { return slices.Contains(links, at.Slot.Active.IfName) }); i >= 0 {
 				selected.Interface = places[i].Slot.Active.IfName

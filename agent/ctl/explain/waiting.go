@@ -38,6 +38,6 @@ func explainWaiting(waiting []WaitingPod) []Finding {
 	}
 	return []Finding{{
 		What:   output.Count(len(waiting), "pod") + " " + output.IsOrAre(len(waiting)) + " waiting for an IP address: " + listing.FirstFew(names),
-		Action: "See why:", Command: advice.Own("explain pod %s", waiting[0].Namespace+"/"+waiting[0].Pod),
+		Action: "See why:", Command: advice.OwnCommand("explain pod %s", waiting[0].Namespace+"/"+waiting[0].Pod),
 	}}
 }

@@ -124,7 +124,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 	for _, space := range s.Spaces() {
 		all := owners.FindAllocations(space, func(l gc.Leak) bool {
 			owner := ipam.RulesOf(l.Slot.Type).Owner
-			isOfOtherPlugin := rebuilt.Is(l.Slot) && l.Slot.Active.IfName == podstatus.FirstInterface && isBeside(l.Slot.Active.Node)
+			isOfOtherPlugin := rebuilt.IsRebuilt(l.Slot) && l.Slot.Active.IfName == podstatus.FirstInterface && isBeside(l.Slot.Active.Node)
 			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock && !isOfOtherPlugin
 		})
 		batch, inUse, err := r.SelectLeaked(ctx, space, all)
@@ -137,7 +137,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 		foreign := map[string][]netip.Addr{} // by NAMESPACE/NAME: the IPs of another plugin's eth0
 		o, err := owners.ReadAll(ctx, c, s, r.Progress, func(o metav1.Object) {
 			if pod, ok := o.(*corev1.Pod); ok && isBeside(pod.Spec.NodeName) && pod.Annotations[multus.DefaultNetworkKey] == "" {
-				foreign[pod.Namespace+"/"+pod.Name] = podstatus.ReadIPs(pod)
+				foreign[pod.Namespace+"/"+pod.Name] = podstatus.ReadPodIPs(pod)
 			}
 		})
 		if err != nil {

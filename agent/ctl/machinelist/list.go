@@ -148,7 +148,7 @@ func (e entry) findFault() string {
 		return "it has no MAC address"
 	case len(e.macs) > 1:
 		return "it has several MAC addresses; give each interface its own row"
-	case !macaddr.IsOfInterface(e.macs[0]):
+	case !macaddr.IsMACOfInterface(e.macs[0]):
 		return e.macs[0] + " is not the MAC address of an interface"
 	case len(e.addrs) == 0 && e.ipText != "":
 		return fmt.Sprintf("%.50q is no usable IP address", e.ipText)
@@ -199,13 +199,13 @@ func merge(entries []entry) ([]pool.Host, error) {
 
 func checkLimits(machines []*machine) (faults []string) {
 	for _, m := range machines {
-		if len(m.Addrs) > macreserved.MaxAddrs {
-			faults = append(faults, fmt.Sprintf("%s in %s has %d IPs, and a MAC reservation holds at most %d", m.MAC, m.first, len(m.Addrs), macreserved.MaxAddrs))
+		if len(m.Addrs) > macreserved.MaxAddrsPerMAC {
+			faults = append(faults, fmt.Sprintf("%s in %s has %d IPs, and a MAC reservation holds at most %d", m.MAC, m.first, len(m.Addrs), macreserved.MaxAddrsPerMAC))
 		}
 	}
-	if len(machines) > macreserved.MaxPerObject {
+	if len(machines) > macreserved.MaxMACReservations {
 		faults = slices.Insert(faults, 0, fmt.Sprintf("the file has %d MAC addresses, and an IPReservation holds at most %d: the rows from %s on do not fit",
-			len(machines), macreserved.MaxPerObject, machines[macreserved.MaxPerObject].first))
+			len(machines), macreserved.MaxMACReservations, machines[macreserved.MaxMACReservations].first))
 	}
 	return faults
 }

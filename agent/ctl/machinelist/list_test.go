@@ -156,7 +156,7 @@ var refusals = []readCase{
 
 func TestReadRefuses(t *testing.T) {
 	for _, tt := range slices.Concat(refusals, []readCase{
-		{name: "too many machines", file: listMany(macreserved.MaxPerObject + 1), want: "from line 4097 on"},
+		{name: "too many machines", file: listMany(macreserved.MaxMACReservations + 1), want: "from line 4097 on"},
 		{name: "too many lines", file: "M1 @31" + strings.Repeat("\n", maxLines+1), want: "lines"},
 		{name: "a long line", file: "M1 @31" + strings.Repeat(" ", maxLineLength), want: "line 1 is longer"},
 	}) {
@@ -176,7 +176,7 @@ func listMany(n int) string {
 }
 
 func TestTheLargestListCanBeApplied(t *testing.T) {
-	list, err := Read([]byte(listMany(macreserved.MaxPerObject)), Options{})
+	list, err := Read([]byte(listMany(macreserved.MaxMACReservations)), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

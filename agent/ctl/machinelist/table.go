@@ -174,7 +174,7 @@ func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
 	e := entry{Row: row, macText: cellAt(cells, s.mac[0])}
 	if len(s.name) > 0 {
 		name := strings.Join(strings.Fields(cellAt(cells, s.name[0])), " ")
-		e.Name = plaintext.Shorten(plaintext.Line(name), macreserved.MaxNameLength)
+		e.Name = plaintext.Shorten(plaintext.Line(name), macreserved.MaxMACReservationName)
 		e.isNameGarbled = !utf8.ValidString(name)
 	}
 	// A separator in a cell without quotes moves the later cells into the wrong columns.

@@ -30,7 +30,7 @@ func findMACs(words []string) (macs []string) {
 		if strings.Count(word, ":") == colonsInMAC {
 			word = singleDigit.ReplaceAllString(word, "0$0")
 		}
-		if mac, err := macaddr.Parse(word); err == nil {
+		if mac, err := macaddr.ParseMAC(word); err == nil {
 			macs = append(macs, mac)
 		}
 	}

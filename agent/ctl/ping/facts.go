@@ -42,7 +42,7 @@ type End struct {
 	// Network is set if the pod was named by its IP on a secondary network.
 	Network string `json:"network,omitempty"`
 
-	second []podstatus.Address // the pod's IPs on secondary networks
+	second []podstatus.AnnotatedAddress // the pod's IPs on secondary networks
 	object *corev1.Pod
 }
 
@@ -245,11 +245,11 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 		var end End
 		err := paging.TryEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, func(pod *corev1.Pod) error {
 			candidate, err := endOfPod(pod)
-			if err == nil && slices.Contains(podstatus.ReadIPs(pod), ip) {
+			if err == nil && slices.Contains(podstatus.ReadPodIPs(pod), ip) {
 				end = candidate
 				return errFound
 			}
-			if i := slices.IndexFunc(candidate.second, func(a podstatus.Address) bool { return a.Addr == ip }); i >= 0 {
+			if i := slices.IndexFunc(candidate.second, func(a podstatus.AnnotatedAddress) bool { return a.Addr == ip }); i >= 0 {
 				end = candidate // The search goes on, because an annotation can be forged.
 				end.Network, end.IPs, end.second = cmp.Or(candidate.second[i].Network, "unknown"), []netip.Addr{ip}, candidate.second[i:i+1]
 			}
@@ -271,10 +271,10 @@ func endOfPod(pod *corev1.Pod) (End, error) {
 	switch {
 	case podstatus.HasEnded(pod):
 		return End{}, fmt.Errorf("pod %s has ended, so it has no network; name a running pod", name)
-	case pod.Spec.NodeName == "" || len(podstatus.ReadIPs(pod)) == 0:
+	case pod.Spec.NodeName == "" || len(podstatus.ReadPodIPs(pod)) == 0:
 		return End{}, fmt.Errorf("pod %s has no IP yet; see: allod-agent explain pod %[1]s", name)
 	case pod.Spec.HostNetwork:
 		return End{Node: pod.Spec.NodeName}, nil
 	}
-	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadIPs(pod), second: podstatus.Read(pod).Annotated, object: pod}, nil
+	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadPodIPs(pod), second: podstatus.ReadPodReport(pod).Annotated, object: pod}, nil
 }

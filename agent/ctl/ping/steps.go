@@ -295,11 +295,11 @@ func (p *Path) judgeForwarding(there, back *side) {
 		sides = append(sides, back)
 	}
 	for _, s := range sides {
-		for _, problem := range s.problems {
-			if problem.Reason != tunnel.ForwardingBlocked {
+		for _, reported := range s.problems {
+			if reported.Reason != tunnel.ForwardingBlocked {
 				continue
 			}
-			finding, _ := steps.Cut(problem.Message)
+			finding, _ := steps.CutAdvice(reported.Message)
 			p.addStep(name, Failed, "on node %s: %s", s.Node, finding)
 			p.setResult(ForwardingBlocked, fmt.Sprintf("The firewall of node %s drops forwarded packets (ForwardingBlocked): %s.", s.Node, finding),
 				`Run "allod-agent show tunnels" for the commands that let the pods' packets pass.`)

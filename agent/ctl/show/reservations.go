@@ -59,7 +59,7 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 		for _, c := range r.CIDRs {
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
-		for _, host := range macreserved.ListAll(r) {
+		for _, host := range macreserved.ListMACEntries(r) {
 			row.Hosts = append(row.Hosts, view.NewHostRow(host, s.Pools))
 		}
 		prefixes := r.Prefixes()

@@ -42,7 +42,7 @@ func diagnosisOf(found ...diagnose.Finding) diagnose.Report {
 func brokenReport() Report {
 	return newReport(diagnosisOf(diagnose.Finding{
 		State: diagnose.Failed, Cause: "Pool tiny is full (6/6).", Evidence: []string{"Pod shop/f8 has waited for 26s.", "Used by namespace shop (6)."},
-		Next: "Add a pool, or see who uses it:", Command: advice.Own("show addresses --pool %s", "tiny"),
+		Next: "Add a pool, or see who uses it:", Command: advice.OwnCommand("show addresses --pool %s", "tiny"),
 	}), "kubectl allod", false)
 }
 

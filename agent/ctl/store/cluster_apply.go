@@ -107,7 +107,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		}
 		// The write refuses an invalid edit.
 		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonInvalid}, p.Edit.Reason) {
-			cause, todo := steps.Cut(p.Edit.Message)
+			cause, todo := steps.CutAdvice(p.Edit.Message)
 			err := fmt.Errorf("%s: %s", ref, cause)
 			if todo != "" {
 				err = cli.WithSteps(err, todo)

@@ -45,7 +45,9 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 			continue
 		}
 		outside, space := 0, s.In(p.Spec.AddressSpace)
-		isOfHost := func(at snapshot.Place) bool { return len(macreserved.WithAddr(space.Reservations, at.Addr)) > 0 }
+		isOfHost := func(at snapshot.Place) bool {
+			return len(macreserved.ListEntriesOfAddr(space.Reservations, at.Addr)) > 0
+		}
 		for _, b := range space.Blocks {
 			if p.Spec.CIDR.Overlaps(b.CIDR) {
 				outside += len(slices.DeleteFunc(b.OutsideRanges(p), isOfHost))
@@ -108,14 +110,14 @@ func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []poo
 func checkNoListIsReplaced(stored, applied []pool.Reservation) error {
 	macs, addrs, hasList := map[string]bool{}, map[netip.Addr]bool{}, map[string]bool{}
 	for _, r := range applied {
-		for _, e := range macreserved.ListAll(r) {
+		for _, e := range macreserved.ListMACEntries(r) {
 			macs[e.MAC], addrs[e.Addr], hasList[r.Name] = true, true, true
 		}
 	}
 	var errs []error
 	for _, r := range stored {
-		entries := macreserved.ListAll(r)
-		if !hasList[r.Name] || len(entries) == 0 || slices.ContainsFunc(entries, func(e macreserved.Entry) bool { return macs[e.MAC] || addrs[e.Addr] }) {
+		entries := macreserved.ListMACEntries(r)
+		if !hasList[r.Name] || len(entries) == 0 || slices.ContainsFunc(entries, func(e macreserved.MACEntry) bool { return macs[e.MAC] || addrs[e.Addr] }) {
 			continue
 		}
 		ref := Ref{KindReservation, r.Name}
@@ -136,12 +138,12 @@ func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
 	}
 	stays := map[ip]bool{}
 	for _, r := range after {
-		for _, e := range macreserved.ListAll(r) {
+		for _, e := range macreserved.ListMACEntries(r) {
 			stays[ip{r.AddressSpace, e.Addr}] = true
 		}
 	}
 	for _, r := range before {
-		for _, e := range macreserved.ListAll(r) {
+		for _, e := range macreserved.ListMACEntries(r) {
 			if a := resultOfReservation(done, r.Name); a != nil && !stays[ip{r.AddressSpace, e.Addr}] && !e.Addr.IsLinkLocalUnicast() {
 				a.Risks = append(a.Risks, fmt.Sprintf("drops a MAC reservation: %s is no longer reserved for %s", e.Addr, e))
 			}

@@ -42,7 +42,7 @@ func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, res
 	listed := map[ownerList]map[string]interfaces{}
 	for _, r := range reservations {
 		finder := snapshot.NewFinder(s.In(r.AddressSpace))
-		for _, e := range macreserved.ListAll(r) {
+		for _, e := range macreserved.ListMACEntries(r) {
 			for _, at := range finder.Find(e.Addr) {
 				if at.Slot.State != block.Allocated || at.Slot.IsForeign() { // check reports the other machines itself
 					continue
@@ -66,7 +66,7 @@ func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, res
 
 // judgeHolder compares a MAC reservation with the owner of its IP. has is zero if that is absent, or no pod or VM.
 // Any interface of the owner counts, because an IP moves to the right one of them at the next start.
-func judgeHolder(e macreserved.Entry, slot block.Slot, has interfaces) (_ OtherHolder, isOther bool) {
+func judgeHolder(e macreserved.MACEntry, slot block.Slot, has interfaces) (_ OtherHolder, isOther bool) {
 	other := OtherHolder{Reservation: e.Reservation, What: fmt.Sprintf("%s is reserved for %s, but is allocated to %s", e.Addr, e, slot.DescribeOwner())}
 	_, name := locateOwner(slot)
 	isUnplugged := slot.OfVM() && !slices.Contains(has.links, cmp.Or(slot.Active.IfName, guest.FirstLink))
@@ -107,7 +107,7 @@ type interfaces struct {
 
 // addMAC adds a MAC address, unless it is empty. KubeVirt and Multus refuse a malformed one.
 func (i *interfaces) addMAC(text string) {
-	if mac, err := macaddr.Parse(text); err == nil && !slices.Contains(i.macs, mac) {
+	if mac, err := macaddr.ParseMAC(text); err == nil && !slices.Contains(i.macs, mac) {
 		i.macs = append(i.macs, mac)
 	}
 }
@@ -120,7 +120,7 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 		return byName, paging.ForEach(ctx, pods.List, metav1.ListOptions{}, func(pod *metav1.PartialObjectMetadata) {
 			has := interfaces{exists: pod.DeletionTimestamp == nil}
 			for _, key := range []string{multus.DefaultNetworkKey, multus.NetworksKey} {
-				for _, network := range selection.Parse(pod.Annotations[key], "") {
+				for _, network := range selection.ParseNetworks(pod.Annotations[key], "") {
 					has.addMAC(network.MAC)
 				}
 			}

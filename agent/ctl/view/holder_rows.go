@@ -69,7 +69,7 @@ type HostRow struct {
 }
 
 // NewHostRow returns the row of an entry. pools are those of its address space.
-func NewHostRow(e macreserved.Entry, pools []pool.Pool) HostRow {
+func NewHostRow(e macreserved.MACEntry, pools []pool.Pool) HostRow {
 	row := HostRow{Reservation: e.Reservation, Name: e.Name, MAC: e.MAC, Address: e.Addr}
 	if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) }); i >= 0 {
 		row.Pool = pools[i].Name
@@ -113,7 +113,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Why = whyFree
 		r.addClosedBlock(s, at)
 	}
-	for i, host := range macreserved.WithAddr(s.Reservations, at.Addr) {
+	for i, host := range macreserved.ListEntriesOfAddr(s.Reservations, at.Addr) {
 		r.Hosts = append(r.Hosts, NewHostRow(host, s.Pools))
 		if i == 0 && r.State == snapshot.StateReserved {
 			r.Why = whyFree

@@ -200,7 +200,7 @@ func (p paragraphs) writeDetail(label, text string) {
 // clauses, so that a command stays in one piece.
 func (p paragraphs) writeSentences(prefix, text string) {
 	const leastWidth = 40
-	const spare = len(advice.Plugin) - len("allod-agent") // The name of the program may be replaced later.
+	const spare = len(advice.KubectlPlugin) - len("allod-agent") // The name of the program may be replaced later.
 	width := max(p.width-len(prefix)-spare, leastWidth)
 	var lines []string
 	for _, clause := range splitClauses(plaintext.Line(text)) {

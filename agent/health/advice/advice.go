@@ -19,8 +19,8 @@ const agentProgram = "allod-agent"
 // Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent".
 type Program string
 
-// Plugin is the program that the operator of a cluster has.
-const Plugin Program = "kubectl allod"
+// KubectlPlugin is the program that the operator of a cluster has.
+const KubectlPlugin Program = "kubectl allod"
 
 // Command is a command line that an operator can copy. The zero value is no command.
 type Command struct {
@@ -28,11 +28,13 @@ type Command struct {
 	line  string // without the program
 }
 
-// Own returns one of Allod's commands. Each name takes the place of a %s, as one argument.
-func Own(format string, names ...string) Command { return Command{true, fill(format, names)} }
+// OwnCommand returns one of Allod's commands. Each name takes the place of a %s, as one argument.
+func OwnCommand(format string, names ...string) Command { return Command{true, fill(format, names)} }
 
-// Kubectl is like Own for a command of kubectl.
-func Kubectl(format string, names ...string) Command { return Command{false, fill(format, names)} }
+// KubectlCommand is like Own for a command of kubectl.
+func KubectlCommand(format string, names ...string) Command {
+	return Command{false, fill(format, names)}
+}
 
 func fill(format string, names []string) string {
 	parts := strings.Split(format, "%s")
@@ -45,7 +47,7 @@ func fill(format string, names []string) string {
 // PatchPool returns the command that sets fields of a pool's spec, which are given as JSON. It names the API group,
 // because Calico has a kind IPPool too.
 func PatchPool(name, fields string) Command {
-	c := Kubectl("patch ippools."+v1alpha1.Group+" %s --type merge -p ", name)
+	c := KubectlCommand("patch ippools."+v1alpha1.Group+" %s --type merge -p ", name)
 	c.line += `'{"spec":{` + fields + `}}'`
 	return c
 }

@@ -32,8 +32,8 @@ func TestQuote(t *testing.T) {
 func TestCommandLines(t *testing.T) {
 	for want, c := range map[string]Command{
 		"":                                {},
-		"kubectl allod explain pod 'a;b'": Own("explain pod %s", "a;b"),
-		"kubectl -n NAME logs %s":         Kubectl("-n %s logs %s", "--all", "%s"),
+		"kubectl allod explain pod 'a;b'": OwnCommand("explain pod %s", "a;b"),
+		"kubectl -n NAME logs %s":         KubectlCommand("-n %s logs %s", "--all", "%s"),
 		`kubectl patch ippools.ipam.allod.io v4 --type merge -p '{"spec":{"natOutgoing":true}}'`: PatchPool("v4", `"natOutgoing":true`),
 	} {
 		if got := c.For("kubectl allod"); got != want {

@@ -12,8 +12,8 @@ import (
 // phase keeps the processes of a cluster out of step, because a check may call the API server.
 var phase = rand.N(time.Hour)
 
-// UntilNext returns the time until the next beat of an interval: more than zero, and at most the interval. Each beat of
+// UntilNextBeat returns the time until the next beat of an interval: more than zero, and at most the interval. Each beat of
 // an interval is also a beat of the intervals that divide it.
-func UntilNext(interval time.Duration) time.Duration {
+func UntilNextBeat(interval time.Duration) time.Duration {
 	return interval - (time.Duration(time.Now().UnixNano())+phase)%interval
 }

@@ -18,8 +18,8 @@ func TestSlowLoopsAddNoWakeUps(t *testing.T) {
 		var loops sync.WaitGroup
 		for _, interval := range []time.Duration{shortest, time.Second, 2 * time.Second, 5 * time.Second} {
 			loops.Go(func() {
-				for time.Until(end) >= UntilNext(interval) {
-					pause := UntilNext(interval)
+				for time.Until(end) >= UntilNextBeat(interval) {
+					pause := UntilNextBeat(interval)
 					if pause <= 0 || pause > interval {
 						t.Errorf("the interval %s has a pause of %s", interval, pause)
 						return

@@ -88,17 +88,17 @@ func (p Problem) Cause() string {
 // Advice returns what to do, and the command that the advice introduces.
 func (p Problem) Advice() (next string, command advice.Command) {
 	const nameOther = "If another program enforces the policies, name it:"
-	configure := advice.Own("configure --network-policy-enforcer NAME")
+	configure := advice.OwnCommand("configure --network-policy-enforcer NAME")
 	switch p.Kind {
 	case NotInstalled:
 		return "Set the Helm value networkPolicy.enabled=auto; without Helm, apply install.yaml, and remove the setting ALLOD_ENFORCE. " + nameOther, configure
 	case Bypassed:
 		return "Use the plugin ptp for the pods' main network. " + nameOther, configure
 	case Missing:
-		return "Check the DaemonSet's node selector, tolerations and Events:", advice.Kubectl("describe daemonset -A -l " + enforcerLabel)
+		return "Check the DaemonSet's node selector, tolerations and Events:", advice.KubectlCommand("describe daemonset -A -l " + enforcerLabel)
 	case Broken, Caution, Starting:
 	}
-	return "To see the enforcer's pods:", advice.Kubectl("get pods -A -o wide -l " + enforcerLabel)
+	return "To see the enforcer's pods:", advice.KubectlCommand("get pods -A -o wide -l " + enforcerLabel)
 }
 
 // enforcerLabel selects the DaemonSet of the enforcer and its pods.

@@ -74,7 +74,7 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 	rounds := time.NewTicker(p.Interval)
 	defer rounds.Stop()
-	newPaths := time.NewTimer(beat.UntilNext(newPathDelay))
+	newPaths := time.NewTimer(beat.UntilNextBeat(newPathDelay))
 	defer newPaths.Stop()
 	for {
 		select {
@@ -87,7 +87,7 @@ func (p *Prober) Run(ctx context.Context) error {
 				p.chooseTargets(t)
 			}
 			p.probePaths(ctx, func(to *path) bool { return to.isNew() || to.isRecovering() })
-			newPaths.Reset(beat.UntilNext(newPathDelay))
+			newPaths.Reset(beat.UntilNextBeat(newPathDelay))
 		}
 	}
 }

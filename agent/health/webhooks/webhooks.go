@@ -98,5 +98,5 @@ func (w Webhook) Describe() string {
 // Exempt returns the command that takes Allod's objects out of the webhook. No webhook sees that request.
 func (w Webhook) Exempt() advice.Command {
 	patch := fmt.Sprintf(`{"webhooks":[{"name":%q,"matchConditions":[{"name":"exempt-allod","expression":%q}]}]}`, w.Name, exemption)
-	return advice.Kubectl("patch "+w.Resource+"."+admissionv1.GroupName+" %s -p '"+patch+"'", w.Configuration)
+	return advice.KubectlCommand("patch "+w.Resource+"."+admissionv1.GroupName+" %s -p '"+patch+"'", w.Configuration)
 }

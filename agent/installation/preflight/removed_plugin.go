@@ -42,7 +42,7 @@ func (f Facts) findRemovedPlugin(d distribution) string {
 	return ""
 }
 
-func isReady(n corev1.Node) bool { return nodestatus.Read(&n) == nodestatus.Ready }
+func isReady(n corev1.Node) bool { return nodestatus.ReadNodeState(&n) == nodestatus.NodeReady }
 
 func hasTrace(n corev1.Node, traces []string) bool {
 	return slices.ContainsFunc(traces, func(key string) bool { return n.Annotations[key] != "" }) ||

@@ -23,7 +23,7 @@ import (
 
 func (f Facts) checkWebhooks(isPodNetwork bool) (found []Finding) {
 	needsAllod := func(pod *corev1.Pod) bool {
-		return isPodNetwork || slices.ContainsFunc(selection.Parse(pod.Annotations[multus.NetworksKey], pod.Namespace), func(n selection.Network) bool {
+		return isPodNetwork || slices.ContainsFunc(selection.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace), func(n selection.Network) bool {
 			return f.Networks[n.Definition()].IPAM == podnetwork.Allod
 		})
 	}

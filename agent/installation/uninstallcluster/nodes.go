@@ -66,7 +66,7 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 		}
 		in.nodes = append(in.nodes, n.Name)
 		// The node need not be Ready: without a network configuration it still runs pods on the host's network.
-		if !nodestatus.Read(&n).IsReporting() {
+		if !nodestatus.ReadNodeState(&n).IsReporting() {
 			silent = append(silent, n.Name)
 		}
 	}

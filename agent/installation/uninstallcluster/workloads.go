@@ -120,7 +120,7 @@ func (r *uninstaller) stopCollectors(ctx context.Context) error {
 	}
 	silent := map[string]bool{}
 	for _, n := range nodes {
-		silent[n.Name] = !nodestatus.Read(&n).IsReporting()
+		silent[n.Name] = !nodestatus.ReadNodeState(&n).IsReporting()
 	}
 	return r.waitForPodsToEnd(ctx, nodepod.OfCollector, func(node string) bool { return silent[node] })
 }

@@ -57,7 +57,7 @@ type Pace struct {
 }
 
 // NewPace returns a Pace that has seen no call.
-func NewPace() *Pace { return &Pace{expired: wake.New()} }
+func NewPace() *Pace { return &Pace{expired: wake.NewSignal()} }
 
 // WithTimeout is context.WithTimeout, with more time while the API server answers slowly.
 func (p *Pace) WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {

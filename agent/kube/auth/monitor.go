@@ -57,7 +57,7 @@ const renewalGrace = 5 * time.Minute
 // NewRights returns the Rights of the account of cfg. It copies cfg, so that Watch does not see the
 // calls of Rights itself. Otherwise a refused check would start the next one at once.
 func NewRights(cfg *rest.Config, need []Access, log *slog.Logger) *Rights {
-	return &Rights{cfg: rest.CopyConfig(cfg), need: need, log: log, recheck: wake.New()}
+	return &Rights{cfg: rest.CopyConfig(cfg), need: need, log: log, recheck: wake.NewSignal()}
 }
 
 // Run checks at once. It checks again while a right is missing, and after each refused call, until

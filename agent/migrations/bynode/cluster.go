@@ -123,7 +123,7 @@ func (c *cluster) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, 
 }
 
 func nodeOf(o *corev1.Node) *node {
-	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: nodestatus.Read(o) == nodestatus.Ready}
+	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: nodestatus.ReadNodeState(o) == nodestatus.NodeReady}
 	for _, c := range o.Status.Conditions {
 		if c.Type == corev1.NodeNetworkUnavailable && c.Status == corev1.ConditionTrue {
 			n.unavailableReason = cmp.Or(c.Reason, "no reason")

@@ -58,7 +58,7 @@ func (h *Host) isInMemory(dir string) bool {
 	if h.memoryDir != "" {
 		return dir == h.memoryDir
 	}
-	return tmpfs.Contains(dir)
+	return tmpfs.IsOnTmpfs(dir)
 }
 
 // taskTimeout limits a task, because new pods of the node wait for its locks.

@@ -68,5 +68,5 @@ func RunningAddrs(p *corev1.Pod) []netip.Addr {
 	if p.Spec.HostNetwork || p.Status.Phase != corev1.PodRunning || p.DeletionTimestamp != nil {
 		return nil
 	}
-	return podstatus.ReadIPs(p)
+	return podstatus.ReadPodIPs(p)
 }

@@ -260,7 +260,7 @@ func TestAddressIsBookedForItsOwnInterface(t *testing.T) {
 	s.lan()
 	p := s.pod("a", "10.1.0.2", "10.1.0.3", "10.1.0.4")
 	p.reports[1].Interface = "net2"
-	p.reports[2] = podstatus.Address{Addr: addr("10.1.0.2"), Interface: "net3", Network: "shop/static"}
+	p.reports[2] = podstatus.AnnotatedAddress{Addr: addr("10.1.0.2"), Interface: "net3", Network: "shop/static"}
 	equal(t, "interfaces", texts(s.compare().book, func(b ipam.Booking) string { return b.Owner.IfName }), "net1", "net2")
 }
 

@@ -153,7 +153,9 @@ func readAnnotatedPod(text string) *pod {
 
 func TestNetworkStatus(t *testing.T) {
 	got := readAnnotatedPod("\ufeff" + `[{"name": "a/b", "interface": "net1", "ips": ["x", "::ffff:10.1.0.2", "fd00::2/64"]}]` + "\r\n")
-	equal(t, "reports", texts(got.reports, func(r podstatus.Address) string { return r.Network + " " + r.Interface + " " + r.Addr.String() }), "a/b net1 10.1.0.2", "a/b net1 fd00::2")
+	equal(t, "reports", texts(got.reports, func(r podstatus.AnnotatedAddress) string {
+		return r.Network + " " + r.Interface + " " + r.Addr.String()
+	}), "a/b net1 10.1.0.2", "a/b net1 fd00::2")
 	if !got.unread {
 		t.Error("no error for the address x")
 	}

@@ -234,10 +234,10 @@ func (f *facts) addPod(o *corev1.Pod) {
 }
 
 func (f *facts) addNode(o *corev1.Node) {
-	switch state := nodestatus.Read(o); {
+	switch state := nodestatus.ReadNodeState(o); {
 	case state.CanRunDeletedPods():
 		f.notReadyNodes = append(f.notReadyNodes, o.Name)
-	case state == nodestatus.OutOfService:
+	case state == nodestatus.NodeOutOfService:
 		f.offNodes = append(f.offNodes, o.Name)
 	}
 }

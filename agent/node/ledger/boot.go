@@ -18,7 +18,7 @@ const bootInMemory = "current"
 // ReadBootID returns the ID of this boot for the ledger beside lockFile. A file system in memory ends with the boot anyway,
 // and needs none. That matters on a node that is a container itself, whose pods may see another ID than it does.
 func ReadBootID(lockFile string) (string, error) {
-	if tmpfs.Contains(lockFile) {
+	if tmpfs.IsOnTmpfs(lockFile) {
 		return bootInMemory, nil
 	}
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")

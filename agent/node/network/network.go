@@ -111,8 +111,8 @@ type Network struct {
 
 // New returns a Network. It makes no call; Run does.
 func New(a Agent) (*Network, error) {
-	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.New(), linkChanged: wake.New()}
-	n.blockChanged, n.driftSuspected, n.deletions = wake.New(), wake.New(), make(chan kernel.Event, queuedDeletions)
+	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.NewSignal(), linkChanged: wake.NewSignal()}
+	n.blockChanged, n.driftSuspected, n.deletions = wake.NewSignal(), wake.NewSignal(), make(chan kernel.Event, queuedDeletions)
 	n.blocks, n.ownDeletions = seenBlocks{}, map[kernel.Event]bool{}
 	n.last.Store(&report{err: errors.New("the agent is still setting up the node's network"), outdated: make(chan struct{})})
 	var err error
@@ -231,7 +231,7 @@ func (n *Network) waitForNextPass(ctx context.Context) {
 		}
 		select {
 		case <-rulesDue:
-			n.rulesDue = time.Now().Add(beat.UntilNext(repairDelay))
+			n.rulesDue = time.Now().Add(beat.UntilNextBeat(repairDelay))
 			n.restorePodRoutes(ctx)
 			if n.kernel.HaveRulesChanged(r.plan.State, r.host) {
 				n.resyncWithin(0)

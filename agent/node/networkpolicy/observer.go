@@ -60,7 +60,7 @@ func (o *Observer) Run(ctx context.Context) error {
 			o.Changed()
 		}
 		select {
-		case <-time.After(beat.UntilNext(passInterval)):
+		case <-time.After(beat.UntilNextBeat(passInterval)):
 		case <-ctx.Done():
 			return nil
 		}

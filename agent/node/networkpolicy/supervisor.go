@@ -60,7 +60,7 @@ type supervisor struct {
 }
 
 func newSupervisor(settings config.NetworkPolicy, cfg *rest.Config, log *slog.Logger) (s *supervisor, err error) {
-	s = &supervisor{settings: settings, log: log, wake: wake.New()}
+	s = &supervisor{settings: settings, log: log, wake: wake.NewSignal()}
 	s.state.Store(new(startingState()))
 	s.enforcer = enforcer{args: buildArguments(settings), log: log, changed: s.wake.Notify}
 	if s.enforcer.path, err = findProgram(); err != nil {

@@ -64,7 +64,7 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 		c.record = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "old", Node: "n1"}}
 		tt.change(&c)
 		err := c.explain(ipam.ErrAddressInUse)
-		if got, _ := refusal.Find(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
+		if got, _ := refusal.FindCause(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("got %v for %v, want %s %s", got, err, tt.code, tt.subject)
 		}
 	}
@@ -108,7 +108,7 @@ func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
 			if tt.mayWait {
 				want = promise
 			}
-			if got, _ := refusal.Find(err); got.Code != want {
+			if got, _ := refusal.FindCause(err); got.Code != want {
 				t.Errorf("%s: got %v for %v, want %s", name, got, err, want)
 			}
 		}
@@ -167,7 +167,7 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		r := podrequest.Request{Meta: kube.Meta{UID: "new"}}
 		r.Pod.Namespace, r.Pod.Name = "shop", "db-0"
 		err := a.refuse(t, r)
-		if got, _ := refusal.Find(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
+		if got, _ := refusal.FindCause(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("%s: got %v for %v", name, got, err)
 		}
 	}

@@ -74,7 +74,7 @@ func TestInterfaceAsksForTheAddressesOfItsHost(t *testing.T) {
 		if tt.static != "" {
 			r.Addrs = []netip.Addr{netip.MustParseAddr(tt.static)}
 		}
-		pod := kube.Meta{UID: "u1", Networks: selection.Parse(`[{"name": "a", "mac": "02:00:00:00:00:00"}, {"name": "b", "mac": "`+tt.mac+`"}]`, "shop")}
+		pod := kube.Meta{UID: "u1", Networks: selection.ParseNetworks(`[{"name": "a", "mac": "02:00:00:00:00:00"}, {"name": "b", "mac": "`+tt.mac+`"}]`, "shop")}
 		got, _ := addBesideReservations(t, r, pod, tt.listed...)
 		if isServed := strings.HasPrefix(got, "<"); (isServed && got != tt.want) || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)

@@ -159,7 +159,7 @@ func TestRequestForALANPoolGoesToTheLAN(t *testing.T) {
 		c := tt.cluster
 		c.ns.Annotations = tt.ns
 		c.pod = kube.Meta{
-			Controller: block.StatefulSetKind + "/db", Annotations: tt.pod, FirstNetwork: selection.Parse(tt.first, "shop"), Networks: selection.Parse(tt.networks, "shop"),
+			Controller: block.StatefulSetKind + "/db", Annotations: tt.pod, FirstNetwork: selection.ParseNetworks(tt.first, "shop"), Networks: selection.ParseNetworks(tt.networks, "shop"),
 		}
 		got := c.describeRequests(t)
 		if isServed := strings.HasPrefix(got, "["); (isServed && got != tt.want) || !strings.Contains(got, tt.want) || c.hasRead == tt.isFree {

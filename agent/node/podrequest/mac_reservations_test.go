@@ -48,8 +48,8 @@ func readRequestAmong(t *testing.T, r agentapi.AddRequest, pools []pool.Pool, re
 	const networks = `[{"name": "a", "mac": "02:00:00:00:00:01"}, {"name": "a", "mac": "02:00:00:00:00:02"}, {"name": "b", "mac": "02:00:00:00:00:03"},
 		{"name": "any", "mac": "02:00:00:00:00:04"}]`
 	var logged strings.Builder
-	c := besideCluster{pod: kube.Meta{Networks: selection.Parse(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
-	c.pod.FirstNetwork = selection.Parse(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
+	c := besideCluster{pod: kube.Meta{Networks: selection.ParseNetworks(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
+	c.pod.FirstNetwork = selection.ParseNetworks(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
 	rd := Reader{
 		Node: "n1", Facts: c, Live: c, Reservations: store.Reservations,
 		ListPools: func(context.Context, datastore.Query) (entries []datastore.Entry[string, pool.Pool], _ error) {

@@ -146,7 +146,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	for _, p := range r.LeftToLANs {
 		r.ForOtherInterfaces = append(r.ForOtherInterfaces, p.Spec.CIDR)
 	}
-	reserved, err := rd.selectOnNetwork(ctx, r, macreserved.WithMAC(reservations, r.MAC))
+	reserved, err := rd.selectOnNetwork(ctx, r, macreserved.ListEntriesOfMAC(reservations, r.MAC))
 	if err != nil {
 		return none, err
 	}
@@ -164,14 +164,14 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 }
 
 // askFor puts a decision into r, which has the named addresses already.
-func (r *Request) askFor(d choice.Decision, reserved []macreserved.Entry) {
+func (r *Request) askFor(d choice.Decision, reserved []macreserved.MACEntry) {
 	r.SkipsProbe = !d.MayProbe
 	for _, ip := range d.IPs {
 		if ip.Source != choice.Reserved {
 			continue
 		}
 		if !r.AddrsOfHost {
-			entry := reserved[slices.IndexFunc(reserved, func(e macreserved.Entry) bool { return e.Addr == ip.Addr })]
+			entry := reserved[slices.IndexFunc(reserved, func(e macreserved.MACEntry) bool { return e.Addr == ip.Addr })]
 			r.AddrsOfHost, r.By = true, entry.String()
 		}
 		r.Addrs = append(r.Addrs, ip.Addr)

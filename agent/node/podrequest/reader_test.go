@@ -56,7 +56,7 @@ func TestPlainAddressStaysWithAllodsFirstInterface(t *testing.T) {
 }
 
 func TestDefaultRouteOfMultusIsForItsOwnInterface(t *testing.T) {
-	rd := newReader(t, kube.Meta{Networks: selection.Parse(`[{"name": "a"}, {"name": "a", "default-route": ["10.1.0.1"]}]`, "shop")})
+	rd := newReader(t, kube.Meta{Networks: selection.ParseNetworks(`[{"name": "a"}, {"name": "a", "default-route": ["10.1.0.1"]}]`, "shop")})
 	for ifName, want := range map[string]int{"eth0": 0, "net1": 0, "net2": 1} {
 		if got, err := rd.Read(t.Context(), requestOn(ifName)); err != nil || len(got.DefaultRouters) != want {
 			t.Errorf("%s: %v, %v", ifName, got.DefaultRouters, err)

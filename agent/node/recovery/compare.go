@@ -100,7 +100,7 @@ type spaceView interface {
 func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.Logger) *adopter {
 	a := &adopter{
 		Agent: agent, name: name, ipam: l, space: space, log: log, started: time.Now(),
-		gate: NewGate(), compared: NewGate(), requested: wake.New(), goneSince: map[ledger.Key]time.Time{},
+		gate: NewGate(), compared: NewGate(), requested: wake.NewSignal(), goneSince: map[ledger.Key]time.Time{},
 	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	a.suspectLoss()

@@ -51,7 +51,7 @@ func isRecorded(e ledger.Entry, s block.Slot) bool {
 		return o.PodUID == e.PodUID && (e.IsGuess || o.Attachment() == e.Attachment())
 	}
 	isInUse := s.State == block.Allocated && !s.Retained()
-	return isInUse && (names(s.Active) || names(s.Alternate)) && (e.IsGuess || !rebuilt.Is(s))
+	return isInUse && (names(s.Active) || names(s.Alternate)) && (e.IsGuess || !rebuilt.IsRebuilt(s))
 }
 
 // decide is the only rule by which the record of a pod is rebuilt (INV-13).
@@ -122,7 +122,7 @@ func (v evidence) mayDisplace() bool {
 		return isOlder && s.Active.Node == v.node
 	case s.Unknown() || ipam.RulesOf(s.Type).AtDEL == ipam.NoSandbox:
 		return false
-	case !isOlder && !v.seemsToRun() && !rebuilt.Is(s):
+	case !isOlder && !v.seemsToRun() && !rebuilt.IsRebuilt(s):
 		return false
 	case len(s.Sandboxes()) == 0:
 		return s.Outlives()
@@ -131,7 +131,7 @@ func (v evidence) mayDisplace() bool {
 		if o.Node != v.node {
 			return !isOlder || !s.Outlives() || !hasEvidence
 		}
-		return o.ContainerID != v.entry.ContainerID && v.sandboxes[o.ContainerID].Ready && !rebuilt.Is(s)
+		return o.ContainerID != v.entry.ContainerID && v.sandboxes[o.ContainerID].Ready && !rebuilt.IsRebuilt(s)
 	})
 }
 
@@ -140,7 +140,7 @@ func (v evidence) mayDisplace() bool {
 func bookingOf(e ledger.Entry, addr netip.Addr, node string) ipam.Booking {
 	b := usage.Use{Addr: addr, Owner: e.Owner(node)}.Booking()
 	if e.IsGuess {
-		b.Handle = rebuilt.Handle(e.Namespace, e.Pod)
+		b.Handle = rebuilt.RebuiltHandle(e.Namespace, e.Pod)
 	}
 	return b
 }

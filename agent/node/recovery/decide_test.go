@@ -21,7 +21,7 @@ func TestDecide(t *testing.T) {
 	older := func(v *evidence) { v.record.Seq = v.address.Seq - 1 }
 	cooling := func(v *evidence) { v.record.State, v.record.Seq = block.Cooling, v.address.Seq }
 	newBlock := func(v *evidence) { v.record.BlockUID = "b2" }
-	fromReport := func(v *evidence) { v.record.Handle = rebuilt.Handle("shop", v.record.Active.Pod) }
+	fromReport := func(v *evidence) { v.record.Handle = rebuilt.RebuiltHandle("shop", v.record.Active.Pod) }
 	elsewhere := func(v *evidence) { v.record.Active.Node = "node-b" }
 	sticky := func(v *evidence) { v.record.Slot = stickySlot(v.record.Slot, statefulSet) }
 	retained := func(v *evidence) { v.record.Active.Node, v.record.Active.ContainerID = "", "" }

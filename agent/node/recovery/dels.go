@@ -46,7 +46,7 @@ func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h i
 	if rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && e.IsOfInterface(a) }) {
 		return true
 	}
-	namesSandbox := rebuilt.HoldsForDel(h.Slot, a, r.AnyNetwork)
+	namesSandbox := rebuilt.MayHoldForDel(h.Slot, a, r.AnyNetwork)
 	return rec.hidesEntry(h) || (!namesSandbox && rec.HasOtherSandbox(ctx, r, h))
 }
 

@@ -55,14 +55,14 @@ func (a *adopter) makeMissingEntries(ctx context.Context, sandboxes map[string]s
 			disproved := slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !a.isDisproved(o, h, pod, sandboxes) })
 			seemsToRun := sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Holding) bool { return isReported(pod, h.Addr) })
 			switch {
-			case len(disproved) > 0 && seemsToRun && !rebuilt.Is(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
+			case len(disproved) > 0 && seemsToRun && !rebuilt.IsRebuilt(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
 				return nil // the entry may come from an outdated report, and only look later by a wrong clock
 			case len(disproved) > 0:
 				return a.endRecords(ctx, o, disproved)
 			case o.ContainerID == "":
 				return a.completeRecords(ctx, o, held, pod, sandboxes)
 			case sandboxes[o.ContainerID].Ready, seemsToRun:
-				return a.makeEntry(ctx, o, held, pod, sandboxes[o.ContainerID], rebuilt.Is(held[0].Slot))
+				return a.makeEntry(ctx, o, held, pod, sandboxes[o.ContainerID], rebuilt.IsRebuilt(held[0].Slot))
 			}
 			return nil
 		})
@@ -83,7 +83,7 @@ func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, 
 	entries := a.Ledger.Select(func(e ledger.Entry) bool { return !e.IsGuess && e.PodUID == o.PodUID && e.IfName == o.IfName })
 	return slices.ContainsFunc(entries, func(e ledger.Entry) bool {
 		switch {
-		case rebuilt.Is(h.Slot):
+		case rebuilt.IsRebuilt(h.Slot):
 			return !mayBeOnAnyInterface && e.HasFamilyOf(h.Addr) // an entry from records may lack a family
 		case e.ContainerID == o.ContainerID || o.ContainerID == "":
 			return false
@@ -158,7 +158,7 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 		o.ContainerID = ""
 	}
 	for _, h := range held {
-		if !rebuilt.Is(h.Slot) || h.Active == o {
+		if !rebuilt.IsRebuilt(h.Slot) || h.Active == o {
 			continue
 		}
 		if err := a.setOwner(ctx, h.Addr, h.Slot, block.OwnerUpdate{Active: &o}); err != nil {

@@ -18,7 +18,7 @@ import (
 // reportedSlot returns the record that a pool's activation makes from the report of pod u1.
 func reportedSlot() block.Slot {
 	return with(slotOf(sandboxOwner("u1")), func(s *block.Slot) {
-		s.Handle, s.Active.Network, s.Active.ContainerID = rebuilt.Handle("shop", "pod-u1"), "", ""
+		s.Handle, s.Active.Network, s.Active.ContainerID = rebuilt.RebuiltHandle("shop", "pod-u1"), "", ""
 	})
 }
 

@@ -61,7 +61,7 @@ func withheldError(addr netip.Addr) error {
 }
 
 func reportedError(r withheld.Report) error {
-	return occupied.ByReport(fmt.Errorf("%w: %s on node %s", withheldError(r.Addr), r.Pod.PodName(), r.Pod.Node), r.Addr, r.Pod)
+	return occupied.OccupiedByReport(fmt.Errorf("%w: %s on node %s", withheldError(r.Addr), r.Pod.PodName(), r.Pod.Node), r.Addr, r.Pod)
 }
 
 // Applicant is who asks for addresses. The zero value stands for a tunnel or a device, which all entries exclude.

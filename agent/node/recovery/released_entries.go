@@ -25,7 +25,7 @@ const orphanInterval = 10 * time.Second
 func (s *Space) followReleases(ctx context.Context) error {
 	for {
 		select {
-		case <-time.After(beat.UntilNext(orphanInterval)):
+		case <-time.After(beat.UntilNextBeat(orphanInterval)):
 		case <-ctx.Done():
 			return nil
 		}

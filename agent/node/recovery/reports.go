@@ -152,7 +152,7 @@ func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holdin
 	if s.Recorder.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
 		return false
 	}
-	if !rebuilt.Is(h.Slot) {
+	if !rebuilt.IsRebuilt(h.Slot) {
 		return true
 	}
 	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true})

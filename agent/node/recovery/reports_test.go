@@ -25,7 +25,7 @@ func TestReportOfThisNodeOnlyWithholds(t *testing.T) {
 	annotate := func(networks string) func(testSpace) {
 		return func(s testSpace) {
 			p := &s.pods[0]
-			p.IPs, p.Networks, p.Secondary = nil, selection.Parse(networks, "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+			p.IPs, p.Networks, p.Secondary = nil, selection.ParseNetworks(networks, "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 		}
 	}
 	for _, tt := range []struct {
@@ -120,9 +120,9 @@ func TestRecordFromAReportOutlivesOnlyOnAServedNetwork(t *testing.T) {
 		unreadable = ""
 	)
 	onPodNetwork := adoptPod("u1", "10.0.0.2", nil)
-	onFirst := with(onPodNetwork, func(p *kube.PodState) { p.FirstNetwork = selection.Parse("lan", "shop") })
+	onFirst := with(onPodNetwork, func(p *kube.PodState) { p.FirstNetwork = selection.ParseNetworks("lan", "shop") })
 	onSecond := adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-		p.Networks, p.Secondary = selection.Parse("lan", "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+		p.Networks, p.Secondary = selection.ParseNetworks("lan", "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 	})
 	for name, tt := range map[string]struct {
 		pod                 kube.PodState

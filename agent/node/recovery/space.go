@@ -56,7 +56,7 @@ type Options struct {
 
 // OpenSpace returns the recovery of the address space of store. It makes no call.
 func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
-	s := &Space{node: n, name: store.Spaces.Name, log: o.Log, watched: wake.New()}
+	s := &Space{node: n, name: store.Spaces.Name, log: o.Log, watched: wake.NewSignal()}
 	s.Cache = warm.New(store, n.agent.Node, s.watchForLosses(o.Cache))
 	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 	o.Warm.Known = s.Cache.Known
@@ -95,7 +95,7 @@ func (s *Space) compareEachMinute(ctx context.Context) error {
 	var minutes map[ledger.Key]uint
 	for {
 		select {
-		case <-time.After(beat.UntilNext(time.Minute)):
+		case <-time.After(beat.UntilNextBeat(time.Minute)):
 		case <-ctx.Done():
 			return nil
 		}

@@ -145,7 +145,7 @@ func (o outcome) after(check Check, err error, now time.Time) outcome {
 	if err == nil || errors.Is(err, ErrNoEvidence) {
 		o = outcome{hasPassed: err == nil}
 		if check.Interval != 0 {
-			o.dueAt = time.Now().Add(beat.UntilNext(check.Interval))
+			o.dueAt = time.Now().Add(beat.UntilNextBeat(check.Interval))
 		}
 		return o
 	}

@@ -92,7 +92,7 @@ func New(a Agent) (*Reporter, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reporter{agent: a, wake: wake.New(), health: newHealth(a.Checks, a.Log), publisher: p, gauge: NewGauge(a.Registry)}, nil
+	return &Reporter{agent: a, wake: wake.NewSignal(), health: newHealth(a.Checks, a.Log), publisher: p, gauge: NewGauge(a.Registry)}, nil
 }
 
 // NewGauge registers the gauge of the report's conditions. New calls it.
@@ -127,7 +127,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 			r.publisher.publish(ctx, status, r.agent.SeenNodeUID(), time.Now())
 		}
 		select {
-		case <-time.After(beat.UntilNext(pause)):
+		case <-time.After(beat.UntilNextBeat(pause)):
 		case <-r.wake:
 		case <-ctx.Done():
 			return nil

@@ -150,7 +150,7 @@ func (s *Sweeper) Run(ctx context.Context) error {
 			s.Report(results)
 		}
 		if logged = s.logChange(logged, err); !errors.Is(err, ErrNoSocket) {
-			again = time.After(beat.UntilNext(urgentPeriod))
+			again = time.After(beat.UntilNextBeat(urgentPeriod))
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func newTestNode(t *testing.T) *testNode {
 	w.cri.add(sandbox("agent", "own"))
 	w.sweeper = &Sweeper{
 		Runtimes: []Source{inMemory(t, w.cri)}, Node: "node-a", OwnPod: "own",
-		Holdings: w.holdings, Detach: w.detach, Hurry: wake.New(),
+		Holdings: w.holdings, Detach: w.detach, Hurry: wake.NewSignal(),
 		Reread:         func(context.Context) error { return nil },
 		MarkListed:     func(context.Context, func(string) bool) error { return nil },
 		ListAlive:      func() map[string]bool { return nil },

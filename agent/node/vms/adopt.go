@@ -17,7 +17,7 @@ func (m *Monitor) runAdoptions(ctx context.Context) {
 	warn := m.newWarner(ctx, "a VM would lose an address at its next stop; the agent tries again")
 	for {
 		select {
-		case <-time.After(beat.UntilNext(pollInterval)):
+		case <-time.After(beat.UntilNextBeat(pollInterval)):
 			warn(m.forEachLauncher(ctx, m.adoptablePodUID, m.adoptAddresses))
 		case <-ctx.Done():
 			return

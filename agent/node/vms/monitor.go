@@ -70,7 +70,7 @@ type Monitor struct {
 }
 
 // New returns a Monitor. It makes no call; Run does.
-func New(a Agent) *Monitor { return &Monitor{agent: a, wake: wake.New()} }
+func New(a Agent) *Monitor { return &Monitor{agent: a, wake: wake.NewSignal()} }
 
 // Hurry asks for a pass. It does not block.
 func (m *Monitor) Hurry() { m.wake.Notify() }

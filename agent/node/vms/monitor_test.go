@@ -129,7 +129,7 @@ func (s *scene) readOwners(t *testing.T) ipam.Attributes {
 // promotedAfter changes the scene, and returns the number of timed passes until the monitor's pod is the
 // active owner, or never.
 func (s *scene) promotedAfter(t *testing.T, change func(*scene)) int {
-	<-time.After(beat.UntilNext(pollInterval)) // so that the count does not depend on the phase of the beat
+	<-time.After(beat.UntilNextBeat(pollInterval)) // so that the count does not depend on the phase of the beat
 	synctest.Wait()
 	s.mu.Lock()
 	change(s)

@@ -23,7 +23,7 @@ import (
 // shows that the guest has arrived.
 func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 	warn := m.newWarner(ctx, "the address of a VM may not have followed its migration; the agent tries again")
-	timed := time.NewTimer(beat.UntilNext(pollInterval))
+	timed := time.NewTimer(beat.UntilNextBeat(pollInterval))
 	defer timed.Stop()
 	for started := false; ; started = true {
 		mustReadVMI := true
@@ -32,7 +32,7 @@ func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 			mustReadVMI = !started // a migration may have ended while no agent ran
 		case <-m.Arrivals.Gone(): // the last state of a VMI may have been skipped
 		case <-timed.C:
-			timed.Reset(beat.UntilNext(pollInterval))
+			timed.Reset(beat.UntilNextBeat(pollInterval))
 		case <-ctx.Done():
 			return
 		}

@@ -54,7 +54,7 @@ type Queue struct {
 // queue then accepts the DELs of any node, and any node's queue accepts its DELs. New does not
 // create the directory: the first Put or Run does.
 func New(dir, node string, log *slog.Logger) *Queue {
-	return &Queue{Stores: []string{ClusterStore}, dir: dir, node: node, log: log, added: wake.New()}
+	return &Queue{Stores: []string{ClusterStore}, dir: dir, node: node, log: log, added: wake.NewSignal()}
 }
 
 // Put queues a DEL. why is the store's error, for the log and the file. If Put returns nil, the

@@ -44,9 +44,9 @@ type schedule struct {
 // attempts is the history of one entry.
 type attempts struct {
 	running      bool
-	due          time.Time           // earliest time of the next attempt
-	delay        backoff.Exponential // before the next attempt; grows with every attempt
-	refusals     int                 // in a row
+	due          time.Time       // earliest time of the next attempt
+	delay        backoff.Backoff // before the next attempt; grows with every attempt
+	refusals     int             // in a row
 	refusedSince time.Time
 }
 
@@ -61,7 +61,7 @@ func (s *schedule) syncEntries(names []string, now time.Time) {
 	for _, name := range names {
 		a := s.entries[name]
 		if a == nil {
-			a = &attempts{delay: backoff.Exponential{First: firstDelay, Max: maxDelay}}
+			a = &attempts{delay: backoff.Backoff{First: firstDelay, Max: maxDelay}}
 			a.due = now.Add(jittered(a.delay.Next()))
 		}
 		seen[name] = a

@@ -43,7 +43,7 @@ func (n *Node) WordReadError(r Request, err error) error {
 
 // findCause returns the cause of a failed ADD, for the operator's commands.
 func findCause(r Request, err error) refusal.Cause {
-	if known, ok := refusal.Find(err); ok {
+	if known, ok := refusal.FindCause(err); ok {
 		return known
 	}
 	if name := findFailedWebhook(err); name != "" {

@@ -26,7 +26,7 @@ func TestFailedAddNamesItsCause(t *testing.T) {
 		"{NoEligiblePool [lan]}": ipam.ErrNoPool, "{AddressCooling []}": ipam.ErrAddressCooling, "{AddressNotAllowed []}": ipam.ErrReserved,
 		"{RolloutBlocked [dns]}": refusal.Wrap(ipam.ErrAddressInUse, refusal.RolloutBlocked, "dns"), "{Other []}": errors.New("x [allod:AddressKept ::1]"),
 	} {
-		if got, _ := refusal.Cut(onCluster.WordError(r, err).Error()); fmt.Sprint(got) != want {
+		if got, _ := refusal.CutTag(onCluster.WordError(r, err).Error()); fmt.Sprint(got) != want {
 			t.Errorf("%v: got %v, want %s", err, got, want)
 		}
 	}
@@ -65,7 +65,7 @@ func TestAddErrorBlamesAWebhookOnlyInTheServersWords(t *testing.T) {
 		fmt.Errorf("annotation: %q is not %q", "failed calling webhook ", "Retain"): false,
 	} {
 		err := onCluster.WordReadError(Request{}, cause)
-		if got, _ := refusal.Cut(err.Error()); (got.Code == refusal.WebhookDown) != isBlamed {
+		if got, _ := refusal.CutTag(err.Error()); (got.Code == refusal.WebhookDown) != isBlamed {
 			t.Errorf("%v has the cause %+v", cause, got)
 		}
 	}

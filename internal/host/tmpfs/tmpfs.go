@@ -11,13 +11,13 @@ import (
 	"syscall"
 )
 
-const magic = 0x01021994 // TMPFS_MAGIC
+const tmpfsMagic = 0x01021994 // TMPFS_MAGIC
 
-// Contains reports whether path is on a file system in memory. If path does not exist, its nearest parent counts.
-func Contains(path string) bool {
+// IsOnTmpfs reports whether path is on a file system in memory. If path does not exist, its nearest parent counts.
+func IsOnTmpfs(path string) bool {
 	var fs syscall.Statfs_t
 	for errors.Is(syscall.Statfs(path, &fs), syscall.ENOENT) && path != filepath.Dir(path) {
 		path = filepath.Dir(path)
 	}
-	return fs.Type == magic
+	return fs.Type == tmpfsMagic
 }

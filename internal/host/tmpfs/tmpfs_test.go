@@ -6,9 +6,9 @@ package tmpfs
 
 import "testing"
 
-func TestContains(t *testing.T) {
+func TestIsOnTmpfs(t *testing.T) {
 	for path, want := range map[string]bool{"/dev/shm": true, "/dev/shm/absent/file": true, "/proc/absent": false} {
-		if got := Contains(path); got != want {
+		if got := IsOnTmpfs(path); got != want {
 			t.Errorf("%s: got %t, want %t", path, got, want)
 		}
 	}

@@ -5,40 +5,40 @@ package nodestatus
 
 import corev1 "k8s.io/api/core/v1"
 
-// State is what the kubelet and the operator say about a node.
-type State int
+// NodeState is what the kubelet and the operator say about a node.
+type NodeState int
 
 // The states of a node.
 const (
-	Silent       State = iota // the kubelet has stopped reporting, or has never reported
-	NotReady                  // the kubelet reports a fault; if the container runtime is down, the containers run on
-	Ready                     // the kubelet is certain to end a deleted pod
-	OutOfService              // the kubelet does not report, and an operator says that the machine is off
+	NodeSilent       NodeState = iota // the kubelet has stopped reporting, or has never reported
+	NodeNotReady                      // the kubelet reports a fault; if the container runtime is down, the containers run on
+	NodeReady                         // the kubelet is certain to end a deleted pod
+	NodeOutOfService                  // the kubelet does not report, and an operator says that the machine is off
 )
 
-// Read returns the state of a node. The out-of-service taint does not count while the kubelet reports, because
+// ReadNodeState returns the state of a node. The out-of-service taint does not count while the kubelet reports, because
 // operators forget to remove it.
-func Read(n *corev1.Node) State {
+func ReadNodeState(n *corev1.Node) NodeState {
 	status := FindReadyCondition(n).Status
 	if status == corev1.ConditionTrue {
-		return Ready
+		return NodeReady
 	}
 	if status == corev1.ConditionFalse {
-		return NotReady
+		return NodeNotReady
 	}
 	for _, t := range n.Spec.Taints {
 		if t.Key == corev1.TaintNodeOutOfService {
-			return OutOfService
+			return NodeOutOfService
 		}
 	}
-	return Silent
+	return NodeSilent
 }
 
 // CanRunDeletedPods reports whether a pod may run on although its object was deleted (INV-2).
-func (s State) CanRunDeletedPods() bool { return s == Silent || s == NotReady }
+func (s NodeState) CanRunDeletedPods() bool { return s == NodeSilent || s == NodeNotReady }
 
 // IsReporting reports whether the kubelet reports to the API server.
-func (s State) IsReporting() bool { return s == Ready || s == NotReady }
+func (s NodeState) IsReporting() bool { return s == NodeReady || s == NodeNotReady }
 
 // FindReadyCondition returns the condition Ready, or the zero value if the node has none.
 func FindReadyCondition(n *corev1.Node) corev1.NodeCondition {

@@ -28,17 +28,17 @@ const (
 	maxInterfaceName = 15
 )
 
-// Report has the addresses that a pod reports. They remain in the object after the sandbox or the pod has ended.
-type Report struct {
+// PodReport has the addresses that a pod reports. They remain in the object after the sandbox or the pod has ended.
+type PodReport struct {
 	IPs []netip.Addr // from the status
 	// Annotated are the further addresses in the annotation network-status, which the pod's author can forge. An address
 	// is repeated only for another interface, whose network may be in another address space.
-	Annotated     []Address
+	Annotated     []AnnotatedAddress
 	HasUnreadable bool // the pod may have further addresses
 }
 
-// Address is an address in the annotation network-status.
-type Address struct {
+// AnnotatedAddress is an address in the annotation network-status.
+type AnnotatedAddress struct {
 	Addr netip.Addr
 	// Interface is "" if the annotation has no valid name for it, so the address may be on any interface. Multus omits
 	// the name if the plugin's result has no interface in the sandbox.
@@ -47,25 +47,25 @@ type Address struct {
 }
 
 // Definition returns the name of the NetworkAttachmentDefinition without its namespace, or "" if it is not valid.
-func (a Address) Definition() string {
+func (a AnnotatedAddress) Definition() string {
 	if name := path.Base(a.Network); len(validation.IsDNS1123Subdomain(name)) == 0 {
 		return name
 	}
 	return ""
 }
 
-// Read returns the addresses that a pod reports on all its networks.
-func Read(p *corev1.Pod) Report {
-	r := Report{IPs: ReadIPs(p)}
-	annotated, ok := ReadAnnotation(p.Annotations, MaxAnnotated)
+// ReadPodReport returns the addresses that a pod reports on all its networks.
+func ReadPodReport(p *corev1.Pod) PodReport {
+	r := PodReport{IPs: ReadPodIPs(p)}
+	annotated, ok := ReadAnnotatedAddresses(p.Annotations, MaxAnnotated)
 	r.HasUnreadable = !ok || len(r.IPs) < len(p.Status.PodIPs)
-	if staticpod.UID(p.Annotations) != "" && len(r.IPs) == 0 {
+	if staticpod.StaticPodUID(p.Annotations) != "" && len(r.IPs) == 0 {
 		return r // Anybody can create a mirror pod, and the record of a static pod that does not exist would stay.
 	}
 	for _, a := range annotated {
 		isOn := func(ifName string) bool { return a.Interface == "" || a.Interface == cmp.Or(ifName, FirstInterface) }
 		isInStatus := slices.Contains(r.IPs, a.Addr) && isOn(FirstInterface)
-		isRepeat := slices.ContainsFunc(r.Annotated, func(earlier Address) bool { return earlier.Addr == a.Addr && isOn(earlier.Interface) })
+		isRepeat := slices.ContainsFunc(r.Annotated, func(earlier AnnotatedAddress) bool { return earlier.Addr == a.Addr && isOn(earlier.Interface) })
 		if !isInStatus && !isRepeat {
 			r.Annotated = append(r.Annotated, a)
 		}
@@ -73,8 +73,8 @@ func Read(p *corev1.Pod) Report {
 	return r
 }
 
-// ReadIPs returns the valid addresses in the status of a pod.
-func ReadIPs(p *corev1.Pod) (addrs []netip.Addr) {
+// ReadPodIPs returns the valid addresses in the status of a pod.
+func ReadPodIPs(p *corev1.Pod) (addrs []netip.Addr) {
 	for _, ip := range p.Status.PodIPs {
 		if a, err := netip.ParseAddr(ip.IP); err == nil {
 			addrs = append(addrs, a.Unmap())
@@ -83,9 +83,9 @@ func ReadIPs(p *corev1.Pod) (addrs []netip.Addr) {
 	return addrs
 }
 
-// ReadAnnotation returns up to limit addresses of the annotation network-status, including those that the status has
+// ReadAnnotatedAddresses returns up to limit addresses of the annotation network-status, including those that the status has
 // too. ok is false if the annotation may have further ones.
-func ReadAnnotation(annotations map[string]string, limit int) (addrs []Address, ok bool) {
+func ReadAnnotatedAddresses(annotations map[string]string, limit int) (addrs []AnnotatedAddress, ok bool) {
 	networks, err := multus.ParseStatus(annotations[multus.StatusKey])
 	for _, n := range networks {
 		if len(n.Interface) > maxInterfaceName || strings.Contains(n.Interface, " ") {
@@ -95,7 +95,7 @@ func ReadAnnotation(annotations map[string]string, limit int) (addrs []Address, 
 			if len(addrs) == limit {
 				return addrs, false
 			}
-			addrs = append(addrs, Address{Addr: addr, Interface: n.Interface, Network: n.Name})
+			addrs = append(addrs, AnnotatedAddress{Addr: addr, Interface: n.Interface, Network: n.Name})
 		}
 	}
 	return addrs, err == nil
@@ -111,10 +111,10 @@ func LacksNetwork(p *corev1.Pod) bool {
 	return err != nil || len(reported) == 0
 }
 
-// ListLacking returns the secondary networks that a pod asks Multus for, and does not report. Multus never reports a
+// ListLackingNetworks returns the secondary networks that a pod asks Multus for, and does not report. Multus never reports a
 // network whose plugin adds no interface, such as Istio's or that of KubeVirt's binding passt.
-func ListLacking(p *corev1.Pod) (lacking []selection.Network) {
-	asked := selection.Parse(p.Annotations[multus.NetworksKey], p.Namespace)
+func ListLackingNetworks(p *corev1.Pod) (lacking []selection.Network) {
+	asked := selection.ParseNetworks(p.Annotations[multus.NetworksKey], p.Namespace)
 	if len(asked) == 0 {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/ipam/multus"
 )
 
-func TestRead(t *testing.T) {
+func TestReadPodReport(t *testing.T) {
 	const onNet1 = `[{"interface":"net1","ips":["10.1.0.1"]}]`
 	repeat := func(n int) string { return `[{"ips":[` + strings.Repeat(`"10.1.0.1",`, n) + `"10.1.0.2"]}]` }
 	for _, tt := range []struct {
@@ -51,7 +51,7 @@ func TestRead(t *testing.T) {
 			for ip := range strings.FieldsSeq(tt.status) {
 				p.Status.PodIPs = append(p.Status.PodIPs, corev1.PodIP{IP: ip})
 			}
-			r := Read(p)
+			r := ReadPodReport(p)
 			var got []string
 			for _, a := range r.IPs {
 				got = append(got, a.String())
@@ -87,7 +87,7 @@ func TestReadAnnotation(t *testing.T) {
 		{"too many", many, slices.Repeat([]string{"10.0.0.1"}, MaxAnnotated), false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			annotated, ok := ReadAnnotation(map[string]string{multus.StatusKey: tt.text}, MaxAnnotated)
+			annotated, ok := ReadAnnotatedAddresses(map[string]string{multus.StatusKey: tt.text}, MaxAnnotated)
 			var got []string
 			for _, a := range annotated {
 				got = append(got, a.Addr.String())
@@ -101,7 +101,7 @@ func TestReadAnnotation(t *testing.T) {
 
 func TestDefinition(t *testing.T) {
 	for network, want := range map[string]string{"shop/lan": "lan", "lan": "lan", "shop/not a name": "", "": ""} {
-		if got := (Address{Network: network}).Definition(); got != want {
+		if got := (AnnotatedAddress{Network: network}).Definition(); got != want {
 			t.Errorf("%q: got %q, want %q", network, got, want)
 		}
 	}
@@ -153,7 +153,7 @@ func TestLacksNetwork(t *testing.T) {
 	} {
 		p := &corev1.Pod{}
 		p.Namespace, p.Annotations = "shop", map[string]string{tt.key: tt.asked, multus.StatusKey: tt.status}
-		if LacksNetwork(p) != tt.lacksMultus || len(ListLacking(p)) != tt.unreported {
+		if LacksNetwork(p) != tt.lacksMultus || len(ListLackingNetworks(p)) != tt.unreported {
 			t.Errorf("%+v", tt)
 		}
 	}

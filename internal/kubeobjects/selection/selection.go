@@ -30,10 +30,10 @@ type Network struct {
 // Definition returns the name of the NetworkAttachmentDefinition as Multus reports it.
 func (n Network) Definition() string { return n.Namespace + "/" + n.Name }
 
-// Parse reads the annotation k8s.v1.cni.cncf.io/networks of a pod in this namespace, in JSON or in the short form
+// ParseNetworks reads the annotation k8s.v1.cni.cncf.io/networks of a pod in this namespace, in JSON or in the short form
 // "namespace/network@interface, …". Of an invalid one it returns what it can read, because Multus starts no such pod.
 // It returns at most one network more than MaxNetworks.
-func Parse(text, namespace string) (networks []Network) {
+func ParseNetworks(text, namespace string) (networks []Network) {
 	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
 	switch {
 	case strings.ContainsAny(text, `[{"`): // the rule by which Multus tells the forms apart

@@ -13,14 +13,14 @@ func TestBothForms(t *testing.T) {
 		"lan, infra/lab@data,\r\n lan\n": "",
 		`[{"name": "lan"}, {"name": "lab", "namespace": "infra", "interface": "data"}, {"name": "lan", "mac": "02:00:00:00:00:01"}]`: "02:00:00:00:00:01",
 	} {
-		if got := Parse(text, "shop"); fmt.Sprint(got) != "[{shop lan net1 []  []} {infra lab data []  []} {shop lan net3 [] "+mac+" []}]" {
+		if got := ParseNetworks(text, "shop"); fmt.Sprint(got) != "[{shop lan net1 []  []} {infra lab data []  []} {shop lan net3 [] "+mac+" []}]" {
 			t.Errorf("%q: %v", text, got)
 		}
 	}
 }
 
-func TestOldKeyNamesTheInterface(t *testing.T) {
-	got := Parse(`[{"name": "a", "interfaceRequest": "old"}, {"name": "b", "interface": "new", "interfaceRequest": "ignored"}]`, "shop")
+func TestOldKeyNamesTheInterfaceOfANetwork(t *testing.T) {
+	got := ParseNetworks(`[{"name": "a", "interfaceRequest": "old"}, {"name": "b", "interface": "new", "interfaceRequest": "ignored"}]`, "shop")
 	if fmt.Sprint(got) != "[{shop a old []  []} {shop b new []  []}]" {
 		t.Errorf("got %v", got)
 	}
@@ -28,7 +28,7 @@ func TestOldKeyNamesTheInterface(t *testing.T) {
 
 func TestLongListIsCut(t *testing.T) {
 	for _, text := range []string{strings.Repeat(",", 1<<18), "[" + strings.Repeat("{},", 1<<16) + "{}]"} {
-		if got := Parse(text, "shop"); len(got) != MaxNetworks+1 || cap(got) > 4*MaxNetworks {
+		if got := ParseNetworks(text, "shop"); len(got) != MaxNetworks+1 || cap(got) > 4*MaxNetworks {
 			t.Errorf("%.9s: %d networks, with room for %d", text, len(got), cap(got))
 		}
 	}

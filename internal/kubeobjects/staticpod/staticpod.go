@@ -9,9 +9,9 @@ const (
 	HashKey   = "kubernetes.io/config.hash"
 )
 
-// UID returns the UID by which the container runtime knows a static pod, from the annotations of its mirror pod (case
+// StaticPodUID returns the UID by which the container runtime knows a static pod, from the annotations of its mirror pod (case
 // S6). For other pods it returns "". Any pod can have HashKey, but no kubelet runs a pod that has MirrorKey.
-func UID(annotations map[string]string) string {
+func StaticPodUID(annotations map[string]string) string {
 	if _, isMirror := annotations[MirrorKey]; !isMirror {
 		return ""
 	}

@@ -17,22 +17,22 @@ type Hold struct {
 	IsReport bool
 }
 
-// Error is a refusal that ends with the Hold. It has the text of Err.
-type Error struct {
+// OccupiedError is a refusal that ends with the Hold. It has the text of Err.
+type OccupiedError struct {
 	Hold
 	Err error
 }
 
-// ByRecord returns err as the refusal of an address that is recorded for the sandbox of o.
-func ByRecord(err error, addr netip.Addr, o block.Owner) error {
-	return &Error{Hold{Addr: addr, By: o}, err}
+// OccupiedByRecord returns err as the refusal of an address that is recorded for the sandbox of o.
+func OccupiedByRecord(err error, addr netip.Addr, o block.Owner) error {
+	return &OccupiedError{Hold{Addr: addr, By: o}, err}
 }
 
-// ByReport returns err as the refusal of an address that the pod of o reports.
-func ByReport(err error, addr netip.Addr, o block.Owner) error {
-	return &Error{Hold{Addr: addr, By: o, IsReport: true}, err}
+// OccupiedByReport returns err as the refusal of an address that the pod of o reports.
+func OccupiedByReport(err error, addr netip.Addr, o block.Owner) error {
+	return &OccupiedError{Hold{Addr: addr, By: o, IsReport: true}, err}
 }
 
-func (e *Error) Error() string { return e.Err.Error() }
+func (e *OccupiedError) Error() string { return e.Err.Error() }
 
-func (e *Error) Unwrap() error { return e.Err }
+func (e *OccupiedError) Unwrap() error { return e.Err }

@@ -10,38 +10,40 @@ package rebuilt
 
 import "github.com/allod/allod/ipam/block"
 
-// Handle returns the handle of the rebuilt records of a pod.
-func Handle(namespace, pod string) block.HandleID { return block.HandleID(namespace + "." + pod) }
+// RebuiltHandle returns the handle of the rebuilt records of a pod.
+func RebuiltHandle(namespace, pod string) block.HandleID {
+	return block.HandleID(namespace + "." + pod)
+}
 
-// Is reports whether s is a rebuilt record.
-func Is(s block.Slot) bool {
+// IsRebuilt reports whether s is a rebuilt record.
+func IsRebuilt(s block.Slot) bool {
 	o := s.Active
-	return s.State == block.Allocated && s.Type == block.Workload && o.PodUID != "" && s.Handle == Handle(o.Namespace, o.Pod)
+	return s.State == block.Allocated && s.Type == block.Workload && o.PodUID != "" && s.Handle == RebuiltHandle(o.Namespace, o.Pod)
 }
 
 // ProvesSpace reports whether the owner o of s shows that its sandbox has the address in the address space of s.
 func ProvesSpace(s block.Slot, o block.Owner) bool {
-	return s.State == block.Allocated && o.ContainerID != "" && !Is(s)
+	return s.State == block.Allocated && o.ContainerID != "" && !IsRebuilt(s)
 }
 
 // EndsWithReport reports whether s is over as soon as its interface reports another address instead. Only the kubelet
 // reports for the first interface. An annotation can be forged or come from a backup, so it ends no record with a sandbox.
 func EndsWithReport(s block.Slot) bool {
-	return Is(s) && (s.Active.ContainerID == "" || s.Active.IfName == "eth0")
+	return IsRebuilt(s) && (s.Active.ContainerID == "" || s.Active.IfName == "eth0")
 }
 
-// Holds is [block.Slot.Holds], but does not compare the network of a rebuilt record.
-func Holds(s block.Slot, a block.Attachment) bool {
+// MayHold is [block.Slot.Holds], but does not compare the network of a rebuilt record.
+func MayHold(s block.Slot, a block.Attachment) bool {
 	isSameInterface := a.ContainerID != "" && s.Active.ContainerID == a.ContainerID && s.Active.IfName == a.IfName
-	return s.Holds(a) || (isSameInterface && Is(s))
+	return s.Holds(a) || (isSameInterface && IsRebuilt(s))
 }
 
-// HoldsForDel is Holds for the attachment of a DEL. With anyNetwork it compares the network of no record.
-func HoldsForDel(s block.Slot, a block.Attachment, anyNetwork bool) bool {
+// MayHoldForDel is Holds for the attachment of a DEL. With anyNetwork it compares the network of no record.
+func MayHoldForDel(s block.Slot, a block.Attachment, anyNetwork bool) bool {
 	holdsOn := func(network string) bool {
 		return s.Holds(block.Attachment{Network: network, ContainerID: a.ContainerID, IfName: a.IfName})
 	}
-	return Holds(s, a) || (anyNetwork && (holdsOn(s.Active.Network) || holdsOn(s.Alternate.Network)))
+	return MayHold(s, a) || (anyNetwork && (holdsOn(s.Active.Network) || holdsOn(s.Alternate.Network)))
 }
 
 // IsOfInterface reports whether the recorded owner o is the interface of a in the pod with this UID, in any sandbox.

@@ -26,10 +26,10 @@ func TestOnlyARebuiltRecordIsAGuess(t *testing.T) {
 		"no sandbox":        {func(s *block.Slot) { s.Active.ContainerID = "" }, false, true},
 		"no interface":      {func(s *block.Slot) { s.Active.Network, s.Active.IfName = "lan", "" }, false, true},
 	} {
-		s := block.Slot{State: block.Allocated, Type: block.Workload, Handle: Handle("shop", "web"), Active: user}
+		s := block.Slot{State: block.Allocated, Type: block.Workload, Handle: RebuiltHandle("shop", "web"), Active: user}
 		s.Active.Network = "office"
 		tt.edit(&s)
-		holds, ofInterface := Holds(s, user.Attachment()), IsOfInterface(s.Active, user.PodUID, user.Attachment())
+		holds, ofInterface := MayHold(s, user.Attachment()), IsOfInterface(s.Active, user.PodUID, user.Attachment())
 		if holds != tt.holds || ofInterface != tt.ofInterface {
 			t.Errorf("%s: holds %t, of the interface %t", name, holds, ofInterface)
 		}

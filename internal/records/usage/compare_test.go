@@ -26,7 +26,7 @@ func with[T any](v T, change func(*T)) T {
 
 // Changes of a record.
 func rebuild(s *block.Slot) {
-	s.Handle, s.Active.Network, s.Active.ContainerID = rebuilt.Handle(s.Active.Namespace, s.Active.Pod), "", ""
+	s.Handle, s.Active.Network, s.Active.ContainerID = rebuilt.RebuiltHandle(s.Active.Namespace, s.Active.Pod), "", ""
 }
 
 func retain(s *block.Slot) {
@@ -93,7 +93,7 @@ func TestOnlyAnAddProvesTheAddressSpace(t *testing.T) {
 
 // A record from a report must be recognizable, because it proves neither its sandbox nor its address space (INV-1).
 func TestBooking(t *testing.T) {
-	for u, want := range map[Use]block.HandleID{byAgent: "net.u1", byCollector: rebuilt.Handle("shop", "pod-u1"), ofTunnel: "tunnel"} {
+	for u, want := range map[Use]block.HandleID{byAgent: "net.u1", byCollector: rebuilt.RebuiltHandle("shop", "pod-u1"), ofTunnel: "tunnel"} {
 		if got := u.Booking(); got.Type != cmp.Or(u.Type, block.Workload) || got.Handle != want || OfBooking(got) != u {
 			t.Errorf("%+v: got %+v", u, got)
 		}

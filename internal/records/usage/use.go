@@ -44,7 +44,7 @@ func (u Use) Booking() ipam.Booking {
 	switch o := u.Owner; {
 	case !u.IsOfSandbox():
 	case o.ContainerID == "":
-		b.Type, b.Handle = block.Workload, rebuilt.Handle(o.Namespace, o.Pod)
+		b.Type, b.Handle = block.Workload, rebuilt.RebuiltHandle(o.Namespace, o.Pod)
 	default:
 		b.Type, b.Handle = block.Workload, ipam.SandboxHandle(o.Network, o.ContainerID)
 	}

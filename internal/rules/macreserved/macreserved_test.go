@@ -24,14 +24,14 @@ func reservationOf(name string, hosts ...string) pool.Reservation {
 	return r
 }
 
-func TestConflicts(t *testing.T) {
+func TestMACConflicts(t *testing.T) {
 	for second, isConflict := range map[string]bool{ // beside "a 10.1.0.1"
 		"b 10.1.0.2": false, "a 10.1.0.1": false, "a fd00::1": false, "a 10.1.0.2": false, "b 10.1.0.1": true, "b 10.1.0.2 10.1.0.1": true,
 	} {
 		all := []pool.Reservation{reservationOf("first", "a 10.1.0.1"), reservationOf("second", second)}
-		own := WithMAC(all, "a")[0]
+		own := ListEntriesOfMAC(all, "a")[0]
 		other, exists := FindOtherMAC(all, own.Addr, own.MAC)
-		err := CheckNoConflict(own, other)
+		err := CheckNoMACConflict(own, other)
 		if exists != isConflict || (err != nil) != isConflict {
 			t.Errorf("%s: found %v, %v", second, other, err)
 		}

@@ -220,7 +220,7 @@ func checkOtherMAC(r Request, _ pool.Pool, addr netip.Addr) string {
 
 // checkInRanges exempts the address of a MAC reservation, because an administrator has listed it. checkOtherMAC keeps it from others.
 func checkInRanges(r Request, p pool.Pool, addr netip.Addr) string {
-	if p.Spec.IsOutsideRanges(addr) && len(macreserved.WithAddr(r.Reservations, addr)) == 0 {
+	if p.Spec.IsOutsideRanges(addr) && len(macreserved.ListEntriesOfAddr(r.Reservations, addr)) == 0 {
 		return fmt.Sprintf("it is in none of the ranges of IP pool %s, so another machine may have it", p.Name)
 	}
 	return ""

@@ -8,8 +8,8 @@ import (
 	"net"
 )
 
-// Parse returns a MAC address in lower case with colons. It also reads hyphens, Cisco's dots and no separator.
-func Parse(text string) (string, error) {
+// ParseMAC returns a MAC address in lower case with colons. It also reads hyphens, Cisco's dots and no separator.
+func ParseMAC(text string) (string, error) {
 	const bytesInEthernet = 6
 	mac, err := net.ParseMAC(text)
 	if err != nil || len(mac) != bytesInEthernet {
@@ -18,17 +18,17 @@ func Parse(text string) (string, error) {
 	return mac.String(), nil
 }
 
-// IsOfInterface reports whether an interface can have a MAC address that Parse has returned. Multicast addresses and
+// IsMACOfInterface reports whether an interface can have a MAC address that Parse has returned. Multicast addresses and
 // the address of zeros are excluded.
-func IsOfInterface(text string) bool {
+func IsMACOfInterface(text string) bool {
 	const multicastBit = 1
 	mac, err := net.ParseMAC(text)
 	return err == nil && mac[0]&multicastBit == 0 && text != "00:00:00:00:00:00"
 }
 
-// NameEntry adds the name of a MAC reservation to an error about it, because an index is hard to find in a long list.
+// NameMACReservation adds the name of a MAC reservation to an error about it, because an index is hard to find in a long list.
 // It returns nil for nil.
-func NameEntry(err error, name string) error {
+func NameMACReservation(err error, name string) error {
 	if err == nil || name == "" {
 		return err
 	}

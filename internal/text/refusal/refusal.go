@@ -44,9 +44,9 @@ func (c Cause) Tag() string {
 	return tagStart + strings.Join(append([]string{string(c.Code)}, c.Subjects...), " ") + "]"
 }
 
-// Cut returns the cause in the text of an error, and the text without its tag. The cause is zero for an error without a tag,
+// CutTag returns the cause in the text of an error, and the text without its tag. The cause is zero for an error without a tag,
 // such as that of another program. The text can quote the pod's author, so only the last tag counts.
-func Cut(text string) (_ Cause, rest string) {
+func CutTag(text string) (_ Cause, rest string) {
 	i := strings.LastIndex(text, tagStart)
 	if i < 0 {
 		return Cause{}, text
@@ -84,8 +84,8 @@ func Wrap(err error, code Code, subjects ...string) error {
 	return causedError{err, Cause{code, subjects}}
 }
 
-// Find returns the cause that Wrap has added to err.
-func Find(err error) (_ Cause, ok bool) {
+// FindCause returns the cause that Wrap has added to err.
+func FindCause(err error) (_ Cause, ok bool) {
 	e, ok := errors.AsType[causedError](err)
 	return e.cause, ok
 }

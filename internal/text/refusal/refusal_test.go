@@ -13,10 +13,10 @@ func FuzzTagSurvivesAnyTextBeforeIt(f *testing.F) {
 	}
 	want := Cause{PoolFull, []string{"lan", "fd00::/64"}}
 	f.Fuzz(func(t *testing.T, text string) {
-		if got, rest := Cut(text + want.Tag()); !reflect.DeepEqual(got, want) || rest != text {
+		if got, rest := CutTag(text + want.Tag()); !reflect.DeepEqual(got, want) || rest != text {
 			t.Errorf("got %v and %q", got, rest)
 		}
-		if got, rest := Cut(text); (got.Code == "") != (rest == text) {
+		if got, rest := CutTag(text); (got.Code == "") != (rest == text) {
 			t.Errorf("without a tag: got %v and %q", got, rest)
 		}
 	})
@@ -24,7 +24,7 @@ func FuzzTagSurvivesAnyTextBeforeIt(f *testing.F) {
 
 // An Event can end in the middle of a tag, whose subject would then be another address.
 func TestTruncatedTagIsNoCause(t *testing.T) {
-	if got, _ := Cut("10.0.0.12 is kept [allod:AddressKept 10.0.0.1"); got.Code != "" {
+	if got, _ := CutTag("10.0.0.12 is kept [allod:AddressKept 10.0.0.1"); got.Code != "" {
 		t.Errorf("got %v", got)
 	}
 }

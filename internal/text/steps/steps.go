@@ -5,8 +5,8 @@ package steps
 
 import "strings"
 
-// Cut returns the cause and the steps of a message. A sentence in parentheses belongs to the cause.
-func Cut(message string) (cause, steps string) {
+// CutAdvice returns the cause and the steps of a message. A sentence in parentheses belongs to the cause.
+func CutAdvice(message string) (cause, steps string) {
 	depth := 0
 	for i, r := range message {
 		switch {

@@ -4,13 +4,13 @@ package steps
 
 import "testing"
 
-func TestCut(t *testing.T) {
+func TestCutAdvice(t *testing.T) {
 	for message, want := range map[string][2]string{
 		"10.0.0.1 is taken":                {"10.0.0.1 is taken", ""},
 		"it is full. Wait. Or add a pool":  {"it is full", "Wait. Or add a pool"},
 		"no pool (a: off. Enable it). Ask": {"no pool (a: off. Enable it)", "Ask"},
 	} {
-		if cause, steps := Cut(message); [2]string{cause, steps} != want {
+		if cause, steps := CutAdvice(message); [2]string{cause, steps} != want {
 			t.Errorf("%q: got %q and %q", message, cause, steps)
 		}
 	}

@@ -8,38 +8,38 @@ import (
 	"strings"
 )
 
-// Kind is the first word of a subject.
-type Kind string
+// SubjectKind is the first word of a subject.
+type SubjectKind string
 
 // The kinds that readers of findings ask for.
 const (
-	KindAddress Kind = "address"
-	KindNode    Kind = "node"
-	KindPool    Kind = "pool"
+	KindAddress SubjectKind = "address"
+	KindNode    SubjectKind = "node"
+	KindPool    SubjectKind = "pool"
 )
 
 // Subject is what a finding is about.
 type Subject struct {
-	Kind Kind
+	Kind SubjectKind
 	Name string
 }
 
-// Of returns the subject of a kind with this name.
-func Of(kind Kind, name string) Subject { return Subject{kind, name} }
+// About returns the subject of a kind with this name.
+func About(kind SubjectKind, name string) Subject { return Subject{kind, name} }
 
-// Address returns the subject for an IP address.
-func Address(addr netip.Addr) Subject { return Of(KindAddress, addr.String()) }
+// AboutAddress returns the subject for an IP address.
+func AboutAddress(addr netip.Addr) Subject { return About(KindAddress, addr.String()) }
 
-// Node returns the subject for a node.
-func Node(name string) Subject { return Of(KindNode, name) }
+// AboutNode returns the subject for a node.
+func AboutNode(name string) Subject { return About(KindNode, name) }
 
-// Pool returns the subject for a pool.
-func Pool(name string) Subject { return Of(KindPool, name) }
+// AboutPool returns the subject for a pool.
+func AboutPool(name string) Subject { return About(KindPool, name) }
 
-// Parse is the inverse of [Subject.String], for callers that have a subject only as text.
-func Parse(text string) Subject {
+// ParseSubject is the inverse of [Subject.String], for callers that have a subject only as text.
+func ParseSubject(text string) Subject {
 	kind, name, _ := strings.Cut(text, " ")
-	return Of(Kind(kind), name)
+	return About(SubjectKind(kind), name)
 }
 
 // String returns the kind and the name, such as "block 10.64.0.64/29".
@@ -51,7 +51,7 @@ func (s Subject) String() string {
 }
 
 // NameOf returns the name of a subject of this kind, and "" for any other.
-func (s Subject) NameOf(kind Kind) string {
+func (s Subject) NameOf(kind SubjectKind) string {
 	if s.Kind != kind {
 		return ""
 	}

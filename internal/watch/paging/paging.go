@@ -18,21 +18,21 @@ import (
 // PageSize is the number of objects in a page, unless the caller's options have a limit.
 const PageSize = 500
 
-// List is the method List of a client.
-type List[L runtime.Object] = func(context.Context, metav1.ListOptions) (L, error)
+// ListFunc is the method List of a client.
+type ListFunc[L runtime.Object] = func(context.Context, metav1.ListOptions) (L, error)
 
-// Object is the pointer to an item of a list, such as *corev1.Pod.
-type Object[T any] interface {
+// ListItem is the pointer to an item of a list, such as *corev1.Pod.
+type ListItem[T any] interface {
 	*T
 	metav1.Object
 }
 
-// Resume returns the options with which a list goes on after the request o has failed with err, or false if it cannot.
+// ResumeList returns the options with which a list goes on after the request o has failed with err, or false if it cannot.
 //
 // A token expires with its revision, after some minutes. The API server then offers one that continues at the newest
 // revision, so the list still has every object that exists from its start to its end. But no watch can start from
 // it. Without that offer the list starts again as one page, which cannot expire.
-func Resume(o metav1.ListOptions, err error) (metav1.ListOptions, bool) {
+func ResumeList(o metav1.ListOptions, err error) (metav1.ListOptions, bool) {
 	status, isAnswer := errors.AsType[*apierrors.StatusError](err)
 	if o.Continue == "" || !isAnswer || !apierrors.IsResourceExpired(err) {
 		return o, false
@@ -46,7 +46,7 @@ func Resume(o metav1.ListOptions, err error) (metav1.ListOptions, bool) {
 }
 
 // TryEach calls visit once for each object, and stops at its first error. It keeps one page in memory.
-func TryEach[T any, O Object[T], L runtime.Object](ctx context.Context, list List[L], o metav1.ListOptions, visit func(O) error) error {
+func TryEach[T any, O ListItem[T], L runtime.Object](ctx context.Context, list ListFunc[L], o metav1.ListOptions, visit func(O) error) error {
 	if o.Limit == 0 {
 		o.Limit = PageSize
 	}
@@ -65,7 +65,7 @@ func TryEach[T any, O Object[T], L runtime.Object](ctx context.Context, list Lis
 	}
 	for {
 		page, err := list(ctx, o)
-		if resumed, ok := Resume(o, err); ok {
+		if resumed, ok := ResumeList(o, err); ok {
 			o = resumed
 			continue
 		}
@@ -86,7 +86,7 @@ func TryEach[T any, O Object[T], L runtime.Object](ctx context.Context, list Lis
 }
 
 // ForEach is [TryEach] for a visit that cannot fail.
-func ForEach[T any, O Object[T], L runtime.Object](ctx context.Context, list List[L], o metav1.ListOptions, visit func(O)) error {
+func ForEach[T any, O ListItem[T], L runtime.Object](ctx context.Context, list ListFunc[L], o metav1.ListOptions, visit func(O)) error {
 	return TryEach(ctx, list, o, func(object O) error {
 		visit(object)
 		return nil
@@ -94,7 +94,7 @@ func ForEach[T any, O Object[T], L runtime.Object](ctx context.Context, list Lis
 }
 
 // ListAll returns all objects.
-func ListAll[T any, O Object[T], L runtime.Object](ctx context.Context, list List[L], o metav1.ListOptions) (all []T, err error) {
+func ListAll[T any, O ListItem[T], L runtime.Object](ctx context.Context, list ListFunc[L], o metav1.ListOptions) (all []T, err error) {
 	err = ForEach(ctx, list, o, func(object O) { all = append(all, *object) })
 	return all, err
 }

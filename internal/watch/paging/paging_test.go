@@ -83,7 +83,7 @@ func TestErrorsEndAList(t *testing.T) {
 		t.Error("pods were taken for nodes")
 	}
 	for token, err := range map[string]error{"": apierrors.NewResourceExpired("of a first page"), "token": apierrors.NewInternalError(stop)} {
-		if _, ok := Resume(metav1.ListOptions{Continue: token}, err); ok {
+		if _, ok := ResumeList(metav1.ListOptions{Continue: token}, err); ok {
 			t.Errorf("the list goes on after %v", err)
 		}
 	}

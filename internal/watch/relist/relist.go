@@ -29,8 +29,8 @@ func WasInterrupted(plannedEnd, now time.Time) bool {
 	return late < -time.Second || late > 10*time.Second
 }
 
-// Deadline is the time of the next list. The zero value means that no list is needed.
-type Deadline struct {
+// RelistDeadline is the time of the next list. The zero value means that no list is needed.
+type RelistDeadline struct {
 	at time.Time
 	// The fixed and the random part of the last delay, and the time of the list that ended it.
 	delay, spread time.Duration
@@ -39,7 +39,7 @@ type Deadline struct {
 
 // AfterInterruption returns the deadline of an interrupted watch with this many objects. A further interruption does
 // not move it.
-func (d Deadline) AfterInterruption(objects int, now time.Time) Deadline {
+func (d RelistDeadline) AfterInterruption(objects int, now time.Time) RelistDeadline {
 	if !d.at.IsZero() {
 		return d
 	}
@@ -48,23 +48,23 @@ func (d Deadline) AfterInterruption(objects int, now time.Time) Deadline {
 		delay, spread = 2*d.delay, 2*d.spread
 	}
 	delay, spread = min(delay, maxDelay), min(spread, maxDelay)
-	return Deadline{at: now.Add(delay + rand.N(spread)), delay: delay, spread: spread}
+	return RelistDeadline{at: now.Add(delay + rand.N(spread)), delay: delay, spread: spread}
 }
 
 // AfterList returns the deadline of a watch that starts again with a list, for any reason.
-func (d Deadline) AfterList(now time.Time) Deadline {
+func (d RelistDeadline) AfterList(now time.Time) RelistDeadline {
 	if !d.HasPassed(now) {
-		return Deadline{}
+		return RelistDeadline{}
 	}
-	return Deadline{delay: d.delay, spread: d.spread, listed: now}
+	return RelistDeadline{delay: d.delay, spread: d.spread, listed: now}
 }
 
 // HasPassed reports whether the watch must list now.
-func (d Deadline) HasPassed(now time.Time) bool { return !d.at.IsZero() && !now.Before(d.at) }
+func (d RelistDeadline) HasPassed(now time.Time) bool { return !d.at.IsZero() && !now.Before(d.at) }
 
 // Shorten returns the time-out for a WATCH, so that it ends within a second after the deadline. A shortened time-out
 // is a positive number of whole seconds, because the API server takes 0 for its default.
-func (d Deadline) Shorten(timeout time.Duration, now time.Time) time.Duration {
+func (d RelistDeadline) Shorten(timeout time.Duration, now time.Time) time.Duration {
 	if d.at.IsZero() {
 		return timeout
 	}

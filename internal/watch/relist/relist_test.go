@@ -11,7 +11,7 @@ import (
 var start = time.Unix(1e9, 0)
 
 func TestNoListWithoutInterruption(t *testing.T) {
-	var d Deadline
+	var d RelistDeadline
 	if got := d.Shorten(time.Hour, start); got != time.Hour || d.HasPassed(start) {
 		t.Errorf("time-out %v, passed: %t", got, d.HasPassed(start))
 	}
@@ -22,7 +22,7 @@ func TestListsAreSpread(t *testing.T) {
 	for objects, latest := range map[int]time.Duration{0: 6 * time.Second, 100: 26 * time.Second, 5000: 17 * time.Minute, 1e6: 31 * time.Minute} {
 		var timeouts []time.Duration
 		for range 1000 {
-			d := Deadline{}.AfterInterruption(objects, start)
+			d := RelistDeadline{}.AfterInterruption(objects, start)
 			timeout := d.Shorten(time.Hour, start)
 			if d.HasPassed(start.Add(timeout-2*time.Second)) || !d.HasPassed(start.Add(timeout)) {
 				t.Fatalf("%d objects: a WATCH of %v does not end at the deadline, after %v", objects, timeout, d.at.Sub(start))
@@ -38,14 +38,14 @@ func TestListsAreSpread(t *testing.T) {
 
 func TestFurtherInterruptionsDoNotPostponeTheList(t *testing.T) {
 	later := start.Add(time.Minute)
-	d := Deadline{}.AfterInterruption(1, start).AfterInterruption(1, later)
+	d := RelistDeadline{}.AfterInterruption(1, start).AfterInterruption(1, later)
 	if got := d.Shorten(time.Hour, later); got != time.Second || !d.HasPassed(later) {
 		t.Errorf("time-out %v, passed: %t", got, d.HasPassed(later))
 	}
 }
 
 func TestListsBecomeRareWhileEveryWatchIsCut(t *testing.T) {
-	var d Deadline
+	var d RelistDeadline
 	now, lists := start, 0
 	for ; now.Before(start.Add(24 * time.Hour)); lists++ {
 		d = d.AfterInterruption(1, now.Add(time.Minute))

@@ -43,8 +43,8 @@ type Codec[K comparable, V any] struct {
 	Grows func(V) uint64
 }
 
-// Blocks is the codec of blocks. A block of a newer format is read, never written.
-func Blocks() Codec[netip.Prefix, block.Block] {
+// BlockCodec is the codec of blocks. A block of a newer format is read, never written.
+func BlockCodec() Codec[netip.Prefix, block.Block] {
 	kind := record.Blocks()
 	return Codec[netip.Prefix, block.Block]{
 		Kind: kind.Kind, Name: kind.Name, Compare: kind.Compare, Accept: kind.Accept,
@@ -69,8 +69,8 @@ func Blocks() Codec[netip.Prefix, block.Block] {
 	}
 }
 
-// Affinities is the codec of affinities.
-func Affinities() Codec[datastore.AffinityKey, datastore.Affinity] {
+// AffinityCodec is the codec of affinities.
+func AffinityCodec() Codec[datastore.AffinityKey, datastore.Affinity] {
 	kind := record.Affinities()
 	return Codec[datastore.AffinityKey, datastore.Affinity]{
 		Kind: kind.Kind, Name: kind.Name, Compare: kind.Compare, Accept: kind.Accept,
@@ -86,8 +86,8 @@ func Affinities() Codec[datastore.AffinityKey, datastore.Affinity] {
 	}
 }
 
-// Handles is the codec of handle records.
-func Handles() Codec[block.HandleID, datastore.Handle] {
+// HandleCodec is the codec of handle records.
+func HandleCodec() Codec[block.HandleID, datastore.Handle] {
 	kind := record.Handles()
 	return Codec[block.HandleID, datastore.Handle]{
 		Kind: kind.Kind, Name: kind.Name, Compare: kind.Compare, Accept: kind.Accept,
@@ -103,9 +103,9 @@ func Handles() Codec[block.HandleID, datastore.Handle] {
 	}
 }
 
-// Pools is the codec of pools. UID, generation, creation time and status come from the store,
+// PoolCodec is the codec of pools. UID, generation, creation time and status come from the store,
 // not from the value that is written.
-func Pools() Codec[string, pool.Pool] {
+func PoolCodec() Codec[string, pool.Pool] {
 	kind := record.Pools()
 	return Codec[string, pool.Pool]{
 		Kind: kind.Kind, Name: kind.Name, Compare: kind.Compare, Accept: kind.Accept,
@@ -121,8 +121,8 @@ func Pools() Codec[string, pool.Pool] {
 	}
 }
 
-// Reservations is the codec of reservations.
-func Reservations() Codec[string, pool.Reservation] {
+// ReservationCodec is the codec of reservations.
+func ReservationCodec() Codec[string, pool.Reservation] {
 	kind := record.Reservations()
 	return Codec[string, pool.Reservation]{
 		Kind: kind.Kind, Name: kind.Name, Compare: kind.Compare, Accept: kind.Accept,
@@ -138,8 +138,8 @@ func Reservations() Codec[string, pool.Reservation] {
 	}
 }
 
-// Config is the codec of the configuration.
-func Config() Codec[string, datastore.Config] {
+// ConfigCodec is the codec of the configuration.
+func ConfigCodec() Codec[string, datastore.Config] {
 	kind := record.Configs()
 	return Codec[string, datastore.Config]{
 		Kind: kind.Kind, Name: kind.Name, Compare: kind.Compare, Accept: kind.Accept,

@@ -21,15 +21,15 @@ const (
 	steady     = time.Minute     // after a watch of this length the pauses start again with the first
 )
 
-// Table calls take with each change of a table until ctx ends, and returns the cause. If a watch
+// Follow calls take with each change of a table until ctx ends, and returns the cause. If a watch
 // fails, Table starts another one after a pause that grows with each failure.
 //
 // Each watch, including the first, begins with the zero Change. An entry that the watch does not
 // yield between the zero Change and Synced has been deleted.
 //
 // Table logs a repeated failure only once. what names the table's objects in the log.
-func Table[K comparable, V any](ctx context.Context, t datastore.Table[K, V], what string, log *slog.Logger, take func(datastore.Change[K, V])) error {
-	pauses := backoff.Exponential{First: firstPause, Max: lastPause}
+func Follow[K comparable, V any](ctx context.Context, t datastore.Table[K, V], what string, log *slog.Logger, take func(datastore.Change[K, V])) error {
+	pauses := backoff.Backoff{First: firstPause, Max: lastPause}
 	loggedFailure := "" // the text of the last failure that was logged; "" once a watch has synced
 	for {
 		began := time.Now()

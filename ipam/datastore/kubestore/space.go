@@ -19,17 +19,17 @@ import (
 
 // tablesOf returns the tables of an address space.
 func (s *Store) tablesOf(space string) datastore.Store {
-	affinities := newRecordTable(s.base, codec.Affinities(), space, reflect.TypeFor[v1alpha1.BlockAffinitySpec]())
+	affinities := newRecordTable(s.base, codec.AffinityCodec(), space, reflect.TypeFor[v1alpha1.BlockAffinitySpec]())
 	affinities.resumesWatch = s.resumesAffinityWatch
-	reservations := newTable(s.base, codec.Reservations(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]())
+	reservations := newTable(s.base, codec.ReservationCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]())
 	reservations.refusesUnknownFields = true
 	return datastore.Store{
-		Blocks:       blockTable{newRecordTable(s.base, codec.Blocks(), space, nil)}, // a block's spec keeps unknown fields itself
+		Blocks:       blockTable{newRecordTable(s.base, codec.BlockCodec(), space, nil)}, // a block's spec keeps unknown fields itself
 		Affinities:   affinities,
-		Handles:      newRecordTable(s.base, codec.Handles(), space, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
+		Handles:      newRecordTable(s.base, codec.HandleCodec(), space, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
 		Pools:        datastore.PoolsIn(s.pools.table, space),
 		Reservations: datastore.ReservationsIn(reservations, space),
-		Config:       newTable(s.base, codec.Config(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPAMConfigurationSpec]()),
+		Config:       newTable(s.base, codec.ConfigCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPAMConfigurationSpec]()),
 		PoolStatus:   s.pools.storeStatus,
 		Spaces: &datastore.Spaces{
 			Name: space, Open: s.tablesOf, Pools: s.pools.table, Reservations: reservations, WithBlocks: s.listSpacesWithBlocks,

@@ -88,7 +88,7 @@ func New(cfg *rest.Config, o Options) (*Store, error) {
 	}
 	s.base = b
 	s.resumesAffinityWatch = o.ClaimsGoOn
-	s.pools = poolStatus{newTable(b, codec.Pools(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPPoolSpec]()), s}
+	s.pools = poolStatus{newTable(b, codec.PoolCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPPoolSpec]()), s}
 	s.pools.refusesUnknownFields = true
 	s.tables = s.tablesOf("")
 	return s, nil

@@ -44,7 +44,7 @@ type table[K comparable, V any] struct {
 	lenient      bool            // lists leave unreadable objects out, see the package comment
 	resumesWatch bool            // see Options.ClaimsGoOn
 	// lastDeadline passes from a watch that has resumed to the next one, so that their delays can grow.
-	lastDeadline  atomic.Pointer[relist.Deadline]
+	lastDeadline  atomic.Pointer[relist.RelistDeadline]
 	queryKind     string // the kind whose labels the objects have
 	spaceSelector string // selects the objects of the table's address space; "" selects all
 	// refusesUnknownFields makes a write fail if the CRD is older than a field, instead of dropping the field.

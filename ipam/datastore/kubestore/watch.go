@@ -40,7 +40,7 @@ type watch[K comparable, V any] struct {
 	yield    func(datastore.Change[K, V], error) bool
 	seen     map[string]datastore.Entry[K, V] // by name, without values
 	rev      string                           // the revision of the last change that was yielded
-	nextList relist.Deadline                  // of a watch that has resumed after an interruption
+	nextList relist.RelistDeadline            // of a watch that has resumed after an interruption
 }
 
 // Watch implements datastore.Table. After the time-out of a WATCH it opens another one at the

@@ -45,11 +45,11 @@ func checkCount(field string, n, most int) error {
 }
 
 func checkHostLimits(hosts []Host) error {
-	errs := []error{checkCount("hosts", len(hosts), macreserved.MaxPerObject)}
+	errs := []error{checkCount("hosts", len(hosts), macreserved.MaxMACReservations)}
 	for i, h := range hosts {
 		field := fmt.Sprintf("hosts[%d].", i)
-		errs = append(errs, checkLength(field+"name", h.Name, macreserved.MaxNameLength),
-			macaddr.NameEntry(checkCount(field+"addresses", len(h.Addresses), macreserved.MaxAddrs), h.Name))
+		errs = append(errs, checkLength(field+"name", h.Name, macreserved.MaxMACReservationName),
+			macaddr.NameMACReservation(checkCount(field+"addresses", len(h.Addresses), macreserved.MaxAddrsPerMAC), h.Name))
 	}
 	return errors.Join(errs...)
 }

@@ -88,8 +88,8 @@ func New(s datastore.Store, node string, o Options) *Store {
 		pools:        newWatched(s.Pools, cmp.Compare[string]),
 		reservations: newWatched(s.Reservations, cmp.Compare[string]),
 		config:       newWatched(s.Config, cmp.Compare[string]),
-		resynced:     wake.New(),
-		disturbed:    wake.New(),
+		resynced:     wake.NewSignal(),
+		disturbed:    wake.NewSignal(),
 		changed:      o.Changed,
 		relisted:     o.Relisted,
 		listedAgain:  o.ListedAgain,
@@ -247,7 +247,7 @@ func (s *Store) runRelists(ctx context.Context) error {
 // listUntilDone lists the node's blocks until that succeeds. Its error is the cause of the end
 // of ctx.
 func (s *Store) listUntilDone(ctx context.Context) error {
-	pauses := backoff.Exponential{First: time.Second, Max: maxRelistPause}
+	pauses := backoff.Backoff{First: time.Second, Max: maxRelistPause}
 	for {
 		attemptCtx, cancel := context.WithTimeout(ctx, relistTimeout)
 		err := s.listBlocks(attemptCtx)
@@ -289,7 +289,7 @@ func (s *Store) listBlocks(ctx context.Context) error {
 // the observer of t asks for that, and after an interrupted watch, because the store may have been
 // restored.
 func watchTable[K comparable, V any](ctx context.Context, s *Store, what string, t *watched[K, V]) error {
-	return follow.Table(ctx, t.Table, what, s.log, func(c datastore.Change[K, V]) {
+	return follow.Follow(ctx, t.Table, what, s.log, func(c datastore.Change[K, V]) {
 		isListedAgain := c.Kind == datastore.Synced && t.hasCopy()
 		if isListedAgain {
 			s.listedAgain()

@@ -156,7 +156,7 @@ func (t *watched[K, V]) remove(e datastore.Entry[K, V]) {
 	}
 }
 
-// applyChange applies a change of the watch, see follow.Table. Unlike a watchmap.Map, the old copy stays until a new
+// applyChange applies a change of the watch, see follow.Follow. Unlike a watchmap.Map, the old copy stays until a new
 // list is complete: no ADD may see a part of a restored store before Options.ListedAgain is called.
 func (t *watched[K, V]) applyChange(c datastore.Change[K, V]) {
 	t.mu.Lock()

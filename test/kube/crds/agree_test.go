@@ -253,11 +253,11 @@ func TestStoredNumbersAreRead(t *testing.T) {
 			taken++
 			switch tt.kind {
 			case v1alpha1.KindPool:
-				_, _, _, err = codec.Pools().Decode(text)
+				_, _, _, err = codec.PoolCodec().Decode(text)
 			case v1alpha1.KindConfiguration:
-				_, _, _, err = codec.Config().Decode(text)
+				_, _, _, err = codec.ConfigCodec().Decode(text)
 			default:
-				_, _, _, err = codec.Blocks().Decode(text)
+				_, _, _, err = codec.BlockCodec().Decode(text)
 			}
 			if err != nil {
 				t.Errorf("%s {%s} is stored, and then: %v", tt.kind, spec, err)
@@ -298,7 +298,7 @@ func TestStoredConditionsAreRead(t *testing.T) {
 			taken++
 			text, err := got.MarshalJSON()
 			if err == nil {
-				_, _, _, err = codec.Pools().Decode(text)
+				_, _, _, err = codec.PoolCodec().Decode(text)
 			}
 			if err != nil {
 				t.Errorf("a condition with %s %.80v is stored, and then: %v", field, value, err)

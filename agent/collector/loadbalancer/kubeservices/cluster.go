@@ -54,7 +54,7 @@ func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
 		return nil, err
 	}
 	const otherwise = "until they are, LoadBalancer Services may lack addresses"
-	c := &Cluster{client: client, ServicesChanged: wake.New(), NamespacesChanged: wake.New()}
+	c := &Cluster{client: client, ServicesChanged: wake.NewSignal(), NamespacesChanged: wake.NewSignal()}
 	c.services = kubewatch.New(kubewatch.Source[string, *plan.Service]{
 		Resource: "services", Server: c.listWatch("services"), Trim: trimService,
 		Observe: c.noteService, Otherwise: otherwise, Log: log,
