@@ -108,7 +108,7 @@ linters:
         text: context\.|os\.|fmt\.
       - path: (^test/|_test\.go$)
         linters: [contextcheck, gosec, unparam]
-      - path: ^ipam/datastore/storetest/
+      - path: ^internal/fixtures/storetest/
         linters: [unparam]
       # A command gets its context from cobra when it runs, not when it is made.
       - path: ^agent/allod-agent/main\.go$
@@ -116,7 +116,7 @@ linters:
       # Nothing is lost when closing fails after reading; what writes checks it.
       - source: ^\s*defer .*\.Close\(\)
         linters: [errcheck]
-      - path: (^test/|_test\.go$|^ipam/datastore/storetest/)
+      - path: (^test/|_test\.go$|^internal/fixtures/storetest/)
         linters: [errcheck]
         text: Close|RemoveAll|table\.Watch
       # It asserts, and returns the error for those who look at it further.

@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -30,7 +30,7 @@ const intentDelay = minPassInterval
 // ApplyHandle applies a change of an intent. [State.Synced] does not wait for intents, because an
 // account without the permission to read them must still collect the addresses of pods.
 func (s *State) ApplyHandle(c datastore.Change[block.HandleID, datastore.Handle]) {
-	s.intents.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(watchmap.Event[block.HandleID, datastore.Handle]) {})
+	s.intents.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(storewatch.Event[block.HandleID, datastore.Handle]) {})
 }
 
 // planIntents plans to repair the intents (IPAMHandles) that have disagreed with the blocks for intentDelay. The

@@ -11,8 +11,8 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/usage"
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -60,10 +60,10 @@ func (l *losses) addAllRanges() {
 // was deleted, or replaced by a new block or an older copy.
 func (l *losses) noteBlock(e blockEvent) {
 	switch before := e.Before; {
-	case e.Kind == watchmap.Listed, e.Kind == watchmap.ListedAgain:
+	case e.Kind == storewatch.Listed, e.Kind == storewatch.ListedAgain:
 		l.addAllRanges()
 	case before == nil || before.vacant:
-	case e.Kind == watchmap.Deleted, e.After.uid != before.uid, e.After.seq < before.seq:
+	case e.Kind == storewatch.Deleted, e.After.uid != before.uid, e.After.seq < before.seq:
 		l.noteSign(e.Key)
 		for i := range before.held {
 			l.nodes[before.held[i].slot().Active.Node] = e.Key.Addr()
@@ -74,9 +74,9 @@ func (l *losses) noteBlock(e blockEvent) {
 // noteAffinity notes all ranges after a list, and a confirmed affinity that has vanished without a release.
 func (l *losses) noteAffinity(e affinityEvent) {
 	switch {
-	case e.Kind == watchmap.Listed, e.Kind == watchmap.ListedAgain:
+	case e.Kind == storewatch.Listed, e.Kind == storewatch.ListedAgain:
 		l.addAllRanges()
-	case e.Kind == watchmap.Deleted && e.Before.State == datastore.Confirmed:
+	case e.Kind == storewatch.Deleted && e.Before.State == datastore.Confirmed:
 		l.noteSign(e.Key.CIDR)
 	}
 }

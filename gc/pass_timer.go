@@ -5,19 +5,19 @@ package gc
 import (
 	"time"
 
-	"github.com/allod/allod/ipam/backoff"
+	"github.com/allod/allod/internal/loop"
 )
 
 // passTimer is the timer of the next pass. It belongs to one goroutine.
 type passTimer struct {
 	*time.Timer
-	at   time.Time       // when the timer fires
-	last time.Time       // when the last pass began
-	rest backoff.Backoff // shortest time between two passes, after the Plan of the first was carried out
+	at   time.Time    // when the timer fires
+	last time.Time    // when the last pass began
+	rest loop.Backoff // shortest time between two passes, after the Plan of the first was carried out
 }
 
 func newPassTimer() *passTimer {
-	return &passTimer{Timer: time.NewTimer(0), rest: backoff.Backoff{First: minPassInterval, Max: maxPassInterval}}
+	return &passTimer{Timer: time.NewTimer(0), rest: loop.Backoff{First: minPassInterval, Max: maxPassInterval}}
 }
 
 func (t *passTimer) fireAfter(d time.Duration) {

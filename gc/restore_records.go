@@ -12,8 +12,8 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/backoff"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -23,7 +23,7 @@ const opRestore = "record the addresses of running pods"
 // restoreRecords compares the store with the addresses in use after each sign of a loss, until ctx ends. It does not
 // wait for a pass, because another node can acquire a lost block at any moment.
 func (r *Runner) restoreRecords(ctx context.Context) error {
-	pauses := backoff.Backoff{First: 200 * time.Millisecond, Max: minPassInterval}
+	pauses := loop.Backoff{First: 200 * time.Millisecond, Max: minPassInterval}
 	again := time.NewTicker(calmInterval)
 	defer again.Stop()
 	for {
@@ -45,7 +45,7 @@ func (r *Runner) restoreRecords(ctx context.Context) error {
 			continue
 		}
 		r.reportFailure(ctx, opRestore, withoutErrors(err, ipam.ErrAddressInUse)) // the next comparison sees that owner
-		if err := backoff.Sleep(ctx, pauses.Next()); err != nil {
+		if err := loop.Sleep(ctx, pauses.Next()); err != nil {
 			return err
 		}
 		r.withState(ctx, func(s *State) { // Put the losses back, so that they are compared again.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

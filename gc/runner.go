@@ -12,11 +12,11 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/utils/clock"
 
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/follow"
-	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -67,7 +67,7 @@ type Runner struct {
 	visits  chan func(*State) // unbuffered: a function that was sent is called
 	lost    chan struct{}     // holds a token while the State has signs of lost records
 	// reportsDue is pending if the reports of pods must be compared with the records at once.
-	reportsDue wake.Signal
+	reportsDue loop.Signal
 }
 
 // NewRunner returns a Runner. It makes no calls before Run.
@@ -84,7 +84,7 @@ func NewRunner(o Options) *Runner {
 	o.Workers = cmp.Or(o.Workers, DefaultWorkers)
 	return &Runner{
 		Options: o, vms: vmipam.New(o.Client, o.Store, o.Log),
-		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1), reportsDue: wake.NewSignal(),
+		changes: make(chan func(*State), 64), visits: make(chan func(*State)), lost: make(chan struct{}, 1), reportsDue: loop.NewSignal(),
 	}
 }
 
@@ -125,7 +125,7 @@ func (r *Runner) Run(ctx context.Context) error {
 func watchTable[K comparable, V any](
 	ctx context.Context, r *Runner, t datastore.Table[K, V], what string, apply func(*State, datastore.Change[K, V]),
 ) error {
-	return follow.Follow(ctx, t, what, r.Log, func(c datastore.Change[K, V]) {
+	return storewatch.Follow(ctx, t, what, r.Log, func(c datastore.Change[K, V]) {
 		select {
 		case r.changes <- func(s *State) { apply(s, c) }:
 		case <-ctx.Done():

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -373,7 +372,7 @@ func isAsOldAsSandbox(h *owner.Holder) bool {
 // with several addresses, whose allocations have the same sandbox.
 //
 // A rebuilt record comes from an earlier report, so a later report can end it: see
-// [rebuilt.EndsWithReport]. Only a Ready node keeps the reports up to date.
+// [block.EndsWithReport]. Only a Ready node keeps the reports up to date.
 func (p *pass) judgeUnreported() {
 	if len(p.unreported) == 0 {
 		return
@@ -410,7 +409,7 @@ func (p *pass) judgeUnreported() {
 		var absent absence
 		last := reported[interfaceOfHolder(holder)]
 		isSuperseded := holder.ContainerID != "" && last.seq > slot.seq && last.container != holder.ContainerID
-		if rebuilt.EndsWithReport(slot.slot()) && p.node(holder.Node).Presence == owner.Present {
+		if block.EndsWithReport(slot.slot()) && p.node(holder.Node).Presence == owner.Present {
 			// Without an interface, the record may be one that a user of the library has made for a further address.
 			isSuperseded = holder.IfName != "" || last.seq != 0
 		}

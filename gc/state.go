@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -24,12 +24,12 @@ import (
 //
 // Make a State with [NewState]. It belongs to one goroutine.
 type State struct {
-	blocks       watchmap.Map[netip.Prefix, *blockRecord]
-	affinities   watchmap.Map[datastore.AffinityKey, datastore.Affinity]
-	pools        watchmap.Map[string, pool.Pool]
-	reservations watchmap.Map[string, pool.Reservation]
-	config       watchmap.Map[string, datastore.Config]
-	intents      watchmap.Map[block.HandleID, datastore.Handle]
+	blocks       storewatch.Map[netip.Prefix, *blockRecord]
+	affinities   storewatch.Map[datastore.AffinityKey, datastore.Affinity]
+	pools        storewatch.Map[string, pool.Pool]
+	reservations storewatch.Map[string, pool.Reservation]
+	config       storewatch.Map[string, datastore.Config]
+	intents      storewatch.Map[block.HandleID, datastore.Handle]
 
 	gone map[allocationID]absence
 	idle map[idleID]time.Time
@@ -91,9 +91,9 @@ func NewState() *State {
 }
 
 type (
-	blockEvent    = watchmap.Event[netip.Prefix, *blockRecord]
-	affinityEvent = watchmap.Event[datastore.AffinityKey, datastore.Affinity]
-	poolEvent     = watchmap.Event[string, pool.Pool]
+	blockEvent    = storewatch.Event[netip.Prefix, *blockRecord]
+	affinityEvent = storewatch.Event[datastore.AffinityKey, datastore.Affinity]
+	poolEvent     = storewatch.Event[string, pool.Pool]
 )
 
 // ApplyBlock applies a change from a watch. The zero Change says that the watch starts again: objects
@@ -123,10 +123,10 @@ func (s *State) ApplyAffinity(c datastore.Change[datastore.AffinityKey, datastor
 	a.Pool, a.State = intern(a.Pool), datastore.AffinityState(intern(string(a.State)))
 	s.affinities.Apply(c.Kind, k, a, func(e affinityEvent) {
 		s.losses.noteAffinity(e)
-		if e.Kind == watchmap.Changed {
+		if e.Kind == storewatch.Changed {
 			s.notePoolLabel(e.Key.CIDR, e.After.Pool)
 		}
-		if e.Kind == watchmap.Deleted {
+		if e.Kind == storewatch.Deleted {
 			s.hints.noteUnused(e.Key.CIDR)
 		}
 	})
@@ -140,7 +140,7 @@ func (s *State) ApplyPool(c datastore.Change[string, pool.Pool]) {
 
 func (s *State) notePool(e poolEvent) {
 	before, after := e.Before, e.After
-	if e.Kind == watchmap.Deleted { // It may have been in the way of another pool or its edit.
+	if e.Kind == storewatch.Deleted { // It may have been in the way of another pool or its edit.
 		if before.Spec.CIDR.IsValid() {
 			s.labelsToCheck = append(s.labelsToCheck, before.Spec.CIDR)
 		}
@@ -148,7 +148,7 @@ func (s *State) notePool(e poolEvent) {
 			s.poolChanged = s.poolChanged || p.Footprint().Overlaps(before.Spec.CIDR)
 		}
 	}
-	if e.Kind != watchmap.Changed {
+	if e.Kind != storewatch.Changed {
 		return
 	}
 	s.losses.notePool(before, after)
@@ -189,7 +189,7 @@ func editGeneration(p pool.Pool) int64 {
 // ApplyReservation applies a change of a reservation. It notes the ranges that were added or removed, because their
 // blocks need new labels.
 func (s *State) ApplyReservation(c datastore.Change[string, pool.Reservation]) {
-	s.reservations.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e watchmap.Event[string, pool.Reservation]) {
+	s.reservations.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e storewatch.Event[string, pool.Reservation]) {
 		if e.After.IsRangeCopy() {
 			s.poolChanged = true
 			s.hints.count++
@@ -214,7 +214,7 @@ func listMissing(cidrs, others []netip.Prefix) []netip.Prefix {
 
 // ApplyConfig applies a change of the configuration.
 func (s *State) ApplyConfig(c datastore.Change[string, datastore.Config]) {
-	s.config.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(watchmap.Event[string, datastore.Config]) {})
+	s.config.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(storewatch.Event[string, datastore.Config]) {})
 }
 
 // Synced returns nil when all kinds have been read (INV-14), and else an error that lists the

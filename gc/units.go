@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/ipam/block"
 )
 
 // hashUnit returns the hash of u. A Unit with only a handle is hashed as the text of its handle, so that
@@ -33,7 +33,7 @@ func (p *pass) planReleases() {
 		l := &p.suspects[i]
 		switch {
 		case l.Verdict != Leaked:
-		case l.Reason == owner.OwnerHasAnother && rebuilt.IsRebuilt(l.Slot): // the pod's present addresses may have the same handle
+		case l.Reason == owner.OwnerHasAnother && block.IsRebuilt(l.Slot): // the pod's present addresses may have the same handle
 			leakedUnits = append(leakedUnits, []int{i})
 		default:
 			k := hashUnit(owner.UnitOf(l.Slot), seed)

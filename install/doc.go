@@ -38,7 +38,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // The files of an installation: binaries by their name in Host.BinDir, the others by

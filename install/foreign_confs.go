@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // foreignConf is a network configuration that Allod did not write.
@@ -76,7 +76,7 @@ func isNetworkFile(name string) bool {
 // runtimes refuse: an unreadable file, a .conflist without a name or plugins, or any other file without
 // a type.
 func readNetwork(path string) network {
-	text, err := input.ReadFile(path)
+	text, err := plaintext.ReadFile(path)
 	n := parseNetwork(text)
 	readable := n.Type != ""
 	if filepath.Ext(path) == ".conflist" {

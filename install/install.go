@@ -12,8 +12,8 @@ import (
 	"regexp"
 	"syscall"
 
-	"github.com/allod/allod/internal/host/tmpfs"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // Options are the options of Install and Uninstall.
@@ -44,7 +44,7 @@ type Options struct {
 	isBinDirReadOnly bool // the record's copy is left to the next Install
 
 	after      func(step) error      // for tests: called after each step; an error ends the run
-	isInMemory func(dir string) bool // for tests: replaces tmpfs.IsOnTmpfs
+	isInMemory func(dir string) bool // for tests: replaces hostpaths.IsOnTmpfs
 }
 
 // Install writes the files of sources, by name, to the host. Files without a source stay as they
@@ -164,7 +164,7 @@ func (o Options) run(ctx context.Context, sources map[string]Source, plan func(s
 		}
 	}
 	if o.isInMemory == nil {
-		o.isInMemory = tmpfs.IsOnTmpfs
+		o.isInMemory = hostpaths.IsOnTmpfs
 	}
 	s, err := readState(ctx, o.Host, sources, o.isInMemory(o.ConfDir))
 	if err != nil {
@@ -239,7 +239,7 @@ func (o Options) applyStep(ctx context.Context, st step, sources map[string]Sour
 
 // saveEditedCopy copies the file at path to the same name with editedSuffix.
 func saveEditedCopy(ctx context.Context, path string) error {
-	text, err := input.ReadFile(path)
+	text, err := plaintext.ReadFile(path)
 	if err != nil {
 		return err
 	}

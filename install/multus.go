@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // generatedByMultus starts the name of the configuration that Multus writes for the runtime.
@@ -84,7 +84,7 @@ func (f multusFile) mainNetwork() jsonObject {
 
 // readJSON decodes a file. As in readNetwork, unreadable or invalid parts stay empty.
 func readJSON[T any](path string) (value T) {
-	text, _ := input.ReadFile(path)
+	text, _ := plaintext.ReadFile(path)
 	_ = json.Unmarshal(text, &value)
 	return value
 }

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // PodConf is the configuration that gives pods their first interface.
@@ -39,7 +39,7 @@ func (h Host) ReadPodConf() (PodConf, error) {
 		}
 		conf.Path = h.Path(delegate.file)
 	}
-	conf.Text, err = input.ReadFile(conf.Path)
+	conf.Text, err = plaintext.ReadFile(conf.Path)
 	return conf, err
 }
 

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // This file turns off CRI-O's garbage collection of Allod's networks. When CRI-O starts, it collects every network
@@ -50,7 +50,7 @@ func DisableGCOfMigrations(ctx context.Context, o Options) error {
 		if !strings.HasSuffix(n.file, MovedSuffix) || !n.hasAllodIPAM() {
 			continue
 		}
-		old, err := input.ReadFile(o.Path(n.file))
+		old, err := plaintext.ReadFile(o.Path(n.file))
 		if err != nil {
 			return err
 		}

@@ -18,8 +18,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // state is the state of a host. The steps of a run are derived from it.
@@ -142,7 +142,7 @@ func readFile(h Host, name string, recorded bool) (file, error) {
 	f.exists = err == nil
 	isRegular := f.exists && info.Mode().IsRegular()
 	if isRegular && slices.Contains(editable, name) {
-		text, err := input.ReadFile(h.Path(name))
+		text, err := plaintext.ReadFile(h.Path(name))
 		if err != nil {
 			return f, err
 		}
@@ -218,7 +218,7 @@ func recoverRecord(h Host) (record, error) {
 
 // readRecord reads the record or its copy. If the file does not exist, the result has no Files.
 func readRecord(path string) (record, error) {
-	text, err := input.ReadFile(path)
+	text, err := plaintext.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return record{Wrote: map[string][]string{}}, nil
 	}

@@ -6,8 +6,8 @@ import (
 	"context"
 
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // chooseAmong asks [choice.Decide] which of the holdings the request keeps.
@@ -32,7 +32,7 @@ func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.
 
 // describe returns the facts about h that cost no call.
 func (a *assigner) describe(h holding) choice.Held {
-	_, isReservedForOther := macreserved.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
+	_, isReservedForOther := pool.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
 	isOfContainer := h.slot.Active.ContainerID == a.req.Owner.ContainerID
 	isFromEarlierSandbox := h.slot.IsSticky() && !isOfContainer
 	return choice.Held{

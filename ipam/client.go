@@ -50,7 +50,7 @@ type Options struct {
 }
 
 // Warm is for a Client that serves many requests at the same time, all of one host, on a store with a
-// cache (package warm). The store answers lists of the host's blocks that MayBeStale from the cache, with every
+// cache (package storecache). The store answers lists of the host's blocks that MayBeStale from the cache, with every
 // allocation of the host. An ADD or a DEL is then one write, and concurrent requests share it. An address
 // that is missing in the cache may exist: only a consistent list proves that it does not (INV-10).
 type Warm struct {

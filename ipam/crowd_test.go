@@ -14,10 +14,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -36,7 +36,7 @@ func newBorrowers(t *testing.T, nodes int, addresses pool.Interval) *borrowers {
 	processors := make(chan struct{}, 2)
 	for i := range nodes {
 		s, faults := b.mem.Client(fmt.Sprint("n", i))
-		cache := warm.New(s, fmt.Sprint("n", i), warm.Options{})
+		cache := storecache.New(s, fmt.Sprint("n", i), storecache.Options{})
 		go func() { _ = cache.Run(t.Context()) }()
 		if err := cache.WaitSynced(t.Context()); err != nil {
 			t.Fatal(err)

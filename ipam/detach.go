@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -65,12 +64,12 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 		if c.store.IsSoleHost && o.Network == r.Network { // no collector would release a record that the DEL leaves
 			o.IfName = r.IfName
 		}
-		return o.ContainerID == "" && rebuilt.IsOfInterface(o, r.PodUID, r.Attachment)
+		return o.ContainerID == "" && block.IsOfInterface(o, r.PodUID, r.Attachment)
 	}
 	filter := releaseFilter{
 		released: func(s block.Slot) bool {
 			endsWithPod := isKnownByPod(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod)
-			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || rebuilt.MayHoldForDel(s, r.Attachment, r.AnyNetwork))
+			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || block.MayHoldForDel(s, r.Attachment, r.AnyNetwork))
 		},
 		cleared: func(o block.Owner) bool {
 			isSameInterface := o.ContainerID == r.ContainerID && o.IfName == r.IfName

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 )
@@ -30,7 +29,7 @@ func SandboxHandle(network, containerID string) block.HandleID {
 // WorkloadHandle is the handle of an allocation known by its workload:
 // <namespace>.<pod>.
 func WorkloadHandle(namespace, pod string) block.HandleID {
-	return rebuilt.RebuiltHandle(namespace, pod)
+	return block.RebuiltHandle(namespace, pod)
 }
 
 // TunnelHandle is the handle of a node's tunnel address of a type; "" for a type that is no

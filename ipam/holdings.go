@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
@@ -74,8 +73,8 @@ func (r AssignRequest) isSamePod(addr netip.Addr, s block.Slot, isSoleHost bool)
 	if o.ContainerID != me.ContainerID && slices.Contains(r.Addrs, addr) {
 		o.Network = me.Network // After a rename of the network, the pod would wait for its own address.
 	}
-	if rebuilt.IsRebuilt(s) && me.ContainerID != "" {
-		return o.Node == me.Node && rebuilt.IsOfInterface(o, me.PodUID, me.Attachment())
+	if block.IsRebuilt(s) && me.ContainerID != "" {
+		return o.Node == me.Node && block.IsOfInterface(o, me.PodUID, me.Attachment())
 	}
 	return o.SamePod(me)
 }
@@ -100,7 +99,7 @@ func (r AssignRequest) isForSandbox() bool {
 // isSameOwner reports whether s belongs to the owner of the request.
 func (r AssignRequest) isSameOwner(s block.Slot) bool {
 	if r.isForSandbox() {
-		return rebuilt.MayHold(s, r.Owner.Attachment())
+		return block.MayHold(s, r.Owner.Attachment())
 	}
 	if r.isSticky() {
 		return s.Handle == r.Handle && kept.Interface{Owner: r.Owner}.FindTie(netip.Addr{}, s.Active) == kept.Own

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/records"
@@ -25,7 +24,7 @@ func (c *Client) IPsByHandle(ctx context.Context, h block.HandleID, node string)
 // AttachmentIPs returns the addresses one interface of a sandbox holds on a node.
 // It never allocates (case R11).
 func (c *Client) AttachmentIPs(ctx context.Context, a block.Attachment, node string) ([]Assignment, error) {
-	match := func(s block.Slot) bool { return rebuilt.MayHold(s, a) }
+	match := func(s block.Slot) bool { return block.MayHold(s, a) }
 	q := c.store.QueryForNode(node)
 	if c.store.HasCache && q.Node != "" {
 		if got, err := c.assignmentsInCachedBlocks(ctx, q, match); err != nil || len(got) > 0 {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/internal/records/occupied"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
 
@@ -20,8 +20,8 @@ func TestRefusalOfAnOccupiedAddress(t *testing.T) {
 		old := pod("node-b", "u1", "c1")
 		w.create(w.attach(w.c, requestGiven(old)))
 		_, err := w.attach(w.c, requestGiven(pod("node-a", "u2", "c2")))
-		refused, isOccupied := errors.AsType[*occupied.OccupiedError](err)
-		if !errors.Is(err, ErrAddressInUse) || isOccupied != (cooldown == 0) || (isOccupied && refused.Hold != occupied.Hold{Addr: givenAddr, By: old}) {
+		refused, isOccupied := errors.AsType[*block.OccupiedError](err)
+		if !errors.Is(err, ErrAddressInUse) || isOccupied != (cooldown == 0) || (isOccupied && refused.Hold != block.Hold{Addr: givenAddr, By: old}) {
 			t.Errorf("with a cooldown of %s: got %v, %+v", cooldown, err, refused)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
@@ -101,7 +100,7 @@ func (r AssignRequest) mayUseAnyBlock() bool {
 
 // isStatic reports whether the addresses that r names are all that it wants of a family.
 func (r AssignRequest) isStatic(f pool.Family) bool {
-	return macreserved.IsFamilyStatic(f, r.Addrs, r.AddrsOfHost)
+	return pool.IsFamilyStatic(f, r.Addrs, r.AddrsOfHost)
 }
 
 func validateReserved(v4, v6 block.HostReserved) error {

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -88,7 +87,7 @@ func (a *assigner) listUndisputed(ctx context.Context, listed []Holding) (holdin
 			holdings = append(holdings, h)
 		case a.needs(h):
 			return nil, nil, fmt.Errorf("%s: %w", h.Addr, errDisputed)
-		case !rebuilt.IsRebuilt(h.slot): // the agent or the collector releases a rebuilt record
+		case !block.IsRebuilt(h.slot): // the agent or the collector releases a rebuilt record
 			disputed = append(disputed, h.asRelease())
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/records"
@@ -158,7 +157,7 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding,
 			return nil, fmt.Errorf("%s: %w: the sandbox of pod %s on node %s has not been removed yet (no DEL)", h.Addr, ErrAddressInUse, o.PodName(), o.Node)
 		}
 		if err := s.MayDisplace(ctx, o); err != nil {
-			return nil, occupied.OccupiedByRecord(fmt.Errorf("%s: %w", h.Addr, err), h.Addr, o)
+			return nil, block.OccupiedByRecord(fmt.Errorf("%s: %w", h.Addr, err), h.Addr, o)
 		}
 	}
 	return listed, nil

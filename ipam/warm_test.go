@@ -13,22 +13,22 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 )
 
 // remembering is the process of a node agent: one client for long, with a memory.
 type remembering struct {
 	*Client
 	faults *memstore.Faults
-	memory *warm.Store
+	memory *storecache.Store
 }
 
 // remember returns an agent that watches nothing: each list asks the store.
 func (w *world) remember(node string) remembering {
 	s, f := w.mem.Client(node)
-	m := warm.New(s, node, warm.Options{})
+	m := storecache.New(s, node, storecache.Options{})
 	return remembering{New(m.Store(), Options{Clock: w.clock, Warm: &Warm{Known: m.Known}}), f, m}
 }
 
@@ -114,7 +114,7 @@ func testWarmCrowd(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/16", nil)
 	s, f := w.mem.Client("node-a")
-	m := warm.New(s, "node-a", warm.Options{})
+	m := storecache.New(s, "node-a", storecache.Options{})
 	c := New(m.Store(), Options{Clock: w.clock, Warm: &Warm{Known: m.Known, Gather: 300 * time.Millisecond}})
 	w.mustAttach(pod("node-a", "u", "c"), 1, 0)
 	f.Hook(func(_ context.Context, op memstore.Op) error {
@@ -157,7 +157,7 @@ func testCrowdOnAFreshNode(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/16", nil)
 	s, f := w.mem.Client("node-a")
-	m := warm.New(s, "node-a", warm.Options{})
+	m := storecache.New(s, "node-a", storecache.Options{})
 	c := New(m.Store(), Options{Clock: w.clock, Warm: &Warm{Known: m.Known, Gather: 25 * time.Millisecond}})
 	f.Hook(func(context.Context, memstore.Op) error {
 		<-time.After(10 * time.Millisecond)

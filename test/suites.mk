@@ -13,7 +13,7 @@ HEAVY_SUITES := test-scenarios test-kubelet test-kubeadm test-hosts test-multus 
   test-dranet-client test-dranet test-kubevirt test-upgrade test-release
 
 # In a list, the longest packages come first, so that no core is idle at the end.
-programs.packages      := ./test/arch ./test/tier ./agent/allod-agent ./agent/monitoring ./install ./ipam/datastore/boltstore ./cni/direct/delqueue
+programs.packages      := ./test/arch ./test/tier ./agent/allod-agent ./agent/monitoring ./install ./ipam/datastore/boltstore ./cni/delqueue
 netns.packages         := ./test/netns ./test/netns/kernel ./test/cri ./test/fixture ./agent/node/hostlink
 kube.packages          := $(addprefix ./test/kube/,node network ctl collector store install crds facts apiserver fence)
 scenarios.packages     := $(addprefix ./test/kube/,sticky recovery situations loadbalancer demo) ./test/bench

@@ -5,9 +5,9 @@ package tunnel_test
 import (
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 func TestChooseAddress(t *testing.T) {

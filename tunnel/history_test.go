@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 func TestSilentPeer(t *testing.T) {

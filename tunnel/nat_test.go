@@ -6,8 +6,8 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 func TestNATExcept(t *testing.T) {

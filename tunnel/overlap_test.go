@@ -8,10 +8,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // dualStack returns node 0 of a dual-stack cluster of three nodes, in which node 2 has borrowed an address of

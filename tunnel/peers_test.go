@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // Case T68: machines pass one underlay address on, whatever the age of their endpoints.

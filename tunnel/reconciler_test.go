@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // stuck is a kernel whose objects never change. test/netns/kernel has the tests on a real kernel.

@@ -5,7 +5,7 @@ package tunnel_test
 import (
 	"testing"
 
-	"github.com/allod/allod/tunnel/tunneltest"
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 )
 
 func TestBlackholesInPoolOfOneNode(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 func TestWhoMaySendToTheTunnels(t *testing.T) {

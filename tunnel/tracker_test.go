@@ -13,10 +13,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // modelKernel keeps what is written, and treats WireGuard's prefixes and a table's senders as the real kernel does.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 func TestArrivals(t *testing.T) {

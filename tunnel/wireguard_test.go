@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // inMode returns node 0 of an IPv4 cluster whose nodes have published a mode and shaken hands.

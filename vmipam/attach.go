@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -124,7 +123,7 @@ func (c *Client) attachOnce(ctx context.Context, k Cluster, a arrival) (none ipa
 			return none, err
 		}
 		if obstacle := fate.Obstacle(h.By); obstacle != "" {
-			return none, occupied.OccupiedByRecord(fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle), h.Addr, h.By)
+			return none, block.OccupiedByRecord(fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle), h.Addr, h.By)
 		}
 	}
 

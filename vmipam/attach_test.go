@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -288,7 +287,7 @@ func TestRefusedADD(t *testing.T) {
 			if err == nil || tt.err != nil && !errors.Is(err, tt.err) || !strings.Contains(err.Error(), tt.says) {
 				s.t.Errorf("%v; want %v with %q", err, tt.err, tt.says)
 			}
-			if refused, isOccupied := errors.AsType[*occupied.OccupiedError](err); (!isOccupied && errors.Is(err, vmipam.ErrOwnerRuns)) ||
+			if refused, isOccupied := errors.AsType[*block.OccupiedError](err); (!isOccupied && errors.Is(err, vmipam.ErrOwnerRuns)) ||
 				(isOccupied && !slices.Contains(s.read().slots[refused.Addr].Sandboxes(), refused.By)) {
 				s.t.Errorf("%v names %+v as the holder", err, refused)
 			}

@@ -9,11 +9,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/kubeobjects/guest"
-	"github.com/allod/allod/internal/records/occupied"
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/kept"
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -184,7 +182,7 @@ func (a arrival) describe(s ipam.Located) choice.Held {
 	source, isInGuest := o.find(a.isSource)
 	isRenamed := isInGuest && a.guestHasInterface() && guest.MayBeSameLink(source.IfName, a.Owner.IfName)
 	isSurelyRenamed := isRenamed && tie == kept.Spare && guest.IsOrdinalNameOf(source.IfName, a.Owner.IfName, a.vmi.GuestLinks)
-	_, isReservedForOther := macreserved.FindOtherMAC(a.reservations, s.Addr, a.MAC)
+	_, isReservedForOther := pool.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
 		Addr: s.Addr, IsSurelyOwn: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
 		IsInSandbox:         o.has(isSandbox(a.Owner)),
@@ -328,11 +326,11 @@ func (a arrival) toAssigned(slots []ipam.Located) (out ipam.Assigned) {
 
 // displacedPods returns the pods that lose an address by the selection c, each with one such address. These are the pods that the ADD
 // takes off a kept address, and the pods of an earlier run of the VM that have a surplus address.
-func (a arrival) displacedPods(c selection) (holds []occupied.Hold) {
+func (a arrival) displacedPods(c selection) (holds []block.Hold) {
 	add := func(s ipam.Located, loses func(block.Owner) bool) {
 		for _, o := range ownersOf(s.Slot).pods() {
 			if loses(o) && !hasPod(holds, o) {
-				holds = append(holds, occupied.Hold{Addr: s.Addr, By: o})
+				holds = append(holds, block.Hold{Addr: s.Addr, By: o})
 			}
 		}
 	}
@@ -345,8 +343,8 @@ func (a arrival) displacedPods(c selection) (holds []occupied.Hold) {
 	return holds
 }
 
-func hasPod(holds []occupied.Hold, o block.Owner) bool {
-	return slices.ContainsFunc(holds, func(h occupied.Hold) bool { return isPod(o)(h.By) })
+func hasPod(holds []block.Hold, o block.Owner) bool {
+	return slices.ContainsFunc(holds, func(h block.Hold) bool { return isPod(o)(h.By) })
 }
 
 // releasableSurplus returns the surplus addresses that may be released. An address stays if another pod of the

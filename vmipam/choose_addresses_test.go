@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
@@ -205,7 +204,7 @@ func TestWhichPodIsARival(t *testing.T) {
 	} {
 		var h ipam.Holding
 		h.Active = o
-		if _, got := arrivalOnNodeB("").findRival([]ipam.Holding{h}, []occupied.Hold{{By: ended}}); got != want {
+		if _, got := arrivalOnNodeB("").findRival([]ipam.Holding{h}, []block.Hold{{By: ended}}); got != want {
 			t.Errorf("pod %s of the run %q is a rival: %t", o.Pod, o.VMIUID, got)
 		}
 	}

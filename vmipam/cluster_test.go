@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )

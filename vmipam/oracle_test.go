@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )

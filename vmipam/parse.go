@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/kubeobjects/guest"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/multus"
 )
 
 // Names of KubeVirt.

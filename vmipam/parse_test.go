@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/multus"
 )
 
 var failureTime = time.Date(2026, 3, 2, 10, 0, 5, 0, time.UTC)

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -21,7 +20,7 @@ import (
 //
 // slots are the written addresses with their earlier records. displaced are the pods that are known to have
 // ended.
-func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Located, displaced []occupied.Hold) error {
+func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Located, displaced []block.Hold) error {
 	ofClaim, err := c.ipam.StickyAddrs(ctx, a.Owner.StickyHandle())
 	if err != nil {
 		return errors.Join(err, c.undoOwnerChanges(ctx, a, slots))
@@ -36,7 +35,7 @@ func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Locat
 }
 
 // findRival returns a pod that has an address of the claim, and does not belong to this run of the VM.
-func (a arrival) findRival(ofClaim []ipam.Holding, displaced []occupied.Hold) (block.Owner, bool) {
+func (a arrival) findRival(ofClaim []ipam.Holding, displaced []block.Hold) (block.Owner, bool) {
 	isRival := func(o block.Owner) bool {
 		isOurs := o.VMIUID == a.vmi.UID || slices.Contains(a.vmi.Pods, o.PodUID)
 		return o.Network == a.Owner.Network && !isOurs && !hasPod(displaced, o)

@@ -12,11 +12,11 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -101,10 +101,10 @@ type process struct {
 	lib    *ipam.Client
 	store  datastore.Store
 	faults *memstore.Faults
-	cache  *warm.Store // of an agent
+	cache  *storecache.Store // of an agent
 }
 
-func newProcess(s datastore.Store, f *memstore.Faults, cache *warm.Store) process {
+func newProcess(s datastore.Store, f *memstore.Faults, cache *storecache.Store) process {
 	var o ipam.Options
 	if cache != nil {
 		s, o.Warm = cache.Store(), &ipam.Warm{Known: cache.Known}
@@ -120,7 +120,7 @@ func (w *world) direct() process {
 
 func (w *world) agent(node string) process {
 	s, f := w.mem.Client(node)
-	return newProcess(s, f, warm.New(s, node, warm.Options{}))
+	return newProcess(s, f, storecache.New(s, node, storecache.Options{}))
 }
 
 // operation is work on the store. It may be repeated after an error.

@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/agent/ctl/show"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/installation/preflight"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/test/reference"
 )
 
@@ -58,7 +58,7 @@ func commandSections(parent, plugin *cobra.Command) string {
 		b.WriteString("\n\n")
 		if usage := strings.TrimSuffix(cmd.UseLine(), " [flags]"); usage != cmd.CommandPath() {
 			if inPlugin != nil {
-				usage = strings.Replace(usage, "allod-agent", string(advice.KubectlPlugin), 1)
+				usage = strings.Replace(usage, "allod-agent", string(problem.KubectlPlugin), 1)
 			}
 			fmt.Fprintf(&b, "```text\n%s\n```\n\n", usage)
 		}

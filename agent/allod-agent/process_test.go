@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/internal/filelock"
 )
 
 // agent returns a command that runs the agent. testscript.Main put the program on the PATH.

@@ -34,7 +34,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -52,7 +52,7 @@ type Collector struct {
 	election *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
-	facts       *kubefacts.Facts
+	facts       *kubeowners.Facts
 	followPools func(context.Context) error
 	spaces      *spaceRunners
 	report      *reporter
@@ -136,7 +136,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	if err != nil {
 		return err
 	}
-	if c.facts, err = kubefacts.New(cfg, c.log); err != nil {
+	if c.facts, err = kubeowners.New(cfg, c.log); err != nil {
 		return err
 	}
 	if c.services, err = kubeservices.New(cfg, c.log); err != nil {

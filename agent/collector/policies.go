@@ -20,9 +20,9 @@ import (
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -51,7 +51,7 @@ type policyChecker struct {
 	policies    *kubewatch.Objects[string, policy]
 	newReports  func() *kubewatch.Objects[string, enforcement.Node]
 	configTable datastore.Table[string, datastore.Config]
-	facts       *kubefacts.Facts
+	facts       *kubeowners.Facts
 	events      *policyEvents
 	gauge       prometheus.Gauge
 	metrics     *gc.Metrics

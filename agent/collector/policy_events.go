@@ -14,9 +14,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/enforcement"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 const (
@@ -115,7 +115,7 @@ func joinCodes(gaps []enforcement.Problem) string {
 func describeGaps(gaps []enforcement.Problem) string {
 	next, command := gaps[0].Advice()
 	if len(gaps) > 1 {
-		next, command = "Other nodes do not enforce them either. To see all causes:", advice.OwnCommand("status")
+		next, command = "Other nodes do not enforce them either. To see all causes:", problem.OwnCommand("status")
 	}
-	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(advice.KubectlPlugin), maxEventLength)
+	return plaintext.Shorten(gaps[0].Cause()+" "+next+" "+command.For(problem.KubectlPlugin), maxEventLength)
 }

@@ -14,23 +14,23 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // poolNetworks knows from the NodeReports which networks use a pool. That matters only for some pools
 // (fullness.DependsOnRouters), so the watch starts with the first question.
 type poolNetworks struct {
-	needed wake.Signal
+	needed loop.Signal
 	byNode *kubewatch.Objects[string, []v1alpha1.NetworkReport]
 }
 
 func newPoolNetworks(api rest.Interface, changed func(), log *slog.Logger) *poolNetworks {
 	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
 	isSame := func(x, y []v1alpha1.NetworkReport) bool { return reflect.DeepEqual(x, y) }
-	return &poolNetworks{needed: wake.NewSignal(), byNode: kubewatch.New(kubewatch.Source[string, []v1alpha1.NetworkReport]{
+	return &poolNetworks{needed: loop.NewSignal(), byNode: kubewatch.New(kubewatch.Source[string, []v1alpha1.NetworkReport]{
 		Resource: resource, Group: v1alpha1.Group, Latest: true, Log: log, Changed: changed, Same: isSame,
 		Otherwise: "until they are, a full pool of a LAN may not count as exhausted",
 		Server:    cache.NewListWatchFromClient(api, resource, metav1.NamespaceAll, fields.Everything()),

@@ -18,13 +18,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 const (
@@ -74,7 +74,7 @@ type reporter struct {
 	claims       *claimReporter // may be nil
 	overlaps     overlapReporter
 	log          *slog.Logger
-	changed      wake.Signal // pending after a new Snapshot
+	changed      loop.Signal // pending after a new Snapshot
 
 	mu        sync.Mutex
 	bySpace   map[string]gc.Snapshot
@@ -93,7 +93,7 @@ type releasedLeaks struct {
 
 func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
 	return &reporter{
-		Metrics: m, log: log, changed: wake.NewSignal(), findNetworks: func(string) fullness.Networks { return fullness.Networks{} },
+		Metrics: m, log: log, changed: loop.NewSignal(), findNetworks: func(string) fullness.Networks { return fullness.Networks{} },
 		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},
 		newClaims: map[string][]gc.ClaimUse{}, lastPass: map[string]time.Time{},
 	}

@@ -16,9 +16,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/addresses/reserve"
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/follow"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -122,17 +121,17 @@ func (r *reserver) followServices(ctx context.Context) {
 // mirror is an in-memory copy of a small table. The zero value is ready for use.
 type mirror[V any] struct {
 	mu      sync.Mutex
-	objects watchmap.Map[string, V]
+	objects storewatch.Map[string, V]
 }
 
 // follow keeps the copy up to date until ctx ends. It does not call changed for a write that leaves the value as it
 // was, such as that of a pool's usage.
 func (m *mirror[V]) follow(ctx context.Context, t datastore.Table[string, V], what string, log *slog.Logger, changed func()) {
-	_ = follow.Follow(ctx, t, what, log, func(c datastore.Change[string, V]) { // the only error is the end of ctx
+	_ = storewatch.Follow(ctx, t, what, log, func(c datastore.Change[string, V]) { // the only error is the end of ctx
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.objects.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e watchmap.Event[string, V]) {
-			if e.Kind != watchmap.Changed || !reflect.DeepEqual(e.Before, e.After) {
+		m.objects.Apply(c.Kind, c.Entry.Key, c.Entry.Value, func(e storewatch.Event[string, V]) {
+			if e.Kind != storewatch.Changed || !reflect.DeepEqual(e.Before, e.After) {
 				changed()
 			}
 		})

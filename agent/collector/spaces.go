@@ -12,8 +12,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // spaceRunners runs one gc.Runner for each address space. A Runner sees only the store of its space, so it cannot
@@ -39,7 +39,7 @@ type spaceRunners struct {
 
 // spaceRunner controls the Runner of one space.
 type spaceRunner struct {
-	hurry wake.Signal
+	hurry loop.Signal
 	stop  func()
 }
 
@@ -94,7 +94,7 @@ func (s *spaceRunners) startRunners(ctx context.Context, spaces []string) {
 		if _, isRunning := s.running[space]; isRunning {
 			continue
 		}
-		r := spaceRunner{hurry: wake.NewSignal()}
+		r := spaceRunner{hurry: loop.NewSignal()}
 		runner := s.newRunner(space, gc.Options{Observer: s.report.addSpace(space, s.wake), Hurry: r.hurry})
 		r.stop = startUntilStopped(ctx, func(ctx context.Context) {
 			_ = runner.Run(ctx) // the only error is the end of ctx

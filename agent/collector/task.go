@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/internal/loop"
 )
 
 // retryAfter is the time after which a task repeats a pass that has left work undone.
@@ -14,12 +14,12 @@ const retryAfter = 5 * time.Second
 
 // task is a loop that reacts to changes in the cluster, independently of the passes of the gc.Runner.
 type task struct {
-	changed wake.Signal // pending while a pass is due
+	changed loop.Signal // pending while a pass is due
 	// pause is the minimum time between two passes, so that a burst of changes causes only one.
 	pause time.Duration
 }
 
-func newTask(pause time.Duration) task { return task{wake.NewSignal(), pause} }
+func newTask(pause time.Duration) task { return task{loop.NewSignal(), pause} }
 
 // wake makes a pass due. It does not block.
 func (t task) wake() { t.changed.Notify() }

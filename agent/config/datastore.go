@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // The types of datastore.

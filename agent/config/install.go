@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/tunnel"
 )
 

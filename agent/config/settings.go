@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/allod/allod/internal/manifest"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // Flag and environment variable for the file of settings.
@@ -114,7 +114,7 @@ func loadFile(cmd *cobra.Command, all []setting) (path string, file map[string]f
 	if path == "" {
 		return "", nil, nil
 	}
-	raw, err := input.ReadFile(path)
+	raw, err := plaintext.ReadFile(path)
 	if err != nil {
 		return path, nil, fmt.Errorf("%s: %w", describeSource(by, FlagConfig), err)
 	}

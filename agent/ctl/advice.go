@@ -8,16 +8,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 )
 
-// adviceWriter applies advice.Program.Quote to each write. The commands write whole messages, so it keeps nothing back.
+// adviceWriter applies problem.Program.Quote to each write. The commands write whole messages, so it keeps nothing back.
 type adviceWriter struct {
 	file *os.File
 }
 
 func (w adviceWriter) Write(p []byte) (int, error) {
-	if _, err := w.file.WriteString(advice.KubectlPlugin.Quote(string(p))); err != nil {
+	if _, err := w.file.WriteString(problem.KubectlPlugin.Quote(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil

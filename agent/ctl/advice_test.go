@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 )
 
 func TestAdviceWriterKeepsTheTerminal(t *testing.T) {
@@ -27,7 +27,7 @@ func TestAdviceKnowsAllCommands(t *testing.T) {
 	for _, cmd := range NewRoot(Program{Name: PluginProgram, Machine: Workstation{}}).Commands() {
 		verbs = append(verbs, cmd.Name())
 	}
-	if !slices.Equal(verbs, advice.Verbs()) {
-		t.Errorf("the commands are %v, and package advice knows %v", verbs, advice.Verbs())
+	if !slices.Equal(verbs, problem.Verbs()) {
+		t.Errorf("the commands are %v, and package problem knows %v", verbs, problem.Verbs())
 	}
 }

@@ -36,7 +36,7 @@ import (
 	"github.com/allod/allod/agent/ctl/show"
 	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 )
 
 // addOperatorCommands adds the commands that both programs have.
@@ -127,7 +127,7 @@ func NewRoot(p Program) *cobra.Command {
 		},
 	})
 	if p.IsPlugin {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: string(advice.KubectlPlugin)}
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: string(problem.KubectlPlugin)}
 		advisePlugin(root)
 	}
 	if p.OpenEmbedded == nil {

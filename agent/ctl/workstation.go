@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // Workstation is the Machine of kubectl-allod. It has no embedded store, and no containers that Allod serves.

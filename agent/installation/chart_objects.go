@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // objectsTimeout limits the wait for new CRDs and permissions, which take effect after a moment.
@@ -96,7 +96,7 @@ type chartObject struct {
 func readChartObjects(files []string) ([]chartObject, error) {
 	var objects []chartObject
 	for _, file := range files {
-		text, err := input.ReadFile(file)
+		text, err := plaintext.ReadFile(file)
 		if err != nil {
 			return nil, err
 		}

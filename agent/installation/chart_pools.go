@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -158,7 +158,7 @@ func forEach[T corev1.Node | corev1.Pod | unstructured.Unstructured](ctx context
 		}
 		return page, nil
 	}
-	return paging.TryEach(ctx, list, metav1.ListOptions{Limit: 250}, func(item *unstructured.Unstructured) error {
+	return kubewatch.TryEach(ctx, list, metav1.ListOptions{Limit: 250}, func(item *unstructured.Unstructured) error {
 		var typed T
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &typed); err != nil {
 			return fmt.Errorf("read the %s: %w", kind, err)

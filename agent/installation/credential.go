@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // addCredential adds to sources the token and the kubeconfig with which the plugin reaches the API server in

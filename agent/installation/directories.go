@@ -15,13 +15,13 @@ import (
 
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/boltstore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
 )
 

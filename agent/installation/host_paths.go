@@ -8,7 +8,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // renderHostPaths returns the file from which the plugin learns which paths a pod's network may name.

@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/node/networkpolicy"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -148,7 +148,7 @@ func (r *run) raiseMTUForIPv6(mtu int) int {
 
 // readInstalledMTU returns the MTU in the installed network configuration, which is 0 if the key is missing.
 func (r *run) readInstalledMTU() (mtu int, isInstalled bool) {
-	text, _ := input.ReadFile(r.options.Path(install.Conflist)) // a missing file has no plugins
+	text, _ := plaintext.ReadFile(r.options.Path(install.Conflist)) // a missing file has no plugins
 	plugins := parseMainPlugins(text)
 	if len(plugins) == 0 {
 		return 0, false

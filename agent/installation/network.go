@@ -22,8 +22,8 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // chooseNetwork returns the network configuration to install: the operator's or the default one. It
@@ -61,7 +61,7 @@ func (r *run) renderDefaultNetwork(mtu int) ([]byte, error) {
 // readCustomNetwork reads and checks the operator's network configuration. It adds no key.
 func (r *run) readCustomNetwork(mtu int) ([]byte, error) {
 	file := r.settings.Conflist
-	text, err := input.ReadFile(file)
+	text, err := plaintext.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("network configuration: %w", err)
 	}

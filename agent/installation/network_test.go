@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 func TestCheckNetwork(t *testing.T) {

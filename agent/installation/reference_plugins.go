@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // bundledMark is the build metadata that `make build` adds to the version of a reference plugin.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // runtimeTimeout is short, because the agent starts only after the installation.
@@ -50,7 +50,7 @@ func (r *run) readNode(ctx context.Context, cfg *rest.Config) error {
 	defer cancel()
 	node, err := reader.WholeNode(ctx, r.settings.Node)
 	if err != nil {
-		installed, _ := input.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
+		installed, _ := plaintext.ReadFile(r.options.Path(install.Conflist)) // a missing file offers no version
 		r.hasOldRuntime = !offersCNI11(installed)
 		r.hasCRIO = isKeyTrue(installed, "disableCheck") || isKeyTrue(installed, "disableGC")
 		r.mtuFacts.isIncomplete = true

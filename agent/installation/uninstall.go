@@ -13,8 +13,7 @@ import (
 
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/input"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
 )
@@ -107,7 +106,7 @@ func (r *run) noteKept(path, why string) {
 // would not wait for the node's network if Allod is installed again before the next boot. A ready file
 // outside Allod's run directory may belong to another program, and stays.
 func (r *run) removeReadyFile() error {
-	text, _ := input.ReadFile(r.options.Path(install.Conflist)) // without a configuration no ready file is known
+	text, _ := plaintext.ReadFile(r.options.Path(install.Conflist)) // without a configuration no ready file is known
 	for _, p := range parseMainPlugins(text) {
 		file := p.IPAM.ReadyFile
 		if filepath.Dir(file) != r.settings.RunDir {

@@ -14,10 +14,10 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/internal/filelock"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"

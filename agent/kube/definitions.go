@@ -9,13 +9,13 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/multus"
 )
 
 // NetworkConfig returns the CNI configuration in a NetworkAttachmentDefinition. It is "" if the object does not exist,
 // or leaves the configuration to a file on the nodes.
-func (r *Reader) NetworkConfig(ctx context.Context, n selection.Network) (string, error) {
+func (r *Reader) NetworkConfig(ctx context.Context, n multus.Network) (string, error) {
 	const resource = "network-attachment-definitions"
 	raw, err := r.core.Get().AbsPath("/apis/k8s.cni.cncf.io/v1").Namespace(n.Namespace).Resource(resource).Name(n.Name).DoRaw(ctx)
 	var o struct{ Spec struct{ Config string } }

@@ -14,7 +14,7 @@ import (
 	netutils "k8s.io/utils/net"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // ExternalIPs finds the Services that have an address in spec.externalIPs or from a load balancer. No selector finds them,
@@ -45,7 +45,7 @@ func listExternalIPs(ctx context.Context, cfg *rest.Config) (map[netip.Addr][]st
 		return nil, err
 	}
 	users := map[netip.Addr][]string{}
-	return users, paging.ForEach(ctx, core.Services("").List, metav1.ListOptions{}, func(s *corev1.Service) {
+	return users, kubewatch.ForEach(ctx, core.Services("").List, metav1.ListOptions{}, func(s *corev1.Service) {
 		texts := s.Spec.ExternalIPs
 		for _, ingress := range s.Status.LoadBalancer.Ingress {
 			texts = append(texts, ingress.IP)

@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // Machine describes the machine behind a Node object.
@@ -39,9 +39,9 @@ func (r *Reader) Machine(ctx context.Context, node string) (Machine, error) {
 	if err != nil {
 		return Machine{}, fmt.Errorf("read node %s: %w", node, kubewatch.Advised(err, "the verb get on nodes"))
 	}
-	c := nodestatus.FindReadyCondition(&o)
+	c := kubeobjects.FindReadyCondition(&o)
 	return Machine{
 		UID: string(o.UID), SystemUUID: o.Status.NodeInfo.SystemUUID,
-		Ready: nodestatus.ReadNodeState(&o) == nodestatus.NodeReady, Since: c.LastTransitionTime.Time, Seen: c.LastHeartbeatTime.Time,
+		Ready: kubeobjects.ReadNodeState(&o) == kubeobjects.NodeReady, Since: c.LastTransitionTime.Time, Seen: c.LastHeartbeatTime.Time,
 	}, nil
 }

@@ -13,11 +13,9 @@ import (
 
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/ipamclaim"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -25,17 +23,17 @@ import (
 // addresses. The maps are shared and must not be changed.
 type Meta struct {
 	UID         string
-	Labels      map[string]string   // never nil
-	Annotations map[string]string   // with the prefix ipam.allod.io/, those of Multus that name a claim, and the kubelet's two on a mirror pod
-	Node        string              // of a pod: the node that it runs on; "" before it is scheduled
-	Launcher    *vmipam.Launcher    // of a pod that runs a VM, else nil
-	Networks    []selection.Network // of a pod: the secondary networks that it asks Multus for
-	Controller  block.Keeper        // "" if it has none
+	Labels      map[string]string // never nil
+	Annotations map[string]string // with the prefix ipam.allod.io/, those of Multus that name a claim, and the kubelet's two on a mirror pod
+	Node        string            // of a pod: the node that it runs on; "" before it is scheduled
+	Launcher    *vmipam.Launcher  // of a pod that runs a VM, else nil
+	Networks    []multus.Network  // of a pod: the secondary networks that it asks Multus for
+	Controller  block.Keeper      // "" if it has none
 	Created     time.Time
 	// GeneratedName: the object has a generateName. A StatefulSet sets the field too, and names the pod itself.
 	GeneratedName bool
 	// FirstNetwork has the network that a pod asks Multus for in place of the pod network, if it does.
-	FirstNetwork []selection.Network
+	FirstNetwork []multus.Network
 	// NearMisses are the keys of annotations that look like requests to Allod and have no effect.
 	NearMisses []string
 }
@@ -43,7 +41,7 @@ type Meta struct {
 // ConfigHash returns the UID that the kubelet made up for a static pod, from the annotation of its
 // mirror pod. The container runtime knows the static pod by this UID (case S6). For other objects
 // ConfigHash returns "".
-func (m Meta) ConfigHash() string { return staticpod.StaticPodUID(m.Annotations) }
+func (m Meta) ConfigHash() string { return kubeobjects.StaticPodUID(m.Annotations) }
 
 // Is reports whether uid, as a container runtime gives it, means this object.
 func (m Meta) Is(uid string) bool { return uid != "" && (uid == m.UID || uid == m.ConfigHash()) }
@@ -68,8 +66,8 @@ func metaOf(o metav1.Object) Meta {
 		m.Controller = block.NewKeeper(schema.FromAPIVersionAndKind(c.APIVersion, c.Kind).GroupKind().String(), c.Name)
 	}
 	m.Launcher = LauncherOf(o)
-	m.Networks = selection.ParseNetworks(o.GetAnnotations()[multus.NetworksKey], o.GetNamespace())
-	m.FirstNetwork = selection.ParseNetworks(o.GetAnnotations()[multus.DefaultNetworkKey], metav1.NamespaceSystem) // Multus's own by default
+	m.Networks = multus.ParseNetworks(o.GetAnnotations()[multus.NetworksKey], o.GetNamespace())
+	m.FirstNetwork = multus.ParseNetworks(o.GetAnnotations()[multus.DefaultNetworkKey], metav1.NamespaceSystem) // Multus's own by default
 	m.NearMisses = annotation.NearMisses(o.GetAnnotations())
 	for key, value := range o.GetAnnotations() {
 		if !isKeptAnnotation(key) && !ipamclaim.Mentioned(key, value) {
@@ -85,7 +83,7 @@ func metaOf(o metav1.Object) Meta {
 
 // isKeptAnnotation reports whether Meta keeps an annotation.
 func isKeptAnnotation(key string) bool {
-	return annotation.Ours(key) || key == staticpod.MirrorKey || key == staticpod.HashKey
+	return annotation.Ours(key) || key == kubeobjects.MirrorKey || key == kubeobjects.HashKey
 }
 
 // PodState is the part of a pod that Facts keeps.
@@ -126,12 +124,12 @@ func PodStateOf(p *corev1.Pod) PodState {
 	s := PodState{
 		Namespace: p.Namespace, Name: p.Name, Meta: metaOf(p),
 		HostNetwork: p.Spec.HostNetwork,
-		Terminal:    podstatus.HasEnded(p),
+		Terminal:    kubeobjects.HasEnded(p),
 		Deleting:    p.DeletionTimestamp != nil,
 	}
 	s.Node = p.Spec.NodeName
-	s.LacksSandbox, s.HasSandbox = podstatus.LacksSandbox(p), podstatus.HasSandbox(p)
-	s.LacksNetwork = podstatus.LacksNetwork(p)
+	s.LacksSandbox, s.HasSandbox = kubeobjects.LacksSandbox(p), kubeobjects.HasSandbox(p)
+	s.LacksNetwork = kubeobjects.LacksNetwork(p)
 	s.ResourceClaims = listResourceClaims(p)
 	for _, c := range p.Spec.Containers {
 		for _, port := range c.Ports {
@@ -140,12 +138,12 @@ func PodStateOf(p *corev1.Pod) PodState {
 			}
 		}
 	}
-	report := podstatus.ReadPodReport(p)
+	report := kubeobjects.ReadPodReport(p)
 	s.IPs = report.IPs
 	for _, a := range report.Annotated {
 		// Multus reports a new sandbox before the kubelet does, so the address counts. But a record of the first interface
 		// is trusted like the status, and an annotation can be forged.
-		if a.Interface == podstatus.FirstInterface {
+		if a.Interface == kubeobjects.FirstInterface {
 			a.Interface = ""
 		}
 		s.Secondary = append(s.Secondary, ReportedAddress{Addr: a.Addr, Interface: a.Interface, Definition: a.Definition()})

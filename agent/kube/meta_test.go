@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
 )
 
 // PodStateOf keeps a pod's identity, its requests for addresses, its addresses and whether it has
@@ -24,7 +24,7 @@ func TestPodState(t *testing.T) {
 			Namespace: "shop", Name: "web", UID: "u1",
 			Annotations: map[string]string{
 				"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", "ipam.allod.iota/x": "no",
-				staticpod.HashKey: "h", staticpod.MirrorKey: "h", "kubernetes.io/config.seen": "no", "kubectl.kubernetes.io/last-applied-configuration": "no",
+				kubeobjects.HashKey: "h", kubeobjects.MirrorKey: "h", "kubernetes.io/config.seen": "no", "kubectl.kubernetes.io/last-applied-configuration": "no",
 			},
 			ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubelet"}},
 		},
@@ -36,7 +36,7 @@ func TestPodState(t *testing.T) {
 	want := PodState{
 		Namespace: "shop", Name: "web", HostNetwork: true,
 		Meta: Meta{UID: "u1", Node: "node-a", Labels: map[string]string{}, NearMisses: []string{"ipam.allod.iota/x"}, Annotations: map[string]string{
-			"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", staticpod.HashKey: "h", staticpod.MirrorKey: "h",
+			"ipam.allod.io/ipv4pools": `["blue"]`, "IPAM.allod.io/ipv4Pools": "misspelt, and refused for it", kubeobjects.HashKey: "h", kubeobjects.MirrorKey: "h",
 		}},
 		IPs: []netip.Addr{netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("fd00::5")},
 	}
@@ -63,7 +63,7 @@ func TestPodState(t *testing.T) {
 // Case S6: a runtime knows a static pod by the hash in its mirror pod's annotation. An empty UID
 // matches no pod.
 func TestIs(t *testing.T) {
-	ordinary, mirror := Meta{UID: "u1"}, Meta{UID: "u2", Annotations: map[string]string{staticpod.HashKey: "h", staticpod.MirrorKey: "h"}}
+	ordinary, mirror := Meta{UID: "u1"}, Meta{UID: "u2", Annotations: map[string]string{kubeobjects.HashKey: "h", kubeobjects.MirrorKey: "h"}}
 	for _, tt := range []struct {
 		m    Meta
 		uid  string

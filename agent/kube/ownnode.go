@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/flannelnode"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/tunnel"
 )
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 )
 
 // api is an API server that answers every call with answer.
@@ -168,7 +168,7 @@ func TestReadNode(t *testing.T) {
 
 func TestNetworkConfig(t *testing.T) {
 	for code, want := range map[int]string{http.StatusOK: "{}", http.StatusNotFound: ""} {
-		got, err := readerOf(t, code, `{"spec":{"config":"{}"}}`).NetworkConfig(t.Context(), selection.Network{Namespace: "shop", Name: "lan"})
+		got, err := readerOf(t, code, `{"spec":{"config":"{}"}}`).NetworkConfig(t.Context(), multus.Network{Namespace: "shop", Name: "lan"})
 		if err != nil || got != want {
 			t.Errorf("status %d: got %q, %v", code, got, err)
 		}
@@ -177,7 +177,7 @@ func TestNetworkConfig(t *testing.T) {
 
 func TestRefusedReadIsNoEmptyAnswer(t *testing.T) {
 	r, errs := readerOf(t, http.StatusForbidden, status(http.StatusForbidden, metav1.StatusReasonForbidden)), map[string]error{}
-	_, errs["NetworkConfig"] = r.NetworkConfig(t.Context(), selection.Network{Namespace: "shop", Name: "lan"})
+	_, errs["NetworkConfig"] = r.NetworkConfig(t.Context(), multus.Network{Namespace: "shop", Name: "lan"})
 	_, _, errs["PodsOfSmallCluster"] = r.PodsOfSmallCluster(t.Context(), 1)
 	_, errs["Instance"] = r.Instance(t.Context(), "shop", "db")
 	_, errs["InstanceWithTaps"] = r.InstanceWithTaps(t.Context(), "shop", "db")

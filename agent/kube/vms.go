@@ -21,16 +21,16 @@ import (
 
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
-var vmiResource = kubefacts.VMIResource
+var vmiResource = kubeowners.VMIResource
 
 var _ vmipam.Cluster = (*Reader)(nil)
 
@@ -130,7 +130,7 @@ func (r *Reader) readInstance(ctx context.Context, namespace, name string) ([]by
 // Fate implements vmipam.Cluster. It reads the pod that o names, and its node.
 func (r *Reader) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
 	holder := owner.Holder{Type: block.Workload, Owner: o}
-	facts, err := kubefacts.Read(ctx, r.cfg, []owner.Holder{holder})
+	facts, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{holder})
 	if err != nil {
 		return vmipam.Alive, err
 	}

@@ -15,7 +15,7 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )

@@ -9,7 +9,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
 

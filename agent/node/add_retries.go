@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 )
 
 // This file has the reasons for which a failed ADD is tried again. An ADD that succeeds pays for none of them.
@@ -84,7 +84,7 @@ func (a *adder) settleLedger(ctx context.Context, state *addState) bool {
 // waitForNewPool is for a pool that came in one file with its first pods. After a failed ADD the kubelet would warn, and
 // wait for ten seconds.
 func (a *adder) waitForNewPool(ctx context.Context, state *addState, err error) bool {
-	if a.agent == nil || !errors.Is(err, refusal.ErrPoolIsNew) || state.poolPause >= lastPoolPause {
+	if a.agent == nil || !errors.Is(err, problem.ErrPoolIsNew) || state.poolPause >= lastPoolPause {
 		return false
 	}
 	state.poolPause = max(firstPoolPause, 2*state.poolPause)

@@ -14,8 +14,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
 )
 

@@ -13,8 +13,7 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/occupied"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -37,7 +36,7 @@ var errDelMeanwhile = errors.New("the runtime has removed the sandbox while its 
 
 // holderWait is what the waits of one ADD share.
 type holderWait struct {
-	awaited []occupied.Hold // each only once
+	awaited []block.Hold // each only once
 	spent   time.Duration
 	// isReloadPending comes from watchReload, at the start of the first wait.
 	isReloadPending func() bool
@@ -49,7 +48,7 @@ func (a *adder) waitForEndingHolder(ctx context.Context, state *addState) bool {
 	if a.agent == nil || state.refusal == nil {
 		return false
 	}
-	refused, isHeld := errors.AsType[*occupied.OccupiedError](state.refusal.Err)
+	refused, isHeld := errors.AsType[*block.OccupiedError](state.refusal.Err)
 	wait := &state.holderWait
 	if !isHeld || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.By) {
 		return false
@@ -80,7 +79,7 @@ func (a *adder) isEnding(ctx context.Context, o block.Owner) bool {
 }
 
 // awaitEnd waits until h has ended, or until the deadline. It returns false as soon as no further attempt is wanted or can succeed.
-func (a *adder) awaitEnd(ctx context.Context, state *addState, h occupied.Hold, deadline time.Time) bool {
+func (a *adder) awaitEnd(ctx context.Context, state *addState, h block.Hold, deadline time.Time) bool {
 	isPodDeleted := a.agent.watchDeletion(state.request.Pod.UID)
 	for time.Now().Before(deadline) {
 		if isPodDeleted() || a.agent.hadDelDuring(state) {
@@ -105,7 +104,7 @@ func (a *adder) awaitEnd(ctx context.Context, state *addState, h occupied.Hold, 
 }
 
 // hasEnded finds out with one read whether h has ended.
-func (a *adder) hasEnded(ctx context.Context, h occupied.Hold) (hasEnded, isKnown bool) {
+func (a *adder) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnown bool) {
 	if h.IsReport {
 		pod, err := a.agent.cluster.live.ReadPod(ctx, h.By.Namespace, h.By.Pod)
 		isOfAddress := func(r withheld.Report) bool { return r.Addr == h.Addr }

@@ -37,20 +37,19 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/linkaddr"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel/kernel"
 	"github.com/allod/allod/vmipam"
 )
@@ -90,14 +89,14 @@ type Agent struct {
 	prober   *probe.Prober
 	enforcer *networkpolicy.Observer
 
-	cacheChanged wake.Signal // for installPendingNetwork
+	cacheChanged loop.Signal // for installPendingNetwork
 }
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
 // of API calls; "" for no log.
 func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
 	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: apiclient.NewPace(), connections: apiclient.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
-	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), wake.NewSignal()
+	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), loop.NewSignal()
 	if err := a.configureClient(version, callLog); err != nil {
 		return nil, err
 	}
@@ -172,7 +171,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = apiclient.Refusal
 	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
-		return rebuilt.MayHold(h.Slot, block.Attachment(key))
+		return block.MayHold(h.Slot, block.Attachment(key))
 	})
 	entries := ledger.New(o.LockFile, o.StateDir, a.machine.bootID, a.log)
 	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
@@ -278,7 +277,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 		s.log = a.log.With("addressSpace", name)
 	}
 	o := recovery.Options{
-		Cache:  warm.Options{Join: a.lockHost, Log: s.log},
+		Cache:  storecache.Options{Join: a.lockHost, Log: s.log},
 		Client: ipam.Options{Clock: a.cluster.clock, Log: s.log, CleanupTimeout: cleanupTimeout, Retried: a.metrics.Retried, Changed: a.history.ChangedIn(name)},
 		Warm:   ipam.Warm{Gather: writeInterval, Batch: a.metrics.Wrote, Continue: a.acquisitions.add},
 		Log:    s.log,
@@ -342,7 +341,7 @@ func (a *Agent) buildSweeper(runtimes []sweep.Source) {
 		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
 		Reread: a.backend.rereadBlocks, Holdings: a.listHoldings, MarkListed: a.backend.markListed, Detach: a.backend.detachLost,
 		MarkForgotten: a.backend.markForgotten,
-		InFlight:      a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: wake.NewSignal(), Uptime: a.machine.uptime,
+		InFlight:      a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: loop.NewSignal(), Uptime: a.machine.uptime,
 		Report: func(counts map[sweep.Result]int) {
 			for result, n := range counts {
 				a.metrics.Swept(string(result), n)

@@ -22,12 +22,12 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -287,7 +287,7 @@ func testDelAheadOfALostWrite(t *testing.T) {
 	for lost := 1; lost <= 3; lost++ { // the number of the lost write: affinity, block, affinity
 		s, mem, _ := service(t)
 		store, faults := mem.Client("agent")
-		memory := warm.New(store, "node-a", warm.Options{})
+		memory := storecache.New(store, "node-a", storecache.Options{})
 		s.IPAM = ipam.New(memory.Store(), ipam.Options{CleanupTimeout: time.Millisecond, Warm: &ipam.Warm{Known: memory.Known}})
 		b := newBackend(s, t.TempDir(), func() {})
 		away := false

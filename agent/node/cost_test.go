@@ -19,11 +19,11 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -98,7 +98,7 @@ func newLoadedNode(tb testing.TB, l load) *loadedNode {
 	blocks := &plainBlocks{entries: map[netip.Prefix]datastore.Entry[netip.Prefix, block.Block]{}}
 	store := mem.Store()
 	store.Blocks = blocks
-	cache := warm.New(store, "node-a", warm.Options{})
+	cache := storecache.New(store, "node-a", storecache.Options{})
 	var running sync.WaitGroup
 	running.Go(func() { _ = cache.Run(ctx) })
 	tb.Cleanup(func() { cancel(); running.Wait() })

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

@@ -27,10 +27,10 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
 )

@@ -8,7 +8,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 )
 
 // journalFlushTimeout limits the time for which a hanging disk delays the agent's exit.

@@ -20,13 +20,13 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture"
 )
@@ -149,7 +149,7 @@ func (h *host) start() {
 		h.t.Errorf("%s holds that the store has forgotten block %s, revision %s\n%s", h.name, was.Key, was.Rev, h.trace.about(was.Key.String()))
 	}
 	join := func(ctx context.Context) (func(), error) { return m.lockHost(ctx) }
-	memory := warm.New(store, h.name, warm.Options{Forgot: forgot, Join: join})
+	memory := storecache.New(store, h.name, storecache.Options{Forgot: forgot, Join: join})
 	m.backend = newBackend(&direct.Service{
 		IPAM: ipam.New(memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: memory.Known, Gather: time.Millisecond}}),
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,

@@ -15,9 +15,9 @@ import (
 
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 

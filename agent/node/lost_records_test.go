@@ -26,14 +26,14 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/kept"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -175,7 +175,7 @@ func (h lossyHost) ReadGuest(ctx context.Context, namespace, name string) (vmipa
 	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: vmi.BridgedLinks}, err
 }
 
-func (lossyHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
+func (lossyHost) WaitSynced(ctx context.Context, cache *storecache.Store) error {
 	return cache.WaitSynced(ctx)
 }
 
@@ -391,7 +391,7 @@ func TestPoolOverSecondaryAndTunnelAddresses(t *testing.T) {
 		n := newLossyNode(t)
 		n.tunnels = []usage.Use{{Addr: onLink, Owner: block.Owner{Node: "node-a", IfName: "allod-vxlan"}, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a")}}
 		n.report(adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-			p.Networks = selection.ParseNetworks("lan", "shop")
+			p.Networks = multus.ParseNetworks("lan", "shop")
 			p.Secondary = []kube.ReportedAddress{{Addr: secondary, Interface: "net1", Definition: "lan"}}
 		}))
 		n.createPool("p", "10.0.0.0/29", 29)

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/tunnel"
 )

@@ -13,10 +13,10 @@ import (
 
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 )
 
 // The DEL of the sandbox "old" releases an address only if no later sandbox of its pod can have it (INV-2, INV-3).

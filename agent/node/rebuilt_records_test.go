@@ -11,10 +11,10 @@ import (
 
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -57,7 +57,7 @@ func TestRebuiltRecordOfAStaticPod(t *testing.T) {
 	const hash = "0123456789abcdef0123456789abcdef"
 	onWiredNode(t, func(n *wiredNode) {
 		mirror := newPod("m")
-		mirror.Annotations[staticpod.HashKey], mirror.Annotations[staticpod.MirrorKey] = hash, hash
+		mirror.Annotations[kubeobjects.HashKey], mirror.Annotations[kubeobjects.MirrorKey] = hash, hash
 		n.putPod(mirror)
 		o := block.Owner{Namespace: "shop", Pod: mirror.Name, PodUID: hash, IfName: vmipam.FirstInterface, Node: "node-a"}
 		addr := n.book("10.0.0.3", block.Workload, ipam.WorkloadHandle("shop", mirror.Name), o)

@@ -21,10 +21,10 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
 )
 
 // recoveryHost is the Agent as package recovery sees it.
@@ -54,7 +54,7 @@ func (a *Agent) readPodNetwork() podnetwork.Network {
 	return inuse.AssumePodNetwork(a.settings.Network.WithoutPodNetwork)
 }
 
-func (a recoveryHost) WaitSynced(ctx context.Context, cache *warm.Store) error {
+func (a recoveryHost) WaitSynced(ctx context.Context, cache *storecache.Store) error {
 	if err := cache.WaitSynced(ctx); err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = errors.New("the API server has not answered yet")

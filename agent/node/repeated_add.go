@@ -13,16 +13,16 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
 
 // lastKnown has what the agent knew when the API server became unreachable.
 type lastKnown struct {
-	cache *warm.Store
+	cache *storecache.Store
 	pods  func() []kube.PodState
 }
 

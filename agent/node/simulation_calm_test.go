@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -337,7 +336,7 @@ func (w *world) undoes(at place, now, was block.Slot) bool {
 	switch {
 	case now.OfVM() && len(now.Sandboxes()) == 0:
 		return was.OfVM() && w.calm.guestHad[at] != now.Active.VMIUID
-	case rebuilt.IsRebuilt(now) && w.judge.mayActivate:
+	case block.IsRebuilt(now) && w.judge.mayActivate:
 		return false
 	}
 	return now.Active.PodUID != "" && now.Active.PodUID == was.Active.PodUID && !w.mayRun(now.Active)

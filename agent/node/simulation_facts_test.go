@@ -4,7 +4,7 @@
 
 package node_test
 
-// This file tells Allod's processes about the objects of Kubernetes, as agent/kube and gc/kubefacts do.
+// This file tells Allod's processes about the objects of Kubernetes, as agent/kube and internal/kubeowners do.
 
 import (
 	"cmp"
@@ -22,17 +22,14 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -48,10 +45,10 @@ func (o objects) presenceOfNode(name string) owner.Presence {
 	if is == owner.OutOfService {
 		n.Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeOutOfService}}
 	}
-	switch state := nodestatus.ReadNodeState(n); {
+	switch state := kubeobjects.ReadNodeState(n); {
 	case state.CanRunDeletedPods():
 		return owner.Silent
-	case state == nodestatus.NodeOutOfService:
+	case state == kubeobjects.NodeOutOfService:
 		return owner.OutOfService
 	}
 	return owner.Present
@@ -60,8 +57,8 @@ func (o objects) presenceOfNode(name string) owner.Presence {
 func (o objects) presenceOfPod(h owner.Holder) owner.Presence {
 	p, exists := o.pods[h.Pod]
 	reports := p.readReports()
-	isThis := func(r podstatus.AnnotatedAddress) bool { return r.Addr == h.Addr }
-	isInItsPlace := func(r podstatus.AnnotatedAddress) bool {
+	isThis := func(r kubeobjects.AnnotatedAddress) bool { return r.Addr == h.Addr }
+	isInItsPlace := func(r kubeobjects.AnnotatedAddress) bool {
 		return r.Addr.Is4() == h.Addr.Is4() && (r.Interface == h.IfName || r.Interface == "" || h.IfName == "")
 	}
 	switch {
@@ -69,7 +66,7 @@ func (o objects) presenceOfPod(h owner.Holder) owner.Presence {
 		return owner.Absent
 	case p.isDeleting:
 		return owner.Terminating
-	case p.state().LacksNetwork && rebuilt.MayBeOfAnyNetwork(h.Owner):
+	case p.state().LacksNetwork && block.MayBeOfAnyNetwork(h.Owner):
 		return owner.Present
 	case !slices.ContainsFunc(reports, isThis) && slices.ContainsFunc(reports, isInItsPlace):
 		return owner.Unreported
@@ -83,11 +80,11 @@ func (o objects) keeping(h owner.Holder) owner.Keeping {
 		k.Keeper = owner.Present
 	}
 	p, exists := o.pods[h.Pod]
-	isReported := slices.ContainsFunc(p.readReports(), func(r podstatus.AnnotatedAddress) bool { return r.Addr == h.Addr })
+	isReported := slices.ContainsFunc(p.readReports(), func(r kubeobjects.AnnotatedAddress) bool { return r.Addr == h.Addr })
 	switch {
 	case !exists, p.state().Terminal, h.Keeper.IsClaim():
 		k.Successor = owner.Absent
-	case len(p.status) > 0 && !p.isDeleting && !isReported && kept.Run{LacksNetwork: podstatus.LacksNetwork(p.object())}.HasGivenUp(h.Owner):
+	case len(p.status) > 0 && !p.isDeleting && !isReported && kept.Run{LacksNetwork: kubeobjects.LacksNetwork(p.object())}.HasGivenUp(h.Owner):
 		k.Successor = owner.Unplugged
 	}
 	return k
@@ -130,13 +127,13 @@ func (p pod) object() *corev1.Pod {
 }
 
 // readReports returns the addresses that Allod reads from the pod, with those of the status first.
-func (p pod) readReports() (list []podstatus.AnnotatedAddress) {
+func (p pod) readReports() (list []kubeobjects.AnnotatedAddress) {
 	if p.parsed != nil {
 		return p.parsed.reports
 	}
-	report := podstatus.ReadPodReport(p.object())
+	report := kubeobjects.ReadPodReport(p.object())
 	for _, addr := range report.IPs {
-		list = append(list, podstatus.AnnotatedAddress{Addr: addr, Interface: podstatus.FirstInterface})
+		list = append(list, kubeobjects.AnnotatedAddress{Addr: addr, Interface: kubeobjects.FirstInterface})
 	}
 	return append(list, report.Annotated...)
 }
@@ -144,7 +141,7 @@ func (p pod) readReports() (list []podstatus.AnnotatedAddress) {
 // parsedPod has what Allod reads from a pod. Reading it for each question would take most of a run's time.
 type parsedPod struct {
 	state   kube.PodState
-	reports []podstatus.AnnotatedAddress
+	reports []kubeobjects.AnnotatedAddress
 }
 
 func (p pod) state() kube.PodState {
@@ -226,8 +223,8 @@ func (f collectorFacts) Keeping(h owner.Holder) owner.Keeping {
 
 func (f collectorFacts) IsOnOtherInterface(h owner.Holder) bool {
 	o, _ := f.read()
-	reports := slices.DeleteFunc(slices.Clone(o.pods[h.Pod].readReports()), func(r podstatus.AnnotatedAddress) bool { return r.Addr != h.Addr })
-	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r podstatus.AnnotatedAddress) bool { return r.Interface == "" || r.Interface == h.IfName })
+	reports := slices.DeleteFunc(slices.Clone(o.pods[h.Pod].readReports()), func(r kubeobjects.AnnotatedAddress) bool { return r.Addr != h.Addr })
+	return len(reports) > 0 && !slices.ContainsFunc(reports, func(r kubeobjects.AnnotatedAddress) bool { return r.Interface == "" || r.Interface == h.IfName })
 }
 
 func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.Holder], bool) {
@@ -237,7 +234,7 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.H
 		for _, fromStatus := range []bool{true, false} {
 			for _, p := range o.pods {
 				for i, r := range p.readReports() {
-					who := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: cmp.Or(r.Interface, podstatus.FirstInterface)}
+					who := block.Owner{Namespace: namespace, Pod: p.name, PodUID: p.uid, Node: p.node, IfName: cmp.Or(r.Interface, kubeobjects.FirstInterface)}
 					isDue := !p.state().Terminal && wanted(r.Addr) && (i < len(p.status)) == fromStatus
 					if isDue && !yield(owner.Holder{Type: block.Workload, Addr: r.Addr, Owner: who}) {
 						return
@@ -248,12 +245,12 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.H
 	}, isCurrent
 }
 
-func (f collectorFacts) Used() iter.Seq[kubefacts.Pod] {
+func (f collectorFacts) Used() iter.Seq[kubeowners.Pod] {
 	o, _ := f.read()
-	var pods []kubefacts.Pod
+	var pods []kubeowners.Pod
 	for _, p := range o.pods {
-		report := podstatus.ReadPodReport(p.object())
-		used := kubefacts.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: report.IPs}
+		report := kubeobjects.ReadPodReport(p.object())
+		used := kubeowners.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: report.IPs}
 		for _, r := range report.Annotated {
 			if !slices.Contains(used.Addrs, r.Addr) {
 				used.Addrs = append(used.Addrs, r.Addr)
@@ -422,7 +419,7 @@ func (f nodeFacts) ReadGuest(ctx context.Context, namespace, name string) (vmipa
 	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: vmi.BridgedLinks}, err
 }
 
-func (f nodeFacts) NetworkConfig(ctx context.Context, selected selection.Network) (config string, _ error) {
+func (f nodeFacts) NetworkConfig(ctx context.Context, selected multus.Network) (config string, _ error) {
 	_, err := f.readLive(ctx)
 	n := secondaryNetworks[slices.IndexFunc(secondaryNetworks, func(n *network) bool { return n.definition == selected.Name })]
 	f.w.locked(func() { config = f.w.formatConfig(n) })

@@ -14,8 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -333,7 +332,7 @@ func (w *world) write(by string, do func() error) error {
 		}
 	}
 	for at, now := range l.records {
-		isFromReport := rebuilt.IsRebuilt(now) && now.Active.ContainerID == "" && now.Active.PodUID != before[at].Active.PodUID
+		isFromReport := block.IsRebuilt(now) && now.Active.ContainerID == "" && now.Active.PodUID != before[at].Active.PodUID
 		if isFromReport && (!l.mayActivate || before[at].State == block.Allocated) {
 			w.fail(wrongOwner, at.addr.String(), "%s has made %s %s", by, at, describe(now))
 		}
@@ -464,7 +463,7 @@ func (w *world) isNeeded(at place, s block.Slot) bool {
 		return true
 	case s.Type == block.LoadBalancer:
 		return w.isShownByItsService(at.addr, s)
-	case rebuilt.IsRebuilt(s): // a pool's activation has made it from a report, so it may last until its pod ends
+	case block.IsRebuilt(s): // a pool's activation has made it from a report, so it may last until its pod ends
 		if p := w.objects.pods[s.Active.Pod]; p.uid == s.Active.PodUID && !p.hasEnded {
 			return true
 		}

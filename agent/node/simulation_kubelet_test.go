@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/agent/node"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/gc/owner"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podattach"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/vmipam"
@@ -116,9 +116,9 @@ func (w *world) addCostOfWaiting(c *addCall, budget int) int {
 
 // checkHasWaited fails if the agent has refused a fixed address too early, although all its holders were ending.
 func (w *world) checkHasWaited(c *addCall, s *sandbox, i *iface, err error) {
-	cause, _ := refusal.FindCause(err)
+	cause, _ := problem.FindCause(err)
 	isOccupied := errors.Is(err, ipam.ErrAddressInUse) || errors.Is(err, podattach.ErrStillUsed) || errors.Is(err, vmipam.ErrOwnerRuns) ||
-		cause.Code == refusal.AddressWithheld
+		cause.Code == problem.AddressWithheld
 	if !isOccupied || w.calm.harm != harmless || !c.areHoldersEnding || w.options.has("cooldown") || w.isEnding(s.pod.uid) {
 		return
 	}

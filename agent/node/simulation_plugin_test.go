@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )

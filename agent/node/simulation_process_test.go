@@ -21,11 +21,11 @@ import (
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/wake"
 )
 
 const (
@@ -64,7 +64,7 @@ type process struct {
 	pausedUntil  time.Time
 	view         *objects // nil before its first list
 	inbox        []delivery
-	arrived      wake.Signal
+	arrived      loop.Signal
 }
 
 // delivery is a state of the objects on its way to a watch.
@@ -75,7 +75,7 @@ type delivery struct {
 
 // newProcess returns a process that watches nothing yet. The caller holds the mutex.
 func (w *world) newProcess(name string, l *link) *process {
-	p := &process{w: w, name: name, link: l, arrived: wake.NewSignal(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
+	p := &process{w: w, name: name, link: l, arrived: loop.NewSignal(), lag: time.Duration(w.random.Int64N(int64(20 * time.Millisecond)))}
 	if w.options.has("lag") {
 		p.lag = time.Duration(w.random.Int64N(int64(maxLag)))
 	}
@@ -325,18 +325,18 @@ func (w *world) startCollector(name string) {
 		networks := &inuse.Networks{ReadConfig: nodeFacts{process: p}.NetworkConfig, ReadPodNetwork: func() podnetwork.Network { return inuse.AssumePodNetwork(false) }}
 		judge := inuse.Judge{ReadPod: p.ReadPod, Networks: networks, NamespaceLabels: func(context.Context, string) map[string]string { return nil }}
 		options := ipam.Options{Clock: p, InUse: inUse.Find, Log: log}
-		services, servicesChanged := &serviceFacts{p: p}, wake.NewSignal()
+		services, servicesChanged := &serviceFacts{p: p}, loop.NewSignal()
 		balancer := loadbalancer.New(loadbalancer.Options{
 			Settings: plan.Settings{Classes: []string{serviceClass}}, Store: store, Clock: p, Cluster: services, Observer: services, Log: log,
 			NewClient: func(tracked datastore.Store) *ipam.Client { return ipam.New(tracked, options) }, ServicesChanged: servicesChanged,
 		})
 		w.running.Go(func() { _ = balancer.Run(p.ctx) }) // it ends with the process
-		var hurries []wake.Signal
+		var hurries []loop.Signal
 		for _, space := range spaceNames {
 			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, InUse: inUse.FindInSources, Log: log}
 			o.Live = inuse.LiveFacts{LiveReader: liveFacts{p}, Space: space, Networks: networks, ListLaunchers: nodeFacts{process: p}.ListLaunchers}
 			o.Facts, o.Reports, o.Reserver = watchedReports{facts, p}, facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}
-			hurry := wake.NewSignal()
+			hurry := loop.NewSignal()
 			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)
 			if space == "" {
 				o.Store = balancer.Tap(o.Store)

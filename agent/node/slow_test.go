@@ -13,11 +13,11 @@ import (
 
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -25,7 +25,7 @@ import (
 type cachingAgent struct {
 	*backend
 	mem    *memstore.Store
-	memory *warm.Store
+	memory *storecache.Store
 	faults *memstore.Faults
 	pace   *apiclient.Pace
 }
@@ -39,7 +39,7 @@ func startCachingAgent(t *testing.T) cachingAgent {
 		t.Fatal(err)
 	}
 	store, faults := mem.Client("agent")
-	a := cachingAgent{mem: mem, memory: warm.New(store, s.Node.Name, warm.Options{}), faults: faults, pace: apiclient.NewPace()}
+	a := cachingAgent{mem: mem, memory: storecache.New(store, s.Node.Name, storecache.Options{}), faults: faults, pace: apiclient.NewPace()}
 	claims := newUnfinishedAcquisitions()
 	s.IPAM = ipam.New(a.memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: a.memory.Known, Continue: claims.add}})
 	s.Timeout, s.WithTimeout = addTimeout, a.pace.WithTimeout

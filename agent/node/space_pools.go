@@ -15,7 +15,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -33,17 +33,17 @@ type allPools struct {
 	spacesChanged func()
 
 	mu    sync.Mutex
-	pools watchmap.Map[string, poolEntry]
+	pools storewatch.Map[string, poolEntry]
 }
 
 func (t *allPools) applyChange(c datastore.Change[string, pool.Pool]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pools.Apply(c.Kind, c.Entry.Key, c.Entry, func(e watchmap.Event[string, poolEntry]) {
+	t.pools.Apply(c.Kind, c.Entry.Key, c.Entry, func(e storewatch.Event[string, poolEntry]) {
 		before, after := e.Before.Value, e.After.Value
 		// A write of the pool's usage leaves the value as it was.
 		mayHaveRecords := after.Spec.AddressSpace != "" && !before.Status.Allocatable && !reflect.DeepEqual(before, after)
-		if mayHaveRecords || e.Kind == watchmap.Listed || e.Kind == watchmap.ListedAgain {
+		if mayHaveRecords || e.Kind == storewatch.Listed || e.Kind == storewatch.ListedAgain {
 			t.spacesChanged()
 		}
 	})

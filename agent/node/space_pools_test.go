@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -32,7 +32,7 @@ func TestWhichPoolChangesStartASearch(t *testing.T) {
 		{"the usage of an inactive pool", datastore.Put, blue, false, 1},
 		{"the activation", datastore.Put, active, true, 1},
 		{"an edit of an active pool", datastore.Put, with(active, func(p *pool.Pool) { p.Generation++ }), false, 1},
-		{"the start of a watch", watchmap.Started, pool.Pool{}, false, 1},
+		{"the start of a watch", storewatch.Started, pool.Pool{}, false, 1},
 		{"a list without the pool", datastore.Synced, pool.Pool{}, true, 0},
 	} {
 		isSearched = false

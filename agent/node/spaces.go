@@ -23,13 +23,12 @@ import (
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -58,7 +57,7 @@ func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
 }
 
 func namesSandboxOf(h ipam.Holding, r agentapi.DelRequest) bool {
-	return rebuilt.MayHoldForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
+	return block.MayHoldForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
 }
 
 const (
@@ -81,7 +80,7 @@ type spaces struct {
 	build    func(datastore.Store) *space
 	log      *slog.Logger
 
-	changed     wake.Signal         // pending if a space waits for its start, or a search is due
+	changed     loop.Signal         // pending if a space waits for its start, or a search is due
 	mustSearch  atomic.Bool         // another writer may have given the node blocks in a space
 	discovering *semaphore.Weighted // held during a search
 
@@ -93,10 +92,10 @@ type spaces struct {
 func newSpaces(store datastore.Store, node, stateDir string, l *ledger.Ledger, build func(datastore.Store) *space, log *slog.Logger) *spaces {
 	all := &spaces{
 		store: store, node: node, stateDir: stateDir, ledger: l, build: build, log: log,
-		changed: wake.NewSignal(), discovering: semaphore.NewWeighted(1),
+		changed: loop.NewSignal(), discovering: semaphore.NewWeighted(1),
 	}
 	all.pools = &allPools{table: store.Spaces.Pools, spacesChanged: all.requestSearch}
-	all.store.Pools = datastore.PoolsIn(watchmap.Tap[string, pool.Pool]{Table: store.Spaces.Pools, See: all.pools.applyChange}, "")
+	all.store.Pools = datastore.PoolsIn(storewatch.Tap[string, pool.Pool]{Table: store.Spaces.Pools, See: all.pools.applyChange}, "")
 	all.router = &direct.Router{
 		Store: store.Spaces, ListPools: all.pools.listWatched, ListUsed: all.listUsed,
 		Open: func(name string) direct.Space {
@@ -148,7 +147,7 @@ func (all *spaces) open(name string) *space {
 // run runs the parts of each space, and searches for further spaces, until ctx ends or a part fails.
 func (all *spaces) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	searchDue := wake.NewSignal()
+	searchDue := loop.NewSignal()
 	g.Go(func() error { return all.runSearches(ctx, searchDue) })
 	for started := 0; ; {
 		for _, s := range all.list()[started:] {
@@ -166,7 +165,7 @@ func (all *spaces) run(ctx context.Context) error {
 	}
 }
 
-func (all *spaces) runSearches(ctx context.Context, due wake.Signal) error {
+func (all *spaces) runSearches(ctx context.Context, due loop.Signal) error {
 	var retry <-chan time.Time
 	for {
 		select {

@@ -15,11 +15,10 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -36,7 +35,7 @@ func (a *Agent) runStickyUpdates(ctx context.Context, s *space) error {
 	sometimes := rate.Sometimes{Interval: time.Minute}
 	for {
 		select {
-		case <-time.After(beat.UntilNextBeat(stickyInterval)):
+		case <-time.After(loop.UntilNextBeat(stickyInterval)):
 		case <-ctx.Done():
 			return nil
 		}
@@ -76,7 +75,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 		if !isListed || !isPodAddress {
 			continue
 		}
-		if rebuilt.IsFromReport(h.Slot) || a.backend.turns.mayBeInFlight(agentapi.Attachment(h.Active.Attachment())) {
+		if block.IsFromReport(h.Slot) || a.backend.turns.mayBeInFlight(agentapi.Attachment(h.Active.Attachment())) {
 			continue // recovery or the request may still change the record
 		}
 		err = errors.Join(err, a.makeSticky(ctx, s, pod, h))
@@ -109,7 +108,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if (tied && !keeping.Pinned) || !s.recovery.MayOutlive(ctx, pod, h) {
 			return nil
 		}
-		if o.Keeper.IsClaim() && rebuilt.IsRebuilt(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
+		if o.Keeper.IsClaim() && block.IsRebuilt(h.Slot) { // the record's network may be a guess, and the next ADD has the claim's
 			claim, err := a.cluster.claims.Get(ctx, o.Namespace, o.Keeper.Name())
 			if err != nil {
 				return err
@@ -121,7 +120,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 			return err
 		}
 		isInUse := func(other ipam.Holding) bool { return !other.Retained() && other.Active.PodUID == o.PodUID }
-		if rebuilt.IsRebuilt(h.Slot) && slices.ContainsFunc(others, isInUse) {
+		if block.IsRebuilt(h.Slot) && slices.ContainsFunc(others, isInUse) {
 			return nil // the record comes from the report of an earlier sandbox, and ends with that report
 		}
 		if isQueued, err := a.queue.Has(agentapi.Attachment(h.Active.Attachment())); isQueued || err != nil {

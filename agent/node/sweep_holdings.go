@@ -15,7 +15,6 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -50,7 +49,7 @@ func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err erro
 		for _, h := range space.recovery.ListCached() {
 			for _, o := range []block.Owner{h.Active, h.Alternate} {
 				// No DEL ends an ordinary record without a sandbox that a user of the library has made.
-				isOfLibrary := o.ContainerID == "" && h.Type.EndsWithSandbox() && !rebuilt.IsRebuilt(h.Slot)
+				isOfLibrary := o.ContainerID == "" && h.Type.EndsWithSandbox() && !block.IsRebuilt(h.Slot)
 				if o.Node != a.settings.Name || h.Unknown() || isOfLibrary {
 					continue
 				}

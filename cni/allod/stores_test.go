@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
 )
 
 // call runs a verb that must succeed. more is added to the environment.

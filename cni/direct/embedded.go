@@ -17,9 +17,9 @@ import (
 	"strings"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/cni/delqueue"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"

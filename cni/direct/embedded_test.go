@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

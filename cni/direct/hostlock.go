@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/internal/filelock"
 )
 
 // lockTimeout limits the wait for the host lock. This wait does not count towards the time limit

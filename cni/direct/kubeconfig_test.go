@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 func TestInstalledKubeconfig(t *testing.T) {

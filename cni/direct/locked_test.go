@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"

@@ -12,10 +12,10 @@ import (
 	"path/filepath"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/delqueue"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // unknownNode is the node name of a DEL queue that accepts the DELs of any node.

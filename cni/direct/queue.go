@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 )
 
 // Queue has the methods of delqueue.Queue that Later and First call.

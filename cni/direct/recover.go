@@ -13,9 +13,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/allod/allod/cni/direct/containers"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -264,7 +263,7 @@ func (r records) isRecorded(slot block.Slot, guests []containers.Interface, isLo
 	case relation == usage.OfAnother:
 		// Nothing ties the record to the guest. It is believed unless the store is an older copy, the
 		// recorded container was found in another namespace, or no ADD has written it.
-		return !r.isOutdated && !isLocated && !rebuilt.IsRebuilt(slot)
+		return !r.isOutdated && !isLocated && !block.IsRebuilt(slot)
 	}
 	return relation == usage.Recorded || !r.isOutdated // The container may have renamed its interface.
 }

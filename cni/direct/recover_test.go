@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

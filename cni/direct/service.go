@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/linkaddr"
-	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/internal/filelock"
 )
 
 // addAndResizeGateway calls add, which must be idempotent, and returns its reply. If the pool was widened or

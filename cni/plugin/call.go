@@ -15,8 +15,8 @@ import (
 	"github.com/containernetworking/cni/pkg/version"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // call is one request of a runtime: the environment and the standard input that the CNI
@@ -54,7 +54,7 @@ func readCall(stdin io.Reader) (call, error) {
 	}
 	c.node = findInstallation(c.pluginPath)
 	var err error
-	if c.stdin, err = input.Read(stdin); err != nil {
+	if c.stdin, err = plaintext.Read(stdin); err != nil {
 		return call{}, &agentapi.Error{Code: types.ErrIOFailure, Msg: fmt.Sprintf("read the network configuration: %v", err)}
 	}
 	return c, nil

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // findInstallation looks beside the plugin, and may return nil. With agentBinary the plugin has replaced itself by a program elsewhere.

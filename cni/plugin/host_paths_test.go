@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // installedAt returns a node whose pod network names its own socket.

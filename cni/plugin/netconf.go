@@ -15,7 +15,7 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 // strictness selects the treatment of invalid fields.

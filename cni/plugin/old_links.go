@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/internal/probe"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // This file deletes the interfaces of sandboxes that the runtime has forgotten. CRI-O forgets a sandbox if it is killed

@@ -5,14 +5,14 @@ package audit
 import (
 	"fmt"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
 
 // checkAffinityOfBlock reports a block whose owner has no valid affinity for it.
-func (a *audit) checkAffinityOfBlock(b snapshot.Block, object subject.Subject) {
+func (a *audit) checkAffinityOfBlock(b snapshot.Block, object problem.Subject) {
 	if b.Affinity.IsZero() {
 		return
 	}
@@ -27,7 +27,7 @@ func (a *audit) checkAffinityOfBlock(b snapshot.Block, object subject.Subject) {
 
 // checkAffinity compares an affinity with its block.
 func (a *audit) checkAffinity(affinity snapshot.Affinity) {
-	object := subject.About("affinity", fmt.Sprintf("%s of %s", affinity.Key.CIDR, affinity.Key.Owner))
+	object := problem.About("affinity", fmt.Sprintf("%s of %s", affinity.Key.CIDR, affinity.Key.Owner))
 	b, ok := a.byCIDR[affinity.Key.CIDR]
 	if !ok {
 		switch affinity.State {
@@ -56,7 +56,7 @@ func (a *audit) checkAffinity(affinity snapshot.Affinity) {
 }
 
 // checkForeignAffinity reports an affinity whose owner is not the owner in the block.
-func (a *audit) checkForeignAffinity(foreign snapshot.Affinity, b block.Block, object subject.Subject) {
+func (a *audit) checkForeignAffinity(foreign snapshot.Affinity, b block.Block, object problem.Subject) {
 	holder := "nobody"
 	if !b.Affinity.IsZero() {
 		holder = b.Affinity.String()

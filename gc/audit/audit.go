@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -140,7 +140,7 @@ func adviseOnRestarts(s snapshot.Snapshot) string {
 
 // add appends a finding and returns it, so that the caller can add to it. The pointer is valid
 // until the next call.
-func (a *audit) add(code Code, object subject.Subject, what string, args ...any) *Finding {
+func (a *audit) add(code Code, object problem.Subject, what string, args ...any) *Finding {
 	k := kinds[code]
 	action := k.action
 	if k.embedded != "" && a.Embedded {
@@ -179,7 +179,7 @@ func (a *audit) checkPools(occupied []pool.Occupied) {
 
 // checkBlock looks at one block.
 func (a *audit) checkBlock(b snapshot.Block) {
-	object := subject.About("block", b.CIDR.String())
+	object := problem.About("block", b.CIDR.String())
 	a.reportUnreadableLines(b, object)
 	a.checkBlockValid(b, object)
 	a.checkFormat(b, object)

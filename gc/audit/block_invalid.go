@@ -3,12 +3,12 @@
 package audit
 
 import (
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // checkBlockValid reports a block that breaks the rules of block.Check.
-func (a *audit) checkBlockValid(b snapshot.Block, object subject.Subject) {
+func (a *audit) checkBlockValid(b snapshot.Block, object problem.Subject) {
 	if err := b.Check(); err != nil {
 		a.add(BlockInvalid, object, "%s", oneLine(err))
 	}

@@ -3,13 +3,13 @@
 package audit
 
 import (
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
 
 // reportLostBlock reports a confirmed affinity whose block is missing or has no home. state says which.
-func (a *audit) reportLostBlock(affinity subject.Subject, k datastore.AffinityKey, state string) {
+func (a *audit) reportLostBlock(affinity problem.Subject, k datastore.AffinityKey, state string) {
 	if a.isOfClusterNode(k) {
 		state += ", so the block is closed until node " + k.Owner.Name + " records it again"
 	}

@@ -5,15 +5,14 @@ package audit
 import (
 	"cmp"
 
-	"github.com/allod/allod/internal/text/steps"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Bridge returns the finding for a bridge whose gateway does not fit the blocks of its node. Only that node can see it.
 // The first sentence of description has the cause, and the rest says what to do.
 func Bridge(object, description string) Finding {
-	cause, action := steps.CutAdvice(description)
-	found := *new(audit).add(BridgeMismatch, subject.ParseSubject(object), "%s", cause)
+	cause, action := problem.CutAdvice(description)
+	found := *new(audit).add(BridgeMismatch, problem.ParseSubject(object), "%s", cause)
 	found.Action = cmp.Or(action, found.Action)
 	return found
 }

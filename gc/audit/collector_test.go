@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 )
 
 // A fault that the collector corrects is a notice while a collector runs. Every other fault stays
@@ -35,7 +35,7 @@ func TestWithCollector(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			a := &audit{}
-			a.add(tc.code, subject.ParseSubject("address 10.64.0.9"), "").Reason = tc.reason
+			a.add(tc.code, problem.ParseSubject("address 10.64.0.9"), "").Reason = tc.reason
 			got := WithCollector(a.findings, tc.is, tc.grace)[0]
 			if got.Severity != tc.want || !strings.Contains(got.Action, tc.action) {
 				t.Errorf("a %s: %s; want a %s: %s", got.Severity, got.Action, tc.want, tc.action)

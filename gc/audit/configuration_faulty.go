@@ -3,7 +3,7 @@
 package audit
 
 import (
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 )
 
@@ -13,6 +13,6 @@ func (a *audit) checkConfiguration() {
 		return
 	}
 	if err := a.Config.Validate(); err != nil {
-		a.add(ConfigurationFaulty, subject.About("configuration", datastore.DefaultConfig), "%s", oneLine(err))
+		a.add(ConfigurationFaulty, problem.About("configuration", datastore.DefaultConfig), "%s", oneLine(err))
 	}
 }

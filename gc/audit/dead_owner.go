@@ -5,7 +5,7 @@ package audit
 import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -25,7 +25,7 @@ func (a *audit) reportDeadOwners(f Facts, dead []gc.DeadOwner) {
 			if owner.IsPod(at.Slot.Type) { // a sticky address: the dead pod is the owner itself, so name its keeper
 				holder = pod.KeeperName()
 			}
-			found := a.add(DeadOwner, subject.AboutAddress(at.Addr), "allocated to %s, whose pod %s on node %s was deleted or has finished",
+			found := a.add(DeadOwner, problem.AboutAddress(at.Addr), "allocated to %s, whose pod %s on node %s was deleted or has finished",
 				holder, pod.PodName(), pod.Node)
 			found.Addr, found.Allocation = at.Addr, &at
 			a.softenIfRecent(found, lastOwned(f, pod, at.Slot))

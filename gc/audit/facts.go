@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
+	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -22,7 +22,7 @@ type Facts interface {
 	// VMFault returns why VMs could not be read, or nil.
 	VMFault() error
 	// Used yields the pods that report addresses.
-	Used() iter.Seq[kubefacts.Pod]
+	Used() iter.Seq[kubeowners.Pod]
 }
 
 // softenIfRecent makes a finding a notice if it may be younger than the grace period: the collector or

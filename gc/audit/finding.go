@@ -8,8 +8,8 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -18,7 +18,7 @@ type Finding struct {
 	Code     Code
 	Severity Severity
 	Object   string          // kind and name, "block 10.64.0.64/29"
-	Subject  subject.Subject // Object as values
+	Subject  problem.Subject // Object as values
 	What     string
 	Why      string
 	Action   string

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -32,7 +32,7 @@ func (a *audit) reportForeignAddresses() {
 			names = append(names[:maxNamed], "…")
 		}
 		if len(cidrs) > 0 {
-			found := a.add(ForeignAddresses, subject.AboutPool(p.Name), "other machines use %d of its IPs: %s", len(cidrs), strings.Join(names, ", "))
+			found := a.add(ForeignAddresses, problem.AboutPool(p.Name), "other machines use %d of its IPs: %s", len(cidrs), strings.Join(names, ", "))
 			found.Manifest = a.formatReservation(p, cidrs)
 		}
 	}

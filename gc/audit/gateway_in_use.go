@@ -6,9 +6,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -21,14 +21,14 @@ func (a *audit) checkGateway(b snapshot.Block, p pool.Pool) {
 		if s.Active.Pod != "" {
 			owner += ", handle " + string(s.Handle)
 		}
-		a.add(GatewayInUse, subject.AboutAddress(gateway), "it is the gateway of pool %s and allocated to %s", p.Name, owner)
+		a.add(GatewayInUse, problem.AboutAddress(gateway), "it is the gateway of pool %s and allocated to %s", p.Name, owner)
 	}
 }
 
 // addReportedGateway reports that a pod has the gateway of a pool, without a record. A router may run in a pod, and
 // has the gateway on a further interface then.
-func (a *audit) addReportedGateway(p kubefacts.Pod, gateway netip.Addr, of pool.Pool) *Finding {
-	found := a.add(GatewayInUse, subject.AboutAddress(gateway), "it is the gateway of pool %s and used by pod %s/%s", of.Name, p.Namespace, p.Name)
+func (a *audit) addReportedGateway(p kubeowners.Pod, gateway netip.Addr, of pool.Pool) *Finding {
+	found := a.add(GatewayInUse, problem.AboutAddress(gateway), "it is the gateway of pool %s and used by pod %s/%s", of.Name, p.Namespace, p.Name)
 	if slices.Contains(p.Addrs[len(p.Addrs)-p.Annotated:], gateway) {
 		found.Severity, found.Action = SeverityNotice, "nothing if the pod is the router of that network; otherwise "+found.Action
 	}

@@ -5,8 +5,8 @@ package audit
 import (
 	"slices"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // checkHandles reports each address of a VM that is missing in the VM's IPAMHandle, unless that object is
@@ -23,7 +23,7 @@ func (a *audit) checkHandles() {
 		if !exists {
 			fault = "does not exist"
 		}
-		found := a.add(HandleIncomplete, subject.AboutAddress(at.Addr), "allocated to %s, and the IPAMHandle of %s %s", at.Slot.Owner().String(), id, fault)
+		found := a.add(HandleIncomplete, problem.AboutAddress(at.Addr), "allocated to %s, and the IPAMHandle of %s %s", at.Slot.Owner().String(), id, fault)
 		found.Addr, found.Allocation = at.Addr, &at
 	}
 }

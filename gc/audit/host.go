@@ -3,17 +3,17 @@
 package audit
 
 import (
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
-	"github.com/allod/allod/internal/text/subject"
 )
 
 // checkHosts reports the hosts of reservations whose interfaces will not get their IPs.
 func (a *audit) checkHosts() {
 	for _, f := range permit.FindReservationFaults(a.Reservations, a.Pools) {
 		if f.IsConflict {
-			a.add(HostConflict, subject.About("reservation", f.Reservation), "%s", f.What)
+			a.add(HostConflict, problem.About("reservation", f.Reservation), "%s", f.What)
 		} else {
-			a.add(HostOutsidePools, subject.About("reservation", f.Reservation), "%s", f.What)
+			a.add(HostOutsidePools, problem.About("reservation", f.Reservation), "%s", f.What)
 		}
 	}
 }

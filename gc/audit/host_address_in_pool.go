@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -24,5 +24,5 @@ func (a *audit) checkHostAddresses(p pool.Pool, occupied []pool.Occupied) {
 	if len(in) > most {
 		in = append(in[:most], fmt.Sprintf("and %d more", len(in)-most))
 	}
-	a.add(HostAddressInPool, subject.AboutPool(p.Name), "it contains %s", strings.Join(in, ", "))
+	a.add(HostAddressInPool, problem.AboutPool(p.Name), "it contains %s", strings.Join(in, ", "))
 }

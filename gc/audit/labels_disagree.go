@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -18,7 +18,7 @@ import (
 // checkLabels compares the stored labels of a block with the labels that its content calls
 // for. The label for free space may promise more than there is: releases write it without
 // knowing the reservations, and it only costs an assignment one read.
-func (a *audit) checkLabels(b snapshot.Block, object subject.Subject) {
+func (a *audit) checkLabels(b snapshot.Block, object problem.Subject) {
 	want := b.Block
 	space := a.spaceOf(b)
 	promisesTooLittle := slices.Index(spaces, b.Space) < slices.Index(spaces, space)

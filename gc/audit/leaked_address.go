@@ -8,8 +8,8 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -38,7 +38,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 			if !slot.Since.IsZero() {
 				since = " since " + slot.Since.UTC().Format(time.RFC3339)
 			}
-			found := a.add(LeakedAddress, subject.AboutAddress(addr), "allocated to %s%s, and %s", slot.DescribeOwner(), since, describeLeak(l))
+			found := a.add(LeakedAddress, problem.AboutAddress(addr), "allocated to %s%s, and %s", slot.DescribeOwner(), since, describeLeak(l))
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
 			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home, AddressSpace: a.AddressSpace}, l.Reason
 			if l.Reason == owner.InterfaceGone && !owner.IsPod(slot.Type) { // the owner exists, so a release needs --force

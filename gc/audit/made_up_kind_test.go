@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Move has the facts of a move from another allocator that is under way.
@@ -33,7 +33,7 @@ func WithMove(found []Finding, m Move) []Finding {
 		isAboutUse := f.Code == UsedNotAllocated || f.Code == UsedByAnother
 		return isAboutUse && slices.ContainsFunc(m.Foreign, func(r netip.Prefix) bool { return r.Contains(f.Addr) })
 	})}
-	object := subject.About("move", "from "+m.Source)
+	object := problem.About("move", "from "+m.Source)
 	switch {
 	case m.Unknown != "":
 		a.add(MoveUnderWay, object, "the side of %s was not compared: %s", m.Source, m.Unknown)
@@ -46,7 +46,7 @@ func WithMove(found []Finding, m Move) []Finding {
 		a.add(MoveInterrupted, object, "neither allocator assigns IPs for %s", m.Closed)
 	}
 	for _, c := range m.Conflicts {
-		a.add(MoveConflict, subject.AboutAddress(c.Addr), "%s", c.What).Addr = c.Addr
+		a.add(MoveConflict, problem.AboutAddress(c.Addr), "%s", c.What).Addr = c.Addr
 	}
 	return a.findings
 }

@@ -3,12 +3,12 @@
 package audit
 
 import (
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // checkFormat reports a block that this version must not write.
-func (a *audit) checkFormat(b snapshot.Block, object subject.Subject) {
+func (a *audit) checkFormat(b snapshot.Block, object problem.Subject) {
 	if err := b.Writable(); err != nil {
 		a.add(NewerFormat, object, "%s", oneLine(err))
 	}

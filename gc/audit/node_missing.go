@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -46,7 +46,7 @@ func (a *audit) reportMissingNodes(f Facts) {
 		if n == 1 {
 			blocks = "block"
 		}
-		found := a.add(NodeMissing, subject.AboutNode(name), "the node no longer exists, but still owns %d %s", n, blocks)
+		found := a.add(NodeMissing, problem.AboutNode(name), "the node no longer exists, but still owns %d %s", n, blocks)
 		a.softenIfRecent(found, gone[name].claimed)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -40,7 +40,7 @@ func (a *audit) checkOccupiedAddresses(occupied []pool.Occupied) {
 			isRival := func(o pool.Occupied) bool { return o.CIDR.Contains(addr) && !isTunnelOf(o, s) }
 			for _, candidates := range [][]pool.Occupied{machines[addr], ranges} {
 				if i := slices.IndexFunc(candidates, isRival); i >= 0 {
-					a.add(OccupiedAddress, subject.AboutAddress(addr), "it belongs to %s, and is allocated to %s", candidates[i].By, s.DescribeOwner())
+					a.add(OccupiedAddress, problem.AboutAddress(addr), "it belongs to %s, and is allocated to %s", candidates[i].By, s.DescribeOwner())
 					break
 				}
 			}
@@ -75,7 +75,7 @@ func (a *audit) checkSharedNodeAddresses(occupied []pool.Occupied) {
 			continue
 		}
 		slices.Sort(nodes)
-		found := a.add(OccupiedAddress, subject.AboutAddress(addr), "it belongs to the nodes %s", strings.Join(nodes[:min(len(nodes), maxRivals)], ", "))
+		found := a.add(OccupiedAddress, problem.AboutAddress(addr), "it belongs to the nodes %s", strings.Join(nodes[:min(len(nodes), maxRivals)], ", "))
 		found.Why = "other nodes reach the pods of only one of them"
 		found.Action = "delete the Node object of the machine that no longer exists, or give each machine an address of its own"
 	}

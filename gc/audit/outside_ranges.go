@@ -6,9 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -16,14 +15,14 @@ import (
 // reportOutsideRanges reports the owners whose address is in none of the ranges that its pool has for them.
 func (a *audit) reportOutsideRanges(b snapshot.Block, p pool.Pool) {
 	for _, at := range b.OutsideRanges(p) {
-		if len(macreserved.ListEntriesOfAddr(a.Reservations, at.Addr)) > 0 {
+		if len(pool.ListEntriesOfAddr(a.Reservations, at.Addr)) > 0 {
 			continue // an administrator has listed it
 		}
 		where := "no range of pool " + p.Name
 		if r, isInRange := p.Spec.RangeOf(at.Addr); isInRange {
 			where = fmt.Sprintf("range %v of pool %s, which allows only %v", r, p.Name, p.Spec.UsesOf(r))
 		}
-		found := a.add(OutsideRanges, subject.AboutAddress(at.Addr), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
+		found := a.add(OutsideRanges, problem.AboutAddress(at.Addr), "it is in %s, and is allocated to %s", where, at.Slot.DescribeOwner())
 		found.Addr, found.Allocation = at.Addr, &at
 		if at.Slot.Active.HasPod() && !at.Slot.Outlives() {
 			found.Action = "if the pod asks for this IP, add it to a range for pods, or the pod cannot start again. Otherwise nothing; or, " + adviseOnLeaving(at)

@@ -5,8 +5,8 @@ package audit
 import (
 	"slices"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // checkOverlappingBlocks reports blocks that share addresses. In the order of their addresses a block
@@ -26,7 +26,7 @@ func (a *audit) checkOverlappingBlocks() {
 			open = open[:len(open)-1]
 		}
 		for _, outer := range open {
-			a.add(OverlappingBlocks, subject.About("block", b.CIDR.String()), "it lies in block %s of pool %s; its own pool is %s", outer.CIDR, outer.Pool, b.Pool)
+			a.add(OverlappingBlocks, problem.About("block", b.CIDR.String()), "it lies in block %s of pool %s; its own pool is %s", outer.CIDR, outer.Pool, b.Pool)
 			a.checkDuplicateAddresses(outer, b)
 		}
 		open = append(open, b)

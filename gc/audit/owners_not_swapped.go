@@ -4,7 +4,7 @@ package audit
 
 import (
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -17,7 +17,7 @@ func (a *audit) checkMigrations(f Facts) {
 		if !runsGuest || f.Owners(owner.Holder{Type: block.Workload, Owner: alternate, Addr: at.Addr})[0] == owner.Absent {
 			continue
 		}
-		found := a.add(OwnersNotSwapped, subject.AboutAddress(at.Addr), "allocated to %s, and a migration has left the guest in pod %s on node %s",
+		found := a.add(OwnersNotSwapped, problem.AboutAddress(at.Addr), "allocated to %s, and a migration has left the guest in pod %s on node %s",
 			at.Slot.DescribeOwner(), alternate.PodName(), alternate.Node)
 		found.Addr, found.Allocation = at.Addr, &at
 	}

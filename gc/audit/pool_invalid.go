@@ -3,13 +3,13 @@
 package audit
 
 import (
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // checkPoolValid reports a pool that breaks the rules of pool.Validate.
 func (a *audit) checkPoolValid(p pool.Pool) {
 	if err := p.Validate(); err != nil {
-		a.add(PoolInvalid, subject.AboutPool(p.Name), "%s", oneLine(err))
+		a.add(PoolInvalid, problem.AboutPool(p.Name), "%s", oneLine(err))
 	}
 }

@@ -3,12 +3,12 @@
 package audit
 
 import (
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // reportMissingPool reports a block whose pool does not exist.
-func (a *audit) reportMissingPool(b snapshot.Block, object subject.Subject) {
+func (a *audit) reportMissingPool(b snapshot.Block, object problem.Subject) {
 	n, are := b.Counts().Allocated, "are"
 	if n == 1 {
 		are = "is"

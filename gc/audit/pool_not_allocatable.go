@@ -5,9 +5,8 @@ package audit
 import (
 	"cmp"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/steps"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -16,8 +15,8 @@ func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
 	if standing.Intended() || standing.Status == snapshot.NotAdmitted { // checkPoolStatus reports NotAdmitted
 		return
 	}
-	cause, todo := steps.CutAdvice(standing.Message)
-	found := a.add(PoolNotAllocatable, subject.AboutPool(p.Name), "%s: %s", standing.Status, cause)
+	cause, todo := problem.CutAdvice(standing.Message)
+	found := a.add(PoolNotAllocatable, problem.AboutPool(p.Name), "%s: %s", standing.Status, cause)
 	found.Action = cmp.Or(todo, found.Action)
 	if standing.Status == snapshot.UnknownFeature {
 		found.Action = "complete the upgrade of Allod: its agents, its collector and this program"

@@ -5,7 +5,7 @@ package audit
 import (
 	"slices"
 
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -21,7 +21,7 @@ func (a *audit) checkPoolOccupants(p pool.Pool, occupied []pool.Occupied) {
 	slices.SortFunc(inside, compareOccupied)
 	for _, o := range inside {
 		if why := tunnel.Refusal(p, []pool.Occupied{o}); why != "" {
-			a.add(PoolRefused, subject.ParseSubject(o.By), "%s", why)
+			a.add(PoolRefused, problem.ParseSubject(o.By), "%s", why)
 		}
 	}
 }

@@ -5,8 +5,8 @@ package audit
 import (
 	"fmt"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -14,7 +14,7 @@ import (
 // checkPoolStatus reports a pool whose stored status is not want, which pool.Admit decides now.
 func (a *audit) checkPoolStatus(p pool.Pool, want pool.Status) {
 	if what := describeOutdatedStatus(p, want); what != "" && !p.Deleting {
-		a.add(PoolStatusOutdated, subject.AboutPool(p.Name), "%s", what)
+		a.add(PoolStatusOutdated, problem.AboutPool(p.Name), "%s", what)
 	}
 }
 

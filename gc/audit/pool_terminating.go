@@ -3,7 +3,7 @@
 package audit
 
 import (
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -15,8 +15,8 @@ func (a *audit) checkPoolDeletion(p pool.Pool, want pool.Status) {
 		return
 	}
 	if what := describeOutdatedStatus(p, want); what != "" {
-		a.add(PoolTerminating, subject.AboutPool(p.Name), "%s", what)
+		a.add(PoolTerminating, problem.AboutPool(p.Name), "%s", what)
 		return
 	}
-	a.add(PoolTerminating, subject.AboutPool(p.Name), "it is being deleted, and allocates no new IP addresses").Severity = SeverityNotice
+	a.add(PoolTerminating, problem.AboutPool(p.Name), "it is being deleted, and allocates no new IP addresses").Severity = SeverityNotice
 }

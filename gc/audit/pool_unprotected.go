@@ -5,8 +5,8 @@ package audit
 import (
 	"slices"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -17,7 +17,7 @@ func (a *audit) checkPoolFinalizer(p pool.Pool, want pool.Status) {
 	isStatusCurrent := describeOutdatedStatus(p, want) == ""
 	lacksFinalizer := !p.Status.Finalizer && !a.Embedded
 	if isStatusCurrent && lacksFinalizer && a.hasBlocks(p) {
-		a.add(PoolUnprotected, subject.AboutPool(p.Name), "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
+		a.add(PoolUnprotected, problem.AboutPool(p.Name), "its finalizer %s is missing and blocks of it exist", v1alpha1.FinalizerOf(p.Spec.AddressSpace))
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -29,6 +29,6 @@ func (a *audit) reportRetainedAddresses(f Facts) {
 		if len(addrs) > named {
 			more = ", …"
 		}
-		a.add(RetainedAddresses, subject.ParseSubject(keeper), "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
+		a.add(RetainedAddresses, problem.ParseSubject(keeper), "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -64,7 +64,7 @@ func (a *audit) checkServices(f ServiceFacts) {
 	}
 	for _, s := range all {
 		if s.Waits != "" {
-			found := a.add(ServiceWaits, subject.About("service", s.Name), "%s", s.Waits)
+			found := a.add(ServiceWaits, problem.About("service", s.Name), "%s", s.Waits)
 			if s.Brief {
 				found.Severity = SeverityNotice
 			}
@@ -92,7 +92,7 @@ func (a *audit) checkShownAddress(s Service, addr netip.Addr, places []snapshot.
 	if len(places) > 0 {
 		at = places[0]
 	}
-	object, slot := subject.About("service", s.Name), at.Slot
+	object, slot := problem.About("service", s.Name), at.Slot
 	allocated := slot.State == block.Allocated
 	isSetAside := len(places) == 0 || (at.ReservedBy(a.Reserved()) != "" && !withheld.Has(a.Reservations, at.Addr)) // outside all pools, or reserved
 	isServed := func(other Service) bool { return other.Served }

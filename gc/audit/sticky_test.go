@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
 )
 
 // withKeeper is a Cast with the StatefulSet shop/web.

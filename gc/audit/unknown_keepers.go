@@ -2,12 +2,12 @@
 
 package audit
 
-import "github.com/allod/allod/internal/text/subject"
+import "github.com/allod/allod/internal/problem"
 
 // reportUnknownKeepers reports that keepers have addresses and cannot be read. Such keepers never count as deleted
 // (INV-2).
 func (a *audit) reportUnknownKeepers(f Facts) {
 	if keepers, ok := f.(interface{ KeeperFault() error }); ok && keepers.KeeperFault() != nil {
-		a.add(UnknownKeepers, subject.About("sticky", "addresses"), "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
+		a.add(UnknownKeepers, problem.About("sticky", "addresses"), "the controllers or claims that own them cannot be read: %s", oneLine(keepers.KeeperFault()))
 	}
 }

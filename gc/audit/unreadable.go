@@ -3,19 +3,19 @@
 package audit
 
 import (
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // reportUnreadableObjects reports the objects that do not decode.
 func (a *audit) reportUnreadableObjects() {
 	for _, u := range a.Unreadable {
-		a.add(UnreadableObject, subject.ParseSubject(u.Object), "%v", u.Err)
+		a.add(UnreadableObject, problem.ParseSubject(u.Object), "%v", u.Err)
 	}
 }
 
 // reportUnreadableLines reports the lines of a block that do not parse.
-func (a *audit) reportUnreadableLines(b snapshot.Block, object subject.Subject) {
+func (a *audit) reportUnreadableLines(b snapshot.Block, object problem.Subject) {
 	for _, p := range b.Problems() {
 		a.add(UnreadableLine, object, "%s", p)
 	}

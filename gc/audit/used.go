@@ -10,16 +10,15 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/usage"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -28,7 +27,7 @@ import (
 func (a *audit) checkUsedAddresses(f Facts) {
 	finder := snapshot.NewFinder(a.Snapshot)
 	pods := a.findDoubtfulPods(f, finder)
-	slices.SortFunc(pods, func(x, y kubefacts.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
+	slices.SortFunc(pods, func(x, y kubeowners.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
 	for _, p := range pods {
 		for _, addr := range p.Addrs {
 			if places := a.findOwnPlaces(finder, addr); len(places) > 0 {
@@ -44,7 +43,7 @@ func (a *audit) checkUsedAddresses(f Facts) {
 func (a *audit) findOwnPlaces(finder snapshot.Finder, addr netip.Addr) []snapshot.Place {
 	places := finder.Find(addr)
 	isOwn := func(at snapshot.Place) bool {
-		isGiven := at.Slot.State == block.Allocated && !rebuilt.IsRebuilt(at.Slot) && !at.Slot.IsForeign()
+		isGiven := at.Slot.State == block.Allocated && !block.IsRebuilt(at.Slot) && !at.Slot.IsForeign()
 		return isGiven || !permit.IsLeftToOthers(at.Pool, addr, a.Reservations)
 	}
 	if !slices.ContainsFunc(places, isOwn) {
@@ -55,7 +54,7 @@ func (a *audit) findOwnPlaces(finder snapshot.Finder, addr netip.Addr) []snapsho
 
 // findDoubtfulPods returns the pods with an address that is not allocated to them, or that another pod reports too.
 // The others cannot cause a finding, and are too many to keep.
-func (a *audit) findDoubtfulPods(f Facts, finder snapshot.Finder) (pods []kubefacts.Pod) {
+func (a *audit) findDoubtfulPods(f Facts, finder snapshot.Finder) (pods []kubeowners.Pod) {
 	// Short hashes take a fifth of the memory of the addresses. A collision only makes two more pods doubtful.
 	seed, isShared := maphash.MakeSeed(), map[uint32]bool{}
 	hash := func(addr netip.Addr) uint32 { return uint32(maphash.Comparable(seed, addr)) }
@@ -88,14 +87,14 @@ func (a *audit) findDoubtfulPods(f Facts, finder snapshot.Finder) (pods []kubefa
 }
 
 // isRecordedFor reports whether one of the places of an address is allocated to the pod, or to an unknown owner.
-func isRecordedFor(f Facts, p kubefacts.Pod, places []snapshot.Place) bool {
+func isRecordedFor(f Facts, p kubeowners.Pod, places []snapshot.Place) bool {
 	return slices.ContainsFunc(places, func(at snapshot.Place) bool {
 		return at.Slot.State == block.Allocated && (at.Slot.Unknown() || isAllocatedToPod(f, p, at.Addr, at.Slot))
 	})
 }
 
 // withAddressesOfSpace returns p with only those of its addresses that may be of this address space.
-func (a *audit) withAddressesOfSpace(p kubefacts.Pod, finder snapshot.Finder) kubefacts.Pod {
+func (a *audit) withAddressesOfSpace(p kubeowners.Pod, finder snapshot.Finder) kubeowners.Pod {
 	out := p
 	out.Addrs, out.Annotated = nil, 0
 	for i, addr := range p.Addrs {
@@ -112,7 +111,7 @@ func (a *audit) withAddressesOfSpace(p kubefacts.Pod, finder snapshot.Finder) ku
 }
 
 // checkUsedAddress compares one address of a pod with the places that the store has for it.
-func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, places []snapshot.Place) {
+func (a *audit) checkUsedAddress(f Facts, p kubeowners.Pod, addr netip.Addr, places []snapshot.Place) {
 	if isRecordedFor(f, p, places) {
 		return
 	}
@@ -128,7 +127,7 @@ func (a *audit) checkUsedAddress(f Facts, p kubefacts.Pod, addr netip.Addr, plac
 	if isEnding && !isWithheld {
 		return // a pod reports its address until it is gone, and the address may be released before
 	}
-	object := subject.AboutAddress(addr)
+	object := problem.AboutAddress(addr)
 	pod := fmt.Sprintf("pod %s/%s on node %s", p.Namespace, p.Name, p.Node)
 	var found *Finding
 	switch {
@@ -168,7 +167,7 @@ func (a *audit) isBlockUnreadable(addr netip.Addr, p pool.Pool) bool {
 
 // isAllocatedToPod reports whether an allocation belongs to this pod. A record with the pod's name and another UID, or
 // none, does so unless it is that of an earlier pod (case D2).
-func isAllocatedToPod(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) bool {
+func isAllocatedToPod(f Facts, p kubeowners.Pod, addr netip.Addr, s block.Slot) bool {
 	if s.Type == block.VM {
 		return !s.OfVM() || MayReport(f, p, s) // a user of the library need not record the pods
 	}
@@ -176,7 +175,7 @@ func isAllocatedToPod(f Facts, p kubefacts.Pod, addr netip.Addr, s block.Slot) b
 	return useOf(p).IsNamedIn(s) || (hasSameName && f.Owners(gc.HolderOf(addr, s))[0] != owner.Absent)
 }
 
-func useOf(p kubefacts.Pod) usage.Use {
+func useOf(p kubeowners.Pod) usage.Use {
 	return usage.Use{Owner: block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}}
 }
 
@@ -189,7 +188,7 @@ func mayHaveSeveralUsers(places []snapshot.Place) bool {
 // MayReport reports whether a pod rightly has the address of a VM in its status. That holds for the pods that the
 // allocation names, which during a migration are source and target (case S2). It also holds for the pod that the
 // last migration has left without the guest, because that pod still reports the address after its DEL.
-func MayReport(f Facts, p kubefacts.Pod, s block.Slot) bool {
+func MayReport(f Facts, p kubeowners.Pod, s block.Slot) bool {
 	vmi := f.Instance(s.Active)
 	podWithoutGuest := vmi.Migration.SourcePod
 	if vmi.Migration.Failed {
@@ -216,7 +215,7 @@ func Interfaces(s snapshot.Snapshot, uses []InterfaceUse) []Finding {
 		if len(places) == 0 {
 			continue
 		}
-		at, object, users := places[0], subject.AboutAddress(use.Addr), strings.Join(use.Interfaces, " and by ")
+		at, object, users := places[0], problem.AboutAddress(use.Addr), strings.Join(use.Interfaces, " and by ")
 		var found *Finding
 		switch {
 		case at.Slot.State == block.Allocated:

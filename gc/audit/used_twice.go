@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -21,9 +21,9 @@ const launcherPrefix = "virt-launcher-"
 
 // checkUsedTwice reports addresses that several pods report, whatever the store says. Outside the pools and their ranges
 // only the pods' status counts: secondary networks of other plugins may use one range on every node.
-func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Finder) {
+func (a *audit) checkUsedTwice(f Facts, pods []kubeowners.Pod, finder snapshot.Finder) {
 	first := map[netip.Addr]int{} // the index of the first pod that reports the address
-	shared := map[netip.Addr][]kubefacts.Pod{}
+	shared := map[netip.Addr][]kubeowners.Pod{}
 	for i, p := range pods {
 		for n, addr := range p.Addrs {
 			isOnlyInAnnotation := n >= len(p.Addrs)-p.Annotated
@@ -35,7 +35,7 @@ func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Fi
 			case !seen:
 				first[addr] = i
 			case shared[addr] == nil:
-				shared[addr] = []kubefacts.Pod{pods[earlier], p}
+				shared[addr] = []kubeowners.Pod{pods[earlier], p}
 			default:
 				shared[addr] = append(shared[addr], p)
 			}
@@ -57,13 +57,15 @@ func (a *audit) checkUsedTwice(f Facts, pods []kubefacts.Pod, finder snapshot.Fi
 			}
 		}
 		if len(users) > 1 && !mayHaveSeveralUsers(finder.Find(addr)) && !isOneVM(users) {
-			found := a.add(UsedTwice, subject.AboutAddress(addr), "used by %s", strings.Join(names, " and by "))
+			found := a.add(UsedTwice, problem.AboutAddress(addr), "used by %s", strings.Join(names, " and by "))
 			found.Addr, found.users = addr, users
 		}
 	}
 }
 
-func (f Finding) isAllocatedTo(p kubefacts.Pod) bool { return f.Allocation.Slot.Active.PodUID == p.UID }
+func (f Finding) isAllocatedTo(p kubeowners.Pod) bool {
+	return f.Allocation.Slot.Active.PodUID == p.UID
+}
 
 // isOneVM reports whether all pods are launchers of one VM, which share its address in a migration. The
 // name of a launcher ends with the VM's name and a random suffix.

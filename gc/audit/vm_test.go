@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -74,7 +74,7 @@ func TestOnlyAConfirmedAffinityInAClusterClosesABlockWithoutAHome(t *testing.T) 
 	} {
 		a := newAudit(snapshottest.Sound(t))
 		a.Embedded = tt.isEmbedded
-		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, subject.About("affinity", ""))
+		a.checkForeignAffinity(tt.affinity, block.Block{CIDR: tt.affinity.Key.CIDR}, problem.About("affinity", ""))
 		if len(a.findings) != 1 || a.findings[0].Code != tt.want {
 			t.Errorf("%s: found %+v", name, a.findings)
 		}

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -113,7 +112,7 @@ func UnitOf(s block.Slot) Unit {
 	if k := KindOf(s.Type); k.Unit != nil && k.IsNamedBy(s) {
 		return k.Unit(s)
 	}
-	if rebuilt.IsRebuilt(s) { // pods that follow each other under one name share the handle
+	if block.IsRebuilt(s) { // pods that follow each other under one name share the handle
 		return Unit{Handle: s.Handle, Sandbox: s.Active.PodUID}
 	}
 	return Unit{Handle: s.Handle}

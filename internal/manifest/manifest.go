@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kjson "sigs.k8s.io/json"
 
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -49,7 +49,7 @@ type ForeignReader func(t metav1.TypeMeta, object []byte) (isKnown bool, err err
 // The error joins all errors; each begins with its line and names the field. After an error no
 // object is returned.
 func ReadManifest(r io.Reader, foreign ForeignReader) (objects []v1alpha1.Object, warnings []string, err error) {
-	data, err := input.Read(r)
+	data, err := plaintext.Read(r)
 	if err != nil {
 		return nil, nil, fmt.Errorf("manifest: %w", err)
 	}

@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // OwnerRef names the object that has an address. It is a view of the fields of a [Slot], and is not stored.

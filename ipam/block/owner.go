@@ -2,7 +2,7 @@
 
 package block
 
-import "github.com/allod/allod/ipam/plaintext"
+import "github.com/allod/allod/internal/plaintext"
 
 // HandleID names the owner of a set of addresses. Package ipam forms the handles of pods and tunnels; for
 // any other owner the calling program chooses one. Handles are compared, never parsed.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/ipam/internal/labels"
+	"github.com/allod/allod/internal/labels"
 )
 
 // Node is the node of a request; empty for a virtual home. Nil labels are unknown: only the empty

@@ -9,8 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/text/macaddr"
-	"github.com/allod/allod/ipam/internal/labels"
+	"github.com/allod/allod/internal/labels"
 )
 
 // The prefix lengths a block may have, by family. Larger blocks would outgrow
@@ -124,7 +123,7 @@ func (r Reservation) Validate() error {
 	}
 	for i, h := range r.Hosts {
 		if err := h.validate(); err != nil {
-			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, macaddr.NameMACReservation(err, h.Name)))
+			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, NameMACReservation(err, h.Name)))
 		}
 	}
 	for i, c := range r.CIDRs {
@@ -137,7 +136,7 @@ func (r Reservation) Validate() error {
 
 // validate returns the first fault of h, beginning with the name of its field.
 func (h Host) validate() error {
-	switch mac, err := macaddr.ParseMAC(h.MAC); {
+	switch mac, err := ParseMAC(h.MAC); {
 	case err != nil:
 		return fmt.Errorf("mac: %w", err)
 	case mac != h.MAC:

@@ -10,7 +10,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/ipam/internal/labels"
+	"github.com/allod/allod/internal/labels"
 )
 
 // MaxIntervals limits the intervals in all ranges of a pool together, because the API server compares each

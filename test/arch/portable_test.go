@@ -37,7 +37,7 @@ func TestKubectlPluginIsPortable(t *testing.T) {
 			t.Errorf("%s: %s; a file that only a node needs gets the line //go:build linux", system, found)
 		}
 	}
-	if found := checkTypesFor(t, "windows", "./ipam/datastore/filelock"); len(found) == 0 {
+	if found := checkTypesFor(t, "windows", "./internal/filelock"); len(found) == 0 {
 		t.Error("the check accepts a package that calls flock")
 	}
 }

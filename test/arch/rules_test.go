@@ -37,7 +37,7 @@ const maxFileLines = 600
 
 // pure are the packages without access to a clock or to random numbers. Their callers pass
 // both, so that tests can choose them (INV-4, INV-5, INV-15).
-var pure = []string{"ipam", "internal/records/usage", "ipam/internal/booking", "ipam/internal/commit", "ipam/internal/home", "ipam/internal/pooladmin", "ipam/internal/records", "ipam/internal/search", "ipam/internal/take", "agent/kube/flannelnode", "ipam/block", "ipam/pool", "ipam/datastore", "ipam/datastore/v1alpha1", "tunnel", "agent/collector/loadbalancer/plan", "agent/migrations/conflist", "agent/migrations/hostlocal", "agent/migrations/flannel"}
+var pure = []string{"ipam", "internal/rules/usage", "ipam/internal/booking", "ipam/internal/commit", "ipam/internal/home", "ipam/internal/pooladmin", "ipam/internal/records", "ipam/internal/search", "ipam/internal/take", "agent/kube/flannelnode", "ipam/block", "ipam/pool", "ipam/datastore", "ipam/datastore/v1alpha1", "tunnel", "agent/collector/loadbalancer/plan", "agent/migrations/conflist", "agent/migrations/hostlocal", "agent/migrations/flannel"}
 
 // mayDraw are the functions in these packages that may use random numbers of their own.
 var mayDraw = map[string]string{

@@ -50,7 +50,7 @@ var snippets = []struct {
 
 	{"panic", "ipam/block/a.go", "package block\nfunc F() { if true { panic(1) } }\n", 1},
 	{"panic", "ipam/block/a.go", "package block\nvar f = func() { panic(1) }\n", 1},
-	{"panic", "ipam/datastore/storetest/a.go", "package storetest\nfunc f() { panic(1) }\n", 0},
+	{"panic", "internal/fixtures/storetest/a.go", "package storetest\nfunc f() { panic(1) }\n", 0},
 	{"panic", "ipam/block/a.go", "package block\nfunc f() { recover() }\n", 0},
 
 	{"context", "agent/node/a.go", "package node\nimport \"context\"\nvar a, b = context.Background(), context.TODO()\n", 2},

@@ -81,7 +81,7 @@ func (s source) generated() bool { return ast.IsGenerated(s.file) }
 
 // production reports whether the code runs on a user's machine. Tests and their helpers do not.
 func (s source) production() bool {
-	return !s.isTest() && !strings.HasPrefix(s.path, "test/") && s.dir() != "ipam/datastore/storetest"
+	return !s.isTest() && !strings.HasPrefix(s.path, "test/") && s.dir() != "internal/fixtures/storetest"
 }
 
 // at returns a finding with its position in the form of a compiler.

@@ -16,7 +16,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/multus"
 )
 
 // The two address spaces differ only in their subnets and reservations, so one agent can serve them in turn.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/test/promises/recorded"
 )
 

@@ -20,12 +20,11 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/delqueue"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
-	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/promises/recorded"
@@ -224,7 +223,7 @@ func TestStoredDeviceQueue(t *testing.T) {
 			if o.GetKind() != v1alpha1.KindBlock {
 				continue
 			}
-			_, b, _, err := codec.BlockCodec().Decode(encodeJSON(t, o.Object))
+			_, b, _, err := v1alpha1.BlockCodec().Decode(encodeJSON(t, o.Object))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/dra"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -18,9 +18,9 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/usage"
-	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -36,7 +36,7 @@ type Cluster struct {
 	Spaces *datastore.Spaces
 }
 
-// Facts has the methods of kubefacts.Facts that Find calls.
+// Facts has the methods of kubeowners.Facts that Find calls.
 type Facts interface {
 	gc.ReportFacts
 	gc.Facts

@@ -11,11 +11,11 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam/block"
 )
 
-// LiveReader has the methods of kubefacts.Live that the collector calls.
+// LiveReader has the methods of kubeowners.Live that the collector calls.
 type LiveReader interface {
 	gc.LiveFacts
 	gc.LiveSandboxFacts
@@ -51,7 +51,7 @@ func (f LiveFacts) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 // this space. An address in a pod's status counts unless o names a secondary interface, because the collector cannot read
 // the configuration of the pod network (INV-2).
 func (f LiveFacts) isApartInAll(ctx context.Context, pods []kube.PodState, o block.Owner, addr netip.Addr) (isApart bool) {
-	mayBeOfPodNetwork := cmp.Or(o.IfName, podstatus.FirstInterface) == podstatus.FirstInterface
+	mayBeOfPodNetwork := cmp.Or(o.IfName, kubeobjects.FirstInterface) == kubeobjects.FirstInterface
 	for _, p := range pods {
 		if !slices.Contains(p.ListReported(), addr) {
 			continue

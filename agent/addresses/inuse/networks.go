@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 )
 
 // configLasts is the time for which Networks does not read a configuration again. The pod's age cannot replace it,
@@ -23,7 +23,7 @@ const configLasts = 10 * time.Second
 // Networks tells whether a pod's interface is on a network that Allod serves. It is safe for concurrent use.
 type Networks struct {
 	// ReadConfig is kube.Reader.NetworkConfig.
-	ReadConfig func(context.Context, selection.Network) (string, error)
+	ReadConfig func(context.Context, multus.Network) (string, error)
 	// ReadPodNetwork returns the network of the first interface of a pod that names none.
 	ReadPodNetwork func() podnetwork.Network
 
@@ -47,7 +47,7 @@ func AssumePodNetwork(isWithoutPodNetwork bool) podnetwork.Network {
 
 // MayServe reports whether Allod serves one of these networks of a pod in an address space, or its configuration cannot
 // be read. An empty list stands for the pod network.
-func (n *Networks) MayServe(ctx context.Context, space string, networks []selection.Network) bool {
+func (n *Networks) MayServe(ctx context.Context, space string, networks []multus.Network) bool {
 	isApart, _ := n.areAllApart(ctx, space, orPodNetwork(networks))
 	return !isApart
 }
@@ -56,7 +56,7 @@ func (n *Networks) MayServe(ctx context.Context, space string, networks []select
 // the Judge, it looks at every address of an interface, and at no selector. If a configuration cannot be read, the
 // result is false, and err is the error of that read, if any.
 func (n *Networks) IsApart(ctx context.Context, space string, pod kube.PodState, addr netip.Addr) (_ bool, err error) {
-	networks := slices.DeleteFunc(slices.Clone(pod.Networks), func(network selection.Network) bool {
+	networks := slices.DeleteFunc(slices.Clone(pod.Networks), func(network multus.Network) bool {
 		return !slices.ContainsFunc(pod.Secondary, func(a kube.ReportedAddress) bool {
 			return a.Addr == addr && cmp.Or(a.Interface, network.Interface) == network.Interface
 		})
@@ -70,14 +70,14 @@ func (n *Networks) IsApart(ctx context.Context, space string, pod kube.PodState,
 	return n.areAllApart(ctx, space, networks)
 }
 
-func orPodNetwork(networks []selection.Network) []selection.Network {
+func orPodNetwork(networks []multus.Network) []multus.Network {
 	if len(networks) == 0 {
-		return []selection.Network{{}}
+		return []multus.Network{{}}
 	}
 	return networks
 }
 
-func (n *Networks) areAllApart(ctx context.Context, space string, networks []selection.Network) (bool, error) {
+func (n *Networks) areAllApart(ctx context.Context, space string, networks []multus.Network) (bool, error) {
 	for _, selected := range networks {
 		network := n.find(ctx, selected)
 		isInOtherSpace := network.IsServed() && network.Request.AddressSpace != space
@@ -88,7 +88,7 @@ func (n *Networks) areAllApart(ctx context.Context, space string, networks []sel
 	return true, nil
 }
 
-func (n *Networks) find(ctx context.Context, selected selection.Network) knownNetwork {
+func (n *Networks) find(ctx context.Context, selected multus.Network) knownNetwork {
 	n.mu.Lock()
 	last, isKnown := n.known[selected.Definition()]
 	n.mu.Unlock()
@@ -107,7 +107,7 @@ func (n *Networks) find(ctx context.Context, selected selection.Network) knownNe
 	return n.known[selected.Definition()]
 }
 
-func (n *Networks) read(ctx context.Context, selected selection.Network) (podnetwork.Network, error) {
+func (n *Networks) read(ctx context.Context, selected multus.Network) (podnetwork.Network, error) {
 	if selected.Name == "" {
 		return n.ReadPodNetwork(), nil
 	}

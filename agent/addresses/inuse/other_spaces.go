@@ -10,8 +10,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -44,7 +43,7 @@ func CompareElsewhere(ctx context.Context, store *datastore.Spaces, spaces []str
 	noteBlock := func(e datastore.Entry[netip.Prefix, block.Block]) {
 		for addr, slot := range e.Value.All() {
 			for _, o := range slot.Sandboxes() {
-				if addrs, isWanted := added[withheld.InterfaceOf(o, addr)]; isWanted && rebuilt.ProvesSpace(slot, o) {
+				if addrs, isWanted := added[withheld.InterfaceOf(o, addr)]; isWanted && block.ProvesSpace(slot, o) {
 					added[withheld.InterfaceOf(o, addr)] = append(addrs, addr)
 				}
 			}

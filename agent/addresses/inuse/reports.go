@@ -10,10 +10,10 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -32,7 +32,7 @@ func ListReportsToJudge(p kube.PodState) (reports []withheld.Report) {
 	if p.Terminal || p.HostNetwork || p.Node == "" {
 		return nil
 	}
-	o := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID), Node: p.Node, IfName: podstatus.FirstInterface}
+	o := block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: cmp.Or(p.ConfigHash(), p.UID), Node: p.Node, IfName: kubeobjects.FirstInterface}
 	var vmiUID string
 	if p.Launcher != nil {
 		vmiUID = p.Launcher.VMIUID
@@ -41,7 +41,7 @@ func ListReportsToJudge(p kube.PodState) (reports []withheld.Report) {
 		reports = append(reports, withheld.Report{Addr: addr, Pod: o, VMIUID: vmiUID})
 	}
 	for _, r := range p.Secondary {
-		o.IfName = cmp.Or(r.Interface, podstatus.FirstInterface)
+		o.IfName = cmp.Or(r.Interface, kubeobjects.FirstInterface)
 		reports = append(reports, withheld.Report{Addr: r.Addr, Pod: o, VMIUID: vmiUID})
 	}
 	return reports
@@ -67,7 +67,7 @@ type verdict struct {
 	withholds bool
 	// isOnOtherNetwork is for an address that only looks like one of the pool's, because Allod serves none of networks.
 	isOnOtherNetwork bool
-	networks         []selection.Network
+	networks         []multus.Network
 }
 
 // Select returns the reports that withhold their addresses. It reads each node once.
@@ -125,8 +125,8 @@ func (j Judge) admits(ctx context.Context, p pool.Pool, addr netip.Addr, pod kub
 
 // listNetworksOf returns the networks that the pod asks Multus for, and on which it may have the reported address: that of
 // the first interface for an address in the status, and otherwise those on which the address is the first of its family.
-func listNetworksOf(pod kube.PodState, r withheld.Report) (networks []selection.Network, isInStatus bool) {
-	if r.Pod.IfName == podstatus.FirstInterface && slices.Contains(pod.IPs, r.Addr) {
+func listNetworksOf(pod kube.PodState, r withheld.Report) (networks []multus.Network, isInStatus bool) {
+	if r.Pod.IfName == kubeobjects.FirstInterface && slices.Contains(pod.IPs, r.Addr) {
 		return pod.FirstNetwork, true
 	}
 	for _, n := range pod.Networks {

@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -51,7 +51,7 @@ func configOf(ipamType, space string) string {
 
 func newScene() *scene {
 	return &scene{pool: lan(), report: reported, node: owner.Present, config: configOf("allod", ""), labels: map[string]string{"team": "a"}, pod: kube.PodState{
-		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: selection.ParseNetworks("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
+		Namespace: "shop", Name: "web", Meta: kube.Meta{Networks: multus.ParseNetworks("lan", "shop"), UID: "u1", Node: "node-a", Labels: map[string]string{"app": "web"}},
 		Secondary: []kube.ReportedAddress{{Addr: reported.Addr, Interface: "net1"}},
 	}}
 }
@@ -69,7 +69,7 @@ func (s *scene) judge() Judge {
 		},
 		NamespaceLabels: func(context.Context, string) map[string]string { return s.labels },
 		Networks: &Networks{
-			ReadConfig: func(context.Context, selection.Network) (string, error) {
+			ReadConfig: func(context.Context, multus.Network) (string, error) {
 				s.reads++
 				return s.config, nil
 			},
@@ -176,7 +176,7 @@ func TestWhomAReportHoldsBack(t *testing.T) {
 	first := func(isWithoutPodNetwork bool, named string) func(*scene) {
 		return func(s *scene) {
 			inStatus(s)
-			s.podNetwork, s.pod.FirstNetwork = AssumePodNetwork(isWithoutPodNetwork), selection.ParseNetworks(named, "shop")
+			s.podNetwork, s.pod.FirstNetwork = AssumePodNetwork(isWithoutPodNetwork), multus.ParseNetworks(named, "shop")
 		}
 	}
 	for name, tt := range map[string]struct {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 )
 
 // verdictLasts is the time for which a Reserver does not judge a report again, because that takes calls.

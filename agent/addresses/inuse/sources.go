@@ -9,7 +9,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )

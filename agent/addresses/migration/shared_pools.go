@@ -13,8 +13,8 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 

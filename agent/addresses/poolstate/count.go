@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/fullness"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -10,8 +10,8 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/fullness"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/client-go/util/retry"
 
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )

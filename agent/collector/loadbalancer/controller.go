@@ -16,9 +16,9 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // Cluster has the Services. Its methods are safe for concurrent use.
@@ -108,14 +108,14 @@ func (c *Controller) Run(ctx context.Context) error {
 	initialBackoff := wait.Backoff{Duration: firstRetry, Factor: 2, Cap: lastRetry, Steps: math.MaxInt}
 	retries := initialBackoff
 	for pace.Wait(ctx) == nil {
-		wake.Clear(c.watch.changed, c.ServicesChanged, c.NamespacesChanged) // the pass sees these changes
+		loop.Clear(c.watch.changed, c.ServicesChanged, c.NamespacesChanged) // the pass sees these changes
 		p, err := c.PartialPass(ctx)
 		needsFullPass := errors.Is(err, errOutdated)
 		if (needsFullPass || len(p.Steps) > 0) && costlyPace.Wait(ctx) != nil {
 			break
 		}
 		if needsFullPass {
-			wake.Clear(c.watch.changed, c.ServicesChanged, c.NamespacesChanged)
+			loop.Clear(c.watch.changed, c.ServicesChanged, c.NamespacesChanged)
 			p, err = c.Pass(ctx)
 		}
 		switch {

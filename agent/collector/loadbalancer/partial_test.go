@@ -19,7 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -54,7 +54,7 @@ func (w *world) follower() *follower {
 }
 
 func holdBack[K comparable, V any](ctx context.Context, f *follower, name string, table datastore.Table[K, V]) {
-	tapped := table.(watchmap.Tap[K, V])
+	tapped := table.(storewatch.Tap[K, V])
 	for c, err := range tapped.Table.Watch(ctx) {
 		if err != nil {
 			return

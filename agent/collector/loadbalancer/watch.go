@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/internal/watch/watchmap"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // Tap returns s with watches that also inform c. The collector watches all these tables anyway, so c needs
@@ -35,7 +35,7 @@ func (c *Controller) Needed() bool { return c.watch.sawPool.Load() }
 
 // storeWatch has what a Controller learns from the watches of the store.
 type storeWatch struct {
-	changed wake.Signal   // pending after a change that concerns Services
+	changed loop.Signal   // pending after a change that concerns Services
 	synced  chan struct{} // closed when all blocks have been seen once
 	once    sync.Once
 	sawPool atomic.Bool
@@ -71,7 +71,7 @@ type blockSummary struct {
 
 func newStoreWatch() *storeWatch {
 	return &storeWatch{
-		changed: wake.NewSignal(), synced: make(chan struct{}),
+		changed: loop.NewSignal(), synced: make(chan struct{}),
 		blocks: map[netip.Prefix]blockSummary{}, pools: map[string]pool.Pool{}, changes: newStoreChanges(),
 	}
 }
@@ -173,8 +173,8 @@ func entryAfter[K comparable, V any](c datastore.Change[K, V]) datastore.Entry[K
 // tapTable returns t with a watch that calls note with each change, and triggers a pass if note asks for it.
 // A restarted watch triggers a full pass, because it may have missed a deletion.
 func tapTable[K comparable, V any](w *storeWatch, t datastore.Table[K, V], note func(datastore.Change[K, V]) bool) datastore.Table[K, V] {
-	return watchmap.Tap[K, V]{Table: t, See: func(c datastore.Change[K, V]) {
-		if c.Kind == watchmap.Started {
+	return storewatch.Tap[K, V]{Table: t, See: func(c datastore.Change[K, V]) {
+		if c.Kind == storewatch.Started {
 			return
 		}
 		w.mu.Lock()

@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -67,7 +67,7 @@ func OnNode(ctx context.Context, c *store.Cluster, node string) (Agent, bool, er
 func list(ctx context.Context, c *store.Cluster, selector fields.Selector) (map[string]Agent, error) {
 	options := metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent), FieldSelector: selector.String()}
 	var all []Agent
-	err := paging.ForEach(ctx, c.API.Core.Pods(metav1.NamespaceAll).List, options, func(pod *corev1.Pod) {
+	err := kubewatch.ForEach(ctx, c.API.Core.Pods(metav1.NamespaceAll).List, options, func(pod *corev1.Pod) {
 		if pod.Spec.NodeName != "" && trust.IsOwnPod(pod, nodepod.OfAgent) {
 			all = append(all, Describe(pod))
 		}

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // archive writes the tar.gz file, and keeps the list of what is missing from it. It is safe for concurrent use.

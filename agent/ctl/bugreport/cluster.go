@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/nodepod"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -100,7 +100,7 @@ func (c *cluster) addList(ctx context.Context, r schema.GroupVersionResource, na
 		files++
 		batch, name = nil, fmt.Sprintf("%s-%d", r.Resource, files)
 	}
-	err := paging.ForEach(ctx, c.API.Dynamic.Resource(r).Namespace(namespace).List, o, func(object *unstructured.Unstructured) {
+	err := kubewatch.ForEach(ctx, c.API.Dynamic.Resource(r).Namespace(namespace).List, o, func(object *unstructured.Unstructured) {
 		if keep == nil || keep(object) {
 			batch = append(batch, object.Object)
 		}
@@ -118,7 +118,7 @@ func (c *cluster) addEvents(ctx context.Context, namespace string) {
 		var events []map[string]any
 		options := metav1.ListOptions{FieldSelector: selector}
 		list := c.API.Dynamic.Resource(corev1.SchemeGroupVersion.WithResource("events")).Namespace(namespace).List
-		err := paging.ForEach(ctx, list, options, func(event *unstructured.Unstructured) {
+		err := kubewatch.ForEach(ctx, list, options, func(event *unstructured.Unstructured) {
 			if strings.Contains(event.GetName(), namePart) {
 				events = append(events, event.Object)
 			}

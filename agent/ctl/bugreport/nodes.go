@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/status"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -80,7 +80,7 @@ func (f nodeFacts) describeVersions() string {
 	}
 	var lines strings.Builder
 	for _, version := range slices.Sorted(maps.Keys(nodesOf)) {
-		fmt.Fprintf(&lines, "Agents: %s, on %d of %d nodes (%s)\n", version, len(nodesOf[version]), len(f.agents), listing.FirstFew(nodesOf[version]))
+		fmt.Fprintf(&lines, "Agents: %s, on %d of %d nodes (%s)\n", version, len(nodesOf[version]), len(f.agents), plaintext.FirstFew(nodesOf[version]))
 	}
 	return cmp.Or(lines.String(), "Agents: none found\n")
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/subnets"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 

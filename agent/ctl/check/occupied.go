@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -61,7 +61,7 @@ func occupiedOnHost(host Host) ([]pool.Occupied, error) {
 
 // listOccupied returns the addresses of nodes and Services, which Allod did not assign.
 func (s Surroundings) listOccupied() (occupied []pool.Occupied) {
-	for _, n := range kubefacts.AddEndpoints(s.Owners.ListedNodes(), s.Endpoints) {
+	for _, n := range kubeowners.AddEndpoints(s.Owners.ListedNodes(), s.Endpoints) {
 		occupied = append(occupied, n.Occupied()...)
 	}
 	for p := range s.Owners.Used() {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // readReservationFindings returns a finding for each IP of a MAC reservation that another owner holds.
@@ -25,7 +25,7 @@ func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.S
 	conflict.Action = "if that owner is the right machine, correct its MAC address or the one in spec.hosts. Otherwise give one of them another IP (docs/static-ips.md)"
 	for _, holder := range holders {
 		f := conflict
-		f.Subject = subject.About("reservation", holder.Reservation)
+		f.Subject = problem.About("reservation", holder.Reservation)
 		f.Object, f.AddressSpace, f.What = f.Subject.String(), holder.AddressSpace, holder.What
 		if holder.IsUnsure {
 			f.Severity, f.Why = audit.SeverityNotice, "until that owner gives the IP up, no other VM or pod with this MAC address can start on that network"

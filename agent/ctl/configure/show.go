@@ -6,7 +6,7 @@ import (
 	"cmp"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )

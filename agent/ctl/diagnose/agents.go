@@ -14,10 +14,10 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/nodepod"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // ofAllod selects the objects of Allod's installation.
@@ -35,7 +35,7 @@ func judgeAgents(f Facts, earlier causes) Part {
 	if len(f.nodes.value) == 0 && f.scope == everything {
 		p.add(Finding{
 			Code: "NoNodes", Cause: "The cluster has no Linux node, so no agent runs.",
-			Command: advice.KubectlCommand("get nodes"),
+			Command: problem.KubectlCommand("get nodes"),
 		})
 	}
 	total := len(f.nodes.value)
@@ -211,19 +211,19 @@ func namesOf(nodes []node) []string {
 	return names
 }
 
-func explainNodeCommand(node string) advice.Command {
-	return advice.OwnCommand("explain node %s", node)
+func explainNodeCommand(node string) problem.Command {
+	return problem.OwnCommand("explain node %s", node)
 }
 
 // podCommand returns a kubectl command, such as "logs", for a pod.
-func podCommand(verb string, pod agents.Agent) advice.Command {
-	return advice.KubectlCommand("-n %s "+verb+" %s", pod.Namespace, pod.Pod)
+func podCommand(verb string, pod agents.Agent) problem.Command {
+	return problem.KubectlCommand("-n %s "+verb+" %s", pod.Namespace, pod.Pod)
 }
 
 // adviseStoppedPod returns the next step for a pod that does not run.
-func adviseStoppedPod(pod agents.Agent) (next string, command advice.Command) {
+func adviseStoppedPod(pod agents.Agent) (next string, command problem.Command) {
 	if strings.HasSuffix(pod.State, "CrashLoopBackOff") || strings.HasSuffix(pod.State, "Error") {
-		return "Read its log:", advice.KubectlCommand("-n %s logs %s --all-containers --ignore-errors", pod.Namespace, pod.Pod)
+		return "Read its log:", problem.KubectlCommand("-n %s logs %s --all-containers --ignore-errors", pod.Namespace, pod.Pod)
 	}
 	return "Read the pod's Events:", podCommand("describe pod", pod)
 }
@@ -239,10 +239,10 @@ func (f Facts) missingAgentFinding(nodes []node) Finding {
 	found := Finding{
 		Code: "AgentMissing", Nodes: names,
 		Cause:   fmt.Sprintf("No agent runs on %s: there is no agent pod.", nameAll("node", names)),
-		Command: advice.KubectlCommand("describe daemonset -A -l " + ofAllod),
+		Command: problem.KubectlCommand("describe daemonset -A -l " + ofAllod),
 	}
 	if f.isUninstalled() {
-		found.Next, found.Command = adviseInstallation, advice.KubectlCommand("get daemonsets,deployments -A -l "+ofAllod)
+		found.Next, found.Command = adviseInstallation, problem.KubectlCommand("get daemonsets,deployments -A -l "+ofAllod)
 	}
 	first := nodes[0].name
 	report := f.reports.value[first]

@@ -8,17 +8,17 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/agents"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 const collectorDown = "CollectorDown"
 
-func listCollectorPods() advice.Command {
-	return advice.KubectlCommand("get pods -A -o wide -l " + trust.Selector(nodepod.OfCollector))
+func listCollectorPods() problem.Command {
+	return problem.KubectlCommand("get pods -A -o wide -l " + trust.Selector(nodepod.OfCollector))
 }
 
 // judgeCollector checks that a collector holds the Lease.
@@ -78,7 +78,7 @@ func (f Facts) collectorDownFinding() Finding {
 	if f.collectorPods.err == nil && len(f.collectorPods.value) == 0 {
 		found.Evidence = append(found.Evidence, "The cluster has no collector pod.")
 		found.Next = "Check the replicas and Events of the Deployment allod-gc:"
-		found.Command = advice.KubectlCommand("describe deployment -A -l " + ofAllod)
+		found.Command = problem.KubectlCommand("describe deployment -A -l " + ofAllod)
 	}
 	if f.isUninstalled() {
 		found.Next = adviseInstallation

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/auth"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // complaint is what the log or an Event of an agent says, if the agent cannot write its report.
@@ -76,10 +76,10 @@ func (f Facts) withComplaint(found Finding) Finding {
 	switch c.kind {
 	case tokenRefused:
 		found.Code, found.Cause = "CredentialRefused", fmt.Sprintf("The API server refuses the token of the agent on %s.", nodes)
-		found.Command = advice.KubectlCommand("-n %s delete pod -l "+ofAllod, f.agents.value[name].Namespace)
+		found.Command = problem.KubectlCommand("-n %s delete pod -l "+ofAllod, f.agents.value[name].Namespace)
 	case rightsMissing, reportRefused:
 		found.Code, found.Cause = "PermissionDenied", fmt.Sprintf("The agent on %s lacks a permission or a CRD, so it cannot report its health.", nodes)
-		found.Command = advice.Command{}
+		found.Command = problem.Command{}
 	case noComplaint, otherWarning:
 	}
 	return found

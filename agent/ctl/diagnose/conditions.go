@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/internal/text/steps"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -71,7 +71,7 @@ func (f Facts) addConditions(p *Part, earlier causes, isWanted func(metav1.Condi
 		}
 	}
 	for cause, messages := range explained.all {
-		first, _ := steps.CutAdvice(messages[0].text)
+		first, _ := problem.CutAdvice(messages[0].text)
 		p.explain(cause, fmt.Sprintf("The agent of %s says: %s", messages[0].node, withFullStop(first)))
 	}
 	for key, messages := range byCause.all {

@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -129,7 +129,7 @@ func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 			Code: "PoolWithoutGateway", Pools: []string{candidate.Name},
 			Cause:    fmt.Sprintf("Pool %s has no gateway, so pods get no IP from it.", candidate.Name),
 			Evidence: []string{fmt.Sprintf("The main plugin of network %s needs a gateway.", demands[i].request.Network)},
-			Command:  advice.PatchPool(candidate.Name, fmt.Sprintf(`"gateway":"%s"`, candidate.Spec.CIDR.Addr().Next())),
+			Command:  problem.PatchPool(candidate.Name, fmt.Sprintf(`"gateway":"%s"`, candidate.Spec.CIDR.Addr().Next())),
 		}
 		withoutNeed := demands[i].request
 		withoutNeed.NeedGateway = false
@@ -241,7 +241,7 @@ func (f Facts) addPoolsOverNodes(p *Part, demands []demand) {
 		p.add(Finding{
 			Code: "PoolOverlapsNodes", Pools: []string{candidate.Name},
 			Cause:    fmt.Sprintf("Pool %s (%s) overlaps the nodes' subnet, so a pod can get the IP of another machine.", candidate.Name, candidate.Spec.CIDR),
-			Evidence: []string{"It contains " + listing.FirstFew(inside) + "."},
+			Evidence: []string{"It contains " + plaintext.FirstFew(inside) + "."},
 		})
 	}
 }

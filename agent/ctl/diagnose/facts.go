@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )

@@ -12,13 +12,12 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -62,7 +61,7 @@ func (f Facts) listAwaitedPools(e SandboxError) (names []string) {
 			}
 		}
 	}
-	if e.Refusal.Code != refusal.PoolFull && e.Refusal.Code != refusal.NoEligiblePool {
+	if e.Refusal.Code != problem.PoolFull && e.Refusal.Code != problem.NoEligiblePool {
 		return nil
 	}
 	lans := pool.FindLANs(f.snapshot.value.Pools)
@@ -82,17 +81,17 @@ func (f Facts) listAwaitedPools(e SandboxError) (names []string) {
 func (f Facts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
 	e := ParseSandboxError(pod.event)
 	for _, name := range f.listAwaitedPools(e) {
-		if cause := earlier.ofPool(name); cause != nil && (e.Refusal.Code != refusal.NoEligiblePool || !cause.isAboutFullness()) {
+		if cause := earlier.ofPool(name); cause != nil && (e.Refusal.Code != problem.NoEligiblePool || !cause.isAboutFullness()) {
 			return cause
 		}
 	}
 	definition := f.findDefinition(pod, e)
-	switch refusal.Code(f.explainFailure(pod).Reason) {
-	case refusal.WebhookDown:
+	switch problem.Code(f.explainFailure(pod).Reason) {
+	case problem.WebhookDown:
 		return earlier.find(func(c *Finding) bool { return e.IsAbout(c.webhook) })
-	case refusal.OwnerUnreachable, refusal.OwnerEnding:
+	case problem.OwnerUnreachable, problem.OwnerEnding:
 		return earlier.ofNode(cmp.Or(e.Refusal.Subjects...), NewPods)
-	case "", refusal.NoEligiblePool, "NetworkInvalid", "PluginNotFound":
+	case "", problem.NoEligiblePool, "NetworkInvalid", "PluginNotFound":
 		return cmp.Or(earlier.find(func(c *Finding) bool { return definition != "" && c.definition == definition }), earlier.ofNode(pod.node, NewPods))
 	}
 	return nil
@@ -114,7 +113,7 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 	e := ParseSandboxError(pod.event)
 	found := Finding{Code: "PodsWaiting", Cause: sentence(pod.shortEvent())}
 	name := f.findDefinition(pod, e)
-	if e.Refusal.Code == refusal.AddressNotAllowed {
+	if e.Refusal.Code == problem.AddressNotAllowed {
 		found.Evidence = f.describePoolsOf(name)
 	}
 	if e.Refusal.Code != "" {
@@ -146,10 +145,10 @@ func (f Facts) explainFailure(pod pendingPod) Finding {
 }
 
 // adviceForReservedIP replaces the advice to ask for another IP, because an interface with a MAC reservation asks for none.
-var adviceForReservedIP = map[refusal.Code]string{
-	refusal.AddressInUse: "If the owner has the same MAC address, as a copied VM does, give this interface another one, and restart it. " +
+var adviceForReservedIP = map[problem.Code]string{
+	problem.AddressInUse: "If the owner has the same MAC address, as a copied VM does, give this interface another one, and restart it. " +
 		"Otherwise give the owner or the MAC reservation another IP. To see the owner:",
-	refusal.AddressNotAllowed: "Correct the IP in spec.hosts of that IPReservation. To list the pools and their ranges:",
+	problem.AddressNotAllowed: "Correct the IP in spec.hosts of that IPReservation. To list the pools and their ranges:",
 }
 
 // suggestDefinitions names the networks with this name in any namespace, or else all that use Allod.
@@ -167,43 +166,43 @@ func (f Facts) suggestDefinitions(name string) []string {
 // subjectForm keeps a forged Event from putting a flag into an advised command.
 var subjectForm = regexp.MustCompile(`^[\w:][\w:./-]*$`)
 
-func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Finding {
+func (f Facts) withRefusal(found Finding, pod pendingPod, why problem.Cause) Finding {
 	subject := cmp.Or(why.Subjects...)
 	if subject != "" && !subjectForm.MatchString(subject) {
 		return found
 	}
 	switch why.Code {
-	case refusal.BadAnnotation, refusal.AddressCooling, refusal.ReplicasShareIP:
-	case refusal.ReplicaIPsChanged:
-		found.Command = advice.OwnCommand("show addresses -n %s", pod.namespace)
-	case refusal.PoolFull:
-		found.Next, found.Command = "For details:", advice.OwnCommand("explain pool %s", subject) // Only the pool's records tell what helps.
-	case refusal.NoEligiblePool:
-		found.Command = advice.OwnCommand("explain pod %s", pod.namespace+"/"+pod.name)
-	case refusal.AddressNotAllowed:
-		found.Command = advice.OwnCommand("show pools")
-	case refusal.AddressInUse, refusal.AddressWithheld:
-		found.Command = advice.OwnCommand("who-has %s", subject)
-	case refusal.AddressKept:
+	case problem.BadAnnotation, problem.AddressCooling, problem.ReplicasShareIP:
+	case problem.ReplicaIPsChanged:
+		found.Command = problem.OwnCommand("show addresses -n %s", pod.namespace)
+	case problem.PoolFull:
+		found.Next, found.Command = "For details:", problem.OwnCommand("explain pool %s", subject) // Only the pool's records tell what helps.
+	case problem.NoEligiblePool:
+		found.Command = problem.OwnCommand("explain pod %s", pod.namespace+"/"+pod.name)
+	case problem.AddressNotAllowed:
+		found.Command = problem.OwnCommand("show pools")
+	case problem.AddressInUse, problem.AddressWithheld:
+		found.Command = problem.OwnCommand("who-has %s", subject)
+	case problem.AddressKept:
 		addr, err := netip.ParseAddr(subject)
 		if err != nil || addr.Is4In6() || slices.ContainsFunc(f.snapshot.value.Find(addr), func(at snapshot.Place) bool { return len(at.Slot.Sandboxes()) > 0 }) {
 			return found // The Event is old or forged.
 		}
-		found.Command = advice.OwnCommand("release %s", subject)
+		found.Command = problem.OwnCommand("release %s", subject)
 		if slices.ContainsFunc(f.snapshot.value.FindInAllSpaces(addr), func(at snapshot.Place) bool { return f.mayBeWantedByOthers(at, pod.namespace) }) {
-			found.Next, found.Command = "Choose another IP, or ask its owner whether it may be released. To see the owner:", advice.OwnCommand("who-has %s", subject)
+			found.Next, found.Command = "Choose another IP, or ask its owner whether it may be released. To see the owner:", problem.OwnCommand("who-has %s", subject)
 		}
-	case refusal.WebhookDown:
+	case problem.WebhookDown:
 		i := slices.IndexFunc(f.webhooks.value, func(w webhooks.Webhook) bool { return w.Name == subject })
 		if i < 0 {
 			return found
 		}
 		found.Cause, found.Command = "The admission webhook "+subject+" is down, and blocks Allod's writes.", f.webhooks.value[i].Exempt()
-	case refusal.RolloutBlocked:
-		found.Command = advice.KubectlCommand(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
-	case refusal.OwnerUnreachable:
+	case problem.RolloutBlocked:
+		found.Command = problem.KubectlCommand(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
+	case problem.OwnerUnreachable:
 		found.Command = explainNodeCommand(subject) // The Event can be old or forged, so it is no reason for a taint.
-	case refusal.OwnerEnding:
+	case problem.OwnerEnding:
 		if found.IsAwaited = f.isWithin(arrivalPatience, pod.since); !found.IsAwaited {
 			found.State, found.Next, found.Command = Failed, `The previous pod is slow to stop. If it was deleted by force, stop its sandbox with "crictl stopp" on its node. Otherwise look at that node:`, explainNodeCommand(subject)
 		}
@@ -211,7 +210,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why refusal.Cause) Fin
 		return found
 	}
 	found.Reason = string(why.Code)
-	if why.Code == refusal.PoolFull {
+	if why.Code == problem.PoolFull {
 		found.State = Failed
 	}
 	return found

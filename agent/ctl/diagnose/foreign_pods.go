@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -72,9 +72,9 @@ func (f Facts) addForeignPods(p *Part) {
 		found.State = Failed
 	}
 	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
-	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, listing.FirstFew(names))
+	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, plaintext.FirstFew(names))
 	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
-	found.Command = advice.KubectlCommand("delete pod -n %s %s", first.namespace, first.name)
+	found.Command = problem.KubectlCommand("delete pod -n %s %s", first.namespace, first.name)
 	p.Summary = fmt.Sprintf("%d outside the pools", len(names))
 	p.add(found)
 }

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -42,7 +42,7 @@ func judgeADDs(f Facts) Part {
 			Cause: fmt.Sprintf("A container got no IP on network %s: %s", network, withFullStop(plaintext.Shorten(last.Error, maxEventLength))),
 			Evidence: []string{fmt.Sprintf("Allod has refused %s there, the last at %s. None has succeeded since.",
 				output.Count(len(refusals), "CNI ADD"), f.timeAndAge(last.Time))},
-			Command: advice.OwnCommand("show"),
+			Command: problem.OwnCommand("show"),
 		}
 		if f.now.Sub(last.Time) > freshRefusal {
 			found.State = Warning

@@ -22,11 +22,11 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -555,9 +555,9 @@ func TestJudge(t *testing.T) {
 		"findings of check are grouped by code": {
 			change: func(_ *testing.T, f *Facts) {
 				f.audit.value.Problems = []view.Problem{
-					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2", Subject: subject.ParseSubject("address 10.64.0.2")},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2", Subject: problem.ParseSubject("address 10.64.0.2")},
 					{Code: audit.AffinityPending, Severity: audit.SeverityNotice},
-					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3", Subject: subject.ParseSubject("address 10.64.0.3")},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3", Subject: problem.ParseSubject("address 10.64.0.3")},
 				}
 			},
 			parts: "Records=failed", findings: "UsedTwice", words: []string{"10.64.0.2", "10.64.0.3", "allod-agent check"},

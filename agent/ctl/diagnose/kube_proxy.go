@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/installation/preflight"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -84,7 +84,7 @@ func (f Facts) addNodesWithoutProxy(p *Part) {
 		p.add(Finding{
 			Code: "KubeProxyMissing", Nodes: names,
 			Cause:   fmt.Sprintf("kube-proxy has no pod on %s, and no connection to a Service has worked there.", nameAll("node", names)),
-			Command: advice.KubectlCommand("-n kube-system describe daemonset kube-proxy"),
+			Command: problem.KubectlCommand("-n kube-system describe daemonset kube-proxy"),
 		})
 	}
 }
@@ -154,7 +154,7 @@ func (f Facts) addUnappliedSettings(p *Part) {
 		p.add(Finding{
 			Code:    "KubeProxyOutdated",
 			Cause:   fmt.Sprintf("kube-proxy on %s has started before its ConfigMap was changed, so it may still use the former settings.", nameAll("node", names)),
-			Command: advice.KubectlCommand("-n kube-system rollout restart daemonset kube-proxy"),
+			Command: problem.KubectlCommand("-n kube-system rollout restart daemonset kube-proxy"),
 		})
 	}
 }

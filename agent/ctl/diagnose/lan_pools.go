@@ -8,12 +8,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -49,9 +49,9 @@ func (f Facts) addLANPoolsOnPodNetwork(p *Part, demands []demand) {
 			continue
 		}
 		p.add(Finding{
-			Code: "LANPoolOnPodNetwork", Pools: []string{candidate.Name}, Command: advice.OwnCommand("show addresses -A --pool %s", candidate.Name),
+			Code: "LANPoolOnPodNetwork", Pools: []string{candidate.Name}, Command: problem.OwnCommand("show addresses -A --pool %s", candidate.Name),
 			Cause:    fmt.Sprintf("Pool %s counts as a LAN pool, but has IPs on the pod network, which gets no new ones from it.", candidate.Name),
-			Evidence: []string{"These are " + listing.FirstFew(uses) + ".", "If the pool's gateway is a router, their nodes answer for that router."},
+			Evidence: []string{"These are " + plaintext.FirstFew(uses) + ".", "If the pool's gateway is a router, their nodes answer for that router."},
 		})
 	}
 }

@@ -22,9 +22,9 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -50,14 +50,14 @@ func describeLauncher(pod *corev1.Pod) (l launcher, isLauncher bool) {
 	l = launcher{
 		vm:   owners.VMName{Namespace: pod.Namespace, Name: state.Launcher.VMI},
 		name: pod.Name, uid: string(pod.UID), node: pod.Spec.NodeName, vmiUID: state.Launcher.VMIUID,
-		labels: pod.Labels, ips: podstatus.ReadPodReport(pod).IPs, lastWrite: owners.LastWrite(pod),
+		labels: pod.Labels, ips: kubeobjects.ReadPodReport(pod).IPs, lastWrite: owners.LastWrite(pod),
 	}
 	for _, asked := range podrequest.ListAllStatic(pod.Name, state.Meta) {
 		l.staticIPs = append(l.staticIPs, asked.Addr)
 	}
 	// A pod that Multus has started got all the networks that it asked for then.
-	wasStartedByMultus := !podstatus.LacksNetwork(pod)
-	l.hasLateNetwork = wasStartedByMultus && len(podstatus.ListLackingNetworks(pod)) > 0
+	wasStartedByMultus := !kubeobjects.LacksNetwork(pod)
+	l.hasLateNetwork = wasStartedByMultus && len(kubeobjects.ListLackingNetworks(pod)) > 0
 	return l, true
 }
 
@@ -102,7 +102,7 @@ func readInstances(ctx context.Context, c *store.Cluster, wanted []owners.VMName
 	}
 	instances := map[string]instance{}
 	var errParse error
-	err := paging.ForEach(ctx, c.API.Dynamic.Resource(kubefacts.VMIResource).Namespace(namespace).List, options, func(o *unstructured.Unstructured) {
+	err := kubewatch.ForEach(ctx, c.API.Dynamic.Resource(kubeowners.VMIResource).Namespace(namespace).List, options, func(o *unstructured.Unstructured) {
 		text, _ := o.MarshalJSON() // it has just been decoded
 		var rest struct {
 			Status struct{ Conditions []metav1.Condition }

@@ -16,8 +16,8 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // workstation is a machine outside the cluster.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -105,7 +105,7 @@ func (f Facts) addTunnelProblems(p *Part, earlier causes) {
 	for k, messages := range byCode.all {
 		found := findingOfMessages(messages)
 		found.Code, found.State, found.IsAwaited = string(k.code), k.state, k.state == Note
-		found.Next, found.Command = "For details:", advice.OwnCommand("show tunnels")
+		found.Next, found.Command = "For details:", problem.OwnCommand("show tunnels")
 		if k.state != Warning && k.code != tunnel.ForwardingBlocked { // The probes are not forwarded.
 			found.effects = Traffic
 		}
@@ -139,7 +139,7 @@ func (f Facts) judgeTunnelProblem(listed tunnels.Problem, name string, earlier c
 // fine, unless a pool asks for one.
 func (f Facts) addClusterProblem(p *Part, listed tunnels.Problem) {
 	found := Finding{Code: string(listed.Code), State: Failed, Cause: sentence(listed.Message), affectsAllNodes: true}
-	found.Next, found.Command = "For details:", advice.OwnCommand("show tunnels")
+	found.Next, found.Command = "For details:", problem.OwnCommand("show tunnels")
 	if listed.Severity == audit.SeverityProblem {
 		p.add(found)
 		return
@@ -173,6 +173,6 @@ func (f Facts) addPoolsWithoutNAT(p *Part) {
 	p.add(Finding{
 		Code: "PoolWithoutNAT", Pools: names,
 		Cause:   fmt.Sprintf("Pods in %s have no NAT, so they reach the outside only if your routers have a route back.", nameAll("pool", names)),
-		Command: advice.PatchPool(names[0], `"natOutgoing":true`),
+		Command: problem.PatchPool(names[0], `"natOutgoing":true`),
 	})
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -28,7 +28,7 @@ func (f Facts) downNodeFinding(nodes []node) Finding {
 		return found
 	}
 	found.Evidence = append(found.Evidence, "The IPs of its pods stay allocated, because the pods may still run.")
-	found.Command = advice.KubectlCommand("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", nodes[untainted].name)
+	found.Command = problem.KubectlCommand("taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", nodes[untainted].name)
 	return found
 }
 
@@ -63,7 +63,7 @@ func (f Facts) renamedNodeFinding(old node) Finding {
 		Cause:    fmt.Sprintf("Node %s is stale: its address %s belongs to node %s now, so other nodes may not reach that node's pods.", old.name, old.internal, name),
 		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", old.name, f.timeAndAge(old.readySince))},
 		Next:     fmt.Sprintf("Delete the Node %s. If the machine was renamed, and pods still run on it with their IPs, first run:", old.name),
-		Command:  advice.OwnCommand("migrate rename-node %s %s", old.name, name),
+		Command:  problem.OwnCommand("migrate rename-node %s %s", old.name, name),
 	}
 }
 
@@ -87,7 +87,7 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 		p.add(Finding{
 			Code: "NodeNotReady", Nodes: names,
 			Cause:   sentence(fmt.Sprintf("%s %s not Ready: %s", nameAll("node", names), output.IsOrAre(len(names)), others[0].whyUnready)),
-			Command: advice.KubectlCommand("describe node %s", names[0]),
+			Command: problem.KubectlCommand("describe node %s", names[0]),
 		})
 	}
 	if len(withoutNetwork) == 0 {
@@ -98,7 +98,7 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 		Code: "RuntimeHasNoNetwork", Nodes: names,
 		Cause:    fmt.Sprintf("The container runtime finds no pod network on %s.", nameAll("node", names)),
 		Evidence: []string{"The kubelet says: " + withFullStop(first.whyUnready)},
-		Command:  advice.OwnCommand("preflight"),
+		Command:  problem.OwnCommand("preflight"),
 	}
 	if report := f.currentReport(first); report != nil && report.Status.CNI.File != "" {
 		found.Evidence = append(found.Evidence, "The agent sees the configuration "+report.Status.CNI.File+".")
@@ -110,7 +110,7 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 func (f Facts) addNodesStillOutOfService(p *Part) {
 	if names := namesOf(slices.DeleteFunc(slices.Clone(f.nodes.value), func(n node) bool { return !n.isReady || !n.isOutOfService })); len(names) > 0 {
 		p.add(Finding{
-			Code: "NodeStillOutOfService", Nodes: names, Command: advice.KubectlCommand("taint node %s "+corev1.TaintNodeOutOfService+"-", names[0]),
+			Code: "NodeStillOutOfService", Nodes: names, Command: problem.KubectlCommand("taint node %s "+corev1.TaintNodeOutOfService+"-", names[0]),
 			Cause: fmt.Sprintf("The taint out-of-service is still on the Ready %s, so no pod stays there.", nameAll("node", names)),
 		})
 	}

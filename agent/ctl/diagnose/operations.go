@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // An ordinary operation gives a note for these times, unless a container has crashed. After them it is a failure.
@@ -103,7 +103,7 @@ func (f Facts) isLeaving(n node) bool {
 func (f Facts) isInOperation(n node) bool { return f.isStarting(n) || f.isLeaving(n) }
 
 func awaitedNote(code, cause string, nodes []string) Finding {
-	return Finding{Code: code, IsAwaited: true, Cause: cause, Nodes: nodes, Command: advice.OwnCommand("status --wait")}
+	return Finding{Code: code, IsAwaited: true, Cause: cause, Nodes: nodes, Command: problem.OwnCommand("status --wait")}
 }
 
 func (f Facts) startingAgentFinding(nodes []node) Finding {
@@ -123,7 +123,7 @@ func leavingNodeFinding(names []string) Finding {
 	return Finding{
 		Code: "NodeLeaving", IsAwaited: true, Nodes: names,
 		Cause:   sentence(fmt.Sprintf("%s %s drained or out of service, and switched off or restarting", nameAll("node", names), output.IsOrAre(len(names)))),
-		Command: advice.KubectlCommand("delete node %s", names[0]),
+		Command: problem.KubectlCommand("delete node %s", names[0]),
 	}
 }
 
@@ -152,7 +152,7 @@ func (f Facts) addRemovedNodes(p *Part, earlier causes, names []string) {
 		p.add(Finding{
 			Code: string(tunnels.NodeMissing), State: Failed, Nodes: overdue, Cause: describe(overdue),
 			Evidence: []string{fmt.Sprintf("Node %s was deleted at %s.", overdue[0], f.timeAndAge(f.nodeRemovals[overdue[0]]))},
-			Next:     "Read the collector's log. To see what is left:", Command: advice.OwnCommand("check"),
+			Next:     "Read the collector's log. To see what is left:", Command: problem.OwnCommand("check"),
 		})
 	}
 }
@@ -170,7 +170,7 @@ func (f Facts) addRollout(p *Part, versions groups[string, node]) {
 	}
 	found := Finding{
 		Code: "RolloutUnfinished", IsAwaited: isUnfinished, Cause: "A rollout has replaced only some of the agents.",
-		Command: advice.KubectlCommand("get daemonset -A -l " + ofAllod),
+		Command: problem.KubectlCommand("get daemonset -A -l " + ofAllod),
 	}
 	if len(versions.keys) > 1 {
 		var each []string
@@ -178,7 +178,7 @@ func (f Facts) addRollout(p *Part, versions groups[string, node]) {
 			each = append(each, version+" on "+nameAll("node", namesOf(versions.values[version])))
 		}
 		found.Code, found.Cause = "VersionSkew", "The agents have different versions. That is normal only during an upgrade."
-		found.Evidence = []string{"They run " + listing.FirstFew(each) + "."}
+		found.Evidence = []string{"They run " + plaintext.FirstFew(each) + "."}
 	} else if !isUnfinished {
 		return
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -144,7 +144,7 @@ func pathFinding(paths []tunnels.Path) Finding {
 		Code: "Path" + string(first.Result), State: Failed,
 		Evidence: []string{fmt.Sprintf("From %s to %s: %s", first.From, first.Peer, withFullStop(strings.TrimPrefix(first.Cause, cause+": ")))},
 		Next:     strings.TrimSpace(sentence(first.Remedy) + " Then test it:"),
-		Command:  advice.OwnCommand("ping node/%s node/%s", first.From, first.Peer),
+		Command:  problem.OwnCommand("ping node/%s node/%s", first.From, first.Peer),
 	}
 	var onEveryPath []string
 	for name, n := range pathsOf {

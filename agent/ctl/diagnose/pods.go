@@ -12,11 +12,10 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // patience is how long a pod or Service may wait for an IP before that is a failure. The kubelet repeats a failed
@@ -34,7 +33,7 @@ type pendingPod struct {
 	event                 string // the last one about its sandbox, or ""
 	eventAt               time.Time
 	pulledAt              time.Time // of its last Event about an image, which the kubelet pulls only for a pod with a sandbox
-	networks              []selection.Network
+	networks              []multus.Network
 	hasOtherCause         bool // an Event shows that it waits for an image, a volume or a device
 }
 
@@ -108,7 +107,7 @@ func (f Facts) failingPodFinding(pods []pendingPod) Finding {
 	found.Nodes, found.Evidence = listNodesOf(pods), append(found.Evidence, f.describeWait(pods))
 	if found.Reason == "" {
 		found.Evidence = slices.Insert(found.Evidence, 0, "That is the error in an Event of the pod, on "+nameAll("node", found.Nodes)+".")
-		found.Command = advice.OwnCommand("explain pod %s", first.namespace+"/"+first.name)
+		found.Command = problem.OwnCommand("explain pod %s", first.namespace+"/"+first.name)
 	}
 	if found = found.complete(); found.State == Failed && f.isWithin(patience, first.since) {
 		found.State = Warning
@@ -126,7 +125,7 @@ func (f Facts) listWaitingPods() (waiting []pendingPod) {
 	allocatedAt, refusedOn := map[string]time.Time{}, map[string]string{}
 	for _, pod := range f.pods.value {
 		allocatedAt[pod.uid] = time.Time{}
-		if e := ParseSandboxError(pod.event); e.Refusal.Code == refusal.OwnerEnding {
+		if e := ParseSandboxError(pod.event); e.Refusal.Code == problem.OwnerEnding {
 			refusedOn[pod.uid] = e.Network
 		}
 	}
@@ -177,7 +176,7 @@ func (f Facts) stalledPodFinding(pods []pendingPod) Finding {
 	found := Finding{
 		Code: "PodsStalled", Nodes: listNodesOf(pods), Evidence: []string{f.describeWait(pods), "No error is recorded yet."},
 		Next:    "Look for a hung CNI plugin on node " + first.node + ", and read the logs of its kubelet and runtime. For the pod's volumes and Events:",
-		Command: advice.KubectlCommand("describe pod -n %s %s", first.namespace, first.name),
+		Command: problem.KubectlCommand("describe pod -n %s %s", first.namespace, first.name),
 	}
 	if first.event != "" {
 		found.Evidence[1] = first.quoteEvent()

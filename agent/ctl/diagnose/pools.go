@@ -17,12 +17,12 @@ import (
 	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -97,7 +97,7 @@ func judgePools(f Facts, earlier causes) Part {
 	if f.isEmbedded && len(active) == 0 {
 		p.add(Finding{
 			Code: "NoActivePool", Cause: "No pool is active, so no container gets an IP.",
-			Command: advice.OwnCommand("show"),
+			Command: problem.OwnCommand("show"),
 		})
 	}
 	p.Summary = summarizePools(active, len(pools), inactive)
@@ -169,14 +169,14 @@ func (f Facts) noPoolsFinding() Finding {
 		Code: "NoPools", Nodes: namesOf(f.nodes.value),
 		Cause: "No IPPool exists, so no pod gets an IP.",
 		Next: "Create a pool. With the chart, set the value podCIDR, or read why the Job allod-pools has failed. " +
-			"Otherwise check the CIDR in the release's default-pool.yaml and run:", Command: advice.KubectlCommand("apply -f default-pool.yaml"),
+			"Otherwise check the CIDR in the release's default-pool.yaml and run:", Command: problem.KubectlCommand("apply -f default-pool.yaml"),
 	}
 	if f.IsBeside() { // That is how the installation begins.
 		return Finding{Code: "NoPools", State: Note, Cause: "No IPPool exists yet.", Next: "Apply one for each network that uses Allod, or for LoadBalancer Services."}
 	}
 	if f.isEmbedded {
 		found.Cause = "No IPPool exists, so no container gets an IP."
-		found.Next, found.Command = "Create a pool:", advice.OwnCommand("apply -f POOL.yaml")
+		found.Next, found.Command = "Create a pool:", problem.OwnCommand("apply -f POOL.yaml")
 	}
 	return found
 }
@@ -193,7 +193,7 @@ func (f Facts) addInactivePool(p *Part, name string) {
 	p.add(Finding{
 		Code: "PoolNotActive", Pools: []string{name},
 		Cause:   fmt.Sprintf("Pool %s is not active yet. The collector activates a new or changed pool within seconds.", name),
-		Command: advice.OwnCommand("apply -f POOL.yaml"),
+		Command: problem.OwnCommand("apply -f POOL.yaml"),
 	})
 }
 
@@ -206,12 +206,12 @@ func (f Facts) addPoolWithoutNodes(p *Part, active pool.Pool) {
 	p.add(Finding{
 		Code: "PoolSelectsNoNode", Pools: []string{active.Name},
 		Cause:   fmt.Sprintf("Pool %s is active, but its nodeSelector %q matches no node.", active.Name, active.Spec.NodeSelector),
-		Command: advice.KubectlCommand("get nodes --show-labels"),
+		Command: problem.KubectlCommand("get nodes --show-labels"),
 	})
 }
 
-func showAddressesCommand(poolName string) advice.Command {
-	return advice.OwnCommand("show addresses --pool %s", poolName)
+func showAddressesCommand(poolName string) problem.Command {
+	return problem.OwnCommand("show addresses --pool %s", poolName)
 }
 
 // fullPoolFinding returns the finding for a pool without a free IP. That is only a warning while nobody needs the
@@ -224,7 +224,7 @@ func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	}
 	if poolstate.Usable(u.Usage).Sign() == 0 {
 		found.Code, found.Cause = "PoolReserved", fmt.Sprintf("All %s IPs of pool %s (%s) are reserved.", u.Capacity, u.Name, u.CIDR)
-		found.Next, found.Command = "", advice.OwnCommand("show reservations")
+		found.Next, found.Command = "", problem.OwnCommand("show reservations")
 		s := f.snapshot.value.OfPool(u.Name)
 		of, _ := s.Pool(u.Name)
 		if reserved := fullness.FindReserved([]pool.Pool{of}, s.Reservations); reserved != nil {
@@ -249,18 +249,18 @@ func (f Facts) withUnusedIPs(found Finding, poolName string, isCounted func(neti
 		}
 	}
 	if len(retained) > 0 {
-		found.Evidence = append(found.Evidence, fmt.Sprintf("%d %s retained without a pod: %s.", len(retained), output.IsOrAre(len(retained)), listing.FirstFew(retained)))
+		found.Evidence = append(found.Evidence, fmt.Sprintf("%d %s retained without a pod: %s.", len(retained), output.IsOrAre(len(retained)), plaintext.FirstFew(retained)))
 		found.Next = `Add addresses, or free a retained IP that is no longer needed with "allod-agent release IP". To list all:`
 	}
 	external := reserve.OfServices(f.snapshot.value.OfPool(poolName).Reservations)
 	if i := slices.IndexFunc(external, isCounted); i >= 0 {
 		found.Evidence = append(found.Evidence, "Some are external IPs of Services.")
-		found.Next, found.Command = "Add addresses, or take them out of those Services. To see the first:", advice.OwnCommand("who-has %s", external[i].String())
+		found.Next, found.Command = "Add addresses, or take them out of those Services. To see the first:", problem.OwnCommand("who-has %s", external[i].String())
 	}
 	addrs := slices.DeleteFunc(withheld.List(f.snapshot.value.OfPool(poolName).Reservations), func(a netip.Addr) bool { return !isCounted(a) })
 	if len(addrs) > 0 {
 		found.Evidence = append(found.Evidence, "Allod withholds "+output.Count(len(addrs), "IP")+" that pods report without a record.")
-		found.Next, found.Command = "Add addresses, or see which pod reports an IP and what ends the wait:", advice.OwnCommand("who-has %s", addrs[0].String())
+		found.Next, found.Command = "Add addresses, or see which pod reports an IP and what ends the wait:", problem.OwnCommand("who-has %s", addrs[0].String())
 	}
 	return found
 }
@@ -273,7 +273,7 @@ func (f Facts) describeUse(poolName string, isCounted func(netip.Addr) bool, awa
 		evidence = append(evidence, fmt.Sprintf("The first cooldown ends at %s.", output.Time(free)))
 	}
 	if len(users) > 0 {
-		evidence = append(evidence, "Used by "+listing.FirstFew(users)+".")
+		evidence = append(evidence, "Used by "+plaintext.FirstFew(users)+".")
 	}
 	return evidence
 }
@@ -331,7 +331,7 @@ func (f Facts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
 				Code: "BroadcastInUse", Pools: []string{candidate.Name},
 				Cause:    fmt.Sprintf("The broadcast address %s of pool %s is in use, so other pods of the pool may not reach it.", at.Addr, candidate.Name),
 				Evidence: []string{"It is allocated to " + at.Slot.DescribeOwner() + "."},
-				Command:  advice.OwnCommand("who-has %s", at.Addr.String()),
+				Command:  problem.OwnCommand("who-has %s", at.Addr.String()),
 			})
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -45,7 +45,7 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 			found.Cause = fmt.Sprintf("%s is %d%% full, with %s of %s IPs free.", name, percentUsed(r.Usage), r.Available, usable)
 		case usable.Sign() == 0:
 			found.Cause = name + " has only reserved IPs."
-			found.Next, found.Command = "To see the reservations:", advice.OwnCommand("show reservations")
+			found.Next, found.Command = "To see the reservations:", problem.OwnCommand("show reservations")
 		case r.Cooling.Sign() > 0:
 			found.Cause = fmt.Sprintf("%s is full (%s/%s in use, %s in cooldown).", name, r.Allocated, usable, r.Cooling)
 		default:
@@ -67,7 +67,7 @@ func (f Facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
 			p.add(Finding{
 				Code: "RangeNeedsLabels", Pools: []string{active.Name},
 				Cause:   fmt.Sprintf("Range %s of pool %s assigns no IPs, because its selectors need labels and one host has none.", ipam.DescribeRange(r), active.Name),
-				Command: advice.OwnCommand("apply -f POOL.yaml"),
+				Command: problem.OwnCommand("apply -f POOL.yaml"),
 			})
 		}
 	}
@@ -86,7 +86,7 @@ func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
 		Code: "PoolEditPending", Next: next, Pools: []string{edited.Name},
 		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
 		Evidence: []string{sentence(store.DescribeEdit(*edited.Edit))},
-		Command:  advice.OwnCommand("explain pool %s", edited.Name),
+		Command:  problem.OwnCommand("explain pool %s", edited.Name),
 	})
 }
 
@@ -102,7 +102,7 @@ func (f Facts) addLostRanges(p *Part) {
 			Code:     "RangesLost",
 			Cause:    fmt.Sprintf("Reservation %s is left over from ranges or an address space that no pool has any more, and withholds their IPs.", r.Name),
 			Evidence: []string{"A rollback of the CRDs removes spec.ranges and spec.addressSpace from all pools."},
-			Command:  advice.OwnCommand("delete ipreservation/%s", r.Name),
+			Command:  problem.OwnCommand("delete ipreservation/%s", r.Name),
 		})
 	}
 }

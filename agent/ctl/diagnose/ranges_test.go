@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/catalog"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"

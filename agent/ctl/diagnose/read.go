@@ -21,9 +21,9 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/installation/preflight"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // QueueReader is implemented by the embedded store, which has the DEL queue beside its file.

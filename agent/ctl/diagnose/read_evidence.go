@@ -13,7 +13,7 @@ import (
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // readEvidence adds the Events and logs that the facts so far call for. A healthy cluster needs none.
@@ -31,7 +31,7 @@ func (f *Facts) readEvidence(ctx context.Context, core coreclient.CoreV1Interfac
 		if firstOf[missing] == "" {
 			selector += ",reason!=Killing"
 		}
-		err := paging.ForEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, f.newEventReader())
+		err := kubewatch.ForEach(ctx, core.Events(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, f.newEventReader())
 		if len(f.pods.value) > 0 { // The other findings do without their Events.
 			f.pods.err = err
 		}

@@ -18,9 +18,7 @@ import (
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -95,9 +93,9 @@ func describeNode(whole *corev1.Node) node {
 			}
 		}
 	}
-	if c := nodestatus.FindReadyCondition(whole); c.Status != "" { // A node whose kubelet has yet to report is not down.
-		state := nodestatus.ReadNodeState(whole)
-		n.isReady, n.isDown, n.readySince = state == nodestatus.NodeReady, !state.IsReporting(), c.LastTransitionTime.Time
+	if c := kubeobjects.FindReadyCondition(whole); c.Status != "" { // A node whose kubelet has yet to report is not down.
+		state := kubeobjects.ReadNodeState(whole)
+		n.isReady, n.isDown, n.readySince = state == kubeobjects.NodeReady, !state.IsReporting(), c.LastTransitionTime.Time
 		if !n.isReady {
 			n.whyUnready = cmp.Or(c.Message, "its condition Ready is "+string(c.Status))
 		}
@@ -147,7 +145,7 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 	case LacksSandbox(pod):
 		in.pending[name()] = pendingPod{
 			namespace: pod.Namespace, name: pod.Name, node: pod.Spec.NodeName, since: owners.ScheduledAt(pod),
-			uid: cmp.Or(staticpod.StaticPodUID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID), networks: listNetworks(pod),
+			uid: cmp.Or(kubeobjects.StaticPodUID(pod.Annotations), string(pod.UID)), objectUID: string(pod.UID), networks: listNetworks(pod),
 		}
 	}
 }
@@ -155,7 +153,7 @@ func (in *inventory) addPod(pod *corev1.Pod) {
 // LacksSandbox reports whether a scheduled pod has yet to get its IP.
 func LacksSandbox(pod *corev1.Pod) bool {
 	isStarting := pod.Status.Phase == corev1.PodPending && pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil
-	return isStarting && !pod.Spec.HostNetwork && pod.Status.PodIP == "" && !podstatus.HasSandbox(pod)
+	return isStarting && !pod.Spec.HostNetwork && pod.Status.PodIP == "" && !kubeobjects.HasSandbox(pod)
 }
 
 // takeInventory sets the facts about Nodes and pods, or the errors of their lists.

@@ -18,11 +18,9 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
-	"github.com/allod/allod/internal/watch/paging"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -31,9 +29,9 @@ import (
 // runningPod has what the rules for secondary networks need of a pod.
 type runningPod struct {
 	name, uid, node string // name is NAMESPACE/NAME
-	networks        []selection.Network
-	lacking         []selection.Network
-	report          podstatus.PodReport
+	networks        []multus.Network
+	lacking         []multus.Network
+	report          kubeobjects.PodReport
 	statefulSet     string   // NAMESPACE/NAME
 	ours, misspelt  []string // the keys of its annotations for Allod
 	unmet           string   // the key by which it asks another product for an IP of our pools, and has not got it
@@ -41,12 +39,12 @@ type runningPod struct {
 
 // describeRunning leaves out the ordinary pods of a tunnelled pod network, which are most of a large cluster.
 func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters bool) {
-	if pod.Status.Phase != corev1.PodRunning || pod.Spec.HostNetwork || pod.DeletionTimestamp != nil || podstatus.LacksSandbox(pod) {
+	if pod.Status.Phase != corev1.PodRunning || pod.Spec.HostNetwork || pod.DeletionTimestamp != nil || kubeobjects.LacksSandbox(pod) {
 		return p, false
 	}
 	p = runningPod{
-		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(staticpod.StaticPodUID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
-		networks: listNetworks(pod), lacking: podstatus.ListLackingNetworks(pod), report: podstatus.ReadPodReport(pod),
+		name: pod.Namespace + "/" + pod.Name, uid: cmp.Or(kubeobjects.StaticPodUID(pod.Annotations), string(pod.UID)), node: pod.Spec.NodeName,
+		networks: listNetworks(pod), lacking: kubeobjects.ListLackingNetworks(pod), report: kubeobjects.ReadPodReport(pod),
 		ours: listOurKeys(pod.Annotations),
 	}
 	for _, key := range annotation.NearMisses(pod.Annotations) {
@@ -68,7 +66,7 @@ func describeRunning(pod *corev1.Pod, pools []pool.Pool) (p runningPod, matters 
 // lacksAnyOf reports whether one of the addresses lies in a pool, and the pod does not report it.
 func (p runningPod) lacksAnyOf(addrs []netip.Addr, pools []pool.Pool) bool {
 	return slices.ContainsFunc(addrs, func(addr netip.Addr) bool {
-		isReported := slices.Contains(p.report.IPs, addr) || slices.ContainsFunc(p.report.Annotated, func(a podstatus.AnnotatedAddress) bool { return a.Addr == addr })
+		isReported := slices.Contains(p.report.IPs, addr) || slices.ContainsFunc(p.report.Annotated, func(a kubeobjects.AnnotatedAddress) bool { return a.Addr == addr })
 		return !isReported && slices.ContainsFunc(pools, func(of pool.Pool) bool { return of.Spec.CIDR.Contains(addr) })
 	})
 }
@@ -84,12 +82,12 @@ func listOurKeys(annotations map[string]string) (keys []string) {
 }
 
 // listNetworks returns the networks that a pod asks Multus for. Multus looks for that of eth0 in kube-system.
-func listNetworks(pod *corev1.Pod) []selection.Network {
-	first := selection.ParseNetworks(pod.Annotations[multus.DefaultNetworkKey], metav1.NamespaceSystem)
+func listNetworks(pod *corev1.Pod) []multus.Network {
+	first := multus.ParseNetworks(pod.Annotations[multus.DefaultNetworkKey], metav1.NamespaceSystem)
 	for i := range first {
-		first[i].Interface = podstatus.FirstInterface
+		first[i].Interface = kubeobjects.FirstInterface
 	}
-	return append(first, selection.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
+	return append(first, multus.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
 }
 
 func (f Facts) hasSignsOfMultus() bool {
@@ -137,7 +135,7 @@ func (f *Facts) readStatefulSets(ctx context.Context, c *store.Cluster) {
 	}
 	f.misplaced.value = map[string][]string{}
 	list := c.API.Metadata.Resource(appsv1.SchemeGroupVersion.WithResource("statefulsets")).List
-	f.misplaced.err = paging.ForEach(ctx, list, metav1.ListOptions{}, func(o *metav1.PartialObjectMetadata) {
+	f.misplaced.err = kubewatch.ForEach(ctx, list, metav1.ListOptions{}, func(o *metav1.PartialObjectMetadata) {
 		f.misplaced.value[o.Namespace+"/"+o.Name] = listOurKeys(o.Annotations)
 	})
 }

@@ -26,10 +26,9 @@ import (
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/refusal"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -54,14 +53,14 @@ func (f Facts) WithRecords(s snapshot.Snapshot) Facts {
 }
 
 func (r *partReader) readPods(ctx context.Context, options metav1.ListOptions) {
-	err := paging.ForEach(ctx, r.cluster.API.Core.Pods(metav1.NamespaceAll).List, options, r.seen.addPod)
+	err := kubewatch.ForEach(ctx, r.cluster.API.Core.Pods(metav1.NamespaceAll).List, options, r.seen.addPod)
 	r.errPods = cmp.Or(r.errPods, kubewatch.Advised(err, "the verb list on pods"))
 }
 
 // readAllNodes reads all Nodes with their agents and reports.
 func (r *partReader) readAllNodes(ctx context.Context) {
 	r.scope = allNodes
-	r.errNodes = kubewatch.Advised(paging.ForEach(ctx, r.cluster.API.Core.Nodes().List, metav1.ListOptions{}, r.seen.addNode), "the verb list on nodes")
+	r.errNodes = kubewatch.Advised(kubewatch.ForEach(ctx, r.cluster.API.Core.Nodes().List, metav1.ListOptions{}, r.seen.addNode), "the verb list on nodes")
 	r.readPods(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent)})
 	if len(r.seen.agents) == 0 { // for isUninstalled
 		r.readPods(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfCollector)})
@@ -81,7 +80,7 @@ func (r *partReader) finish(ctx context.Context) Facts {
 	r.readEvidence(ctx, r.cluster.API.Core)
 	r.readDefinitions(ctx, r.cluster)
 	r.readVMs(ctx, r.cluster, nil)
-	if slices.ContainsFunc(r.pods.value, func(p pendingPod) bool { return ParseSandboxError(p.event).Refusal.Code == refusal.WebhookDown }) {
+	if slices.ContainsFunc(r.pods.value, func(p pendingPod) bool { return ParseSandboxError(p.event).Refusal.Code == problem.WebhookDown }) {
 		r.webhooks = sourceOf(webhooks.List(ctx, r.cluster.API.Core))
 	}
 	return r.Facts

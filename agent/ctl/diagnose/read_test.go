@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/trust/trusttest"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
 )
 
 func eventIn(namespace string, about types.UID, reason string) *corev1.Event {
@@ -55,7 +55,7 @@ func TestOnlyEventsOfItsNamespaceAreAboutAPod(t *testing.T) {
 
 func TestAPodCannotHideAnotherByItsUID(t *testing.T) {
 	pod := pendingPodOf(metav1.ObjectMeta{Namespace: "bank", Name: "db", UID: "uid"})
-	mirror := pendingPodOf(metav1.ObjectMeta{Namespace: trusttest.Tenant, Name: "db", Annotations: map[string]string{staticpod.MirrorKey: "uid", staticpod.HashKey: "uid"}})
+	mirror := pendingPodOf(metav1.ObjectMeta{Namespace: trusttest.Tenant, Name: "db", Annotations: map[string]string{kubeobjects.MirrorKey: "uid", kubeobjects.HashKey: "uid"}})
 	if pods := factsOfPods(pod, mirror).pods.value; len(pods) != 2 {
 		t.Errorf("got %+v", pods)
 	}

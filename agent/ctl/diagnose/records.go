@@ -10,10 +10,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -48,7 +47,7 @@ func (f Facts) partOfProblem(listed view.Problem) PartName {
 	case audit.ServiceWaits, audit.UnknownServices:
 		return ""
 	case audit.PoolStatusOutdated:
-		if !f.isEmbedded && f.isAwaitingActivation(listed.Subject.NameOf(subject.KindPool)) {
+		if !f.isEmbedded && f.isAwaitingActivation(listed.Subject.NameOf(problem.KindPool)) {
 			return ""
 		}
 		return Pools
@@ -97,11 +96,11 @@ func (f Facts) isConsequence(listed view.Problem, earlier causes) bool {
 		case listed.Code == audit.UsedNotAllocated && listed.UsedBy != nil:
 			return c.Code == "PoolSharedWithPlugin" && slices.Contains(c.Pods, listed.UsedBy.Namespace+"/"+listed.UsedBy.Pod)
 		case listed.Code == audit.NodeMissing:
-			return c.Code == collectorDown && slices.Contains(c.Nodes, listed.Subject.NameOf(subject.KindNode))
+			return c.Code == collectorDown && slices.Contains(c.Nodes, listed.Subject.NameOf(problem.KindNode))
 		case listed.Code == audit.OccupiedAddress && (c.Code == nodeRenamed || c.Code == string(tunnel.EndpointRefused)):
 			return slices.ContainsFunc(c.Nodes, func(name string) bool {
 				n, _ := f.findNode(name)
-				return listed.Subject == subject.AboutAddress(n.internal)
+				return listed.Subject == problem.AboutAddress(n.internal)
 			})
 		}
 		return false
@@ -129,16 +128,16 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 	var objects []string
 	for _, listed := range group {
 		objects = append(objects, listed.Object+output.InSpace(listed.AddressSpace))
-		if name := listed.Subject.NameOf(subject.KindPool); name != "" {
+		if name := listed.Subject.NameOf(problem.KindPool); name != "" {
 			found.Pools = append(found.Pools, name)
 		}
 	}
-	if p, exists := f.snapshot.value.In(first.AddressSpace).Pool(first.Subject.NameOf(subject.KindPool)); exists {
+	if p, exists := f.snapshot.value.In(first.AddressSpace).Pool(first.Subject.NameOf(problem.KindPool)); exists {
 		found.Cause = sentence(fmt.Sprintf("%s (%s): %s", first.Object, p.Spec.CIDR, first.What))
 	}
 	if len(group) > 1 {
-		found.Evidence = append(found.Evidence, "The same applies to "+listing.FirstFew(objects[1:])+".")
-		found.Next, found.Command = found.Next+" To list all:", advice.OwnCommand("check")
+		found.Evidence = append(found.Evidence, "The same applies to "+plaintext.FirstFew(objects[1:])+".")
+		found.Next, found.Command = found.Next+" To list all:", problem.OwnCommand("check")
 	}
 	return found
 }
@@ -148,14 +147,14 @@ func judgeUnreachableStore(f Facts) Part {
 	found := Finding{
 		Code: "APIServerUnreachable", Cause: sentence(output.OneLine(f.unreachable)),
 		Evidence: []string{"Running pods keep their IPs. If the nodes cannot reach it either, new pods wait."},
-		Command:  advice.KubectlCommand("get --raw /readyz"),
+		Command:  problem.KubectlCommand("get --raw /readyz"),
 	}
 	p := Part{Name: APIServer, Summary: "unreachable"}
 	if f.isEmbedded {
 		p = Part{Name: Store, Summary: "cannot be read"}
 		found.Code, found.Evidence = "StoreUnreadable", nil
 		// The error of the store has the remedy.
-		found.Command = advice.OwnCommand("status --datastore kubernetes")
+		found.Command = problem.OwnCommand("status --datastore kubernetes")
 	}
 	p.add(found)
 	return p
@@ -166,7 +165,7 @@ func judgeMissingInstallation() Part {
 	p := Part{Name: Installation, Summary: "not found"}
 	p.add(Finding{
 		Code: "NotInstalled", Cause: "Allod is not installed: the cluster has neither its CRDs nor its pods.",
-		Command: advice.OwnCommand("preflight"),
+		Command: problem.OwnCommand("preflight"),
 	})
 	return p
 }

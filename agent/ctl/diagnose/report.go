@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/internal/problem"
 )
 
 // State is the verdict on a part, or the severity of a finding.
@@ -112,12 +112,12 @@ type Finding struct {
 	IsAwaited bool
 	Cause     string
 	Evidence  []string
-	Next      string         // what to do
-	Command   advice.Command // the command that Next introduces
-	Nodes     []string       // all affected nodes
-	Pools     []string       // all affected pools
-	Networks  []string       // the affected secondary networks, by the names in their CNI configurations
-	Pods      []string       // the running pods that it names, as NAMESPACE/NAME
+	Next      string          // what to do
+	Command   problem.Command // the command that Next introduces
+	Nodes     []string        // all affected nodes
+	Pools     []string        // all affected pools
+	Networks  []string        // the affected secondary networks, by the names in their CNI configurations
+	Pods      []string        // the running pods that it names, as NAMESPACE/NAME
 
 	// effects says what the cause stops on its Nodes, and with NewPods also that its Pools serve no pod. A finding
 	// with the state OK is reported only if a pod waits because of it.

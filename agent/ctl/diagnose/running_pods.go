@@ -10,20 +10,16 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/addresses/migration"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -36,7 +32,7 @@ func (f Finding) forPod(name string) Finding {
 	switch {
 	case f.Code != podLacksNetwork && f.Code != catalog.LinkRecreated:
 	case isLauncher(name):
-		f.Next, f.Command = "Migrate or restart the VM, which gives it a new pod.", advice.Command{}
+		f.Next, f.Command = "Migrate or restart the VM, which gives it a new pod.", problem.Command{}
 	default:
 		f.Next, f.Command = catalog.Find(f.Code).Remedy, namespacedCommand("delete pod", name)
 	}
@@ -54,7 +50,7 @@ func (f Facts) addMisfittingIPs(p *Part) {
 		for _, a := range pod.report.Annotated {
 			if slices.Contains(f.added[pod.uid], a.Interface) && f.isOutsideNetwork(a.Network, a.Addr) {
 				p.add(Finding{
-					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: advice.OwnCommand("explain pod %s", pod.name),
+					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: problem.OwnCommand("explain pod %s", pod.name),
 					Cause: fmt.Sprintf("Pod %s has %s, which is outside the pools of its network, and so may not work there.", pod.name, a.Addr),
 				})
 			}
@@ -73,17 +69,17 @@ func (f Facts) isOutsideNetwork(definition string, addr netip.Addr) bool {
 // addMisfittingReservations warns of the interfaces whose MAC reservation lies outside the pools of their network, as after a
 // move to another subnet. An ADD gives them an automatic IP.
 func (f Facts) addMisfittingReservations(p *Part) {
-	reserved := map[string][]macreserved.MACEntry{} // by MAC address
-	for _, e := range macreserved.ListMACEntries(f.snapshot.value.AllReservations()...) {
+	reserved := map[string][]pool.MACEntry{} // by MAC address
+	for _, e := range pool.ListMACEntries(f.snapshot.value.AllReservations()...) {
 		reserved[e.MAC] = append(reserved[e.MAC], e)
 	}
 	var pods groups[string, string] // by definition
-	examples := map[string]macreserved.MACEntry{}
+	examples := map[string]pool.MACEntry{}
 	for _, pod := range f.runningPods {
 		for _, n := range pod.networks {
-			mac, _ := macaddr.ParseMAC(n.MAC) // Multus starts no pod with a malformed one.
+			mac, _ := pool.ParseMAC(n.MAC) // Multus starts no pod with a malformed one.
 			entries := reserved[mac]
-			fits := func(e macreserved.MACEntry) bool { return !f.isOutsideNetwork(n.Definition(), e.Addr) }
+			fits := func(e pool.MACEntry) bool { return !f.isOutsideNetwork(n.Definition(), e.Addr) }
 			if len(entries) > 0 && slices.Contains(f.added[pod.uid], n.Interface) && !pod.mayAskForIP() && !slices.ContainsFunc(entries, fits) {
 				pods.add(n.Definition(), pod.name)
 				examples[n.Definition()] = cmp.Or(examples[n.Definition()], entries[0])
@@ -92,7 +88,7 @@ func (f Facts) addMisfittingReservations(p *Part) {
 	}
 	for name, pods := range pods.all {
 		p.add(Finding{
-			Code: "ReservationOutsideNetwork", Pods: pods, Command: advice.OwnCommand("explain pod %s", pods[0]),
+			Code: "ReservationOutsideNetwork", Pods: pods, Command: problem.OwnCommand("explain pod %s", pods[0]),
 			Cause:    fmt.Sprintf("The MAC reservation of %s does not apply, because its IP is outside the pools of network %s.", nameAll("pod", pods), name),
 			Evidence: append([]string{fmt.Sprintf("%s is reserved for %s.", examples[name].Addr, examples[name])}, f.describePoolsOf(name)...),
 		})
@@ -104,7 +100,7 @@ func (p runningPod) mayAskForIP() bool {
 	canNameIP := func(key string) bool {
 		return key == annotation.AddrsKey || key == annotation.ReplicaIPsKey || key == annotation.NetworksKey
 	}
-	return slices.ContainsFunc(p.ours, canNameIP) || slices.ContainsFunc(p.networks, func(n selection.Network) bool { return len(n.IPs) > 0 })
+	return slices.ContainsFunc(p.ours, canNameIP) || slices.ContainsFunc(p.networks, func(n multus.Network) bool { return len(n.IPs) > 0 })
 }
 
 // addRouterUsers warns of a running pod that has the gateway of a network's routes by chance. A pod that is the router asks for
@@ -118,7 +114,7 @@ func (f Facts) addRouterUsers(p *Part, definition string) {
 				continue
 			}
 			p.add(Finding{
-				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{f.runningPods[i].name}, Command: advice.OwnCommand("who-has %s", router.String()),
+				Code: "RouterIPInUse", Pools: []string{at.Pool.Name}, Pods: []string{f.runningPods[i].name}, Command: problem.OwnCommand("who-has %s", router.String()),
 				Cause: fmt.Sprintf("Network %s names %s as a gateway, but that IP is allocated to %s.", definition, router, at.Slot.DescribeOwner()),
 			})
 		}
@@ -143,7 +139,7 @@ func (f Facts) findAddedInterfaces() map[string][]string {
 	for _, b := range f.snapshot.value.AllBlocks() {
 		for _, slot := range b.All() {
 			for _, o := range slot.Sandboxes() {
-				if _, isWanted := added[o.PodUID]; isWanted && !rebuilt.IsRebuilt(slot) {
+				if _, isWanted := added[o.PodUID]; isWanted && !block.IsRebuilt(slot) {
 					added[o.PodUID] = append(added[o.PodUID], o.IfName)
 				}
 			}
@@ -165,8 +161,8 @@ func (f Facts) listLacking(pod runningPod) (names []string) {
 
 // listForeignIPs returns the IPs that a pod is known to have from another plugin.
 func (f Facts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
-	namesFirst := len(pod.networks) > 0 && pod.networks[0].Interface == podstatus.FirstInterface
-	if f.isBeside(pod.node) && !namesFirst && !slices.Contains(f.added[pod.uid], podstatus.FirstInterface) {
+	namesFirst := len(pod.networks) > 0 && pod.networks[0].Interface == kubeobjects.FirstInterface
+	if f.isBeside(pod.node) && !namesFirst && !slices.Contains(f.added[pod.uid], kubeobjects.FirstInterface) {
 		addrs = slices.Clone(pod.report.IPs)
 	}
 	for _, a := range pod.report.Annotated {
@@ -203,7 +199,7 @@ func (f Facts) addSharedPools(p *Part) {
 		for _, use := range uses {
 			found.Pods, texts = append(found.Pods, use[0]), append(texts, use[1]+" to pod "+use[0])
 		}
-		found.Cause = fmt.Sprintf("Another plugin assigns IPs of pool %s, so two pods can get the same IP. It has given %s.", name, listing.FirstFew(texts))
+		found.Cause = fmt.Sprintf("Another plugin assigns IPs of pool %s, so two pods can get the same IP. It has given %s.", name, plaintext.FirstFew(texts))
 		p.add(found)
 	}
 }
@@ -219,7 +215,7 @@ func (f Facts) addIgnoredAnnotations(p *Part) {
 	for why, pods := range byCause.all {
 		p.add(Finding{
 			Code: "AnnotationIgnored", Pods: pods, Cause: why, Evidence: []string{"That concerns " + nameAll("pod", pods) + "."},
-			Command: advice.OwnCommand("explain pod %s", pods[0]),
+			Command: problem.OwnCommand("explain pod %s", pods[0]),
 		})
 	}
 }
@@ -243,6 +239,6 @@ func (f Facts) describeIgnored(pod runningPod) string {
 }
 
 // mayUseAllod is false if other plugins are known to serve all networks of a pod.
-func (f Facts) mayUseAllod(nodeName string, networks []selection.Network) bool {
-	return !f.isBeside(nodeName) || slices.ContainsFunc(networks, func(n selection.Network) bool { return f.definitions.value[n.Definition()].IPAM != podnetwork.Other })
+func (f Facts) mayUseAllod(nodeName string, networks []multus.Network) bool {
+	return !f.isBeside(nodeName) || slices.ContainsFunc(networks, func(n multus.Network) bool { return f.definitions.value[n.Definition()].IPAM != podnetwork.Other })
 }

@@ -11,7 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 )
 
 // SandboxError is the error in an Event about a pod's sandbox.
@@ -21,7 +21,7 @@ type SandboxError struct {
 	// Network is the network on which Multus has failed, or "". Cause is the error of its plugin, or else Message.
 	Network, Cause string
 	// Refusal is zero unless the error is Allod's, and has a tag with its cause.
-	Refusal refusal.Cause
+	Refusal problem.Cause
 }
 
 // runtimePrefix matches what the kubelet, containerd, CRI-O and libcni put before the error of a plugin.
@@ -62,7 +62,7 @@ func ParseSandboxError(message string) SandboxError {
 	if match := multusError.FindStringSubmatch(e.Message); match != nil {
 		e.Network, e.Cause = match[1], runtimePrefix.ReplaceAllString(match[2], "")
 	}
-	e.Refusal, e.Cause = refusal.CutTag(e.Cause)
+	e.Refusal, e.Cause = problem.CutTag(e.Cause)
 	return e
 }
 

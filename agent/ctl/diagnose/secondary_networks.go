@@ -12,12 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -106,12 +106,12 @@ func (f Facts) addLinks(p *Part) (summary string) {
 }
 
 // namespacedCommand returns a command of kubectl for the object NAMESPACE/NAME.
-func namespacedCommand(verb, object string) advice.Command {
+func namespacedCommand(verb, object string) problem.Command {
 	namespace, name, _ := strings.Cut(object, "/")
-	return advice.KubectlCommand(verb+" -n %s %s", namespace, name)
+	return problem.KubectlCommand(verb+" -n %s %s", namespace, name)
 }
 
-func editDefinitionCommand(name string) advice.Command {
+func editDefinitionCommand(name string) problem.Command {
 	return namespacedCommand("edit "+podnetwork.DefinitionResource.GroupResource().String(), name)
 }
 
@@ -183,7 +183,7 @@ func (f Facts) addUnsearchedPlugins(p *Part) {
 	}
 	if len(messages) > 0 {
 		found := findingOfMessages(messages)
-		found.Code, found.Command = nodecheck.PluginNotSearched, advice.OwnCommand("preflight --pod-network=false")
+		found.Code, found.Command = nodecheck.PluginNotSearched, problem.OwnCommand("preflight --pod-network=false")
 		p.add(found)
 	}
 }

@@ -25,11 +25,10 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -97,7 +96,7 @@ func (f *Facts) runPod(ip string, annotations map[string]string) {
 
 func (f *Facts) failOnLAN(text string) *pendingPod {
 	pod := f.addPod("web", "n1", `[shop/web/u0:lan]: error adding container to network "lan": `+text)
-	pod.networks = selection.ParseNetworks("lan", "shop")
+	pod.networks = multus.ParseNetworks("lan", "shop")
 	return pod
 }
 
@@ -279,7 +278,7 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		"a misspelt field":                        {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
 		"a trailing comma": {func(f *Facts) {
 			f.defineLAN(`"type": "allod",`)
-			f.addPod("web", "n1", "invalid character").networks = selection.ParseNetworks("lan", "shop")
+			f.addPod("web", "n1", "invalid character").networks = multus.ParseNetworks("lan", "shop")
 		}, "failed NetworkInvalid [] edit"},
 		"a static IP of another pool": {func(f *Facts) {
 			f.runPod(own, has)
@@ -415,7 +414,7 @@ func TestNoAdviceUntaintsANodeThatIsOff(t *testing.T) {
 
 func TestNoAdviceDeletesAPodForANetworkThatMayNotBeAllods(t *testing.T) {
 	var f Facts
-	pod := runningPod{lacking: selection.ParseNetworks("lan", "shop"), ours: []string{annotation.StickyKey}}
+	pod := runningPod{lacking: multus.ParseNetworks("lan", "shop"), ours: []string{annotation.StickyKey}}
 	unread, other := f, f
 	unread.definitions.err = errors.New("timeout")
 	other.defineLAN(`"type": "dhcp"`)

@@ -10,9 +10,8 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/internal/text/steps"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -95,7 +94,7 @@ func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Serv
 	found := Finding{
 		Code: "Service" + string(reason), State: Failed,
 		Evidence: []string{sentence(nameAll("Service", names) + verbFor(len(names), " is", " are") + " pending")},
-		Next:     "For details:", Command: advice.OwnCommand("explain service %s", first.String()),
+		Next:     "For details:", Command: problem.OwnCommand("explain service %s", first.String()),
 	}
 	switch reason {
 	case noClass: // Another controller may be about to assign the IP.
@@ -108,7 +107,7 @@ func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Serv
 			found.State = Warning
 		}
 	default:
-		cause, todo := steps.CutAdvice(first.Condition.Message)
+		cause, todo := problem.CutAdvice(first.Condition.Message)
 		found.Cause = fmt.Sprintf("Service %s gets no IP: %s", first, withFullStop(plaintext.Shorten(cause, maxEventLength)))
 		if todo != "" {
 			found.Next = withFullStop(plaintext.Shorten(todo, maxEventLength)) + " " + found.Next

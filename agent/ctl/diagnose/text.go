@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // nameAll returns "node a" or "3 nodes (a, b, c)". It names only the first few.
@@ -25,7 +25,7 @@ func nameAll(noun string, names []string) string {
 	if len(names) == 1 {
 		return noun + " " + names[0]
 	}
-	return fmt.Sprintf("%s (%s)", output.Count(len(names), noun), listing.FirstFew(names))
+	return fmt.Sprintf("%s (%s)", output.Count(len(names), noun), plaintext.FirstFew(names))
 }
 
 // verbFor returns the form of a verb that goes with n things.
@@ -67,7 +67,7 @@ func unreadFinding(what string, err error) Finding {
 	case errors.As(err, new(*trust.AmbiguousError)):
 		f.Code, f.Cause = "SeveralInstallations", "Allod seems to be installed more than once."
 		f.Evidence = []string{sentence(output.OneLine(err))}
-		f.Command = advice.KubectlCommand("get pods -A -o wide -l " + ofAllod)
+		f.Command = problem.KubectlCommand("get pods -A -o wide -l " + ofAllod)
 	case apierrors.IsForbidden(err):
 		f.Code, f.Cause = "PermissionMissing", "This account has no permission to read "+what+"."
 	case apierrors.IsNotFound(err):

@@ -20,10 +20,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -109,10 +107,10 @@ func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 	for _, space := range f.snapshot.value.Spaces() {
 		for _, at := range space.Find(ip) {
 			isOfLauncher := slices.ContainsFunc(at.Slot.Sandboxes(), func(o block.Owner) bool { return o.PodUID == l.uid })
-			if !isOfLauncher || rebuilt.IsRebuilt(at.Slot) { // A record from the pod's status may have the IP of another plugin.
+			if !isOfLauncher || block.IsRebuilt(at.Slot) { // A record from the pod's status may have the IP of another plugin.
 				continue
 			}
-			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(macreserved.ListEntriesOfAddr(space.Reservations, ip)) > 0
+			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(pool.ListEntriesOfAddr(space.Reservations, ip)) > 0
 			located := ipam.Located{Pool: at.Pool, Home: at.Block.Affinity}
 			located.Slot = at.Slot
 			canBeTarget := func(n node) bool {
@@ -156,7 +154,7 @@ func (f Facts) addVMServices(p *Part) (count int) {
 			Code:     "MigrationBreaksService",
 			Cause:    fmt.Sprintf("%s can refuse connections during and after a live migration of %s.", nameAll("Service", fullNames), nameAll("VM", vms)),
 			Evidence: []string{"Both pods of a migrating VM have the same IP, and kube-proxy may choose the one that is not ready."},
-			Command:  advice.KubectlCommand(patch, append([]string{namespace}, names...)...),
+			Command:  problem.KubectlCommand(patch, append([]string{namespace}, names...)...),
 		}.complete()
 		if isLocal {
 			found.Evidence = append(found.Evidence, "With externalTrafficPolicy Local, publishNotReadyAddresses can leave a load balancer sending connections to the VM's old node.")

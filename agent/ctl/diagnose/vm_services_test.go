@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -89,7 +89,7 @@ func TestServicesOfAVM(t *testing.T) {
 		"another pod's IP":    {func(c *exposedVM) { c.launcher.UID = "other" }, ""},
 		"not yet the VM's IP": {func(c *exposedVM) { c.editRecord(asPod...) }, patch},
 		"only a reported IP": {func(c *exposedVM) {
-			c.editRecord(append(asPod, "net.shop-db", string(rebuilt.RebuiltHandle("shop", c.launcher.Name)))...)
+			c.editRecord(append(asPod, "net.shop-db", string(block.RebuiltHandle("shop", c.launcher.Name)))...)
 		}, ""},
 		"no persistence": {disable, ""},
 		"but a static IP": {func(c *exposedVM) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -49,7 +49,7 @@ func explainAnnotations(ctx context.Context, c *store.Cluster, part *store.Part,
 		requests.reportedMACs = readReportedMACs(k.pod.Annotations)
 	}
 	interfaces, unread := requests.readInterfaces(ctx, live, e.Pod.Namespace, requests.listPlaces())
-	isStarting := k.pod.Status.Phase == corev1.PodPending && len(e.Reports) == 0 && !podstatus.HasSandbox(k.pod)
+	isStarting := k.pod.Status.Phase == corev1.PodPending && len(e.Reports) == 0 && !kubeobjects.HasSandbox(k.pod)
 	fixed := listReservedAddrs(interfaces)
 	var awaited []podrequest.StaticRequest // the rehearsal covers only eth0, and an Event names the cause itself
 	if isStarting && len(p.Networks) > 0 && e.Event == nil {

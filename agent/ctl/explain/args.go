@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"
 )
@@ -44,7 +44,7 @@ var kinds = map[kind]struct {
 	kindNode:    {corev1.SchemeGroupVersion.WithResource("nodes"), false, "nodes no"},
 	kindPool:    {v1alpha1.Resource(v1alpha1.KindPool), false, "pools ippool ippools ipp"},
 	kindService: {corev1.SchemeGroupVersion.WithResource("services"), true, "services svc"},
-	kindVM:      {kubefacts.VMResource, true, "vms virtualmachine virtualmachines vmi vmis virtualmachineinstance virtualmachineinstances"},
+	kindVM:      {kubeowners.VMResource, true, "vms virtualmachine virtualmachines vmi vmis virtualmachineinstance virtualmachineinstances"},
 }
 
 // parseKind returns the kind with this name, or "". Like kubectl it ignores case, and accepts an API group.
@@ -142,7 +142,7 @@ func listNames(k kind, namespace, prefix string) store.Names {
 // listMetadata returns the names and labels of all objects of a resource, by name.
 func listMetadata(ctx context.Context, c *store.Cluster, resource schema.GroupVersionResource, namespace string) ([]metav1.ObjectMeta, error) {
 	var all []metav1.ObjectMeta
-	err := paging.ForEach(ctx, c.API.Metadata.Resource(resource).Namespace(namespace).List, metav1.ListOptions{}, func(m *metav1.PartialObjectMetadata) {
+	err := kubewatch.ForEach(ctx, c.API.Metadata.Resource(resource).Namespace(namespace).List, metav1.ListOptions{}, func(m *metav1.PartialObjectMetadata) {
 		all = append(all, metav1.ObjectMeta{Name: m.Name, Labels: m.Labels})
 	})
 	return all, err

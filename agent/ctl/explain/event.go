@@ -16,8 +16,8 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // sandboxFailed is the reason of the kubelet's Event for a failed CNI ADD.
@@ -52,7 +52,7 @@ func readWarnings(ctx context.Context, c *store.Cluster, pod *corev1.Pod) ([]cor
 }
 
 func selectEventsOf(pod *corev1.Pod, events []corev1.Event) []corev1.Event {
-	staticUID := staticpod.StaticPodUID(pod.Annotations)
+	staticUID := kubeobjects.StaticPodUID(pod.Annotations)
 	events = slices.DeleteFunc(events, func(e corev1.Event) bool {
 		isOfStaticPod := staticUID != "" && string(e.InvolvedObject.UID) == staticUID
 		return e.InvolvedObject.UID != pod.UID && !isOfStaticPod

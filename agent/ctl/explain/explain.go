@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Command returns the command explain.
@@ -72,7 +72,7 @@ namespace matches containers in every namespace.`,
 		}
 		width := min(output.TerminalOf(cmd.OutOrStdout()).Width, output.DefaultWidth)
 		writeText := func(w io.Writer) {
-			doc.writeTo(page{w: w, width: width, program: advice.Program(cli.Program(cmd)), isVerbose: isVerbose})
+			doc.writeTo(page{w: w, width: width, program: problem.Program(cli.Program(cmd)), isVerbose: isVerbose})
 		}
 		if err := out.Write(cmd.OutOrStdout(), doc, writeText); err != nil {
 			return err

@@ -8,8 +8,8 @@ import (
 	"unicode"
 
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -43,7 +43,7 @@ func TestTextFitsAndCommandsStayWhole(t *testing.T) {
 	const command = "explain pod shop/a-pod-with-a-rather-long-name"
 	e := &Explanation{
 		Annotations: map[string]string{"key": strings.Repeat("x", 300)},
-		Findings:    findings{{What: strings.Repeat(`see "allod-agent show" `, 30), Action: strings.Repeat("word ", 20) + "then:", Command: advice.OwnCommand(command)}},
+		Findings:    findings{{What: strings.Repeat(`see "allod-agent show" `, 30), Action: strings.Repeat("word ", 20) + "then:", Command: problem.OwnCommand(command)}},
 	}
 	for _, width := range []int{80, 120} {
 		text := render(e, width)

@@ -11,15 +11,15 @@ import (
 
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Finding is a conclusion of explain.
 type Finding struct {
-	What    string         `json:"what"`
-	Action  string         `json:"action,omitempty"`
-	Command advice.Command `json:"-"` // the command that Action introduces
+	What    string          `json:"what"`
+	Action  string          `json:"action,omitempty"`
+	Command problem.Command `json:"-"` // the command that Action introduces
 	// Code and State are those of status. They are empty if the finding only explains.
 	Code  string         `json:"code,omitempty"`
 	State diagnose.State `json:"state,omitempty"`
@@ -36,13 +36,13 @@ func (f Finding) MarshalJSON() ([]byte, error) {
 
 // fromDiagnosis returns the findings of status that match. They lose the advice to run the command omitted, such as
 // the one that is running. matches may be nil.
-func fromDiagnosis(found []diagnose.Finding, omitted advice.Command, matches func(diagnose.Finding) bool) (all []Finding) {
+func fromDiagnosis(found []diagnose.Finding, omitted problem.Command, matches func(diagnose.Finding) bool) (all []Finding) {
 	for _, f := range found {
 		if matches != nil && !matches(f) {
 			continue
 		}
-		if f.Command == omitted && omitted != (advice.Command{}) { // Only the last sentence introduces it.
-			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], advice.Command{}
+		if f.Command == omitted && omitted != (problem.Command{}) { // Only the last sentence introduces it.
+			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], problem.Command{}
 		}
 		all = append(all, Finding{What: strings.Join(append([]string{f.Cause}, f.Evidence...), " "), Action: f.Next, Command: f.Command, Code: f.Code, State: f.State})
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -51,7 +51,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 	for a, places := range byName {
 		i := interfaceCase{places: places}
 		i.request.AddRequest, i.isAssumed = k.findConfiguration(configured, a, places)
-		if i.isAssumed && rebuilt.IsRebuilt(places[0].Slot) {
+		if i.isAssumed && block.IsRebuilt(places[0].Slot) {
 			continue // A record from the pod's status may have the IP of another plugin.
 		}
 		known.servesFirst = known.servesFirst || a.IfName == vmipam.FirstInterface
@@ -72,7 +72,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 		var err error
 		i.request, err = reader.Read(ctx, sent)
 		if coded, isCoded := errors.AsType[*agentapi.Error](err); isCoded && coded.Code == agentapi.CodeBadConfig {
-			_, text := refusal.CutTag(output.OneLine(err))
+			_, text := problem.CutTag(output.OneLine(err))
 			i.refusal = strings.TrimPrefix(text, "pod "+namespace+"/"+k.name+": ")
 		} else if err != nil {
 			unread = append(unread, cannotTell("what interface "+sent.IfName+" asks for", err))
@@ -120,7 +120,7 @@ func (k requestCase) findConfiguration(configured []agentapi.AddRequest, a agent
 			r.Num6, r.Pools6 = 1, []string{at.Pool.Name}
 		}
 	}
-	if i := slices.IndexFunc(k.pod.Networks, func(n selection.Network) bool { return n.Interface == a.IfName }); i >= 0 {
+	if i := slices.IndexFunc(k.pod.Networks, func(n multus.Network) bool { return n.Interface == a.IfName }); i >= 0 {
 		r.Addrs, _ = annotation.Addrs("ips", strings.Join(k.pod.Networks[i].IPs, ",")) // Multus has checked them
 	}
 	return r, true

@@ -9,10 +9,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/macaddr"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // This file shows the MAC address of an interface, and compares it with the MAC reservations.
@@ -23,7 +22,7 @@ func readReportedMACs(annotations map[string]string) map[string]string {
 	_ = json.Unmarshal([]byte(annotations[multus.StatusKey]), &networks) // without them, only the fixed ones are shown
 	macs := map[string]string{}
 	for _, n := range networks {
-		macs[n.Interface], _ = macaddr.ParseMAC(n.MAC)
+		macs[n.Interface], _ = pool.ParseMAC(n.MAC)
 	}
 	return macs
 }
@@ -40,13 +39,13 @@ func (k requestCase) findMAC(ifName string) (mac string, isFixed bool) {
 func (k requestCase) addMAC(row *view.HolderRow, ifName string, at snapshot.Place) {
 	mac, isFixed := k.findMAC(ifName)
 	reservations := k.s.In(at.AddressSpace).Reservations
-	entries := macreserved.ListEntriesOfMAC(reservations, mac)
+	entries := pool.ListEntriesOfMAC(reservations, mac)
 	row.InterfaceMAC = mac
 	switch {
 	case len(entries) > 0:
-		e := entries[max(0, slices.IndexFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr == at.Addr }))]
+		e := entries[max(0, slices.IndexFunc(entries, func(e pool.MACEntry) bool { return e.Addr == at.Addr }))]
 		row.MACDetails = fmt.Sprintf("matches %s, which reserves %s", e, e.Addr)
-	case mac != "" && macreserved.HasMACReservations(reservations):
+	case mac != "" && pool.HasMACReservations(reservations):
 		row.MACDetails = "MAC address " + mac + " has no MAC reservation"
 	case isFixed:
 		row.MACDetails = "MAC address " + mac
@@ -58,13 +57,13 @@ func (k requestCase) addMAC(row *view.HolderRow, ifName string, at snapshot.Plac
 func (k requestCase) explainMAC(ifName string, at snapshot.Place) Finding {
 	mac, isFixed := k.findMAC(ifName)
 	reservations := k.s.In(at.AddressSpace).Reservations
-	if entries := macreserved.ListEntriesOfMAC(reservations, mac); len(entries) > 0 && !isFixed {
+	if entries := pool.ListEntriesOfMAC(reservations, mac); len(entries) > 0 && !isFixed {
 		return Finding{
 			What:   fmt.Sprintf("the reservation for %s does not apply to interface %s, because its MAC address is set where Allod cannot see it", entries[0], ifName),
 			Action: `Set it as "mac" in the pod's annotation ` + multus.NetworksKey + ", and create the pod again.",
 		}
 	}
-	other, exists := macreserved.FindOtherMAC(reservations, at.Addr, mac)
+	other, exists := pool.FindOtherMAC(reservations, at.Addr, mac)
 	if !exists {
 		return Finding{}
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // author is an object whose annotations may ask for IPs.
@@ -53,7 +53,7 @@ func (a author) explainNearMisses(keys []string) (all findings) {
 			}
 		}
 		if len(unmet) > 0 {
-			what += ", which asks for " + listing.FirstFew(unmet)
+			what += ", which asks for " + plaintext.FirstFew(unmet)
 		} else if len(asked) > 0 {
 			continue
 		}

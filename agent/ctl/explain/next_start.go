@@ -8,11 +8,9 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
-	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -20,8 +18,8 @@ import (
 // listAddrsOfMACs returns the addresses that are reserved for the MAC addresses of a VM's interfaces.
 func listAddrsOfMACs(s snapshot.Snapshot, macs map[string]string) (addrs []netip.Addr) {
 	for _, text := range macs {
-		mac, _ := macaddr.ParseMAC(text) // KubeVirt refuses a malformed one
-		for _, e := range macreserved.ListEntriesOfMAC(s.AllReservations(), mac) {
+		mac, _ := pool.ParseMAC(text) // KubeVirt refuses a malformed one
+		for _, e := range pool.ListEntriesOfMAC(s.AllReservations(), mac) {
 			addrs = append(addrs, e.Addr)
 		}
 	}
@@ -77,15 +75,15 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 	if obstacle := k.findObstacle(r, next); obstacle != "" {
 		return Finding{What: "the next start will fail: " + obstacle}
 	}
-	entries := macreserved.ListEntriesOfMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
-	entries = slices.DeleteFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
-	compare := func(e macreserved.MACEntry) string {
+	entries := pool.ListEntriesOfMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
+	entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
+	compare := func(e pool.MACEntry) string {
 		return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", r.IfName, at.Addr, e.Addr, e.Reservation, e.MAC)
 	}
-	isListed := slices.ContainsFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr == at.Addr })
+	isListed := slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return e.Addr == at.Addr })
 
 	if next.Source == choice.Reserved && next.Addr != at.Addr {
-		what := compare(entries[slices.IndexFunc(entries, func(e macreserved.MACEntry) bool { return e.Addr == next.Addr })])
+		what := compare(entries[slices.IndexFunc(entries, func(e pool.MACEntry) bool { return e.Addr == next.Addr })])
 		holder := k.s.In(at.AddressSpace).Find(next.Addr)[0].Slot
 		isOfSameVM := holder.Active.VMUID != "" && holder.Active.VMUID == at.Slot.Active.VMUID // it may change its interface
 		switch {
@@ -137,7 +135,7 @@ func (k requestCase) findObstacle(r podrequest.Request, ip choice.IP) string {
 	if len(selected.Pools) == 0 {
 		return lead + "pool " + selected.Skipped[0].Pool + " is not eligible: " + selected.Skipped[0].Reason
 	}
-	if err := permit.CheckFitsLAN(macreserved.ListEntriesOfAddr(reservations, ip.Addr)[0], selected.Pools[0], reservations); err != nil {
+	if err := permit.CheckFitsLAN(pool.ListEntriesOfAddr(reservations, ip.Addr)[0], selected.Pools[0], reservations); err != nil {
 		return err.Error()
 	}
 	return ""

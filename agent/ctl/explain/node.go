@@ -18,10 +18,10 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -76,7 +76,7 @@ func explainNode(ctx context.Context, st store.Store, part *store.Part, name str
 		e := &NodeExplanation{Node: name, State: "Unknown", Blocks: blocksOfNode(s, name)}
 		e.Summary = e.Findings.setResult("", Finding{
 			What:   "only the blocks of node " + name + " are known, because the embedded store of a single host has no agents",
-			Action: "For a cluster, add --datastore kubernetes. For this host:", Command: advice.OwnCommand("status"),
+			Action: "For a cluster, add --datastore kubernetes. For this host:", Command: problem.OwnCommand("status"),
 		})
 		return e, nil
 	}
@@ -108,7 +108,7 @@ func blocksOfNode(s snapshot.Snapshot, name string) []view.BlockRow {
 
 func (k nodeCase) buildExplanation() *NodeExplanation {
 	e := &NodeExplanation{Node: k.Name, State: k.State, Blocks: blocksOfNode(k.s, k.Name), WaitingPods: k.waiting}
-	own := advice.OwnCommand("explain node %s", k.Name)
+	own := problem.OwnCommand("explain node %s", k.Name)
 	problems, others := fromDiagnosis(k.found, own, diagnose.Finding.IsProblem), fromDiagnosis(k.found, own, isNoProblem)
 	if k.isMissing() {
 		e.Summary = e.Findings.concludeWithCauses("", slices.Concat(k.startObstacles(), problems, others))
@@ -252,7 +252,7 @@ func describeBlocks(blocks []view.BlockRow) (lines []string) {
 			allocated, _ := strconv.Atoi(b.Allocated) // package view has formatted it
 			used += allocated
 		}
-		lines = append(lines, fmt.Sprintf("%s from pool %s: %d in use", listing.FirstFew(cidrs), name, used))
+		lines = append(lines, fmt.Sprintf("%s from pool %s: %d in use", plaintext.FirstFew(cidrs), name, used))
 	}
 	return lines
 }

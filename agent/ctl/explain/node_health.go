@@ -9,9 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -48,16 +48,16 @@ func (h nodeHealth) conditions() []metav1.Condition {
 
 // list returns the findings about the node that match.
 func (h nodeHealth) list(matches func(diagnose.Finding) bool) []Finding {
-	return fromDiagnosis(h.found, advice.Command{}, matches)
+	return fromDiagnosis(h.found, problem.Command{}, matches)
 }
 
 // unknowns returns a finding for each source that could not be read.
-func (h nodeHealth) unknowns() []Finding { return fromDiagnosis(h.unread, advice.Command{}, nil) }
+func (h nodeHealth) unknowns() []Finding { return fromDiagnosis(h.unread, problem.Command{}, nil) }
 
 // startObstacles returns the findings that keep new pods on the node from getting an IP, whatever the pools have.
 func (h nodeHealth) startObstacles() []Finding {
 	if h.isMissing() {
-		return []Finding{{What: "node " + h.Name + " does not exist", Action: "List the nodes:", Command: advice.KubectlCommand("get nodes")}}
+		return []Finding{{What: "node " + h.Name + " does not exist", Action: "List the nodes:", Command: problem.KubectlCommand("get nodes")}}
 	}
 	return h.list(func(f diagnose.Finding) bool { return f.Part != diagnose.Pools && f.Stops(h.Name, diagnose.NewPods) })
 }

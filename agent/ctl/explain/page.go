@@ -12,10 +12,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 const (
@@ -29,7 +28,7 @@ const (
 type page struct {
 	w       io.Writer
 	width   int
-	program advice.Program
+	program problem.Program
 	// isVerbose adds the details that do not support the result.
 	isVerbose bool
 }
@@ -137,7 +136,7 @@ func (p page) writePoolChoices(label string, choices []PoolChoice) {
 	var eligible, others []string
 	for _, c := range choices {
 		if c.Serves {
-			eligible = append(eligible, c.Name+" is eligible"+output.Prefixed(" with the ranges ", listing.FirstFew(c.Ranges)))
+			eligible = append(eligible, c.Name+" is eligible"+output.Prefixed(" with the ranges ", plaintext.FirstFew(c.Ranges)))
 		} else {
 			others = append(others, c.Name+" is not eligible: "+c.Why)
 		}

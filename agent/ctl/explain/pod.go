@@ -17,12 +17,12 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -194,7 +194,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	}
 	k.health, k.collector = newNodeHealth(facts, e.Pod.Node), facts.Collector()
 	if found, isKnown := facts.ExplainWait(e.Pod.Namespace, e.Pod.Pod); isKnown {
-		k.failure = fromDiagnosis([]diagnose.Finding{found}, advice.OwnCommand("explain pod %s", e.name()), nil)
+		k.failure = fromDiagnosis([]diagnose.Finding{found}, problem.OwnCommand("explain pod %s", e.name()), nil)
 	}
 	if k.network, err = readNetwork(ctx, part, k.health); err != nil {
 		return err
@@ -246,7 +246,7 @@ func (e *Explanation) addLauncherFinding(vm string) {
 		}
 	}
 	name := e.Pod.Namespace + "/" + vm
-	e.Findings.addAll(Finding{What: "the pod is a launcher of VM " + name + role, Command: advice.OwnCommand("explain vm %s", name)})
+	e.Findings.addAll(Finding{What: "the pod is a launcher of VM " + name + role, Command: problem.OwnCommand("explain vm %s", name)})
 }
 
 // whyNoAddressNeeded says why a pod gets no address, for Explanation.conclude. It returns the zero value if the
@@ -255,7 +255,7 @@ func whyNoAddressNeeded(p *corev1.Pod) Finding {
 	switch {
 	case p.Spec.HostNetwork:
 		return Finding{What: "uses the IP addresses of its node (hostNetwork), and needs none from a pool"}
-	case podstatus.HasEnded(p):
+	case kubeobjects.HasEnded(p):
 		return Finding{What: "has terminated, and no longer needs an IP address"}
 	case p.DeletionTimestamp != nil && p.Status.PodIP == "":
 		return Finding{What: "is being deleted, and no longer needs an IP address"}
@@ -265,8 +265,8 @@ func whyNoAddressNeeded(p *corev1.Pod) Finding {
 	return Finding{}
 }
 
-func describePodCommand(p *corev1.Pod) advice.Command {
-	return advice.KubectlCommand("describe pod -n %s %s", p.Namespace, p.Name)
+func describePodCommand(p *corev1.Pod) problem.Command {
+	return problem.KubectlCommand("describe pod -n %s %s", p.Namespace, p.Name)
 }
 
 // isOfRunningPod reports whether an address under the pod's name belongs to the pod as it runs now, and not

@@ -15,15 +15,13 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -37,7 +35,7 @@ func (k podCase) concludeFromRecords(e *Explanation) {
 		return
 	}
 	e.setResult("has no IP address in Allod's records",
-		Finding{Action: "If it failed to start, the container runtime's log has the cause. List all IPs:", Command: advice.OwnCommand("show addresses -A")})
+		Finding{Action: "If it failed to start, the container runtime's log has the cause. List all IPs:", Command: problem.OwnCommand("show addresses -A")})
 }
 
 // concludeGone sets the result for a pod that does not exist.
@@ -47,7 +45,7 @@ func (k podCase) concludeGone(e *Explanation) {
 	if len(e.Addresses) > 0 {
 		address = e.Addresses[0].Address
 	}
-	action := Finding{Action: "To see who had an IP in the past:", Command: advice.OwnCommand("who-has %s --at TIME", address)}
+	action := Finding{Action: "To see who had an IP in the past:", Command: problem.OwnCommand("who-has %s --at TIME", address)}
 	var retained []snapshot.Place
 	for i, a := range e.Addresses {
 		if a.Sticky == view.StickyRetained {
@@ -75,7 +73,7 @@ func (k podCase) concludeGone(e *Explanation) {
 func (k podCase) setResult(e *Explanation) {
 	var own []snapshot.Place
 	for i, a := range e.Addresses {
-		isOfOtherPlugin := k.health.IsBeside && rebuilt.IsRebuilt(k.places[i].Slot) && a.IfName == vmipam.FirstInterface
+		isOfOtherPlugin := k.health.IsBeside && block.IsRebuilt(k.places[i].Slot) && a.IfName == vmipam.FirstInterface
 		if isOfRunningPod(a) && !isOfOtherPlugin {
 			own = append(own, k.places[i])
 		}
@@ -96,7 +94,7 @@ func (k podCase) setResult(e *Explanation) {
 			e.Findings.addFaults([]audit.Finding{f})
 		}
 	}
-	switch named := fromDiagnosis(k.health.whole.AboutPod(e.name()), advice.OwnCommand("explain pod %s", e.name()), nil); {
+	switch named := fromDiagnosis(k.health.whole.AboutPod(e.name()), problem.OwnCommand("explain pod %s", e.name()), nil); {
 	case len(named) > 0:
 		e.Summary = e.Findings.concludeWithCauses("pod "+e.name()+" has a problem: ", append(named, problems...))
 	case len(problems) > 0:
@@ -138,8 +136,8 @@ func (k podCase) concludeForeign(e *Explanation, predicate string) {
 	}
 	// Only this finding knows whether a restart gives the pod an IP from Allod.
 	if i := slices.IndexFunc(k.health.found, func(f diagnose.Finding) bool { return f.Code == "PodsOutsidePools" }); i >= 0 {
-		var forAnotherPod advice.Command
-		if command := k.health.found[i].Command; command != advice.KubectlCommand("delete pod -n %s %s", k.pod.Namespace, k.pod.Name) {
+		var forAnotherPod problem.Command
+		if command := k.health.found[i].Command; command != problem.KubectlCommand("delete pod -n %s %s", k.pod.Namespace, k.pod.Name) {
 			forAnotherPod = command
 		}
 		e.Findings.addAll(fromDiagnosis(k.health.found[i:i+1], forAnotherPod, nil)...)
@@ -297,7 +295,7 @@ func (k podCase) concludeWaiting(e *Explanation) {
 		e.setResult("has no IP address, and the cause is unknown: with the assumed network configuration it would get "+example, action)
 	case !k.health.isKnownToStartPods():
 		e.setResult("has no IP address, and the cause is unknown: "+example+" is free, but its node could not be fully examined", action)
-	case e.Event == nil && !podstatus.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
+	case e.Event == nil && !kubeobjects.HasSandbox(k.pod) && k.s.At.Sub(scheduled) > owners.SandboxPatience:
 		action.Action = "Look for a hung CNI plugin on node " + k.health.Name + ", and read the logs of its kubelet and runtime. " + action.Action
 		e.setResult(fmt.Sprintf("has no IP address after %s, although %s is free and no Event names a cause: "+
 			"the CNI call may hang, or the kubelet or container runtime may be stuck", formatAge(k.s.At, scheduled), example), action)
@@ -325,9 +323,9 @@ func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
 
 // explainFailedAdd returns the error of the rehearsal, with a next step.
 func (k podCase) explainFailedAdd(e *Explanation) Finding {
-	_, text := refusal.CutTag(output.OneLine(k.add.err))
+	_, text := problem.CutTag(output.OneLine(k.add.err))
 	f := Finding{What: strings.TrimPrefix(text, "pod "+e.name()+": ")}
-	if _, hasAdvice := refusal.FindCause(k.add.err); hasAdvice {
+	if _, hasAdvice := problem.FindCause(k.add.err); hasAdvice {
 		return f
 	}
 	if k.network.Assumed != "" && k.add.requests != nil {
@@ -338,7 +336,7 @@ func (k podCase) explainFailedAdd(e *Explanation) Finding {
 		return f
 	}
 	if _, exists := k.s.OfPool(choices[0].Name).Pool(choices[0].Name); exists && (choices[0].Serves || len(choices) == 1) {
-		f.Action, f.Command = "See the pool's settings and users:", advice.OwnCommand("explain pool %s", choices[0].Name)
+		f.Action, f.Command = "See the pool's settings and users:", problem.OwnCommand("explain pool %s", choices[0].Name)
 	}
 	return f
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -34,7 +34,7 @@ func TestLastSandboxEvent(t *testing.T) {
 	event := func(uid types.UID, ago time.Duration, count int32, message string) corev1.Event {
 		return corev1.Event{Reason: sandboxFailed, InvolvedObject: corev1.ObjectReference{UID: uid}, LastTimestamp: metav1.NewTime(now.Add(-ago)), Count: count, Message: message}
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "u1", Annotations: map[string]string{staticpod.MirrorKey: "hash", staticpod.HashKey: "hash"}}}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "u1", Annotations: map[string]string{kubeobjects.MirrorKey: "hash", kubeobjects.HashKey: "hash"}}}
 	for _, prefix := range []string{
 		"",
 		kubelet + `failed to setup network for sandbox "3a59": `,
@@ -141,9 +141,9 @@ func TestOldSandboxFailureExplainsNothing(t *testing.T) {
 
 func TestForeignPodGetsNoCommandForAnotherPod(t *testing.T) {
 	k := podCase{pod: &corev1.Pod{}}
-	k.health.found = []diagnose.Finding{{Code: "PodsOutsidePools", Cause: "Two pods.", Command: advice.KubectlCommand("delete pod other")}}
+	k.health.found = []diagnose.Finding{{Code: "PodsOutsidePools", Cause: "Two pods.", Command: problem.KubectlCommand("delete pod other")}}
 	e := &Explanation{}
-	if k.concludeForeign(e, "has another plugin's IP"); len(e.Findings) == 0 || e.Findings[0].Command != (advice.Command{}) {
+	if k.concludeForeign(e, "has another plugin's IP"); len(e.Findings) == 0 || e.Findings[0].Command != (problem.Command{}) {
 		t.Errorf("got %+v", e.Findings)
 	}
 }

@@ -15,12 +15,11 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -92,9 +91,9 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 		for _, other := range s.AllPools() {
 			names = append(names, other.Name)
 		}
-		result := Finding{What: " does not exist", Action: "The existing pools are " + listing.FirstFew(names) + "."}
+		result := Finding{What: " does not exist", Action: "The existing pools are " + plaintext.FirstFew(names) + "."}
 		if len(names) == 0 {
-			result.Action, result.Command = "No pool exists. Create an IPPool:", advice.OwnCommand("apply -f FILE")
+			result.Action, result.Command = "No pool exists. Create an IPPool:", problem.OwnCommand("apply -f FILE")
 		}
 		e := &PoolExplanation{Name: name}
 		e.Summary = e.Findings.setResult("pool "+name, result)
@@ -211,9 +210,9 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 			NodeSelector: spec.NodeSelector, NamespaceSelector: spec.NamespaceSelector, NodeSubnets: spec.NodeSubnets, RangesOnly: spec.RangesOnly,
 		},
 	}
-	isOfOtherObject := func(f audit.Finding) bool { return f.Subject != subject.AboutPool(p.Name) }
+	isOfOtherObject := func(f audit.Finding) bool { return f.Subject != problem.AboutPool(p.Name) }
 	report := diagnose.Judge(k.facts.WithRecords(k.s.In("")).WithAudit(slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)))
-	found, own := report.AboutPool(p.Name), advice.OwnCommand("explain pool %s", p.Name)
+	found, own := report.AboutPool(p.Name), problem.OwnCommand("explain pool %s", p.Name)
 	hasFinding := func(code string) bool {
 		return slices.ContainsFunc(found, func(f diagnose.Finding) bool { return f.Code == code })
 	}
@@ -249,7 +248,7 @@ func describeState(row view.PoolRow) Finding {
 	case row.State == poolstate.Full:
 		return Finding{What: "is full: " + row.StateDetails}
 	case len(fullRanges) > 0:
-		return Finding{What: fmt.Sprintf("is active, but has %s: %s", output.Count(len(fullRanges), "full range"), listing.FirstFew(fullRanges))}
+		return Finding{What: fmt.Sprintf("is active, but has %s: %s", output.Count(len(fullRanges), "full range"), plaintext.FirstFew(fullRanges))}
 	case row.State == poolstate.OverlapsCluster:
 		return Finding{What: "is active, but overlaps the cluster's own addresses: " + row.StateDetails}
 	}
@@ -258,7 +257,7 @@ func describeState(row view.PoolRow) Finding {
 
 // explainMissingCollector returns the finding for something that waits for a collector.
 func explainMissingCollector(what string) Finding {
-	return Finding{What: what, Action: "Find out why it is down:", Command: advice.KubectlCommand("get deployments,pods -A -l app.kubernetes.io/component=gc")}
+	return Finding{What: what, Action: "Find out why it is down:", Command: problem.KubectlCommand("get deployments,pods -A -l app.kubernetes.io/component=gc")}
 }
 
 // explainRouting says where the pods of a pool may not be able to connect. hasNetwork is whether the agents
@@ -270,13 +269,13 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 	if !p.Spec.NATOutgoing {
 		all = append(all, Finding{
 			What:   fmt.Sprintf("pool %s has no natOutgoing, so its pods cannot reach hosts outside the cluster, unless your network routes %s or something else masquerades it", p.Name, p.Spec.CIDR),
-			Action: "If they need NAT:", Command: advice.PatchPool(p.Name, `"natOutgoing":true`),
+			Action: "If they need NAT:", Command: problem.PatchPool(p.Name, `"natOutgoing":true`),
 		})
 	}
 	if !p.Spec.HasTunnel() {
 		f := Finding{
 			What:   fmt.Sprintf("pool %s has no tunnel, so its pods cannot be reached from other nodes, unless your network routes %s", p.Name, p.Spec.CIDR),
-			Action: "If they need a tunnel:", Command: advice.PatchPool(p.Name, `"vxlanMode":"Always"`),
+			Action: "If they need a tunnel:", Command: problem.PatchPool(p.Name, `"vxlanMode":"Always"`),
 		}
 		if p.Spec.CanBeLAN() {
 			f.Action = "If the pool is for another network, such as a LAN, keep ordinary pods out with spec.assignmentMode Manual. " + f.Action
@@ -286,7 +285,7 @@ func explainRouting(p pool.Pool, hasNetwork bool) (all []Finding) {
 	if !hasNetwork {
 		all = append(all, Finding{
 			What:   "Allod sets up no tunnel and no NAT for any pool, because nodeNetwork is not Enabled",
-			Action: "If no other software connects your nodes:", Command: advice.OwnCommand("configure --node-network Enabled"),
+			Action: "If no other software connects your nodes:", Command: problem.OwnCommand("configure --node-network Enabled"),
 		})
 	}
 	return all
@@ -314,7 +313,7 @@ func (k poolCase) listReservations() (all []string) {
 			}
 		}
 		if len(cidrs) > 0 && r.AppliesTo(k.pool) {
-			all = append(all, r.Name+": "+listing.FirstFew(cidrs))
+			all = append(all, r.Name+": "+plaintext.FirstFew(cidrs))
 		}
 	}
 	return all

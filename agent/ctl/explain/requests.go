@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -73,7 +73,7 @@ func (k requestCase) explainOccupied(static []podrequest.StaticRequest) (all fin
 			if holders := at.Slot.Sandboxes(); len(holders) > 0 && !slices.ContainsFunc(holders, k.isPod) {
 				all.addAll(Finding{
 					What:   fmt.Sprintf("pod %s still has %s%s, which %s asks for", holders[0].PodName(), asked.Addr, output.InSpace(at.AddressSpace), asked.By),
-					Action: "If that pod is being deleted, this one waits for its end. To see its state:", Command: advice.OwnCommand("who-has %s", asked.Addr.String()),
+					Action: "If that pod is being deleted, this one waits for its end. To see its state:", Command: problem.OwnCommand("who-has %s", asked.Addr.String()),
 				})
 			}
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -23,7 +23,7 @@ import (
 // poolPerNetwork has networks that each name the pool of their own name.
 type poolPerNetwork struct{ podrequest.LiveReader }
 
-func (poolPerNetwork) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
+func (poolPerNetwork) NetworkConfig(_ context.Context, n multus.Network) (string, error) {
 	return `{"cniVersion": "1.0.0", "type": "macvlan", "ipam": {"type": "allod", "ipv4Pools": ["` + n.Name + `"]}}`, nil
 }
 
@@ -41,7 +41,7 @@ func TestRequestsWithoutTheirEffect(t *testing.T) {
 		if err := errors.Join(errNew, err); err != nil {
 			t.Fatal(err)
 		}
-		k := requestCase{pod: kube.Meta{UID: "u1", Networks: selection.ParseNetworks(tt.network, "shop"), Annotations: map[string]string{tt.key: tt.value}}}
+		k := requestCase{pod: kube.Meta{UID: "u1", Networks: multus.ParseNetworks(tt.network, "shop"), Annotations: map[string]string{tt.key: tt.value}}}
 		k.s.Blocks, k.s.Pools = []snapshot.Block{{Block: b}}, []pool.Pool{{Name: "lan", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}}
 		if got := k.explainIneffective(t.Context(), poolPerNetwork{}); (len(got) == 0) != (tt.named == "") || !strings.Contains(fmt.Sprint(got), tt.named) {
 			t.Errorf("%+v: %v", tt, got)

@@ -20,10 +20,9 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/steps"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -72,7 +71,7 @@ func explainService(ctx context.Context, st store.Store, part *store.Part, names
 		return nil, c.Diagnose(err)
 	case len(found) == 0:
 		e.Type = "Gone"
-		e.setResult("does not exist", Finding{Action: "List the Services:", Command: advice.KubectlCommand("get services -n %s", namespace)})
+		e.setResult("does not exist", Finding{Action: "List the Services:", Command: problem.KubectlCommand("get services -n %s", namespace)})
 	default:
 		svc = found[0]
 		e.addServiceFields(svc)
@@ -138,7 +137,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	if !svc.LoadBalancer {
 		var next Finding
 		if e.Type != string(corev1.ServiceTypeExternalName) {
-			next.Action, next.Command = "To test it from a pod:", advice.OwnCommand("ping POD svc/%s/%s", e.Namespace, e.Service)
+			next.Action, next.Command = "To test it from a pod:", problem.OwnCommand("ping POD svc/%s/%s", e.Namespace, e.Service)
 		}
 		e.setResult("gets no IP address from Allod, because its type is "+e.Type+", not LoadBalancer", next)
 		return
@@ -148,7 +147,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 		e.Findings.add(collector.Note, "")
 	}
 	var result Finding // It gets the verdict of status, if the Service is pending.
-	for _, f := range fromDiagnosis(diagnose.Judge(facts).AboutPart(diagnose.Services), advice.Command{}, nil) {
+	for _, f := range fromDiagnosis(diagnose.Judge(facts).AboutPart(diagnose.Services), problem.Command{}, nil) {
 		if f.State == diagnose.Note {
 			e.Findings.addAll(f)
 		} else {
@@ -163,7 +162,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.F
 	const lacks = "lacks the condition " + plan.ConditionType
 	switch {
 	case svc.Condition.Waits():
-		cause, todo := steps.CutAdvice(e.Message)
+		cause, todo := problem.CutAdvice(e.Message)
 		if todo != "" {
 			result.Action = toSentence(todo)
 		}

@@ -23,13 +23,13 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -106,7 +106,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 	}
 	e := v.buildExplanation()
 	if v.launcher != nil {
-		e.Findings.addAll(fromDiagnosis(diagnose.ReadServicesOfVM(ctx, c, v.s, v.launcher, v.nodes), advice.Command{}, nil)...)
+		e.Findings.addAll(fromDiagnosis(diagnose.ReadServicesOfVM(ctx, c, v.s, v.launcher, v.nodes), problem.Command{}, nil)...)
 	}
 	return e, explainVMRequests(ctx, c, part, v, e)
 }
@@ -155,7 +155,7 @@ func explainFailingTargets(ctx context.Context, c *store.Cluster, vmi vmipam.Ins
 		} else if event := lastSandboxEvent(warnings, now); event != nil {
 			found = append(found, Finding{
 				What:   fmt.Sprintf("the migration to node %s is waiting for its target pod %s, because %s", pod.Spec.NodeName, name, event.explain().What),
-				Action: "For details:", Command: advice.OwnCommand("explain pod %s", name),
+				Action: "For details:", Command: problem.OwnCommand("explain pod %s", name),
 			})
 		}
 	}
@@ -203,7 +203,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 	case owners.VMUnknown:
 		e.Findings.add("the state of the VM is unknown, so only its recorded IPs are shown: "+v.unknown, "")
 	case owners.VMAbsent, owners.VMDeleted:
-		e.Findings.addAll(Finding{What: "the VM does not exist", Action: "List the VMs:", Command: advice.KubectlCommand("get vm,vmi -n %s", v.Namespace)})
+		e.Findings.addAll(Finding{What: "the VM does not exist", Action: "List the VMs:", Command: problem.KubectlCommand("get vm,vmi -n %s", v.Namespace)})
 		v.explainIPAMClaims(e, earlier)
 	default:
 		e.Findings.addAll(v.ofTargets...)
@@ -368,7 +368,7 @@ func readNodesAndTunnels(ctx context.Context, c *store.Cluster, v *vmCase, place
 
 // readVM reads the UID of a VirtualMachine, and its instance. Each is zero if it does not exist.
 func readVM(ctx context.Context, c *store.Cluster, n owners.VMName) (vmUID string, vmi vmipam.Instance, err error) {
-	if vmUID, err = kubefacts.VMUID(ctx, c.Config, n.Namespace, n.Name); err != nil {
+	if vmUID, err = kubeowners.VMUID(ctx, c.Config, n.Namespace, n.Name); err != nil {
 		return "", vmi, err
 	}
 	if vmi, err = c.Reader.Instance(ctx, n.Namespace, n.Name); errors.Is(err, kube.ErrNoInstance) {

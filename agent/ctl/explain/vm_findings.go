@@ -13,13 +13,12 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/tunnels"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -63,7 +62,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 		if a.Node != "" && isRoutedElsewhere {
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("packets for %s go to node %s, but its active pod is on node %s", a.Address, a.RoutedTo, a.Node),
-				Action: "If this lasts, check the tunnels of both nodes:", Command: advice.OwnCommand("show tunnels"),
+				Action: "If this lasts, check the tunnels of both nodes:", Command: problem.OwnCommand("show tunnels"),
 			})
 		}
 	}
@@ -71,7 +70,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 	case v.vmi.UID != "" && !hasLauncher:
 		e.Findings.addAll(cmp.Or(v.ofLauncher, Finding{
 			What:   "the VM's launcher pod has no IP address from Allod",
-			Action: `Find the pod, and run "explain pod" on it:`, Command: advice.KubectlCommand("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
+			Action: `Find the pod, and run "explain pod" on it:`, Command: problem.KubectlCommand("get pods -n %s -l %s", v.Namespace, selectLaunchers(v.vmi)),
 		}))
 		if v.ofLauncher != (Finding{}) {
 			e.whyItWaits = e.Findings[len(e.Findings)-1]
@@ -104,14 +103,14 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 	// An IPAMClaim keeps an address whatever the setting is, and also without a VirtualMachine.
 	allHaveClaims := v.explainIPAMClaims(e, own)
 	lacksHost := func(at snapshot.Place) bool {
-		return len(macreserved.ListEntriesOfAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
+		return len(pool.ListEntriesOfAddr(v.s.In(at.AddressSpace).Reservations, at.Addr)) == 0
 	}
 	allHaveHosts := len(own) > 0 && !slices.ContainsFunc(own, lacksHost)
 	if !config.KubeVirtVMAddressPersistence && !allHaveClaims && !allHaveHosts {
 		e.SurvivesRestart, e.SurvivesMigration = survivesNot, survivesNot
 		e.Findings.addAll(Finding{
 			What:    "the setting kubeVirtVMAddressPersistence is Disabled, so each new launcher pod gets new IPs, unless it asks for static ones",
-			Command: advice.OwnCommand("configure --kubevirt-vm-address-persistence Enabled"),
+			Command: problem.OwnCommand("configure --kubevirt-vm-address-persistence Enabled"),
 		})
 		return
 	}
@@ -134,7 +133,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 		e.SurvivesMigration = survivesNot
 		e.Findings.addAll(Finding{
 			What:    "the setting strictAffinity will tie the VM's IPs to the node on which it starts next",
-			Command: advice.OwnCommand("configure --strict-affinity=false"),
+			Command: problem.OwnCommand("configure --strict-affinity=false"),
 		})
 	}
 	network := v.network.View()
@@ -146,7 +145,7 @@ func (v vmCase) explainSurvival(e *VMExplanation, own []snapshot.Place) {
 			e.SurvivesRestart = survivesNot
 			e.Findings.addAll(Finding{
 				What:   fmt.Sprintf("IP %s still belongs to pod %s, because the agent on node %s has not transferred it to the VM yet", at.Addr, at.Slot.Active.Pod, at.Slot.Active.Node),
-				Action: "If Allod serves that network, do not restart the VM yet. If this lasts, check the agent and its version:", Command: advice.OwnCommand("explain node %s", at.Slot.Active.Node),
+				Action: "If Allod serves that network, do not restart the VM yet. If this lasts, check the agent and its version:", Command: problem.OwnCommand("explain node %s", at.Slot.Active.Node),
 			})
 		}
 		v.explainPinning(e, at)
@@ -220,7 +219,7 @@ func (v vmCase) explainPinning(e *VMExplanation, at snapshot.Place) {
 		e.SurvivesMigration = survivesNot
 	}
 	why, remedy, _ := strings.Cut(reason, "; ")
-	e.Findings.add(fmt.Sprintf("IP %s cannot move to %s, because %s. A migration there fails, and a start there needs a new IP from a pool that selects the node", at.Addr, listing.FirstFew(refused), why), remedy)
+	e.Findings.add(fmt.Sprintf("IP %s cannot move to %s, because %s. A migration there fails, and a start there needs a new IP from a pool that selects the node", at.Addr, plaintext.FirstFew(refused), why), remedy)
 }
 
 // explainMissingRoute adds a finding if no route of Allod follows the address to another node.

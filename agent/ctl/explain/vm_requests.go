@@ -15,10 +15,10 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/guest"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -103,7 +103,7 @@ func (t vmTemplate) predictLauncher(vm owners.VMName, places []snapshot.Place) k
 		if n.Multus == nil || len(links) == 0 {
 			continue
 		}
-		for _, selected := range selection.ParseNetworks(n.Multus.NetworkName, vm.Namespace) {
+		for _, selected := range multus.ParseNetworks(n.Multus.NetworkName, vm.Namespace) {
 			selected.Interface = links[0]
 			if i := slices.IndexFunc(places, func(at snapshot.Place) bool { return slices.Contains(links, at.Slot.Active.IfName) }); i >= 0 {
 				selected.Interface = places[i].Slot.Active.IfName
@@ -123,7 +123,7 @@ func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own map[string
 	if v.vmUID == "" {
 		return nil, vmTemplate{}, nil
 	}
-	object, err := c.API.Dynamic.Resource(kubefacts.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
+	object, err := c.API.Dynamic.Resource(kubeowners.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, vmTemplate{}, err
 	}

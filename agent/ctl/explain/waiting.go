@@ -8,8 +8,8 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // WaitingPod is a pod that is on a node and waits for an IP address.
@@ -37,7 +37,7 @@ func explainWaiting(waiting []WaitingPod) []Finding {
 		names = append(names, p.Namespace+"/"+p.Pod+" ("+p.Age+")")
 	}
 	return []Finding{{
-		What:   output.Count(len(waiting), "pod") + " " + output.IsOrAre(len(waiting)) + " waiting for an IP address: " + listing.FirstFew(names),
-		Action: "See why:", Command: advice.OwnCommand("explain pod %s", waiting[0].Namespace+"/"+waiting[0].Pod),
+		What:   output.Count(len(waiting), "pod") + " " + output.IsOrAre(len(waiting)) + " waiting for an IP address: " + plaintext.FirstFew(names),
+		Action: "See why:", Command: problem.OwnCommand("explain pod %s", waiting[0].Namespace+"/"+waiting[0].Pod),
 	}}
 }

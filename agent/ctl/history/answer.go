@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // Result says how certain an Answer is.
@@ -177,5 +177,5 @@ func (ev evidence) nameNodes(nodes []string) string {
 	case len(nodes) == 1:
 		return " of node " + nodes[0]
 	}
-	return " of nodes " + listing.FirstFew(nodes)
+	return " of nodes " + plaintext.FirstFew(nodes)
 }

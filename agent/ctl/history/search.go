@@ -16,9 +16,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // Subject is an address that the operator asks about.

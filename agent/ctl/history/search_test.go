@@ -20,7 +20,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/ipam/block"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/bugreport"
 	"github.com/allod/allod/agent/ctl/query"
-	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
 

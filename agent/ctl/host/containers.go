@@ -13,11 +13,11 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/bridges"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
@@ -34,7 +34,7 @@ func (b embeddedStore) changePools(ctx context.Context, p *output.Progress, chan
 		return err
 	}
 	for _, m := range c.Recorded() {
-		p.Say("recorded %s%s, which is in use by %s", m.Addr, output.InSpace(m.AddressSpace), listing.FirstFew(describeInterfaces(m)))
+		p.Say("recorded %s%s, which is in use by %s", m.Addr, output.InSpace(m.AddressSpace), plaintext.FirstFew(describeInterfaces(m)))
 	}
 	if c.Unseen != nil && isRoot() {
 		p.Say("warning: some containers could not be seen, so their addresses may be given out again: %v", c.Unseen)

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/containers"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )

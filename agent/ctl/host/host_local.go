@@ -18,8 +18,8 @@ import (
 	"github.com/allod/allod/agent/migrations/onnode"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 

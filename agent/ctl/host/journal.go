@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 )
 
 var _ diagnose.JournalReader = embeddedStore{}

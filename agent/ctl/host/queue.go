@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/allod/allod/agent/ctl/diagnose"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/direct"
-	"github.com/allod/allod/cni/direct/delqueue"
 )
 
 var _ diagnose.QueueReader = embeddedStore{}

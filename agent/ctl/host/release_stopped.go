@@ -15,13 +15,13 @@ import (
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // StoppedRow is an allocated address in the output of "release --stopped".

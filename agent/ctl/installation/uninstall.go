@@ -26,12 +26,11 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/installation/uninstallcluster"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -124,7 +123,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 	for _, space := range s.Spaces() {
 		all := owners.FindAllocations(space, func(l gc.Leak) bool {
 			owner := ipam.RulesOf(l.Slot.Type).Owner
-			isOfOtherPlugin := rebuilt.IsRebuilt(l.Slot) && l.Slot.Active.IfName == podstatus.FirstInterface && isBeside(l.Slot.Active.Node)
+			isOfOtherPlugin := block.IsRebuilt(l.Slot) && l.Slot.Active.IfName == kubeobjects.FirstInterface && isBeside(l.Slot.Active.Node)
 			return owner != ipam.OwnerNode && owner != ipam.OwnerBlock && !isOfOtherPlugin
 		})
 		batch, inUse, err := r.SelectLeaked(ctx, space, all)
@@ -137,7 +136,7 @@ func checkNoAddressInUse(ctx context.Context, c *store.Cluster, r *release.Relea
 		foreign := map[string][]netip.Addr{} // by NAMESPACE/NAME: the IPs of another plugin's eth0
 		o, err := owners.ReadAll(ctx, c, s, r.Progress, func(o metav1.Object) {
 			if pod, ok := o.(*corev1.Pod); ok && isBeside(pod.Spec.NodeName) && pod.Annotations[multus.DefaultNetworkKey] == "" {
-				foreign[pod.Namespace+"/"+pod.Name] = podstatus.ReadPodIPs(pod)
+				foreign[pod.Namespace+"/"+pod.Name] = kubeobjects.ReadPodIPs(pod)
 			}
 		})
 		if err != nil {

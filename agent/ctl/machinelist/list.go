@@ -14,8 +14,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -148,7 +146,7 @@ func (e entry) findFault() string {
 		return "it has no MAC address"
 	case len(e.macs) > 1:
 		return "it has several MAC addresses; give each interface its own row"
-	case !macaddr.IsMACOfInterface(e.macs[0]):
+	case !pool.IsMACOfInterface(e.macs[0]):
 		return e.macs[0] + " is not the MAC address of an interface"
 	case len(e.addrs) == 0 && e.ipText != "":
 		return fmt.Sprintf("%.50q is no usable IP address", e.ipText)
@@ -199,13 +197,13 @@ func merge(entries []entry) ([]pool.Host, error) {
 
 func checkLimits(machines []*machine) (faults []string) {
 	for _, m := range machines {
-		if len(m.Addrs) > macreserved.MaxAddrsPerMAC {
-			faults = append(faults, fmt.Sprintf("%s in %s has %d IPs, and a MAC reservation holds at most %d", m.MAC, m.first, len(m.Addrs), macreserved.MaxAddrsPerMAC))
+		if len(m.Addrs) > pool.MaxAddrsPerMAC {
+			faults = append(faults, fmt.Sprintf("%s in %s has %d IPs, and a MAC reservation holds at most %d", m.MAC, m.first, len(m.Addrs), pool.MaxAddrsPerMAC))
 		}
 	}
-	if len(machines) > macreserved.MaxMACReservations {
+	if len(machines) > pool.MaxMACReservations {
 		faults = slices.Insert(faults, 0, fmt.Sprintf("the file has %d MAC addresses, and an IPReservation holds at most %d: the rows from %s on do not fit",
-			len(machines), macreserved.MaxMACReservations, machines[macreserved.MaxMACReservations].first))
+			len(machines), pool.MaxMACReservations, machines[pool.MaxMACReservations].first))
 	}
 	return faults
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/internal/manifest"
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -156,7 +155,7 @@ var refusals = []readCase{
 
 func TestReadRefuses(t *testing.T) {
 	for _, tt := range slices.Concat(refusals, []readCase{
-		{name: "too many machines", file: listMany(macreserved.MaxMACReservations + 1), want: "from line 4097 on"},
+		{name: "too many machines", file: listMany(pool.MaxMACReservations + 1), want: "from line 4097 on"},
 		{name: "too many lines", file: "M1 @31" + strings.Repeat("\n", maxLines+1), want: "lines"},
 		{name: "a long line", file: "M1 @31" + strings.Repeat(" ", maxLineLength), want: "line 1 is longer"},
 	}) {
@@ -176,7 +175,7 @@ func listMany(n int) string {
 }
 
 func TestTheLargestListCanBeApplied(t *testing.T) {
-	list, err := Read([]byte(listMany(macreserved.MaxMACReservations)), Options{})
+	list, err := Read([]byte(listMany(pool.MaxMACReservations)), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -174,7 +173,7 @@ func (s *section) readRow(row Row, cells []string, o Options) (entry, error) {
 	e := entry{Row: row, macText: cellAt(cells, s.mac[0])}
 	if len(s.name) > 0 {
 		name := strings.Join(strings.Fields(cellAt(cells, s.name[0])), " ")
-		e.Name = plaintext.Shorten(plaintext.Line(name), macreserved.MaxMACReservationName)
+		e.Name = plaintext.Shorten(plaintext.Line(name), pool.MaxMACReservationName)
 		e.isNameGarbled = !utf8.ValidString(name)
 	}
 	// A separator in a cell without quotes moves the later cells into the wrong columns.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // splitWords cuts text at every character that can stand beside an address. Invisible ones come from web pages.
@@ -30,7 +30,7 @@ func findMACs(words []string) (macs []string) {
 		if strings.Count(word, ":") == colonsInMAC {
 			word = singleDigit.ReplaceAllString(word, "0$0")
 		}
-		if mac, err := macaddr.ParseMAC(word); err == nil {
+		if mac, err := pool.ParseMAC(word); err == nil {
 			macs = append(macs, mac)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/bynode"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 )
 
 func flannelCommand(ds store.Opener, host Host) *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -54,7 +54,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 			}
 			m.Foreign = append(m.Foreign, part.Ranges...)
 		}
-		m.Waiting, m.Closed = listing.FirstFew(waiting), listing.FirstFew(closed)
+		m.Waiting, m.Closed = plaintext.FirstFew(waiting), plaintext.FirstFew(closed)
 		for _, d := range status.Differences {
 			if d.Conflict {
 				m.Conflicts = append(m.Conflicts, audit.Conflict{Addr: d.Addr, What: d.Part + ": " + d.What})

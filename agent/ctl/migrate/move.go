@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // sourceFactory returns the source of a migration. It makes no call.

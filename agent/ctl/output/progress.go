@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // Progress prints the progress of a command. It prints a running count only on a terminal, and

@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // How long ago the Lease of the collector may have been renewed.

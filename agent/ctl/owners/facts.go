@@ -14,9 +14,9 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -29,10 +29,10 @@ type existenceFacts interface {
 	gc.KeeperFacts
 	gc.SandboxFacts
 	// Used yields the pods that use addresses.
-	Used() iter.Seq[kubefacts.Pod]
+	Used() iter.Seq[kubeowners.Pod]
 	// Live asks the API server again. It is nil if nothing is known of any owner: then no
 	// address counts as leaked.
-	Live() *kubefacts.Live
+	Live() *kubeowners.Live
 }
 
 // Facts tells whether the owners of addresses exist. It implements audit.Facts.
@@ -69,14 +69,14 @@ func (o Facts) Ended(h owner.Holder) time.Time {
 
 // Partial returns the pods that Read has looked up one by one. It returns false if o is not a result of Read,
 // or if the pods are not known.
-func (o Facts) Partial() (*kubefacts.Some, bool) {
-	some, ok := o.existenceFacts.(*kubefacts.Some)
+func (o Facts) Partial() (*kubeowners.Some, bool) {
+	some, ok := o.existenceFacts.(*kubeowners.Some)
 	return some, ok
 }
 
 // ListedNodes returns the nodes that ReadAll has listed. It returns nil if the account may not list them.
-func (o Facts) ListedNodes() []kubefacts.Node {
-	if all, ok := o.existenceFacts.(*kubefacts.Facts); ok {
+func (o Facts) ListedNodes() []kubeowners.Node {
+	if all, ok := o.existenceFacts.(*kubeowners.Facts); ok {
 		return all.Nodes()
 	}
 	return nil
@@ -119,7 +119,7 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 		onNodes := FindAllocations(s, func(l gc.Leak) bool { return tunnelNodes[l.Slot.Active.Node] || tunnelNodes[l.Slot.Alternate.Node] })
 		holders = slices.Concat(holders, HoldersOf(onNodes))
 	}
-	existence, err := kubefacts.Read(ctx, c.Config, holders)
+	existence, err := kubeowners.Read(ctx, c.Config, holders)
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
@@ -133,13 +133,13 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 }
 
 // ReadAll lists all pods and nodes. It lists the VMs, and the keepers of a kind, only if one of them has an
-// address in any address space of s. visit may be nil; see kubefacts.ListAndVisit.
+// address in any address space of s. visit may be nil; see kubeowners.ListAndVisit.
 func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress, visit func(metav1.Object)) (Facts, error) {
 	c, ok := st.Cluster()
 	if !ok {
 		return Unknown(EmbeddedKnowsNoPods), nil
 	}
-	k, err := kubefacts.ListAndVisit(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) }, visit)
+	k, err := kubeowners.ListAndVisit(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) }, visit)
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
@@ -184,15 +184,15 @@ func (noFacts) Keeping(owner.Holder) owner.Keeping { return owner.Keeping{} }
 
 func (noFacts) StuckPods(string) gc.StuckPods { return gc.StuckPods{} }
 
-func (noFacts) Live() *kubefacts.Live { return nil }
+func (noFacts) Live() *kubeowners.Live { return nil }
 
-func (noFacts) Used() iter.Seq[kubefacts.Pod] { return func(func(kubefacts.Pod) bool) {} }
+func (noFacts) Used() iter.Seq[kubeowners.Pod] { return func(func(kubeowners.Pod) bool) {} }
 
 // ReadWithUsers looks up the owners of places, and also the pods whose primary IP is one of these addresses.
 func ReadWithUsers(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (Facts, error) {
 	of := HoldersAt(places)
 	for _, at := range places {
-		users, err := kubefacts.Users(ctx, c.Config, at.Addr)
+		users, err := kubeowners.Users(ctx, c.Config, at.Addr)
 		if err != nil {
 			return unknownIfForbidden(c, err)
 		}

@@ -22,9 +22,9 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/kubewatch"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -124,7 +124,7 @@ func (b LoadBalancers) NamesKeeping(h owner.Holder) (names []string) {
 	return slices.Compact(names)
 }
 
-// presenceOf says whether a Service still has the address of h. It serves as kubefacts.Kind.Owner.
+// presenceOf says whether a Service still has the address of h. It serves as kubeowners.Kind.Owner.
 func (b LoadBalancers) presenceOf(h owner.Holder) owner.Presence {
 	switch {
 	case !b.isRead || !isService(h):
@@ -163,11 +163,11 @@ func (o Facts) withLoadBalancers(c *store.Cluster, b LoadBalancers) (Facts, erro
 		return o, c.Diagnose(err)
 	}
 	// From now on the facts answer questions about the owner of a Service's address from this list.
-	kinds := map[ipam.OwnerKind]kubefacts.Kind{ipam.OwnerService: {Owner: o.LoadBalancers.presenceOf, Live: newLiveServiceLookup(c)}}
+	kinds := map[ipam.OwnerKind]kubeowners.Kind{ipam.OwnerService: {Owner: o.LoadBalancers.presenceOf, Live: newLiveServiceLookup(c)}}
 	switch k := o.existenceFacts.(type) {
-	case *kubefacts.Facts:
+	case *kubeowners.Facts:
 		k.Kinds = kinds
-	case *kubefacts.Some:
+	case *kubeowners.Some:
 		k.SetKinds(kinds)
 	}
 	return o, nil

@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/probe"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -42,7 +42,7 @@ type End struct {
 	// Network is set if the pod was named by its IP on a secondary network.
 	Network string `json:"network,omitempty"`
 
-	second []podstatus.AnnotatedAddress // the pod's IPs on secondary networks
+	second []kubeobjects.AnnotatedAddress // the pod's IPs on secondary networks
 	object *corev1.Pod
 }
 
@@ -243,13 +243,13 @@ var errFound = errors.New("found")
 func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip.Addr) (End, error) {
 	for _, selector := range []string{"status.podIP=" + ip.String(), ""} {
 		var end End
-		err := paging.TryEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, func(pod *corev1.Pod) error {
+		err := kubewatch.TryEach(ctx, core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{FieldSelector: selector}, func(pod *corev1.Pod) error {
 			candidate, err := endOfPod(pod)
-			if err == nil && slices.Contains(podstatus.ReadPodIPs(pod), ip) {
+			if err == nil && slices.Contains(kubeobjects.ReadPodIPs(pod), ip) {
 				end = candidate
 				return errFound
 			}
-			if i := slices.IndexFunc(candidate.second, func(a podstatus.AnnotatedAddress) bool { return a.Addr == ip }); i >= 0 {
+			if i := slices.IndexFunc(candidate.second, func(a kubeobjects.AnnotatedAddress) bool { return a.Addr == ip }); i >= 0 {
 				end = candidate // The search goes on, because an annotation can be forged.
 				end.Network, end.IPs, end.second = cmp.Or(candidate.second[i].Network, "unknown"), []netip.Addr{ip}, candidate.second[i:i+1]
 			}
@@ -269,12 +269,12 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 func endOfPod(pod *corev1.Pod) (End, error) {
 	name := pod.Namespace + "/" + pod.Name
 	switch {
-	case podstatus.HasEnded(pod):
+	case kubeobjects.HasEnded(pod):
 		return End{}, fmt.Errorf("pod %s has ended, so it has no network; name a running pod", name)
-	case pod.Spec.NodeName == "" || len(podstatus.ReadPodIPs(pod)) == 0:
+	case pod.Spec.NodeName == "" || len(kubeobjects.ReadPodIPs(pod)) == 0:
 		return End{}, fmt.Errorf("pod %s has no IP yet; see: allod-agent explain pod %[1]s", name)
 	case pod.Spec.HostNetwork:
 		return End{Node: pod.Spec.NodeName}, nil
 	}
-	return End{Node: pod.Spec.NodeName, Pod: name, IPs: podstatus.ReadPodIPs(pod), second: podstatus.ReadPodReport(pod).Annotated, object: pod}, nil
+	return End{Node: pod.Spec.NodeName, Pod: name, IPs: kubeobjects.ReadPodIPs(pod), second: kubeobjects.ReadPodReport(pod).Annotated, object: pod}, nil
 }

@@ -10,12 +10,12 @@ import (
 
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -28,13 +28,13 @@ func adviseOwnPing(from End, to netip.Addr) string {
 	if !isPod || !to.IsValid() {
 		return "Test it with the system's ping."
 	}
-	return fmt.Sprintf(`If the pod's image has ping, test it with "%s".`, advice.KubectlCommand("exec -n %s %s -- ping -c 1 %s", namespace, name, to.String()))
+	return fmt.Sprintf(`If the pod's image has ping, test it with "%s".`, problem.KubectlCommand("exec -n %s %s -- ping -c 1 %s", namespace, name, to.String()))
 }
 
 // listNetworks returns what the node of a pod reports about the networks whose pools have one of these IPs.
-func (f facts) listNetworks(e End, addrs []podstatus.AnnotatedAddress) []v1alpha1.NetworkReport {
+func (f facts) listNetworks(e End, addrs []kubeobjects.AnnotatedAddress) []v1alpha1.NetworkReport {
 	hasAddress := func(name string) bool {
-		return slices.ContainsFunc(addrs, func(a podstatus.AnnotatedAddress) bool { return f.cidrOfPool[name].Contains(a.Addr) })
+		return slices.ContainsFunc(addrs, func(a kubeobjects.AnnotatedAddress) bool { return f.cidrOfPool[name].Contains(a.Addr) })
 	}
 	report := f.reports[e.Node]
 	if len(e.second) == 0 || !f.agents[e.Node].Wrote(report) {
@@ -43,7 +43,7 @@ func (f facts) listNetworks(e End, addrs []podstatus.AnnotatedAddress) []v1alpha
 	return slices.DeleteFunc(slices.Clone(report.Status.Networks), func(n v1alpha1.NetworkReport) bool { return !slices.ContainsFunc(n.Pools, hasAddress) })
 }
 
-func (f facts) addLinkSteps(p *Path, addrs []podstatus.AnnotatedAddress) {
+func (f facts) addLinkSteps(p *Path, addrs []kubeobjects.AnnotatedAddress) {
 	for _, end := range []End{f.from, f.to} {
 		for _, n := range f.listNetworks(end, addrs) {
 			detail := fmt.Sprintf("on node %s, %s", end.Node, diagnose.DescribeLink(n))

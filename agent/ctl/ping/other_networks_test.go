@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/health/probe"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -56,7 +56,7 @@ func TestNetworksThatAllodDoesNotCarry(t *testing.T) {
 	} {
 		f := facts{
 			from:   End{Node: "a", Pod: "shop/web", IPs: []netip.Addr{ip("10.0.0.1")}},
-			to:     End{Node: "b", Pod: "shop/db", IPs: []netip.Addr{ip("10.0.0.2")}, Network: tt.network, second: []podstatus.AnnotatedAddress{{Addr: ip("192.168.10.5")}}},
+			to:     End{Node: "b", Pod: "shop/db", IPs: []netip.Addr{ip("10.0.0.2")}, Network: tt.network, second: []kubeobjects.AnnotatedAddress{{Addr: ip("192.168.10.5")}}},
 			agents: map[string]agents.Agent{}, reports: map[string]*v1alpha1.NodeReport{},
 			cidrOfPool: map[string]netip.Prefix{"lan": netip.MustParsePrefix("192.168.10.0/24")},
 		}

@@ -21,10 +21,10 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -81,7 +81,7 @@ proves nothing.`,
 			return err
 		}
 		width := output.TerminalOf(cmd.OutOrStdout()).Width
-		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, advice.Program(cli.Program(cmd)), width) }); err != nil {
+		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, problem.Program(cli.Program(cmd)), width) }); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(report.Paths, Path.isProblem) {
@@ -242,7 +242,7 @@ func (r Report) describeSuccess() string {
 
 func arePodsOfOneNode(a, b End) bool { return a.Node == b.Node && a.Pod != "" && b.Pod != "" }
 
-func (r Report) writeText(w io.Writer, program advice.Program, width int) {
+func (r Report) writeText(w io.Writer, program problem.Program, width int) {
 	write := func(prefix, text string) {
 		for _, line := range output.Wrap(plaintext.Line(program.Quote(text)), width-len(prefix)) {
 			fmt.Fprintln(w, prefix+line)

@@ -16,8 +16,8 @@ import (
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -107,7 +107,7 @@ func (p *Path) judgeService(s *side, service string) {
 	answer, control := s.reply.Service, s.reply.KubernetesService
 	connection := fmt.Sprintf("connection from node %s to %s %s", s.Node, s.question.Service, probe.DescribeConnection(answer))
 	namespace, name, _ := strings.Cut(service, "/")
-	listEndpoints := advice.KubectlCommand("get endpointslices -n %s -l kubernetes.io/service-name=%s", namespace, name)
+	listEndpoints := problem.KubectlCommand("get endpointslices -n %s -l kubernetes.io/service-name=%s", namespace, name)
 	// Old rules keep old Services working, so the Service "kubernetes" does not prove that kube-proxy runs.
 	checkProxy := fmt.Sprintf("check that kube-proxy, or the program that replaces it, runs on node %s", s.Node)
 	switch {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/health/probe"
-	"github.com/allod/allod/internal/text/steps"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -299,7 +299,7 @@ func (p *Path) judgeForwarding(there, back *side) {
 			if reported.Reason != tunnel.ForwardingBlocked {
 				continue
 			}
-			finding, _ := steps.CutAdvice(reported.Message)
+			finding, _ := problem.CutAdvice(reported.Message)
 			p.addStep(name, Failed, "on node %s: %s", s.Node, finding)
 			p.setResult(ForwardingBlocked, fmt.Sprintf("The firewall of node %s drops forwarded packets (ForwardingBlocked): %s.", s.Node, finding),
 				`Run "allod-agent show tunnels" for the commands that let the pods' packets pass.`)

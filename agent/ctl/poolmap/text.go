@@ -11,8 +11,7 @@ import (
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // phrase is text that is not broken across lines. Its width does not count the sequences for colours.
@@ -74,7 +73,7 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	for _, addr := range p.Strangers {
 		strangers = append(strangers, addr.String())
 	}
-	addItem("Conflicts", output.Prefixed("Other machines use ", listing.FirstFew(strangers)))
+	addItem("Conflicts", output.Prefixed("Other machines use ", plaintext.FirstFew(strangers)))
 	if p.isActive() {
 		addItem("Room", p.describeRoom())
 		addItem("Forecast", p.describeForecast())

@@ -17,9 +17,8 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/machinelist"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -118,14 +117,14 @@ func runImport(cmd *cobra.Command, f importFlags) error {
 
 func readList(file string, stdin io.Reader) ([]byte, error) {
 	if file == "-" {
-		return input.ReadAtMost(stdin, machinelist.MaxSize)
+		return plaintext.ReadAtMost(stdin, machinelist.MaxSize)
 	}
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }() // read only
-	return input.ReadAtMost(f, machinelist.MaxSize)
+	return plaintext.ReadAtMost(f, machinelist.MaxSize)
 }
 
 // reportRemarks prints the rows that need attention last, because thousands can lie outside --cidr.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 )
 
 // historyCommand returns the command that prints a journal.Extract as JSON. It takes the settings of the node agent,

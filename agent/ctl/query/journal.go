@@ -15,7 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/bugreport"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 )
 
 // filesPerSeries limits a bug report to the newest files of a journal. The last file may have just been started.

@@ -20,11 +20,10 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // DescribeAllocation names an address of an address space, and its owner.
@@ -201,7 +200,7 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 		}
 		services := o.LoadBalancers.NamesKeeping(gc.HolderOf(a.Addr, a.Slot))
 		if a.Slot.OfService() && len(services) > 0 {
-			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errServiceHasIt, listing.FirstFew(services)))
+			refused = append(refused, fmt.Errorf("%s is kept: %w (%s)", DescribeAllocation(space, a), errServiceHasIt, plaintext.FirstFew(services)))
 			continue
 		}
 		_, reason := j.Classify(space, a.Block, a.Addr, a.Slot)

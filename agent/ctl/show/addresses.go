@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // AddressList is the document of "show addresses" in JSON and YAML. listAddresses writes it in batches.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // format is the value of show's output flag. It has three values more than output.Format.

@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // maxSingleLookups is the number of addresses up to which show reads each owner by itself. That takes several

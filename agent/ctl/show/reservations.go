@@ -14,9 +14,8 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/internal/rules/withheld"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -59,7 +58,7 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 		for _, c := range r.CIDRs {
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
-		for _, host := range macreserved.ListMACEntries(r) {
+		for _, host := range pool.ListMACEntries(r) {
 			row.Hosts = append(row.Hosts, view.NewHostRow(host, s.Pools))
 		}
 		prefixes := r.Prefixes()

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // The subjects that show lists. Each is a first argument, and also a flag.

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Command returns the command status.
@@ -61,7 +61,7 @@ firewall. More: docs/monitoring.md.`,
 			r := diagnose.Reader{Store: st, Path: ds.Path, Host: host, Progress: progress}
 			m := monitor{
 				look: func(ctx context.Context) Report {
-					return newReport(diagnose.Judge(r.Read(ctx)), advice.Program(cli.Program(cmd)), wait)
+					return newReport(diagnose.Judge(r.Read(ctx)), problem.Program(cli.Program(cmd)), wait)
 				},
 				format: format, out: cmd.OutOrStdout(), progress: progress, interval: 2 * time.Second,
 			}

@@ -5,8 +5,8 @@ package status
 import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
 	"github.com/allod/allod/agent/health/catalog"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Report is the document that status writes as JSON or YAML.
@@ -47,7 +47,7 @@ type Finding struct {
 }
 
 // newReport returns the document of a diagnosis. With awaitsChanges it is not healthy while a change is under way.
-func newReport(d diagnose.Report, program advice.Program, awaitsChanges bool) Report {
+func newReport(d diagnose.Report, program problem.Program, awaitsChanges bool) Report {
 	r := Report{Store: d.Store, At: output.Time(d.At), Healthy: true, Findings: []Finding{}}
 	for _, p := range d.Parts {
 		r.Parts = append(r.Parts, Part{p.Name, p.State, p.Summary})

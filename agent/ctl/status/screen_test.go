@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 )
 
 // diagnosisOf returns a report with eight parts and these findings.
@@ -42,7 +42,7 @@ func diagnosisOf(found ...diagnose.Finding) diagnose.Report {
 func brokenReport() Report {
 	return newReport(diagnosisOf(diagnose.Finding{
 		State: diagnose.Failed, Cause: "Pool tiny is full (6/6).", Evidence: []string{"Pod shop/f8 has waited for 26s.", "Used by namespace shop (6)."},
-		Next: "Add a pool, or see who uses it:", Command: advice.OwnCommand("show addresses --pool %s", "tiny"),
+		Next: "Add a pool, or see who uses it:", Command: problem.OwnCommand("show addresses --pool %s", "tiny"),
 	}), "kubectl allod", false)
 }
 

@@ -10,9 +10,8 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // listChanges returns "NAME: OLD -> NEW" for each field in which two specs of package v1alpha1 differ.
@@ -76,5 +75,5 @@ func joinItems(items, other []string) string {
 		return cmp.Or(all, "unset")
 	}
 	own := slices.DeleteFunc(slices.Clone(items), func(item string) bool { return slices.Contains(other, item) })
-	return output.Count(len(items), "item") + output.Prefixed(" with ", listing.FirstFew(own))
+	return output.Count(len(items), "item") + output.Prefixed(" with ", plaintext.FirstFew(own))
 }

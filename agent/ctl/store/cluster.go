@@ -22,12 +22,12 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -42,7 +42,7 @@ type Cluster struct {
 	Namespace string
 	Config    *rest.Config
 	Records   *kubestore.Store // Allod's own objects
-	API       apiclient.Set    // all other objects; package paging reads their lists
+	API       apiclient.Set    // all other objects; package kubewatch reads their lists
 	Reader    *kube.Reader     // single objects, as a node agent reads them
 	api       *rest.RESTClient // for Search
 	dryRun    *kubestore.Store // the API server checks writes to it, and does not store them
@@ -119,8 +119,8 @@ func (c *Cluster) Tables() datastore.Store { return c.Records.Store().Spaces.Ope
 // errCannotReadPods is the reason why an account cannot activate a pool. The collector activates it instead.
 var errCannotReadPods = errors.New("this account may not read pods and nodes")
 
-func (c *Cluster) listFacts(ctx context.Context) (*kubefacts.Facts, error) {
-	facts, err := kubefacts.List(ctx, c.Config, func(int) {})
+func (c *Cluster) listFacts(ctx context.Context) (*kubeowners.Facts, error) {
+	facts, err := kubeowners.List(ctx, c.Config, func(int) {})
 	if IsForbidden(err) {
 		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
 	}

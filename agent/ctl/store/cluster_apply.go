@@ -13,9 +13,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/admission"
-	"github.com/allod/allod/internal/text/steps"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -107,7 +107,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		}
 		// The write refuses an invalid edit.
 		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonInvalid}, p.Edit.Reason) {
-			cause, todo := steps.CutAdvice(p.Edit.Message)
+			cause, todo := problem.CutAdvice(p.Edit.Message)
 			err := fmt.Errorf("%s: %s", ref, cause)
 			if todo != "" {
 				err = cli.WithSteps(err, todo)

@@ -13,8 +13,8 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"

@@ -16,15 +16,13 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/records/rebuilt"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/admission"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -171,7 +169,7 @@ func checkEmpty(s snapshot.Snapshot, p pool.Pool) error {
 // again before it becomes active.
 func releasesOfReported(b snapshot.Block) (releases []block.Release) {
 	for addr, slot := range b.All() {
-		if rebuilt.IsFromReport(slot) {
+		if block.IsFromReport(slot) {
 			releases = append(releases, block.Release{Addr: addr, Seq: slot.Seq, Handle: slot.Handle, BlockUID: b.UID})
 		}
 	}
@@ -207,7 +205,7 @@ func checkOnlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
 	case p.Spec.Disabled:
 		advice = fmt.Sprintf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
 	}
-	return cli.WithSteps(fmt.Errorf("only tunnel addresses are left in it (%s)", listing.FirstFew(left)), advice,
+	return cli.WithSteps(fmt.Errorf("only tunnel addresses are left in it (%s)", plaintext.FirstFew(left)), advice,
 		"when the node agents have released them, delete it again", `for a node whose agent is gone, run "allod-agent release --force ADDRESS"`)
 }
 

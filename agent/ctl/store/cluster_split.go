@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/gc/snapshot"
 	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"

@@ -14,12 +14,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // completionTimeout limits how long the shell waits for names.
@@ -122,7 +122,7 @@ func NodeNames(ctx context.Context, st Store) (names []string, err error) {
 		s, err := st.Snapshot(ctx, output.NewProgress(io.Discard))
 		return RecordedNodes(s), err
 	}
-	nodes, err := kubefacts.ListNodes(ctx, c.Config, func(int) {})
+	nodes, err := kubeowners.ListNodes(ctx, c.Config, func(int) {})
 	for _, n := range nodes {
 		names = append(names, n.Name)
 	}

@@ -18,7 +18,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // loadRESTConfig finds the API server as kubectl does. It takes the first of these: the kubeconfig of
@@ -68,7 +68,7 @@ func loadKubeconfigs(rules *clientcmd.ClientConfigLoadingRules) (*api.Config, er
 		if _, err := os.Stat(path); err != nil || (isPipe(path) && len(paths) > 1) { // Load reports the former, and must be the only reader of the latter
 			continue
 		}
-		text, err := input.ReadFile(path)
+		text, err := plaintext.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}

@@ -10,9 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -46,7 +45,7 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 		}
 		outside, space := 0, s.In(p.Spec.AddressSpace)
 		isOfHost := func(at snapshot.Place) bool {
-			return len(macreserved.ListEntriesOfAddr(space.Reservations, at.Addr)) > 0
+			return len(pool.ListEntriesOfAddr(space.Reservations, at.Addr)) > 0
 		}
 		for _, b := range space.Blocks {
 			if p.Spec.CIDR.Overlaps(b.CIDR) {
@@ -110,14 +109,14 @@ func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []poo
 func checkNoListIsReplaced(stored, applied []pool.Reservation) error {
 	macs, addrs, hasList := map[string]bool{}, map[netip.Addr]bool{}, map[string]bool{}
 	for _, r := range applied {
-		for _, e := range macreserved.ListMACEntries(r) {
+		for _, e := range pool.ListMACEntries(r) {
 			macs[e.MAC], addrs[e.Addr], hasList[r.Name] = true, true, true
 		}
 	}
 	var errs []error
 	for _, r := range stored {
-		entries := macreserved.ListMACEntries(r)
-		if !hasList[r.Name] || len(entries) == 0 || slices.ContainsFunc(entries, func(e macreserved.MACEntry) bool { return macs[e.MAC] || addrs[e.Addr] }) {
+		entries := pool.ListMACEntries(r)
+		if !hasList[r.Name] || len(entries) == 0 || slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return macs[e.MAC] || addrs[e.Addr] }) {
 			continue
 		}
 		ref := Ref{KindReservation, r.Name}
@@ -138,12 +137,12 @@ func warnOfDroppedIPs(done []Applied, before, after []pool.Reservation) {
 	}
 	stays := map[ip]bool{}
 	for _, r := range after {
-		for _, e := range macreserved.ListMACEntries(r) {
+		for _, e := range pool.ListMACEntries(r) {
 			stays[ip{r.AddressSpace, e.Addr}] = true
 		}
 	}
 	for _, r := range before {
-		for _, e := range macreserved.ListMACEntries(r) {
+		for _, e := range pool.ListMACEntries(r) {
 			if a := resultOfReservation(done, r.Name); a != nil && !stays[ip{r.AddressSpace, e.Addr}] && !e.Addr.IsLinkLocalUnicast() {
 				a.Risks = append(a.Risks, fmt.Sprintf("drops a MAC reservation: %s is no longer reserved for %s", e.Addr, e))
 			}

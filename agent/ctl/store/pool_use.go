@@ -14,11 +14,10 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -58,7 +57,7 @@ func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown 
 	}
 	var steps []string
 	if addrs, pods := listRetained(blocks); len(addrs) == allocated && 0 < allocated && allocated <= maxNamedRetained {
-		steps = append(steps, "only sticky IPs are left, whose pods do not exist now: "+listing.FirstFew(pods),
+		steps = append(steps, "only sticky IPs are left, whose pods do not exist now: "+plaintext.FirstFew(pods),
 			fmt.Sprintf(`if these pods may get other IPs, run "allod-agent release %s", and delete the pool again`, strings.Join(addrs, " ")))
 	} else {
 		if !p.Deleting && !p.Spec.Disabled {
@@ -146,7 +145,7 @@ func adviceForLastingOwners(blocks []block.Block) (steps []string) {
 		}
 	}
 	for _, a := range kinds {
-		steps = append(steps, fmt.Sprintf("%s: %s", a.stays, listing.FirstFew(slices.Sorted(maps.Keys(owners[a])))), a.newAddress)
+		steps = append(steps, fmt.Sprintf("%s: %s", a.stays, plaintext.FirstFew(slices.Sorted(maps.Keys(owners[a])))), a.newAddress)
 	}
 	return steps
 }

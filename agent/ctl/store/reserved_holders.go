@@ -15,17 +15,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/kubeobjects/guest"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/internal/text/macaddr"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -42,7 +39,7 @@ func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, res
 	listed := map[ownerList]map[string]interfaces{}
 	for _, r := range reservations {
 		finder := snapshot.NewFinder(s.In(r.AddressSpace))
-		for _, e := range macreserved.ListMACEntries(r) {
+		for _, e := range pool.ListMACEntries(r) {
 			for _, at := range finder.Find(e.Addr) {
 				if at.Slot.State != block.Allocated || at.Slot.IsForeign() { // check reports the other machines itself
 					continue
@@ -66,7 +63,7 @@ func (c *Cluster) FindOtherHolders(ctx context.Context, s snapshot.Snapshot, res
 
 // judgeHolder compares a MAC reservation with the owner of its IP. has is zero if that is absent, or no pod or VM.
 // Any interface of the owner counts, because an IP moves to the right one of them at the next start.
-func judgeHolder(e macreserved.MACEntry, slot block.Slot, has interfaces) (_ OtherHolder, isOther bool) {
+func judgeHolder(e pool.MACEntry, slot block.Slot, has interfaces) (_ OtherHolder, isOther bool) {
 	other := OtherHolder{Reservation: e.Reservation, What: fmt.Sprintf("%s is reserved for %s, but is allocated to %s", e.Addr, e, slot.DescribeOwner())}
 	_, name := locateOwner(slot)
 	isUnplugged := slot.OfVM() && !slices.Contains(has.links, cmp.Or(slot.Active.IfName, guest.FirstLink))
@@ -79,7 +76,7 @@ func judgeHolder(e macreserved.MACEntry, slot block.Slot, has interfaces) (_ Oth
 	case len(has.macs) == 0:
 		other.What += ", which has no fixed MAC address"
 	default:
-		other.What += ", which has the MAC address " + listing.FirstFew(has.macs)
+		other.What += ", which has the MAC address " + plaintext.FirstFew(has.macs)
 	}
 	return other, true
 }
@@ -107,7 +104,7 @@ type interfaces struct {
 
 // addMAC adds a MAC address, unless it is empty. KubeVirt and Multus refuse a malformed one.
 func (i *interfaces) addMAC(text string) {
-	if mac, err := macaddr.ParseMAC(text); err == nil && !slices.Contains(i.macs, mac) {
+	if mac, err := pool.ParseMAC(text); err == nil && !slices.Contains(i.macs, mac) {
 		i.macs = append(i.macs, mac)
 	}
 }
@@ -117,10 +114,10 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 	byName := map[string]interfaces{}
 	if !list.isOfVMs {
 		pods := c.API.Metadata.Resource(corev1.SchemeGroupVersion.WithResource("pods")).Namespace(list.namespace)
-		return byName, paging.ForEach(ctx, pods.List, metav1.ListOptions{}, func(pod *metav1.PartialObjectMetadata) {
+		return byName, kubewatch.ForEach(ctx, pods.List, metav1.ListOptions{}, func(pod *metav1.PartialObjectMetadata) {
 			has := interfaces{exists: pod.DeletionTimestamp == nil}
 			for _, key := range []string{multus.DefaultNetworkKey, multus.NetworksKey} {
-				for _, network := range selection.ParseNetworks(pod.Annotations[key], "") {
+				for _, network := range multus.ParseNetworks(pod.Annotations[key], "") {
 					has.addMAC(network.MAC)
 				}
 			}
@@ -129,7 +126,7 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 	}
 	listVMs := func(resource schema.GroupVersionResource, pathToSpec ...string) error {
 		vms := c.API.Dynamic.Resource(resource).Namespace(list.namespace)
-		return paging.ForEach(ctx, vms.List, metav1.ListOptions{}, func(vm *unstructured.Unstructured) {
+		return kubewatch.ForEach(ctx, vms.List, metav1.ListOptions{}, func(vm *unstructured.Unstructured) {
 			spec, has := readGuestSpec(vm, pathToSpec), byName[vm.GetName()]
 			has.exists, has.links = true, append(has.links, spec.ListLinks(func(guest.Interface) bool { return true })...)
 			for _, i := range spec.Domain.Devices.Interfaces {
@@ -138,10 +135,10 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 			byName[vm.GetName()] = has
 		})
 	}
-	if err := listVMs(kubefacts.VMResource, "spec", "template", "spec"); err != nil {
+	if err := listVMs(kubeowners.VMResource, "spec", "template", "spec"); err != nil {
 		return nil, err
 	}
-	return byName, listVMs(kubefacts.VMIResource, "spec")
+	return byName, listVMs(kubeowners.VMIResource, "spec")
 }
 
 // readGuestSpec ignores errors, because KubeVirt validates the types, and the object has just been decoded.

@@ -14,11 +14,10 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubefacts"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -77,7 +76,7 @@ func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.
 	if f.Services, err = c.ServiceAddresses(ctx); err != nil {
 		return f, err
 	}
-	f.nodes, err = kubefacts.ListNodes(ctx, c.Config, func(n int) { p.Count("reading nodes: %d", n) })
+	f.nodes, err = kubeowners.ListNodes(ctx, c.Config, func(n int) { p.Count("reading nodes: %d", n) })
 	if store.IsForbidden(err) {
 		f.unknown, err = err.Error(), nil
 	}
@@ -180,5 +179,5 @@ func (p Problem) describeNodes() string {
 	case 1:
 		return "node " + p.Nodes[0]
 	}
-	return "nodes " + listing.FirstFew(p.Nodes)
+	return "nodes " + plaintext.FirstFew(p.Nodes)
 }

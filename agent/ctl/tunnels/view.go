@@ -11,9 +11,9 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -36,7 +36,7 @@ const seeAgent = "check that allod-agent runs on the node, and read its log"
 // Facts are the input of "show tunnels".
 type Facts struct {
 	tunnel.Cluster
-	nodes   []kubefacts.Node
+	nodes   []kubeowners.Node
 	unknown string // why the Nodes were not read; "" if they were
 }
 
@@ -44,7 +44,7 @@ type Facts struct {
 type View struct {
 	Facts
 	pools              tunnel.Pools
-	node               map[string]kubefacts.Node
+	node               map[string]kubeowners.Node
 	endpoint           map[string]tunnel.Endpoint
 	blocks             map[string][]netip.Prefix
 	refused            map[string]tunnel.Problem
@@ -63,7 +63,7 @@ func (f Facts) View() View {
 	pools := needs.Pools
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := View{
-		Facts: f, pools: pools, node: map[string]kubefacts.Node{}, endpoint: map[string]tunnel.Endpoint{},
+		Facts: f, pools: pools, node: map[string]kubeowners.Node{}, endpoint: map[string]tunnel.Endpoint{},
 		refused: refused, family: pool.V4, wanted: needs.Wanted,
 	}
 	// Without the setting, the agents keep up a network that they have built before.

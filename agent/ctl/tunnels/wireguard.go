@@ -7,8 +7,8 @@ import (
 	"io"
 	"slices"
 
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
 )
 

@@ -12,14 +12,13 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/gc/kubefacts"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/macreserved"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -69,7 +68,7 @@ type HostRow struct {
 }
 
 // NewHostRow returns the row of an entry. pools are those of its address space.
-func NewHostRow(e macreserved.MACEntry, pools []pool.Pool) HostRow {
+func NewHostRow(e pool.MACEntry, pools []pool.Pool) HostRow {
 	row := HostRow{Reservation: e.Reservation, Name: e.Name, MAC: e.MAC, Address: e.Addr}
 	if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) }); i >= 0 {
 		row.Pool = pools[i].Name
@@ -113,7 +112,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Why = whyFree
 		r.addClosedBlock(s, at)
 	}
-	for i, host := range macreserved.ListEntriesOfAddr(s.Reservations, at.Addr) {
+	for i, host := range pool.ListEntriesOfAddr(s.Reservations, at.Addr) {
 		r.Hosts = append(r.Hosts, NewHostRow(host, s.Pools))
 		if i == 0 && r.State == snapshot.StateReserved {
 			r.Why = whyFree
@@ -177,7 +176,7 @@ func (r *HolderRow) SetNode(name string) {
 
 // AddUsers adds the pods that use the address without owning it. If one of users has hostNetwork, the address is
 // that of its node, and AddUsers says only that.
-func (r *HolderRow) AddUsers(users []kubefacts.Pod) {
+func (r *HolderRow) AddUsers(users []kubeowners.Pod) {
 	for _, u := range users {
 		if u.HostNetwork {
 			r.SetNode(u.Node)

@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )

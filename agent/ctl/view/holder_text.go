@@ -12,12 +12,11 @@ import (
 
 	"github.com/allod/allod/agent/ctl/history"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // WriteText prints a paragraph for each address: the answer in one sentence, and then labelled details.
@@ -135,7 +134,7 @@ func (r HolderRow) describeState() string {
 	case r.NodeIPOf != "":
 		return "recorded as " + r.State + ", but node " + r.NodeIPOf + " uses it"
 	case len(r.ExternalIPOf) > 0:
-		return "an external IP of Service " + listing.FirstFew(r.ExternalIPOf)
+		return "an external IP of Service " + plaintext.FirstFew(r.ExternalIPOf)
 	case len(r.UsedBy) > 0:
 		return "recorded as " + r.State + ", but a pod uses it"
 	}
@@ -200,7 +199,7 @@ func (p paragraphs) writeDetail(label, text string) {
 // clauses, so that a command stays in one piece.
 func (p paragraphs) writeSentences(prefix, text string) {
 	const leastWidth = 40
-	const spare = len(advice.KubectlPlugin) - len("allod-agent") // The name of the program may be replaced later.
+	const spare = len(problem.KubectlPlugin) - len("allod-agent") // The name of the program may be replaced later.
 	width := max(p.width-len(prefix)-spare, leastWidth)
 	var lines []string
 	for _, clause := range splitClauses(plaintext.Line(text)) {

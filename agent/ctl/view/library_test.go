@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

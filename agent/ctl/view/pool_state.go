@@ -16,13 +16,12 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/nodecheck"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -115,7 +114,7 @@ func (r PoolRow) Advice(program string) string {
 	case pool.ReasonOK, poolstate.EditPending: // DescribeEdit explains the edit.
 		if full := r.FullRanges(); len(full) > 0 {
 			return fmt.Sprintf("Pool %s has %s: %s.\nAdd addresses to spec.ranges, or see who uses them: %s show addresses --pool %[1]s",
-				r.Name, output.Count(len(full), "full range"), listing.FirstFew(full), program)
+				r.Name, output.Count(len(full), "full range"), plaintext.FirstFew(full), program)
 		}
 		return ""
 	case pool.ReasonDisabled, pool.ReasonTerminating:
@@ -155,7 +154,7 @@ func DescribeBlocksWithoutPool(s snapshot.Snapshot, program string) string {
 	if len(blocks) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check", listing.FirstFew(blocks), program)
+	return fmt.Sprintf("warning: these blocks are in no pool: %s. For the next step, run: %s check", plaintext.FirstFew(blocks), program)
 }
 
 // CheckPoolsExist returns an error that lists the pools of s if one of the names is not among them. For a

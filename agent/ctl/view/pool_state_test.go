@@ -10,7 +10,7 @@ import (
 	"go4.org/netipx"
 
 	"github.com/allod/allod/agent/addresses/poolstate"
-	"github.com/allod/allod/gc/snapshot/snapshottest"
+	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/ipam/pool"
 )
 

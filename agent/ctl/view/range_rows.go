@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -55,11 +55,11 @@ func nameRangeOf(p pool.Pool, a netip.Addr) string {
 }
 
 // Label returns the name of the range, or its addresses if it has none.
-func (r RangeRow) Label() string { return cmp.Or(r.Name, listing.FirstFew(r.Addresses)) }
+func (r RangeRow) Label() string { return cmp.Or(r.Name, plaintext.FirstFew(r.Addresses)) }
 
 // Describe says in one line how full the range is.
 func (r RangeRow) Describe() string {
-	text := fmt.Sprintf("%s%s: %s of %s IPs in use", listing.FirstFew(r.Addresses), output.Prefixed(", range ", r.Name), r.Allocated, r.Usable())
+	text := fmt.Sprintf("%s%s: %s of %s IPs in use", plaintext.FirstFew(r.Addresses), output.Prefixed(", range ", r.Name), r.Allocated, r.Usable())
 	if r.Cooling != "0" {
 		text += ", " + r.Cooling + " cooling down"
 	}

@@ -4,8 +4,8 @@ package view
 
 import (
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/subject"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/snapshot"
 )
 
 // Report is the document that check writes as JSON or YAML.
@@ -40,7 +40,7 @@ type Problem struct {
 	Code     audit.Code      `json:"code"`
 	Severity audit.Severity  `json:"severity"`
 	Object   string          `json:"object"` // kind and name, "block 10.64.0.64/29"
-	Subject  subject.Subject `json:"-"`      // Object as values
+	Subject  problem.Subject `json:"-"`      // Object as values
 	What     string          `json:"what"`
 	Why      string          `json:"why"`
 	Action   string          `json:"action"`

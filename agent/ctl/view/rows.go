@@ -12,8 +12,8 @@ import (
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -284,7 +284,7 @@ func (r AddressRow) OwnerName() string {
 	case r.VM != "":
 		return "VM " + r.Namespace + "/" + r.VM
 	case r.SharingKey != "":
-		return "group " + r.Namespace + "/" + r.SharingKey + output.Prefixed(": ", listing.FirstFew(r.Members))
+		return "group " + r.Namespace + "/" + r.SharingKey + output.Prefixed(": ", plaintext.FirstFew(r.Members))
 	case r.Service != "":
 		return "Service " + r.Namespace + "/" + r.Service
 	case r.Pod != "":

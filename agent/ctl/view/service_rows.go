@@ -8,8 +8,8 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -42,5 +42,5 @@ func (r *HolderRow) AddServices(b owners.LoadBalancers, at snapshot.Place) {
 			r.ShownBy = append(r.ShownBy, s.String())
 		}
 	}
-	r.Why += output.Prefixed("; shown by Service ", listing.FirstFew(r.ShownBy))
+	r.Why += output.Prefixed("; shown by Service ", plaintext.FirstFew(r.ShownBy))
 }

@@ -3,7 +3,7 @@
 package view
 
 import (
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
 

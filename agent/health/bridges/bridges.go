@@ -12,8 +12,8 @@ import (
 
 	"go4.org/netipx"
 
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/subnets"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/allod/allod/agent/health/advice"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Kind classifies a Problem.
@@ -59,7 +59,7 @@ func (p Problem) Code() string {
 func (p Problem) Cause() string {
 	nodes := "node " + p.Nodes[0]
 	if len(p.Nodes) > 1 {
-		nodes = fmt.Sprintf("%d nodes (%s)", len(p.Nodes), listing.FirstFew(p.Nodes))
+		nodes = fmt.Sprintf("%d nodes (%s)", len(p.Nodes), plaintext.FirstFew(p.Nodes))
 	}
 	notEnforced := "NetworkPolicies are not enforced on " + nodes
 	message := strings.TrimSuffix(cmp.Or(p.message, p.Reason), ".") + "."
@@ -86,19 +86,19 @@ func (p Problem) Cause() string {
 }
 
 // Advice returns what to do, and the command that the advice introduces.
-func (p Problem) Advice() (next string, command advice.Command) {
+func (p Problem) Advice() (next string, command problem.Command) {
 	const nameOther = "If another program enforces the policies, name it:"
-	configure := advice.OwnCommand("configure --network-policy-enforcer NAME")
+	configure := problem.OwnCommand("configure --network-policy-enforcer NAME")
 	switch p.Kind {
 	case NotInstalled:
 		return "Set the Helm value networkPolicy.enabled=auto; without Helm, apply install.yaml, and remove the setting ALLOD_ENFORCE. " + nameOther, configure
 	case Bypassed:
 		return "Use the plugin ptp for the pods' main network. " + nameOther, configure
 	case Missing:
-		return "Check the DaemonSet's node selector, tolerations and Events:", advice.KubectlCommand("describe daemonset -A -l " + enforcerLabel)
+		return "Check the DaemonSet's node selector, tolerations and Events:", problem.KubectlCommand("describe daemonset -A -l " + enforcerLabel)
 	case Broken, Caution, Starting:
 	}
-	return "To see the enforcer's pods:", advice.KubectlCommand("get pods -A -o wide -l " + enforcerLabel)
+	return "To see the enforcer's pods:", problem.KubectlCommand("get pods -A -o wide -l " + enforcerLabel)
 }
 
 // enforcerLabel selects the DaemonSet of the enforcer and its pods.

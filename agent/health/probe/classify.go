@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/tunnel"
 )
 

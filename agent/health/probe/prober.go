@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/allod/allod/agent/health/beat"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -74,7 +74,7 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 	rounds := time.NewTicker(p.Interval)
 	defer rounds.Stop()
-	newPaths := time.NewTimer(beat.UntilNextBeat(newPathDelay))
+	newPaths := time.NewTimer(loop.UntilNextBeat(newPathDelay))
 	defer newPaths.Stop()
 	for {
 		select {
@@ -87,7 +87,7 @@ func (p *Prober) Run(ctx context.Context) error {
 				p.chooseTargets(t)
 			}
 			p.probePaths(ctx, func(to *path) bool { return to.isNew() || to.isRecovering() })
-			newPaths.Reset(beat.UntilNextBeat(newPathDelay))
+			newPaths.Reset(loop.UntilNextBeat(newPathDelay))
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"github.com/allod/allod/agent/health/advice"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -96,7 +96,7 @@ func (w Webhook) Describe() string {
 }
 
 // Exempt returns the command that takes Allod's objects out of the webhook. No webhook sees that request.
-func (w Webhook) Exempt() advice.Command {
+func (w Webhook) Exempt() problem.Command {
 	patch := fmt.Sprintf(`{"webhooks":[{"name":%q,"matchConditions":[{"name":"exempt-allod","expression":%q}]}]}`, w.Name, exemption)
-	return advice.KubectlCommand("patch "+w.Resource+"."+admissionv1.GroupName+" %s -p '"+patch+"'", w.Configuration)
+	return problem.KubectlCommand("patch "+w.Resource+"."+admissionv1.GroupName+" %s -p '"+patch+"'", w.Configuration)
 }

@@ -21,8 +21,7 @@ import (
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/gc/kubewatch"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -56,11 +55,11 @@ func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (Fa
 	if err := getJSON(ctx, core.RESTClient(), "/version", &server); err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb get on /version")
 	}
-	nodes, err := paging.ListAll[corev1.Node](ctx, core.Nodes().List, metav1.ListOptions{})
+	nodes, err := kubewatch.ListAll[corev1.Node](ctx, core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on nodes")
 	}
-	daemonSets, err := paging.ListAll[appsv1.DaemonSet](ctx, apps.DaemonSets(metav1.NamespaceAll).List, metav1.ListOptions{})
+	daemonSets, err := kubewatch.ListAll[appsv1.DaemonSet](ctx, apps.DaemonSets(metav1.NamespaceAll).List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on daemonsets")
 	}
@@ -68,11 +67,11 @@ func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (Fa
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb get on namespaces")
 	}
-	pods, err := paging.ListAll[corev1.Pod](ctx, core.Pods(Namespace).List, metav1.ListOptions{})
+	pods, err := kubewatch.ListAll[corev1.Pod](ctx, core.Pods(Namespace).List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on pods")
 	}
-	configMaps, err := paging.ListAll[corev1.ConfigMap](ctx, core.ConfigMaps(Namespace).List, metav1.ListOptions{})
+	configMaps, err := kubewatch.ListAll[corev1.ConfigMap](ctx, core.ConfigMaps(Namespace).List, metav1.ListOptions{})
 	if err != nil {
 		return Facts{}, kubewatch.Advised(err, "the verb list on configmaps")
 	}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // oldestContainerd is the first version that knows CNI 1.0.0, the version of Allod's network configuration.
@@ -123,7 +123,7 @@ func (f Facts) checkCollectorTaints() []Finding {
 	slices.Sort(keys)
 	return []Finding{{
 		Code: codeNoNodeForCollector, Severity: Problem,
-		What:   fmt.Sprintf("Every node has a taint that the collector does not tolerate (%s), so no pool would become active.", listing.FirstFew(slices.Compact(keys))),
+		What:   fmt.Sprintf("Every node has a taint that the collector does not tolerate (%s), so no pool would become active.", plaintext.FirstFew(slices.Compact(keys))),
 		Action: "Remove the taint from a node, or add it to the chart value collector.tolerations.",
 	}}
 }
@@ -136,7 +136,7 @@ func formatNodeNames(nodes []corev1.Node, matches func(corev1.Node) bool) string
 			names = append(names, n.Name)
 		}
 	}
-	return listing.FirstFew(names)
+	return plaintext.FirstFew(names)
 }
 
 func (f Facts) listLinuxNodes() []corev1.Node {

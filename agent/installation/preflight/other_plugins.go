@@ -10,7 +10,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 const (
@@ -96,7 +96,7 @@ func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 	if len(suspects) > 0 {
 		return []Finding{{
 			Code: codeOtherCNIPlugin, Severity: Warning,
-			What:   fmt.Sprintf("The directory of the CNI configurations is mounted by DaemonSet %s, which may be another CNI plugin.", listing.FirstFew(suspects)),
+			What:   fmt.Sprintf("The directory of the CNI configurations is mounted by DaemonSet %s, which may be another CNI plugin.", plaintext.FirstFew(suspects)),
 			Action: "If it is the pod network, remove it, " + replace,
 		}}
 	}

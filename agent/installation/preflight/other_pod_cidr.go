@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -30,7 +30,7 @@ func IsCalicoPod(pod *corev1.Pod) bool {
 // in the API server or may not be listed. The cluster's pod CIDR then stands in for them.
 func ReadCalicoCIDRs(ctx context.Context, api dynamic.Interface) (cidrs []netip.Prefix, err error) {
 	pools := api.Resource(schema.GroupVersionResource{Group: "crd.projectcalico.org", Version: "v1", Resource: "ippools"})
-	err = paging.ForEach(ctx, pools.List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
+	err = kubewatch.ForEach(ctx, pools.List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
 		cidr, _, _ := unstructured.NestedString(o.Object, "spec", "cidr")
 		isDisabled, _, _ := unstructured.NestedBool(o.Object, "spec", "disabled") // Such a pool is how one exempts a LAN from NAT.
 		uses, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "allowedUses")

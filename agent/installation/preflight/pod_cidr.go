@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -207,7 +207,7 @@ func (f Facts) checkPodRanges(pods podRanges, occupied []pool.Occupied) (found [
 		if overlaps := listOverlaps(cidr, occupied); len(overlaps) > 0 {
 			found = append(found, Finding{
 				Code: codePodCIDROverlap, Severity: Problem,
-				What:   fmt.Sprintf("The pod CIDR %s overlaps %s.", cidr, listing.FirstFew(overlaps)),
+				What:   fmt.Sprintf("The pod CIDR %s overlaps %s.", cidr, plaintext.FirstFew(overlaps)),
 				Action: "Choose a range that your nodes, your Services and the rest of your network do not use, and check it with --pod-cidr.",
 			})
 		}

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
+	"github.com/allod/allod/internal/kubeobjects"
 )
 
 // This file recognizes a CNI plugin that was removed. Its configuration stays on the nodes, and keeps them Ready.
@@ -42,7 +42,7 @@ func (f Facts) findRemovedPlugin(d distribution) string {
 	return ""
 }
 
-func isReady(n corev1.Node) bool { return nodestatus.ReadNodeState(&n) == nodestatus.NodeReady }
+func isReady(n corev1.Node) bool { return kubeobjects.ReadNodeState(&n) == kubeobjects.NodeReady }
 
 func hasTrace(n corev1.Node, traces []string) bool {
 	return slices.ContainsFunc(traces, func(key string) bool { return n.Annotations[key] != "" }) ||

@@ -15,15 +15,14 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/ipam/multus"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 func (f Facts) checkWebhooks(isPodNetwork bool) (found []Finding) {
 	needsAllod := func(pod *corev1.Pod) bool {
-		return isPodNetwork || slices.ContainsFunc(selection.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace), func(n selection.Network) bool {
+		return isPodNetwork || slices.ContainsFunc(multus.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace), func(n multus.Network) bool {
 			return f.Networks[n.Definition()].IPAM == podnetwork.Allod
 		})
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/health/webhooks"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/host/hostpaths"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/multus"
 )
 
 func TestPathsOfNetworks(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -55,7 +55,7 @@ func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
 		return []Finding{{
 			Code: codePodSubnetsUnknown, Severity: Warning,
 			What:   "The podSubnets of Talos cannot be read from the pod of kube-controller-manager. If they do not cover the pod network, " + harm,
-			Action: fmt.Sprintf("Check that podSubnets in the machine configuration covers %s.", listing.FirstFew(formatCIDRs(cidrs))),
+			Action: fmt.Sprintf("Check that podSubnets in the machine configuration covers %s.", plaintext.FirstFew(formatCIDRs(cidrs))),
 		}}
 	}
 	for _, cidr := range cidrs {

@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"github.com/allod/allod/agent/kube/nodepod"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -55,7 +55,7 @@ func (r *uninstaller) hasBlockCRD(ctx context.Context) (bool, error) {
 
 // listObjects returns the objects of a kind, and none if the kind does not exist.
 func (r *uninstaller) listObjects(ctx context.Context, kind string) ([]unstructured.Unstructured, error) {
-	list, err := paging.ListAll[unstructured.Unstructured](ctx, r.api.Resource(v1alpha1.Resource(kind)).List, metav1.ListOptions{})
+	list, err := kubewatch.ListAll[unstructured.Unstructured](ctx, r.api.Resource(v1alpha1.Resource(kind)).List, metav1.ListOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, nil

@@ -17,9 +17,9 @@ import (
 
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 const (
@@ -40,7 +40,7 @@ func (r *uninstaller) findInstallation(ctx context.Context) (installation, error
 	if err != nil {
 		return installation{}, err
 	}
-	nodes, err := paging.ListAll[corev1.Node](ctx, r.core.Nodes().List, metav1.ListOptions{})
+	nodes, err := kubewatch.ListAll[corev1.Node](ctx, r.core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return installation{}, fmt.Errorf("list nodes: %w", err)
 	}
@@ -66,7 +66,7 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 		}
 		in.nodes = append(in.nodes, n.Name)
 		// The node need not be Ready: without a network configuration it still runs pods on the host's network.
-		if !nodestatus.ReadNodeState(&n).IsReporting() {
+		if !kubeobjects.ReadNodeState(&n).IsReporting() {
 			silent = append(silent, n.Name)
 		}
 	}
@@ -79,9 +79,9 @@ func (o Options) chooseNodes(agents []appsv1.DaemonSet, nodes []corev1.Node) (in
 		for _, set := range agents {
 			names = append(names, set.Namespace+"/"+set.Name)
 		}
-		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod (%s), whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents), listing.FirstFew(names))
+		return in, fmt.Errorf(`the cluster has %d DaemonSets of Allod (%s), whose directories on the nodes may differ; run "allod-agent uninstall" on each node after this command with --skip-all-nodes`, len(agents), plaintext.FirstFew(names))
 	case len(silent) > 0:
-		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", listing.FirstFew(silent))
+		return in, fmt.Errorf("nodes whose kubelet does not answer cannot be cleaned: %s; start them, delete their Nodes, or name them with --skip-node", plaintext.FirstFew(silent))
 	}
 	return in, nil
 }

@@ -19,10 +19,9 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/text/listing"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // stopLabel is a label that no node has. A DaemonSet that selects it has no pods.
@@ -46,7 +45,7 @@ func (r *uninstaller) sayIgnored(kind string, o metav1.Object, proof trust.Permi
 }
 
 func (r *uninstaller) listOwnPods(ctx context.Context, component string) ([]corev1.Pod, error) {
-	list, err := paging.ListAll[corev1.Pod](ctx, r.core.Pods("").List, metav1.ListOptions{LabelSelector: trust.Selector(component)})
+	list, err := kubewatch.ListAll[corev1.Pod](ctx, r.core.Pods("").List, metav1.ListOptions{LabelSelector: trust.Selector(component)})
 	if err != nil {
 		return nil, fmt.Errorf("list Allod's pods: %w", err)
 	}
@@ -114,13 +113,13 @@ func (r *uninstaller) stopCollectors(ctx context.Context) error {
 			return err
 		}
 	}
-	nodes, err := paging.ListAll[corev1.Node](ctx, r.core.Nodes().List, metav1.ListOptions{})
+	nodes, err := kubewatch.ListAll[corev1.Node](ctx, r.core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
 	silent := map[string]bool{}
 	for _, n := range nodes {
-		silent[n.Name] = !nodestatus.ReadNodeState(&n).IsReporting()
+		silent[n.Name] = !kubeobjects.ReadNodeState(&n).IsReporting()
 	}
 	return r.waitForPodsToEnd(ctx, nodepod.OfCollector, func(node string) bool { return silent[node] })
 }
@@ -137,14 +136,14 @@ func (r *uninstaller) waitForPodsToEnd(ctx context.Context, component string, ig
 		}
 		var left []string
 		for _, p := range pods {
-			if !podstatus.HasEnded(&p) && !ignored(p.Spec.NodeName) {
+			if !kubeobjects.HasEnded(&p) && !ignored(p.Spec.NodeName) {
 				left = append(left, p.Namespace+"/"+p.Name+" on node "+p.Spec.NodeName)
 			}
 		}
 		if left == nil {
 			return "", nil
 		}
-		return "these pods have not ended: " + listing.FirstFew(left) + "; look at their kubelets, and suspend any tool that restores Allod's manifests", nil
+		return "these pods have not ended: " + plaintext.FirstFew(left) + "; look at their kubelets, and suspend any tool that restores Allod's manifests", nil
 	})
 }
 

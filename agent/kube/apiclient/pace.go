@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/internal/loop"
 )
 
 const (
@@ -49,7 +49,7 @@ type Pace struct {
 
 	writes  atomic.Int32 // that wait for their answers
 	checks  singleflight.Group
-	expired wake.Signal // pending after a time limit has expired
+	expired loop.Signal // pending after a time limit has expired
 
 	mu       sync.Mutex
 	patience time.Duration // time that the next answer may take, judging by the last one
@@ -57,7 +57,7 @@ type Pace struct {
 }
 
 // NewPace returns a Pace that has seen no call.
-func NewPace() *Pace { return &Pace{expired: wake.NewSignal()} }
+func NewPace() *Pace { return &Pace{expired: loop.NewSignal()} }
 
 // WithTimeout is context.WithTimeout, with more time while the API server answers slowly.
 func (p *Pace) WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {

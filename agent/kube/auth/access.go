@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // Access is a set of verbs on one resource that a mode of the agent needs.

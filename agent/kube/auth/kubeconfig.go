@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/util/cert"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // ErrNoKubeconfig means that the kubeconfig does not exist. The caller may try again: an
@@ -38,7 +38,7 @@ func InCluster(userAgent string) (*rest.Config, error) {
 // a process makes few calls, and the API server has its own priority and fairness. Config makes no
 // call. Errors never quote the file, because it holds a secret.
 func Config(path, userAgent string) (*rest.Config, error) {
-	raw, err := input.ReadFile(path)
+	raw, err := plaintext.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%w: %s", ErrNoKubeconfig, path)
@@ -81,7 +81,7 @@ func bearerToken(cfg *rest.Config) (string, error) {
 	if cfg.BearerTokenFile == "" {
 		return cfg.BearerToken, nil
 	}
-	raw, err := input.ReadFile(cfg.BearerTokenFile)
+	raw, err := plaintext.ReadFile(cfg.BearerTokenFile)
 	if err != nil {
 		return "", fmt.Errorf("token of the kubeconfig: %w", err)
 	}

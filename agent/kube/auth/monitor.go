@@ -17,7 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/internal/loop"
 )
 
 // The starts of the messages that [Rights] logs. The commands look for them, and released agents log them too.
@@ -57,7 +57,7 @@ const renewalGrace = 5 * time.Minute
 // NewRights returns the Rights of the account of cfg. It copies cfg, so that Watch does not see the
 // calls of Rights itself. Otherwise a refused check would start the next one at once.
 func NewRights(cfg *rest.Config, need []Access, log *slog.Logger) *Rights {
-	return &Rights{cfg: rest.CopyConfig(cfg), need: need, log: log, recheck: wake.NewSignal()}
+	return &Rights{cfg: rest.CopyConfig(cfg), need: need, log: log, recheck: loop.NewSignal()}
 }
 
 // Run checks at once. It checks again while a right is missing, and after each refused call, until
@@ -160,7 +160,7 @@ func (r *Rights) Watch(next http.RoundTripper) http.RoundTripper {
 
 type refusalWatcher struct {
 	next  http.RoundTripper
-	again wake.Signal
+	again loop.Signal
 }
 
 // RoundTrip implements http.RoundTripper.

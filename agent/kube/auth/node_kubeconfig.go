@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // tokenName is the name of the token's file. The file is in the folder of the kubeconfig, which
@@ -23,7 +23,7 @@ func (t *NodeToken) Kubeconfig() ([]byte, error) {
 	ca := t.cfg.CAData
 	if len(ca) == 0 && t.cfg.CAFile != "" {
 		var err error
-		if ca, err = input.ReadFile(t.cfg.CAFile); err != nil {
+		if ca, err = plaintext.ReadFile(t.cfg.CAFile); err != nil {
 			return nil, fmt.Errorf("certificate authority of the API server: %w", err)
 		}
 	}

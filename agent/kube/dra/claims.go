@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -48,7 +48,7 @@ func ListAddresses(ctx context.Context, cfg *rest.Config) (all []ipam.Booking, e
 		page := new(resourcev1.ResourceClaimList)
 		return page, fetchClaims(ctx, cfg, page, func(r *rest.Request) { r.VersionedParams(&o, scheme.ParameterCodec) })
 	}
-	err = paging.ForEach(ctx, list, metav1.ListOptions{Limit: pageSize}, func(claim *resourcev1.ResourceClaim) {
+	err = kubewatch.ForEach(ctx, list, metav1.ListOptions{Limit: pageSize}, func(claim *resourcev1.ResourceClaim) {
 		all = append(all, addressesOf(claim)...)
 	})
 	if err != nil {

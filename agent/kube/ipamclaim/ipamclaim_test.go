@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/multus"
 )
 
 const camera = `{"name": "lan", "interface": "net1", "ipam-claim-reference": "camera"}`

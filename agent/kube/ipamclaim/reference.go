@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/vmipam"
 )
 

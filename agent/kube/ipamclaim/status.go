@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // The condition of a claim, and its reasons. All but the last two are those of OVN-Kubernetes.

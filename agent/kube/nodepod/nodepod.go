@@ -17,7 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
 )
 
 // The labels of Allod's pods and workloads, and the components of the manifests.
@@ -90,7 +90,7 @@ func Run(ctx context.Context, core coreclient.CoreV1Interface, want *corev1.Pod)
 	name := "pod " + created.Namespace + "/" + created.Name
 	err = Await(ctx, func() (string, error) {
 		pod, err = pods.Get(ctx, created.Name, metav1.GetOptions{})
-		if err != nil || podstatus.HasEnded(pod) {
+		if err != nil || kubeobjects.HasEnded(pod) {
 			return "", err
 		}
 		return name + " is still " + string(pod.Status.Phase), nil

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // DefinitionResource is the resource of NetworkAttachmentDefinitions.
@@ -20,7 +20,7 @@ var DefinitionResource = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", V
 // ListDefinitions returns the networks by NAMESPACE/NAME. A cluster without their CRD has none.
 func ListDefinitions(ctx context.Context, api dynamic.Interface) (map[string]Network, error) {
 	networks := map[string]Network{}
-	err := paging.ForEach(ctx, api.Resource(DefinitionResource).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
+	err := kubewatch.ForEach(ctx, api.Resource(DefinitionResource).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) {
 		config, _, _ := unstructured.NestedString(o.Object, "spec", "config")
 		networks[o.GetNamespace()+"/"+o.GetName()] = ParseDefinition(config, o.GetName())
 	})

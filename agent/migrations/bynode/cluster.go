@@ -20,9 +20,8 @@ import (
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // moveComponent is the component of the pods that a move starts.
@@ -60,11 +59,11 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		return err
 	}
 	s.record = records[source]
-	nodes, err := paging.ListAll[corev1.Node](ctx, c.core.Nodes().List, metav1.ListOptions{})
+	nodes, err := kubewatch.ListAll[corev1.Node](ctx, c.core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
-	pods, err := paging.ListAll[corev1.Pod](ctx, c.core.Pods("").List, metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"})
+	pods, err := kubewatch.ListAll[corev1.Pod](ctx, c.core.Pods("").List, metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"})
 	if err != nil {
 		return fmt.Errorf("list Allod's pods: %w", err)
 	}
@@ -82,7 +81,7 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 		isOfMove := p.Labels[nodepod.ComponentLabel] == moveComponent && p.Namespace == namespace
 		mayBeCopied := p.Namespace == namespace && (len(sets) == 0 || trust.IsControlledBy(&p, sets))
 		switch {
-		case isOfMove && podstatus.HasEnded(&p):
+		case isOfMove && kubeobjects.HasEnded(&p):
 			s.leftoverPods = append(s.leftoverPods, p)
 		case p.Status.Phase != corev1.PodRunning: // only running agents count
 		case trust.IsOwnPod(&p, nodepod.OfAgent) && mayBeCopied: // its image will run with the host's files
@@ -123,7 +122,7 @@ func (c *cluster) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, 
 }
 
 func nodeOf(o *corev1.Node) *node {
-	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: nodestatus.ReadNodeState(o) == nodestatus.NodeReady}
+	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: kubeobjects.ReadNodeState(o) == kubeobjects.NodeReady}
 	for _, c := range o.Status.Conditions {
 		if c.Type == corev1.NodeNetworkUnavailable && c.Status == corev1.ConditionTrue {
 			n.unavailableReason = cmp.Or(c.Reason, "no reason")

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/kube/trust"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/flannel"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/tunnel"
 )
@@ -183,7 +183,7 @@ func (c *cluster) setStage(ctx context.Context, stage flannelnode.Stage, nodes .
 // checkNoUnlabelledNode returns an error if a node has Flannel's annotations but lacks the label
 // flannelnode.StageLabel.
 func (c *cluster) checkNoUnlabelledNode(ctx context.Context) error {
-	nodes, err := paging.ListAll[corev1.Node](ctx, c.core.Nodes().List, metav1.ListOptions{LabelSelector: "!" + flannelnode.StageLabel})
+	nodes, err := kubewatch.ListAll[corev1.Node](ctx, c.core.Nodes().List, metav1.ListOptions{LabelSelector: "!" + flannelnode.StageLabel})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}

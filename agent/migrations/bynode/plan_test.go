@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/flannel"
 	"github.com/allod/allod/agent/migrations/hostlocal"
-	"github.com/allod/allod/gc/snapshot"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -169,7 +169,7 @@ func TestRollbackKeepsThePoolsOfFinishedNodes(t *testing.T) {
 	pools, reservations := p.objectsToDelete()
 	const want = "host-local-10.2.0.0-24, host-local-10.3.0.0-24"
 	const wantReserved = "host-local-10.2.0.0-24, allod-ranges-host-local-10.2.0.0-24, host-local-10.3.0.0-24, allod-ranges-host-local-10.3.0.0-24"
-	if poolNames(pools) != "IPPool "+want || listing.FirstFew(reservations) != wantReserved {
+	if poolNames(pools) != "IPPool "+want || plaintext.FirstFew(reservations) != wantReserved {
 		t.Errorf("%s, and the reservations %v", poolNames(pools), reservations)
 	}
 }

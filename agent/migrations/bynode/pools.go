@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/migrations/onnode"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -219,7 +219,7 @@ func poolNames(pools []pool.Pool) string {
 	for _, p := range pools {
 		names = append(names, p.Name)
 	}
-	return "IPPool " + listing.FirstFew(names)
+	return "IPPool " + plaintext.FirstFew(names)
 }
 
 func (n *node) firstBlocks() (blocks []netip.Prefix) {

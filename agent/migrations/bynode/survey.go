@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/migrations/onnode"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
 

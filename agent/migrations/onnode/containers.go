@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/allod/allod/agent/migrations/hostlocal"
-	"github.com/allod/allod/cni/direct/containers"
+	"github.com/allod/allod/cni/containers"
 )
 
 // LookForContainers is [Host.Owners] for a host without a cluster. A container runs if a process names

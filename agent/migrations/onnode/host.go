@@ -18,9 +18,9 @@ import (
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/tmpfs"
+	"github.com/allod/allod/internal/filelock"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/datastore/filelock"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -58,7 +58,7 @@ func (h *Host) isInMemory(dir string) bool {
 	if h.memoryDir != "" {
 		return dir == h.memoryDir
 	}
-	return tmpfs.IsOnTmpfs(dir)
+	return hostpaths.IsOnTmpfs(dir)
 }
 
 // taskTimeout limits a task, because new pods of the node wait for its locks.

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // findNeighbours sets w.otherNetworks and w.neighbours. A cluster's node has none, because its runtime uses only one
@@ -63,9 +63,9 @@ func readOriginalConf(path string) ([]byte, error) {
 	if stem, isMoved := strings.CutSuffix(path, install.MovedSuffix); isMoved && oldFileOf(stem) != "" {
 		path = oldFileOf(stem)
 	}
-	text, err := input.ReadFile(path)
+	text, err := plaintext.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return input.ReadFile(path + copySuffix)
+		return plaintext.ReadFile(path + copySuffix)
 	}
 	return text, err
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/migrations/flannel"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // copySuffix ends the name of the copy of the old network configuration. Runtimes ignore such a file.
@@ -64,9 +64,9 @@ func (w *taskRun) findNetwork() error {
 			"the pods' network %s takes its addresses neither from Flannel nor from host-local", w.oldPath)
 	}
 	w.movedPath = strings.TrimSuffix(w.oldPath, filepath.Ext(w.oldPath)) + install.MovedSuffix
-	w.oldText, err = input.ReadFile(w.oldPath)
+	w.oldText, err = plaintext.ReadFile(w.oldPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		w.oldText, err = input.ReadFile(w.oldPath + copySuffix)
+		w.oldText, err = plaintext.ReadFile(w.oldPath + copySuffix)
 	}
 	if err != nil {
 		return err
@@ -155,7 +155,7 @@ func (w *taskRun) parseOldConf() error {
 // writing the moved network configuration.
 func (w *taskRun) readEnv() flannel.Env {
 	known := flannel.Env{Networks: w.Task.Flannel.Networks, Subnets: w.Task.Flannel.Subnets, Masquerades: true}
-	text, err := input.ReadFile(w.plugin.SubnetFile)
+	text, err := plaintext.ReadFile(w.plugin.SubnetFile)
 	var e flannel.Env
 	if err == nil {
 		e, err = flannel.ParseEnv(text)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations/hostlocal"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -59,7 +59,7 @@ func AcquireBlocks(ctx context.Context, c *ipam.Client, node pool.Node, blocks .
 func podOf(p *corev1.Pod) hostlocal.Pod {
 	return hostlocal.Pod{
 		Namespace: p.Namespace, Name: p.Name, UID: cmp.Or(p.Annotations[corev1.MirrorPodAnnotationKey], string(p.UID)),
-		HasEnded: podstatus.HasEnded(p), IsTerminating: p.DeletionTimestamp != nil, Addrs: RunningAddrs(p),
+		HasEnded: kubeobjects.HasEnded(p), IsTerminating: p.DeletionTimestamp != nil, Addrs: RunningAddrs(p),
 	}
 }
 
@@ -68,5 +68,5 @@ func RunningAddrs(p *corev1.Pod) []netip.Addr {
 	if p.Spec.HostNetwork || p.Status.Phase != corev1.PodRunning || p.DeletionTimestamp != nil {
 		return nil
 	}
-	return podstatus.ReadPodIPs(p)
+	return kubeobjects.ReadPodIPs(p)
 }

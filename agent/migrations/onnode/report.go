@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/text/input"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/tunnel/kernel"
 )
 
@@ -47,7 +47,7 @@ func (w *taskRun) readState() (migrations.State, error) {
 }
 
 func (w *taskRun) readMovedConf() (conflist.List, error) {
-	text, err := input.ReadFile(w.movedPath)
+	text, err := plaintext.ReadFile(w.movedPath)
 	if err != nil {
 		return conflist.List{}, err
 	}
@@ -102,7 +102,7 @@ func readLeases(n hostlocal.Network) (leases []hostlocal.Lease, err error) {
 			if _, isLease := hostlocal.ParseLease(e.Name(), nil); !isLease || !e.Type().IsRegular() {
 				continue
 			}
-			text, errText := input.ReadFile(filepath.Join(n.DataDir, folder.Name(), e.Name()))
+			text, errText := plaintext.ReadFile(filepath.Join(n.DataDir, folder.Name(), e.Name()))
 			info, errInfo := e.Info()
 			if errText == nil && errInfo == nil {
 				l, _ := hostlocal.ParseLease(e.Name(), text)

@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/install"
-	"github.com/allod/allod/internal/host/hostpaths"
+	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/ipam"
 )
 

@@ -16,8 +16,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -90,7 +89,7 @@ func TestX22AllIPPoolsOfAnAddressCount(t *testing.T) {
 func TestEntriesOfEndedPods(t *testing.T) {
 	s := newScene(t)
 	s.lan("2=deleted", "3=done", "4=static")
-	for name, annotations := range map[string]map[string]string{"done": nil, "static": {staticpod.HashKey: "hash", staticpod.MirrorKey: "hash"}} {
+	for name, annotations := range map[string]map[string]string{"done": nil, "static": {kubeobjects.HashKey: "hash", kubeobjects.MirrorKey: "hash"}} {
 		s.addPod(&corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, Annotations: annotations},
 			Spec:       corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{Phase: corev1.PodFailed},
@@ -260,7 +259,7 @@ func TestAddressIsBookedForItsOwnInterface(t *testing.T) {
 	s.lan()
 	p := s.pod("a", "10.1.0.2", "10.1.0.3", "10.1.0.4")
 	p.reports[1].Interface = "net2"
-	p.reports[2] = podstatus.AnnotatedAddress{Addr: addr("10.1.0.2"), Interface: "net3", Network: "shop/static"}
+	p.reports[2] = kubeobjects.AnnotatedAddress{Addr: addr("10.1.0.2"), Interface: "net3", Network: "shop/static"}
 	equal(t, "interfaces", texts(s.compare().book, func(b ipam.Booking) string { return b.Owner.IfName }), "net1", "net2")
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -81,7 +81,7 @@ func cidrsOf(ranges []*addrRange) string {
 	for _, r := range ranges {
 		texts = append(texts, r.String())
 	}
-	return listing.FirstFew(texts)
+	return plaintext.FirstFew(texts)
 }
 
 func (s *Source) applyObjects(ctx context.Context, objects []v1alpha1.Object) error {

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/conflist"
-	"github.com/allod/allod/ipam/plaintext"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // This file finds the programs that would undo the rewrite of a NetworkAttachmentDefinition.

@@ -12,8 +12,8 @@ import (
 	"go4.org/netipx"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
 )
 
 var usableCases = []struct{ name, text, want string }{
@@ -153,14 +153,14 @@ func readAnnotatedPod(text string) *pod {
 
 func TestNetworkStatus(t *testing.T) {
 	got := readAnnotatedPod("\ufeff" + `[{"name": "a/b", "interface": "net1", "ips": ["x", "::ffff:10.1.0.2", "fd00::2/64"]}]` + "\r\n")
-	equal(t, "reports", texts(got.reports, func(r podstatus.AnnotatedAddress) string {
+	equal(t, "reports", texts(got.reports, func(r kubeobjects.AnnotatedAddress) string {
 		return r.Network + " " + r.Interface + " " + r.Addr.String()
 	}), "a/b net1 10.1.0.2", "a/b net1 fd00::2")
 	if !got.unread {
 		t.Error("no error for the address x")
 	}
-	got = readAnnotatedPod(`[{"ips": ["10.1.0.2"` + strings.Repeat(`, "10.1.0.2"`, podstatus.MaxAnnotated) + `]}]`)
-	if len(got.reports) != podstatus.MaxAnnotated+1 || got.unread {
+	got = readAnnotatedPod(`[{"ips": ["10.1.0.2"` + strings.Repeat(`, "10.1.0.2"`, kubeobjects.MaxAnnotated) + `]}]`)
+	if len(got.reports) != kubeobjects.MaxAnnotated+1 || got.unread {
 		t.Errorf("the migration must read every address, and has read %d", len(got.reports))
 	}
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
-	"github.com/allod/allod/internal/kubeobjects/podstatus"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -24,19 +23,19 @@ type pod struct {
 	ref
 	uid, node   string
 	terminating bool
-	reports     []podstatus.AnnotatedAddress
+	reports     []kubeobjects.AnnotatedAddress
 	unread      bool             // its network-status does not parse
 	launcher    *vmipam.Launcher // nil: the pod runs no VM
 }
 
 // podOf returns nil for a pod without a sandbox. A static pod starts again after its end.
 func podOf(o *corev1.Pod) *pod {
-	static := staticpod.StaticPodUID(o.Annotations)
-	if o.Spec.NodeName == "" || (podstatus.HasEnded(o) && static == "") {
+	static := kubeobjects.StaticPodUID(o.Annotations)
+	if o.Spec.NodeName == "" || (kubeobjects.HasEnded(o) && static == "") {
 		return nil
 	}
 	// The migration needs the network of every address, also of those in the status.
-	reports, ok := podstatus.ReadAnnotatedAddresses(o.Annotations, math.MaxInt)
+	reports, ok := kubeobjects.ReadAnnotatedAddresses(o.Annotations, math.MaxInt)
 	return &pod{
 		ref: ref{o.Namespace, o.Name}, uid: cmp.Or(static, string(o.UID)), node: o.Spec.NodeName,
 		terminating: o.DeletionTimestamp != nil, reports: reports, unread: !ok, launcher: kube.LauncherOf(o),
@@ -57,18 +56,18 @@ func isAgent(o *corev1.Pod) bool {
 }
 
 // reportOf returns the report of an address.
-func (p *pod) reportOf(a netip.Addr) (r podstatus.AnnotatedAddress, ok bool) {
-	if i := slices.IndexFunc(p.reports, func(r podstatus.AnnotatedAddress) bool { return r.Addr == a }); i >= 0 {
+func (p *pod) reportOf(a netip.Addr) (r kubeobjects.AnnotatedAddress, ok bool) {
+	if i := slices.IndexFunc(p.reports, func(r kubeobjects.AnnotatedAddress) bool { return r.Addr == a }); i >= 0 {
 		return p.reports[i], true
 	}
-	return podstatus.AnnotatedAddress{}, false
+	return kubeobjects.AnnotatedAddress{}, false
 }
 
 // hasOtherAddress reports whether the pod's network-status lacks a, and has another address of cidr on the
 // interface ifName. An empty ifName matches any interface.
 func (p *pod) hasOtherAddress(a netip.Addr, ifName string, cidr netip.Prefix) bool {
 	_, shown := p.reportOf(a)
-	return !shown && slices.ContainsFunc(p.reports, func(r podstatus.AnnotatedAddress) bool {
+	return !shown && slices.ContainsFunc(p.reports, func(r kubeobjects.AnnotatedAddress) bool {
 		return cidr.Contains(r.Addr) && (ifName == "" || r.Interface == ifName)
 	})
 }
@@ -84,7 +83,7 @@ func (w *world) podOf(o block.Owner) *pod {
 // isShownBy reports whether the network-status of the pod with this name has the address.
 func (w *world) isShownBy(name string, a netip.Addr) bool {
 	p := w.pods[name]
-	return p != nil && slices.ContainsFunc(p.reports, func(r podstatus.AnnotatedAddress) bool { return r.Addr == a })
+	return p != nil && slices.ContainsFunc(p.reports, func(r kubeobjects.AnnotatedAddress) bool { return r.Addr == a })
 }
 
 // findNotReadyNode returns a node that is not Ready, or "". Such a node may run a pod that was deleted by force

@@ -19,10 +19,10 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/gc/snapshot"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -31,8 +31,8 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/internal/kubeobjects/nodestatus"
-	"github.com/allod/allod/internal/watch/paging"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam"
 )
 
@@ -202,7 +202,7 @@ func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 
 // list returns the objects of all namespaces, and none if the kind is not installed.
 func (s *Source) list(ctx context.Context, kind schema.GroupVersionResource) (objects []*unstructured.Unstructured, err error) {
-	err = paging.ForEach(ctx, s.api.Resource(kind).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) { objects = append(objects, o) })
+	err = kubewatch.ForEach(ctx, s.api.Resource(kind).List, metav1.ListOptions{}, func(o *unstructured.Unstructured) { objects = append(objects, o) })
 	if err != nil && !apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("list %s: %w", kind.GroupResource(), err)
 	}
@@ -211,14 +211,14 @@ func (s *Source) list(ctx context.Context, kind schema.GroupVersionResource) (ob
 
 func (s *Source) readPods(ctx context.Context, f *facts) error {
 	f.pods, f.agents = map[string]*pod{}, map[string]bool{}
-	err := paging.ForEach(ctx, s.core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{}, func(o *corev1.Pod) {
+	err := kubewatch.ForEach(ctx, s.core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{}, func(o *corev1.Pod) {
 		f.addPod(o)
 		s.progress("reading pods: %d", len(f.pods))
 	})
 	if err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
-	if err := paging.ForEach(ctx, s.core.Nodes().List, metav1.ListOptions{}, f.addNode); err != nil {
+	if err := kubewatch.ForEach(ctx, s.core.Nodes().List, metav1.ListOptions{}, f.addNode); err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
 	return nil
@@ -234,10 +234,10 @@ func (f *facts) addPod(o *corev1.Pod) {
 }
 
 func (f *facts) addNode(o *corev1.Node) {
-	switch state := nodestatus.ReadNodeState(o); {
+	switch state := kubeobjects.ReadNodeState(o); {
 	case state.CanRunDeletedPods():
 		f.notReadyNodes = append(f.notReadyNodes, o.Name)
-	case state == nodestatus.NodeOutOfService:
+	case state == kubeobjects.NodeOutOfService:
 		f.offNodes = append(f.offNodes, o.Name)
 	}
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/allod/allod/agent/kube/dra"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // maxBody is above the size of the largest ResourceClaim that etcd stores by default.

@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/kube/dra"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 const (

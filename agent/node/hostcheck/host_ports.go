@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/node/report"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -58,7 +58,7 @@ func (h HostPorts) Check(ctx context.Context) error {
 	slices.Sort(lacking)
 	return &report.PodsError{
 		Text: "hostPorts do not work, because their rules are gone, as after the reload of a firewall. " +
-			"Only a new pod gets new rules, so delete these pods: " + listing.FirstFew(lacking),
+			"Only a new pod gets new rules, so delete these pods: " + plaintext.FirstFew(lacking),
 		Pods: lacking,
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/agent/node/hostlink"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/report"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/report"
-	"github.com/allod/allod/internal/text/listing"
+	"github.com/allod/allod/internal/plaintext"
 )
 
 // settleTime is how long the link of a pod must be incomplete before the agent acts. ptp fails if it finds the gateway
@@ -122,7 +122,7 @@ func (c *PodLinks) Check(ctx context.Context) error {
 	slices.Sort(cutOff)
 	slices.Sort(pods)
 	return &report.PodsError{
-		Text: "pods are cut off: " + listing.FirstFew(cutOff) + ". Delete them, and keep NetworkManager and systemd-networkd from managing the veth links",
+		Text: "pods are cut off: " + plaintext.FirstFew(cutOff) + ". Delete them, and keep NetworkManager and systemd-networkd from managing the veth links",
 		Pods: slices.Compact(pods),
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/block"
 )
 

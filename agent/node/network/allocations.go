@@ -7,10 +7,10 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -25,7 +25,7 @@ func allocationsIn(e blockEntry, node string) (all []tunnel.Allocation) {
 }
 
 // findAllocation returns the node's allocation of an address, as last seen.
-func findAllocation(cache *warm.Store, node string, a netip.Addr) (tunnel.Allocation, bool) {
+func findAllocation(cache *storecache.Store, node string, a netip.Addr) (tunnel.Allocation, bool) {
 	for _, e := range cache.LastSeen() {
 		if !e.Key.Contains(a) {
 			continue

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // Case T50.

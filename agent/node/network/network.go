@@ -22,12 +22,11 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube/flannelnode"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
-	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
 )
@@ -60,7 +59,7 @@ type Agent struct {
 	Settings config.Network
 	StateDir string // for the private key
 	API      *rest.Config
-	Cache    *warm.Store // its Options must call Hurry, NoteBlockChange and NoteAffinityChange
+	Cache    *storecache.Store // its Options must call Hurry, NoteBlockChange and NoteAffinityChange
 	IPAM     *ipam.Client
 	// WaitCompared waits until the cache is complete, and the store has all addresses that are in use
 	// on the node. After a few seconds it returns the reason why this is not so.
@@ -78,9 +77,9 @@ type Agent struct {
 // Network is the network of one node. Its exported methods are safe for concurrent use.
 type Network struct {
 	agent             Agent
-	wake, linkChanged wake.Signal       // pending after an object or a link has changed
-	blockChanged      wake.Signal       // pending after a block of the node was read or written
-	driftSuspected    wake.Signal       // pending after a sign that a route or an entry may have been overwritten
+	wake, linkChanged loop.Signal       // pending after an object or a link has changed
+	blockChanged      loop.Signal       // pending after a block of the node was read or written
+	driftSuspected    loop.Signal       // pending after a sign that a route or an entry may have been overwritten
 	deletions         chan kernel.Event // of Allod's routes, neighbours and FDB entries, by anyone
 	podRoutes         deletedPodRoutes
 	last              atomic.Pointer[report]
@@ -111,8 +110,8 @@ type Network struct {
 
 // New returns a Network. It makes no call; Run does.
 func New(a Agent) (*Network, error) {
-	n := &Network{agent: a, addresses: addresses{agent: a}, wake: wake.NewSignal(), linkChanged: wake.NewSignal()}
-	n.blockChanged, n.driftSuspected, n.deletions = wake.NewSignal(), wake.NewSignal(), make(chan kernel.Event, queuedDeletions)
+	n := &Network{agent: a, addresses: addresses{agent: a}, wake: loop.NewSignal(), linkChanged: loop.NewSignal()}
+	n.blockChanged, n.driftSuspected, n.deletions = loop.NewSignal(), loop.NewSignal(), make(chan kernel.Event, queuedDeletions)
 	n.blocks, n.ownDeletions = seenBlocks{}, map[kernel.Event]bool{}
 	n.last.Store(&report{err: errors.New("the agent is still setting up the node's network"), outdated: make(chan struct{})})
 	var err error
@@ -231,7 +230,7 @@ func (n *Network) waitForNextPass(ctx context.Context) {
 		}
 		select {
 		case <-rulesDue:
-			n.rulesDue = time.Now().Add(beat.UntilNextBeat(repairDelay))
+			n.rulesDue = time.Now().Add(loop.UntilNextBeat(repairDelay))
 			n.restorePodRoutes(ctx)
 			if n.kernel.HaveRulesChanged(r.plan.State, r.host) {
 				n.resyncWithin(0)

@@ -21,11 +21,11 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/fixtures/tunneltest"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // idleNetwork returns the Network of a cluster without nodeNetwork. test/kube/network has the tests
@@ -36,7 +36,7 @@ func idleNetwork(t *testing.T, readyFile string, compared func(context.Context) 
 		WithTimeout: context.WithTimeout,
 
 		Node: "node-0", Settings: config.Network{ReadyFile: readyFile, Resync: time.Hour}, API: &rest.Config{},
-		Cache: warm.New(memstore.New(memstore.Options{}).Store(), "node-0", warm.Options{}), WaitCompared: compared,
+		Cache: storecache.New(memstore.New(memstore.Options{}).Store(), "node-0", storecache.Options{}), WaitCompared: compared,
 		Metrics: NewMetrics(prometheus.NewRegistry()), Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/reserve"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"

@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/kube/trust"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/tunnel/kernel"
 )
 
@@ -60,7 +60,7 @@ func (o *Observer) Run(ctx context.Context) error {
 			o.Changed()
 		}
 		select {
-		case <-time.After(beat.UntilNextBeat(passInterval)):
+		case <-time.After(loop.UntilNextBeat(passInterval)):
 		case <-ctx.Done():
 			return nil
 		}

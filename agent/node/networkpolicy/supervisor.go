@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/ipam/wake"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/tunnel/kernel"
 )
 
@@ -39,7 +39,7 @@ type supervisor struct {
 	api      metadata.Interface
 	kernel   *kernel.Kernel
 	log      *slog.Logger
-	wake     wake.Signal
+	wake     loop.Signal
 
 	state atomic.Pointer[State]
 
@@ -60,7 +60,7 @@ type supervisor struct {
 }
 
 func newSupervisor(settings config.NetworkPolicy, cfg *rest.Config, log *slog.Logger) (s *supervisor, err error) {
-	s = &supervisor{settings: settings, log: log, wake: wake.NewSignal()}
+	s = &supervisor{settings: settings, log: log, wake: loop.NewSignal()}
 	s.state.Store(new(startingState()))
 	s.enforcer = enforcer{args: buildArguments(settings), log: log, changed: s.wake.Notify}
 	if s.enforcer.path, err = findProgram(); err != nil {

@@ -6,7 +6,7 @@ import (
 	"context"
 	"sync/atomic"
 
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 // watch has the objects of a source, and calls the API server only between start and stop.

@@ -23,12 +23,11 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -494,7 +493,7 @@ func (w *crossingCluster) parseDefinition(name string) podnetwork.Network {
 	return n
 }
 
-func (w *crossingCluster) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
+func (w *crossingCluster) NetworkConfig(_ context.Context, n multus.Network) (string, error) {
 	return w.configs[n.Name], nil
 }
 

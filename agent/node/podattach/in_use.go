@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -87,8 +87,8 @@ func (a Attacher) readHolder(ctx context.Context, c *contest) error {
 
 func (c contest) explain(err error) error {
 	const ofAnotherReplica = "that is another replica; only a StatefulSet with " + annotation.ReplicaIPsKey + " gives each its own IP"
-	advise := func(code refusal.Code, subject, advice string) error {
-		return refusal.Wrap(fmt.Errorf("%w; %s", err, advice), code, subject)
+	advise := func(code problem.Code, subject, advice string) error {
+		return problem.Wrap(fmt.Errorf("%w; %s", err, advice), code, subject)
 	}
 	giveWay := "ask for another address"
 	if c.isReserved {
@@ -101,36 +101,36 @@ func (c contest) explain(err error) error {
 	isKeptForReplica := isKept && o.Namespace == c.pod.Namespace && o.Keeper == c.pod.Controller
 	switch deployment := findDeployment(c.pod.Meta); {
 	case c.hasReplicaIPs && (isReplica || isKeptForReplica):
-		return advise(refusal.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
+		return advise(problem.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
 	case isKept && (c.record.OfVM() || c.record.Keeper().IsClaim()):
-		return advise(refusal.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release --force `+addr+`", and that owner gets another IP at its next start`)
+		return advise(problem.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release --force `+addr+`", and that owner gets another IP at its next start`)
 	case isKept:
-		return advise(refusal.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release `+addr+`"`)
+		return advise(problem.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release `+addr+`"`)
 	case !c.canFollowHolder() && !isReplica:
-		return advise(refusal.AddressInUse, addr, "it stays with its owner when that pod ends; "+giveWay)
+		return advise(problem.AddressInUse, addr, "it stays with its owner when that pod ends; "+giveWay)
 	case !c.canFollowHolder():
-		return advise(refusal.ReplicasShareIP, addr, ofAnotherReplica)
+		return advise(problem.ReplicasShareIP, addr, ofAnotherReplica)
 	case c.fate == vmipam.Ended:
-		return advise(refusal.OwnerEnding, o.Node, "that pod's node is gone or out of service, so the collector is about to release it")
+		return advise(problem.OwnerEnding, o.Node, "that pod's node is gone or out of service, so the collector is about to release it")
 	case c.fate != vmipam.Alive:
 		return withFate(err, c.fate, o)
 	case c.holder.Deleting:
-		return advise(refusal.OwnerEnding, o.Node, "that pod is being deleted")
+		return advise(problem.OwnerEnding, o.Node, "that pod is being deleted")
 	case isReplica && c.pod.Launcher != nil: // the launchers of one instance
-		return advise(refusal.AddressInUse, addr, "another interface of this VM has it; unplug that interface first, and add this one after that migration")
+		return advise(problem.AddressInUse, addr, "another interface of this VM has it; unplug that interface first, and add this one after that migration")
 	case isReplica:
-		return advise(refusal.ReplicasShareIP, addr, ofAnotherReplica)
+		return advise(problem.ReplicasShareIP, addr, ofAnotherReplica)
 	case isNeighbour && deployment != "" && findDeployment(c.holder.Meta) == deployment:
-		return advise(refusal.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")
+		return advise(problem.RolloutBlocked, deployment, "a rolling update keeps that pod until this one runs, so the Deployment needs the strategy Recreate")
 	}
-	return advise(refusal.AddressInUse, addr, giveWay)
+	return advise(problem.AddressInUse, addr, giveWay)
 }
 
 // withFate adds to err what keeps the address with the pod o.
 func withFate(err error, fate vmipam.Fate, o block.Owner) error {
 	err = fmt.Errorf("%w: %s", err, fate.Obstacle(o))
-	if code, ok := map[vmipam.Fate]refusal.Code{vmipam.Ending: refusal.OwnerEnding, vmipam.Silent: refusal.OwnerUnreachable}[fate]; ok {
-		return refusal.Wrap(err, code, o.Node)
+	if code, ok := map[vmipam.Fate]problem.Code{vmipam.Ending: problem.OwnerEnding, vmipam.Silent: problem.OwnerUnreachable}[fate]; ok {
+		return problem.Wrap(err, code, o.Node)
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -28,43 +28,43 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		change  func(*contest)
-		code    refusal.Code
+		code    problem.Code
 		subject string
 	}{
-		{func(*contest) {}, refusal.RolloutBlocked, "dns"},
-		{func(c *contest) { c.holder = c.pod }, refusal.ReplicasShareIP, "10.0.0.1"},
+		{func(*contest) {}, problem.RolloutBlocked, "dns"},
+		{func(c *contest) { c.holder = c.pod }, problem.ReplicasShareIP, "10.0.0.1"},
 		{func(c *contest) {
 			c.hasReplicaIPs, c.pod.Controller, c.holder.Controller = true, "StatefulSet.apps/dns", "StatefulSet.apps/dns"
-		}, refusal.ReplicaIPsChanged, "10.0.0.1"},
-		{func(c *contest) { c.hasReplicaIPs, c.pod.Controller = true, "StatefulSet.apps/dns" }, refusal.AddressInUse, "10.0.0.1"},
+		}, problem.ReplicaIPsChanged, "10.0.0.1"},
+		{func(c *contest) { c.hasReplicaIPs, c.pod.Controller = true, "StatefulSet.apps/dns" }, problem.AddressInUse, "10.0.0.1"},
 		{func(c *contest) {
 			c.hasReplicaIPs, c.holder = true, kube.PodState{}
 			c.record.Type, c.record.Active = block.Sticky, block.Owner{Namespace: "shop", Keeper: c.pod.Controller}
-		}, refusal.ReplicaIPsChanged, "10.0.0.1"},
-		{func(c *contest) { c.holder.Deleting = true }, refusal.OwnerEnding, "n1"},
-		{func(c *contest) { c.holder.Namespace = "other" }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.holder = podOf("ntp", "old") }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.holder.Controller, c.pod.Controller = "", "" }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.holder.Namespace, c.holder.Meta = "other", c.pod.Meta }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.holder.Controller = "ReplicaSet.apps/dns" }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.holder.Controller = "Job.batch/dns-old" }, refusal.AddressInUse, "10.0.0.1"},
-		{func(c *contest) { c.record.Type, c.record.Active.Keeper, c.keeper = block.Sticky, dnsClaim, dnsClaim }, refusal.RolloutBlocked, "dns"},
-		{func(c *contest) { c.record.Type, c.record.Active.Keeper = block.Sticky, dnsClaim }, refusal.AddressInUse, "10.0.0.1"},
+		}, problem.ReplicaIPsChanged, "10.0.0.1"},
+		{func(c *contest) { c.holder.Deleting = true }, problem.OwnerEnding, "n1"},
+		{func(c *contest) { c.holder.Namespace = "other" }, problem.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder = podOf("ntp", "old") }, problem.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Controller, c.pod.Controller = "", "" }, problem.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Namespace, c.holder.Meta = "other", c.pod.Meta }, problem.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Controller = "ReplicaSet.apps/dns" }, problem.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.holder.Controller = "Job.batch/dns-old" }, problem.AddressInUse, "10.0.0.1"},
+		{func(c *contest) { c.record.Type, c.record.Active.Keeper, c.keeper = block.Sticky, dnsClaim, dnsClaim }, problem.RolloutBlocked, "dns"},
+		{func(c *contest) { c.record.Type, c.record.Active.Keeper = block.Sticky, dnsClaim }, problem.AddressInUse, "10.0.0.1"},
 		{func(c *contest) {
 			c.record.Type, c.record.Active.Keeper, c.keeper = block.Sticky, c.pod.Controller, c.pod.Controller
 			c.holder = c.pod
 			c.holder.Deleting = true
-		}, refusal.ReplicasShareIP, "10.0.0.1"},
-		{func(c *contest) { c.fate = vmipam.Ended }, refusal.OwnerEnding, "n1"},
-		{func(c *contest) { c.fate = vmipam.Silent }, refusal.OwnerUnreachable, "n1"},
-		{func(c *contest) { c.fate = vmipam.Ending }, refusal.OwnerEnding, "n1"},
-		{func(c *contest) { c.record.Type, c.record.Active = block.Sticky, block.Owner{Keeper: c.pod.Controller} }, refusal.AddressKept, "10.0.0.1"},
+		}, problem.ReplicasShareIP, "10.0.0.1"},
+		{func(c *contest) { c.fate = vmipam.Ended }, problem.OwnerEnding, "n1"},
+		{func(c *contest) { c.fate = vmipam.Silent }, problem.OwnerUnreachable, "n1"},
+		{func(c *contest) { c.fate = vmipam.Ending }, problem.OwnerEnding, "n1"},
+		{func(c *contest) { c.record.Type, c.record.Active = block.Sticky, block.Owner{Keeper: c.pod.Controller} }, problem.AddressKept, "10.0.0.1"},
 	} {
 		c := contest{addr: netip.MustParseAddr("10.0.0.1"), pod: podOf("dns", "new"), holder: podOf("dns", "old")}
 		c.record = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "old", Node: "n1"}}
 		tt.change(&c)
 		err := c.explain(ipam.ErrAddressInUse)
-		if got, _ := refusal.FindCause(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
+		if got, _ := problem.FindCause(err); got.Code != tt.code || got.Subjects[0] != tt.subject || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("got %v for %v, want %s %s", got, err, tt.code, tt.subject)
 		}
 	}
@@ -99,16 +99,16 @@ func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
 		}
 		r := podrequest.Request{Meta: pod, Keeping: podrequest.Keeping{Keeper: tt.keeper}}
 		r.Pod.Namespace, r.Pod.Name = tt.namespace, tt.pod
-		for promise, holder := range map[refusal.Code]kube.PodState{
-			refusal.OwnerEnding: {Meta: kube.Meta{UID: "old"}, Deleting: true}, refusal.OwnerUnreachable: {},
+		for promise, holder := range map[problem.Code]kube.PodState{
+			problem.OwnerEnding: {Meta: kube.Meta{UID: "old"}, Deleting: true}, problem.OwnerUnreachable: {},
 		} {
 			a.holder = holder
 			err := a.refuse(t, r)
-			want := refusal.AddressInUse
+			want := problem.AddressInUse
 			if tt.mayWait {
 				want = promise
 			}
-			if got, _ := refusal.FindCause(err); got.Code != want {
+			if got, _ := problem.FindCause(err); got.Code != want {
 				t.Errorf("%s: got %v for %v, want %s", name, got, err, want)
 			}
 		}
@@ -147,13 +147,13 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 	}
 	for name, tt := range map[string]struct {
 		change func(*takenAddress)
-		want   refusal.Code
+		want   problem.Code
 	}{
-		"a running pod":    {func(*takenAddress) {}, refusal.AddressInUse},
-		"a finished pod":   {func(a *takenAddress) { a.holder.Terminal = true }, refusal.OwnerUnreachable},
-		"its predecessor":  {func(a *takenAddress) { a.Active.Pod, a.holder.UID = "db-0", "new" }, refusal.OwnerUnreachable},
-		"no pod":           {func(a *takenAddress) { a.Active = block.Owner{Node: "n1"} }, refusal.AddressInUse},
-		"kept for another": {retain, refusal.AddressKept},
+		"a running pod":    {func(*takenAddress) {}, problem.AddressInUse},
+		"a finished pod":   {func(a *takenAddress) { a.holder.Terminal = true }, problem.OwnerUnreachable},
+		"its predecessor":  {func(a *takenAddress) { a.Active.Pod, a.holder.UID = "db-0", "new" }, problem.OwnerUnreachable},
+		"no pod":           {func(a *takenAddress) { a.Active = block.Owner{Node: "n1"} }, problem.AddressInUse},
+		"kept for another": {retain, problem.AddressKept},
 		"kept for itself":  {func(a *takenAddress) { retain(a); a.Active.Pod = "db-0" }, ""},
 		"its own":          {func(a *takenAddress) { a.Active.PodUID = "new" }, ""},
 		"free":             {func(a *takenAddress) { a.Slot = block.Slot{} }, ""},
@@ -167,7 +167,7 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		r := podrequest.Request{Meta: kube.Meta{UID: "new"}}
 		r.Pod.Namespace, r.Pod.Name = "shop", "db-0"
 		err := a.refuse(t, r)
-		if got, _ := refusal.FindCause(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
+		if got, _ := problem.FindCause(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("%s: got %v for %v", name, got, err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -74,7 +74,7 @@ func TestInterfaceAsksForTheAddressesOfItsHost(t *testing.T) {
 		if tt.static != "" {
 			r.Addrs = []netip.Addr{netip.MustParseAddr(tt.static)}
 		}
-		pod := kube.Meta{UID: "u1", Networks: selection.ParseNetworks(`[{"name": "a", "mac": "02:00:00:00:00:00"}, {"name": "b", "mac": "`+tt.mac+`"}]`, "shop")}
+		pod := kube.Meta{UID: "u1", Networks: multus.ParseNetworks(`[{"name": "a", "mac": "02:00:00:00:00:00"}, {"name": "b", "mac": "`+tt.mac+`"}]`, "shop")}
 		got, _ := addBesideReservations(t, r, pod, tt.listed...)
 		if isServed := strings.HasPrefix(got, "<"); (isServed && got != tt.want) || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/reserve"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/internal/text/listing"
 )
 
 // explainReserved makes the error about a full pool name the Services that have some of its addresses.
@@ -27,5 +27,5 @@ func (a Attacher) explainReserved(ctx context.Context, err error) error {
 	if len(names) == 0 {
 		return err
 	}
-	return fmt.Errorf("the external IPs of Service %s take addresses of the pool: %w", listing.FirstFew(slices.Compact(slices.Sorted(slices.Values(names)))), err)
+	return fmt.Errorf("the external IPs of Service %s take addresses of the pool: %w", plaintext.FirstFew(slices.Compact(slices.Sorted(slices.Values(names)))), err)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/multus"
 	"github.com/allod/allod/ipam/pool"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -48,11 +48,11 @@ func (c *lanCluster) SandboxHas(context.Context, string, string, string) (bool, 
 	return !c.isBeside, nil
 }
 
-func lanConfigOf(n selection.Network) string {
+func lanConfigOf(n multus.Network) string {
 	return `{"cniVersion": "1.0.0", ` + lanConfigs[n.Name] + `}`
 }
 
-func (c *lanCluster) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
+func (c *lanCluster) NetworkConfig(_ context.Context, n multus.Network) (string, error) {
 	c.hasRead = true
 	if _, exists := lanConfigs[n.Name]; !exists {
 		return "", nil
@@ -88,7 +88,7 @@ func (c *lanCluster) listPools(_ context.Context, q datastore.Query) (entries []
 // describeRequests returns what each of Allod's interfaces asks for, or the error of the first that is refused.
 func (c *lanCluster) describeRequests(t *testing.T) string {
 	rd := Reader{Node: "n1", Facts: c, Live: c, Sandboxes: c, ListPools: c.listPools, Log: slog.New(slog.DiscardHandler)}
-	all := slices.Concat(c.pod.FirstNetwork, []selection.Network{{Name: "pods"}})[:1]
+	all := slices.Concat(c.pod.FirstNetwork, []multus.Network{{Name: "pods"}})[:1]
 	all[0].Interface = "eth0"
 	if c.isBeside {
 		all = nil
@@ -159,7 +159,7 @@ func TestRequestForALANPoolGoesToTheLAN(t *testing.T) {
 		c := tt.cluster
 		c.ns.Annotations = tt.ns
 		c.pod = kube.Meta{
-			Controller: block.StatefulSetKind + "/db", Annotations: tt.pod, FirstNetwork: selection.ParseNetworks(tt.first, "shop"), Networks: selection.ParseNetworks(tt.networks, "shop"),
+			Controller: block.StatefulSetKind + "/db", Annotations: tt.pod, FirstNetwork: multus.ParseNetworks(tt.first, "shop"), Networks: multus.ParseNetworks(tt.networks, "shop"),
 		}
 		got := c.describeRequests(t)
 		if isServed := strings.HasPrefix(got, "["); (isServed && got != tt.want) || !strings.Contains(got, tt.want) || c.hasRead == tt.isFree {

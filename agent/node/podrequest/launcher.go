@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/internal/kubeobjects/guest"
+	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"

@@ -13,10 +13,8 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -27,7 +25,7 @@ import (
 // FindMAC returns the MAC address by which an interface finds its reservation, or "". vmi is zero unless the pod is a launcher.
 func FindMAC(ifName string, pod kube.Meta, vmi vmipam.Instance) string {
 	var text string
-	switch i := slices.IndexFunc(pod.Networks, func(n selection.Network) bool { return n.Interface == ifName }); {
+	switch i := slices.IndexFunc(pod.Networks, func(n multus.Network) bool { return n.Interface == ifName }); {
 	case vmi.UID != "":
 		text = vmi.MACs[ifName]
 	case ifName == vmipam.FirstInterface && len(pod.FirstNetwork) > 0:
@@ -35,7 +33,7 @@ func FindMAC(ifName string, pod kube.Meta, vmi vmipam.Instance) string {
 	case i >= 0:
 		text = pod.Networks[i].MAC
 	}
-	mac, _ := macaddr.ParseMAC(text) // KubeVirt and Multus refuse a malformed one
+	mac, _ := pool.ParseMAC(text) // KubeVirt and Multus refuse a malformed one
 	return mac
 }
 
@@ -49,17 +47,17 @@ func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Res
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
 	}
-	if reservations := valuesOf(entries); macreserved.HasMACReservations(reservations) {
+	if reservations := valuesOf(entries); pool.HasMACReservations(reservations) {
 		return reservations, nil
 	}
 	return nil, nil
 }
 
 // DescribeReserved returns choice.Facts.Reserved for the entries of a MAC address in the pools of one network.
-func DescribeReserved(reservations []pool.Reservation, entries []macreserved.MACEntry) (reserved []choice.Reservation) {
+func DescribeReserved(reservations []pool.Reservation, entries []pool.MACEntry) (reserved []choice.Reservation) {
 	for _, e := range entries {
-		other, _ := macreserved.FindOtherMAC(reservations, e.Addr, e.MAC)
-		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: macreserved.CheckNoMACConflict(e, other)})
+		other, _ := pool.FindOtherMAC(reservations, e.Addr, e.MAC)
+		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: pool.CheckNoMACConflict(e, other)})
 	}
 	return reserved
 }
@@ -68,7 +66,7 @@ func DescribeReserved(reservations []pool.Reservation, entries []macreserved.MAC
 // reservations. It reads the definition of another network only if there is such an address.
 func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reservations []pool.Reservation) (addrs []netip.Prefix, _ error) {
 	for _, sibling := range r.Meta.Networks {
-		entries := macreserved.ListEntriesOfMAC(reservations, FindMAC(sibling.Interface, r.Meta, r.VMI))
+		entries := pool.ListEntriesOfMAC(reservations, FindMAC(sibling.Interface, r.Meta, r.VMI))
 		if len(entries) == 0 || sibling.Interface == r.IfName || !r.OutlivesPod() {
 			continue
 		}
@@ -80,11 +78,11 @@ func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reserva
 		if r.IfName == vmipam.FirstInterface && len(r.Pools4)+len(r.Pools6) == 0 {
 			pools = slices.DeleteFunc(pools, func(p pool.Pool) bool { return p.Spec.AssignmentMode == pool.Manual })
 		}
-		entries = slices.DeleteFunc(entries, func(e macreserved.MACEntry) bool { return !IsInPoolsOf(r.withoutAddrs(), e.Addr, pools) })
+		entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return !IsInPoolsOf(r.withoutAddrs(), e.Addr, pools) })
 		if len(entries) > 0 && !slices.Contains(r.asSent.listOnSameDefinition(), sibling.Interface) {
 			// After a failed read the interface keeps its address, and the sibling's ADD reports the error.
-			theirs, _ := ReadNetworks(ctx, rd.Live, kube.Meta{Networks: []selection.Network{sibling}})
-			entries = slices.DeleteFunc(entries, func(e macreserved.MACEntry) bool { return len(theirs) == 0 || !IsInPoolsOf(theirs[0], e.Addr, pools) })
+			theirs, _ := ReadNetworks(ctx, rd.Live, kube.Meta{Networks: []multus.Network{sibling}})
+			entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return len(theirs) == 0 || !IsInPoolsOf(theirs[0], e.Addr, pools) })
 		}
 		for _, e := range entries {
 			addrs = append(addrs, netip.PrefixFrom(e.Addr, e.Addr.BitLen()))
@@ -105,8 +103,8 @@ func withoutRanges(references []string) (pools []string) {
 }
 
 // warnOfUnusedReservation logs that r asks for no address of its MAC reservation, unless it names its addresses itself.
-func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reservations []pool.Reservation, onNetwork []macreserved.MACEntry) {
-	entries := macreserved.ListEntriesOfMAC(reservations, r.MAC)
+func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reservations []pool.Reservation, onNetwork []pool.MACEntry) {
+	entries := pool.ListEntriesOfMAC(reservations, r.MAC)
 	if len(entries) == 0 || len(r.Addrs) > 0 {
 		return
 	}
@@ -121,7 +119,7 @@ func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reserva
 // selectOnNetwork returns the entries that lie in the pools of r. A pool counts if its selectors admit the pod, also
 // while it cannot serve. Whatever stands in the way then fails the ADD, as for any static address, because a guest that
 // has its reserved IP must not get another one in silence.
-func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []macreserved.MACEntry) ([]macreserved.MACEntry, error) {
+func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.MACEntry) ([]pool.MACEntry, error) {
 	if len(entries) == 0 || len(r.Addrs) > 0 { // named addresses win, so the pools need not be read
 		return nil, nil
 	}
@@ -141,7 +139,7 @@ func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []macre
 	for _, p := range r.dropExcluded(pools) {
 		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
 	}
-	return slices.DeleteFunc(entries, func(e macreserved.MACEntry) bool {
+	return slices.DeleteFunc(entries, func(e pool.MACEntry) bool {
 		request := pool.Request{
 			Family: pool.FamilyOf(e.Addr), Requested: r.Pools6, Network: r.Network, AddressSpace: r.AddressSpace, Use: pool.UseWorkload,
 			Node: node, Namespace: r.Namespace, Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},

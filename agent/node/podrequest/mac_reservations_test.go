@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -48,8 +48,8 @@ func readRequestAmong(t *testing.T, r agentapi.AddRequest, pools []pool.Pool, re
 	const networks = `[{"name": "a", "mac": "02:00:00:00:00:01"}, {"name": "a", "mac": "02:00:00:00:00:02"}, {"name": "b", "mac": "02:00:00:00:00:03"},
 		{"name": "any", "mac": "02:00:00:00:00:04"}]`
 	var logged strings.Builder
-	c := besideCluster{pod: kube.Meta{Networks: selection.ParseNetworks(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
-	c.pod.FirstNetwork = selection.ParseNetworks(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
+	c := besideCluster{pod: kube.Meta{Networks: multus.ParseNetworks(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
+	c.pod.FirstNetwork = multus.ParseNetworks(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
 	rd := Reader{
 		Node: "n1", Facts: c, Live: c, Reservations: store.Reservations,
 		ListPools: func(context.Context, datastore.Query) (entries []datastore.Entry[string, pool.Pool], _ error) {

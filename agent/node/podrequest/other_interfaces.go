@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -23,8 +23,8 @@ import (
 
 // ReadNetworks returns what each secondary interface of a pod asks of Allod, by the configuration of its network.
 func ReadNetworks(ctx context.Context, live LiveReader, pod kube.Meta) (requests []agentapi.AddRequest, _ error) {
-	if len(pod.Networks) > selection.MaxNetworks {
-		return nil, fmt.Errorf("the pod asks for more than %d networks, among which Allod does not divide static or sticky IPs", selection.MaxNetworks)
+	if len(pod.Networks) > multus.MaxNetworks {
+		return nil, fmt.Errorf("the pod asks for more than %d networks, among which Allod does not divide static or sticky IPs", multus.MaxNetworks)
 	}
 	byDefinition := map[string]podnetwork.Network{}
 	for _, selected := range pod.Networks {
@@ -88,7 +88,7 @@ func (i podInterface) applyEntry(r agentapi.AddRequest) agentapi.AddRequest {
 // ListSiblings is the ipam.Sticky.ListSiblings of r. Several NetworkAttachmentDefinitions can have one network's name.
 func (rd Reader) ListSiblings(ctx context.Context, r Request, addr netip.Addr) (siblings []string, _ error) {
 	i := r.asSent
-	if !slices.ContainsFunc(i.pod.Networks, func(n selection.Network) bool { return n.Interface != i.IfName }) {
+	if !slices.ContainsFunc(i.pod.Networks, func(n multus.Network) bool { return n.Interface != i.IfName }) {
 		return nil, nil
 	}
 	others, pools, err := rd.readOthers(ctx, i)
@@ -111,7 +111,7 @@ func (rd Reader) ListSiblings(ctx context.Context, r Request, addr netip.Addr) (
 // listOnSameDefinition returns the other interfaces with the NetworkAttachmentDefinition of i.
 func (i podInterface) listOnSameDefinition() (names []string) {
 	all := i.pod.Networks
-	self := slices.IndexFunc(all, func(n selection.Network) bool { return n.Interface == i.IfName })
+	self := slices.IndexFunc(all, func(n multus.Network) bool { return n.Interface == i.IfName })
 	for _, n := range all {
 		if self >= 0 && n.Interface != i.IfName && n.Definition() == all[self].Definition() {
 			names = append(names, n.Interface)

@@ -17,11 +17,10 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/kubeobjects/selection"
-	"github.com/allod/allod/internal/kubeobjects/staticpod"
+	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -42,7 +41,7 @@ type LiveReader interface {
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
-	NetworkConfig(context.Context, selection.Network) (string, error)
+	NetworkConfig(context.Context, multus.Network) (string, error)
 }
 
 // Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and direct.Router implement it.
@@ -135,7 +134,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 	r.IsNotFirst = mayBeNotFirst && !slices.Contains(r.VMI.FirstLinks, r.IfName)
-	if n := slices.IndexFunc(i.pod.Networks, func(n selection.Network) bool { return n.Interface == r.IfName }); n >= 0 {
+	if n := slices.IndexFunc(i.pod.Networks, func(n multus.Network) bool { return n.Interface == r.IfName }); n >= 0 {
 		r.DefaultRouters = i.pod.Networks[n].DefaultRouters
 	}
 	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
@@ -146,7 +145,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	for _, p := range r.LeftToLANs {
 		r.ForOtherInterfaces = append(r.ForOtherInterfaces, p.Spec.CIDR)
 	}
-	reserved, err := rd.selectOnNetwork(ctx, r, macreserved.ListEntriesOfMAC(reservations, r.MAC))
+	reserved, err := rd.selectOnNetwork(ctx, r, pool.ListEntriesOfMAC(reservations, r.MAC))
 	if err != nil {
 		return none, err
 	}
@@ -156,7 +155,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		GuestHasInterface: i.pod.Launcher != nil && i.pod.Launcher.GuestHasLink(r.IfName, r.VMI, rd.Node),
 	})
 	if err != nil {
-		return none, &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error() + refusal.Cause{Code: refusal.Other}.Tag()}
+		return none, &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error() + problem.Cause{Code: problem.Other}.Tag()}
 	}
 	r.askFor(decision, reserved)
 	rd.warnOfUnusedReservation(ctx, r, reservations, reserved)
@@ -164,14 +163,14 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 }
 
 // askFor puts a decision into r, which has the named addresses already.
-func (r *Request) askFor(d choice.Decision, reserved []macreserved.MACEntry) {
+func (r *Request) askFor(d choice.Decision, reserved []pool.MACEntry) {
 	r.SkipsProbe = !d.MayProbe
 	for _, ip := range d.IPs {
 		if ip.Source != choice.Reserved {
 			continue
 		}
 		if !r.AddrsOfHost {
-			entry := reserved[slices.IndexFunc(reserved, func(e macreserved.MACEntry) bool { return e.Addr == ip.Addr })]
+			entry := reserved[slices.IndexFunc(reserved, func(e pool.MACEntry) bool { return e.Addr == ip.Addr })]
 			r.AddrsOfHost, r.By = true, entry.String()
 		}
 		r.Addrs = append(r.Addrs, ip.Addr)
@@ -280,7 +279,7 @@ func (rd Reader) selectForSecondary(ctx context.Context, i podInterface, all ann
 }
 
 func badAnnotationError(p agentapi.Pod, err error) error {
-	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err) + refusal.Cause{Code: refusal.BadAnnotation}.Tag()}
+	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err) + problem.Cause{Code: problem.BadAnnotation}.Tag()}
 }
 
 // ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Reader.Read] would.
@@ -328,7 +327,7 @@ func checkSameNode(p agentapi.Pod, m kube.Meta, node string) error {
 // new pod may ask for another address (case D2). If the runtime passes no UID, checkSamePod cannot
 // compare and returns nil.
 func checkSamePod(p agentapi.Pod, m kube.Meta) error {
-	if p.UID == "" || p.UID == m.UID || p.UID == m.Annotations[staticpod.HashKey] { // a pod that forges this harms only itself
+	if p.UID == "" || p.UID == m.UID || p.UID == m.Annotations[kubeobjects.HashKey] { // a pod that forges this harms only itself
 		return nil
 	}
 	return fmt.Errorf("pod %s/%s has UID %s by now, and the sandbox is for UID %s: the pod was replaced; the runtime tries again if it still wants one",

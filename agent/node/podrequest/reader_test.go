@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -56,7 +56,7 @@ func TestPlainAddressStaysWithAllodsFirstInterface(t *testing.T) {
 }
 
 func TestDefaultRouteOfMultusIsForItsOwnInterface(t *testing.T) {
-	rd := newReader(t, kube.Meta{Networks: selection.ParseNetworks(`[{"name": "a"}, {"name": "a", "default-route": ["10.1.0.1"]}]`, "shop")})
+	rd := newReader(t, kube.Meta{Networks: multus.ParseNetworks(`[{"name": "a"}, {"name": "a", "default-route": ["10.1.0.1"]}]`, "shop")})
 	for ifName, want := range map[string]int{"eth0": 0, "net1": 0, "net2": 1} {
 		if got, err := rd.Read(t.Context(), requestOn(ifName)); err != nil || len(got.DefaultRouters) != want {
 			t.Errorf("%s: %v, %v", ifName, got.DefaultRouters, err)

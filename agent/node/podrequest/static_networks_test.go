@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -43,7 +43,7 @@ func (c besideCluster) ReadPod(_ context.Context, namespace, name string) (kube.
 	return kube.PodState{Namespace: namespace, Name: name, Meta: c.pod}, nil
 }
 
-func (besideCluster) NetworkConfig(_ context.Context, n selection.Network) (string, error) {
+func (besideCluster) NetworkConfig(_ context.Context, n multus.Network) (string, error) {
 	switch n.Name {
 	case "sriov":
 		return `{"type": "sriov", "ipam": {"type": "static"}}`, nil
@@ -106,8 +106,8 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{"a", "10.2.0.5", "[10.2.0.5]"},
 		{"a,sriov", "10.2.0.5", "[10.2.0.5]"},
 		{"a,secret", "10.2.0.5", "refused"},
-		{"a" + strings.Repeat(",sriov", selection.MaxNetworks-1), "10.1.0.5", "[10.1.0.5]"},
-		{"a" + strings.Repeat(",sriov", selection.MaxNetworks), "10.1.0.5", "refused"},
+		{"a" + strings.Repeat(",sriov", multus.MaxNetworks-1), "10.1.0.5", "[10.1.0.5]"},
+		{"a" + strings.Repeat(",sriov", multus.MaxNetworks), "10.1.0.5", "refused"},
 		{"a,flaky", "10.2.0.5", "refused"},
 		{"a,b", "10.3.0.5", "refused"},
 		{"a,blue", "10.2.0.5", "refused"},
@@ -118,7 +118,7 @@ func TestStaticAddressGoesToItsNetwork(t *testing.T) {
 		{`[{"name": "a", "ips": ["10.1.0.9"]}, {"name": "b"}]`, "10.1.0.5", "refused"},
 		{"a,a", "10.1.0.5", "refused"},
 	} {
-		pod := kube.Meta{Networks: selection.ParseNetworks(tt.networks, "shop"), Annotations: map[string]string{annotation.AddrsKey: tt.addrs}}
+		pod := kube.Meta{Networks: multus.ParseNetworks(tt.networks, "shop"), Annotations: map[string]string{annotation.AddrsKey: tt.addrs}}
 		if got := describeStatic(t, "web", pod); got != tt.want {
 			t.Errorf("%s on %s: %s, want %s", tt.addrs, tt.networks, got, tt.want)
 		}
@@ -142,7 +142,7 @@ func TestEachReplicaAsksForItsOwnAddresses(t *testing.T) {
 		{"db-0", "ReplicaSet.apps/db", notes{annotation.ReplicaIPsKey: list}, "refused"},
 		{"db-0", set, notes{annotation.ReplicaIPsKey: list, annotation.AddrsKey: "10.2.0.9"}, "refused"},
 	} {
-		pod := kube.Meta{Controller: tt.controller, Networks: selection.ParseNetworks("a,b", "shop"), Annotations: tt.annotations}
+		pod := kube.Meta{Controller: tt.controller, Networks: multus.ParseNetworks("a,b", "shop"), Annotations: tt.annotations}
 		if got := describeStatic(t, tt.name, pod); got != tt.want {
 			t.Errorf("%+v: %s", tt, got)
 		}
@@ -156,7 +156,7 @@ func TestEachReplicaAsksForItsOwnAddresses(t *testing.T) {
 
 func TestSiblingsHaveTheNetworksNameAndCouldGetTheAddress(t *testing.T) {
 	for networks, want := range map[string]string{"a": "[]", "a,any": "[]", "a,other/a": "[net2]", "a,b,a@back": "[back]", "a,alias": "[]", "a,sriov": "[]", "sriov,sriov": "[net2]"} {
-		i := podInterface{pod: kube.Meta{Networks: selection.ParseNetworks(networks, "shop")}}
+		i := podInterface{pod: kube.Meta{Networks: multus.ParseNetworks(networks, "shop")}}
 		i.Network, i.IfName, i.Pools4 = "a", "net1", []string{"a"}
 		if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err != nil || fmt.Sprint(got) != want {
 			t.Errorf("%s: %v, %v", networks, got, err)
@@ -165,7 +165,7 @@ func TestSiblingsHaveTheNetworksNameAndCouldGetTheAddress(t *testing.T) {
 }
 
 func TestEntryOfTheNamespaceDecidesWhereAStaticAddressGoes(t *testing.T) {
-	i := podInterface{pod: kube.Meta{Networks: selection.ParseNetworks("a,b", "shop")}}
+	i := podInterface{pod: kube.Meta{Networks: multus.ParseNetworks("a,b", "shop")}}
 	i.ns.Annotations = map[string]string{annotation.NetworksKey: `{"a": {"ipv4pools": "b"}, "b": {"ipv4pools": "a"}}`}
 	i.Network, i.IfName, i.Num4, i.Pools4 = "a", "net1", 1, []string{"a"}
 	both := []netip.Addr{netip.MustParseAddr("10.1.0.5"), netip.MustParseAddr("10.2.0.5")}
@@ -175,7 +175,7 @@ func TestEntryOfTheNamespaceDecidesWhereAStaticAddressGoes(t *testing.T) {
 }
 
 func TestPlainPoolsMakeASibling(t *testing.T) {
-	i := podInterface{pod: kube.Meta{Networks: selection.ParseNetworks("a,alias", "shop"), Annotations: map[string]string{annotation.IPv4PoolsKey: "a"}}}
+	i := podInterface{pod: kube.Meta{Networks: multus.ParseNetworks("a,alias", "shop"), Annotations: map[string]string{annotation.IPv4PoolsKey: "a"}}}
 	i.Network, i.IfName = "a", "net1"
 	if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.1.0.5")); err != nil || len(got) != 1 {
 		t.Errorf("got %v, %v", got, err)
@@ -199,7 +199,7 @@ func TestSiblingsOfOtherInterfaces(t *testing.T) {
 		{"low", "low", "eth0", "blue", "[]"},
 		{"low,a", "low", "net2", "", "[]"}, // Multus has put a network of its own first.
 	} {
-		i := podInterface{pod: kube.Meta{Networks: selection.ParseNetworks(tt.networks, "shop")}}
+		i := podInterface{pod: kube.Meta{Networks: multus.ParseNetworks(tt.networks, "shop")}}
 		i.Network, i.IfName, i.AddressSpace = tt.network, tt.ifName, tt.space
 		if got, err := newReader(t, i.pod).ListSiblings(t.Context(), Request{asSent: i}, netip.MustParseAddr("10.2.0.5")); err != nil || fmt.Sprint(got) != tt.want {
 			t.Errorf("%+v: %v, %v", tt, got, err)
@@ -216,7 +216,7 @@ func (unreadablePools) List(context.Context, datastore.Query) ([]datastore.Entry
 // A retained address is released if no sibling could get it, so a failed read must not look like that.
 func TestSiblingsAreUnknownAfterAFailedRead(t *testing.T) {
 	for _, networks := range []string{"a,flaky", "a,a"} {
-		i := podInterface{pod: kube.Meta{Networks: selection.ParseNetworks(networks, "shop")}}
+		i := podInterface{pod: kube.Meta{Networks: multus.ParseNetworks(networks, "shop")}}
 		i.Network, i.IfName = "a", "net1"
 		s := newReader(t, i.pod)
 		s.ListPools = unreadablePools{}.List

@@ -22,12 +22,12 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // maxGlobalWait is the longest time for which the addresses of one pool keep the gate shut for all pools.
@@ -53,7 +53,7 @@ type adopter struct {
 	gate      *Gate
 	pools     *poolGate
 	compared  *Gate       // shut until a comparison has tried every address
-	requested wake.Signal // pending if the next comparison is due
+	requested loop.Signal // pending if the next comparison is due
 
 	// suspicions counts how often a loss was suspected, first at the agent's start. A comparison settles those before it.
 	suspicions, comparedSuspicions atomic.Uint64
@@ -100,7 +100,7 @@ type spaceView interface {
 func newAdopter(agent Agent, name string, l library, space spaceView, log *slog.Logger) *adopter {
 	a := &adopter{
 		Agent: agent, name: name, ipam: l, space: space, log: log, started: time.Now(),
-		gate: NewGate(), compared: NewGate(), requested: wake.NewSignal(), goneSince: map[ledger.Key]time.Time{},
+		gate: NewGate(), compared: NewGate(), requested: loop.NewSignal(), goneSince: map[ledger.Key]time.Time{},
 	}
 	a.pools = newPoolGate(a.gate, a.listAddressesIn, a.requestComparison)
 	a.suspectLoss()
@@ -239,7 +239,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 		return s, err
 	}
 	a.mu.Lock()
-	wake.Clear(a.requested) // this comparison serves the requests so far
+	loop.Clear(a.requested) // this comparison serves the requests so far
 	lost, conflicting := slices.Clone(a.lostDevices), a.conflicting
 	a.mu.Unlock()
 	waiting := a.pools.listAwaited()

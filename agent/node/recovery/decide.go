@@ -8,8 +8,7 @@ import (
 
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -51,7 +50,7 @@ func isRecorded(e ledger.Entry, s block.Slot) bool {
 		return o.PodUID == e.PodUID && (e.IsGuess || o.Attachment() == e.Attachment())
 	}
 	isInUse := s.State == block.Allocated && !s.Retained()
-	return isInUse && (names(s.Active) || names(s.Alternate)) && (e.IsGuess || !rebuilt.IsRebuilt(s))
+	return isInUse && (names(s.Active) || names(s.Alternate)) && (e.IsGuess || !block.IsRebuilt(s))
 }
 
 // decide is the only rule by which the record of a pod is rebuilt (INV-13).
@@ -122,7 +121,7 @@ func (v evidence) mayDisplace() bool {
 		return isOlder && s.Active.Node == v.node
 	case s.Unknown() || ipam.RulesOf(s.Type).AtDEL == ipam.NoSandbox:
 		return false
-	case !isOlder && !v.seemsToRun() && !rebuilt.IsRebuilt(s):
+	case !isOlder && !v.seemsToRun() && !block.IsRebuilt(s):
 		return false
 	case len(s.Sandboxes()) == 0:
 		return s.Outlives()
@@ -131,7 +130,7 @@ func (v evidence) mayDisplace() bool {
 		if o.Node != v.node {
 			return !isOlder || !s.Outlives() || !hasEvidence
 		}
-		return o.ContainerID != v.entry.ContainerID && v.sandboxes[o.ContainerID].Ready && !rebuilt.IsRebuilt(s)
+		return o.ContainerID != v.entry.ContainerID && v.sandboxes[o.ContainerID].Ready && !block.IsRebuilt(s)
 	})
 }
 
@@ -140,7 +139,7 @@ func (v evidence) mayDisplace() bool {
 func bookingOf(e ledger.Entry, addr netip.Addr, node string) ipam.Booking {
 	b := usage.Use{Addr: addr, Owner: e.Owner(node)}.Booking()
 	if e.IsGuess {
-		b.Handle = rebuilt.RebuiltHandle(e.Namespace, e.Pod)
+		b.Handle = block.RebuiltHandle(e.Namespace, e.Pod)
 	}
 	return b
 }

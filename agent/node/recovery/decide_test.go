@@ -7,7 +7,6 @@ import (
 
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -21,7 +20,7 @@ func TestDecide(t *testing.T) {
 	older := func(v *evidence) { v.record.Seq = v.address.Seq - 1 }
 	cooling := func(v *evidence) { v.record.State, v.record.Seq = block.Cooling, v.address.Seq }
 	newBlock := func(v *evidence) { v.record.BlockUID = "b2" }
-	fromReport := func(v *evidence) { v.record.Handle = rebuilt.RebuiltHandle("shop", v.record.Active.Pod) }
+	fromReport := func(v *evidence) { v.record.Handle = block.RebuiltHandle("shop", v.record.Active.Pod) }
 	elsewhere := func(v *evidence) { v.record.Active.Node = "node-b" }
 	sticky := func(v *evidence) { v.record.Slot = stickySlot(v.record.Slot, statefulSet) }
 	retained := func(v *evidence) { v.record.Active.Node, v.record.Active.ContainerID = "", "" }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -46,7 +45,7 @@ func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h i
 	if rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && e.IsOfInterface(a) }) {
 		return true
 	}
-	namesSandbox := rebuilt.MayHoldForDel(h.Slot, a, r.AnyNetwork)
+	namesSandbox := block.MayHoldForDel(h.Slot, a, r.AnyNetwork)
 	return rec.hidesEntry(h) || (!namesSandbox && rec.HasOtherSandbox(ctx, r, h))
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

@@ -23,13 +23,13 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/rules/kept"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -137,7 +137,7 @@ func (f fake) ListSandboxes(context.Context) (map[string]sweep.Sandbox, error) {
 
 func (f fake) Pods() []kube.PodState                                   { return slices.Clone(f.to.pods) }
 func (fake) PodNetwork() string                                        { return "net" }
-func (fake) WaitSynced(context.Context, *warm.Store) error             { return nil }
+func (fake) WaitSynced(context.Context, *storecache.Store) error       { return nil }
 func (fake) NamespaceLabels(context.Context, string) map[string]string { return map[string]string{} }
 
 func (f fake) LockHost(context.Context) (func(), error) { return func() {}, f.to.lockHost() }

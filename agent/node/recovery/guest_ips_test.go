@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -110,7 +110,7 @@ func TestFirstInterfaceLeavesAGuestIPOnlyOnASecondaryNetwork(t *testing.T) {
 		s := newSpace(t)
 		r := requestOf(sandboxOwner("u1"))
 		r.MainPlugin, r.HostLink = w.Plugin, w.Link
-		r.Meta = kube.Meta{FirstNetwork: selection.ParseNetworks(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
+		r.Meta = kube.Meta{FirstNetwork: multus.ParseNetworks(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
 		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: r.Attachment}))
 		if got := s.Recorder.Ledger.ListWithGuestIPs(""); (len(got) > 0) != (firstNetwork != "") {
 			t.Errorf("on %s: got %+v", w.Plugin, got)
@@ -121,7 +121,7 @@ func TestFirstInterfaceLeavesAGuestIPOnlyOnASecondaryNetwork(t *testing.T) {
 func TestMissingEntryGetsItsGuestIPs(t *testing.T) {
 	s := newSpace(t)
 	s.sandboxes, s.pods = ready("u1"), []kube.PodState{adoptPod("u1", "10.0.0.3", nil)}
-	s.pods[0].FirstNetwork = selection.ParseNetworks("lan", "shop")
+	s.pods[0].FirstNetwork = multus.ParseNetworks("lan", "shop")
 	s.pods[0].Launcher = &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}
 	vm := block.Owner{Network: "old", IfName: "eth0", Namespace: "shop", VM: "db", VMUID: "vm", VMIUID: "vmi"}
 	must(t, s.adopter.book(t.Context(), ipam.Booking{Addr: addr2, Type: block.VM, Handle: vmipam.Handles(vm)[0], Owner: vm}))
@@ -139,7 +139,7 @@ func TestGuestIPsAreFoundInOtherSpacesButNotOnThePodNetwork(t *testing.T) {
 	if guestIPs, err := s.Recorder.GuestIPs.find(t.Context(), e, target); err != nil || len(guestIPs) > 0 {
 		t.Errorf("on the pod network: %v, %v", guestIPs, err)
 	}
-	target.FirstNetwork, e.Addresses = selection.ParseNetworks("lan", "shop"), []ledger.Address{{Addr: addr3}}
+	target.FirstNetwork, e.Addresses = multus.ParseNetworks("lan", "shop"), []ledger.Address{{Addr: addr3}}
 	guestIPs, err := s.Recorder.GuestIPs.find(t.Context(), e, target)
 	must(t, err, s.Recorder.Ledger.Put(e.WithGuestIPs(guestIPs)))
 	for space, isTaken := range map[string]bool{"": true, "blue": false} {
@@ -242,7 +242,7 @@ func TestTargetFailsWithoutItsGuestIPsUnlessTheirSpaceServesNoAdd(t *testing.T) 
 		faults.Hook(func(context.Context, memstore.Op) error { return fault })
 		s.Recorder.GuestIPs.Store = &datastore.Spaces{Open: func(string) datastore.Store { return store }}
 		target := requestOf(sandboxOwner("u1"))
-		target.Meta = kube.Meta{FirstNetwork: selection.ParseNetworks("lan", "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
+		target.Meta = kube.Meta{FirstNetwork: multus.ParseNetworks("lan", "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi", MigrationUID: "m1"}}
 		if err := s.serve(target); !errors.Is(err, want) {
 			t.Errorf("after %v: got %v", fault, err)
 		}

@@ -18,8 +18,7 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -35,7 +34,7 @@ func (a *adopter) groupWithoutEntry(held []ipam.Holding) map[block.Owner][]ipam.
 		for _, o := range h.Sandboxes() {
 			isItsEntry := func(e ledger.Entry) bool { return e.Space == a.name && e.PodUID == o.PodUID && isRecorded(e, h.Slot) }
 			isOfPod := o.Node == a.Node && o.PodUID != "" && ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox
-			if isOfPod && (rebuilt.IsFromReport(h.Slot) || !a.Ledger.HasHolder(h.Addr, isItsEntry)) {
+			if isOfPod && (block.IsFromReport(h.Slot) || !a.Ledger.HasHolder(h.Addr, isItsEntry)) {
 				groups[o] = append(groups[o], h)
 			}
 		}
@@ -55,14 +54,14 @@ func (a *adopter) makeMissingEntries(ctx context.Context, sandboxes map[string]s
 			disproved := slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !a.isDisproved(o, h, pod, sandboxes) })
 			seemsToRun := sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Holding) bool { return isReported(pod, h.Addr) })
 			switch {
-			case len(disproved) > 0 && seemsToRun && !rebuilt.IsRebuilt(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
+			case len(disproved) > 0 && seemsToRun && !block.IsRebuilt(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
 				return nil // the entry may come from an outdated report, and only look later by a wrong clock
 			case len(disproved) > 0:
 				return a.endRecords(ctx, o, disproved)
 			case o.ContainerID == "":
 				return a.completeRecords(ctx, o, held, pod, sandboxes)
 			case sandboxes[o.ContainerID].Ready, seemsToRun:
-				return a.makeEntry(ctx, o, held, pod, sandboxes[o.ContainerID], rebuilt.IsRebuilt(held[0].Slot))
+				return a.makeEntry(ctx, o, held, pod, sandboxes[o.ContainerID], block.IsRebuilt(held[0].Slot))
 			}
 			return nil
 		})
@@ -77,13 +76,13 @@ func isReported(pod kube.PodState, addr netip.Addr) bool {
 // isDisproved reports whether the interface of o has an entry with other addresses than h, and that entry is the later one.
 func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
 	mayBeOnAnyInterface := slices.ContainsFunc(pod.Secondary, func(r kube.ReportedAddress) bool { return r.Addr == h.Addr && r.Interface == "" })
-	if pod.LacksNetwork && rebuilt.MayBeOfAnyNetwork(o) && !slices.Contains(pod.IPs, h.Addr) {
+	if pod.LacksNetwork && block.MayBeOfAnyNetwork(o) && !slices.Contains(pod.IPs, h.Addr) {
 		return false
 	}
 	entries := a.Ledger.Select(func(e ledger.Entry) bool { return !e.IsGuess && e.PodUID == o.PodUID && e.IfName == o.IfName })
 	return slices.ContainsFunc(entries, func(e ledger.Entry) bool {
 		switch {
-		case rebuilt.IsRebuilt(h.Slot):
+		case block.IsRebuilt(h.Slot):
 			return !mayBeOnAnyInterface && e.HasFamilyOf(h.Addr) // an entry from records may lack a family
 		case e.ContainerID == o.ContainerID || o.ContainerID == "":
 			return false
@@ -158,7 +157,7 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 		o.ContainerID = ""
 	}
 	for _, h := range held {
-		if !rebuilt.IsRebuilt(h.Slot) || h.Active == o {
+		if !block.IsRebuilt(h.Slot) || h.Active == o {
 			continue
 		}
 		if err := a.setOwner(ctx, h.Addr, h.Slot, block.OwnerUpdate{Active: &o}); err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -18,7 +17,7 @@ import (
 // reportedSlot returns the record that a pool's activation makes from the report of pod u1.
 func reportedSlot() block.Slot {
 	return with(slotOf(sandboxOwner("u1")), func(s *block.Slot) {
-		s.Handle, s.Active.Network, s.Active.ContainerID = rebuilt.RebuiltHandle("shop", "pod-u1"), "", ""
+		s.Handle, s.Active.Network, s.Active.ContainerID = block.RebuiltHandle("shop", "pod-u1"), "", ""
 	})
 }
 

@@ -22,12 +22,12 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/usage"
 	"github.com/allod/allod/internal/rules/kept"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -58,7 +58,7 @@ type Agent struct {
 // Host tells what runs on the node.
 type Host interface {
 	// WaitSynced waits until the cache and the node's pods are complete, and checks that the Node exists.
-	WaitSynced(context.Context, *warm.Store) error
+	WaitSynced(context.Context, *storecache.Store) error
 	Pods() []kube.PodState
 	SelectPods(matches func(kube.PodState) bool) []kube.PodState
 	// NamespaceLabels returns nil if the labels are unknown.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )

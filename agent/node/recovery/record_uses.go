@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"

@@ -17,10 +17,9 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/cni/addsteps"
-	"github.com/allod/allod/internal/kubeobjects/guest"
-	"github.com/allod/allod/internal/records/occupied"
-	"github.com/allod/allod/internal/records/withheld"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -57,11 +56,11 @@ type Recorder struct {
 var errWithheld = errors.New("it is withheld, because another pod reports it")
 
 func withheldError(addr netip.Addr) error {
-	return refusal.Wrap(fmt.Errorf("%s: %w", addr, errWithheld), refusal.AddressWithheld, addr.String())
+	return problem.Wrap(fmt.Errorf("%s: %w", addr, errWithheld), problem.AddressWithheld, addr.String())
 }
 
 func reportedError(r withheld.Report) error {
-	return occupied.OccupiedByReport(fmt.Errorf("%w: %s on node %s", withheldError(r.Addr), r.Pod.PodName(), r.Pod.Node), r.Addr, r.Pod)
+	return block.OccupiedByReport(fmt.Errorf("%w: %s on node %s", withheldError(r.Addr), r.Pod.PodName(), r.Pod.Node), r.Addr, r.Pod)
 }
 
 // Applicant is who asks for addresses. The zero value stands for a tunnel or a device, which all entries exclude.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 )
 
@@ -25,7 +25,7 @@ const orphanInterval = 10 * time.Second
 func (s *Space) followReleases(ctx context.Context) error {
 	for {
 		select {
-		case <-time.After(beat.UntilNextBeat(orphanInterval)):
+		case <-time.After(loop.UntilNextBeat(orphanInterval)):
 		case <-ctx.Done():
 			return nil
 		}

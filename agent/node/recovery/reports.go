@@ -14,9 +14,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/records/rebuilt"
-	"github.com/allod/allod/internal/records/withheld"
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -152,7 +151,7 @@ func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holdin
 	if s.Recorder.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
 		return false
 	}
-	if !rebuilt.IsRebuilt(h.Slot) {
+	if !block.IsRebuilt(h.Slot) {
 		return true
 	}
 	pools, _ := s.listPools(ctx, datastore.Query{MayBeStale: true})

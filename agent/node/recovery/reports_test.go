@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/internal/kubeobjects/selection"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -25,7 +25,7 @@ func TestReportOfThisNodeOnlyWithholds(t *testing.T) {
 	annotate := func(networks string) func(testSpace) {
 		return func(s testSpace) {
 			p := &s.pods[0]
-			p.IPs, p.Networks, p.Secondary = nil, selection.ParseNetworks(networks, "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+			p.IPs, p.Networks, p.Secondary = nil, multus.ParseNetworks(networks, "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 		}
 	}
 	for _, tt := range []struct {
@@ -120,9 +120,9 @@ func TestRecordFromAReportOutlivesOnlyOnAServedNetwork(t *testing.T) {
 		unreadable = ""
 	)
 	onPodNetwork := adoptPod("u1", "10.0.0.2", nil)
-	onFirst := with(onPodNetwork, func(p *kube.PodState) { p.FirstNetwork = selection.ParseNetworks("lan", "shop") })
+	onFirst := with(onPodNetwork, func(p *kube.PodState) { p.FirstNetwork = multus.ParseNetworks("lan", "shop") })
 	onSecond := adoptPod("u1", "192.0.2.1", func(p *kube.PodState) {
-		p.Networks, p.Secondary = selection.ParseNetworks("lan", "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
+		p.Networks, p.Secondary = multus.ParseNetworks("lan", "shop"), []kube.ReportedAddress{{Addr: addr2, Interface: "net1"}}
 	})
 	for name, tt := range map[string]struct {
 		pod                 kube.PodState
@@ -145,7 +145,7 @@ func TestRecordFromAReportOutlivesOnlyOnAServedNetwork(t *testing.T) {
 	} {
 		s := newSpace(t)
 		s.podNetwork = inuse.AssumePodNetwork(tt.isWithoutPodNetwork)
-		s.node.agent.Networks.ReadConfig = func(context.Context, selection.Network) (string, error) { return tt.config, tt.err }
+		s.node.agent.Networks.ReadConfig = func(context.Context, multus.Network) (string, error) { return tt.config, tt.err }
 		h := heldBy("u1", "10.0.0.2")
 		if !s.MayOutlive(t.Context(), tt.pod, h) {
 			t.Errorf("%s: the record of an ADD must not depend on the configuration", name)

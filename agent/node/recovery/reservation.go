@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/inuse"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"

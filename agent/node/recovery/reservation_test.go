@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/records/withheld"
+	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"

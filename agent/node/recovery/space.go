@@ -12,22 +12,21 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/cni/direct/journal"
-	"github.com/allod/allod/internal/records/usage"
+	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/rules/usage"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // Space is the recovery of one address space, with the cache and the client that it guards.
 type Space struct {
-	Cache    *warm.Store
+	Cache    *storecache.Store
 	IPAM     *ipam.Client
 	Recorder *Recorder
 	// Ready is shut while nobody knows which pools lack records. Every ADD must wait for it.
@@ -40,13 +39,13 @@ type Space struct {
 	log     *slog.Logger
 	adopter *adopter
 	others  *otherNodes
-	watched wake.Signal // pending after a watch has yielded a change
+	watched loop.Signal // pending after a watch has yielded a change
 }
 
 // Options are the settings of a Space.
 type Options struct {
 	// Cache and Client are passed on. The Space sets the hooks for the signs of a loss, the Guard and Warm.Known.
-	Cache  warm.Options
+	Cache  storecache.Options
 	Client ipam.Options
 	Warm   ipam.Warm
 	// IsUsedByPeer, unless nil, reports whether the network shows that another node has an address in a block.
@@ -56,8 +55,8 @@ type Options struct {
 
 // OpenSpace returns the recovery of the address space of store. It makes no call.
 func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
-	s := &Space{node: n, name: store.Spaces.Name, log: o.Log, watched: wake.NewSignal()}
-	s.Cache = warm.New(store, n.agent.Node, s.watchForLosses(o.Cache))
+	s := &Space{node: n, name: store.Spaces.Name, log: o.Log, watched: loop.NewSignal()}
+	s.Cache = storecache.New(store, n.agent.Node, s.watchForLosses(o.Cache))
 	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 	o.Warm.Known = s.Cache.Known
 	s.Recorder = &Recorder{
@@ -95,7 +94,7 @@ func (s *Space) compareEachMinute(ctx context.Context) error {
 	var minutes map[ledger.Key]uint
 	for {
 		select {
-		case <-time.After(beat.UntilNextBeat(time.Minute)):
+		case <-time.After(loop.UntilNextBeat(time.Minute)):
 		case <-ctx.Done():
 			return nil
 		}
@@ -111,7 +110,7 @@ func (s *Space) compareEachMinute(ctx context.Context) error {
 func (s *Space) RequestComparison() { s.adopter.requestComparison() }
 
 // watchForLosses returns o with the hooks by which the cache reports every sign of lost records.
-func (s *Space) watchForLosses(o warm.Options) warm.Options {
+func (s *Space) watchForLosses(o storecache.Options) storecache.Options {
 	o.Forgot, o.Relisted = s.noteLostBlock, s.Review
 	o.SawPool = func(p pool.Pool) { s.adopter.pools.seePool(p) }
 	// This may be the only sign of a restore. The cache rereads the node's blocks at once, and then calls Review.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -28,7 +28,7 @@ func openSpace(t *testing.T, store datastore.Store) *Space {
 func TestVanishedAffinityIsASignOfALoss(t *testing.T) {
 	s, cidr := openSpace(t, memstore.New(memstore.Options{}).Store()), netip.MustParsePrefix("10.0.0.0/29")
 	s.others.isCurrent.Store(true)
-	s.watchForLosses(warm.Options{}).Vanished(cidr)
+	s.watchForLosses(storecache.Options{}).Vanished(cidr)
 	if s.others.isCurrent.Load() || !s.newGuard(Applicant{}, nil).WasUsed(cidr) {
 		t.Error("the pods of other nodes would not be compared again, or the block would be created")
 	}
@@ -36,7 +36,7 @@ func TestVanishedAffinityIsASignOfALoss(t *testing.T) {
 
 func TestOnlyANewListIsASignOfALoss(t *testing.T) {
 	s := newSpace(t)
-	hooks := s.watchForLosses(warm.Options{})
+	hooks := s.watchForLosses(storecache.Options{})
 	expect := func(when, uid string, isDue bool, podLists int) {
 		if hooks.Relisted(t.Context()); s.Compared.IsShut() != isDue {
 			t.Errorf("%s: a comparison is due: %t", when, !isDue)
@@ -59,7 +59,7 @@ func TestOnlyANewListIsASignOfALoss(t *testing.T) {
 func TestComparisonSpendsItsSign(t *testing.T) {
 	for name, sign := range map[string]func(testSpace){
 		"a new list": func(s testSpace) {
-			s.watchForLosses(warm.Options{}).ListedAgain()
+			s.watchForLosses(storecache.Options{}).ListedAgain()
 			s.Review(t.Context())
 		},
 		"a write of direct mode": func(s testSpace) { s.NoteOtherWriter() },

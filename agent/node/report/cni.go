@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/plaintext"
 )
 
 // runtimeTimeout is short, because the rest of the report waits for the runtime.

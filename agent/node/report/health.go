@@ -14,9 +14,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -145,7 +145,7 @@ func (o outcome) after(check Check, err error, now time.Time) outcome {
 	if err == nil || errors.Is(err, ErrNoEvidence) {
 		o = outcome{hasPassed: err == nil}
 		if check.Interval != 0 {
-			o.dueAt = time.Now().Add(beat.UntilNextBeat(check.Interval))
+			o.dueAt = time.Now().Add(loop.UntilNextBeat(check.Interval))
 		}
 		return o
 	}

@@ -18,12 +18,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/sweep"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/wake"
 )
 
 const (
@@ -72,7 +71,7 @@ type Agent struct {
 // Reporter keeps the NodeReport of one node up to date. Call New to make one.
 type Reporter struct {
 	agent     Agent
-	wake      wake.Signal
+	wake      loop.Signal
 	health    *health
 	publisher *publisher
 	gauge     *prometheus.GaugeVec
@@ -92,7 +91,7 @@ func New(a Agent) (*Reporter, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reporter{agent: a, wake: wake.NewSignal(), health: newHealth(a.Checks, a.Log), publisher: p, gauge: NewGauge(a.Registry)}, nil
+	return &Reporter{agent: a, wake: loop.NewSignal(), health: newHealth(a.Checks, a.Log), publisher: p, gauge: NewGauge(a.Registry)}, nil
 }
 
 // NewGauge registers the gauge of the report's conditions. New calls it.
@@ -127,7 +126,7 @@ func (r *Reporter) Run(ctx context.Context) error {
 			r.publisher.publish(ctx, status, r.agent.SeenNodeUID(), time.Now())
 		}
 		select {
-		case <-time.After(beat.UntilNextBeat(pause)):
+		case <-time.After(loop.UntilNextBeat(pause)):
 		case <-r.wake:
 		case <-ctx.Done():
 			return nil

@@ -16,9 +16,8 @@ import (
 	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"github.com/allod/allod/agent/health/beat"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/wake"
 )
 
 const (
@@ -64,7 +63,7 @@ type Sweeper struct {
 	// Until the pods are known, a missing UID means nothing.
 	ListUnfinished func(context.Context) (uids map[string]bool, areKnown bool)
 	// Hurry is notified when a pod or a record has changed.
-	Hurry wake.Signal
+	Hurry loop.Signal
 	// Uptime returns the time since the machine's boot.
 	Uptime func() time.Duration
 	// InFlight reports whether a request for the attachment is being served.
@@ -150,7 +149,7 @@ func (s *Sweeper) Run(ctx context.Context) error {
 			s.Report(results)
 		}
 		if logged = s.logChange(logged, err); !errors.Is(err, ErrNoSocket) {
-			again = time.After(beat.UntilNextBeat(urgentPeriod))
+			again = time.After(loop.UntilNextBeat(urgentPeriod))
 		}
 	}
 	return nil

@@ -21,12 +21,12 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // testNode is a node with a fake runtime, and the real library on a store in memory. It needs a
@@ -62,7 +62,7 @@ func newTestNode(t *testing.T) *testNode {
 	w.cri.add(sandbox("agent", "own"))
 	w.sweeper = &Sweeper{
 		Runtimes: []Source{inMemory(t, w.cri)}, Node: "node-a", OwnPod: "own",
-		Holdings: w.holdings, Detach: w.detach, Hurry: wake.NewSignal(),
+		Holdings: w.holdings, Detach: w.detach, Hurry: loop.NewSignal(),
 		Reread:         func(context.Context) error { return nil },
 		MarkListed:     func(context.Context, func(string) bool) error { return nil },
 		ListAlive:      func() map[string]bool { return nil },

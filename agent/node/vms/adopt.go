@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/allod/allod/agent/health/beat"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 )
 
@@ -17,7 +17,7 @@ func (m *Monitor) runAdoptions(ctx context.Context) {
 	warn := m.newWarner(ctx, "a VM would lose an address at its next stop; the agent tries again")
 	for {
 		select {
-		case <-time.After(beat.UntilNextBeat(pollInterval)):
+		case <-time.After(loop.UntilNextBeat(pollInterval)):
 			warn(m.forEachLauncher(ctx, m.adoptablePodUID, m.adoptAddresses))
 		case <-ctx.Done():
 			return

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/wake"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -66,11 +66,11 @@ type Monitor struct {
 	Arrivals Arrivals // set it before Run; a change must call [Monitor.Hurry]
 
 	agent Agent
-	wake  wake.Signal // pending after a change
+	wake  loop.Signal // pending after a change
 }
 
 // New returns a Monitor. It makes no call; Run does.
-func New(a Agent) *Monitor { return &Monitor{agent: a, wake: wake.NewSignal()} }
+func New(a Agent) *Monitor { return &Monitor{agent: a, wake: loop.NewSignal()} }
 
 // Hurry asks for a pass. It does not block.
 func (m *Monitor) Hurry() { m.wake.Notify() }

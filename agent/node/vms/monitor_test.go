@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/agent/health/beat"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -129,7 +129,7 @@ func (s *scene) readOwners(t *testing.T) ipam.Attributes {
 // promotedAfter changes the scene, and returns the number of timed passes until the monitor's pod is the
 // active owner, or never.
 func (s *scene) promotedAfter(t *testing.T, change func(*scene)) int {
-	<-time.After(beat.UntilNextBeat(pollInterval)) // so that the count does not depend on the phase of the beat
+	<-time.After(loop.UntilNextBeat(pollInterval)) // so that the count does not depend on the phase of the beat
 	synctest.Wait()
 	s.mu.Lock()
 	change(s)

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/allod/allod/agent/health/beat"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -23,7 +23,7 @@ import (
 // shows that the guest has arrived.
 func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 	warn := m.newWarner(ctx, "the address of a VM may not have followed its migration; the agent tries again")
-	timed := time.NewTimer(beat.UntilNextBeat(pollInterval))
+	timed := time.NewTimer(loop.UntilNextBeat(pollInterval))
 	defer timed.Stop()
 	for started := false; ; started = true {
 		mustReadVMI := true
@@ -32,7 +32,7 @@ func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 			mustReadVMI = !started // a migration may have ended while no agent ran
 		case <-m.Arrivals.Gone(): // the last state of a VMI may have been skipped
 		case <-timed.C:
-			timed.Reset(beat.UntilNextBeat(pollInterval))
+			timed.Reset(loop.UntilNextBeat(pollInterval))
 		case <-ctx.Done():
 			return
 		}

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 )
 
@@ -42,12 +42,12 @@ func (n *Node) WordReadError(r Request, err error) error {
 }
 
 // findCause returns the cause of a failed ADD, for the operator's commands.
-func findCause(r Request, err error) refusal.Cause {
-	if known, ok := refusal.FindCause(err); ok {
+func findCause(r Request, err error) problem.Cause {
+	if known, ok := problem.FindCause(err); ok {
 		return known
 	}
 	if name := findFailedWebhook(err); name != "" {
-		return refusal.Cause{Code: refusal.WebhookDown, Subjects: []string{name}}
+		return problem.Cause{Code: problem.WebhookDown, Subjects: []string{name}}
 	}
 	var addrs, pools []string
 	for _, addr := range r.Addrs {
@@ -58,15 +58,15 @@ func findCause(r Request, err error) refusal.Cause {
 		for _, p := range full.Pools {
 			pools = append(pools, p.Name)
 		}
-		return refusal.Cause{Code: refusal.PoolFull, Subjects: pools}
+		return problem.Cause{Code: problem.PoolFull, Subjects: pools}
 	case errors.Is(err, ipam.ErrNoPool):
-		return refusal.Cause{Code: refusal.NoEligiblePool, Subjects: slices.Concat(addrs, r.Pools4, r.Pools6)}
+		return problem.Cause{Code: problem.NoEligiblePool, Subjects: slices.Concat(addrs, r.Pools4, r.Pools6)}
 	case errors.Is(err, ipam.ErrAddressCooling):
-		return refusal.Cause{Code: refusal.AddressCooling, Subjects: addrs}
+		return problem.Cause{Code: problem.AddressCooling, Subjects: addrs}
 	case errors.Is(err, ipam.ErrNotInPool), errors.Is(err, ipam.ErrReserved):
-		return refusal.Cause{Code: refusal.AddressNotAllowed, Subjects: addrs}
+		return problem.Cause{Code: problem.AddressNotAllowed, Subjects: addrs}
 	}
-	return refusal.Cause{Code: refusal.Other, Subjects: addrs}
+	return problem.Cause{Code: problem.Other, Subjects: addrs}
 }
 
 // failedWebhook matches the API server's words, which alone have this cause. They contain bare quotes, so a user's text

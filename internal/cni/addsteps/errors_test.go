@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 )
 
@@ -24,9 +24,9 @@ func TestFailedAddNamesItsCause(t *testing.T) {
 	r.Num4, r.Pools4 = 1, []string{"lan"}
 	for want, err := range map[string]error{
 		"{NoEligiblePool [lan]}": ipam.ErrNoPool, "{AddressCooling []}": ipam.ErrAddressCooling, "{AddressNotAllowed []}": ipam.ErrReserved,
-		"{RolloutBlocked [dns]}": refusal.Wrap(ipam.ErrAddressInUse, refusal.RolloutBlocked, "dns"), "{Other []}": errors.New("x [allod:AddressKept ::1]"),
+		"{RolloutBlocked [dns]}": problem.Wrap(ipam.ErrAddressInUse, problem.RolloutBlocked, "dns"), "{Other []}": errors.New("x [allod:AddressKept ::1]"),
 	} {
-		if got, _ := refusal.CutTag(onCluster.WordError(r, err).Error()); fmt.Sprint(got) != want {
+		if got, _ := problem.CutTag(onCluster.WordError(r, err).Error()); fmt.Sprint(got) != want {
 			t.Errorf("%v: got %v, want %s", err, got, want)
 		}
 	}
@@ -65,7 +65,7 @@ func TestAddErrorBlamesAWebhookOnlyInTheServersWords(t *testing.T) {
 		fmt.Errorf("annotation: %q is not %q", "failed calling webhook ", "Retain"): false,
 	} {
 		err := onCluster.WordReadError(Request{}, cause)
-		if got, _ := refusal.CutTag(err.Error()); (got.Code == refusal.WebhookDown) != isBlamed {
+		if got, _ := problem.CutTag(err.Error()); (got.Code == problem.WebhookDown) != isBlamed {
 			t.Errorf("%v has the cause %+v", cause, got)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/records/rebuilt"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -87,7 +86,7 @@ func (a *Attempt) explainWrongSpace(err error) error {
 
 // isOnNetwork reports whether an ADD of the network has allocated the slot.
 func isOnNetwork(slot block.Slot, network string) bool {
-	return slot.Active.Network == network && rebuilt.ProvesSpace(slot, slot.Active)
+	return slot.Active.Network == network && block.ProvesSpace(slot, slot.Active)
 }
 
 // findUncheckedPools returns the pools of other spaces that overlap a pool of this one. It returns none if this node

@@ -8,8 +8,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -23,9 +21,9 @@ type ReservationFault struct {
 // FindReservationFaults returns the faults that show without a look at the networks: each conflict, each address that no
 // machine on a LAN may have, and each IP outside the pools. A link-local IP is no fault, because a guest makes it up itself.
 func FindReservationFaults(reservations []pool.Reservation, pools []pool.Pool) (faults []ReservationFault) {
-	firstOfAddr := map[netip.Addr]macreserved.MACEntry{}
+	firstOfAddr := map[netip.Addr]pool.MACEntry{}
 	for _, r := range reservations {
-		for _, e := range macreserved.ListMACEntries(r) {
+		for _, e := range pool.ListMACEntries(r) {
 			if e.Addr.IsLinkLocalUnicast() {
 				continue
 			}
@@ -35,7 +33,7 @@ func FindReservationFaults(reservations []pool.Reservation, pools []pool.Pool) (
 				continue
 			}
 			firstOfAddr[e.Addr] = cmp.Or(firstOfAddr[e.Addr], e)
-			if err := cmp.Or(checkMAC(e), macreserved.CheckNoMACConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
+			if err := cmp.Or(checkMAC(e), pool.CheckNoMACConflict(e, firstOfAddr[e.Addr]), CheckFitsLAN(e, pools[i], reservations)); err != nil {
 				faults = append(faults, ReservationFault{Reservation: r.Name, What: err.Error(), IsConflict: true})
 			}
 		}
@@ -43,15 +41,15 @@ func FindReservationFaults(reservations []pool.Reservation, pools []pool.Pool) (
 	return faults
 }
 
-func checkMAC(e macreserved.MACEntry) error {
-	if !macaddr.IsMACOfInterface(e.MAC) {
+func checkMAC(e pool.MACEntry) error {
+	if !pool.IsMACOfInterface(e.MAC) {
 		return fmt.Errorf("no interface can have the %s, because it is multicast or zero; to keep %s unused, list it in spec.reservedCIDRs", e, e.Addr)
 	}
 	return nil
 }
 
 // CheckFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.
-func CheckFitsLAN(e macreserved.MACEntry, p pool.Pool, reservations []pool.Reservation) error {
+func CheckFitsLAN(e pool.MACEntry, p pool.Pool, reservations []pool.Reservation) error {
 	r := Request{Segment: true, Reservations: reservations}
 	if why := cmp.Or(checkGateway(r, p, e.Addr), checkSegment(r, p, e.Addr), checkNodes(r, p, e.Addr)); why != "" {
 		return fmt.Errorf("%s cannot be the IP of %s, because %s", e.Addr, e, why)

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/macreserved"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -212,7 +211,7 @@ func skipHost(r Request, _ pool.Pool, u pool.Unassignable) pool.Unassignable {
 }
 
 func checkOtherMAC(r Request, _ pool.Pool, addr netip.Addr) string {
-	if other, exists := macreserved.FindOtherMAC(r.Reservations, addr, r.MAC); exists {
+	if other, exists := pool.FindOtherMAC(r.Reservations, addr, r.MAC); exists {
 		return fmt.Sprintf("it is reserved for %s", other)
 	}
 	return ""
@@ -220,7 +219,7 @@ func checkOtherMAC(r Request, _ pool.Pool, addr netip.Addr) string {
 
 // checkInRanges exempts the address of a MAC reservation, because an administrator has listed it. checkOtherMAC keeps it from others.
 func checkInRanges(r Request, p pool.Pool, addr netip.Addr) string {
-	if p.Spec.IsOutsideRanges(addr) && len(macreserved.ListEntriesOfAddr(r.Reservations, addr)) == 0 {
+	if p.Spec.IsOutsideRanges(addr) && len(pool.ListEntriesOfAddr(r.Reservations, addr)) == 0 {
 		return fmt.Sprintf("it is in none of the ranges of IP pool %s, so another machine may have it", p.Name)
 	}
 	return ""

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/internal/fixtures/storetest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
-	"github.com/allod/allod/ipam/datastore/storetest"
 )
 
 // TestConformance runs the conformance suite (INV-7, INV-12).

@@ -9,7 +9,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/internal/filelock"
 )
 
 // The lock files. They are never removed, see the package comment.

@@ -20,7 +20,7 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
-	"github.com/allod/allod/ipam/datastore/filelock"
+	"github.com/allod/allod/internal/filelock"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
 

@@ -31,7 +31,7 @@ type origin struct {
 	refusal     error             // the reason why the object must not be written
 	deleting    bool              // the object is marked as deleted
 	finalizers  []string
-	growth      uint64 // see codec.Codec.Grows
+	growth      uint64 // see v1alpha1.Codec.Grows
 }
 
 // managedMetaFields are the fields of metadata that an update sets, or that the API server maintains.

@@ -13,23 +13,22 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // tablesOf returns the tables of an address space.
 func (s *Store) tablesOf(space string) datastore.Store {
-	affinities := newRecordTable(s.base, codec.AffinityCodec(), space, reflect.TypeFor[v1alpha1.BlockAffinitySpec]())
+	affinities := newRecordTable(s.base, v1alpha1.AffinityCodec(), space, reflect.TypeFor[v1alpha1.BlockAffinitySpec]())
 	affinities.resumesWatch = s.resumesAffinityWatch
-	reservations := newTable(s.base, codec.ReservationCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]())
+	reservations := newTable(s.base, v1alpha1.ReservationCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPReservationSpec]())
 	reservations.refusesUnknownFields = true
 	return datastore.Store{
-		Blocks:       blockTable{newRecordTable(s.base, codec.BlockCodec(), space, nil)}, // a block's spec keeps unknown fields itself
+		Blocks:       blockTable{newRecordTable(s.base, v1alpha1.BlockCodec(), space, nil)}, // a block's spec keeps unknown fields itself
 		Affinities:   affinities,
-		Handles:      newRecordTable(s.base, codec.HandleCodec(), space, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
+		Handles:      newRecordTable(s.base, v1alpha1.HandleCodec(), space, reflect.TypeFor[v1alpha1.IPAMHandleSpec]()),
 		Pools:        datastore.PoolsIn(s.pools.table, space),
 		Reservations: datastore.ReservationsIn(reservations, space),
-		Config:       newTable(s.base, codec.ConfigCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPAMConfigurationSpec]()),
+		Config:       newTable(s.base, v1alpha1.ConfigCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPAMConfigurationSpec]()),
 		PoolStatus:   s.pools.storeStatus,
 		Spaces: &datastore.Spaces{
 			Name: space, Open: s.tablesOf, Pools: s.pools.table, Reservations: reservations, WithBlocks: s.listSpacesWithBlocks,
@@ -40,7 +39,7 @@ func (s *Store) tablesOf(space string) datastore.Store {
 // newRecordTable returns the table of blocks, affinities or handles in an address space. Outside the default
 // space they are objects of other kinds. Their name begins with the name
 // of the space, and a label has it too.
-func newRecordTable[K comparable, V any](b base, c codec.Codec[K, V], space string, spec reflect.Type) *table[K, V] {
+func newRecordTable[K comparable, V any](b base, c v1alpha1.Codec[K, V], space string, spec reflect.Type) *table[K, V] {
 	t := newTable(b, codecInSpace(c, space), skipUnreadable, spec)
 	t.clearsManagedFields = true
 	t.queryKind = c.Kind
@@ -51,7 +50,7 @@ func newRecordTable[K comparable, V any](b base, c codec.Codec[K, V], space stri
 }
 
 // codecInSpace returns the codec for the records of an address space. plain is that of the default space.
-func codecInSpace[K comparable, V any](plain codec.Codec[K, V], space string) codec.Codec[K, V] {
+func codecInSpace[K comparable, V any](plain v1alpha1.Codec[K, V], space string) v1alpha1.Codec[K, V] {
 	if space == "" {
 		return plain
 	}

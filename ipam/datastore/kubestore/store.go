@@ -19,7 +19,6 @@ import (
 
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -88,7 +87,7 @@ func New(cfg *rest.Config, o Options) (*Store, error) {
 	}
 	s.base = b
 	s.resumesAffinityWatch = o.ClaimsGoOn
-	s.pools = poolStatus{newTable(b, codec.PoolCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPPoolSpec]()), s}
+	s.pools = poolStatus{newTable(b, v1alpha1.PoolCodec(), failOnUnreadable, reflect.TypeFor[v1alpha1.IPPoolSpec]()), s}
 	s.pools.refusesUnknownFields = true
 	s.tables = s.tablesOf("")
 	return s, nil

@@ -18,9 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/internal/watch/relist"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -38,13 +37,13 @@ type base struct {
 
 type table[K comparable, V any] struct {
 	base
-	codec        codec.Codec[K, V]
+	codec        v1alpha1.Codec[K, V]
 	resource     string
 	known        map[string]bool // fields of the spec that the value contains; nil: all
 	lenient      bool            // lists leave unreadable objects out, see the package comment
 	resumesWatch bool            // see Options.ClaimsGoOn
 	// lastDeadline passes from a watch that has resumed to the next one, so that their delays can grow.
-	lastDeadline  atomic.Pointer[relist.RelistDeadline]
+	lastDeadline  atomic.Pointer[kubewatch.RelistDeadline]
 	queryKind     string // the kind whose labels the objects have
 	spaceSelector string // selects the objects of the table's address space; "" selects all
 	// refusesUnknownFields makes a write fail if the CRD is older than a field, instead of dropping the field.
@@ -58,7 +57,7 @@ const skipUnreadable, failOnUnreadable = true, false
 
 // newTable returns the table of one kind. An update keeps the stored fields that the type spec lacks.
 // spec is nil if the value itself keeps unknown fields.
-func newTable[K comparable, V any](b base, c codec.Codec[K, V], lenient bool, spec reflect.Type) *table[K, V] {
+func newTable[K comparable, V any](b base, c v1alpha1.Codec[K, V], lenient bool, spec reflect.Type) *table[K, V] {
 	return &table[K, V]{base: b, codec: c, resource: v1alpha1.Resource(c.Kind).Resource, known: knownFields(spec), lenient: lenient, queryKind: c.Kind}
 }
 

@@ -19,7 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	apiwatch "k8s.io/apimachinery/pkg/watch"
 
-	"github.com/allod/allod/internal/watch/relist"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 )
 
@@ -40,7 +40,7 @@ type watch[K comparable, V any] struct {
 	yield    func(datastore.Change[K, V], error) bool
 	seen     map[string]datastore.Entry[K, V] // by name, without values
 	rev      string                           // the revision of the last change that was yielded
-	nextList relist.RelistDeadline            // of a watch that has resumed after an interruption
+	nextList kubewatch.RelistDeadline         // of a watch that has resumed after an interruption
 }
 
 // Watch implements datastore.Table. After the time-out of a WATCH it opens another one at the
@@ -163,7 +163,7 @@ func (w *watch[K, V]) streamChanges(ctx context.Context) error {
 		return w.translateError(verbWatch, "", fmt.Errorf("answer: %w", syntax))
 	}
 	if ctx.Err() == nil {
-		interrupted := !errors.Is(streamErr, io.EOF) || relist.WasInterrupted(began.Add(timeout), time.Now())
+		interrupted := !errors.Is(streamErr, io.EOF) || kubewatch.WasInterrupted(began.Add(timeout), time.Now())
 		if err := w.checkCanResume(interrupted, time.Now()); err != nil {
 			return err
 		}

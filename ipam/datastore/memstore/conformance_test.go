@@ -5,9 +5,9 @@ package memstore_test
 import (
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/storetest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
-	"github.com/allod/allod/ipam/datastore/storetest"
 )
 
 func TestConformance(t *testing.T) {

@@ -10,8 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
 
-	"github.com/allod/allod/internal/rules/macreserved"
-	"github.com/allod/allod/internal/text/macaddr"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // The sizes that the CRDs allow, see the markers of the types. An API server refuses larger
@@ -45,11 +44,11 @@ func checkCount(field string, n, most int) error {
 }
 
 func checkHostLimits(hosts []Host) error {
-	errs := []error{checkCount("hosts", len(hosts), macreserved.MaxMACReservations)}
+	errs := []error{checkCount("hosts", len(hosts), pool.MaxMACReservations)}
 	for i, h := range hosts {
 		field := fmt.Sprintf("hosts[%d].", i)
-		errs = append(errs, checkLength(field+"name", h.Name, macreserved.MaxMACReservationName),
-			macaddr.NameMACReservation(checkCount(field+"addresses", len(h.Addresses), macreserved.MaxAddrsPerMAC), h.Name))
+		errs = append(errs, checkLength(field+"name", h.Name, pool.MaxMACReservationName),
+			pool.NameMACReservation(checkCount(field+"addresses", len(h.Addresses), pool.MaxAddrsPerMAC), h.Name))
 	}
 	return errors.Join(errs...)
 }

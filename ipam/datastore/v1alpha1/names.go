@@ -5,10 +5,10 @@ package v1alpha1
 import (
 	"net/netip"
 
+	"github.com/allod/allod/internal/labels"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/internal/record"
-	"github.com/allod/allod/ipam/internal/labels"
 )
 
 // BlockName returns the object name of a block: its canonical CIDR with "-" for "." ":" and

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"
-	"github.com/allod/allod/ipam/plaintext"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -260,7 +260,7 @@ func (s *survey) exhaustedError() *ExhaustedError {
 		e.Skipped = append(e.Skipped, pool.Skipped{Pool: name, Reason: "it was disabled or changed during the request"})
 	}
 	if e.lostBlock != "" { // The commands must not call the pool full.
-		e.causes = append(e.causes, refusal.Wrap(failure.ErrExhausted, refusal.Other))
+		e.causes = append(e.causes, problem.Wrap(failure.ErrExhausted, problem.Other))
 	}
 	switch {
 	case e.Limit > 0:

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/internal/text/refusal"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
@@ -41,7 +41,7 @@ func TestLostBlockHasItsOwnCause(t *testing.T) {
 		h := home.Homes{Store: &records.Store{}}.Open(block.Host("node-a"), home.Terms{}, &records.View{})
 		s := New(h, Criteria{}, nil, nil).newSurvey(Want{Family: pool.V4}, pool.Selection{})
 		s.lostBlock = lost
-		if _, hasCause := refusal.FindCause(s.exhaustedError()); hasCause != (lost != "") {
+		if _, hasCause := problem.FindCause(s.exhaustedError()); hasCause != (lost != "") {
 			t.Errorf("%q: has a cause: %t", lost, hasCause)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/subnets"
-	"github.com/allod/allod/internal/text/refusal"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/records"
@@ -134,7 +134,7 @@ func (s *Searcher) noPoolError(w Want, sel pool.Selection) error {
 		return isSkipped && !p.Deleting && !p.Spec.Disabled && p.Status.ObservedGeneration != p.Generation
 	}
 	if slices.ContainsFunc(s.home.View.Pools, awaitsCollector) {
-		return refusal.MarkPoolIsNew(err)
+		return problem.MarkPoolIsNew(err)
 	}
 	return err
 }

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/allod/allod/internal/records/occupied"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
@@ -38,7 +37,7 @@ func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err er
 		}
 		err = fmt.Errorf("%w by %s%s", failure.ErrAddressInUse, who, hint)
 		if isFreeAfterDel := slot.Type.EndsWithSandbox() && h.View.Config.IPCooldown == 0; isFreeAfterDel {
-			return occupied.OccupiedByRecord(err, a, slot.Active)
+			return block.OccupiedByRecord(err, a, slot.Active)
 		}
 	case errors.Is(err, block.ErrCooling):
 		return fmt.Errorf("%w until %s: released by %s (ipCooldownSeconds)", failure.ErrAddressCooling,

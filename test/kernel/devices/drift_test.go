@@ -11,8 +11,8 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture/machine"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // repairs returns the body of a table of scripts. names has the variables of the scripts. The entries

@@ -10,10 +10,10 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // foreign makes devices of other programs, as close to Allod's as they can be. $1 is a key.

@@ -13,10 +13,10 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/kernel/guest"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 func TestDevices(t *testing.T) { suite.Run(t, "devices") }

@@ -7,10 +7,10 @@ package devices
 import (
 	. "github.com/onsi/ginkgo/v2"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // test/netns/kernel has VXLAN over IPv6.

@@ -16,8 +16,8 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture/machine"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 var long = flag.Bool("long", false, "measure the throughput with more rounds and more data, and also each tunnel without rules; probe for 15 pods")

@@ -23,11 +23,11 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/fixture/traffic"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // podMTU is the MTU that Allod gives pods in every mode.

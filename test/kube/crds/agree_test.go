@@ -20,7 +20,6 @@ import (
 	"k8s.io/client-go/rest"
 	"pgregory.net/rapid"
 
-	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -253,11 +252,11 @@ func TestStoredNumbersAreRead(t *testing.T) {
 			taken++
 			switch tt.kind {
 			case v1alpha1.KindPool:
-				_, _, _, err = codec.PoolCodec().Decode(text)
+				_, _, _, err = v1alpha1.PoolCodec().Decode(text)
 			case v1alpha1.KindConfiguration:
-				_, _, _, err = codec.ConfigCodec().Decode(text)
+				_, _, _, err = v1alpha1.ConfigCodec().Decode(text)
 			default:
-				_, _, _, err = codec.BlockCodec().Decode(text)
+				_, _, _, err = v1alpha1.BlockCodec().Decode(text)
 			}
 			if err != nil {
 				t.Errorf("%s {%s} is stored, and then: %v", tt.kind, spec, err)
@@ -298,7 +297,7 @@ func TestStoredConditionsAreRead(t *testing.T) {
 			taken++
 			text, err := got.MarshalJSON()
 			if err == nil {
-				_, _, _, err = codec.PoolCodec().Decode(text)
+				_, _, _, err = v1alpha1.PoolCodec().Decode(text)
 			}
 			if err != nil {
 				t.Errorf("a condition with %s %.80v is stored, and then: %v", field, value, err)

@@ -18,10 +18,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
-	"github.com/allod/allod/ipam/datastore/warm"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/kube/apiserver"
 )
@@ -108,7 +108,7 @@ func churn(t *testing.T) (done func()) {
 		name := fmt.Sprintf("node-%d", i)
 		c, s := library(t)
 		if i%2 == 0 {
-			memory := warm.New(s.Store(), name, warm.Options{})
+			memory := storecache.New(s.Store(), name, storecache.Options{})
 			memories.Go(func() { _ = memory.Run(ctx) }) // Run ends with ctx
 			must(t, memory.WaitSynced(ctx))
 			c = ipam.New(memory.Store(), ipam.Options{Clock: s, Warm: &ipam.Warm{Known: memory.Known}})

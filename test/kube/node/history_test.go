@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/journal"
 )
 
 // The agent logs each allocation, release and refusal once. It shares its journal with direct mode, and

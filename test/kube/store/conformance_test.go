@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/allod/allod/internal/fixtures/storetest"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
-	"github.com/allod/allod/ipam/datastore/storetest"
 )
 
 // openWithCurrentCaches returns an empty store whose stale lists contain its own writes, as the suite expects.

@@ -10,7 +10,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/allod/allod/ipam/multus"
+	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/kube/lab"
 	"github.com/allod/allod/test/kube/virt"

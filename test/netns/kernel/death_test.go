@@ -13,11 +13,11 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/tunnel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // newPair returns the nodes 0 and 1 on hosts with Docker.

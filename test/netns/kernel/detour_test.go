@@ -8,8 +8,8 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture/machine"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 var _ = Describe("on the target node of a migration", func() {

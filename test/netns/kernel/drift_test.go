@@ -11,11 +11,11 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // driftNames are the variables of the scripts below: the link, and the objects for node 1.

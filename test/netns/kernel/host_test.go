@@ -11,11 +11,11 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 var _ = Describe("on a host", func() {

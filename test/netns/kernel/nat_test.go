@@ -11,13 +11,13 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/test/fixture/suite"
 	"github.com/allod/allod/test/fixture/traffic"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // natSite is two nodes with a pod each, and an echo outside. The underlay has no route to pods.

@@ -14,11 +14,11 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/allod/allod/internal/fixtures/tunneltest"
 	"github.com/allod/allod/test/fixture"
 	"github.com/allod/allod/test/fixture/machine"
 	"github.com/allod/allod/tunnel"
 	"github.com/allod/allod/tunnel/kernel"
-	"github.com/allod/allod/tunnel/tunneltest"
 )
 
 // crowded returns node 0 of an IPv4 cluster in which the routes to the last ten nodes use nexthop objects.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 )
 
 type event = kubewatch.Event[string, *plan.Service]

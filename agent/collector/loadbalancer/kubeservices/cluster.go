@@ -24,15 +24,15 @@ import (
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/ipam/wake"
 )
 
 // Cluster implements loadbalancer.Cluster.
 type Cluster struct {
 	// ServicesChanged and NamespacesChanged are notified after a change that may concern addresses.
-	ServicesChanged, NamespacesChanged wake.Signal
+	ServicesChanged, NamespacesChanged loop.Signal
 
 	// OnAddresses, unless nil, is called after a change of the result of [Cluster.Addresses]. It gets the
 	// addresses that the changed Service had and has, or nil after a new list of all Services. Set it before Run.
@@ -54,7 +54,7 @@ func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
 		return nil, err
 	}
 	const otherwise = "until they are, LoadBalancer Services may lack addresses"
-	c := &Cluster{client: client, ServicesChanged: wake.NewSignal(), NamespacesChanged: wake.NewSignal()}
+	c := &Cluster{client: client, ServicesChanged: loop.NewSignal(), NamespacesChanged: loop.NewSignal()}
 	c.services = kubewatch.New(kubewatch.Source[string, *plan.Service]{
 		Resource: "services", Server: c.listWatch("services"), Trim: trimService,
 		Observe: c.noteService, Otherwise: otherwise, Log: log,

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/gc/kubewatch"
+	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/ipam/datastore"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/kube/annotation"
-	"github.com/allod/allod/internal/text/steps"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -79,7 +79,7 @@ func TestAdviceNamesOnlyPoolsForServices(t *testing.T) {
 		s := stateOf(service("a"))
 		s.Pools[0].Name, s.Pools[0].Spec.AllowedUses, s.Pools[0].Spec.Disabled = "office", []pool.Use{use}, true
 		conditionsWritten(&s)
-		if _, todo := steps.CutAdvice(s.Services[0].Condition.Message); todo == "" || strings.Contains(todo, "office") != (use == pool.UseLoadBalancer) {
+		if _, todo := problem.CutAdvice(s.Services[0].Condition.Message); todo == "" || strings.Contains(todo, "office") != (use == pool.UseLoadBalancer) {
 			t.Errorf("with a pool for %s: %q", use, s.Services[0].Condition.Message)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/text/macaddr"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -69,7 +68,7 @@ func (o *Reservation) Reservation() (pool.Reservation, error) {
 	for i, stored := range o.Spec.Hosts {
 		h, err := stored.parse()
 		if err != nil {
-			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, macaddr.NameMACReservation(err, stored.Name)))
+			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, pool.NameMACReservation(err, stored.Name)))
 		}
 		r.Hosts = append(r.Hosts, h)
 	}
@@ -81,7 +80,7 @@ func (o *Reservation) Reservation() (pool.Reservation, error) {
 
 // parse returns the value of h, or its first fault, beginning with the name of its field.
 func (h Host) parse() (pool.Host, error) {
-	mac, err := macaddr.ParseMAC(h.MAC)
+	mac, err := pool.ParseMAC(h.MAC)
 	if err != nil {
 		return pool.Host{}, fmt.Errorf("mac: %w", err)
 	}

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/allod/allod/internal/labels"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/internal/labels"
 )
 
 // Queries select by these labels. They are derived from the object and written together with

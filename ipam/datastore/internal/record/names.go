@@ -8,9 +8,9 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/allod/allod/internal/labels"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/internal/labels"
 )
 
 const maxName = 253 // a Kubernetes object name

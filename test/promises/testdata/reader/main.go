@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
-	"github.com/allod/allod/ipam/datastore/codec"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/datastore/kv"
 )
 
@@ -92,12 +92,12 @@ func resources(r io.Reader) ([]record, error) {
 		return nil, err
 	}
 	decoders := map[string]func([]byte) (record, error){}
-	add(decoders, codec.Pools())
-	add(decoders, codec.Reservations())
-	add(decoders, codec.Config())
-	add(decoders, codec.Blocks())
-	add(decoders, codec.Affinities())
-	add(decoders, codec.Handles())
+	add(decoders, v1alpha1.PoolCodec())
+	add(decoders, v1alpha1.ReservationCodec())
+	add(decoders, v1alpha1.ConfigCodec())
+	add(decoders, v1alpha1.BlockCodec())
+	add(decoders, v1alpha1.AffinityCodec())
+	add(decoders, v1alpha1.HandleCodec())
 	var all []record
 	for _, raw := range objects.Items {
 		var head struct{ Kind string }
@@ -117,7 +117,7 @@ func resources(r io.Reader) ([]record, error) {
 	return all, nil
 }
 
-func add[K comparable, V any](to map[string]func([]byte) (record, error), c codec.Codec[K, V]) {
+func add[K comparable, V any](to map[string]func([]byte) (record, error), c v1alpha1.Codec[K, V]) {
 	to[c.Kind] = func(raw []byte) (record, error) {
 		key, value, object, err := c.Decode(raw)
 		if err != nil {

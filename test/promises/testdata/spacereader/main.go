@@ -18,7 +18,6 @@ import (
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
-	"github.com/allod/allod/ipam/datastore/codec"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -106,11 +105,11 @@ func readResources(r io.Reader) ([]record, error) {
 		return nil, err
 	}
 	decoders := map[string]func(kind string, raw []byte) (record, error){
-		v1alpha1.KindPool:          decodeWith(codec.Pools()),
-		v1alpha1.KindReservation:   decodeWith(codec.Reservations()),
-		v1alpha1.KindSpaceBlock:    decodeWith(codec.Blocks()),
-		v1alpha1.KindSpaceAffinity: decodeWith(codec.Affinities()),
-		v1alpha1.KindSpaceHandle:   decodeWith(codec.Handles()),
+		v1alpha1.KindPool:          decodeWith(v1alpha1.PoolCodec()),
+		v1alpha1.KindReservation:   decodeWith(v1alpha1.ReservationCodec()),
+		v1alpha1.KindSpaceBlock:    decodeWith(v1alpha1.BlockCodec()),
+		v1alpha1.KindSpaceAffinity: decodeWith(v1alpha1.AffinityCodec()),
+		v1alpha1.KindSpaceHandle:   decodeWith(v1alpha1.HandleCodec()),
 	}
 	var all []record
 	for _, raw := range objects.Items {
@@ -133,7 +132,7 @@ func readResources(r io.Reader) ([]record, error) {
 	return all, nil
 }
 
-func decodeWith[K comparable, V any](c codec.Codec[K, V]) func(string, []byte) (record, error) {
+func decodeWith[K comparable, V any](c v1alpha1.Codec[K, V]) func(string, []byte) (record, error) {
 	return func(kind string, raw []byte) (record, error) {
 		key, value, object, err := c.Decode(raw)
 		if err != nil {

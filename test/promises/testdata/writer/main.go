@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct/delqueue"
-	"github.com/allod/allod/cni/direct/journal"
+	"github.com/allod/allod/cni/delqueue"
+	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"

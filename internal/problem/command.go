@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package problem
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/allod/allod/internal/plaintext"
+)
+
+// agentProgram is the name by which libraries and agents advise Allod's commands.
+const agentProgram = "allod-agent"
+
+// Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent".
+type Program string
+
+// KubectlPlugin is the program that the operator of a cluster has.
+const KubectlPlugin Program = "kubectl allod"
+
+// Command is a command line that an operator can copy. It gets the name of the program only when it is printed. The
+// zero value is no command.
+type Command struct {
+	isOwn bool
+	line  string // without the program
+}
+
+// OwnCommand returns one of Allod's commands. Each name takes the place of a %s, as one argument.
+func OwnCommand(format string, names ...string) Command { return Command{true, fill(format, names)} }
+
+// KubectlCommand is like Own for a command of kubectl.
+func KubectlCommand(format string, names ...string) Command {
+	return Command{false, fill(format, names)}
+}
+
+func fill(format string, names []string) string {
+	parts := strings.Split(format, "%s")
+	for i, name := range names {
+		parts[i] += plaintext.Argument(name)
+	}
+	return strings.Join(parts, "")
+}
+
+// PatchPool returns the command that sets fields of a pool's spec, which are given as JSON. It names the API group,
+// because Calico has a kind IPPool too.
+func PatchPool(name, fields string) Command {
+	c := KubectlCommand("patch ippools.ipam.allod.io %s --type merge -p ", name)
+	c.line += `'{"spec":{` + fields + `}}'`
+	return c
+}
+
+// For returns the command line, or "".
+func (c Command) For(p Program) string {
+	switch {
+	case c.line == "":
+		return ""
+	case c.isOwn:
+		return string(p) + " " + c.line
+	}
+	return "kubectl " + c.line
+}
+
+// String returns the command line for the program allod-agent.
+func (c Command) String() string { return c.For(agentProgram) }
+
+// Verbs returns the commands that both programs have.
+func Verbs() []string {
+	return strings.Fields("apply bugreport check configure delete explain import map migrate ping preflight release show split status uninstall-cluster version who-has")
+}
+
+// quoted matches an advised command, and captures what precedes it, the blank or wrapped line after the
+// program, and the verb. It does not match a name such as daemonset/allod-agent. The expressions are compiled at their
+// first use, because the plugin links this package and starts for every pod.
+var quoted = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile("(^|[\\s\"'`(])" + agentProgram + `( |\n +)([a-z][a-z-]*)`)
+})
+
+// hostOnlyFlag matches the rest of an advised command that works only with allod-agent on a single host.
+var hostOnlyFlag = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[^"\n;]*--(stopped|datastore)`)
+})
+
+// Quote returns the text of a library or an agent with the commands in it named after p. Their authors cannot know how
+// the program is called, and released ones have no other way to advise a command.
+func (p Program) Quote(text string) string {
+	if !strings.Contains(text, agentProgram) {
+		return text
+	}
+	var out strings.Builder
+	copied := 0
+	for _, m := range quoted().FindAllStringSubmatchIndex(text, -1) {
+		programStart, programEnd, verb := m[3], m[4], text[m[6]:m[7]]
+		if !slices.Contains(Verbs(), verb) || hostOnlyFlag().MatchString(text[m[7]:]) {
+			continue
+		}
+		out.WriteString(text[copied:programStart] + string(p))
+		copied = programEnd
+	}
+	return out.String() + text[copied:]
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pool
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+)
+
+// This file has the rules for MAC reservations: the entries in the field hosts of IPReservations, each of which
+// pairs a MAC address with IPs.
+// The reservations of one call must belong to one address space.
+
+// The limits of the CRD.
+const (
+	MaxMACReservations    = 4096 // MAC reservations in one IPReservation
+	MaxAddrsPerMAC        = 4    // IPs of one MAC reservation
+	MaxMACReservationName = 253
+)
+
+// MACEntry is one IP of a MAC reservation.
+type MACEntry struct {
+	Reservation, Name, MAC string
+	Addr                   netip.Addr
+}
+
+// String names the MAC reservation for people.
+func (e MACEntry) String() string {
+	if e.Name == "" {
+		return fmt.Sprintf("MAC address %s in IPReservation %s", e.MAC, e.Reservation)
+	}
+	return fmt.Sprintf("MAC address %s (%q) in IPReservation %s", e.MAC, e.Name, e.Reservation)
+}
+
+// HasMACReservations reports whether there is any MAC reservation.
+func HasMACReservations(reservations []Reservation) bool {
+	return slices.ContainsFunc(reservations, func(r Reservation) bool { return len(r.Hosts) > 0 })
+}
+
+// ListMACEntries returns the entries of all MAC reservations.
+func ListMACEntries(reservations ...Reservation) []MACEntry {
+	return selectEntries(reservations, func(*Host, netip.Addr) bool { return true })
+}
+
+// ListEntriesOfMAC returns the entries of a MAC address.
+func ListEntriesOfMAC(reservations []Reservation, mac string) []MACEntry {
+	return selectEntries(reservations, func(h *Host, _ netip.Addr) bool { return h.MAC == mac })
+}
+
+// ListEntriesOfAddr returns the entries of an IP.
+func ListEntriesOfAddr(reservations []Reservation, addr netip.Addr) []MACEntry {
+	return selectEntries(reservations, func(_ *Host, listed netip.Addr) bool { return listed == addr })
+}
+
+func selectEntries(reservations []Reservation, matches func(*Host, netip.Addr) bool) (entries []MACEntry) {
+	for _, r := range reservations {
+		for i := range r.Hosts {
+			h := &r.Hosts[i]
+			for _, addr := range h.Addrs {
+				if matches(h, addr) {
+					entries = append(entries, MACEntry{r.Name, h.Name, h.MAC, addr})
+				}
+			}
+		}
+	}
+	return entries
+}
+
+// FindOtherMAC returns an entry that reserves addr for another MAC address than mac.
+func FindOtherMAC(reservations []Reservation, addr netip.Addr, mac string) (_ MACEntry, exists bool) {
+	others := selectEntries(reservations, func(h *Host, listed netip.Addr) bool { return listed == addr && h.MAC != mac })
+	if len(others) == 0 {
+		return MACEntry{}, false
+	}
+	return others[0], true
+}
+
+// CheckNoMACConflict returns an error if the entries reserve one IP for two MAC addresses.
+func CheckNoMACConflict(e, other MACEntry) error {
+	if e.Addr != other.Addr || e.MAC == other.MAC {
+		return nil
+	}
+	return fmt.Errorf("%s has two MAC addresses: it is listed for %s and for %s; remove one of them", e.Addr, other, e)
+}
+
+// IsFamilyStatic reports whether the addresses that a request names decide about this family. Reserved ones leave the other
+// family to automatic assignment, as a DHCP reservation does.
+func IsFamilyStatic(family Family, named []netip.Addr, areReserved bool) bool {
+	return slices.ContainsFunc(named, func(addr netip.Addr) bool { return !areReserved || FamilyOf(addr) == family })
+}

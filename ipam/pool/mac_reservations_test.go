@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package pool
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+)
+
+// reservationOf returns a reservation with hosts of the form "MAC IP...".
+func reservationOf(name string, hosts ...string) Reservation {
+	r := Reservation{Name: name}
+	for _, text := range hosts {
+		words := strings.Fields(text)
+		h := Host{MAC: words[0]}
+		for _, addr := range words[1:] {
+			h.Addrs = append(h.Addrs, netip.MustParseAddr(addr))
+		}
+		r.Hosts = append(r.Hosts, h)
+	}
+	return r
+}
+
+func TestMACConflicts(t *testing.T) {
+	for second, isConflict := range map[string]bool{ // beside "a 10.1.0.1"
+		"b 10.1.0.2": false, "a 10.1.0.1": false, "a fd00::1": false, "a 10.1.0.2": false, "b 10.1.0.1": true, "b 10.1.0.2 10.1.0.1": true,
+	} {
+		all := []Reservation{reservationOf("first", "a 10.1.0.1"), reservationOf("second", second)}
+		own := ListEntriesOfMAC(all, "a")[0]
+		other, exists := FindOtherMAC(all, own.Addr, own.MAC)
+		err := CheckNoMACConflict(own, other)
+		if exists != isConflict || (err != nil) != isConflict {
+			t.Errorf("%s: found %v, %v", second, other, err)
+		}
+		if err != nil && (!strings.Contains(err.Error(), "first") || !strings.Contains(err.Error(), "second")) {
+			t.Errorf("%s: want both reservations in %q", second, err)
+		}
+	}
+}
