@@ -10,8 +10,10 @@ import (
 
 var _ = Describe("A cluster of the released version, under load,", Ordered, func() {
 	var c *cluster
+	var ranged *rangedPools
 	BeforeAll(func(ctx SpecContext) {
 		c = newCluster(ctx, released)
+		ranged = newRangedPools(ctx, c)
 		c.startLoad(ctx)
 	})
 
@@ -19,6 +21,7 @@ var _ = Describe("A cluster of the released version, under load,", Ordered, func
 		func(ctx SpecContext, v *version, o order) {
 			streams := c.streams(ctx)
 			c.changeTo(ctx, v, o)
+			ranged.check(ctx, v)
 			streams.LostNothing(ctx)
 			c.load.report()
 		},
