@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/internal/plaintext"
@@ -307,9 +308,9 @@ func runConfigure(cmd *cobra.Command, ds store.Opener, given []setting, want dat
 }
 
 func reportConfigured(w io.Writer, before, after datastore.Config, dryRun bool) error {
-	result := store.Configured
+	result := edit.Configured
 	if before == after {
-		result = store.Unchanged
+		result = edit.Unchanged
 	}
 	ref := store.Ref{Kind: store.KindConfiguration, Name: datastore.DefaultConfig}
 	text := fmt.Sprintf("%s %s%s\n", ref, result, output.DryRunMark(dryRun))

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/addresses/poolstate"
-	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -85,7 +85,7 @@ func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
 	p.add(Finding{
 		Code: "PoolEditPending", Next: next, Pools: []string{edited.Name},
 		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
-		Evidence: []string{sentence(store.DescribeEdit(*edited.Edit))},
+		Evidence: []string{sentence(view.DescribeEdit(*edited.Edit))},
 		Command:  problem.OwnCommand("explain pool %s", edited.Name),
 	})
 }

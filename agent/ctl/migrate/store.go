@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/snapshot"
@@ -32,15 +33,19 @@ func (m moveStore) Snapshot(ctx context.Context) (snapshot.Snapshot, error) {
 // Apply implements migrations.Store. With rehearse a cluster only checks the objects, and an embedded store does
 // nothing, because it has no rules that the plan has not checked.
 func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1.Object) error {
-	c, isCluster := m.st.Cluster()
+	editor, err := edit.For(m.st)
+	if err != nil {
+		return err
+	}
+	_, isCluster := m.st.Cluster()
 	switch {
 	case !rehearse:
-		_, err := m.st.Apply(ctx, objects, m.p)
+		_, err := editor.Apply(ctx, objects, m.p)
 		return err
 	case !isCluster:
 		return nil
 	}
-	_, err := c.DryRunApply(ctx, objects, m.p)
+	_, err = editor.DryRunApply(ctx, objects, m.p)
 	return err
 }
 
@@ -58,7 +63,11 @@ func (m moveStore) deleteExisting(ctx context.Context, pools, reservations []str
 	if len(pools)+len(reservations) == 0 {
 		return nil
 	}
-	for range store.MaxAttempts {
+	editor, err := edit.For(m.st)
+	if err != nil {
+		return err
+	}
+	for range edit.MaxAttempts {
 		s, errRead := m.Snapshot(ctx)
 		var refs []store.Ref
 		for _, p := range s.AllPools() {
@@ -74,7 +83,7 @@ func (m moveStore) deleteExisting(ctx context.Context, pools, reservations []str
 		if refs == nil {
 			return errRead
 		}
-		_, err = m.st.Delete(ctx, refs, time.Minute, m.p)
+		_, err = editor.Delete(ctx, refs, time.Minute, m.p)
 		if !errors.Is(err, datastore.ErrNotFound) {
 			break
 		}
@@ -88,7 +97,7 @@ func (m moveStore) MarkDeleted(ctx context.Context, name string) error {
 	if !ok {
 		return errors.New("an embedded store cannot mark a pool as deleted")
 	}
-	return c.MarkPoolDeleted(ctx, name)
+	return edit.Cluster{Cluster: c}.MarkPoolDeleted(ctx, name)
 }
 
 // Change implements migrations.Store.

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/convert"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -140,9 +141,13 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
 	warnOfLabels(cmd.ErrOrStderr(), objects)
-	apply := st.Apply
+	editor, err := edit.For(st)
+	if err != nil {
+		return err
+	}
+	apply := editor.Apply
 	if dryRun {
-		apply = st.DryRunApply
+		apply = editor.DryRunApply
 	}
 	done, err := apply(ctx, objects, output.NewProgress(cmd.ErrOrStderr()))
 	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done, dryRun), err)
@@ -228,7 +233,7 @@ func validateSources(files []string) error {
 
 // reportApplied prints the result for each object, the warnings and the notes. It lists the changed fields in a dry
 // run, and for a pool whose CIDR or ranges have changed.
-func reportApplied(out, errOut io.Writer, done []store.Applied, dryRun bool) error {
+func reportApplied(out, errOut io.Writer, done []edit.Applied, dryRun bool) error {
 	var lines, warnings strings.Builder
 	for _, a := range done {
 		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
 )
 
@@ -76,7 +77,11 @@ func runDelete(cmd *cobra.Command, ds store.Opener, timeout time.Duration, args 
 	if err != nil {
 		return err
 	}
-	gone, err := st.Delete(cmd.Context(), refs, timeout, output.NewProgress(cmd.ErrOrStderr()))
+	editor, err := edit.For(st)
+	if err != nil {
+		return err
+	}
+	gone, err := editor.Delete(cmd.Context(), refs, timeout, output.NewProgress(cmd.ErrOrStderr()))
 	for _, r := range gone {
 		if _, werr := fmt.Fprintf(cmd.OutOrStdout(), "%s deleted\n", r); werr != nil {
 			return errors.Join(fmt.Errorf("write output (what was deleted is gone): %w", werr), err)

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/ipam"
@@ -116,7 +117,7 @@ func runSplit(cmd *cobra.Command, ds store.Opener, r ipam.SplitRequest) error {
 		return cli.NothingChanged(err)
 	}
 	if c, ok := st.Cluster(); ok {
-		if err := c.RehearseSplit(cmd.Context(), r.Pool, got.Parts); err != nil {
+		if err := (edit.Cluster{Cluster: c}).RehearseSplit(cmd.Context(), r.Pool, got.Parts); err != nil {
 			return cli.NothingChanged(c.Diagnose(err))
 		}
 	}
@@ -156,7 +157,7 @@ func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) err
 	}
 	fmt.Fprintf(errOut, "note: where annotations of pods and namespaces, or ipv4Pools and ipv6Pools of networks, name pool %s or its CIDR, name the new pools\n", r.Pool)
 	if slices.ContainsFunc(got.Parts, func(p pool.Pool) bool { return p.HasGateway() && !p.Spec.NodeSubnets }) { // a block does not change
-		fmt.Fprintf(errOut, "note: a bridge keeps the address and the prefix length that it has from pool %s, %s\n", r.Pool, store.RenewBridgeAdvice)
+		fmt.Fprintf(errOut, "note: a bridge keeps the address and the prefix length that it has from pool %s, %s\n", r.Pool, edit.RenewBridgeAdvice)
 	}
 	return nil
 }

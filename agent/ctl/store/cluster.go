@@ -35,7 +35,7 @@ import (
 // userAgent identifies these commands in the log of an API server.
 const userAgent = "allod-agent-operator"
 
-// Cluster is the store on an API server, and has the clients of all commands. It reads each kind and writes each object by itself.
+// Cluster is the store on an API server, and has the clients of all commands. It reads each kind by itself.
 type Cluster struct {
 	Name string // for people
 	// Namespace is the default namespace of commands: that of the kubeconfig's context, as in kubectl.
@@ -101,9 +101,10 @@ func (c *Cluster) newClient() *ipam.Client {
 }
 
 // InSpace implements Store.
-func (c *Cluster) InSpace(name string) Store { return c.in(name) }
+func (c *Cluster) InSpace(name string) Store { return c.In(name) }
 
-func (c *Cluster) in(space string) *Cluster {
+// In returns the same cluster for another address space.
+func (c *Cluster) In(space string) *Cluster {
 	if space == c.space {
 		return c
 	}
@@ -116,13 +117,16 @@ func (c *Cluster) in(space string) *Cluster {
 // Tables returns the tables of the address space of c.
 func (c *Cluster) Tables() datastore.Store { return c.Records.Store().Spaces.Open(c.space) }
 
-// errCannotReadPods is the reason why an account cannot activate a pool. The collector activates it instead.
-var errCannotReadPods = errors.New("this account may not read pods and nodes")
+// DryRunTables returns the tables of the default address space. The API server checks writes to them, and does not store them.
+func (c *Cluster) DryRunTables() datastore.Store { return c.dryRun.Store() }
+
+// ErrCannotReadPods is the reason why an account cannot activate a pool. The collector activates it instead.
+var ErrCannotReadPods = errors.New("this account may not read pods and nodes")
 
 func (c *Cluster) listFacts(ctx context.Context) (*kubeowners.Facts, error) {
 	facts, err := kubeowners.List(ctx, c.Config, func(int) {})
 	if IsForbidden(err) {
-		return nil, fmt.Errorf("%w: %w", errCannotReadPods, err)
+		return nil, fmt.Errorf("%w: %w", ErrCannotReadPods, err)
 	}
 	return facts, err
 }

@@ -29,14 +29,6 @@ func RefOf(o v1alpha1.Object) Ref {
 	return Ref{strings.ToLower(kind), name}
 }
 
-func refsOf(objects []v1alpha1.Object) []Ref {
-	refs := make([]Ref, len(objects))
-	for i, o := range objects {
-		refs[i] = RefOf(o)
-	}
-	return refs
-}
-
 // kindNames are the names of each kind in the CRDs: singular, plural, short.
 var kindNames = map[string][]string{
 	KindPool:          {KindPool, "ippools", "ipp"},

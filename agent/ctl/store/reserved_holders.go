@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
@@ -22,7 +21,6 @@ import (
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -147,18 +145,4 @@ func readGuestSpec(vm *unstructured.Unstructured, path []string) (spec guest.Spe
 	text, _ := json.Marshal(fields)
 	_ = json.Unmarshal(text, &spec)
 	return spec
-}
-
-// warnOfOtherHolders warns about the IPs of the applied MAC reservations that others hold.
-func (c *Cluster) warnOfOtherHolders(ctx context.Context, done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
-	for _, r := range reservationsAfter(snapshot.Snapshot{}, objects) {
-		a := resultOfReservation(done, r.Name)
-		found, err := c.FindOtherHolders(ctx, before, []pool.Reservation{r})
-		for _, other := range found {
-			a.Risks = append(a.Risks, "has a MAC reservation whose IP is in use: "+other.What)
-		}
-		if err != nil {
-			a.Notes = append(a.Notes, "has IPs in use, whose owners' MAC addresses were not checked: "+output.OneLine(err))
-		}
-	}
 }

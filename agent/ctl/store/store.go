@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -30,13 +28,6 @@ type Store interface {
 	Identity(ctx context.Context) string
 	// Snapshot reads everything and changes nothing (INV-12). The result leads to the other address spaces.
 	Snapshot(ctx context.Context, p *output.Progress) (snapshot.Snapshot, error)
-	// Apply writes the objects. It returns a result for each object that it wrote, also with an error.
-	Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error)
-	// DryRunApply returns the results that Apply would have, or the reasons for which it would refuse. It writes nothing.
-	DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error)
-	// Delete deletes objects, and waits at most timeout until a pool is gone. It returns the objects that it
-	// deleted, also with an error.
-	Delete(ctx context.Context, refs []Ref, timeout time.Duration, p *output.Progress) ([]Ref, error)
 	// Change runs fn with a client of the store. With rehearse the changes are not stored.
 	Change(ctx context.Context, rehearse bool, fn func(context.Context, *ipam.Client) error) error
 	// Clients returns clients that store each change at once.

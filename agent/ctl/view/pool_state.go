@@ -83,7 +83,7 @@ func summarizePool(s snapshot.Snapshot, p pool.Pool, u pool.Usage, standing snap
 	case poolstate.OverlapsCluster:
 		return state, overlap
 	case poolstate.EditPending:
-		return state, store.DescribeEdit(*p.Edit) + output.Prefixed("; the pool also overlaps the cluster's own addresses: ", overlap)
+		return state, DescribeEdit(*p.Edit) + output.Prefixed("; the pool also overlaps the cluster's own addresses: ", overlap)
 	}
 	return state, standing.Message
 }
@@ -219,4 +219,12 @@ func ColorOfState(cell string) output.Color {
 		return output.Yellow
 	}
 	return output.Red
+}
+
+// DescribeEdit says why an edit of a pool is not in effect.
+func DescribeEdit(e pool.Edit) string {
+	if e.Reason == "" {
+		return e.Explain()
+	}
+	return e.Reason + ": " + e.Explain()
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
@@ -150,7 +149,7 @@ func poolRowsOfSpace(s snapshot.Snapshot, around Surroundings) []PoolRow {
 		state, details := summarizePool(s, p, u.Usage, standings[p.Name], around.Occupied)
 		edit := ""
 		if p.Edit != nil {
-			edit = store.DescribeEdit(*p.Edit)
+			edit = DescribeEdit(*p.Edit)
 		}
 		rows = append(rows, PoolRow{
 			Name: p.Name, CIDR: p.Spec.CIDR.String(), BlockSize: p.Spec.BlockSize, Blocks: len(u.Blocks),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -32,10 +33,10 @@ func TestRemovable(t *testing.T) {
 			At: now, Pools: []pool.Pool{of("used", "10.64.0.0/16"), of("elsewhere", "10.65.0.0/16")},
 			Blocks: []snapshot.Block{{Block: b}},
 		}
-		if err := checkDeletable(s, Ref{KindPool, "used"}); err == nil {
+		if err := checkDeletable(s, store.Ref{Kind: store.KindPool, Name: "used"}); err == nil {
 			t.Errorf("a block names %q: its pool can be deleted while an address is in use", name)
 		}
-		if err := checkDeletable(s, Ref{KindPool, "elsewhere"}); err != nil {
+		if err := checkDeletable(s, store.Ref{Kind: store.KindPool, Name: "elsewhere"}); err != nil {
 			t.Errorf("a block names %q: another pool cannot be deleted: %v", name, err)
 		}
 	}
@@ -87,10 +88,10 @@ func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 			{Name: "lan", UID: "1", Spec: pool.Spec{CIDR: cidr, PodNetwork: true}.WithDefaults()},
 			{Name: "office", UID: "2", Spec: pool.Spec{CIDR: cidr, Gateway: pool.Gateway{Addr: gateway}}.WithDefaults()},
 		}, nil)}
-		if err := checkDeletable(s, Ref{KindPool, "lan"}); (err == nil) != isDeletable {
+		if err := checkDeletable(s, store.Ref{Kind: store.KindPool, Name: "lan"}); (err == nil) != isDeletable {
 			t.Errorf("the new pool has the gateway %s: %v", gateway, err)
 		}
-		if err := checkDeletable(s, Ref{KindPool, "lan"}, Ref{KindPool, "office"}); err == nil {
+		if err := checkDeletable(s, store.Ref{Kind: store.KindPool, Name: "lan"}, store.Ref{Kind: store.KindPool, Name: "office"}); err == nil {
 			t.Error("both pools can be deleted together while an address is in use")
 		}
 	}
@@ -98,7 +99,7 @@ func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.Admit([]pool.Pool{
 			{Name: "lan", UID: "1", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}, {Name: "office", UID: "2", Spec: useless.WithDefaults()},
 		}, nil)}
-		if err := checkDeletable(s, Ref{KindPool, "lan"}); err == nil {
+		if err := checkDeletable(s, store.Ref{Kind: store.KindPool, Name: "lan"}); err == nil {
 			t.Errorf("no pod could start after the deletion: %+v", useless)
 		}
 	}

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -24,7 +26,7 @@ const (
 
 // Applied is the result of apply for one object.
 type Applied struct {
-	Ref     Ref
+	Ref     store.Ref
 	Result  string
 	Changes []string // the fields that differ from the stored object, as "NAME: OLD -> NEW"
 	Warning string   // why the pool allocates nothing
@@ -37,14 +39,16 @@ type Applied struct {
 }
 
 // resultOfPool returns the result for a pool, nil if no manifest contains the pool.
-func resultOfPool(done []Applied, name string) *Applied { return resultOf(done, Ref{KindPool, name}) }
+func resultOfPool(done []Applied, name string) *Applied {
+	return resultOf(done, store.Ref{Kind: store.KindPool, Name: name})
+}
 
 // resultOfReservation is resultOfPool for a reservation.
 func resultOfReservation(done []Applied, name string) *Applied {
-	return resultOf(done, Ref{KindReservation, name})
+	return resultOf(done, store.Ref{Kind: store.KindReservation, Name: name})
 }
 
-func resultOf(done []Applied, ref Ref) *Applied {
+func resultOf(done []Applied, ref store.Ref) *Applied {
 	i := slices.IndexFunc(done, func(a Applied) bool { return a.Ref == ref })
 	if i < 0 {
 		return nil
@@ -76,7 +80,7 @@ func warnOfSelectors(done []Applied, pools []pool.Pool) {
 func warnOfInactivePools(done []Applied, pools []pool.Pool) {
 	for _, p := range pools {
 		if a := resultOfPool(done, p.Name); a != nil && p.Edit != nil {
-			a.Warning = "keeps its former settings until the edit takes effect: " + DescribeEdit(*p.Edit)
+			a.Warning = "keeps its former settings until the edit takes effect: " + view.DescribeEdit(*p.Edit)
 		}
 	}
 	for name, standing := range snapshot.Standings(pools) {
@@ -112,7 +116,7 @@ func checkBlockSizeChanges(pools []pool.Pool, was map[string]pool.Pool) error {
 		isResized := existed && old.Spec.BlockSize != p.Spec.BlockSize
 		if isResized && !p.Status.Allocatable && p.Status.Reason == pool.ReasonBlockSizeConflict {
 			errs = append(errs, fmt.Errorf("%s: spec.blockSize: cannot change from %d to %d now: %s",
-				Ref{KindPool, p.Name}, old.Spec.BlockSize, p.Spec.BlockSize, p.Status.Message))
+				store.Ref{Kind: store.KindPool, Name: p.Name}, old.Spec.BlockSize, p.Spec.BlockSize, p.Status.Message))
 		}
 	}
 	return errors.Join(errs...)

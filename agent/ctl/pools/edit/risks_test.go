@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"fmt"
@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -38,7 +40,7 @@ func TestWarnOfLostNetwork(t *testing.T) {
 		}
 		next := snapshottest.Pool()
 		next.Spec.IPIPMode, next.Spec.NATOutgoing = tc.ipip, tc.nat
-		done := []Applied{{Ref: Ref{KindPool, next.Name}}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindPool, Name: next.Name}}}
 		warnOfLostNetwork(done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
 		if !slices.EqualFunc(done[0].Risks, tc.want, strings.Contains) {
 			t.Errorf("%s: %q, want %q", name, done[0].Risks, tc.want)
@@ -49,7 +51,7 @@ func TestWarnOfLostNetwork(t *testing.T) {
 func TestWarnOfPoolThatLosesItsMark(t *testing.T) {
 	before, next := snapshottest.Sound(t), snapshottest.Pool()
 	before.Pools[0].Spec.PodNetwork = true
-	done := []Applied{{Ref: Ref{KindPool, next.Name}}}
+	done := []Applied{{Ref: store.Ref{Kind: store.KindPool, Name: next.Name}}}
 	warnOfLostNetwork(done, before, []v1alpha1.Object{v1alpha1.FromPool(next)})
 	if !slices.EqualFunc(done[0].Risks, []string{"podNetwork: true"}, strings.Contains) {
 		t.Errorf("got %q", done[0].Risks)
@@ -59,7 +61,7 @@ func TestWarnOfPoolThatLosesItsMark(t *testing.T) {
 func TestWarnOfPoolThatNoLongerServesPods(t *testing.T) {
 	next := snapshottest.Pool()
 	next.Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
-	done := []Applied{{Ref: Ref{KindPool, next.Name}}}
+	done := []Applied{{Ref: store.Ref{Kind: store.KindPool, Name: next.Name}}}
 	warnOfLostNetwork(done, snapshottest.Sound(t), []v1alpha1.Object{v1alpha1.FromPool(next)})
 	if !slices.EqualFunc(done[0].Risks, []string{"allowedUses"}, strings.Contains) {
 		t.Errorf("got %q", done[0].Risks)
@@ -72,15 +74,17 @@ func TestWarnOfOverlaps(t *testing.T) {
 		vxlan        pool.TunnelMode
 		want         []string
 	}{
-		{"10.64.0.11/32", Unchanged, pool.Always, []string{"10.64.0.11 of node a overlaps pool default-v4"}},
-		{"10.64.0.11/32", Created, pool.Never, []string{"contains 10.64.0.11 of node a"}},
-		{"10.64.0.11/32", Unchanged, pool.Never, nil},
-		{"192.0.2.11/32", Created, pool.Always, nil},
+		{"10.64.0.11", Unchanged, pool.Always, []string{"10.64.0.11 of node a overlaps pool default-v4"}},
+		{"10.64.0.11", Created, pool.Never, []string{"contains 10.64.0.11 of node a"}},
+		{"10.64.0.11", Unchanged, pool.Never, nil},
+		{"192.0.2.11", Created, pool.Always, nil},
 	} {
-		c := Cluster{occupied: []pool.Occupied{{CIDR: netip.MustParsePrefix(tc.node), By: "node a"}}}
+		server := clustertest.NewServer(t)
+		server.PutYAML("apiVersion: v1, kind: Node, metadata: {name: a}, status: {addresses: [{type: InternalIP, address: " + tc.node + "}]}")
+		c := Cluster{server.Cluster}
 		p := snapshottest.Pool()
 		p.Spec.VXLANMode = tc.vxlan
-		done := []Applied{{Ref: Ref{KindPool, p.Name}, Result: tc.result}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindPool, Name: p.Name}, Result: tc.result}}
 		c.warnOfOverlaps(t.Context(), done, []v1alpha1.Object{v1alpha1.FromPool(p)})
 		if !slices.EqualFunc(done[0].Risks, tc.want, strings.Contains) || done[0].Notes != nil {
 			t.Errorf("%+v: %+v", tc, done[0])
@@ -113,7 +117,7 @@ func TestWarnOfOtherSpaces(t *testing.T) {
 	inBlue := pool.Reservation{Name: "in-blue", AddressSpace: "blue", CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.1.0/24")}}
 	for cidr, wantRisks := range map[string]int{"10.64.0.1/32": 0, "10.64.1.0/25": 0, "10.64.2.0/25": 1} {
 		r := pool.Reservation{Name: "routers", CIDRs: []netip.Prefix{netip.MustParsePrefix(cidr)}}
-		done := []Applied{{Ref: Ref{KindReservation, r.Name}}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: r.Name}}}
 		warnOfOtherSpaces(done, []pool.Pool{p}, []pool.Reservation{inBlue, r})
 		if len(done[0].Risks) != wantRisks {
 			t.Errorf("%s: got %q, want %d risks", cidr, done[0].Risks, wantRisks)
@@ -126,7 +130,7 @@ func TestWarnOfMACReservations(t *testing.T) {
 		return pool.Reservation{Name: name, Hosts: []pool.Host{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}
 	}
 	for addr, wantRisks := range map[string]int{"10.64.0.8": 0, "10.64.0.9": 1, "192.0.2.1": 1} {
-		done := []Applied{{Ref: Ref{KindReservation, "applied"}}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "applied"}}}
 		warnOfMACReservations(done, []pool.Pool{snapshottest.Pool()}, []pool.Reservation{with("applied", "02:00:00:00:00:0a", addr), with("stored", "02:00:00:00:00:0b", "10.64.0.9")})
 		if len(done[0].Risks) != wantRisks {
 			t.Errorf("%s: got %q, want %d risks", addr, done[0].Risks, wantRisks)
@@ -154,7 +158,7 @@ func TestWarnOfDroppedIPs(t *testing.T) {
 		}
 		return pool.Reservation{Name: name, Hosts: []pool.Host{h}}
 	}
-	done := []Applied{{Ref: Ref{KindReservation, "applied"}}}
+	done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "applied"}}}
 	before := []pool.Reservation{with("applied", "10.0.0.1", "10.0.0.2", "10.0.0.3", "fe80::1")}
 	warnOfDroppedIPs(done, before, []pool.Reservation{with("applied", "10.0.0.1"), with("other", "10.0.0.2")})
 	if got := done[0].Risks; len(got) != 1 || !strings.Contains(got[0], "10.0.0.3") {
@@ -171,9 +175,9 @@ func TestWarnOfOtherHolders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	done := []Applied{{Ref: Ref{KindReservation, "vms"}}}
+	done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "vms"}}}
 	r := v1alpha1.FromReservation(pool.Reservation{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{addr}}}})
-	new(Cluster).warnOfOtherHolders(t.Context(), done, snapshot.Snapshot{Blocks: []snapshot.Block{{Block: b}}}, []v1alpha1.Object{r})
+	Cluster{new(store.Cluster)}.warnOfOtherHolders(t.Context(), done, snapshot.Snapshot{Blocks: []snapshot.Block{{Block: b}}}, []v1alpha1.Object{r})
 	if got := done[0].Risks; len(got) != 1 || !strings.Contains(got[0], "shop/web") {
 		t.Errorf("got %q", got)
 	}
@@ -182,7 +186,7 @@ func TestWarnOfOtherHolders(t *testing.T) {
 func TestImportThatReplacesCIDRsIsWarnedOf(t *testing.T) {
 	cidrs := []netip.Prefix{netip.MustParsePrefix("10.0.0.8/30")}
 	for kept := range 2 {
-		done := []Applied{{Ref: Ref{KindReservation, "r"}}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "r"}}}
 		warnOfDroppedIPs(done, []pool.Reservation{{Name: "r", CIDRs: cidrs}}, []pool.Reservation{{Name: "r", CIDRs: cidrs[:kept]}})
 		if len(done[0].Risks) != 1-kept {
 			t.Errorf("%d CIDRs stay: %q", kept, done[0].Risks)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -51,7 +51,7 @@ func markCheckedPoolDeleted(ctx context.Context, s datastore.Store, name, uid st
 
 // MarkPoolDeleted marks a pool as deleted, whether or not it is in use, and leaves its blocks alone. A missing
 // pool is no error.
-func (c *Cluster) MarkPoolDeleted(ctx context.Context, name string) error {
+func (c Cluster) MarkPoolDeleted(ctx context.Context, name string) error {
 	s := c.Records.Store()
 	err := retryOnConflict(func() error {
 		e, err := s.Pools.Get(ctx, name)

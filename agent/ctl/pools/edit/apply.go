@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/internal/snapshot"
@@ -26,10 +27,10 @@ import (
 // MaxAttempts limits the attempts to write an object that others change at the same time.
 const MaxAttempts = 5
 
-// Apply implements Store. The API server has no transactions, so Apply writes nothing until the rules between
+// Apply implements Editor. The API server has no transactions, so Apply writes nothing until the rules between
 // objects and a dry run have accepted all objects. Then it restores the pools that are being deleted, and
 // writes the objects in their order. Last it activates the pools and labels the blocks.
-func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
+func (c Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
 	before, err := c.Snapshot(ctx, p)
 	p.Clear()
 	if err != nil {
@@ -45,7 +46,7 @@ func (c *Cluster) Apply(ctx context.Context, objects []v1alpha1.Object, p *outpu
 		p.Count("restoring pool %s", name)
 		err := c.restorePool(ctx, before, name)
 		if p.Clear(); err != nil {
-			return nil, fmt.Errorf("restore %s: %w. No IP is lost; apply the same manifests again", Ref{KindPool, name}, c.Diagnose(err))
+			return nil, fmt.Errorf("restore %s: %w. No IP is lost; apply the same manifests again", store.Ref{Kind: store.KindPool, Name: name}, c.Diagnose(err))
 		}
 	}
 	done, err := c.writeAll(ctx, objects)
@@ -73,7 +74,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		if next.Spec.AddressSpace != before.AddressSpace {
 			continue
 		}
-		ref := Ref{KindPool, next.Name}
+		ref := store.Ref{Kind: store.KindPool, Name: next.Name}
 		isGatewayNew := true
 		if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Name == next.Name }); i >= 0 {
 			old := pools[i]
@@ -101,7 +102,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 	}
 	pools = predictAdmission(before, pools)
 	for _, p := range pools {
-		ref := Ref{KindPool, p.Name}
+		ref := store.Ref{Kind: store.KindPool, Name: p.Name}
 		if p.Edit == nil || !slices.Contains(refsOf(objects), ref) {
 			continue
 		}
@@ -157,7 +158,7 @@ func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
 
 // rehearseObjects checks the rules between objects, and asks the API server whether it would accept every write. It
 // returns the results that the writes would have. before is the content of the store.
-func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
+func (c Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
 	var pools []pool.Pool
 	var errs []error
 	for _, space := range listAffectedSpaces(objects) {
@@ -167,9 +168,9 @@ func (c *Cluster) rehearseObjects(ctx context.Context, before snapshot.Snapshot,
 	errs = append(errs, checkNoListIsReplaced(before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)))
 	var done []Applied
 	for _, o := range objects {
-		a, err := c.writeObject(ctx, c.dryRun.Store(), o)
+		a, err := c.writeObject(ctx, c.DryRunTables(), o)
 		if err != nil {
-			errs = append(errs, cli.PrefixErrors(RefOf(o).String(), err))
+			errs = append(errs, cli.PrefixErrors(store.RefOf(o).String(), err))
 		}
 		done = append(done, a)
 	}
@@ -211,7 +212,7 @@ func describeOutcome(done []Applied, before snapshot.Snapshot, objects []v1alpha
 }
 
 // writeObject calls applyObject, and repeats it after a conflict with another writer.
-func (c *Cluster) writeObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (a Applied, err error) {
+func (c Cluster) writeObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (a Applied, err error) {
 	for range MaxAttempts {
 		a, err = applyObject(ctx, s, o, map[string]pool.Pool{})
 		isConflict := errors.Is(err, datastore.ErrConflict) || errors.Is(err, datastore.ErrExists) || errors.Is(err, datastore.ErrNotFound)
@@ -224,7 +225,7 @@ func (c *Cluster) writeObject(ctx context.Context, s datastore.Store, o v1alpha1
 
 // writeAll writes the objects. After the first failure it stops, and names the objects that it did
 // not write.
-func (c *Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Applied, error) {
+func (c Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Applied, error) {
 	var done []Applied
 	for i, o := range objects {
 		a, err := c.writeObject(ctx, c.Records.Store(), o)
@@ -236,7 +237,7 @@ func (c *Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Ap
 		if !errors.Is(err, datastore.ErrRefused) {
 			outcome = "may have been written or not"
 		}
-		text := fmt.Sprintf("%d of %d objects are written, %s %s", i, len(objects), RefOf(o), outcome)
+		text := fmt.Sprintf("%d of %d objects are written, %s %s", i, len(objects), store.RefOf(o), outcome)
 		if rest := objects[i+1:]; len(rest) > 0 {
 			text += ", " + joinRefs(refsOf(rest)) + " not tried"
 		}
@@ -247,14 +248,14 @@ func (c *Cluster) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Ap
 
 // activateAndRelabel activates the pools and writes the labels of the blocks. It does so for unchanged objects as
 // well: an earlier apply may have stored an object and then been cut short.
-func (c *Cluster) activateAndRelabel(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object, done []Applied, p *output.Progress) error {
+func (c Cluster) activateAndRelabel(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object, done []Applied, p *output.Progress) error {
 	var pools []pool.Pool
 	var errs []error
 	for _, space := range listAffectedSpaces(objects) {
-		client := c.in(space).client
+		client := c.in(space).client()
 		p.Count("activating pools")
 		decided, err := client.ReconcilePools(ctx)
-		if errors.Is(err, errCannotReadPods) {
+		if errors.Is(err, store.ErrCannotReadPods) {
 			err = nil // warnOfInactivePools names the pools that wait for the collector
 		}
 		p.Count("labelling blocks")
@@ -310,7 +311,7 @@ func affectedCIDRs(before snapshot.Snapshot, objects []v1alpha1.Object) []netip.
 }
 
 // warnOfGatewaysInUse warns if a pod got the address of a new gateway between the check and the write.
-func (c *Cluster) warnOfGatewaysInUse(ctx context.Context, before snapshot.Snapshot, done []Applied, pools []pool.Pool) error {
+func (c Cluster) warnOfGatewaysInUse(ctx context.Context, before snapshot.Snapshot, done []Applied, pools []pool.Pool) error {
 	for _, p := range pools {
 		a := resultOfPool(done, p.Name)
 		old, existed := before.OfPool(p.Name).Pool(p.Name)
@@ -333,8 +334,8 @@ func (c *Cluster) warnOfGatewaysInUse(ctx context.Context, before snapshot.Snaps
 	return nil
 }
 
-// DryRunApply implements Store.
-func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
+// DryRunApply implements Editor.
+func (c Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
 	before, err := c.Snapshot(ctx, p)
 	p.Clear()
 	if err != nil {
@@ -350,4 +351,12 @@ func (c *Cluster) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p 
 	c.warnOfOverlaps(ctx, done, objects)
 	c.warnOfOtherHolders(ctx, done, before, objects)
 	return done, nil
+}
+
+func refsOf(objects []v1alpha1.Object) []store.Ref {
+	refs := make([]store.Ref, len(objects))
+	for i, o := range objects {
+		refs[i] = store.RefOf(o)
+	}
+	return refs
 }

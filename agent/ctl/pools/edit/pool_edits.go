@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"errors"
@@ -10,18 +10,11 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
-
-// DescribeEdit says why an edit of a pool is not in effect.
-func DescribeEdit(e pool.Edit) string {
-	if e.Reason == "" {
-		return e.Explain()
-	}
-	return e.Reason + ": " + e.Explain()
-}
 
 // AnnounceResizes says for each pool whose CIDR changes what else has to change with it.
 func AnnounceResizes(p *output.Progress, done []Applied) {
@@ -89,7 +82,7 @@ func warnOfOtherSpaces(done []Applied, pools []pool.Pool, reservations []pool.Re
 func warnOfMACReservations(done []Applied, pools []pool.Pool, reservations []pool.Reservation) {
 	for i := range done {
 		a := &done[i]
-		own := slices.IndexFunc(reservations, func(r pool.Reservation) bool { return a.Ref == Ref{KindReservation, r.Name} })
+		own := slices.IndexFunc(reservations, func(r pool.Reservation) bool { return a.Ref == store.Ref{Kind: store.KindReservation, Name: r.Name} })
 		if own < 0 {
 			continue
 		}
@@ -119,7 +112,7 @@ func checkNoListIsReplaced(stored, applied []pool.Reservation) error {
 		if !hasList[r.Name] || len(entries) == 0 || slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return macs[e.MAC] || addrs[e.Addr] }) {
 			continue
 		}
-		ref := Ref{KindReservation, r.Name}
+		ref := store.Ref{Kind: store.KindReservation, Name: r.Name}
 		errs = append(errs, cli.WithSteps(
 			fmt.Errorf("%s: it has other machines, which would all lose their MAC reservations, such as that of %s", ref, entries[0].Addr),
 			`to keep both lists, give the new one another name; "allod-agent import" has the flag --name`,

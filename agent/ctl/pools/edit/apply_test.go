@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"encoding/json"
@@ -13,9 +13,11 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -52,7 +54,7 @@ func TestWarningOfAGatewayThatAPodGotMeanwhile(t *testing.T) {
 		"a free gateway":       {withGateway(used), withGateway(used.Next()), false},
 		"the same gateway":     {withGateway(used), withGateway(used), false},
 	} {
-		done := []Applied{{Ref: Ref{KindPool, "lan"}}}
+		done := []Applied{{Ref: store.Ref{Kind: store.KindPool, Name: "lan"}}}
 		err := c.warnOfGatewaysInUse(t.Context(), snapshot.Snapshot{Pools: tt.before}, done, tt.after)
 		if got := done[0].Warning; err != nil || (got != "") != tt.wantWarning || (tt.wantWarning && !strings.Contains(got, used.String())) {
 			t.Errorf("%s: got %q, %v", name, got, err)
@@ -78,4 +80,15 @@ func TestPredictionOfAnEdit(t *testing.T) {
 			t.Errorf("%s: got %s, %v; want %s, refused: %t", cidr, got, err, want, isRefused)
 		}
 	}
+}
+
+// clusterAt returns a cluster that has only the client for Allod's own objects.
+func clusterAt(t *testing.T, cfg *rest.Config) Cluster {
+	t.Helper()
+	s, err := kubestore.New(cfg, kubestore.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	return Cluster{&store.Cluster{Name: cfg.Host, Records: s}}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
@@ -17,16 +18,16 @@ import (
 )
 
 // RehearseSplit asks the API server whether it would accept the parts and the deletion of the pool.
-func (c *Cluster) RehearseSplit(ctx context.Context, name string, parts []pool.Pool) error {
+func (c Cluster) RehearseSplit(ctx context.Context, name string, parts []pool.Pool) error {
 	var errs []error
 	for _, part := range parts {
 		if part.UID == "" { // not created yet
-			_, err := c.writeObject(ctx, c.dryRun.Store(), v1alpha1.FromPool(part))
+			_, err := c.writeObject(ctx, c.DryRunTables(), v1alpha1.FromPool(part))
 			errs = append(errs, err)
 		}
 	}
 	uid := parts[0].Succeeds // every part has the UID of the pool that is split
-	err := markCheckedPoolDeleted(ctx, c.dryRun.Store(), name, uid)
+	err := markCheckedPoolDeleted(ctx, c.DryRunTables(), name, uid)
 	if !errors.Is(err, datastore.ErrNotFound) { // after ErrNotFound the pool is deleted already
 		errs = append(errs, err)
 	}
@@ -39,7 +40,7 @@ func checkNotSplitting(s snapshot.Snapshot, p pool.Pool) error {
 	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return admission.IsRename(p, q) })
 	if parts := s.Successors(p); len(parts) > 0 && !isRenamed {
 		return fmt.Errorf(`it is being split: to complete the split, which deletes it, run "allod-agent split %s --into N" again with the same flags; to cancel the split, first delete: %s`,
-			Ref{Kind: KindPool, Name: p.Name}, strings.Join(parts, ", "))
+			store.Ref{Kind: store.KindPool, Name: p.Name}, strings.Join(parts, ", "))
 	}
 	for _, whole := range s.Pools {
 		if admission.IsRename(whole, p) {

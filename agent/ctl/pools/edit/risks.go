@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -86,7 +86,7 @@ func countAllocated(s snapshot.Snapshot, p pool.Pool) (n int) {
 
 // warnOfOverlaps warns about pools that contain addresses of nodes or Services. If these cannot be read, it says so
 // in a note, because apply works without them.
-func (c *Cluster) warnOfOverlaps(ctx context.Context, done []Applied, objects []v1alpha1.Object) {
+func (c Cluster) warnOfOverlaps(ctx context.Context, done []Applied, objects []v1alpha1.Object) {
 	pools := slices.DeleteFunc(poolsAmong(objects), func(p pool.Pool) bool { return p.Spec.AddressSpace != "" })
 	if len(pools) == 0 {
 		return
@@ -118,4 +118,18 @@ func describeOverlap(p pool.Pool, occupied []pool.Occupied, result string) strin
 	}
 	return fmt.Sprintf("overlaps the cluster's own addresses: it contains %s. Allod reserves the IPs of nodes and Services, "+
 		"but not those of other machines in the subnet. Use another CIDR, or reserve their IPs with an IPReservation", collisions[0])
+}
+
+// warnOfOtherHolders warns about the IPs of the applied MAC reservations that others hold.
+func (c Cluster) warnOfOtherHolders(ctx context.Context, done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object) {
+	for _, r := range reservationsAfter(snapshot.Snapshot{}, objects) {
+		a := resultOfReservation(done, r.Name)
+		found, err := c.FindOtherHolders(ctx, before, []pool.Reservation{r})
+		for _, other := range found {
+			a.Risks = append(a.Risks, "has a MAC reservation whose IP is in use: "+other.What)
+		}
+		if err != nil {
+			a.Notes = append(a.Notes, "has IPs in use, whose owners' MAC addresses were not checked: "+output.OneLine(err))
+		}
+	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"encoding/json"
@@ -70,7 +70,7 @@ func TestListToRestore(t *testing.T) {
 
 // servePools returns a cluster that has these pools, and a function that lists the pools that it was asked to create.
 // Each deletion fails there, because the other kinds cannot be read.
-func servePools(t *testing.T, finalizer string, names ...string) (*Cluster, func() []string) {
+func servePools(t *testing.T, finalizer string, names ...string) (Cluster, func() []string) {
 	const form = `{"apiVersion": "ipam.allod.io/v1alpha1", "kind": "IPPool", "spec": {"cidr": "10.0.0.0/24", "newer": 1},
 		"metadata": {"name": %q, "finalizers": [%q], "labels": {"team": "blue"}, "annotations": {"note": "office"}}}`
 	var mu sync.Mutex

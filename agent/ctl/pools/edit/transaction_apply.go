@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/ctl/cli"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -63,7 +64,7 @@ func checkSharedSubnetsStay(pools []pool.Pool, was map[string]pool.Pool) error {
 		i := slices.IndexFunc(old.Spec.Ranges, migration.IsLocked)
 		if existed && i >= 0 && old.Spec.CIDR != p.Spec.CIDR && migration.SourceOf(old) == migration.HostLocal {
 			errs = append(errs, fmt.Errorf("%s: spec.cidr: cannot change while the network of range %v uses host-local; migrate that network first, or remove it and its range",
-				Ref{KindPool, p.Name}, old.Spec.Ranges[i]))
+				store.Ref{Kind: store.KindPool, Name: p.Name}, old.Spec.Ranges[i]))
 		}
 	}
 	return errors.Join(errs...)

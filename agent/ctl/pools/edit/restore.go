@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -49,7 +50,7 @@ func listToRestore(before snapshot.Snapshot, objects []v1alpha1.Object) (names [
 }
 
 // restorePool brings back a pool of [listToRestore], with its spec, its labels and its annotations.
-func (c *Cluster) restorePool(ctx context.Context, before snapshot.Snapshot, name string) error {
+func (c Cluster) restorePool(ctx context.Context, before snapshot.Snapshot, name string) error {
 	standIn := pool.NameStandIn(name)
 	if old, _ := before.OfPool(name).Pool(name); old.Deleting {
 		others, err := c.foreignFinalizers(ctx, name)
@@ -67,7 +68,7 @@ func (c *Cluster) restorePool(ctx context.Context, before snapshot.Snapshot, nam
 }
 
 // renamePool makes a copy of a pool, and lets that take over. The collector may have done a step already.
-func (c *Cluster) renamePool(ctx context.Context, from, to string) error {
+func (c Cluster) renamePool(ctx context.Context, from, to string) error {
 	pools := c.API.Dynamic.Resource(v1alpha1.Resource(v1alpha1.KindPool))
 	old, err := pools.Get(ctx, from, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
@@ -84,7 +85,7 @@ func (c *Cluster) renamePool(ctx context.Context, from, to string) error {
 	if _, err := pools.Create(ctx, next, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	_, err = c.Delete(ctx, []Ref{{KindPool, from}}, renameTimeout, output.NewProgress(io.Discard))
+	_, err = c.Delete(ctx, []store.Ref{{Kind: store.KindPool, Name: from}}, renameTimeout, output.NewProgress(io.Discard))
 	if errors.Is(err, datastore.ErrNotFound) {
 		return nil
 	}

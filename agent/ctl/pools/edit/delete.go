@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/admission"
 	"github.com/allod/allod/internal/snapshot"
@@ -30,8 +31,8 @@ import (
 // deletionPollInterval is the time between two looks at a pool that is being deleted.
 const deletionPollInterval = 500 * time.Millisecond
 
-// Delete implements Store. It checks all objects before it deletes the first.
-func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration, p *output.Progress) ([]Ref, error) {
+// Delete implements Editor. It checks all objects before it deletes the first.
+func (c Cluster) Delete(ctx context.Context, refs []store.Ref, timeout time.Duration, p *output.Progress) ([]store.Ref, error) {
 	before, err := c.Snapshot(ctx, p)
 	p.Clear()
 	if err != nil {
@@ -47,7 +48,7 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 	if err := errors.Join(errs...); err != nil {
 		return nil, cli.NothingChanged(err)
 	}
-	var gone []Ref
+	var gone []store.Ref
 	for i, r := range refs {
 		space := findSpaceOf(before, r)
 		if err := c.in(space.AddressSpace).deleteObject(ctx, space, r, timeout, p); err != nil {
@@ -62,19 +63,19 @@ func (c *Cluster) Delete(ctx context.Context, refs []Ref, timeout time.Duration,
 }
 
 // findSpaceOf returns the snapshot of the address space that has the object r, or s if there is no such object.
-func findSpaceOf(s snapshot.Snapshot, r Ref) snapshot.Snapshot {
-	if r.Kind == KindPool {
+func findSpaceOf(s snapshot.Snapshot, r store.Ref) snapshot.Snapshot {
+	if r.Kind == store.KindPool {
 		return s.OfPool(r.Name)
 	}
 	for _, reservation := range s.AllReservations() {
-		if r == (Ref{KindReservation, reservation.Name}) {
+		if r == (store.Ref{Kind: store.KindReservation, Name: reservation.Name}) {
 			return s.In(reservation.AddressSpace)
 		}
 	}
 	return s
 }
 
-func joinRefs(refs []Ref) string {
+func joinRefs(refs []store.Ref) string {
 	names := make([]string, len(refs))
 	for i, r := range refs {
 		names[i] = r.String()
@@ -84,8 +85,8 @@ func joinRefs(refs []Ref) string {
 
 // checkDeletable returns an error that says what prevents the deletion of r. Only a pool can be in use.
 // together are the objects that the same command deletes.
-func checkDeletable(s snapshot.Snapshot, r Ref, together ...Ref) error {
-	if r.Kind != KindPool {
+func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) error {
+	if r.Kind != store.KindPool {
 		return nil
 	}
 	p, ok := s.Pool(r.Name)
@@ -101,7 +102,7 @@ func checkDeletable(s snapshot.Snapshot, r Ref, together ...Ref) error {
 		}
 	}
 	heir, isRenamed := predictHeir(s, p)
-	if slices.Contains(together, Ref{KindPool, heir.Name}) {
+	if slices.Contains(together, store.Ref{Kind: store.KindPool, Name: heir.Name}) {
 		return checkEmpty(s, p)
 	}
 	why := heir.Status.Message
@@ -211,16 +212,16 @@ func checkOnlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
 
 // rehearseDelete asks the API server for a dry run of the deletion, unless the pool is marked as deleted
 // already.
-func (c *Cluster) rehearseDelete(ctx context.Context, before snapshot.Snapshot, r Ref) error {
-	s := c.dryRun.Store()
+func (c Cluster) rehearseDelete(ctx context.Context, before snapshot.Snapshot, r store.Ref) error {
+	s := c.DryRunTables()
 	switch r.Kind {
-	case KindPool:
+	case store.KindPool:
 		if e, ok := getUnreadablePool(ctx, s, r.Name); ok {
 			return markDeleted(ctx, s, e)
 		}
 		p, _ := before.Pool(r.Name)
 		return markCheckedPoolDeleted(ctx, s, r.Name, p.UID)
-	case KindReservation:
+	case store.KindReservation:
 		return retryOnConflict(func() error { return deleteKey(ctx, s.Reservations, r.Name) })
 	}
 	return retryOnConflict(func() error { return deleteKey(ctx, s.Config, r.Name) })
@@ -238,15 +239,15 @@ func retryOnConflict(write func() error) (err error) {
 
 // deleteObject deletes the object r. For a reservation it then updates the labels of the blocks that the
 // reservation covered.
-func (c *Cluster) deleteObject(ctx context.Context, before snapshot.Snapshot, r Ref, timeout time.Duration, p *output.Progress) error {
+func (c Cluster) deleteObject(ctx context.Context, before snapshot.Snapshot, r store.Ref, timeout time.Duration, p *output.Progress) error {
 	s := c.Records.Store()
 	switch r.Kind {
-	case KindPool:
+	case store.KindPool:
 		if e, ok := getUnreadablePool(ctx, s, r.Name); ok {
 			return c.deleteUnreadablePool(ctx, e)
 		}
 		return c.deletePool(ctx, before, r.Name, timeout, p)
-	case KindReservation:
+	case store.KindReservation:
 		if err := retryOnConflict(func() error { return deleteKey(ctx, s.Reservations, r.Name) }); err != nil {
 			return err
 		}
@@ -256,7 +257,7 @@ func (c *Cluster) deleteObject(ctx context.Context, before snapshot.Snapshot, r 
 				cidrs = old.Prefixes()
 			}
 		}
-		if _, err := c.client.RelabelBlocks(ctx, cidrs); err != nil {
+		if _, err := c.client().RelabelBlocks(ctx, cidrs); err != nil {
 			return fmt.Errorf("it is deleted, but the labels of some blocks were not updated: %w; apply the overlapping pools again to update them", err)
 		}
 		return nil
@@ -265,7 +266,7 @@ func (c *Cluster) deleteObject(ctx context.Context, before snapshot.Snapshot, r 
 }
 
 // releaseReported releases the addresses of [releasesOfReported] in a pool that is marked as deleted.
-func (c *Cluster) releaseReported(ctx context.Context, before snapshot.Snapshot, p pool.Pool) error {
+func (c Cluster) releaseReported(ctx context.Context, before snapshot.Snapshot, p pool.Pool) error {
 	var releases []ipam.Release
 	for _, b := range before.Blocks {
 		if !before.InPool(p, b.Pool, b.CIDR) {
@@ -275,14 +276,14 @@ func (c *Cluster) releaseReported(ctx context.Context, before snapshot.Snapshot,
 			releases = append(releases, ipam.Release{Block: b.CIDR, Release: r})
 		}
 	}
-	_, err := c.client.ReleaseIPs(ctx, releases)
+	_, err := c.client().ReleaseIPs(ctx, releases)
 	return err
 }
 
 // deletePool marks a pool as deleted, so that no node acquires its blocks any more. Then it releases the pool's
 // affinities, deletes its blocks, and waits until the pool is gone. These steps find the pool by its name, so
 // each round checks that the name still belongs to the marked pool.
-func (c *Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name string, timeout time.Duration, p *output.Progress) error {
+func (c Cluster) deletePool(ctx context.Context, before snapshot.Snapshot, name string, timeout time.Duration, p *output.Progress) error {
 	checked, _ := before.Pool(name)
 	heir, isRenamed := predictHeir(before, checked)
 	if stored, _ := before.Pool(heir.Name); isRenamed && stored.Spec.LacksMarkOf(checked.Spec) {
@@ -351,7 +352,7 @@ func carryMarkOver(ctx context.Context, s datastore.Store, name string) error {
 
 // finishDeletion takes the blocks from a pool that is marked as deleted, and removes Allod's finalizer if none are left.
 // It does nothing if the pool is gone.
-func (c *Cluster) finishDeletion(ctx context.Context, p pool.Pool, empty func(context.Context, pool.Pool) error) error {
+func (c Cluster) finishDeletion(ctx context.Context, p pool.Pool, empty func(context.Context, pool.Pool) error) error {
 	marked, err := c.getMarkedPool(ctx, p.Name, p.UID)
 	if err != nil || marked == nil {
 		return err
@@ -359,30 +360,30 @@ func (c *Cluster) finishDeletion(ctx context.Context, p pool.Pool, empty func(co
 	if err := empty(ctx, p); err != nil {
 		return err
 	}
-	_, err = c.client.ReconcilePools(ctx)
+	_, err = c.client().ReconcilePools(ctx)
 	return err
 }
 
 // releaseMarkedPool releases the affinities and the empty blocks of p.
-func (c *Cluster) releaseMarkedPool(ctx context.Context, p pool.Pool) error {
-	if err := c.client.ReleasePoolAffinities(ctx, p.Name); !errors.Is(err, ipam.ErrNoPool) {
+func (c Cluster) releaseMarkedPool(ctx context.Context, p pool.Pool) error {
+	if err := c.client().ReleasePoolAffinities(ctx, p.Name); !errors.Is(err, ipam.ErrNoPool) {
 		return err
 	}
 	return nil
 }
 
 // handOverMarkedPool activates the pool to which p is renamed, and writes its name into the blocks and affinities.
-func (c *Cluster) handOverMarkedPool(ctx context.Context, p pool.Pool) error {
-	if _, err := c.client.ReconcilePools(ctx); err != nil {
+func (c Cluster) handOverMarkedPool(ctx context.Context, p pool.Pool) error {
+	if _, err := c.client().ReconcilePools(ctx); err != nil {
 		return err
 	}
-	_, err := c.client.RelabelBlocks(ctx, []netip.Prefix{p.Spec.CIDR})
+	_, err := c.client().RelabelBlocks(ctx, []netip.Prefix{p.Spec.CIDR})
 	return err
 }
 
 // getMarkedPool returns the pool that was marked as deleted, or nil if it is gone. Another pool may have its
 // name now.
-func (c *Cluster) getMarkedPool(ctx context.Context, name, uid string) (*pool.Pool, error) {
+func (c Cluster) getMarkedPool(ctx context.Context, name, uid string) (*pool.Pool, error) {
 	e, err := c.Records.Store().Pools.Get(ctx, name)
 	switch {
 	case errors.Is(err, datastore.ErrNotFound):
@@ -396,7 +397,7 @@ func (c *Cluster) getMarkedPool(ctx context.Context, name, uid string) (*pool.Po
 }
 
 // whyPoolRemains says why a pool that is marked as deleted still exists.
-func (c *Cluster) whyPoolRemains(ctx context.Context, p pool.Pool) (string, error) {
+func (c Cluster) whyPoolRemains(ctx context.Context, p pool.Pool) (string, error) {
 	blocks, affinities, err := listBlocksAndAffinities(ctx, c.Tables(), p)
 	if err != nil {
 		return "", err
@@ -416,7 +417,7 @@ func (c *Cluster) whyPoolRemains(ctx context.Context, p pool.Pool) (string, erro
 }
 
 // foreignFinalizers returns the finalizers of a pool that other programs have set.
-func (c *Cluster) foreignFinalizers(ctx context.Context, name string) ([]string, error) {
+func (c Cluster) foreignFinalizers(ctx context.Context, name string) ([]string, error) {
 	pools, err := c.Records.Raw(ctx, v1alpha1.KindPool, nil)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -22,7 +22,7 @@ func getUnreadablePool(ctx context.Context, s datastore.Store, name string) (poo
 // deleteUnreadablePool deletes an unreadable pool in the same steps as a readable one. First it marks the pool
 // as deleted, which the versions that can read the pool see. Then it removes Allod's finalizer, unless an
 // affinity or a block names the pool. It cannot find blocks that lie in the pool's CIDR without naming it.
-func (c *Cluster) deleteUnreadablePool(ctx context.Context, e poolEntry) error {
+func (c Cluster) deleteUnreadablePool(ctx context.Context, e poolEntry) error {
 	s, name := c.Records.Store(), e.Key
 	if err := markDeleted(ctx, s, e); err != nil {
 		return err

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -15,14 +16,14 @@ import (
 
 // DeleteInTransaction deletes objects from s, which is a transaction of an embedded store. The error names
 // every refused object; the caller must then end the transaction without a write.
-func DeleteInTransaction(ctx context.Context, s datastore.Store, refs []Ref) error {
+func DeleteInTransaction(ctx context.Context, s datastore.Store, refs []store.Ref) error {
 	var errs []error
 	for _, r := range refs {
 		var err error
 		switch r.Kind {
-		case KindPool:
+		case store.KindPool:
 			err = deletePoolInTransaction(ctx, s, r.Name)
-		case KindReservation:
+		case store.KindReservation:
 			err = deleteKey(ctx, s.Reservations, r.Name)
 		default:
 			err = deleteKey(ctx, s.Config, r.Name)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package store
+package edit
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -16,7 +17,7 @@ import (
 // applyObject creates or updates o, and returns the result for the operator. If o is a pool that exists already,
 // it saves the stored version in was.
 func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was map[string]pool.Pool) (Applied, error) {
-	a := Applied{Ref: RefOf(o)}
+	a := Applied{Ref: store.RefOf(o)}
 	switch o := o.(type) {
 	case *v1alpha1.IPPool:
 		p, err := o.Pool()
