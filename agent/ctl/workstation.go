@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/release"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/snapshot"
 )
@@ -22,7 +22,7 @@ import (
 type Workstation struct{}
 
 // Addresses implements check.Host. The plugin may run on a node, whose addresses no pod must have.
-func (Workstation) Addresses() ([]netip.Addr, error) { return direct.HostAddrs() }
+func (Workstation) Addresses() ([]netip.Addr, error) { return serve.HostAddrs() }
 
 // AuditInterfaces implements check.Host.
 func (Workstation) AuditInterfaces(context.Context, string, snapshot.Snapshot) ([]audit.Finding, string, error) {

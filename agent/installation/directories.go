@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam/datastore/boltstore"
@@ -64,7 +65,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 	purgesStore := r.settings.Purge && exists(r.settings.Datastore)
 	needsLock := exists(hostLock) || purgesStore
 	if needsLock && !r.settings.DryRun {
-		release, err := direct.HostLock{Path: hostLock}.Exclusive(ctx) // a plugin may still serve its last request
+		release, err := serve.HostLock{Path: hostLock}.Exclusive(ctx) // a plugin may still serve its last request
 		if err != nil {
 			return err
 		}
@@ -89,7 +90,7 @@ func (r *run) removeStateAndRunDirs(ctx context.Context) error {
 // store stays unless --purge is set. Queued releases stay, unless the whole cluster is uninstalled and the
 // host has no embedded store.
 func (r *run) removeStateDir(ctx context.Context) error {
-	dir, store, queue := r.settings.StateDir, r.settings.Datastore, direct.QueueDir(r.settings.StateDir)
+	dir, store, queue := r.settings.StateDir, r.settings.Datastore, serve.QueueDir(r.settings.StateDir)
 	storeHistory := journal.OfStore(store).Dir
 	var own []string  // files to remove
 	var kept []string // files that stay, and that a note has explained

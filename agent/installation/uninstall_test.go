@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/filelock"
 	"github.com/allod/allod/ipam/pool"
@@ -174,7 +174,7 @@ func TestUninstallKeepsQueuedReleases(t *testing.T) {
 		if tt.store {
 			must(t, os.WriteFile(r.settings.Datastore, []byte("records"), 0o600))
 		}
-		dir := direct.QueueDir(r.settings.StateDir)
+		dir := serve.QueueDir(r.settings.StateDir)
 		queue := delqueue.New(dir, "", slog.New(slog.DiscardHandler))
 		del := agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}
 		must(t, queue.Put(del, nil))
@@ -214,7 +214,7 @@ func TestUninstallKeepsAFolderThatResemblesTheQueue(t *testing.T) {
 		must(t, os.MkdirAll(filepath.Dir(path), 0o700))
 		must(t, os.WriteFile(path, nil, 0o600))
 		must(t, r.uninstall(t.Context()))
-		if !exists(path) || !strings.Contains(out.String(), direct.QueueDir(r.settings.StateDir)+" stays") {
+		if !exists(path) || !strings.Contains(out.String(), serve.QueueDir(r.settings.StateDir)+" stays") {
 			t.Errorf("%s exists: %t\n%s", name, exists(path), out)
 		}
 	}

@@ -15,9 +15,8 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
@@ -29,7 +28,7 @@ type timeLimiter = func(context.Context, time.Duration) (context.Context, contex
 
 // adder serves the ADDs of one address space, in the agent and in direct mode.
 type adder struct {
-	node     addsteps.Node
+	node     serve.NodeAccess
 	attacher podattach.Attacher
 	recorder *recovery.Recorder
 	// podLink is kernel.PodLink, or nil outside the default address space.
@@ -41,11 +40,11 @@ type adder struct {
 }
 
 // newAdder returns the adder of the address space of recorder, as direct mode needs it outside the default space.
-func newAdder(attacher podattach.Attacher, router *direct.Router, recorder *recovery.Recorder, withTimeout timeLimiter) *adder {
+func newAdder(attacher podattach.Attacher, router *serve.Router, recorder *recovery.Recorder, withTimeout timeLimiter) *adder {
 	attacher.Pods.Sandboxes, attacher.Pods.ListPools = router, router.ListPools
-	node := addsteps.Node{
+	node := serve.NodeAccess{
 		Self: pool.Node{Name: recorder.Node}, AddressSpace: recorder.Space, Records: attacher.IPAM, ReadLabels: attacher.Pods.NodeLabels,
-		Spaces: &addsteps.Spaces{Store: router.Store, ListPools: router.ListPools, OpenOwn: func() *ipam.Client { return attacher.IPAM }},
+		Spaces: &serve.SpaceAccess{Store: router.Store, ListPools: router.ListPools, OpenOwn: func() *ipam.Client { return attacher.IPAM }},
 	}
 	return &adder{node: node, attacher: attacher, recorder: recorder, withTimeout: withTimeout}
 }
@@ -69,15 +68,15 @@ func (a *adder) attempt(ctx context.Context, state *addState) (agentapi.AddReply
 	ctx, cancel := a.withTimeout(journal.WithCause(ctx, journal.ByADD), addTimeout)
 	defer cancel()
 	if err := a.recorder.BeginAdd(state.request); err != nil {
-		return agentapi.AddReply{}, a.node.WordError(addsteps.Request{AddRequest: state.request}, err)
+		return agentapi.AddReply{}, a.node.WordError(serve.AddInput{AddRequest: state.request}, err)
 	}
 	p, err := a.attacher.Pods.Read(ctx, state.request)
 	if err != nil {
-		return agentapi.AddReply{}, a.node.WordReadError(p.Request, err)
+		return agentapi.AddReply{}, a.node.WordReadError(p.AddInput, err)
 	}
 	reply, err := a.allocate(ctx, state, p)
 	if err != nil {
-		return agentapi.AddReply{}, a.node.WordError(p.Request, err)
+		return agentapi.AddReply{}, a.node.WordError(p.AddInput, err)
 	}
 	return reply, nil
 }
@@ -85,7 +84,7 @@ func (a *adder) attempt(ctx context.Context, state *addState) (agentapi.AddReply
 // allocate gives the interface the addresses that p asks for, and notes them in the ledger. If the ledger cannot be
 // written, the ADD fails, and the runtime's DEL releases the addresses.
 func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Request) (none agentapi.AddReply, _ error) {
-	steps, err := a.node.Begin(ctx, p.Request)
+	steps, err := a.node.Begin(ctx, p.AddInput)
 	if err != nil {
 		return none, err
 	}

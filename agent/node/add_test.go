@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 )
 
 // known is a cluster with one pod in one namespace.
@@ -42,7 +42,7 @@ func (k *known) Node(_ context.Context, name string) (kube.Meta, error) {
 }
 
 // backendKnowing returns the agent's backend for s, in the cluster k.
-func backendKnowing(t *testing.T, s *direct.Service, k *known) *backend {
+func backendKnowing(t *testing.T, s *serve.Service, k *known) *backend {
 	b := newBackend(s, t.TempDir(), func() {})
 	b.adder.attacher.Pods.Facts = k
 	b.adder.node.ReadLabels = b.adder.attacher.Pods.NodeLabels
@@ -203,7 +203,7 @@ func TestUnusableKubeconfig(t *testing.T) {
 		if e == nil || e.Code != agentapi.CodeNotAvailable || !strings.Contains(e.Error(), says) || strings.Contains(e.Error(), "s3cr3t") {
 			t.Errorf("got %v; want code 50 that says %q and quotes nothing", e, says)
 		}
-		agents := delqueue.New(direct.QueueDir(c.StateDir), "node-a", slog.New(slog.DiscardHandler))
+		agents := delqueue.New(serve.QueueDir(c.StateDir), "node-a", slog.New(slog.DiscardHandler))
 		if err := b.Del(t.Context(), del("c1")); err != nil {
 			t.Errorf("DEL: %v", err)
 		}

@@ -39,10 +39,10 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/linkaddr"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
@@ -168,7 +168,7 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	o := a.settings
 	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
-	a.queue = delqueue.New(direct.QueueDir(o.StateDir), o.Name, a.log)
+	a.queue = delqueue.New(serve.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = apiclient.Refusal
 	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
 		return block.MayHold(h.Slot, block.Attachment(key))
@@ -176,7 +176,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	entries := ledger.New(o.LockFile, o.StateDir, a.machine.bootID, a.log)
 	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
 	a.backend = &backend{
-		spaces: a.spaces, lock: direct.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
+		spaces: a.spaces, lock: serve.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
 		cluster: a.cluster, stopping: make(chan struct{}), ledger: entries, queue: a.queue, metrics: a.metrics, log: a.log,
 		confDir: o.ConfDir, isRuntimeSilent: func() bool { return a.sweeper != nil && a.sweeper.IsRuntimeSilent() },
 	}
@@ -295,7 +295,7 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.recovery = a.backend.nodeRecovery.OpenSpace(store, o)
 	s.vms = vmipam.New(s.recovery.IPAM, s.recovery.Cache.Store(), s.log)
 	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
-	s.Service = &direct.Service{
+	s.Service = &serve.Service{
 		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Checker: s.recovery.Recorder,
 		Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
 		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },

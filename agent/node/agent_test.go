@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -244,7 +244,7 @@ func TestDelIsNeverLost(t *testing.T) {
 		n.start()
 		addr := n.runPod(newPod("u1"))
 		n.onCall(failWrites)
-		n.replaceByFile(direct.QueueDir(n.dir))
+		n.replaceByFile(serve.QueueDir(n.dir))
 		if err := newHandoverBackend(n.agent, refusedAccount{always: true}).Del(n.t.Context(), del("u1")); err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("without a store and a queue: %v, want a plain error", err)
 		}

@@ -19,9 +19,8 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -54,9 +53,9 @@ type backend struct {
 	nodeRecovery    *recovery.Node
 	ledger          *ledger.Ledger
 	dels            servedDels
-	lock            direct.HostLock
+	lock            serve.HostLock
 	invalidateCache func() // invalidates the cache after direct mode has written
-	queue           direct.Queue
+	queue           serve.DelQueue
 	metrics         *monitoring.Metrics
 	log             *slog.Logger
 
@@ -125,7 +124,7 @@ func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentap
 	s.metrics.FoundStrangers(len(r.Probe.NewStrangers()))
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
-		return reply, addsteps.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
+		return reply, serve.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
 	}
 	state.abandoned = func() error {
 		if space.recovery.Ready.IsShut() {
@@ -148,7 +147,7 @@ func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addSta
 		return reply, fmt.Errorf("%w (ADD %s)", err, r.Attachment)
 	}
 	defer leave()
-	if err := direct.First(ctx, s.queue, r.Attachment, s.detach); err != nil {
+	if err := serve.CompleteQueuedDel(ctx, s.queue, r.Attachment, s.detach); err != nil {
 		return reply, err
 	}
 	if s.hadDelDuring(state) { // no further DEL would release the addresses
@@ -231,14 +230,14 @@ func (s *backend) releaseOrQueue(ctx context.Context, r agentapi.DelRequest) (qu
 	defer cancelTurn()
 	leave, err := s.turns.take(turnCtx, r.Attachment)
 	if err != nil {
-		return err, direct.Later(s.queue, r, err)
+		return err, serve.QueueFailedDel(s.queue, r, err)
 	}
 	defer leave()
 	// This limit does not grow with a slow store: the queue can wait for it, so the pod's deletion need not.
 	detachCtx, cancelDetach := context.WithTimeout(ctx, delTimeout)
 	defer cancelDetach()
 	if err := s.detach(detachCtx, r); err != nil {
-		return err, direct.Later(s.queue, r, err)
+		return err, serve.QueueFailedDel(s.queue, r, err)
 	}
 	return nil, nil
 }
@@ -292,7 +291,7 @@ func (s *backend) replayQueuedDel(ctx context.Context, a agentapi.Attachment) er
 func (s *backend) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
-		return addsteps.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
+		return serve.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
 	}
 	leave, err := s.turns.take(ctx, r.Attachment)
 	if err != nil {

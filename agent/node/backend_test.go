@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -33,15 +33,15 @@ import (
 
 // newBackend returns the agent's backend for s, with the files of a node in dir. It is ready for
 // ADDs.
-func newBackend(s *direct.Service, dir string, changed func()) *backend {
+func newBackend(s *serve.Service, dir string, changed func()) *backend {
 	log := slog.New(slog.DiscardHandler)
 	if s.WithTimeout == nil {
 		s.WithTimeout = context.WithTimeout
 	}
 	out := &backend{
 		space: &space{Service: s, node: s.Node.Name, log: log},
-		lock:  direct.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
-		queue:   delqueue.New(direct.QueueDir(dir), s.Node.Name, log),
+		lock:  serve.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
+		queue:   delqueue.New(serve.QueueDir(dir), s.Node.Name, log),
 		metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
 	out.ledger = ledger.New(out.lock.Path, filepath.Dir(out.lock.Path), "first", log)
@@ -210,7 +210,7 @@ func TestAddWaitsForItsPoolToBecomeActive(t *testing.T) {
 				}
 			})
 			defer collector.Stop()
-			b := newBackend(&direct.Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, t.TempDir(), func() {})
+			b := newBackend(&serve.Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, t.TempDir(), func() {})
 			if _, err := b.Add(t.Context(), addOf("c1", "u1")); (err == nil) != succeeds {
 				t.Errorf("the pool is active after %v, and the ADD has ended with %v", activeAfter, err)
 			}
@@ -220,7 +220,7 @@ func TestAddWaitsForItsPoolToBecomeActive(t *testing.T) {
 
 // counting counts the DELs that reach the library.
 type counting struct {
-	direct.Library
+	serve.Library
 	dels int
 }
 

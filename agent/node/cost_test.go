@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -105,7 +105,7 @@ func newLoadedNode(tb testing.TB, l load) *loadedNode {
 	must(nil, cache.WaitSynced(ctx))
 	lib := ipam.New(cache.Store(), ipam.Options{Warm: &ipam.Warm{Known: cache.Known, Gather: writeInterval}})
 	n := &loadedNode{tb: tb, blocks: blocks}
-	n.backend = newBackend(&direct.Service{IPAM: lib, Node: pool.Node{Name: "node-a"}}, tb.TempDir(), cache.Invalidate)
+	n.backend = newBackend(&serve.Service{IPAM: lib, Node: pool.Node{Name: "node-a"}}, tb.TempDir(), cache.Invalidate)
 	for i := range l.pods {
 		n.addPod(i)
 	}

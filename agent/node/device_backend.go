@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/journal"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -56,7 +56,7 @@ func (d *deviceBackend) Allocate(ctx context.Context, a dranet.Allocation) ([]ne
 		err = fmt.Errorf(`%w; if its pod is gone, wait for the collector, or run "kubectl allod release ADDRESS"`, err)
 	}
 	if err != nil {
-		err = addsteps.Coded(fmt.Errorf("%w (device %s of ResourceClaim %s/%s)", err, a.Owner.IfName, a.Owner.Namespace, a.Owner.Claim))
+		err = serve.Coded(fmt.Errorf("%w (device %s of ResourceClaim %s/%s)", err, a.Owner.IfName, a.Owner.Namespace, a.Owner.Claim))
 		pod := agentapi.Pod{Namespace: a.Owner.Namespace, Name: a.Owner.Pod, UID: a.Owner.PodUID}
 		refused := agentapi.AddRequest{Attachment: agentapi.Attachment(a.Owner.Attachment()), Pod: pod}
 		d.backend.History.Refused(journal.WithCause(ctx, journal.ByPrepare), d.backend.Node.Name, refused, err)

@@ -17,8 +17,8 @@ import (
 	"github.com/allod/allod/agent/node/dranet"
 	"github.com/allod/allod/agent/node/socket"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -56,7 +56,7 @@ func (d *deviceBackend) Release(ctx context.Context, r dranet.Release) error {
 		return nil
 	}
 	for _, addr := range r.Addrs {
-		err = errors.Join(err, direct.Later(d.queue, agentapi.DelRequest{Attachment: keyOfAddress(r, addr)}, why))
+		err = errors.Join(err, serve.QueueFailedDel(d.queue, agentapi.DelRequest{Attachment: keyOfAddress(r, addr)}, why))
 	}
 	return err
 }
@@ -97,7 +97,7 @@ func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error 
 		if remaining <= 0 {
 			break
 		}
-		err := d.backend.Router.ForEach(ctx, func(s direct.Space) error {
+		err := d.backend.Router.ForEach(ctx, func(s serve.Space) error {
 			held, err := listHoldings(s.Client, ctx, d.backend.Node.Name)
 			if err != nil {
 				return err

@@ -30,6 +30,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -75,15 +76,15 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	b := directNode{
 		name: name, stateDir: stateDir, space: c.AddressSpace, netns: c.Netns,
 		store: store.Store().Spaces, clock: store, facts: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
-		machine: machine{bootID: bootID, addrs: direct.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
+		machine: machine{bootID: bootID, addrs: serve.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
 		permits: newPodCIDRCheck(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
-	}.newBackend(direct.HostLock{Path: c.LockFile}, dels)
+	}.newBackend(serve.HostLock{Path: c.LockFile}, dels)
 	b.Lacks = func(ctx context.Context) error { return errors.Join(auth.CheckCredential(ctx, cfg), dels.Writable()) }
 	if errName != nil {
 		// The node's name is not known, so the DEL searches the blocks of every node for the
 		// attachment.
-		return direct.Refusing{Why: errName, Release: b.Del}, nil
+		return serve.Refusing{Why: errName, Release: b.Del}, nil
 	}
 	return b, nil
 }
@@ -108,22 +109,22 @@ type directNode struct {
 }
 
 // newBackend returns the backend for one request.
-func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *direct.Locked {
+func (n directNode) newBackend(lock serve.HostLock, dels *delqueue.Queue) *serve.Locked {
 	if n.space != "" {
 		markSpacesUsed(n.stateDir)
 	}
 	entries := ledger.New(lock.Path, n.stateDir, n.machine.bootID, n.log)
-	var router *direct.Router
+	var router *serve.Router
 	adders := map[string]*adder{} // by address space
-	open := func(tables datastore.Store) direct.Space {
+	open := func(tables datastore.Store) serve.Space {
 		a := n.newAdder(tables, router, entries)
 		a.node.IsDelQueued, adders[tables.Spaces.Name] = dels.Has, a
 		lib := a.attacher.IPAM
-		return direct.Space{Client: lib, Service: &direct.Service{
+		return serve.Space{Client: lib, Service: &serve.Service{
 			IPAM: lib, Node: a.node.Self, Checker: a.recorder, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
 		}}
 	}
-	router = direct.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
+	router = serve.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
 		if n.space == "" && !hasUsedSpaces(n.stateDir) {
 			return nil, nil
 		}
@@ -133,11 +134,11 @@ func (n directNode) newBackend(lock direct.HostLock, dels *delqueue.Queue) *dire
 		router.Open(r.AddressSpace)
 		return adders[r.AddressSpace].add(ctx, &addState{request: r, abandoned: abandoned})
 	}
-	return &direct.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service, AddUnderLock: add}
+	return &serve.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service, AddUnderLock: add}
 }
 
 // newAdder returns the adder of the address space of tables.
-func (n directNode) newAdder(tables datastore.Store, router *direct.Router, entries *ledger.Ledger) *adder {
+func (n directNode) newAdder(tables datastore.Store, router *serve.Router, entries *ledger.Ledger) *adder {
 	space := tables.Spaces.Name
 	recorder := &recovery.Recorder{
 		Node: n.name, Space: space, Ledger: entries, Load: entries.Load, Store: tables,
@@ -182,10 +183,10 @@ func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.R
 //
 // A container does not show its network. A named address space is isolated, so there an interface without an entry is taken
 // to be on another network, and does not keep a static address from the applicant. Any other address can be skipped in doubt.
-func (n directNode) newGuard(router *direct.Router, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
+func (n directNode) newGuard(router *serve.Router, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
 	listUsed := func(ctx context.Context) []netip.Addr {
 		var elsewhere []ipam.Holding
-		_ = router.ForEach(ctx, func(s direct.Space) error { // without these records more addresses are withheld
+		_ = router.ForEach(ctx, func(s serve.Space) error { // without these records more addresses are withheld
 			if s.AddressSpace == recorder.Space {
 				return nil
 			}

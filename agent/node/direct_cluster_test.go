@@ -22,8 +22,8 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -53,7 +53,7 @@ func directModeIn(t *testing.T, dir, node, space string) (agentapi.Backend, *del
 	c := plugin.Conf{NodeName: node, StateDir: dir, LockFile: filepath.Join(dir, "host.lock")}
 	c.AddressSpace = space
 	c.Datastore.Kubeconfig = refusingCluster(t)
-	queue := delqueue.New(direct.QueueDir(dir), node, log)
+	queue := delqueue.New(serve.QueueDir(dir), node, log)
 	b, err := DirectMode{}.newClusterBackend(c, func(string) *delqueue.Queue { return queue }, log)
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +69,7 @@ func TestContainerBlocksAStaticAddressOnlyInTheDefaultSpace(t *testing.T) {
 	}
 	for space, want := range map[string][]netip.Addr{"": {static, other}, "blue": {other}} {
 		b, _ := directModeOn(t, "node-a")
-		d := b.(*direct.Locked)
+		d := b.(*serve.Locked)
 		recorder := d.Checker.(*recovery.Recorder)
 		recorder.Space, recorder.Store = space, memstore.New(memstore.Options{}).Store()
 		guard := directNode{name: "node-a", machine: machine{look: look}}.newGuard(d.Router, recorder, recovery.ApplicantFor([]netip.Addr{static}))
@@ -81,9 +81,9 @@ func TestContainerBlocksAStaticAddressOnlyInTheDefaultSpace(t *testing.T) {
 
 func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 	spaces := memstore.New(memstore.Options{}).Store().Spaces
-	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: direct.HostAddrs}, permits: new(podCIDRCheck).checkAddress}
+	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: serve.HostAddrs}, permits: new(podCIDRCheck).checkAddress}
 	for space, want := range map[string]bool{"": true, "blue": false} {
-		a := n.newAdder(spaces.Open(space), &direct.Router{Store: spaces}, nil)
+		a := n.newAdder(spaces.Open(space), &serve.Router{Store: spaces}, nil)
 		if got := []bool{a.podLink != nil, a.node.HostAddrs != nil, a.node.Permits != nil}; slices.Contains(got, !want) {
 			t.Errorf("space %q checks routes, the node's addresses and pod CIDRs: %v", space, got)
 		}
@@ -93,7 +93,7 @@ func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 // A restored record may keep an address that another pod has by now (INV-1).
 func TestDirectModeDisputesWhatItsRecorderWithholds(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
-	d := b.(*direct.Locked)
+	d := b.(*serve.Locked)
 	recorder, kept := d.Checker.(*recovery.Recorder), heldBy("u1", "c1", "192.0.2.7")
 	recorder.Store = memstore.New(memstore.Options{}).Store()
 	answerWith(&recorder.ListReports, withheld.Report{Addr: kept.Addr, Pod: sandboxOwner("u2")})
@@ -113,7 +113,7 @@ func TestDirectModeRemembersOtherSpaces(t *testing.T) {
 	dir := t.TempDir()
 	for i, space := range []string{"", "blue", ""} {
 		b, _ := directModeIn(t, dir, "node-a", space)
-		d := b.(*direct.Locked)
+		d := b.(*serve.Locked)
 		if _, err := d.Router.ListUsed(t.Context(), nil); (err != nil) != (i > 0) {
 			t.Errorf("request %d: got %v", i, err)
 		}
@@ -126,7 +126,7 @@ func TestDirectModeRemembersOtherSpaces(t *testing.T) {
 // A search that was cut short may have missed a container that has the address (INV-1).
 func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
-	d := b.(*direct.Locked)
+	d := b.(*serve.Locked)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Checker.(*recovery.Recorder), recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
@@ -137,7 +137,7 @@ func TestUnfinishedSearchForContainersFails(t *testing.T) {
 // An address under a wrong node name would be released while it is in use (INV-2). A DEL needs no name (INV-10).
 func TestDirectModeWithoutANodeNameServesOnlyDels(t *testing.T) {
 	b, queue := directModeOn(t, "")
-	if _, isRefusing := b.(direct.Refusing); !isRefusing {
+	if _, isRefusing := b.(serve.Refusing); !isRefusing {
 		t.Fatalf("got a %T", b)
 	}
 	err := b.Del(t.Context(), del("c1"))
@@ -181,11 +181,11 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 		t.Fatal(err)
 	}
 	for id, want := range map[string]bool{"c1": true, "device": false} {
-		if got, _ := delqueue.New(direct.QueueDir(dir), "node-a", a.log).Has(attachment(id)); got != want {
+		if got, _ := delqueue.New(serve.QueueDir(dir), "node-a", a.log).Has(attachment(id)); got != want {
 			t.Errorf("direct mode finds the release of %s: %t", id, got)
 		}
 	}
-	release, err := direct.HostLock{Path: a.settings.LockFile}.Exclusive(t.Context())
+	release, err := serve.HostLock{Path: a.settings.LockFile}.Exclusive(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,8 +29,8 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/tunnel"
 )
@@ -119,7 +119,7 @@ func (n SimulatedNode) NewDirectMode(space, netns string) agentapi.Backend {
 	return directNode{
 		name: n.Name, stateDir: n.Dir, space: space, netns: netns, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
 		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), withTimeout: context.WithTimeout, log: n.Log,
-	}.newBackend(direct.HostLock{Path: n.lockFile()}, delqueue.New(direct.QueueDir(n.Dir), n.Name, n.Log))
+	}.newBackend(serve.HostLock{Path: n.lockFile()}, delqueue.New(serve.QueueDir(n.Dir), n.Name, n.Log))
 }
 
 type noTransport struct{}

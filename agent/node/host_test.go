@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -137,7 +137,7 @@ func (b tracedBlocks) note(verb string, rev datastore.Rev, v block.Block, err er
 }
 
 func (h *host) queue() *delqueue.Queue {
-	return delqueue.New(direct.QueueDir(h.dir), h.name, slog.New(slog.DiscardHandler))
+	return delqueue.New(serve.QueueDir(h.dir), h.name, slog.New(slog.DiscardHandler))
 }
 
 // start starts an agent. The agent serves ADDs when its cache is complete.
@@ -150,7 +150,7 @@ func (h *host) start() {
 	}
 	join := func(ctx context.Context) (func(), error) { return m.lockHost(ctx) }
 	memory := storecache.New(store, h.name, storecache.Options{Forgot: forgot, Join: join})
-	m.backend = newBackend(&direct.Service{
+	m.backend = newBackend(&serve.Service{
 		IPAM: ipam.New(memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: memory.Known, Gather: time.Millisecond}}),
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,
 	}, h.dir, memory.Invalidate)
@@ -209,9 +209,9 @@ func (h *host) with(ctx context.Context, verb string, s fixture.Sandbox, do func
 		}
 	} else {
 		store, _ := h.client(func() bool { return ctx.Err() != nil })
-		err = do(&direct.Locked{
-			Lock: direct.HostLock{Path: filepath.Join(h.dir, "host.lock")}, Queue: h.queue(),
-			Service: direct.Service{IPAM: ipam.New(store, ipam.Options{CleanupTimeout: cleanupTimeout}), Node: pool.Node{Name: h.name}, Timeout: addTimeout},
+		err = do(&serve.Locked{
+			Lock: serve.HostLock{Path: filepath.Join(h.dir, "host.lock")}, Queue: h.queue(),
+			Service: serve.Service{IPAM: ipam.New(store, ipam.Options{CleanupTimeout: cleanupTimeout}), Node: pool.Node{Name: h.name}, Timeout: addTimeout},
 		})
 	}
 	how := "ok"

@@ -23,9 +23,8 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/usage"
@@ -99,7 +98,7 @@ func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefi
 func (n *lossyNode) start() {
 	store := n.store
 	store.Blocks = hangingBlocks{store.Blocks, n}
-	b := newBackend(&direct.Service{IPAM: new(ipam.Client), Node: pool.Node{Name: "node-a"}}, n.dir, nil)
+	b := newBackend(&serve.Service{IPAM: new(ipam.Client), Node: pool.Node{Name: "node-a"}}, n.dir, nil)
 	b.spaces = newSpaces(store, "node-a", n.dir, b.ledger, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
 	b.nodeRecovery = n.newRecovery(b, store)
 	b.cluster.live = lossyReader{host: lossyHost{n: n}}
@@ -119,7 +118,7 @@ func (n *lossyNode) listPods() (pods []kube.PodState) {
 // buildSpace is Agent.buildSpace without an API server.
 func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	s := &space{node: "node-a", log: b.log, recovery: b.nodeRecovery.OpenSpace(store, recovery.Options{Log: b.log})}
-	s.Service = &direct.Service{
+	s.Service = &serve.Service{
 		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
 		Timeout: addTimeout, WithTimeout: context.WithTimeout, Checker: s.recovery.Recorder,
 	}
@@ -134,7 +133,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 func newPlainAdder(b *backend, s *space, lib *ipam.Client) *adder {
 	pods := podrequest.Reader{Node: s.node, Facts: plainFacts{}, Log: s.log}
 	return &adder{
-		node: addsteps.Node{Self: s.Node, Records: lib, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
+		node: serve.NodeAccess{Self: s.Node, Records: lib, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
 		recorder: s.recovery.Recorder, withTimeout: s.WithTimeout, agent: b, space: s,
 	}
 }

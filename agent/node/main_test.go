@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -16,7 +16,7 @@ import (
 )
 
 // service returns a Service on a store in memory. The store has one pool of 16 addresses.
-func service(t *testing.T) (*direct.Service, *memstore.Store, *memstore.Faults) {
+func service(t *testing.T) (*serve.Service, *memstore.Store, *memstore.Faults) {
 	t.Helper()
 	mem := memstore.New(memstore.Options{})
 	s := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), Gateway: pool.Gateway{First: true}, BlockSize: 30}
@@ -24,7 +24,7 @@ func service(t *testing.T) (*direct.Service, *memstore.Store, *memstore.Faults) 
 		t.Fatal(err)
 	}
 	store, faults := mem.Client("service")
-	return &direct.Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, mem, faults
+	return &serve.Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, mem, faults
 }
 
 func attachment(id string) agentapi.Attachment {
@@ -34,7 +34,7 @@ func attachment(id string) agentapi.Attachment {
 // podOf returns a pod of its own for a container, as a runtime without UIDs names it.
 func podOf(id string) agentapi.Pod { return agentapi.Pod{Namespace: "shop", Name: "pod-" + id} }
 
-func add(t *testing.T, s *direct.Service, id string) {
+func add(t *testing.T, s *serve.Service, id string) {
 	t.Helper()
 	if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Pod: podOf(id), Num4: 1}); err != nil {
 		t.Fatalf("ADD %s: %v", id, err)

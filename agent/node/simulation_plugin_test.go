@@ -18,8 +18,8 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
@@ -184,7 +184,7 @@ func (n *simNode) del(s *sandbox, i *iface) error {
 		}
 	})
 	if err == nil && r.Netns != "" {
-		queue := delqueue.New(direct.QueueDir(n.dir()), n.name, n.w.newLog("judge"))
+		queue := delqueue.New(serve.QueueDir(n.dir()), n.name, n.w.newLog("judge"))
 		isQueued, errQueue := queue.Has(r.Attachment)
 		hasOldName, errOld := queue.Has(i.addedAs) // it is queued under that name if the ledger has it
 		n.w.locked(func() {

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -104,7 +104,7 @@ func TestSlowStoreWithoutAnAgent(t *testing.T) {
 		store, faults := a.mem.Client("direct")
 		a.faults = faults
 		a.answerAfter(4 * time.Second)
-		s := direct.Service{IPAM: ipam.New(store, ipam.Options{}), Node: a.Node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout}
+		s := serve.Service{IPAM: ipam.New(store, ipam.Options{}), Node: a.Node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout}
 		if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1, Num6: 1}); err != nil {
 			t.Error(err)
 		}

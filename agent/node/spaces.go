@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/agent/node/vms"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/internal/storewatch"
 	"github.com/allod/allod/ipam"
@@ -34,7 +34,7 @@ import (
 
 // space has the parts of the agent that exist once for each address space.
 type space struct {
-	*direct.Service // its WithTimeout must be set
+	*serve.Service // its WithTimeout must be set
 
 	node     string
 	log      *slog.Logger
@@ -71,7 +71,7 @@ const (
 // turns out to have blocks or pods in it. On a cluster whose pools are all in the default space, nothing here makes
 // a call.
 type spaces struct {
-	router   *direct.Router
+	router   *serve.Router
 	store    datastore.Store // of the default space
 	pools    *allPools
 	node     string
@@ -96,11 +96,11 @@ func newSpaces(store datastore.Store, node, stateDir string, l *ledger.Ledger, b
 	}
 	all.pools = &allPools{table: store.Spaces.Pools, spacesChanged: all.requestSearch}
 	all.store.Pools = datastore.PoolsIn(storewatch.Tap[string, pool.Pool]{Table: store.Spaces.Pools, See: all.pools.applyChange}, "")
-	all.router = &direct.Router{
+	all.router = &serve.Router{
 		Store: store.Spaces, ListPools: all.pools.listWatched, ListUsed: all.listUsed,
-		Open: func(name string) direct.Space {
+		Open: func(name string) serve.Space {
 			s := all.open(name)
-			return direct.Space{Service: s.Service, Client: s.recovery.IPAM}
+			return serve.Space{Service: s.Service, Client: s.recovery.IPAM}
 		},
 	}
 	return all
@@ -279,7 +279,7 @@ func (all *spaces) openWithAffinities(ctx context.Context) error {
 	return nil
 }
 
-// listUsed implements direct.Router.ListUsed. If a cache has the attachment of a DEL, the DEL needs no other space.
+// listUsed implements serve.Router.ListUsed. If a cache has the attachment of a DEL, the DEL needs no other space.
 // Otherwise only the store can prove that there is nothing to release (INV-10).
 func (all *spaces) listUsed(ctx context.Context, del *agentapi.DelRequest) (names []string, err error) {
 	usesSpaces := len(all.list()) > 1 || all.mayExist()

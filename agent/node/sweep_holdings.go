@@ -14,13 +14,13 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam/block"
 )
 
 // rereadBlocks compares the caches of all address spaces with the store, and then with the ledger.
 func (s *backend) rereadBlocks(ctx context.Context) error {
-	return s.Router.ForEach(ctx, func(of direct.Space) error { return s.findSpace(of.AddressSpace).recovery.Reread(ctx) })
+	return s.Router.ForEach(ctx, func(of serve.Space) error { return s.findSpace(of.AddressSpace).recovery.Reread(ctx) })
 }
 
 // listHoldings returns what the ledger and the caches of all address spaces give to this node, for the sweep.

@@ -41,7 +41,7 @@ import (
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -196,7 +196,7 @@ func (n *wiredNode) setNodeReady(status corev1.ConditionStatus) {
 func (n *wiredNode) start() {
 	n.stop()
 	log, cfg := slog.New(slog.DiscardHandler), &rest.Config{Host: "http://api.invalid", Transport: n.api, QPS: -1}
-	lock := direct.HostLock{Path: filepath.Join(n.dir, "host.lock")}
+	lock := serve.HostLock{Path: filepath.Join(n.dir, "host.lock")}
 	registry := prometheus.NewRegistry()
 	a := &Agent{
 		settings: config.Node{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
@@ -368,7 +368,7 @@ func (n *lossyNode) bookReport(addr string, p *corev1.Pod, ifName string) netip.
 // enter writes the entry that an ADD of the sandbox o would leave, without a record. The entry is newer than any record so far.
 func (n *lossyNode) enter(space, addr string, o block.Owner) {
 	n.t.Helper()
-	lock := direct.HostLock{Path: filepath.Join(n.dir, "host.lock")}
+	lock := serve.HostLock{Path: filepath.Join(n.dir, "host.lock")}
 	release, err := lock.Exclusive(n.t.Context())
 	n.must(err)
 	defer release()
@@ -398,7 +398,7 @@ func sandboxOwner(uid string) block.Owner {
 }
 
 // isLocked reports whether direct mode would have to wait for the lock.
-func isLocked(l direct.HostLock) bool {
+func isLocked(l serve.HostLock) bool {
 	f, err := os.Open(l.Path)
 	if err != nil {
 		return false

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -144,7 +144,7 @@ func (h host) started(t *testing.T, id string) (cmd *exec.Cmd, reader io.Closer)
 // ADD takes no address.
 func TestDelBeforeItsAdd(t *testing.T) {
 	h := newHost(t)
-	lock := direct.HostLock{Path: h.ipam["lockFile"].(string)}
+	lock := serve.HostLock{Path: h.ipam["lockFile"].(string)}
 	release, err := lock.Exclusive(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -154,7 +154,7 @@ func TestDelBeforeItsAdd(t *testing.T) {
 		<-time.After(time.Millisecond)
 	}
 	reader.Close()
-	s := direct.Service{IPAM: h.Client, Node: pool.Node{Name: "node-a"}}
+	s := serve.Service{IPAM: h.Client, Node: pool.Node{Name: "node-a"}}
 	if err := s.Del(t.Context(), agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}); err != nil {
 		t.Error(err)
 	}
@@ -216,7 +216,7 @@ func TestAbandonedAdds(t *testing.T) {
 		if a := runAllod(t, allod, conf("1.1.0", h.ipam), container("DEL", "last")); a.exit != 0 {
 			t.Errorf("DEL: %+v", a)
 		}
-		left, err := filepath.Glob(filepath.Join(direct.QueueDir(h.dir), "*.json"))
+		left, err := filepath.Glob(filepath.Join(serve.QueueDir(h.dir), "*.json"))
 		if err != nil || len(left) >= before {
 			t.Fatalf("still queued: %v, %v", left, err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 )
 
 var version string // set by -ldflags "-X main.version=…"
@@ -69,7 +70,7 @@ func backendWithoutAgent(c plugin.Conf, agentGone error) (agentapi.Backend, erro
 	}
 	err := execAgent(c, agentGone)
 	if storeErr != nil { // nothing is installed, so no agent will come back soon: STATUS must fail
-		return direct.Refusing{Why: err, Release: func(context.Context, agentapi.DelRequest) error { return err }}, nil
+		return serve.Refusing{Why: err, Release: func(context.Context, agentapi.DelRequest) error { return err }}, nil
 	}
 	return nil, err
 }

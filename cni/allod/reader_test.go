@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 )
 
 // INV-10: the main plugin was killed, so nobody reads the output and the log of a DEL. The DEL goes
@@ -29,7 +29,7 @@ func TestDelWithoutReader(t *testing.T) {
 	if err := cmd.Run(); err != nil {
 		t.Error(err)
 	}
-	if queued, err := filepath.Glob(filepath.Join(direct.QueueDir(dir), "*.json")); err != nil || len(queued) != 2 {
+	if queued, err := filepath.Glob(filepath.Join(serve.QueueDir(dir), "*.json")); err != nil || len(queued) != 2 {
 		t.Errorf("queued: %v, %v", queued, err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 )
 
 // call runs a verb that must succeed. more is added to the environment.
@@ -44,7 +44,7 @@ func (h host) queueDel(t *testing.T, id string) string {
 
 func (h host) queued(t *testing.T) []string {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(direct.QueueDir(h.dir), "*.json"))
+	files, err := filepath.Glob(filepath.Join(serve.QueueDir(h.dir), "*.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestQueuedDelReachesItsOwnStore(t *testing.T) {
 			one.call(t, "ADD", "c1")
 			editEntry(t, one.queueDel(t, "c1"), tt.edit)
 
-			agent := delqueue.New(direct.QueueDir(one.dir), "node-a", slog.New(slog.DiscardHandler))
+			agent := delqueue.New(serve.QueueDir(one.dir), "node-a", slog.New(slog.DiscardHandler))
 			if has, err := agent.Has(agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}); err != nil || has != tt.agentTakes {
 				t.Errorf("the node agent takes the DEL: %t, %v", has, err)
 			}

@@ -15,7 +15,36 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/datastore/memstore"
+	"github.com/allod/allod/ipam/pool"
 )
+
+// clusterWith returns the backend of a cluster in which the given containers have an address, and a function that
+// lists the containers with an address.
+func clusterWith(t *testing.T, containerIDs ...string) (agentapi.Backend, func() []string) {
+	t.Helper()
+	store := memstore.New(memstore.Options{}).Store()
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28")}
+	_, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()})
+	must(t, err)
+	client := ipam.New(store, ipam.Options{})
+	s := &serve.Service{IPAM: client, Node: pool.Node{Name: "node-a"}}
+	for _, id := range containerIDs {
+		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Num4: 1})
+		must(t, err)
+	}
+	return s, func() (ids []string) {
+		held, err := client.HostHoldings(t.Context(), s.Node.Name)
+		must(t, err)
+		for _, h := range held {
+			ids = append(ids, h.Active.ContainerID)
+		}
+		slices.Sort(ids)
+		return ids
+	}
+}
 
 // A DEL that misses its store leaks the address (INV-3). Both stores have an address of c, and the cluster one of c2.
 //
@@ -38,16 +67,14 @@ func TestDelReachesTheStoreOfItsAttachment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				cluster, mem, _ := service(t)
-				add(t, cluster, "c")
-				add(t, cluster, "c2")
+				cluster, listCluster := clusterWith(t, "c", "c2")
 				s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
 				if tt.isDamaged {
 					must(t, os.WriteFile(s.embedded.db.(*GuardedDB).path, []byte("damaged"), 0o600))
 				}
 				must(t, s.Del(t.Context(), tt.r))
 				isQueued, _ := s.embedded.Queue.Has(tt.r.Attachment)
-				if got := held(t, mem); !slices.Equal(got, tt.wantCluster) || isQueued != tt.isQueued {
+				if got := listCluster(); !slices.Equal(got, tt.wantCluster) || isQueued != tt.isQueued {
 					t.Errorf("the cluster has %v; queued: %t", got, isQueued)
 				}
 				if !tt.isDamaged && len(listEmbedded(t, s.embedded, "")) != tt.wantEmbedded {
@@ -64,10 +91,10 @@ func TestFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
 }
 
 func testFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
-	cluster, _, _ := service(t)
+	cluster, _ := clusterWith(t)
 	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
 	must(t, os.WriteFile(s.embedded.Lock.Path, []byte("foreign"), 0o600))
-	must(t, os.WriteFile(QueueDir(filepath.Dir(s.embedded.Lock.Path)), nil, 0o600))
+	must(t, os.WriteFile(serve.QueueDir(filepath.Dir(s.embedded.Lock.Path)), nil, 0o600))
 	errDel, errGC := s.Del(t.Context(), del("c")), s.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
 	if errDel == nil || errGC == nil {
 		t.Errorf("without a lock and a queue: DEL: %v; GC: %v", errDel, errGC)
@@ -80,7 +107,7 @@ func TestOnlyPodsUseTheClustersStore(t *testing.T) {
 }
 
 func testOnlyPodsUseTheClustersStore(t *testing.T) {
-	cluster, mem, _ := service(t)
+	cluster, listCluster := clusterWith(t)
 	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
 	s.embedded.HostAddrs = nil
 	for _, r := range []agentapi.AddRequest{
@@ -91,12 +118,12 @@ func testOnlyPodsUseTheClustersStore(t *testing.T) {
 		must(t, err)
 		must(t, s.Check(t.Context(), agentapi.CheckRequest{Attachment: r.Attachment, Addrs: []netip.Addr{reply.Addresses[0].Addr}}))
 	}
-	if got := held(t, mem); !slices.Equal(got, []string{"pod"}) {
+	if got := listCluster(); !slices.Equal(got, []string{"pod"}) {
 		t.Errorf("the cluster has %v", got)
 	}
 	must(t, s.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{attachment("c")}}))
-	if got := listEmbedded(t, s.embedded, ""); len(got) != 1 || len(held(t, mem)) > 0 {
-		t.Errorf("after GC the stores have %v and %v", got, held(t, mem))
+	if got := listEmbedded(t, s.embedded, ""); len(got) != 1 || len(listCluster()) > 0 {
+		t.Errorf("after GC the stores have %v and %v", got, listCluster())
 	}
 }
 
@@ -118,7 +145,7 @@ func TestWhenAHostHasTwoStores(t *testing.T) {
 		for _, file := range tt.files {
 			must(t, os.WriteFile(filepath.Join(dir, file), nil, 0o600))
 		}
-		if _, got := BesideCluster(c, Refusing{Why: errors.ErrUnsupported}).(twoStores); got != tt.want {
+		if _, got := BesideCluster(c, serve.Refusing{Why: errors.ErrUnsupported}).(twoStores); got != tt.want {
 			t.Errorf("%s: two stores: %t", name, got)
 		}
 	}

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package direct serves CNI requests with the ipam library, in the process that received
-// them. It converts requests to calls of the library, and errors of the library to CNI codes.
-// On a host with the embedded store, Mode does all of this. The node agent, and direct mode on
-// a cluster, use the parts: Service, HostLock, Locked.
+// Package direct chooses the store for a CNI request that no agent serves, and runs the embedded store.
 //
-// The package does not know Kubernetes, and chooses no addresses and no masks.
+// [Mode] makes the choice from the network's configuration and the host's files. [Embedded] returns the backend for the
+// embedded store, which recovers lost records from the host's containers. [BesideCluster] divides the requests on
+// a host that has both stores. The verbs themselves are in package cni/serve.
 package direct

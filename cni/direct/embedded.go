@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/plugin"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -32,7 +32,7 @@ import (
 
 // embeddedBackend serves one request from the embedded store.
 type embeddedBackend struct {
-	Locked
+	serve.Locked
 	db    kv.DB
 	netns string // the path of the network namespace of the request's container
 }
@@ -59,14 +59,14 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 	// Podman and nerdctl show the plugin's stderr to their user. So only warnings go there, and the journal is the log.
 	history := journal.NewRecorder(journal.OfStore(path), newStderrLoggerAt(slog.LevelWarn))
 	spaces := kv.New(db, kv.Options{}).Spaces
-	open := func(store datastore.Store) Space {
+	open := func(store datastore.Store) serve.Space {
 		client := ipam.New(store, ipam.Options{SoleHost: true, Changed: history.ChangedIn(store.Spaces.Name)})
-		return Space{Client: client, Service: &Service{IPAM: client, Node: pool.Node{Name: name}, History: history}}
+		return serve.Space{Client: client, Service: &serve.Service{IPAM: client, Node: pool.Node{Name: name}, History: history}}
 	}
-	router := NewRouter(spaces, open, func(ctx context.Context) ([]string, error) { return spaces.WithBlocks(ctx, "") })
+	router := serve.NewRouter(spaces, open, func(ctx context.Context) ([]string, error) { return spaces.WithBlocks(ctx, "") })
 	b := &embeddedBackend{db: db, netns: c.Netns}
-	b.Locked = Locked{Lock: HostLock{Path: c.LockFile}, Queue: queue, beforeDel: b.assignRecovered, Service: *router.Open("").Service}
-	b.HostAddrs = HostAddrs // They have nothing to do with the other spaces.
+	b.Locked = serve.Locked{Lock: serve.HostLock{Path: c.LockFile}, Queue: queue, BeforeDel: b.assignRecovered, Service: *router.Open("").Service}
+	b.HostAddrs = serve.HostAddrs // They have nothing to do with the other spaces.
 	b.Lacks = func(ctx context.Context) error {
 		return errors.Join(checkStoreWritable(ctx, db, path), queue.Writable())
 	}
@@ -100,7 +100,7 @@ func (b *embeddedBackend) findRecovered(ifName string) (agentapi.Attachment, boo
 //
 // If the namespace no longer exists, it releases all recovered addresses that no interface has instead.
 func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelRequest) error {
-	ctx, cancel := b.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
+	ctx, cancel := b.WithRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
 	mayHaveAny, err := mayHaveRecovered(ctx, b.db)
 	if err != nil {
@@ -114,10 +114,10 @@ func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelReq
 		return b.releaseUnusedRecovered(ctx)
 	}
 	handle := ipam.SandboxHandle(r.Network, r.ContainerID)
-	container := addsteps.OwnerOf(r.Attachment, r.Pod)
+	container := serve.OwnerOf(r.Attachment, r.Pod)
 	container.Node = b.Node.Name
-	err = b.Router.ForEach(ctx, func(s Space) error {
-		held, err := s.Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
+	err = b.Router.ForEach(ctx, func(s serve.Space) error {
+		held, err := s.Client.AttachmentIPs(ctx, block.Attachment(recovered), b.Node.Name)
 		if err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func mayHaveRecovered(ctx context.Context, db kv.DB) (found bool, err error) {
 // releaseUnusedRecovered releases the recovered addresses that no interface has. If their namespace has
 // ended, no request can name their owner.
 func (b *embeddedBackend) releaseUnusedRecovered(ctx context.Context) error {
-	return b.Router.ForEach(ctx, func(s Space) error { return b.releaseUnusedRecoveredIn(ctx, s.Client) })
+	return b.Router.ForEach(ctx, func(s serve.Space) error { return b.releaseUnusedRecoveredIn(ctx, s.Client) })
 }
 
 func (b *embeddedBackend) releaseUnusedRecoveredIn(ctx context.Context, client *ipam.Client) error {
@@ -190,7 +190,7 @@ func (b *embeddedBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
 		return err
 	}
 	if err := b.releaseUnusedRecovered(journal.WithCause(ctx, journal.ByGC)); err != nil {
-		return addsteps.Coded(err)
+		return serve.Coded(err)
 	}
 	return nil
 }
@@ -206,9 +206,9 @@ func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 	if !ok {
 		return err
 	}
-	held, lookupErr := b.Router.Open(r.AddressSpace).Client.AttachmentIPs(ctx, toBlockAttachment(recovered), b.Node.Name)
+	held, lookupErr := b.Router.Open(r.AddressSpace).Client.AttachmentIPs(ctx, block.Attachment(recovered), b.Node.Name)
 	if lookupErr != nil {
-		return addsteps.Coded(lookupErr)
+		return serve.Coded(lookupErr)
 	}
 	r.Addrs = slices.DeleteFunc(slices.Clone(r.Addrs), func(addr netip.Addr) bool {
 		return slices.ContainsFunc(held, func(h ipam.Assignment) bool { return h.Addr == addr })
@@ -218,8 +218,8 @@ func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 
 // hasAddresses reports whether the store has an address of the attachment.
 func (b *embeddedBackend) hasAddresses(ctx context.Context, a agentapi.Attachment) (has bool, err error) {
-	err = b.Router.ForEach(ctx, func(s Space) error {
-		held, err := s.Client.AttachmentIPs(ctx, toBlockAttachment(a), b.Node.Name)
+	err = b.Router.ForEach(ctx, func(s serve.Space) error {
+		held, err := s.Client.AttachmentIPs(ctx, block.Attachment(a), b.Node.Name)
 		has = has || len(held) > 0
 		return err
 	})

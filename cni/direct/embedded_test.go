@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
@@ -102,7 +103,7 @@ func testRecoveredAddressEndsWithItsInterface(t *testing.T) {
 		}
 		must(t, b.db.Update(t.Context(), func(tx kv.Tx) error { return recordMismatches(t.Context(), tx, b.Node.Name, mismatches) }))
 
-		s := twoStores{Backend: Refusing{Why: errors.ErrUnsupported, Release: func(context.Context, agentapi.DelRequest) error { return nil }}, embedded: b}
+		s := twoStores{Backend: serve.Refusing{Why: errors.ErrUnsupported, Release: func(context.Context, agentapi.DelRequest) error { return nil }}, embedded: b}
 		for addr, matches := range map[netip.Addr]bool{own: true, own.Next(): false} {
 			r := agentapi.CheckRequest{Attachment: attachment("c1"), Addrs: []netip.Addr{addr}, AddressSpace: space}
 			if err := s.Check(t.Context(), r); (err == nil) != matches {
@@ -129,10 +130,10 @@ func (readOnlyDB) Update(context.Context, func(kv.Tx) error) error { return erro
 
 // The DEL would go to the cluster's store if a later space hid the address (INV-3).
 func TestAddressInAnySpaceCounts(t *testing.T) {
-	n := newTwins(t)
-	n.book("blue", "net", "c1")
-	b := &embeddedBackend{Locked: Locked{Service: *n.Service}, netns: filepath.Join(t.TempDir(), "ended")}
-	if has, err := b.hasAddresses(t.Context(), attachment("c1")); !has || err != nil {
+	b := embeddedWith(t, "blue", "net", 1)
+	b.netns = filepath.Join(t.TempDir(), "ended")
+	b.Router.ListUsed = func(context.Context, *agentapi.DelRequest) ([]string, error) { return []string{"", "blue", "red"}, nil }
+	if has, err := b.hasAddresses(t.Context(), attachment("c")); !has || err != nil {
 		t.Errorf("got %t, %v", has, err)
 	}
 	if got, ok := b.findRecovered("eth0"); ok {

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/plugin"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/internal/plaintext"
 )
@@ -95,10 +96,10 @@ func newStderrLoggerAt(level slog.Level) *slog.Logger {
 }
 
 func newQueue(c plugin.Conf, node string, log *slog.Logger) *delqueue.Queue {
-	return delqueue.New(QueueDir(cmp.Or(c.StateDir, hostpaths.DefaultStateDir)), node, log)
+	return delqueue.New(serve.QueueDir(cmp.Or(c.StateDir, hostpaths.DefaultStateDir)), node, log)
 }
 
 // withoutStore returns the backend for a host with an unusable store. err is the reason.
-func withoutStore(queue *delqueue.Queue, err error) Refusing {
-	return Refusing{Why: err, Release: func(_ context.Context, r agentapi.DelRequest) error { return Later(queue, r, err) }}
+func withoutStore(queue *delqueue.Queue, err error) serve.Refusing {
+	return serve.Refusing{Why: err, Release: func(_ context.Context, r agentapi.DelRequest) error { return serve.QueueFailedDel(queue, r, err) }}
 }

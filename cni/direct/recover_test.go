@@ -13,12 +13,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
+	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -131,25 +134,50 @@ func TestFindMismatchesAmongSpaces(t *testing.T) {
 
 // A container may still run in a disabled pool. A released address is no record of it (INV-1).
 func TestReadRecords(t *testing.T) {
-	n := newTwins(t)
-	_, err := n.store.Open("").Config.Create(t.Context(), datastore.DefaultConfig, datastore.Config{AutoAllocateBlocks: true, IPCooldown: 10 * time.Minute})
+	store := memstore.New(memstore.Options{}).Store()
+	_, err := store.Config.Create(t.Context(), datastore.DefaultConfig, datastore.Config{AutoAllocateBlocks: true, IPCooldown: 10 * time.Minute})
 	must(t, err)
-	n.book("", "net", "released")
-	n.book("blue", "net", "c1")
-	must(t, n.Del(t.Context(), del("released")))
-	e, err := n.store.Pools.Get(t.Context(), "lanblue")
+	for _, space := range []string{"", "blue", "red"} {
+		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), AddressSpace: space, AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload}}
+		_, err := store.Spaces.Pools.Create(t.Context(), "lan"+space, pool.Pool{Name: "lan" + space, Spec: spec.WithDefaults()})
+		must(t, err)
+	}
+	addIn := func(space string) *serve.Service {
+		s := &serve.Service{IPAM: ipam.New(store.Spaces.Open(space), ipam.Options{}), Node: pool.Node{Name: "node-a"}}
+		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Pools4: []string{"lan" + space}})
+		must(t, err)
+		return s
+	}
+	must(t, addIn("").Del(t.Context(), del("c1")))
+	addIn("blue")
+	e, err := store.Spaces.Pools.Get(t.Context(), "lanblue")
 	must(t, err)
 	e.Value.Spec.Disabled = true
-	_, err = n.store.Pools.Update(t.Context(), e)
+	_, err = store.Spaces.Pools.Update(t.Context(), e)
 	must(t, err)
-	got, err := readRecords(t.Context(), n.store)
+	got, err := readRecords(t.Context(), store.Spaces)
 	if err != nil || len(got) != 3 || len(got[0].allocated) != 0 || got[1].space != "blue" || len(got[1].allocated) != 1 || len(got[1].pools) != 1 {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	n.down = "blue"
-	if got, err := readRecords(t.Context(), n.Router.Store); err == nil {
+	faulty := *store.Spaces
+	faulty.Open = func(name string) datastore.Store {
+		tables := store.Spaces.Open(name)
+		if name == "blue" {
+			tables.Blocks = unlistedBlocks{tables.Blocks}
+		}
+		return tables
+	}
+	if got, err := readRecords(t.Context(), &faulty); err == nil {
 		t.Errorf("without the blocks of blue: got %+v", got)
 	}
+}
+
+type unlistedBlocks struct {
+	datastore.Table[netip.Prefix, block.Block]
+}
+
+func (unlistedBlocks) List(context.Context, datastore.Query) ([]datastore.Entry[netip.Prefix, block.Block], error) {
+	return nil, memstore.ErrUnreachable
 }
 
 // A mismatch replaces only the record that the comparison has seen (INV-8).

@@ -80,7 +80,6 @@ var layers = []layer{
 	{pkg: "internal/kubeowners", own: append([]string{"internal/guest", "internal/rules/kept", "internal/kubeobjects", "gc", "gc/owner", "internal/kubewatch", "ipam/datastore/v1alpha1", "ipam", "internal/multus", "internal/loop", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/agentapi"},
-	{pkg: "internal/cni/addsteps", own: append([]string{"cni/agentapi", "internal/problem", "ipam"}, domain...)},
 	{pkg: "cni/internal/rtnl", libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
 	{pkg: "cni/linkaddr", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "go4.org/netipx", "golang.org/x/sys/unix"}},
 	{pkg: "cni/internal/probe", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
@@ -88,8 +87,9 @@ var layers = []layer{
 	{pkg: "cni/delqueue", own: []string{"cni/agentapi", "ipam", "internal/loop", "ipam/datastore", "internal/filelock"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/journal", own: []string{"cni/agentapi", "ipam", "ipam/block", "internal/plaintext"}},
 	{pkg: "cni/containers", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
-	{pkg: "cni/direct", own: append([]string{"internal/hostpaths", "internal/cni/addsteps", "internal/rules/usage", "cni/agentapi", "cni/containers", "cni/delqueue", "cni/journal", "cni/linkaddr", "cni/plugin", "ipam", "ipam/datastore/boltstore", "internal/filelock", "ipam/datastore/kv", "internal/plaintext"}, domain...)},
-	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
+	{pkg: "cni/serve", own: append([]string{"cni/agentapi", "cni/delqueue", "cni/journal", "cni/linkaddr", "cni/plugin", "internal/filelock", "internal/problem", "ipam"}, domain...)},
+	{pkg: "cni/direct", own: append([]string{"internal/hostpaths", "internal/rules/usage", "cni/agentapi", "cni/containers", "cni/delqueue", "cni/journal", "cni/plugin", "cni/serve", "ipam", "ipam/datastore/boltstore", "ipam/datastore/kv", "internal/plaintext"}, domain...)},
+	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin", "cni/serve"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 
 	{pkg: "tunnel", own: append([]string{"ipam/datastore/v1alpha1"}, domain...), libs: []string{"go4.org/netipx", "k8s.io/apimachinery/..."}},
 	{pkg: "internal/fixtures/tunneltest", own: append([]string{"tunnel"}, domain...)},
@@ -97,7 +97,7 @@ var layers = []layer{
 
 	{pkg: "install", own: []string{"internal/hostpaths", "internal/plaintext"}, libs: []string{"github.com/google/renameio/v2"}},
 	{pkg: "agent/collector/loadbalancer/plan", own: append([]string{"internal/problem", "agent/kube/annotation", "internal/rules/permit", "ipam"}, domain...), libs: []string{"go4.org/netipx"}},
-	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct", "cni/containers", "cni/delqueue", "cni/journal", "cni/linkaddr", "cni/plugin", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
+	{pkg: "agent/...", own: []string{"agent/...", "cni/agentapi", "cni/direct", "cni/containers", "cni/delqueue", "cni/journal", "cni/linkaddr", "cni/plugin", "cni/serve", "gc/...", "install", "internal/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/facts", own: []string{"test/...", "agent/kube/..."}, libs: anyLib}, // they test that package
 	{pkg: "test/kube/ctl", own: []string{"test/...", "agent/kube", "cni/...", "gc/...", "ipam/...", "tunnel/...", "vmipam"}, libs: anyLib},
 	{pkg: "test/kube/store", own: []string{"test/...", "agent/kube", "ipam/...", "tunnel"}, libs: anyLib},

@@ -10,7 +10,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
@@ -70,7 +70,7 @@ func listRequests(n podnetwork.Network) (requests []pool.Request) {
 	add := n.Request
 	r := pool.Request{
 		Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace,
-		NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment, Routing: addsteps.RoutingOf(add),
+		NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment, Routing: serve.RoutingOf(add),
 	}
 	if add.Num4 > 0 {
 		r.Family, r.Requested = pool.V4, add.Pools4

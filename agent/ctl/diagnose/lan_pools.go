@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
@@ -59,7 +59,7 @@ func (f Facts) addLANPoolsOnPodNetwork(p *Part, demands []demand) {
 // ExplainLANIP returns a clause with the cause, and the remedy, if the IP addr on the eth0 of a pod is of the LAN pool p. Otherwise
 // both are "". ofNode is the request of the node's pod network, which says nothing about a pod that has chosen another one.
 func ExplainLANIP(pod *corev1.Pod, addr netip.Addr, p pool.Pool, lans pool.LANs, ofNode agentapi.AddRequest) (cause, remedy string) {
-	if pod.Annotations[multus.DefaultNetworkKey] != "" || !addsteps.RoutingOf(ofNode).Excludes(lans, p) {
+	if pod.Annotations[multus.DefaultNetworkKey] != "" || !serve.RoutingOf(ofNode).Excludes(lans, p) {
 		return "", ""
 	}
 	cause = fmt.Sprintf("the pod network (eth0) uses %s of the LAN pool %s, so node %s answers for the LAN's router", addr, p.Name, pod.Spec.NodeName)

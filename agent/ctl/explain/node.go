@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
@@ -175,7 +175,7 @@ func (h nodeHealth) selectPools(s snapshot.Snapshot, n podNetwork) (selections [
 	for i, p := range pools {
 		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
 	}
-	for _, r := range poolRequests(s, addsteps.Request{AddRequest: n.request, Routing: addsteps.RoutingOf(n.request)}, pool.Node{Name: h.Name, Labels: h.Labels}) {
+	for _, r := range poolRequests(s, serve.AddInput{AddRequest: n.request, Routing: serve.RoutingOf(n.request)}, pool.Node{Name: h.Name, Labels: h.Labels}) {
 		selections = append(selections, pool.Select(pools, r))
 	}
 	return selections

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/node/podattach"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -60,14 +60,14 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveRead
 	if err != nil {
 		return addResult{}, err
 	}
-	node := addsteps.Node{Self: pool.Node{Name: pod.Node}, AddressSpace: n.request.AddressSpace, ReadLabels: attacher.Pods.NodeLabels}
-	attempt, err := node.Begin(ctx, request.Request)
+	node := serve.NodeAccess{Self: pool.Node{Name: pod.Node}, AddressSpace: n.request.AddressSpace, ReadLabels: attacher.Pods.NodeLabels}
+	attempt, err := node.Begin(ctx, request.AddInput)
 	if err != nil {
 		return addResult{}, err
 	}
 	attempt.ToLibrary.Accept = func(got ipam.Assigned) error { return attempt.Verify(ctx, got) }
 	labels, _ := node.ReadLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
-	result := addResult{request: request, requests: poolRequests(s, request.Request, pool.Node{Name: pod.Node, Labels: labels})}
+	result := addResult{request: request, requests: poolRequests(s, request.AddInput, pool.Node{Name: pod.Node, Labels: labels})}
 	if result.assigned, result.err = attacher.Attach(ctx, request, attempt.ToLibrary); store.IsForbidden(result.err) {
 		return addResult{}, result.err
 	}
@@ -84,7 +84,7 @@ func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {
 
 // poolRequests returns the input of pool.Select for each family of an ADD (INV-13). A static address can only
 // come from a pool that contains it. The result is never nil.
-func poolRequests(s snapshot.Snapshot, add addsteps.Request, host pool.Node) []pool.Request {
+func poolRequests(s snapshot.Snapshot, add serve.AddInput, host pool.Node) []pool.Request {
 	requests := []pool.Request{}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
 		count, requested := add.Num4, add.Pools4

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/health/bridges"
 	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
@@ -140,7 +141,7 @@ func mayBeOfOtherSpaces(m direct.Mismatch, s snapshot.Snapshot, signs containers
 }
 
 // Addresses implements check.Host.
-func (Machine) Addresses() ([]netip.Addr, error) { return direct.HostAddrs() }
+func (Machine) Addresses() ([]netip.Addr, error) { return serve.HostAddrs() }
 
 // checkWholeHost returns an error if this process may see only some of the host's containers. With
 // isHostContainer the operator says that the container in which the process runs is the whole host.

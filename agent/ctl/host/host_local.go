@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/migrations/bynode"
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/onnode"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/internal/plaintext"
@@ -59,7 +59,7 @@ func describeHost(m migrate.HostMigration) (onnode.Host, error) {
 	}
 	return onnode.Host{
 		Node: pool.Node{Name: strings.ToLower(name)}, ConfDir: m.ConfDir, Plugin: filepath.Join(m.BinDir, install.Plugin),
-		Lock: direct.HostLock{Path: m.LockFile}, Settings: settings,
+		Lock: serve.HostLock{Path: m.LockFile}, Settings: settings,
 		Did: func(text string) error {
 			_, err := fmt.Fprintln(m.Out, "  "+plaintext.Line(text))
 			return err

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/filelock"
 	"github.com/allod/allod/internal/hostpaths"
@@ -34,7 +34,7 @@ type Host struct {
 	HasCRIO bool // known only on a cluster
 	ConfDir string
 	Plugin  string // path of allod, which must exist; "": the agent's pod has installed it
-	Lock    direct.HostLock
+	Lock    serve.HostLock
 	// Settings are the keys of the ipam object by which the plugin finds its agent or its store.
 	Settings conflist.Object
 	// ReadyFile is the node agent's. The network configuration of a finished node waits for it.

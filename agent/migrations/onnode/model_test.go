@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -60,7 +60,7 @@ func newModel(ctx context.Context, t rapid.TB, dir string) *model {
 	store := memstore.New(memstore.Options{}).Store()
 	m := &model{t: t, ctx: ctx, client: ipam.New(store, ipam.Options{}), pods: map[string]netip.Addr{}, listed: map[string]bool{}}
 	m.Host = Host{
-		Node: pool.Node{Name: "n"}, NodeUID: "uid", Cluster: true, ConfDir: dir, Lock: direct.HostLock{Path: filepath.Join(dir, "lock")},
+		Node: pool.Node{Name: "n"}, NodeUID: "uid", Cluster: true, ConfDir: dir, Lock: serve.HostLock{Path: filepath.Join(dir, "lock")},
 		Holdings: func(ctx context.Context) ([]ipam.Holding, error) { return m.client.HostHoldings(ctx, "n") },
 		Change: func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error {
 			return fn(ctx, m.client)

@@ -29,7 +29,7 @@ import (
 	"github.com/allod/allod/agent/migrations/conflist"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/node/sweep"
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/hostpaths"
 	"github.com/allod/allod/ipam"
@@ -107,7 +107,7 @@ func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Wr
 	h := Host{
 		Node: pool.Node{Name: o.Name, Labels: own.Labels}, NodeUID: string(node.UID), Flannel: own.Flannel,
 		Cluster: true, HasCRIO: install.IsCRIO(node.Status.NodeInfo.ContainerRuntimeVersion),
-		ConfDir: t.hostPath(o.ConfDir), Lock: direct.HostLock{Path: t.hostPath(o.LockFile)},
+		ConfDir: t.hostPath(o.ConfDir), Lock: serve.HostLock{Path: t.hostPath(o.LockFile)},
 		Settings: t.pluginSettings(o), ReadyFile: t.hostPath(o.Network.ReadyFile), Expect: migration.Records{API: api}.Expect,
 		Holdings: func(ctx context.Context) ([]ipam.Holding, error) { return client.HostHoldings(ctx, o.Name) },
 		Change:   func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error { return fn(ctx, client) },

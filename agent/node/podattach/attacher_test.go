@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -101,7 +101,7 @@ func attach(t *testing.T, a Attacher, r agentapi.AddRequest) (none agentapi.AddR
 	if err != nil {
 		return none, err
 	}
-	attempt, err := (&addsteps.Node{Self: pool.Node{Name: "n1"}, ReadLabels: a.Pods.NodeLabels}).Begin(t.Context(), p.Request)
+	attempt, err := (&serve.NodeAccess{Self: pool.Node{Name: "n1"}, ReadLabels: a.Pods.NodeLabels}).Begin(t.Context(), p.AddInput)
 	if err != nil {
 		return none, err
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -410,8 +410,8 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 	if err != nil {
 		return nil, nil, err
 	}
-	node := addsteps.Node{Self: pool.Node{Name: p.Node}, Records: w.lib, ReadLabels: a.Pods.NodeLabels}
-	attempt, err := node.Begin(ctx, request.Request)
+	node := serve.NodeAccess{Self: pool.Node{Name: p.Node}, Records: w.lib, ReadLabels: a.Pods.NodeLabels}
+	attempt, err := node.Begin(ctx, request.AddInput)
 	if err != nil {
 		return nil, nil, err
 	}

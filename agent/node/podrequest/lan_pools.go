@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -139,7 +139,7 @@ func (rd Reader) keepOffLANs(ctx context.Context, i podInterface, all annotatedR
 
 // isNamedBy reports whether the configuration of the routed interface r names the LAN pool p, or its address space.
 func (l lanPools) isNamedBy(r agentapi.AddRequest, p pool.Pool) bool {
-	return r.AddressSpace == p.Spec.AddressSpace && !addsteps.RoutingOf(r).Excludes(l.rule, p)
+	return r.AddressSpace == p.Spec.AddressSpace && !serve.RoutingOf(r).Excludes(l.rule, p)
 }
 
 // removeFrom returns the references of one annotation without the LAN pools. An unknown name beside one goes with it, because
@@ -211,7 +211,7 @@ func (r lanRequest) checkReachesLAN(i podInterface, networks []agentapi.AddReque
 // isOnLAN reports whether the node does not route the network of r, and that names p or no pool of its family.
 func isOnLAN(r agentapi.AddRequest, p pool.Pool) bool {
 	r.Addrs = nil
-	return !addsteps.RoutingOf(r).ByNode && IsInPoolsOf(r, p.Spec.CIDR.Addr(), []pool.Pool{p})
+	return !serve.RoutingOf(r).ByNode && IsInPoolsOf(r, p.Spec.CIDR.Addr(), []pool.Pool{p})
 }
 
 // takeLANPart gives a secondary interface that its node does not route those plain requests that keepOffLANs has taken from the first
@@ -228,7 +228,7 @@ func (rd Reader) takeLANPart(ctx context.Context, i podInterface, all, own annot
 		return own, err
 	}
 	for _, r := range first { // The pod has chosen the network of its first interface, which may keep the request.
-		maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return !addsteps.RoutingOf(r).ByNode || lans.isNamedBy(r, p) })
+		maps.DeleteFunc(lans.byName, func(_ string, p pool.Pool) bool { return !serve.RoutingOf(r).ByNode || lans.isNamedBy(r, p) })
 	}
 	ofLAN, err := plain.editPools(func(references []string) []string { // An interface with its own addresses needs no pool.
 		return slices.DeleteFunc(references, func(reference string) bool { return !lans.has(reference) || len(i.Addrs) > 0 })

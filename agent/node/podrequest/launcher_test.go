@@ -105,7 +105,7 @@ func TestOnlyTheInterfacesOfARunningGuestSkipTheProbe(t *testing.T) {
 		r := requestOn(tt.link)
 		r.Probe = &agentapi.ProbeReport{}
 		if got, err := rd.Read(t.Context(), r); err != nil || got.SkipsProbe != tt.want || got.AwaitsGuest || live.reads != tt.wantReads {
-			t.Errorf("%s: got %+v after %d reads, %v", name, got.Request, live.reads, err)
+			t.Errorf("%s: got %+v after %d reads, %v", name, got.AddInput, live.reads, err)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/problem"
@@ -44,7 +44,7 @@ type LiveReader interface {
 	NetworkConfig(context.Context, multus.Network) (string, error)
 }
 
-// Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and direct.Router implement it.
+// Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and serve.Router implement it.
 type Sandboxes interface {
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
 }
@@ -69,7 +69,7 @@ type Reader struct {
 // Request is all that an ADD knows about one interface of a pod before it reads the owner's addresses.
 type Request struct {
 	// Request says what to ask the library for.
-	addsteps.Request
+	serve.AddInput
 	Meta    kube.Meta // of the pod
 	Keeping Keeping
 	// VMI is the instance of a launcher, if the Reader has needed it.
@@ -101,7 +101,7 @@ func (rd Reader) NodeLabels(ctx context.Context) (map[string]string, error) {
 // Read gathers the facts about the interface of an ADD, and lets [choice.Decide] say what it asks for. If the pod cannot be
 // read, the ADD fails: the pod might ask for another pool, and the address would have no known owner.
 func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, error) {
-	none := Request{Request: addsteps.Request{AddRequest: sent}}
+	none := Request{AddInput: serve.AddInput{AddRequest: sent}}
 	i, err := rd.readPod(ctx, sent)
 	if err != nil {
 		return none, err
@@ -111,7 +111,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 	r := Request{Meta: i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i, annotated: wanted}
-	r.Routing = addsteps.RoutingOf(sent)
+	r.Routing = serve.RoutingOf(sent)
 	r.Namespace, r.PodLabels = pool.Namespace{Name: sent.Pod.Namespace, Labels: i.ns.Labels}, i.pod.Labels
 	if r.AddRequest, r.By, err = wanted.values.applyTo(sent); err != nil {
 		return none, badAnnotationError(sent.Pod, err)
@@ -250,7 +250,7 @@ func (rd Reader) readAnnotations(ctx context.Context, i podInterface) (own annot
 			return own, err
 		}
 	}
-	if addsteps.RoutingOf(i.AddRequest).ByNode {
+	if serve.RoutingOf(i.AddRequest).ByNode {
 		return rd.keepOffLANs(ctx, i, own)
 	}
 	return own, nil
@@ -269,7 +269,7 @@ func (rd Reader) selectForSecondary(ctx context.Context, i podInterface, all ann
 			return own, badAnnotationError(i.Pod, err)
 		}
 	}
-	if servesFirst && !addsteps.RoutingOf(i.AddRequest).ByNode {
+	if servesFirst && !serve.RoutingOf(i.AddRequest).ByNode {
 		if own, err = rd.takeLANPart(ctx, i, all, own); err != nil {
 			return own, err
 		}

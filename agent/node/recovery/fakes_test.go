@@ -21,8 +21,8 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/sweep"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/internal/storecache"
@@ -319,7 +319,7 @@ func (s testSpace) serve(p podrequest.Request) error {
 	}
 	r := ipam.AttachRequest{Addrs: p.Addrs, Accept: func(got ipam.Assigned) error { return s.Recorder.CheckResult(ctx, who, got) }}
 	r.AutoAssignRequest = ipam.AutoAssignRequest{
-		Host: pool.Node{Name: "node-a"}, Owner: addsteps.OwnerOf(p.Attachment, p.Pod), Use: pool.UseWorkload, Guard: s.Recorder.NewGuard(who),
+		Host: pool.Node{Name: "node-a"}, Owner: serve.OwnerOf(p.Attachment, p.Pod), Use: pool.UseWorkload, Guard: s.Recorder.NewGuard(who),
 	}
 	if len(p.Addrs) == 0 {
 		r.Num4 = 1

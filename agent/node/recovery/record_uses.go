@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -122,7 +122,7 @@ func (a *adopter) adoptAddress(ctx context.Context, f finding, s survey) (result
 	case isTaken:
 		result = monitoring.Conflict
 		log.ErrorContext(ctx, "duplicate IP address: an address in use here belongs to another owner in the store: delete this pod, so that it gets another address; after a restore, first wait five minutes", "err", err)
-	case agentapi.AsError(addsteps.Coded(err)).Code == agentapi.CodeBadConfig:
+	case agentapi.AsError(serve.Coded(err)).Code == agentapi.CodeBadConfig:
 		result = monitoring.Failed
 		log.WarnContext(ctx, "an address in use cannot be assigned to its pod", "err", err)
 	default:

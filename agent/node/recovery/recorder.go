@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/guest"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/withheld"
@@ -111,7 +111,7 @@ func (rec *Recorder) BeginAdd(r agentapi.AddRequest) error {
 // Admit returns the applicant of an ADD, or an error if the runtime has given its sandbox up.
 func (rec *Recorder) Admit(ctx context.Context, p podrequest.Request) (who Applicant, err error) {
 	who = Applicant{static: p.Addrs, launcher: p.Meta.Launcher}
-	who.entry = newEntry(rec.Space, addsteps.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
+	who.entry = newEntry(rec.Space, serve.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
 	who.entry.Wiring, who.entry.Routers = findWiring(p.AddRequest, hostlink.FindDefault), p.Routers
 	who.entry.Role, who.entry.Netns = findRole(p.IfName, p.Meta), p.Netns
 	if err := rec.checkNotLate(ctx, who.entry); err != nil {

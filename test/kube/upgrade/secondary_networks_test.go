@@ -13,7 +13,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/allod/allod/cni/direct"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/test/fixture"
@@ -138,7 +138,7 @@ func lockFileOf(n *lab.Node) string { return n.Agent.Args[slices.Index(n.Agent.A
 // be paused. The agent cannot get the host lock, so no write is on its way when the agent is killed.
 func (s *secondaryNetworks) queueReleaseAndCrash(ctx context.Context) {
 	GinkgoHelper()
-	unlock := must(direct.HostLock{Path: lockFileOf(s.node)}.Exclusive(ctx))
+	unlock := must(serve.HostLock{Path: lockFileOf(s.node)}.Exclusive(ctx))
 	defer unlock()
 	s.queued.release(ctx)
 	s.node.Agent.Kill()

@@ -2,7 +2,7 @@
 
 //go:build linux
 
-package direct
+package serve
 
 import (
 	"context"
@@ -30,8 +30,8 @@ type Locked struct {
 	// AddUnderLock, unless nil, serves each ADD in place of Service.AddUnless.
 	AddUnderLock func(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error)
 
-	// beforeDel, unless nil, runs under the host lock before the runtime's own DEL, and not before a queued one.
-	beforeDel func(context.Context, agentapi.DelRequest) error
+	// BeforeDel, unless nil, runs under the host lock before the runtime's own DEL, and not before a queued one.
+	BeforeDel func(context.Context, agentapi.DelRequest) error
 }
 
 // Add implements agentapi.Backend.
@@ -49,7 +49,7 @@ func (d *Locked) Add(ctx context.Context, r agentapi.AddRequest) (reply agentapi
 			d.History.Refused(ctx, d.Node.Name, r, err)
 		}
 	}()
-	if err := First(ctx, d.Queue, r.Attachment, d.delUnderLock); err != nil {
+	if err := CompleteQueuedDel(ctx, d.Queue, r.Attachment, d.delUnderLock); err != nil {
 		return agentapi.AddReply{}, err
 	}
 	reply, err = d.addUnderLock(ctx, r)
@@ -105,15 +105,15 @@ func (d *Locked) delOrQueue(ctx context.Context, r agentapi.DelRequest, arrived 
 		if d.Queue.SilentSince(arrived) {
 			return errStoreSilent
 		}
-		if d.beforeDel != nil {
-			if err := d.beforeDel(ctx, r); err != nil {
+		if d.BeforeDel != nil {
+			if err := d.BeforeDel(ctx, r); err != nil {
 				return err
 			}
 		}
 		return d.Service.Del(ctx, r)
 	})
 	if err != nil {
-		return Later(d.Queue, r, err)
+		return QueueFailedDel(d.Queue, r, err)
 	}
 	d.drainQueue(ctx)
 	return nil

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package serve
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -117,7 +116,7 @@ func (r *Router) SandboxHas(ctx context.Context, node, containerID, ifName strin
 
 // CheckHasPool returns the error of an ADD in an address space without a pool, or nil.
 func (r *Router) CheckHasPool(ctx context.Context, space string) error {
-	return addsteps.Spaces{ListPools: r.ListPools}.CheckHasPool(ctx, space)
+	return SpaceAccess{ListPools: r.ListPools}.CheckHasPool(ctx, space)
 }
 
 // serviceOf returns the Service of an address space.

@@ -2,7 +2,7 @@
 
 //go:build linux
 
-package direct
+package serve
 
 import (
 	"context"

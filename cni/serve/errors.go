@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package addsteps
+package serve
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ import (
 
 // WordError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
 // last, because an Event may be cut off, and a container's ID alone has 64 characters.
-func (n *Node) WordError(r Request, err error) error {
+func (n *NodeAccess) WordError(r AddInput, err error) error {
 	if ignoresPools := (r.Num4 == 0 && len(r.Pools4) > 0) || (r.Num6 == 0 && len(r.Pools6) > 0); ignoresPools && len(r.Addrs) == 0 && errors.Is(err, ipam.ErrNoPool) {
 		err = fmt.Errorf(`%w; the named pools of the other IP family count only if "families" lists it`, err)
 	}
@@ -34,7 +34,7 @@ func (n *Node) WordError(r Request, err error) error {
 
 // WordReadError is WordError for an ADD whose pod cannot be read or understood. A fault in the pod names no interface, because
 // it is the same for all.
-func (n *Node) WordReadError(r Request, err error) error {
+func (n *NodeAccess) WordReadError(r AddInput, err error) error {
 	if _, isAboutPod := errors.AsType[*agentapi.Error](err); isAboutPod {
 		return Coded(err)
 	}
@@ -42,7 +42,7 @@ func (n *Node) WordReadError(r Request, err error) error {
 }
 
 // findCause returns the cause of a failed ADD, for the operator's commands.
-func findCause(r Request, err error) problem.Cause {
+func findCause(r AddInput, err error) problem.Cause {
 	if known, ok := problem.FindCause(err); ok {
 		return known
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package addsteps
+package serve
 
 import (
 	"context"
@@ -17,10 +17,10 @@ import (
 	"github.com/allod/allod/ipam"
 )
 
-var onCluster = Node{ReadLabels: func(context.Context) (map[string]string, error) { return nil, nil }}
+var onCluster = NodeAccess{ReadLabels: func(context.Context) (map[string]string, error) { return nil, nil }}
 
 func TestFailedAddNamesItsCause(t *testing.T) {
-	var r Request
+	var r AddInput
 	r.Num4, r.Pools4 = 1, []string{"lan"}
 	for want, err := range map[string]error{
 		"{NoEligiblePool [lan]}": ipam.ErrNoPool, "{AddressCooling []}": ipam.ErrAddressCooling, "{AddressNotAllowed []}": ipam.ErrReserved,
@@ -33,7 +33,7 @@ func TestFailedAddNamesItsCause(t *testing.T) {
 }
 
 func TestAddErrorOnAClusterAdvisesKubectl(t *testing.T) {
-	r := Request{AddRequest: agentapi.AddRequest{Attachment: agentapi.Attachment{ContainerID: strings.Repeat("f", 64)}}}
+	r := AddInput{AddRequest: agentapi.AddRequest{Attachment: agentapi.Attachment{ContainerID: strings.Repeat("f", 64)}}}
 	err := onCluster.WordError(r, fmt.Errorf(`%w; run "allod-agent show pools"`, ipam.ErrExhausted))
 	want := ipam.ErrExhausted.Error() + `; run "kubectl allod show pools"`
 	if text := agentapi.AsError(err).Msg; !errors.Is(err, ipam.ErrExhausted) || !strings.HasPrefix(text, want) || !strings.Contains(text, r.ContainerID) {
@@ -49,7 +49,7 @@ func TestAddErrorNamesAnAPIServerThatIsDown(t *testing.T) {
 		"is unreachable": refused,
 		"did not answer": &url.Error{Op: "Get", URL: server.URL, Err: context.DeadlineExceeded},
 	} {
-		err := onCluster.WordReadError(Request{}, fmt.Errorf("read pod shop/web: %w", cause))
+		err := onCluster.WordReadError(AddInput{}, fmt.Errorf("read pod shop/web: %w", cause))
 		want := "the API server " + server.Listener.Addr().String() + " " + says
 		if !errors.Is(err, cause) || !strings.HasPrefix(err.Error(), want) || agentapi.AsError(err).Code != agentapi.CodeTryAgain {
 			t.Errorf("got %v; want %q", err, want)
@@ -64,9 +64,25 @@ func TestAddErrorBlamesAWebhookOnlyInTheServersWords(t *testing.T) {
 		fmt.Errorf("annotation: %q is no pool", words):                              false,
 		fmt.Errorf("annotation: %q is not %q", "failed calling webhook ", "Retain"): false,
 	} {
-		err := onCluster.WordReadError(Request{}, cause)
+		err := onCluster.WordReadError(AddInput{}, cause)
 		if got, _ := problem.CutTag(err.Error()); (got.Code == problem.WebhookDown) != isBlamed {
 			t.Errorf("%v has the cause %+v", cause, got)
 		}
+	}
+}
+
+func TestAddErrorBeginsWithTheCause(t *testing.T) {
+	s, _, _ := service(t)
+	for i := range 11 {
+		add(t, s, fmt.Sprint("c", i))
+	}
+	late := agentapi.AddRequest{Attachment: attachment(strings.Repeat("f", 64)), Num4: 1}
+	_, err := s.Add(t.Context(), late)
+	if !errors.Is(err, ipam.ErrExhausted) {
+		t.Fatal(err)
+	}
+	text := agentapi.AsError(err).Msg
+	if !strings.HasPrefix(text, "pool v4 is full: 11 of 11") || !strings.Contains(text, "allod-agent show") || !strings.Contains(text, late.ContainerID) {
+		t.Errorf("got %q; want the cause, advice for allod-agent, and the container", text)
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package serve
 
 import (
 	"errors"
@@ -8,9 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/plugin"
 )
 
 // Every exclusive holder raises the generation.
@@ -77,21 +74,6 @@ func TestHostLockLeavesOtherFilesAlone(t *testing.T) {
 				t.Errorf("the file was changed: %q, %v", after, err)
 			}
 		})
-	}
-}
-
-// The host lock must not be a file of the store: the process would wait for itself.
-func TestDirectRefusesTheStoresFilesAsLock(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "ipam.db")
-	for _, suffix := range []string{"", ".lock", ".turn"} {
-		c := plugin.Conf{LockFile: path + suffix, Datastore: plugin.Datastore{Type: plugin.StoreBolt, Path: path}}
-		b, err := Mode{}.Backend(t.Context(), c)
-		if err == nil {
-			err = b.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
-		}
-		if e := agentapi.AsError(err); e == nil || e.Code != agentapi.CodeBadConfig {
-			t.Errorf("%s: %v, want code 7", c.LockFile, err)
-		}
 	}
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package serve
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -153,7 +152,7 @@ func TestCodes(t *testing.T) {
 		},
 	} {
 		for _, err := range errs {
-			if got := agentapi.AsError(addsteps.Coded(fmt.Errorf("wrapped: %w", err))); got.Code != want {
+			if got := agentapi.AsError(Coded(fmt.Errorf("wrapped: %w", err))); got.Code != want {
 				t.Errorf("%v has code %d, want %d", err, got.Code, want)
 			}
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package serve
 
 import (
 	"context"
@@ -179,50 +179,6 @@ func testDirectDelsOfASilentStore(t *testing.T) {
 	}
 }
 
-// Without a store, a DEL is queued. If the disk does not accept the DEL either, the error has both
-// reasons.
-func TestDirectWithoutStore(t *testing.T) {
-	dir := t.TempDir()
-	mode := Mode{Kubernetes: func(plugin.Conf, func(string) *delqueue.Queue, *slog.Logger) (agentapi.Backend, error) {
-		return nil, errors.New("no kubeconfig")
-	}}
-	none := plugin.Datastore{Path: filepath.Join(dir, "ipam.db"), Kubeconfig: filepath.Join(dir, "kubeconfig")}
-	for _, kind := range []plugin.StoreType{plugin.StoreUnset, plugin.StoreBolt, plugin.StoreKubernetes} {
-		c := plugin.Conf{StateDir: filepath.Join(dir, "state"), LockFile: filepath.Join(dir, "host.lock"), Datastore: none}
-		c.Datastore.Type = kind
-		b, err := mode.Backend(t.Context(), c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		id := "c" + string(kind)
-		if err := b.Del(t.Context(), del(id)); err != nil {
-			t.Errorf("%q: DEL: %v", kind, err)
-		}
-		agents := delqueue.New(QueueDir(c.StateDir), "node-a", slog.New(slog.DiscardHandler))
-		if there, err := agents.Has(attachment(id)); err != nil || there == (kind == plugin.StoreBolt) {
-			t.Errorf("%q: the agent finds the DEL: %t, %v", kind, there, err)
-		}
-		if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Num4: 1}); agentapi.AsError(err) == nil {
-			t.Errorf("%q: ADD succeeded", kind)
-		} else if kind == plugin.StoreBolt && !strings.Contains(err.Error(), "--datastore-path "+none.Path) {
-			t.Errorf("%q: the ADD's error does not say how to create this store: %v", kind, err)
-		}
-
-		c.StateDir = filepath.Join(dir, "file")
-		if err := os.WriteFile(c.StateDir, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if b, err = mode.Backend(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
-		err = b.Del(t.Context(), del(id))
-		if e := agentapi.AsError(err); e == nil || e.Code != agentapi.CodeTryAgain ||
-			!strings.Contains(e.Error(), dir+"/") || !strings.Contains(e.Error(), "cannot be queued") {
-			t.Errorf("%q: neither store nor disk: %v", kind, err)
-		}
-	}
-}
-
 // leaving calls do after an ADD has taken its address, and before Attach returns.
 type leaving struct {
 	Library
@@ -285,7 +241,7 @@ func TestRequestsHoldTheHostLock(t *testing.T) {
 		},
 		"a queued DEL": func(d *Locked) error {
 			must(t, d.Queue.Put(del("c1"), nil))
-			return First(t.Context(), d.Queue, attachment("c1"), d.delUnderLock)
+			return CompleteQueuedDel(t.Context(), d.Queue, attachment("c1"), d.delUnderLock)
 		},
 	} {
 		s, _, faults := service(t)
@@ -320,7 +276,7 @@ func TestDelIsQueuedIfItsFirstStepFails(t *testing.T) {
 	s, mem, _ := service(t)
 	add(t, s, "c1")
 	d := onHost(t, s)
-	d.beforeDel = func(context.Context, agentapi.DelRequest) error { return memstore.ErrUnreachable }
+	d.BeforeDel = func(context.Context, agentapi.DelRequest) error { return memstore.ErrUnreachable }
 	must(t, d.Del(t.Context(), del("c1")))
 	if isQueued, _ := d.Queue.Has(attachment("c1")); !isQueued || len(held(t, mem)) != 1 {
 		t.Errorf("queued: %t, and held by %v", isQueued, held(t, mem))
@@ -363,7 +319,7 @@ func TestOnlyAQueuedDelMatchesTheNetwork(t *testing.T) {
 	add(t, s, "c2")
 	queued, straight := del("c1"), del("c2")
 	queued.Network, queued.AnyNetwork, straight.Network = "earlier", true, "renamed"
-	if err := errors.Join(Later(d.Queue, queued, memstore.ErrUnreachable), d.Del(t.Context(), straight)); err != nil {
+	if err := errors.Join(QueueFailedDel(d.Queue, queued, memstore.ErrUnreachable), d.Del(t.Context(), straight)); err != nil {
 		t.Fatal(err)
 	}
 	isQueued, err := d.Queue.Has(queued.Attachment)

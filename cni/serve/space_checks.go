@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package addsteps
+package serve
 
 import (
 	"context"
@@ -15,8 +15,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Spaces lets an ADD look at the other address spaces.
-type Spaces struct {
+// SpaceAccess lets an ADD look at the other address spaces.
+type SpaceAccess struct {
 	// Store reads the records of other nodes.
 	Store *datastore.Spaces
 	// ListPools lists the pools of all spaces. Each ADD calls it with MayBeStale.
@@ -29,7 +29,7 @@ type Spaces struct {
 type spacePools struct{ own, others []pool.Pool }
 
 // readPools reads the pools. It returns an error if space is not the default space and has none.
-func (s Spaces) readPools(ctx context.Context, space string) (spacePools, error) {
+func (s SpaceAccess) readPools(ctx context.Context, space string) (spacePools, error) {
 	for _, mayBeStale := range []bool{true, false} { // a stale list may lack a new pool
 		entries, err := s.ListPools(ctx, datastore.Query{MayBeStale: mayBeStale})
 		if err != nil {
@@ -52,13 +52,13 @@ func (s Spaces) readPools(ctx context.Context, space string) (spacePools, error)
 }
 
 // CheckHasPool returns the error of an ADD in an address space without a pool, or nil.
-func (s Spaces) CheckHasPool(ctx context.Context, space string) error {
+func (s SpaceAccess) CheckHasPool(ctx context.Context, space string) error {
 	_, err := s.readPools(ctx, space)
 	return err
 }
 
 // checkAddressSpace returns an error if the request's network is in the wrong address space.
-func (a *Attempt) checkAddressSpace(ctx context.Context) (err error) {
+func (a *AddAttempt) checkAddressSpace(ctx context.Context) (err error) {
 	if a.node.Spaces == nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (a *Attempt) checkAddressSpace(ctx context.Context) (err error) {
 }
 
 // explainWrongSpace replaces the error of a request that has found no pool, if one of another space may have been meant.
-func (a *Attempt) explainWrongSpace(err error) error {
+func (a *AddAttempt) explainWrongSpace(err error) error {
 	for _, cause := range []error{ipam.ErrNoPool, ipam.ErrNotInPool} {
 		if !errors.Is(err, cause) {
 			continue
@@ -91,7 +91,7 @@ func isOnNetwork(slot block.Slot, network string) bool {
 
 // findUncheckedPools returns the pools of other spaces that overlap a pool of this one. It returns none if this node
 // has an address of the network here, because that ADD has passed checkNetworkHasNotMoved.
-func (n *Node) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
+func (n *NodeAccess) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
 	overlapping := slices.DeleteFunc(slices.Clone(pools.others), func(other pool.Pool) bool {
 		hasBeenActive := other.Status.Finalizer
 		return !hasBeenActive || !slices.ContainsFunc(pools.own, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(other.Spec.CIDR) })
@@ -109,7 +109,7 @@ func (n *Node) findUncheckedPools(ctx context.Context, network string, pools spa
 // checkNetworkHasNotMoved returns an error if sandboxes of the network have addresses in one of the unchecked pools of other
 // spaces. The network's addressSpace was then changed while it was in use, and this space would give the same
 // addresses out again on the same segment.
-func (a *Attempt) checkNetworkHasNotMoved(ctx context.Context) error {
+func (a *AddAttempt) checkNetworkHasNotMoved(ctx context.Context) error {
 	network := a.request.Network
 	for _, p := range a.uncheckedPools {
 		blocks, err := a.node.Spaces.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})

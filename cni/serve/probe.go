@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package addsteps
+package serve
 
 import (
 	"context"
@@ -22,10 +22,10 @@ type ProbeRecords interface {
 }
 
 // hasProbe reports whether the plugin probes.
-func (a *Attempt) hasProbe() bool { return a.request.Probe != nil }
+func (a *AddAttempt) hasProbe() bool { return a.request.Probe != nil }
 
 // prepareProbe records the strangers that the plugin has found, and notes what orderProbes needs.
-func (a *Attempt) prepareProbe(ctx context.Context) (err error) {
+func (a *AddAttempt) prepareProbe(ctx context.Context) (err error) {
 	if a.request.SkipsProbe {
 		a.ToLibrary.WillProbe = func(netip.Addr) {} // An earlier probe may have recorded the guest as a stranger.
 		return nil
@@ -42,7 +42,7 @@ func (a *Attempt) prepareProbe(ctx context.Context) (err error) {
 }
 
 // orderProbes returns the addresses that the plugin is to probe next, or nil without a probe.
-func (a *Attempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi.ProbeOrder, error) {
+func (a *AddAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi.ProbeOrder, error) {
 	if !a.hasProbe() {
 		return nil, nil
 	}
@@ -79,7 +79,7 @@ func (a *Attempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi
 
 // listAddressesOfPod returns the addresses that the interface has in this or an earlier sandbox of its pod. A sandbox
 // with a queued DEL does not count: its ADD may have failed because a stranger has answered for the address.
-func (n *Node) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs []netip.Addr, _ error) {
+func (n *NodeAccess) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs []netip.Addr, _ error) {
 	held, err := n.Records.OwnHoldings(ctx, n.Self.Name)
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (n *Node) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs [
 }
 
 // recordStrangers records the strangers of the request. It returns an error if the request asks for the address of one of them.
-func (a *Attempt) recordStrangers(ctx context.Context) error {
+func (a *AddAttempt) recordStrangers(ctx context.Context) error {
 	r := a.request
 	if len(r.Probe.Found) == 0 {
 		return nil
@@ -123,7 +123,7 @@ func (a *Attempt) recordStrangers(ctx context.Context) error {
 
 // checkForProxyOnExhaustion returns the error for an ADD whose allocation has failed with err. If the ADD's strangers
 // have exhausted the pools, it reports them again, because a proxy must not keep the last addresses.
-func (a *Attempt) checkForProxyOnExhaustion(ctx context.Context, err error) error {
+func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) error {
 	exhausted, isExhausted := errors.AsType[*ipam.ExhaustedError](err)
 	if !isExhausted || !a.hasProbe() {
 		return err
@@ -140,7 +140,7 @@ func (a *Attempt) checkForProxyOnExhaustion(ctx context.Context, err error) erro
 }
 
 // reportStrangers returns all that the probes of the ADD have found so far.
-func (a *Attempt) reportStrangers() ipam.StrangerReport {
+func (a *AddAttempt) reportStrangers() ipam.StrangerReport {
 	r := a.request
 	report := ipam.StrangerReport{
 		Attachment: block.Attachment(r.Attachment), Node: a.node.Self.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package addsteps has the steps of a CNI ADD that are the same with and without Kubernetes. The caller begins an
-// [Attempt], passes its request to the library, and turns the result into a reply or an error.
-package addsteps
+package serve
 
 import (
 	"context"
@@ -16,14 +14,14 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Node has what an ADD needs of its node, in one address space.
-type Node struct {
+// NodeAccess has what an ADD needs of its node, in one address space.
+type NodeAccess struct {
 	Self         pool.Node
 	AddressSpace string
 	// Records is needed only for requests with a probe.
 	Records ProbeRecords
 	// Spaces is nil if there is only one address space.
-	Spaces *Spaces
+	Spaces *SpaceAccess
 	// ReadLabels returns the labels of the node. It is nil on a host without Kubernetes.
 	ReadLabels func(context.Context) (map[string]string, error)
 	// HostAddrs, unless nil, returns the addresses of the node's interfaces. No container gets one of them.
@@ -34,9 +32,9 @@ type Node struct {
 	IsDelQueued func(agentapi.Attachment) (bool, error)
 }
 
-// Request is an ADD with what the cluster knows about its pod. Without Kubernetes it has only the request and the
+// AddInput is an ADD with what the cluster knows about its pod. Without Kubernetes it has only the request and the
 // namespace's name.
-type Request struct {
+type AddInput struct {
 	agentapi.AddRequest
 	Routing     pool.Routing      // [RoutingOf] the request as the plugin has sent it, which annotations cannot change
 	Namespace   pool.Namespace    // of the pod; with labels if they are known
@@ -64,13 +62,13 @@ func RoutingOf(sent agentapi.AddRequest) pool.Routing {
 	return pool.Routing{ByNode: sent.NeedGateway || isRoutedIPVLAN, IsSecondary: isSecondary, Named: slices.Concat(sent.Pools4, sent.Pools6)}
 }
 
-// Attempt is one try to serve a Request.
-type Attempt struct {
+// AddAttempt is one try to serve an ADD.
+type AddAttempt struct {
 	// ToLibrary is the request for the library. The caller sets its Abandoned, and an Accept that calls Verify.
 	ToLibrary ipam.AttachRequest
 
-	node    *Node
-	request Request
+	node    *NodeAccess
+	request AddInput
 
 	pools          spacePools
 	uncheckedPools []pool.Pool  // see findUncheckedPools
@@ -79,8 +77,8 @@ type Attempt struct {
 }
 
 // Begin records what the plugin's probe has found, checks the address space, and builds the request for the library.
-func (n *Node) Begin(ctx context.Context, r Request) (*Attempt, error) {
-	a := &Attempt{node: n, request: r}
+func (n *NodeAccess) Begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
+	a := &AddAttempt{node: n, request: r}
 	a.ToLibrary = ipam.AttachRequest{
 		AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: r.Num4, Num6: r.Num6,
@@ -105,13 +103,13 @@ func (n *Node) Begin(ctx context.Context, r Request) (*Attempt, error) {
 }
 
 // Verify judges the addresses that the library has written. With an error the library releases the new ones.
-func (a *Attempt) Verify(ctx context.Context, got ipam.Assigned) error {
+func (a *AddAttempt) Verify(ctx context.Context, got ipam.Assigned) error {
 	// The address space is checked again after the write. If two nodes start the network in different spaces, one of them
 	// sees the other.
 	return errors.Join(a.request.CheckGateways(toReplyAddresses(got)), a.checkPermitted(ctx, got), a.checkNetworkHasNotMoved(ctx))
 }
 
-func (a *Attempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
+func (a *AddAttempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
 	if a.node.Permits == nil {
 		return nil
 	}
@@ -124,12 +122,12 @@ func (a *Attempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
 }
 
 // Fail ends an attempt that the library has refused with err. It returns err with what the attempt knows about the cause.
-func (a *Attempt) Fail(ctx context.Context, err error) error {
+func (a *AddAttempt) Fail(ctx context.Context, err error) error {
 	return a.checkForProxyOnExhaustion(ctx, a.explainWrongSpace(err))
 }
 
 // Reply ends an attempt that has got its addresses. asSent is the request as the plugin has sent it.
-func (a *Attempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got ipam.Assigned) (agentapi.AddReply, error) {
+func (a *AddAttempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got ipam.Assigned) (agentapi.AddReply, error) {
 	order, err := a.orderProbes(ctx, got)
 	if err != nil {
 		return agentapi.AddReply{}, err

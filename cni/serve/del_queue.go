@@ -2,7 +2,7 @@
 
 //go:build linux
 
-package direct
+package serve
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/cni/journal"
 )
 
-// Queue has the methods of delqueue.Queue that Later and First call.
-type Queue interface {
+// DelQueue has the methods of delqueue.Queue that QueueFailedDel and CompleteQueuedDel call.
+type DelQueue interface {
 	Put(r agentapi.DelRequest, why error) error
 	Complete(ctx context.Context, a agentapi.Attachment, del func(context.Context, agentapi.DelRequest) error) error
 }
@@ -22,9 +22,9 @@ type Queue interface {
 // QueueDir is the directory of the DEL queue in the state directory of a node.
 func QueueDir(state string) string { return filepath.Join(state, "del") }
 
-// Later queues a failed DEL, so that it is completed later. why is the error of the DEL. If queueing
+// QueueFailedDel queues a failed DEL, so that it is completed later. why is the error of the DEL. If queueing
 // fails too, the returned error has both reasons.
-func Later(q Queue, r agentapi.DelRequest, why error) error {
+func QueueFailedDel(q DelQueue, r agentapi.DelRequest, why error) error {
 	if err := q.Put(r, why); err != nil {
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,
@@ -34,8 +34,8 @@ func Later(q Queue, r agentapi.DelRequest, why error) error {
 	return nil
 }
 
-// First completes the queued DEL of an attachment. Call it before the ADD of the attachment.
-func First(ctx context.Context, q Queue, a agentapi.Attachment, del func(context.Context, agentapi.DelRequest) error) error {
+// CompleteQueuedDel completes the queued DEL of an attachment. Call it before the ADD of the attachment.
+func CompleteQueuedDel(ctx context.Context, q DelQueue, a agentapi.Attachment, del func(context.Context, agentapi.DelRequest) error) error {
 	if err := q.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), a, del); err != nil {
 		return &agentapi.Error{
 			Code: agentapi.CodeTryAgain,

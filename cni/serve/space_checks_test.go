@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package serve
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -54,5 +55,16 @@ func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
 	}
 	if held, err := blue.Client.HostHoldings(t.Context(), "node-a"); err != nil || len(held) > 0 {
 		t.Errorf("the refused ADD keeps %v, %v", held, err)
+	}
+}
+
+// A rebuilt record may be in the wrong address space, so it must not stop the network in the right one.
+func TestOnlyAnAddPutsANetworkIntoASpace(t *testing.T) {
+	owner := block.Owner{Network: "blue", ContainerID: "c1", IfName: "net1", Namespace: "shop", Pod: "web", PodUID: "u1"}
+	for handle, want := range map[block.HandleID]bool{"blue.c1": true, "shop.web": false} {
+		slot := block.Slot{State: block.Allocated, Type: block.Workload, Handle: handle, Active: owner}
+		if got := isOnNetwork(slot, "blue"); got != want {
+			t.Errorf("handle %s: %t, want %t", handle, got, want)
+		}
 	}
 }

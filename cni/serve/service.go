@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package direct
+package serve
 
 import (
 	"cmp"
@@ -14,7 +14,6 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/journal"
-	"github.com/allod/allod/internal/cni/addsteps"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -26,7 +25,7 @@ const RequestTimeout = 10 * time.Second
 
 // Library has the methods of ipam.Client that a Service calls.
 type Library interface {
-	addsteps.ProbeRecords
+	ProbeRecords
 	Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error)
 	AttachmentIPs(ctx context.Context, a block.Attachment, node string) ([]ipam.Assignment, error)
 	Detach(ctx context.Context, r ipam.DetachRequest) ([]netip.Addr, error)
@@ -89,8 +88,8 @@ type Service struct {
 	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 
-// withRequestTimeout returns a context with the time limit of one request.
-func (s *Service) withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+// WithRequestTimeout returns a context with the time limit of one request.
+func (s *Service) WithRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := cmp.Or(s.Timeout, RequestTimeout)
 	if s.WithTimeout != nil {
 		return s.WithTimeout(ctx, limit)
@@ -111,11 +110,11 @@ func (s *Service) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddR
 func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
 	isDelQueued := s.IsDelQueued // all address spaces have one queue
 	s = s.serviceOf(r.AddressSpace)
-	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByADD))
+	ctx, cancel := s.WithRequestTimeout(journal.WithCause(ctx, journal.ByADD))
 	defer cancel()
-	node := s.describeNode()
+	node := s.newNodeAccess()
 	node.IsDelQueued = isDelQueued
-	request := addsteps.Request{AddRequest: r, Routing: addsteps.RoutingOf(r), Namespace: pool.Namespace{Name: r.Pod.Namespace}}
+	request := AddInput{AddRequest: r, Routing: RoutingOf(r), Namespace: pool.Namespace{Name: r.Pod.Namespace}}
 	attempt, err := node.Begin(ctx, request)
 	if err != nil {
 		return agentapi.AddReply{}, node.WordError(request, err)
@@ -133,12 +132,12 @@ func (s *Service) AddUnless(ctx context.Context, r agentapi.AddRequest, abandone
 	return reply, nil
 }
 
-// describeNode returns what the steps of an ADD need of s.
-func (s *Service) describeNode() *addsteps.Node {
-	n := &addsteps.Node{Self: s.Node, AddressSpace: s.AddressSpace, Records: s.IPAM, HostAddrs: s.HostAddrs, Permits: s.Permits}
+// newNodeAccess returns what the steps of an ADD need of s.
+func (s *Service) newNodeAccess() *NodeAccess {
+	n := &NodeAccess{Self: s.Node, AddressSpace: s.AddressSpace, Records: s.IPAM, HostAddrs: s.HostAddrs, Permits: s.Permits}
 	if s.Router != nil {
 		openOwn := func() *ipam.Client { return s.Router.Open(s.AddressSpace).Client }
-		n.Spaces = &addsteps.Spaces{Store: s.Router.Store, ListPools: s.Router.ListPools, OpenOwn: openOwn}
+		n.Spaces = &SpaceAccess{Store: s.Router.Store, ListPools: s.Router.ListPools, OpenOwn: openOwn}
 	}
 	return n
 }
@@ -146,11 +145,11 @@ func (s *Service) describeNode() *addsteps.Node {
 // Check implements agentapi.Backend. It never allocates (case R11).
 func (s *Service) Check(ctx context.Context, r agentapi.CheckRequest) error {
 	s = s.serviceOf(r.AddressSpace)
-	ctx, cancel := s.withRequestTimeout(ctx)
+	ctx, cancel := s.WithRequestTimeout(ctx)
 	defer cancel()
 	held, err := s.IPAM.AttachmentIPs(ctx, toBlockAttachment(r.Attachment), s.Node.Name)
 	if err != nil {
-		return addsteps.Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
+		return Coded(fmt.Errorf("%w (CHECK %s)", err, r.Attachment))
 	}
 	var wrong []string
 	for _, a := range r.Addrs {
@@ -205,11 +204,11 @@ func (s *Service) Del(ctx context.Context, r agentapi.DelRequest) error {
 
 // Release is Del, and returns the released addresses. The name of the network must match, unless r.AnyNetwork is set.
 func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.Addr, error) {
-	ctx, cancel := s.withRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
+	ctx, cancel := s.WithRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
 	defer cancel()
 	if s.Checker != nil {
 		if err := s.Checker.BeginDel(r); err != nil {
-			return nil, addsteps.Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
+			return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
 		}
 		defer s.Checker.FinishDel(r)
 	}
@@ -229,7 +228,7 @@ func (s *Service) Release(ctx context.Context, r agentapi.DelRequest) ([]netip.A
 		return err
 	})
 	if err != nil {
-		return nil, addsteps.Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
+		return nil, Coded(fmt.Errorf("DEL %s: %w", r.Attachment, err))
 	}
 	return had, nil
 }
@@ -255,7 +254,7 @@ func (s *Service) GC(ctx context.Context, r agentapi.GCRequest) error {
 		return err
 	})
 	if err != nil {
-		return addsteps.Coded(fmt.Errorf("GC of network %s: %w", r.Network, err))
+		return Coded(fmt.Errorf("GC of network %s: %w", r.Network, err))
 	}
 	return nil
 }
