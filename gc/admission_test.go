@@ -52,7 +52,7 @@ func testEdits(t *testing.T, hasOldCRD bool, test func(c *editedCluster)) {
 			return c.store.PoolStatus(ctx, e)
 		}
 		client := ipam.New(store, ipam.Options{InUse: c.inUse})
-		r := NewRunner(Options{Store: store, Client: client, Facts: c, Live: livePods{c.reportingCluster}, InUse: c.inUse})
+		r := NewRunner(Options{Store: store, Client: client, Owners: c, Live: livePods{c.reportingCluster}, InUse: c.inUse})
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -150,13 +150,13 @@ func TestNarrowingFollowsTheLastPod(t *testing.T) {
 }
 
 // The State must see an obstacle go when admission would, or the collector never asks for that admission (INV-13).
-func TestEditWaitsForNoCooldownAndNoStranger(t *testing.T) {
+func TestEditWaitsForNoCooldownAndNoOtherMachine(t *testing.T) {
 	asGateway := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.0.0.6")}}
 	asBroadcast := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/29")}
 	for name, tt := range map[string]struct {
-		spec       pool.Spec
-		addr       netip.Addr
-		isStranger bool
+		spec           pool.Spec
+		addr           netip.Addr
+		isOtherMachine bool
 	}{
 		"a cooling gateway":           {asGateway, asGateway.Gateway.Addr, false},
 		"a stranger at the gateway":   {asGateway, asGateway.Gateway.Addr, true},
@@ -173,8 +173,8 @@ func TestEditWaitsForNoCooldownAndNoStranger(t *testing.T) {
 					c.t.Fatalf("the edit is %+v; want it refused", p.Edit)
 				}
 				c.forget("user")
-				if tt.isStranger {
-					c.must(ipam.New(c.store, ipam.Options{}).RecordStrangers(c.t.Context(), ipam.StrangerReport{
+				if tt.isOtherMachine {
+					c.must(ipam.New(c.store, ipam.Options{}).RecordOtherMachines(c.t.Context(), ipam.OtherMachineReport{
 						Attachment: block.Attachment{Network: "net", ContainerID: "user", IfName: "eth0"},
 						Node:       "node-a", MACs: map[netip.Addr]string{tt.addr: "02:00:00:00:00:01"},
 					}))

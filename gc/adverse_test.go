@@ -31,7 +31,7 @@ func (s same) Owners(of ...owner.Holder) []owner.Presence {
 	return Each(of, func(owner.Holder) owner.Presence { return s.owner })
 }
 
-// sameLive gives the answers of same as LiveFacts.
+// sameLive gives the answers of same as LiveLookup.
 type sameLive struct{ same }
 
 func (s sameLive) Node(context.Context, string) (owner.Presence, error) { return s.node, nil }
@@ -95,8 +95,8 @@ func TestGraceIsOfTheOwner(t *testing.T) {
 			c.run("node-a", "web")
 			c.hear()
 			var plan Plan
-			for _, facts := range tc.seen {
-				plan, _ = c.state.Scan(facts, c.clock.Now())
+			for _, lookup := range tc.seen {
+				plan, _ = c.state.Scan(lookup, c.clock.Now())
 				c.wait(5 * time.Minute)
 			}
 			if len(plan.Leaks) != tc.want {
@@ -118,10 +118,10 @@ func TestSeveralAddressesOfAnInterface(t *testing.T) {
 	c.must(err)
 	c.hear()
 	for _, a := range got.V4 {
-		facts := &reports{c, a.Addr}
-		c.state.Scan(facts, c.clock.Now())
+		lookup := &reports{c, a.Addr}
+		c.state.Scan(lookup, c.clock.Now())
 		c.wait(time.Hour)
-		if _, seen := c.state.Scan(facts, c.clock.Now()); len(seen.Suspects) != 0 {
+		if _, seen := c.state.Scan(lookup, c.clock.Now()); len(seen.Suspects) != 0 {
 			t.Errorf("%v is reported: %+v", a.Addr, seen.Suspects)
 		}
 	}
@@ -158,13 +158,13 @@ func TestManyClaimsTakeTurns(t *testing.T) {
 }
 
 // running is a Runner at work in a synctest bubble, on a store with one pool.
-func running(t *testing.T, live LiveFacts, hook func(context.Context, memstore.Op) error) (*memstore.Store, *told) {
+func running(t *testing.T, live LiveLookup, hook func(context.Context, memstore.Op) error) (*memstore.Store, *told) {
 	t.Helper()
 	mem := memstore.New(memstore.Options{AdmitLater: true})
 	s, faults := mem.Client("collector")
 	faults.Hook(hook)
 	saw := &told{}
-	r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: clock.RealClock{}}), Facts: noPods{}, Live: live, Observer: saw})
+	r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: clock.RealClock{}}), Owners: noPods{}, Live: live, Observer: saw})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- r.Run(ctx) }()

@@ -153,7 +153,7 @@ func (p *pass) planAffinities() {
 	confirmed := map[hostFamily][]*blockRecord{} // blocks with a confirmed affinity
 	for k, a := range p.state.affinities.Items {
 		r := p.state.blocks.Items[k.CIDR]
-		switch isClosed := p.state.isClosed(k, p.facts); {
+		switch isClosed := p.state.isClosed(k, p.owners); {
 		case isClosed && !p.isAbandoned(k, a):
 		case r == nil || r.affinity != k.Owner: // half released, or the block has another owner now
 			wait := longestRequest
@@ -246,11 +246,11 @@ func (r *blockRecord) asSubnet() subnets.Block {
 
 // maySelect reports whether q selects a node, or the node's labels are unknown.
 func (p *pass) maySelect(q pool.Pool, node string) bool {
-	facts, knowsLabels := p.facts.(labelFacts)
+	lookup, knowsLabels := p.owners.(labelLookup)
 	if !knowsLabels || q.Spec.NodeSelector == "" {
 		return true
 	}
-	labels := facts.NodeLabels(node)
+	labels := lookup.NodeLabels(node)
 	return labels == nil || q.Excludes(pool.Node{Name: node, Labels: labels}) == ""
 }
 

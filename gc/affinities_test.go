@@ -375,7 +375,7 @@ func TestSupersededSandbox(t *testing.T) {
 		c.hear()
 		c.sees()
 		plan, _ := c.state.Scan(late, c.clock.Now())
-		r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: late, Live: liveReports{late}})
+		r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Owners: late, Live: liveReports{late}})
 		if report := r.carryOut(t.Context(), plan); report != nil {
 			report(c.state)
 		}

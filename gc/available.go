@@ -13,7 +13,7 @@ import (
 // describePool returns the use of the pass's pool number i.
 func (p *pass) describePool(i int, isActive bool) PoolUse {
 	q := p.pools[i]
-	use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], Strangers: p.strangers[q.Name]}
+	use := PoolUse{Pool: q, Unassignable: p.unassignable[i], Usage: p.tallies[i].Usage(), Blocks: p.blocks[i], OtherMachines: p.otherMachines[q.Name]}
 	for _, r := range q.Spec.Ranges {
 		use.Ranges = append(use.Ranges, RangeUse{Range: r, Usage: p.tallies[i].UsageIn(r)})
 	}

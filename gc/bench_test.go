@@ -25,14 +25,14 @@ func BenchmarkScan(b *testing.B) {
 	for _, n := range []int{150_000, 1_000_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			before := heap()
-			s, facts := large(n)
-			each := float64(heap()-before-facts.bytes) / float64(n)
+			s, lookup := large(n)
+			each := float64(heap()-before-lookup.bytes) / float64(n)
 			now := time.Now()
-			s.Scan(facts, now)
+			s.Scan(lookup, now)
 			b.ReportAllocs()
 			for b.Loop() {
 				now = now.Add(time.Minute)
-				if plan, seen := s.Scan(facts, now); len(seen.Suspects) != n/1000 || len(plan.Claims) != 0 {
+				if plan, seen := s.Scan(lookup, now); len(seen.Suspects) != n/1000 || len(plan.Claims) != 0 {
 					b.Fatalf("%d suspects, %d claims", len(seen.Suspects), len(plan.Claims))
 				}
 			}
@@ -46,25 +46,25 @@ func BenchmarkScan(b *testing.B) {
 func BenchmarkUnrecordedReports(b *testing.B) {
 	const n = 150_000
 	s, _ := large(n)
-	facts := reporting{current: true}
+	lookup := reporting{current: true}
 	for cidr, r := range s.blocks.Items {
 		for i := range r.held {
 			addr := cidr.Addr().As4()
 			addr[3] += r.held[i].ordinal
 			h := r.held[i].holder(netip.AddrFrom4(addr))
 			h.Network, h.ContainerID, h.PodUID = "", "", strings.Clone(h.PodUID)
-			if len(facts.holders)%1000 == 0 {
+			if len(lookup.holders)%1000 == 0 {
 				h.PodUID += "-next"
 			}
-			facts.holders = append(facts.holders, h)
+			lookup.holders = append(lookup.holders, h)
 		}
 	}
-	rand.New(rand.NewPCG(1, 2)).Shuffle(len(facts.holders), reflect.Swapper(facts.holders)) // Pods are cached in no order.
+	rand.New(rand.NewPCG(1, 2)).Shuffle(len(lookup.holders), reflect.Swapper(lookup.holders)) // Pods are cached in no order.
 	pools := []pool.Pool{s.pools.Items["default-v4"]}
 	pools[0].Status.Finalizer = true
 	b.ReportAllocs()
 	for b.Loop() {
-		if reports, _ := s.listUnrecordedReports(facts, pools); len(reports) != n/1000 {
+		if reports, _ := s.listUnrecordedReports(lookup, pools); len(reports) != n/1000 {
 			b.Fatalf("%d reports", len(reports))
 		}
 	}
@@ -155,13 +155,13 @@ func large(n int) (*State, pods) {
 		}})
 	}
 	before := heap()
-	facts := pods{known: make(map[uint64]*podRecord, n)}
+	lookup := pods{known: make(map[uint64]*podRecord, n)}
 	for i, o := range owners {
 		if i%1000 != 0 {
-			facts.known[podKey(o.Namespace, o.Pod)] = &podRecord{uid: o.PodUID}
+			lookup.known[podKey(o.Namespace, o.Pod)] = &podRecord{uid: o.PodUID}
 		}
 	}
-	facts.bytes = heap() - before + uint64(n)*48 // with the UIDs, which the records keep
+	lookup.bytes = heap() - before + uint64(n)*48 // with the UIDs, which the records keep
 	runtime.KeepAlive(owners)
-	return s, facts
+	return s, lookup
 }

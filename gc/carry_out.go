@@ -114,9 +114,9 @@ func withoutErrors(err error, these ...error) error {
 func (r *Runner) releaseLeaks(ctx context.Context, p Plan) (failed map[allocationID]error) {
 	failed = map[allocationID]error{}
 	releaser := Releaser{Client: r.Client, VMs: r.vms, Live: r.Live, Policy: p.Policy, Workers: r.Workers}
-	for fates, err := range releaser.Release(ctx, p.Leaks) {
+	for results, err := range releaser.Release(ctx, p.Leaks) {
 		r.reportFailure(ctx, opRelease, err)
-		for _, f := range fates {
+		for _, f := range results {
 			switch {
 			case f.Err != nil:
 				failed[f.identity()] = f.Err

@@ -73,7 +73,7 @@ func (v Verdict) String() string {
 // the machine is off; its static pods start again when it is back. If a pod reports a newer
 // address, the kubelet itself has ended the sandbox of the older one. No DEL releases the address of
 // a VM, so its grace period is at least 5 minutes, and 0 does not turn its collection off. A Service
-// has no grace period. Its own controller releases its addresses: the Facts of a Runner know no Services.
+// has no grace period. Its own controller releases its addresses: the lookup of a Runner knows no Services.
 func Classify(t block.Type, node, ownerIs owner.Presence, p Policy, gone time.Duration) (Verdict, owner.Reason) {
 	kind := owner.KindOf(t)
 	switch {

@@ -72,15 +72,15 @@ func TestClassify(t *testing.T) {
 	}
 }
 
-// fate returns the expected verdict on an address, by the time since its owner was gone.
-type fate func(p Policy, gone time.Duration) (Verdict, owner.Reason)
+// expectation returns the expected verdict on an address, by the time since its owner was gone.
+type expectation func(p Policy, gone time.Duration) (Verdict, owner.Reason)
 
-func stays(why owner.Reason) fate {
+func stays(why owner.Reason) expectation {
 	return func(Policy, time.Duration) (Verdict, owner.Reason) { return Kept, why }
 }
 
 // goes expects a leak once the owner has been gone for least.
-func goes(why owner.Reason, least time.Duration) fate {
+func goes(why owner.Reason, least time.Duration) expectation {
 	return func(_ Policy, gone time.Duration) (Verdict, owner.Reason) {
 		if gone < least {
 			return Candidate, why
@@ -90,7 +90,7 @@ func goes(why owner.Reason, least time.Duration) fate {
 }
 
 // goesLater expects a leak after the grace period. Without a grace period the address is kept.
-func goesLater(why owner.Reason) fate {
+func goesLater(why owner.Reason) expectation {
 	return func(p Policy, gone time.Duration) (Verdict, owner.Reason) {
 		if p.Grace == 0 {
 			return Kept, owner.CollectionOff
@@ -100,7 +100,7 @@ func goesLater(why owner.Reason) fate {
 }
 
 // goesAsVM expects a leak after the grace period, but not before 5 minutes.
-func goesAsVM(why owner.Reason) fate {
+func goesAsVM(why owner.Reason) expectation {
 	return func(p Policy, gone time.Duration) (Verdict, owner.Reason) {
 		return goes(why, max(p.Grace, 5*time.Minute))(p, gone)
 	}
@@ -115,8 +115,8 @@ func TestClassifyByNode(t *testing.T) {
 	gone, goneVM, olderVM := goesLater(owner.OwnerGone), goesAsVM(owner.OwnerGone), goesAsVM(owner.OwnerHasAnother)
 	node, pods := stays(owner.NodeExists), stays(owner.NodeHasPods)
 	pending := func(Policy, time.Duration) (Verdict, owner.Reason) { return Candidate, owner.NodeGone }
-	all := func(f fate) []fate { return []fate{f, f, f, f, f} }
-	pod := map[owner.Presence][]fate{
+	all := func(f expectation) []expectation { return []expectation{f, f, f, f, f} }
+	pod := map[owner.Presence][]expectation{
 		owner.Unknown: all(unknown), owner.Present: all(exists), owner.Unreported: all(exists), owner.Terminating: all(ends), owner.Superseded: all(older),
 		owner.NodeBound: {static, static, static, static, goes(owner.NodeGone, 0)},
 		owner.Absent:    {gone, gone, silent, goes(owner.NodeOutOfService, 0), goes(owner.NodeGone, 0)},
@@ -124,23 +124,23 @@ func TestClassifyByNode(t *testing.T) {
 	ofVM := maps.Clone(pod)
 	ofVM[owner.Unplugged] = all(goesAsVM(owner.InterfaceGone))
 	ofVM[owner.Superseded] = all(olderVM)
-	ofVM[owner.NodeBound] = []fate{static, static, static, static, goesAsVM(owner.NodeGone)}
-	ofVM[owner.Absent] = []fate{goneVM, goneVM, silent, goesAsVM(owner.NodeOutOfService), goesAsVM(owner.NodeGone)}
+	ofVM[owner.NodeBound] = []expectation{static, static, static, static, goesAsVM(owner.NodeGone)}
+	ofVM[owner.Absent] = []expectation{goneVM, goneVM, silent, goesAsVM(owner.NodeOutOfService), goesAsVM(owner.NodeGone)}
 	service := maps.Clone(pod)
 	service[owner.Superseded] = all(goes(owner.OwnerHasAnother, 0))
-	service[owner.Absent] = []fate{goes(owner.OwnerGone, 0), goes(owner.OwnerGone, 0), silent, goes(owner.NodeOutOfService, 0), goes(owner.NodeGone, 0)}
-	tunnel := map[owner.Presence][]fate{}
+	service[owner.Absent] = []expectation{goes(owner.OwnerGone, 0), goes(owner.OwnerGone, 0), silent, goes(owner.NodeOutOfService, 0), goes(owner.NodeGone, 0)}
+	tunnel := map[owner.Presence][]expectation{}
 	for owner := range pod {
-		tunnel[owner] = []fate{node, unknown, node, node, pods}
+		tunnel[owner] = []expectation{node, unknown, node, node, pods}
 	}
-	tunnel[owner.Terminating] = []fate{node, unknown, node, node, pending}
-	tunnel[owner.Absent] = []fate{node, unknown, node, node, goes(owner.NodeGone, 0)}
-	for of, owners := range map[block.Type]map[owner.Presence][]fate{
+	tunnel[owner.Terminating] = []expectation{node, unknown, node, node, pending}
+	tunnel[owner.Absent] = []expectation{node, unknown, node, node, goes(owner.NodeGone, 0)}
+	for of, owners := range map[block.Type]map[owner.Presence][]expectation{
 		block.Workload: pod, block.LoadBalancer: service, block.VM: ofVM,
 		block.IPIPTunnel: tunnel, block.VXLANTunnel: tunnel, block.VXLANV6Tunnel: tunnel, block.WireguardTunnel: tunnel, block.WireguardV6: tunnel,
 	} {
-		for owner, fates := range owners {
-			for i, want := range fates {
+		for owner, results := range owners {
+			for i, want := range results {
 				for _, p := range []Policy{{}, {Grace: time.Minute}, {Grace: 15 * time.Minute}} {
 					for _, gone := range []time.Duration{0, time.Minute, vm - 1, vm, 15*time.Minute - 1, 15 * time.Minute, time.Hour} {
 						verdict, reason := Classify(of, nodes[i], owner, p, gone)
@@ -155,10 +155,10 @@ func TestClassifyByNode(t *testing.T) {
 }
 
 // An ADD may take the IP of the previous pod only if that pod cannot run any more (INV-1).
-func TestFateOf(t *testing.T) {
+func TestHolderStateOf(t *testing.T) {
 	for _, tt := range []struct {
 		node, pod owner.Presence
-		want      vmipam.Fate
+		want      vmipam.HolderState
 	}{
 		{owner.Absent, owner.Absent, vmipam.Ended},
 		{owner.OutOfService, owner.Absent, vmipam.Ended},
@@ -170,7 +170,7 @@ func TestFateOf(t *testing.T) {
 		{owner.Absent, owner.Unknown, vmipam.Alive},
 		{owner.OutOfService, owner.NodeBound, vmipam.Alive},
 	} {
-		if got := FateOf(tt.node, tt.pod); got != tt.want {
+		if got := HolderStateOf(tt.node, tt.pod); got != tt.want {
 			t.Errorf("node %v, pod %v: %v, want %v", tt.node, tt.pod, got, tt.want)
 		}
 	}

@@ -48,9 +48,9 @@ func (s script) Keeping(context.Context, owner.Holder) (owner.Keeping, error) {
 }
 
 // confirm returns the error of each leak in a dry run.
-func confirm(t *testing.T, live LiveFacts, leaks ...Leak) (errs []error) {
-	for fates := range (Releaser{Live: live, Policy: Policy{Grace: time.Hour}}).Release(t.Context(), leaks) {
-		for _, f := range fates {
+func confirm(t *testing.T, live LiveLookup, leaks ...Leak) (errs []error) {
+	for results := range (Releaser{Live: live, Policy: Policy{Grace: time.Hour}}).Release(t.Context(), leaks) {
+		for _, f := range results {
 			errs = append(errs, f.Err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestLeakIsConfirmed(t *testing.T) {
 		{"the pod reports the older IP again", pod, owner.OwnerHasAnother, script{node: owner.Present, pod: owner.Present}, errOwned},
 		{"the node of a tunnel is gone", tunnel, owner.NodeGone, script{node: owner.Absent}, nil},
 		{"the node of a tunnel is back", tunnel, owner.NodeGone, script{node: owner.Present}, errOwned},
-		{"the record of a stranger needs no read", strangerSlot(epoch), owner.Expires, script{}, nil},
+		{"the record of a stranger needs no read", otherMachineSlot(epoch), owner.Expires, script{}, nil},
 
 		{"the keeper cannot be read", retained, owner.OwnerGone, script{pod: owner.Absent}, errNoAnswer},
 		{"the node of a sticky pod cannot be read", sticky, owner.OwnerGone, script{pod: owner.Absent, keeping: gone}, errNoAnswer},
@@ -98,7 +98,7 @@ func TestLeakIsConfirmed(t *testing.T) {
 	} {
 		l := Leak{Addr: addrAt(0), Slot: tt.slot, Reason: tt.reason, GoneFor: time.Hour}
 		wantOwned := tt.want != nil && !errors.Is(tt.want, errNoAnswer)
-		if got := confirm(t, tt.live, l)[0]; !errors.Is(got, tt.want) || (Fate{Err: got}).Owned() != wantOwned {
+		if got := confirm(t, tt.live, l)[0]; !errors.Is(got, tt.want) || (ReleaseResult{Err: got}).Owned() != wantOwned {
 			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
 		}
 	}
@@ -173,10 +173,10 @@ func TestReleaseIsConditional(t *testing.T) {
 			change(c, &plan.Leaks[0])
 			want = 1
 		}
-		for fates, err := range (Releaser{Client: c.client(), Force: true}).Release(t.Context(), plan.Leaks) {
+		for results, err := range (Releaser{Client: c.client(), Force: true}).Release(t.Context(), plan.Leaks) {
 			c.must(err)
-			if left := c.blocks()[0].Counts().Allocated; left != want || (fates[0].Outcome == block.Released) != (want == 0) {
-				t.Errorf("%s has changed: %v, and %d IPs are left", name, fates[0].Outcome, left)
+			if left := c.blocks()[0].Counts().Allocated; left != want || (results[0].Outcome == block.Released) != (want == 0) {
+				t.Errorf("%s has changed: %v, and %d IPs are left", name, results[0].Outcome, left)
 			}
 		}
 	}

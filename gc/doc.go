@@ -4,7 +4,7 @@
 // nothing else (INV-2, INV-3).
 //
 // [State] is a copy of the store: blocks, affinities, pools, reservations and the configuration, kept
-// up to date by watches. [State.Scan] compares it with the pods and nodes that exist ([Facts]). It
+// up to date by watches. [State.Scan] compares it with the pods and nodes that exist ([OwnerLookup]). It
 // returns a [Plan] of what to release and a [Snapshot] of how the address space is used. [Classify]
 // is the only rule for leaked addresses: the collector and the commands of operators ask it
 // (INV-13). None of these does I/O.

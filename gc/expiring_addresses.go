@@ -14,8 +14,8 @@ func (p *pass) judgeExpiring(h slotInBlock, holder *owner.Holder) {
 	s := h.other
 	p.useOf(h.pool, NoNode).InUse++
 	if s.IsForeign() {
-		holding := ipam.Holding{Addr: holder.Addr, Attributes: ipam.Attributes{Slot: *s, Block: h.in.cidr, BlockUID: h.in.uid}}
-		p.strangers[h.pool] = append(p.strangers[h.pool], holding)
+		allocation := ipam.Allocation{Addr: holder.Addr, Attributes: ipam.Attributes{Slot: *s, Block: h.in.cidr, BlockUID: h.in.uid}}
+		p.otherMachines[h.pool] = append(p.otherMachines[h.pool], allocation)
 	}
 	seen := p.trackAbsence(h.identity(), owner.Unknown, owner.Absent)
 	seen.awaitsRead = false // no object could contradict the age

@@ -50,7 +50,7 @@ func (g graceStart) confirm(ctx context.Context, live *liveReads, p Policy) erro
 	}
 	l := *g.leak
 	l.GoneFor = forever
-	return Releaser{Live: live.facts, Policy: p}.confirmLeak(ctx, live, l)
+	return Releaser{Live: live.live, Policy: p}.confirmLeak(ctx, live, l)
 }
 
 // confirmGraceStarts returns those grace periods of p that may start.

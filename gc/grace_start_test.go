@@ -48,13 +48,13 @@ func TestGracePeriodStartsAfterTheDeletion(t *testing.T) {
 					t.Fatal(err)
 				}
 				isRecorded := func() bool {
-					held, err := client.HostHoldings(t.Context(), o.Node)
+					held, err := client.HostAllocations(t.Context(), o.Node)
 					if err != nil {
 						t.Fatal(err)
 					}
 					return len(held) == 1 && held[0].Holds(o.Attachment())
 				}
-				r := NewRunner(Options{Store: store, Client: client, Facts: noPods{}, Live: podUntil{deleted: time.Now().Add(lifetime)}})
+				r := NewRunner(Options{Store: store, Client: client, Owners: noPods{}, Live: podUntil{deleted: time.Now().Add(lifetime)}})
 				go func() { _ = r.Run(t.Context()) }()
 				if after(lifetime + grace - time.Second); !isRecorded() {
 					t.Errorf("%s, deleted after %s: the record ended within the grace period", kind, lifetime)

@@ -83,12 +83,12 @@ func (p *pass) isIntentOutdated(handle block.HandleID, intent datastore.Handle) 
 	return outdated
 }
 
-// markIntents marks the intent (IPAMHandle) of each VM in fates as releasing, and returns the marked handles. It
-// skips the fates with an Err. If a mark fails, it sets Err of the handle's addresses, so that they stay allocated.
-func (r Releaser) markIntents(ctx context.Context, fates []Fate) (handles []block.HandleID, failed error) {
+// markIntents marks the intent (IPAMHandle) of each VM in results as releasing, and returns the marked handles. It
+// skips the results with an Err. If a mark fails, it sets Err of the handle's addresses, so that they stay allocated.
+func (r Releaser) markIntents(ctx context.Context, results []ReleaseResult) (handles []block.HandleID, failed error) {
 	markErrs := map[block.HandleID]error{}
-	for i := range fates {
-		f := &fates[i]
+	for i := range results {
+		f := &results[i]
 		if r.VMs == nil || f.Err != nil || !f.Slot.OfVM() {
 			continue
 		}

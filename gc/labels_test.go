@@ -96,7 +96,7 @@ func TestChangedHostRelabelsOnlyItsAddresses(t *testing.T) {
 	reserve := func(ordinals ...int) {
 		r := pool.Reservation{Name: "servers"}
 		for _, i := range ordinals {
-			r.Hosts = append(r.Hosts, pool.Host{Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})}})
+			r.Hosts = append(r.Hosts, pool.MACReservation{Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})}})
 		}
 		c.state.ApplyReservation(datastore.Change[string, pool.Reservation]{Kind: datastore.Put, Entry: datastore.Entry[string, pool.Reservation]{Key: r.Name, Value: r}})
 	}

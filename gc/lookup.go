@@ -31,7 +31,7 @@ func HoldersOf(a netip.Addr, s block.Slot) []owner.Holder {
 }
 
 // PresenceOf returns the presences of the node and of the owner that [Classify] needs for an allocation.
-func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, ownerIs owner.Presence) {
+func PresenceOf(f OwnerLookup, a netip.Addr, s block.Slot) (node, ownerIs owner.Presence) {
 	h := HolderOf(a, s)
 	if kind := owner.KindOf(h.Type); kind.OutlivesPod() {
 		seen := kind.Observe(cachedLookup(f), a, &s)
@@ -40,10 +40,10 @@ func PresenceOf(f Facts, a netip.Addr, s block.Slot) (node, ownerIs owner.Presen
 	return f.Node(h.Node), PresenceOfPod(f, h)
 }
 
-// PresenceOfPod is like Facts.Owners, but tells a pod that is Stuck from one that is Absent.
-func PresenceOfPod(f Facts, h owner.Holder) owner.Presence {
+// PresenceOfPod is like OwnerLookup.Owners, but tells a pod that is Stuck from one that is Absent.
+func PresenceOfPod(f OwnerLookup, h owner.Holder) owner.Presence {
 	is := f.Owners(h)[0]
-	if sandboxes, ok := f.(SandboxFacts); ok {
+	if sandboxes, ok := f.(SandboxLookup); ok {
 		return withSandbox(is, h, f.Node, sandboxes.StuckPods)
 	}
 	return is
@@ -65,18 +65,18 @@ func withSandbox(pod owner.Presence, h owner.Holder, node func(string) owner.Pre
 }
 
 // cachedLookup answers from f. If f knows no VMs or no keepers, all of them are Unknown.
-func cachedLookup(f Facts) owner.Lookup {
+func cachedLookup(f OwnerLookup) owner.Lookup {
 	return owner.Lookup{
 		Node:  func(name string) owner.Presence { return f.Node(name) },
 		Owner: func(h owner.Holder) owner.Presence { return PresenceOfPod(f, h) },
 		VM: func(o block.Owner) owner.VM {
-			if vms, ok := f.(VMFacts); ok {
+			if vms, ok := f.(VMLookup); ok {
 				return vms.VM(o)
 			}
 			return owner.VM{}
 		},
 		Keeping: func(h owner.Holder) owner.Keeping {
-			if keepers, ok := f.(KeeperFacts); ok && h.Keeper != "" {
+			if keepers, ok := f.(KeeperLookup); ok && h.Keeper != "" {
 				return keepers.Keeping(h)
 			}
 			return owner.Keeping{}
@@ -87,12 +87,12 @@ func cachedLookup(f Facts) owner.Lookup {
 // liveReads asks the API server about the leaks of one batch. It reads each node, and its stuck pods, only once. Its methods
 // are safe for concurrent use.
 type liveReads struct {
-	facts LiveFacts
+	live  LiveLookup
 	nodes perNode[owner.Presence]
 	stuck perNode[StuckPods]
 }
 
-func newLiveReads(f LiveFacts) *liveReads { return &liveReads{facts: f} }
+func newLiveReads(f LiveLookup) *liveReads { return &liveReads{live: f} }
 
 // perNode has the answer to one question for each node.
 type perNode[Answer any] struct {
@@ -115,11 +115,11 @@ func (p *perNode[Answer]) readOnce(ctx context.Context, node string, read func(c
 }
 
 func (r *liveReads) readNode(ctx context.Context, name string) (owner.Presence, error) {
-	return r.nodes.readOnce(ctx, name, r.facts.Node)
+	return r.nodes.readOnce(ctx, name, r.live.Node)
 }
 
 func (r *liveReads) readStuckPods(ctx context.Context, node string) (StuckPods, error) {
-	sandboxes, ok := r.facts.(LiveSandboxFacts)
+	sandboxes, ok := r.live.(LiveSandboxLookup)
 	if !ok {
 		return StuckPods{}, nil
 	}
@@ -128,13 +128,13 @@ func (r *liveReads) readStuckPods(ctx context.Context, node string) (StuckPods, 
 
 // readOwner is PresenceOfPod with live reads. After an error the presence means nothing.
 func (r *liveReads) readOwner(ctx context.Context, h owner.Holder) (owner.Presence, error) {
-	is, err := r.facts.Owner(ctx, h)
+	is, err := r.live.Owner(ctx, h)
 	is = withSandbox(is, h, untilError(ctx, &err, r.readNode), untilError(ctx, &err, r.readStuckPods))
 	return is, err
 }
 
 func (r *liveReads) readVM(ctx context.Context, o block.Owner) (owner.VM, error) {
-	vms, ok := r.facts.(LiveVMFacts)
+	vms, ok := r.live.(LiveVMLookup)
 	if !ok {
 		return owner.VM{}, fmt.Errorf("it is unknown whether VM %s/%s exists", o.Namespace, o.VM)
 	}
@@ -142,7 +142,7 @@ func (r *liveReads) readVM(ctx context.Context, o block.Owner) (owner.VM, error)
 }
 
 func (r *liveReads) readKeeping(ctx context.Context, h owner.Holder) (owner.Keeping, error) {
-	keepers, ok := r.facts.(LiveKeeperFacts)
+	keepers, ok := r.live.(LiveKeeperLookup)
 	if !ok {
 		return owner.Keeping{}, errors.New("it is unknown whether the owning controller or claim exists")
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ReportFacts are Facts that know which addresses the pods report.
-type ReportFacts interface {
+// ReportLookup is an [OwnerLookup] that knows which addresses the pods report.
+type ReportLookup interface {
 	// Reported yields a Holder for each wanted address of a pod that has not finished. Its Owner has no
 	// network and no sandbox. If current is false, pods may be missing.
 	Reported(wanted func(netip.Addr) bool) (holders iter.Seq[owner.Holder], current bool)
@@ -133,7 +133,7 @@ func (s *State) heldAt(addr netip.Addr, pools []pool.Pool) *packedSlot {
 
 // findUnrecorded returns the bookings for the wanted addresses that are in use and free. It notes those as waiting
 // that have another owner, or whose record would open a closed block.
-func (s *State) findUnrecorded(inUse iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f Facts) (missing []ipam.Booking) {
+func (s *State) findUnrecorded(inUse iter.Seq[ipam.Booking], wanted func(netip.Addr) bool, pools []pool.Pool, f OwnerLookup) (missing []ipam.Booking) {
 	s.losses.waiting, s.losses.wasCompared = slices.DeleteFunc(s.losses.waiting, wanted), true
 	closed := s.listClosed(f)
 	for booking := range inUse {
@@ -155,7 +155,7 @@ func (s *State) findUnrecorded(inUse iter.Seq[ipam.Booking], wanted func(netip.A
 
 // findUnroutedNodes returns the nodes that have a wanted block in use, but no confirmed affinity for it. It leaves
 // out the nodes that are gone.
-func (s *State) findUnroutedNodes(wanted func(netip.Prefix) bool, f Facts) (nodes []string) {
+func (s *State) findUnroutedNodes(wanted func(netip.Prefix) bool, f OwnerLookup) (nodes []string) {
 	for cidr, r := range s.blocks.Items {
 		node := hostOf(r.affinity)
 		if node == "" || r.vacant || !wanted(cidr) || f.Node(node) == owner.Absent {
@@ -192,12 +192,12 @@ func (s *State) findAffinities(nodes map[string]netip.Addr) (keys []datastore.Af
 
 // isClosed reports whether k is the affinity of a lost block that its node has yet to write again. Only that node knows
 // which addresses are in use. The affinity routes them, and keeps other nodes from taking new ones, so it must stay.
-func (s *State) isClosed(k datastore.AffinityKey, f Facts) bool {
+func (s *State) isClosed(k datastore.AffinityKey, f OwnerLookup) bool {
 	r, node := s.blocks.Items[k.CIDR], hostOf(k.Owner)
 	if (r != nil && !r.affinity.IsZero()) || node == "" || s.affinities.Items[k].State != datastore.Confirmed {
 		return false
 	}
-	_, isCluster := f.(ReportFacts)
+	_, isCluster := f.(ReportLookup)
 	is := f.Node(node)
 	return isCluster && is != owner.Absent && is != owner.OutOfService
 }
@@ -205,7 +205,7 @@ func (s *State) isClosed(k datastore.AffinityKey, f Facts) bool {
 // isAbandoned reports whether nothing shows that a closed block is in use, although its pods would have reported by now. A
 // node without an agent never writes the block again, and no node does in a pool that is being deleted.
 func (p *pass) isAbandoned(k datastore.AffinityKey, a datastore.Affinity) bool {
-	reports, ok := p.facts.(ReportFacts)
+	reports, ok := p.owners.(ReportLookup)
 	if !ok || (!p.state.pools.Items[a.Pool].Deleting && p.node(hostOf(k.Owner)).Presence != owner.Present) {
 		return false
 	}
@@ -222,7 +222,7 @@ func (p *pass) isAbandoned(k datastore.AffinityKey, a datastore.Affinity) bool {
 	return !slices.ContainsFunc(p.reported[hostOf(k.Owner)], k.CIDR.Contains)
 }
 
-func (s *State) listClosed(f Facts) (keys []datastore.AffinityKey) {
+func (s *State) listClosed(f OwnerLookup) (keys []datastore.AffinityKey) {
 	for k := range s.affinities.Items {
 		if s.isClosed(k, f) {
 			keys = append(keys, k)

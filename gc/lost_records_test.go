@@ -57,8 +57,8 @@ func TestUseReplacesNoRecord(t *testing.T) {
 	}
 }
 
-// A pod whose record was lost answers probes, and has been taken for a stranger.
-func TestReportReplacesAStranger(t *testing.T) {
+// A pod whose record was lost answers probes, and has been taken for another machine.
+func TestReportReplacesAnotherMachine(t *testing.T) {
 	pools := []pool.Pool{{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/16"), BlockSize: 24}}}
 	s, report := NewState(), heirOf(addrAt(0), block.Workload)
 	putBlocks(t, s, "b1", allocated{Slot: block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "foreign.10.0.0.0"}})
@@ -149,7 +149,7 @@ func TestFailedComparisonIsRepeated(t *testing.T) {
 	})
 }
 
-// reporting are Facts whose pods report these IPs.
+// reporting is an OwnerLookup whose pods report these IPs.
 type reporting struct {
 	same
 	holders []owner.Holder
@@ -169,8 +169,8 @@ func (r reporting) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.Holder
 // The affinity of a lost block keeps other nodes out of its range while its node may run pods in it (INV-1).
 func TestAffinityOfALostBlock(t *testing.T) {
 	for name, tt := range map[string]struct {
-		facts Facts
-		stays bool
+		owners OwnerLookup
+		stays  bool
 	}{
 		"no pod reports an IP":       {reporting{same{node: owner.Present}, nil, true}, false},
 		"a pod reports an IP":        {reporting{same{node: owner.Present}, []owner.Holder{{Addr: addrAt(1), Owner: block.Owner{Node: "node-a"}}}, true}, true},
@@ -183,11 +183,11 @@ func TestAffinityOfALostBlock(t *testing.T) {
 		s := NewState()
 		key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(addrAt(0), 24)}
 		s.ApplyAffinity(put(key, "a1", datastore.Affinity{State: datastore.Confirmed}))
-		s.Scan(tt.facts, epoch)
-		if plan, _ := s.Scan(tt.facts, epoch.Add(s.Config().LeakGracePeriod-time.Second)); len(plan.Claims) > 0 && s.isClosed(key, tt.facts) {
+		s.Scan(tt.owners, epoch)
+		if plan, _ := s.Scan(tt.owners, epoch.Add(s.Config().LeakGracePeriod-time.Second)); len(plan.Claims) > 0 && s.isClosed(key, tt.owners) {
 			t.Errorf("%s: releases %v within the grace period", name, plan.Claims)
 		}
-		if plan, _ := s.Scan(tt.facts, epoch.Add(time.Hour)); (len(plan.Claims) == 0) != tt.stays {
+		if plan, _ := s.Scan(tt.owners, epoch.Add(time.Hour)); (len(plan.Claims) == 0) != tt.stays {
 			t.Errorf("%s: releases %v", name, plan.Claims)
 		}
 	}

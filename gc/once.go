@@ -28,13 +28,13 @@ func (r *Runner) Once(ctx context.Context, wait func(time.Duration)) error {
 		}
 	}
 	r.reportFailure(ctx, opIntent, readAll(ctx, r.Store.Handles, s.ApplyHandle))
-	first, _ := s.Scan(r.Facts, r.Clock.Now())
+	first, _ := s.Scan(r.Owners, r.Clock.Now())
 	longest := longestRequest
 	for _, row := range owner.Table {
 		longest = max(longest, first.Policy.GraceOf(row.Type))
 	}
 	wait(longest + time.Second)
-	plan, _ := s.Scan(r.Facts, r.Clock.Now())
+	plan, _ := s.Scan(r.Owners, r.Clock.Now())
 	r.carryOut(ctx, plan)
 	return nil
 }

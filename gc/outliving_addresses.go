@@ -43,7 +43,7 @@ func (p *pass) judgeOutliving(h slotInBlock, holder *owner.Holder, kind *owner.K
 		return
 	}
 	if p.lookup.Node == nil {
-		p.lookup = cachedLookup(p.facts)
+		p.lookup = cachedLookup(p.owners)
 	}
 	seen := kind.Observe(p.lookup, holder.Addr, s)
 	if seen.LikePod {
@@ -51,8 +51,8 @@ func (p *pass) judgeOutliving(h slotInBlock, holder *owner.Holder, kind *owner.K
 		return
 	}
 	if seen.Adopted {
-		holding := ipam.Holding{Addr: holder.Addr, Attributes: ipam.Attributes{Slot: *s, Block: h.in.cidr, BlockUID: h.in.uid}}
-		p.adopted = append(p.adopted, aged[ipam.Holding]{item: holding})
+		allocation := ipam.Allocation{Addr: holder.Addr, Attributes: ipam.Attributes{Slot: *s, Block: h.in.cidr, BlockUID: h.in.uid}}
+		p.adopted = append(p.adopted, aged[ipam.Allocation]{item: allocation})
 	}
 
 	var absent absence
@@ -111,10 +111,10 @@ func classifySandbox(node, pod owner.Presence, p Policy, gone time.Duration) (Ve
 	return Classify(block.Workload, node, pod, p, gone)
 }
 
-// FateOf tells an ADD whether the previous pod of a sticky or VM address, which has had no DEL, may still run. node
+// HolderStateOf tells an ADD whether the previous pod of a sticky or VM address, which has had no DEL, may still run. node
 // and pod are the presences of that pod's node and of the pod. An ADD cannot tell how long the pod has been gone. So
 // on a Ready node it waits until the collector has measured the grace period and cleared the pod from the address.
-func FateOf(node, pod owner.Presence) vmipam.Fate {
+func HolderStateOf(node, pod owner.Presence) vmipam.HolderState {
 	verdict, reason := classifySandbox(node, pod, Policy{}, 0)
 	switch {
 	case verdict == Leaked:
@@ -138,7 +138,7 @@ func (p *pass) planOwnerChanges() {
 	p.plan.DeadOwners = limitToBatch(p, due, func(x, y DeadOwner) int {
 		return cmp.Or(x.Addr.Compare(y.Addr), cmp.Compare(x.Owner.Pod, y.Owner.Pod))
 	})
-	p.plan.Rebind = limitToBatch(p, p.adopted, func(x, y ipam.Holding) int { return x.Addr.Compare(y.Addr) })
+	p.plan.Rebind = limitToBatch(p, p.adopted, func(x, y ipam.Allocation) int { return x.Addr.Compare(y.Addr) })
 }
 
 // confirmOutliving repeats the decision of judgeOutliving with live reads. It returns nil if l is still leaked.
@@ -200,7 +200,7 @@ func (r *Runner) repairAllocations(ctx context.Context, p Plan) (refuted []alloc
 }
 
 // recordAdoption records the VirtualMachine that has adopted the instance, if a live read confirms it.
-func (r *Runner) recordAdoption(ctx context.Context, h ipam.Holding) error {
+func (r *Runner) recordAdoption(ctx context.Context, h ipam.Allocation) error {
 	vm, err := newLiveReads(r.Live).readVM(ctx, h.Active)
 	if err != nil || vm.AdoptedBy == "" {
 		return err

@@ -51,7 +51,7 @@ type Plan struct {
 	// DeadOwners are the pods to clear from sticky addresses and from those of VMs, after a live read.
 	DeadOwners []DeadOwner
 	// Rebind are allocations of VMs whose instance another VirtualMachine has adopted.
-	Rebind []ipam.Holding
+	Rebind []ipam.Allocation
 	// Intents are the IPAMHandles to repair.
 	Intents []Intent
 	// Collect are blocks whose cooled addresses become free, and empty blocks without an
@@ -120,8 +120,8 @@ type PoolUse struct {
 	// network may be unable to use. Of a pool of the pod network it has only the two ends, while more than four are available.
 	Taken  []netip.Addr
 	Ranges []RangeUse // in the order of the spec
-	// Strangers are the addresses that probes have found in use, in no particular order.
-	Strangers []ipam.Holding
+	// OtherMachines are the addresses that probes have found in use, in no particular order.
+	OtherMachines []ipam.Allocation
 }
 
 // RangeUse is the use of one range of a pool.

@@ -25,7 +25,7 @@ type Releaser struct {
 	// VMs keeps the intents of VMs in step with the releases. It may be nil for a store without VMs.
 	VMs *vmipam.Client
 	// Live confirms each leak right before its release.
-	Live LiveFacts
+	Live LiveLookup
 	// Force releases without asking Live.
 	Force bool
 	// Policy is the policy by which the leaks were found.
@@ -34,8 +34,8 @@ type Releaser struct {
 	Workers int
 }
 
-// Fate says what became of one address.
-type Fate struct {
+// ReleaseResult says what became of one address.
+type ReleaseResult struct {
 	Leak
 	// Outcome is the result of the write; 0 if nothing was written.
 	Outcome block.Outcome
@@ -45,7 +45,7 @@ type Fate struct {
 
 // Owned reports whether a live read found an owner of the address, or of another address of the
 // same Unit. A pod counts as an owner while its node is not Ready.
-func (f Fate) Owned() bool { return isOwned(f.Err) }
+func (r ReleaseResult) Owned() bool { return isOwned(r.Err) }
 
 func isOwned(err error) bool { return errors.Is(err, errOwned) || errors.Is(err, errSilent) }
 
@@ -68,8 +68,8 @@ const releaseBatch = 100
 // must follow each other. All addresses of a Unit are released, or none (INV-9). The error joins
 // the failures of the batch: a failure costs only the addresses that it concerns (case D15), and an
 // address that has an owner is no failure.
-func (r Releaser) Release(ctx context.Context, leaks []Leak) iter.Seq2[[]Fate, error] {
-	return func(yield func([]Fate, error) bool) {
+func (r Releaser) Release(ctx context.Context, leaks []Leak) iter.Seq2[[]ReleaseResult, error] {
+	return func(yield func([]ReleaseResult, error) bool) {
 		for rest := leaks; len(rest) > 0; {
 			n := batchLength(rest, releaseBatch)
 			if !yield(r.releaseOneBatch(ctx, rest[:n])) {
@@ -94,36 +94,36 @@ func batchLength(leaks []Leak, n int) int {
 // releaseOneBatch confirms the leaks, unless Force is set, and releases the confirmed ones, unless this is a dry run.
 // The intent (IPAMHandle) of a VM is marked as releasing before the release and written again after it, so that a
 // crash in between leaves a mark that a later pass repairs.
-func (r Releaser) releaseOneBatch(ctx context.Context, leaks []Leak) ([]Fate, error) {
-	fates := make([]Fate, len(leaks))
+func (r Releaser) releaseOneBatch(ctx context.Context, leaks []Leak) ([]ReleaseResult, error) {
+	results := make([]ReleaseResult, len(leaks))
 	for i, l := range leaks {
-		fates[i].Leak = l
+		results[i].Leak = l
 	}
 	var failed []error
 	if !r.Force {
-		failed = r.confirmLeaks(ctx, fates)
+		failed = r.confirmLeaks(ctx, results)
 	}
 	if r.Client == nil {
-		return fates, errors.Join(failed...)
+		return results, errors.Join(failed...)
 	}
-	marked, err := r.markIntents(ctx, fates)
+	marked, err := r.markIntents(ctx, results)
 	failed = append(failed, err)
-	var due []int // for each release, its index in fates
+	var due []int // for each release, its index in results
 	var releases []ipam.Release
-	for i, f := range fates {
+	for i, f := range results {
 		if f.Err == nil {
 			due = append(due, i)
 			releases = append(releases, f.releaseRequest())
 		}
 	}
 	got, err := r.Client.ReleaseIPs(ctx, releases)
-	for i, fateIndex := range due {
-		fates[fateIndex].Outcome = got.Outcomes[i]
+	for i, holderStateIndex := range due {
+		results[holderStateIndex].Outcome = got.Outcomes[i]
 		if got.Outcomes[i] == 0 { // its block was not written
-			fates[fateIndex].Err = err
+			results[holderStateIndex].Err = err
 		}
 	}
-	return fates, errors.Join(append(failed, err, r.syncIntents(ctx, marked))...)
+	return results, errors.Join(append(failed, err, r.syncIntents(ctx, marked))...)
 }
 
 // releaseRequest asks for exactly the allocation that was seen (INV-8).
@@ -136,20 +136,20 @@ func (l Leak) releaseRequest() ipam.Release {
 // confirmLeaks checks each leak with live reads. It sets Err of each address that is not to be released, and returns
 // the errors of failed reads. Each call reads the nodes again, because a Plan takes minutes, and a node may be back
 // by the next batch (case D5).
-func (r Releaser) confirmLeaks(ctx context.Context, fates []Fate) (failed []error) {
+func (r Releaser) confirmLeaks(ctx context.Context, results []ReleaseResult) (failed []error) {
 	live := newLiveReads(r.Live)
 	var g errgroup.Group
 	g.SetLimit(cmp.Or(r.Workers, DefaultWorkers))
-	for i := range fates {
+	for i := range results {
 		g.Go(func() error {
-			fates[i].Err = r.confirmLeak(ctx, live, fates[i].Leak)
+			results[i].Err = r.confirmLeak(ctx, live, results[i].Leak)
 			return nil
 		})
 	}
-	_ = g.Wait() // the errors are in fates
+	_ = g.Wait() // the errors are in results
 	// If one address of a Unit must stay, all of them stay (INV-9).
 	kept := map[owner.Unit]error{}
-	for _, f := range fates {
+	for _, f := range results {
 		if f.Err != nil && kept[owner.UnitOf(f.Slot)] == nil {
 			kept[owner.UnitOf(f.Slot)] = f.Err
 		}
@@ -157,8 +157,8 @@ func (r Releaser) confirmLeaks(ctx context.Context, fates []Fate) (failed []erro
 			failed = append(failed, f.Err)
 		}
 	}
-	for i := range fates {
-		fates[i].Err = cmp.Or(fates[i].Err, kept[owner.UnitOf(fates[i].Slot)])
+	for i := range results {
+		results[i].Err = cmp.Or(results[i].Err, kept[owner.UnitOf(results[i].Slot)])
 	}
 	return failed
 }

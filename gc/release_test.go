@@ -70,12 +70,12 @@ func TestReleaser(t *testing.T) {
 				by.Client = nil
 			}
 			released := 0
-			for fates, err := range by.Release(t.Context(), plan.Leaks) {
+			for results, err := range by.Release(t.Context(), plan.Leaks) {
 				if !errors.Is(err, tc.err) {
 					t.Errorf("error %v, want %v", err, tc.err)
 				}
-				for i, f := range fates {
-					same := f.Slot.Handle == fates[0].Slot.Handle
+				for i, f := range results {
+					same := f.Slot.Handle == results[0].Slot.Handle
 					if f.Owned() != (tc.owned && same) || errors.Is(f.Err, broken) != (tc.err != nil && same) {
 						t.Errorf("address %d: %v", i, f.Err)
 					}

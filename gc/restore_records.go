@@ -124,11 +124,11 @@ func (r *Runner) compareLosses(ctx context.Context, due losses, pools []pool.Poo
 	var toTouch []datastore.AffinityKey
 	r.withState(ctx, func(s *State) {
 		waited := slices.Clone(s.losses.waiting)
-		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Facts)
+		missing = s.findUnrecorded(reported, ranges.Contains, pools, r.Owners)
 		if slices.ContainsFunc(s.losses.waiting, func(addr netip.Addr) bool { return !slices.Contains(waited, addr) }) {
 			r.reportsDue.Notify() // Only the reservation protects a waiting address.
 		}
-		unrouted = s.findUnroutedNodes(ranges.OverlapsPrefix, r.Facts)
+		unrouted = s.findUnroutedNodes(ranges.OverlapsPrefix, r.Owners)
 		for _, k := range missing {
 			due.nodes[k.Owner.Node] = k.Addr
 		}

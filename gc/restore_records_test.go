@@ -60,7 +60,7 @@ func (c *reportingCluster) must(err error) {
 func (c *reportingCluster) startCollector() {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	client := ipam.New(c.store, ipam.Options{InUse: c.inUse})
-	r := NewRunner(Options{Store: c.store, Client: client, Facts: c, Reports: c, Reserver: c, Live: livePods{c}, InUse: c.inUse})
+	r := NewRunner(Options{Store: c.store, Client: client, Owners: c, Reports: c, Reserver: c, Live: livePods{c}, InUse: c.inUse})
 	var running sync.WaitGroup
 	running.Go(func() { _ = r.Run(ctx) })
 	c.stop = func() { cancel(); running.Wait() }

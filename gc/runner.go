@@ -27,8 +27,8 @@ type Options struct {
 	// Clock is the clock that stamps the store, the same as in Client; nil: the clock of this
 	// process.
 	Clock    clock.PassiveClock
-	Facts    Facts
-	Live     LiveFacts
+	Owners   OwnerLookup
+	Live     LiveLookup
 	Log      *slog.Logger
 	Observer Observer
 	// Hurry, unless nil, makes the next pass come early, for example because a node is gone.
@@ -40,7 +40,7 @@ type Options struct {
 	// Reserver, unless nil, keeps the addresses that pods report without a record from other pods. Without Reports,
 	// Run then returns an error.
 	Reserver withheld.Reserver
-	Reports  ReportFacts
+	Reports  ReportLookup
 }
 
 // DefaultWorkers is the default of Options.Workers.
@@ -243,7 +243,7 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 func (r *Runner) scan(s *State) Plan {
 	began := time.Now()
 	s.ahead = r.Clock.Now().Sub(began)
-	plan, snapshot := s.Scan(r.Facts, began)
+	plan, snapshot := s.Scan(r.Owners, began)
 	plan.Admit = plan.Admit && r.Store.PoolStatus != nil // other stores decide admission with each write
 	s.usage.noteSnapshot(snapshot)
 	r.Observer.Scanned(snapshot, time.Since(began))

@@ -81,7 +81,7 @@ func TestRunner(t *testing.T) {
 		saw := &told{}
 		hurry := make(chan struct{}, 1)
 		client := ipam.New(s, ipam.Options{Clock: clock.RealClock{}})
-		r := NewRunner(Options{Store: s, Client: client, Facts: noPods{}, Live: noLivePods{}, Observer: saw, Hurry: hurry})
+		r := NewRunner(Options{Store: s, Client: client, Owners: noPods{}, Live: noLivePods{}, Observer: saw, Hurry: hurry})
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- r.Run(ctx) }()
@@ -141,7 +141,7 @@ func TestRunnerAtWorkIsNotBlind(t *testing.T) {
 		mem := memstore.New(memstore.Options{AdmitLater: true})
 		client := ipam.New(mem.Store(), ipam.Options{Clock: clock.RealClock{}})
 		saw := &told{}
-		r := NewRunner(Options{Store: mem.Store(), Client: client, Facts: noPods{}, Live: slowPods{}, Observer: saw})
+		r := NewRunner(Options{Store: mem.Store(), Client: client, Owners: noPods{}, Live: slowPods{}, Observer: saw})
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- r.Run(ctx) }()
@@ -218,7 +218,7 @@ func TestUnknownGraceKeeps(t *testing.T) {
 		}))
 		saw, log := &told{}, new(bytes.Buffer)
 		r := NewRunner(Options{
-			Store: s, Client: client, Facts: noPods{}, Live: noLivePods{}, Observer: saw, Log: slog.New(slog.NewTextHandler(log, nil)),
+			Store: s, Client: client, Owners: noPods{}, Live: noLivePods{}, Observer: saw, Log: slog.New(slog.NewTextHandler(log, nil)),
 		})
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
@@ -255,7 +255,7 @@ func TestCollectorWithAnotherClock(t *testing.T) {
 	c.del(c.run("node-a", "web"))
 	c.hear()
 	var seen told
-	r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Clock: c.clock, Facts: c.seen, Observer: &seen})
+	r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Clock: c.clock, Owners: c.seen, Observer: &seen})
 	for _, cooling := range []int64{1, 0} {
 		plan := r.scan(c.state)
 		if got := seen.last.Pools[0].Usage.Cooling.Int64(); got != cooling || (len(plan.Collect) == 0) != (cooling == 1) {
@@ -300,7 +300,7 @@ func TestOnce(t *testing.T) {
 		g.sees()
 		s, faults := g.mem.Client("collector")
 		faults.Hook(failsFor(unread))
-		r := NewRunner(Options{Store: s, Client: g.client(), Clock: g.clock, Facts: g.seen, Live: live{g.cluster}})
+		r := NewRunner(Options{Store: s, Client: g.client(), Clock: g.clock, Owners: g.seen, Live: live{g.cluster}})
 		if err := r.Once(t.Context(), g.wait); unread != "" {
 			if g.has(g.addr); !errors.Is(err, errNoAnswer) {
 				t.Errorf("without %s: %v", unread, err)

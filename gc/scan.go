@@ -23,7 +23,7 @@ const Batch = 1000
 // Scan looks at every object once and plans the work. Do not call it before [State.Synced] returns
 // nil (INV-14). now must have a monotonic clock reading: Scan measures all ages with the clock of
 // this process, never with time stamps of other machines (case C10).
-func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
+func (s *State) Scan(f OwnerLookup, now time.Time) (Plan, Snapshot) {
 	p := newPass(s, f, now)
 	for _, r := range s.blocks.Items {
 		p.judgeBlock(r)
@@ -47,7 +47,7 @@ func (s *State) Scan(f Facts, now time.Time) (Plan, Snapshot) {
 // pass is one Scan. At its end gone and idle replace the maps of the State; the rest is dropped.
 type pass struct {
 	state    *State
-	facts    Facts
+	owners   OwnerLookup
 	lookup   owner.Lookup // answers from facts; zero until an address needs it
 	now      time.Time
 	storeNow time.Time // now, by the clock that stamps the store; for cooldowns
@@ -65,15 +65,15 @@ type pass struct {
 	nodes map[string]*nodePass
 	use   map[nodeOfPool]*NodeUse
 
-	unreported   []slotInBlock // allocations that their live owner does not report
-	stranded     []slotInBlock // tunnel addresses whose node is gone
-	suspects     []Leak
-	holders      []owner.Holder             // of the current block
-	unusualSlots map[netip.Addr]*block.Slot // all allocations but those of ordinary pods; an intent lists no others
-	deadOwners   []DeadOwner
-	strangers    map[string][]ipam.Holding // by pool
-	adopted      []aged[ipam.Holding]
-	plan         Plan
+	unreported    []slotInBlock // allocations that their live owner does not report
+	stranded      []slotInBlock // tunnel addresses whose node is gone
+	suspects      []Leak
+	holders       []owner.Holder             // of the current block
+	unusualSlots  map[netip.Addr]*block.Slot // all allocations but those of ordinary pods; an intent lists no others
+	deadOwners    []DeadOwner
+	otherMachines map[string][]ipam.Allocation // by pool
+	adopted       []aged[ipam.Allocation]
+	plan          Plan
 
 	reported map[string][]netip.Addr // by node; nil until isAbandoned needs it
 }
@@ -99,12 +99,12 @@ func (n *nodePass) podsPresence() owner.Presence {
 	return owner.Absent
 }
 
-func newPass(s *State, f Facts, now time.Time) *pass {
+func newPass(s *State, f OwnerLookup, now time.Time) *pass {
 	cfg := s.Config()
 	p := &pass{
-		state: s, facts: f, now: now, storeNow: now.Add(s.ahead), policy: Policy{Grace: cfg.LeakGracePeriod}, cooldown: cfg.IPCooldown,
+		state: s, owners: f, now: now, storeNow: now.Add(s.ahead), policy: Policy{Grace: cfg.LeakGracePeriod}, cooldown: cfg.IPCooldown,
 		gone: make(map[allocationID]absence, len(s.gone)), idle: make(map[idleID]time.Time, len(s.idle)),
-		blocks: make([]int, len(s.pools.Items)), strangers: map[string][]ipam.Holding{},
+		blocks: make([]int, len(s.pools.Items)), otherMachines: map[string][]ipam.Allocation{},
 		nodes: map[string]*nodePass{}, use: map[nodeOfPool]*NodeUse{}, unusualSlots: map[netip.Addr]*block.Slot{},
 	}
 	reservations := make([]pool.Reservation, 0, len(s.reservations.Items))
@@ -126,13 +126,13 @@ func newPass(s *State, f Facts, now time.Time) *pass {
 // poolOf returns the index of the pool that a block belongs to, or -1.
 func (p *pass) poolOf(r *blockRecord) int { return pool.OfBlock(p.pools, r.pool, r.cidr) }
 
-// node returns the state of a node in this pass. Only the first call for a name asks the Facts. The name "" is Unknown.
+// node returns the state of a node in this pass. Only the first call for a name asks the OwnerLookup. The name "" is Unknown.
 func (p *pass) node(name string) *nodePass {
 	n, ok := p.nodes[name]
 	if !ok {
 		n = &nodePass{Presence: owner.Unknown}
 		if name != "" {
-			n.Presence = p.facts.Node(name)
+			n.Presence = p.owners.Node(name)
 		}
 		p.nodes[name] = n
 	}
@@ -173,7 +173,7 @@ func (p *pass) judgeBlock(r *blockRecord) {
 	var node *nodePass
 	var use *NodeUse
 	holders := p.holdersOf(r)
-	owners := p.facts.Owners(holders...)
+	owners := p.owners.Owners(holders...)
 	for i := range holders {
 		holder := &holders[i]
 		slot := slotInBlock{&r.held[i], r, poolName}
@@ -203,7 +203,7 @@ func (p *pass) judgeBlock(r *blockRecord) {
 			use.Borrowed++
 		}
 		if owners[i] == owner.Absent {
-			owners[i] = PresenceOfPod(p.facts, *holder)
+			owners[i] = PresenceOfPod(p.owners, *holder)
 		}
 		p.judgeAllocation(slot, holder, node, owners[i])
 	}
@@ -425,10 +425,10 @@ func (p *pass) judgeUnreported() {
 // isReported reports whether the pod of h reports its address. The same address on another interface does not count,
 // because it may be one of another address space.
 func (p *pass) isReported(h owner.Holder) bool {
-	if interfaces, ok := p.facts.(InterfaceFacts); ok && interfaces.IsOnOtherInterface(h) {
+	if interfaces, ok := p.owners.(InterfaceLookup); ok && interfaces.IsOnOtherInterface(h) {
 		return false
 	}
-	return p.facts.Owners(h)[0] == owner.Present
+	return p.owners.Owners(h)[0] == owner.Present
 }
 
 // judgeStrandedTunnels decides on the tunnel addresses of nodes that are gone. The addresses of a node's pods are

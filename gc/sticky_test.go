@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Keeping implements KeeperFacts. All keepers of a cluster have one state.
+// Keeping implements KeeperLookup. All keepers of a cluster have one state.
 func (s snapshotOfCluster) Keeping(owner.Holder) owner.Keeping { return s.keeping }
 
 func (l live) Keeping(context.Context, owner.Holder) (owner.Keeping, error) {

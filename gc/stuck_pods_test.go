@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// reportingFacts are Facts in which each node reports these pods as stuck.
+// reportingFacts is an OwnerLookup in which each node reports these pods as stuck.
 type reportingFacts struct {
-	Facts
+	OwnerLookup
 	uids []string
 }
 

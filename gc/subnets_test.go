@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// NodeLabels implements labelFacts.
+// NodeLabels implements labelLookup.
 func (snapshotOfCluster) NodeLabels(name string) map[string]string {
 	if name == "unknown" {
 		return nil

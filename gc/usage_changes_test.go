@@ -37,7 +37,7 @@ func TestFullPoolIsSeenPromptly(t *testing.T) {
 		saw := &told{}
 		client := ipam.New(s, ipam.Options{Clock: clock.RealClock{}})
 		go func() {
-			_ = NewRunner(Options{Store: s, Client: client, Facts: noPods{}, Live: noLivePods{}, Observer: saw}).Run(ctx)
+			_ = NewRunner(Options{Store: s, Client: client, Owners: noPods{}, Live: noLivePods{}, Observer: saw}).Run(ctx)
 		}()
 		assign := func(n int) {
 			t.Helper()

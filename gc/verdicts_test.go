@@ -38,7 +38,7 @@ func tunnelSlot() block.Slot {
 	return block.Slot{State: block.Allocated, Type: block.IPIPTunnel, Handle: "tunnel", Active: block.Owner{Node: "node-a"}}
 }
 
-func strangerSlot(since time.Time) block.Slot {
+func otherMachineSlot(since time.Time) block.Slot {
 	return block.Slot{State: block.Allocated, Type: block.Foreign, Handle: "stranger", Since: since}
 }
 
@@ -73,7 +73,7 @@ func put[K comparable, V any](key K, uid string, v V) datastore.Change[K, V] {
 	return datastore.Change[K, V]{Kind: datastore.Put, Entry: datastore.Entry[K, V]{Key: key, UID: uid, Value: v}}
 }
 
-// cached are Facts about the allocations of putBlocks. Every node but node-a is Ready. Every keeper is gone, and
+// cached is an OwnerLookup about the allocations of putBlocks. Every node but node-a is Ready. Every keeper is gone, and
 // so is every VM but the one with the name "stopped".
 type cached struct {
 	node owner.Presence
@@ -279,10 +279,10 @@ func TestGraceIsOfOneAllocation(t *testing.T) {
 	}
 }
 
-// The record of a stranger keeps the IP from pods for its whole lifetime, and no longer (INV-1, INV-3).
-func TestRecordOfAStrangerExpires(t *testing.T) {
-	const lifetime = ipam.StrangerLifetime
-	all := []allocated{{Slot: strangerSlot(epoch.Add(-time.Minute))}, {Slot: strangerSlot(epoch.Add(24 * time.Hour))}}
+// The record of another machine keeps the IP from pods for its whole lifetime, and no longer (INV-1, INV-3).
+func TestRecordOfAnotherMachineExpires(t *testing.T) {
+	const lifetime = ipam.OtherMachineLifetime
+	all := []allocated{{Slot: otherMachineSlot(epoch.Add(-time.Minute))}, {Slot: otherMachineSlot(epoch.Add(24 * time.Hour))}}
 	all[1].Handle = "stranger with a wrong clock"
 	s := NewState()
 	putBlocks(t, s, "b1", all...)

@@ -113,7 +113,7 @@ func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datast
 		}
 	}
 	closed := map[datastore.AffinityKey]bool{}
-	for _, k := range s.listClosed(w.Facts) {
+	for _, k := range s.listClosed(w.Owners) {
 		closed[k] = true
 		if !w.closed[k] {
 			toTouch = append(toTouch, k)
@@ -125,13 +125,13 @@ func (w *withholder) search(s *State) (found withheld.Findings, toTouch []datast
 
 // isEnding reports whether a pod is being deleted, or has ended since its report was read.
 func (w *withholder) isEnding(pod block.Owner) bool {
-	is := w.Facts.Owners(owner.Holder{Type: block.Workload, Owner: pod})[0]
+	is := w.Owners.Owners(owner.Holder{Type: block.Workload, Owner: pod})[0]
 	return is == owner.Terminating || is == owner.Absent
 }
 
 // listUnrecordedReports returns the addresses in the pools that pods report, and that are not recorded for them. It
 // looks at every pod while the State waits, so it unpacks only the few records that can matter.
-func (s *State) listUnrecordedReports(f ReportFacts, pools []pool.Pool) (reports []withheld.Report, isCurrent bool) {
+func (s *State) listUnrecordedReports(f ReportLookup, pools []pool.Pool) (reports []withheld.Report, isCurrent bool) {
 	var active []netip.Prefix
 	for _, p := range pools {
 		if p.Status.Finalizer { // a disabled pool still gives its retained addresses

@@ -103,7 +103,7 @@ func TestSearchForReports(t *testing.T) {
 	c := newCluster(t)
 	c.pool("v4", "10.0.0.0/28", 28)
 	c.hear()
-	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{owner.Present, owner.Present}})}
+	w := withholder{Runner: NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Owners: same{owner.Present, owner.Present}})}
 	for i, step := range []struct {
 		isCurrent bool
 		reports   int
@@ -127,7 +127,7 @@ func TestReportOfAnEndingPodMustLast(t *testing.T) {
 			c.pool("v4", "10.0.0.0/28", 28)
 			c.hear()
 			c.state.losses.addAllRanges()
-			r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Facts: same{owner.Present, is}})
+			r := NewRunner(Options{Store: c.mem.Store(), Client: c.client(), Owners: same{owner.Present, is}})
 			r.Reports = reporting{holders: []owner.Holder{{Addr: addrAt(1)}}, current: true}
 			expect := func(w *withholder, when string, reports int) {
 				t.Helper()
@@ -303,7 +303,7 @@ func TestReservationIsNotWrittenWhileThePodsAreUnknown(t *testing.T) {
 		c := newWithholdingCluster(t)
 		c.stop()
 		c.found = withheld.Findings{Certain: []netip.Addr{addrAt(1)}}
-		r := NewRunner(Options{Store: c.store, Client: ipam.New(c.store, ipam.Options{}), Facts: reporting{}, Reports: reporting{}, Reserver: c, Live: noLivePods{}})
+		r := NewRunner(Options{Store: c.store, Client: ipam.New(c.store, ipam.Options{}), Owners: reporting{}, Reports: reporting{}, Reserver: c, Live: noLivePods{}})
 		go func() { _ = r.Run(t.Context()) }()
 		after(calmInterval)
 		c.wantWithheld(addrAt(1))
@@ -316,7 +316,7 @@ func TestReserverNeedsReports(t *testing.T) {
 		c.stop()
 		ctx, cancel := context.WithTimeout(t.Context(), calmInterval)
 		defer cancel()
-		r := NewRunner(Options{Store: c.store, Client: ipam.New(c.store, ipam.Options{}), Facts: reporting{}, Reserver: c, Live: noLivePods{}})
+		r := NewRunner(Options{Store: c.store, Client: ipam.New(c.store, ipam.Options{}), Owners: reporting{}, Reserver: c, Live: noLivePods{}})
 		if err := r.Run(ctx); err == nil || ctx.Err() != nil {
 			t.Errorf("got %v", err)
 		}
@@ -379,7 +379,7 @@ func TestOnlyAConfirmedAffinityOfANodeClosesItsBlock(t *testing.T) {
 func TestNewlyWaitingAddressIsWithheldAtOnce(t *testing.T) {
 	s := NewState()
 	putBlocks(t, s, "b1", allocated{Slot: podSlot("c1")})
-	r := NewRunner(Options{Client: newCluster(t).client(), Facts: same{node: owner.Absent}, InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	r := NewRunner(Options{Client: newCluster(t).client(), Owners: same{node: owner.Absent}, InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
 		return slices.Values([]ipam.Booking{heirOf(addrAt(0), block.DRA)}), nil
 	}})
 	go func() { (<-r.visits)(s) }()
@@ -402,12 +402,12 @@ func TestCollectorThatNeverComparesKeepsNoOldReservation(t *testing.T) {
 }
 
 func TestClosedBlockOfASilentNodeDoesNotKeepADeletedPool(t *testing.T) {
-	s, facts := NewState(), reporting{same{node: owner.Silent}, nil, true}
+	s, lookup := NewState(), reporting{same{node: owner.Silent}, nil, true}
 	key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.PrefixFrom(addrAt(0), 24)}
 	s.ApplyPool(put("v4", "p1", pool.Pool{Name: "v4", Deleting: true, Spec: pool.Spec{CIDR: key.CIDR, BlockSize: 24}}))
 	s.ApplyAffinity(put(key, "a1", datastore.Affinity{State: datastore.Confirmed, Pool: "v4"}))
-	s.Scan(facts, epoch)
-	if plan, _ := s.Scan(facts, epoch.Add(time.Hour)); len(plan.Claims) != 1 {
+	s.Scan(lookup, epoch)
+	if plan, _ := s.Scan(lookup, epoch.Add(time.Hour)); len(plan.Claims) != 1 {
 		t.Errorf("releases %v", plan.Claims)
 	}
 }

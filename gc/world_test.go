@@ -143,7 +143,7 @@ func (c *cluster) sees() {
 	}
 }
 
-// Node implements Facts.
+// Node implements OwnerLookup.
 func (s snapshotOfCluster) Node(name string) owner.Presence {
 	if is, ok := s.nodes[name]; ok {
 		return is
@@ -151,7 +151,7 @@ func (s snapshotOfCluster) Node(name string) owner.Presence {
 	return owner.Absent
 }
 
-// Owners implements Facts.
+// Owners implements OwnerLookup.
 func (s snapshotOfCluster) Owners(of ...owner.Holder) []owner.Presence { return Each(of, s.owner) }
 
 func (s snapshotOfCluster) owner(h owner.Holder) owner.Presence {
@@ -212,7 +212,7 @@ func (c *cluster) pass(s datastore.Store) (Plan, Snapshot) {
 	c.t.Helper()
 	plan, snapshot := c.state.Scan(c.seen, c.clock.Now())
 	c.must(c.state.Check())
-	r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: c.clock}), Facts: c.seen, Live: live{c}})
+	r := NewRunner(Options{Store: s, Client: ipam.New(s, ipam.Options{Clock: c.clock}), Owners: c.seen, Live: live{c}})
 	if report := r.carryOut(c.t.Context(), plan); report != nil {
 		report(c.state)
 		c.must(c.state.Check())

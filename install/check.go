@@ -50,7 +50,7 @@ func (o Options) checkDirs(ctx context.Context, sources map[string]Source) error
 	return errors.Join(errs...)
 }
 
-// measureSpaceNeeded returns the bytes that each folder needs, for the binaries that are not yet up to date.
+// measureSpaceNeeded returns the bytes that each directory needs, for the binaries that are not yet up to date.
 func (o Options) measureSpaceNeeded(ctx context.Context, sources map[string]Source) (map[string]int64, error) {
 	need := map[string]int64{}
 	for name, src := range sources {
@@ -105,7 +105,7 @@ func checkDirWritable(dir string, need int64) error {
 }
 
 // Lock prevents two runs at the same time. It locks h.ConfDir itself: a lock file could be removed.
-func (h Host) Lock() (unlock func(), err error) {
+func (h Dirs) Lock() (unlock func(), err error) {
 	f, err := os.Open(h.ConfDir)
 	if err != nil {
 		return nil, err

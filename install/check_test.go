@@ -14,7 +14,7 @@ import (
 
 // A dry run and a real run report their changes to the operator.
 func TestWhatIsSaid(t *testing.T) {
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	worlds["another network"](h)
 	h.write("bin/allod", "older")
 	sources := map[string]Source{Agent: Text("a"), Plugin: Text("p"), Conflist: Text("c")}
@@ -51,9 +51,9 @@ func TestWhatIsSaid(t *testing.T) {
 		"would put back /net.d/10-allod.conflist", "would put back /bin/allod", "would remove /bin/allod-agent")
 }
 
-// On a host without the folders, a dry run creates none.
-func TestDryRunMakesNoFolder(t *testing.T) {
-	h := newHost(folder(t))
+// On a host without the directories, a dry run creates none.
+func TestDryRunMakesNoDir(t *testing.T) {
+	h := newHost(dir(t))
 	h.o.DryRun = true
 	must(t, Install(t.Context(), h.o, release("v1")))
 	must(t, Uninstall(t.Context(), h.o))
@@ -119,7 +119,7 @@ func TestNoRoomForWhatIsThere(t *testing.T) {
 	}
 }
 
-// names returns the names of the files in a tree, without the private folder.
+// names returns the names of the files in a tree, without the private directory.
 func names(t tree) tree {
 	out := tree{}
 	for name := range t {
@@ -157,7 +157,7 @@ func TestCheckVersion(t *testing.T) {
 
 // Temporary files of a killed run are removed. Files with similar names stay.
 func TestTemporaryFiles(t *testing.T) {
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	for _, name := range []string{"bin/.allod123", "bin/.allod-agent9", "net.d/.10-allod.conflist7", "net.d/allod.d/.installed.json5", "net.d/allod.d/.token8"} {
 		h.write(name, "half")
 	}
@@ -182,7 +182,7 @@ func TestTemporaryFiles(t *testing.T) {
 // Uninstall also removes the temporary files of an installation that was killed before it wrote the
 // record.
 func TestOnlyTemporaryFiles(t *testing.T) {
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	h.write("net.d/allod.d/.installed.json5", "half")
 	must(t, Uninstall(t.Context(), h.o))
 	if diff := cmp.Diff(tree{}, h.tree()); diff != "" {

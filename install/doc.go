@@ -24,7 +24,7 @@
 // The caller can also say that a first network configuration is not due yet. Its text then waits in the
 // record, and [InstallPending] installs it later, unless another CNI plugin has come meanwhile.
 //
-// Talos keeps Host.ConfDir in memory, so every reboot deletes the record. A copy in Host.BinDir then
+// Talos keeps Dirs.ConfDir in memory, so every reboot deletes the record. A copy in Dirs.BinDir then
 // takes its place. The copy is written on every host, because an upgrade of the host can move the
 // directory into memory. It is not read on other hosts, where deleting the record means a new start.
 //
@@ -41,8 +41,8 @@ import (
 	"github.com/allod/allod/internal/hostpaths"
 )
 
-// The files of an installation: binaries by their name in Host.BinDir, the others by
-// their path below Host.ConfDir, the unit by its name in Host.UnitDir.
+// The files of an installation: binaries by their name in Dirs.BinDir, the others by
+// their path below Dirs.ConfDir, the unit by its name in Dirs.UnitDir.
 const (
 	Agent      = "allod-agent"
 	Plugin     = "allod"
@@ -51,15 +51,15 @@ const (
 	Conflist   = "10-allod.conflist"
 	Unit       = "allod-release.service"
 
-	// KubeconfigPath lies in Host.BinDir, and contains the path of Kubeconfig. The plugin is not
+	// KubeconfigPath lies in Dirs.BinDir, and contains the path of Kubeconfig. The plugin is not
 	// told the runtime's directory of network configurations, so it learns the path from this file.
 	KubeconfigPath = "allod.kubeconfig-path"
 )
 
 const (
-	privateDir = "allod.d" // a folder, which runtimes ignore
+	privateDir = "allod.d" // a directory, which runtimes ignore
 	recordFile = privateDir + "/installed.json"
-	recordCopy = "allod.installed" // in Host.BinDir
+	recordCopy = "allod.installed" // in Dirs.BinDir
 
 	// The runtime and systemd ignore files with these suffixes.
 	savedSuffix  = ".allod-saved"
@@ -77,16 +77,16 @@ var unrecorded = []string{KubeconfigPath, hostpaths.File}
 // editable are the files that people edit.
 var editable = []string{Conflist, Unit}
 
-// Host has the folders of an installation. The paths must be valid for the processes of the host,
+// Dirs has the directories of an installation. The paths must be valid for the processes of the host,
 // not only for this one.
-type Host struct {
-	BinDir  string // the runtime's folder of CNI plugins
-	ConfDir string // the runtime's folder of network configurations
-	UnitDir string // systemd's folder for units of this host
+type Dirs struct {
+	BinDir  string // the runtime's directory of CNI plugins
+	ConfDir string // the runtime's directory of network configurations
+	UnitDir string // systemd's directory for units of this host
 }
 
 // Path returns the path of the file called name.
-func (h Host) Path(name string) string {
+func (h Dirs) Path(name string) string {
 	switch {
 	case name == Agent, name == Plugin, name == recordCopy, slices.Contains(unrecorded, name), slices.Contains(ReferencePlugins(), name):
 		return filepath.Join(h.BinDir, name)
@@ -96,6 +96,6 @@ func (h Host) Path(name string) string {
 	return filepath.Join(h.ConfDir, name)
 }
 
-func (h Host) savedPath(name string) string { return h.Path(name) + savedSuffix }
+func (h Dirs) savedPath(name string) string { return h.Path(name) + savedSuffix }
 
 func isOurs(name string) bool { return slices.Contains(installOrder, name) }

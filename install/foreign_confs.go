@@ -24,7 +24,7 @@ type foreignConf struct {
 
 // listForeignConfs lists the configurations of other programs that matter to a run: those that Allod
 // has saved, that sort before Conflist, or that are the pod network.
-func listForeignConfs(h Host) ([]foreignConf, error) {
+func listForeignConfs(h Dirs) ([]foreignConf, error) {
 	entries, err := readDir(h.ConfDir)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func listForeignConfs(h Host) ([]foreignConf, error) {
 }
 
 // isDangling reports whether path is a link to a missing file. The runtime may find this file: the
-// agent's pod has only a few folders of the host.
+// agent's pod has only a few directories of the host.
 func isDangling(path string) bool {
 	_, readlinkErr := os.Readlink(path)
 	_, statErr := os.Stat(path)
@@ -121,7 +121,7 @@ func (n network) hasPackagedSubnet() bool {
 }
 
 // Edits returns the paths of the saved edits of installed files. Uninstall leaves them.
-func (h Host) Edits() []string {
+func (h Dirs) Edits() []string {
 	var paths []string
 	for _, name := range editable {
 		if found, _ := exists(h.Path(name) + editedSuffix); found {

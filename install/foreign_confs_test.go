@@ -61,7 +61,7 @@ func TestMainNetworkOfOthers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newHost(t.TempDir())
 			h.write("net.d/"+tt.file, tt.text)
-			others, err := listForeignConfs(h.o.Host)
+			others, err := listForeignConfs(h.o.Dirs)
 			must(t, err)
 			if got := slices.ContainsFunc(others, func(o foreignConf) bool { return o.isPodNetwork }); got != tt.want {
 				t.Errorf("%t, want %t: %+v", got, tt.want, others)
@@ -70,10 +70,10 @@ func TestMainNetworkOfOthers(t *testing.T) {
 	}
 }
 
-// A configuration may be a link into a folder of the host that the agent's pod does not have. The
+// A configuration may be a link into a directory of the host that the agent's pod does not have. The
 // pods keep this network, too.
 func TestNetworkBehindALink(t *testing.T) {
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	h.write("net.d/99-loopback.conf", "{}")
 	must(t, os.Symlink("/var/snap/flannel/10-flannel.conflist", h.o.Path("10-flannel.conflist")))
 	before := h.tree()
@@ -92,7 +92,7 @@ func TestNetworkBehindALink(t *testing.T) {
 // configuration for a moment.
 func TestHeldBack(t *testing.T) {
 	calico := `{"name": "k8s-pod-network", "plugins": [{"type": "calico", "ipam": {"type": "calico-ipam"}}]}`
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	h.write("net.d/10-calico.conflist", calico)
 	before := h.tree()
 	var beside []string

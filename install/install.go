@@ -18,7 +18,7 @@ import (
 
 // Options are the options of Install and Uninstall.
 type Options struct {
-	Host
+	Dirs
 
 	// Replace renames the network configurations that the runtime would prefer to Allod's. If
 	// Replace is false, Warn reports them instead.
@@ -48,7 +48,7 @@ type Options struct {
 }
 
 // Install writes the files of sources, by name, to the host. Files without a source stay as they
-// are. If a folder is not writable or has too little room, Install changes nothing. After a later
+// are. If a directory is not writable or has too little room, Install changes nothing. After a later
 // error the finished steps stay, and the next run completes the rest. Install may run at any time,
 // also while pods start and end. It does not write a file again that is up to date.
 func Install(ctx context.Context, o Options, sources map[string]Source) error {
@@ -98,13 +98,13 @@ func InstallPending(ctx context.Context, o Options) error {
 	return o.run(ctx, map[string]Source{Conflist: network}, func(s state) []step { return o.chooseSteps(s, network) })
 }
 
-// targetDirs returns the folders that an installation writes to.
+// targetDirs returns the directories that an installation writes to.
 func (o Options) targetDirs(sources map[string]Source) []string {
-	folders := []string{o.BinDir, o.ConfDir}
+	dirs := []string{o.BinDir, o.ConfDir}
 	if sources[Unit] != nil {
-		folders = append(folders, o.UnitDir)
+		dirs = append(dirs, o.UnitDir)
 	}
-	return folders
+	return dirs
 }
 
 // Uninstall restores the files that Install replaced, and removes the files that Install wrote:
@@ -124,7 +124,7 @@ func Uninstall(ctx context.Context, o Options) error {
 	return o.run(ctx, nil, planUninstall)
 }
 
-// makePrivateDir creates the folder for secret files, with access for root only. If the folder exists,
+// makePrivateDir creates the directory for secret files, with access for root only. If the directory exists,
 // its mode is corrected.
 func (o Options) makePrivateDir() error {
 	dir := o.Path(privateDir)
@@ -166,7 +166,7 @@ func (o Options) run(ctx context.Context, sources map[string]Source, plan func(s
 	if o.isInMemory == nil {
 		o.isInMemory = hostpaths.IsOnTmpfs
 	}
-	s, err := readState(ctx, o.Host, sources, o.isInMemory(o.ConfDir))
+	s, err := readState(ctx, o.Dirs, sources, o.isInMemory(o.ConfDir))
 	if err != nil {
 		return err
 	}
@@ -272,7 +272,7 @@ func restoreSaved(saved, path string) error {
 
 var privateTemporary = regexp.MustCompile(`^\.(token|kubeconfig|installed\.json)[0-9]+$`)
 
-// removeRecord removes the record, its copy, its temporary files and its folder. If the folder has
+// removeRecord removes the record, its copy, its temporary files and its directory. If the directory has
 // files of other programs, it stays.
 func (o Options) removeRecord() error {
 	dir := o.Path(privateDir)

@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// host has the folders of a host, below a folder of the test.
+// host has the directories of a host, below a directory of the test.
 type host struct {
 	dir  string
 	said *[]string
@@ -31,13 +31,13 @@ func newHost(dir string) host {
 		*said = append(*said, strings.ReplaceAll(fmt.Sprintf(format, args...), dir, ""))
 	}
 	return host{dir: dir, said: said, o: Options{
-		Host: Host{BinDir: filepath.Join(dir, "bin"), ConfDir: filepath.Join(dir, "net.d"), UnitDir: filepath.Join(dir, "units")}, Say: say, Warn: say,
+		Dirs: Dirs{BinDir: filepath.Join(dir, "bin"), ConfDir: filepath.Join(dir, "net.d"), UnitDir: filepath.Join(dir, "units")}, Say: say, Warn: say,
 	}}
 }
 
-// folder returns a new folder for a test, in memory if possible: the test syncs thousands of steps to
+// dir returns a new directory for a test, in memory if possible: the test syncs thousands of steps to
 // disk.
-func folder(t *testing.T) string {
+func dir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "allod-install-")
 	if err != nil {
@@ -47,7 +47,7 @@ func folder(t *testing.T) string {
 	return dir
 }
 
-// tree is the content of the folders: paths below dir, with content, mode and link target.
+// tree is the content of the directories: paths below dir, with content, mode and link target.
 type tree map[string]string
 
 func (h host) tree() tree {
@@ -64,7 +64,7 @@ func (h host) tree() tree {
 		text := ""
 		switch {
 		case d.IsDir():
-			if rel == "." || rel == "bin" || rel == "net.d" || rel == "units" { // these folders stay
+			if rel == "." || rel == "bin" || rel == "net.d" || rel == "units" { // these directories stay
 				return nil
 			}
 		case d.Type() == fs.ModeSymlink:
@@ -78,7 +78,7 @@ func (h host) tree() tree {
 		return err
 	})
 	if err != nil {
-		panic(err) // the test's own folder must be readable
+		panic(err) // the test's own directory must be readable
 	}
 	return out
 }
@@ -158,7 +158,7 @@ func TestCrashAfterAnyStep(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			fresh := func() host {
-				h := newHost(folder(t))
+				h := newHost(dir(t))
 				prepare(h)
 				if before := h.tree(); before["net.d/allod.d"] != "" { // the installation corrects its mode
 					must(t, os.Chmod(h.o.Path(privateDir), 0o700))
@@ -230,7 +230,7 @@ func TestCrashAfterAnyStep(t *testing.T) {
 // same as without Allod. Files that other owners have written in the meantime stay.
 func TestHistories(t *testing.T) {
 	dirs := 0
-	root := folder(t)
+	root := dir(t)
 	rapid.Check(t, func(t *rapid.T) {
 		dirs++
 		h, without := newHost(filepath.Join(root, fmt.Sprint(dirs))), newHost(filepath.Join(root, fmt.Sprint(dirs, "-without")))

@@ -20,7 +20,7 @@ const generatedByMultus = "00-multus.conf"
 //
 // When Multus starts, it takes the next configuration for the pods' main network. Thick Multus remembers
 // the name of that file. Thin Multus copies its content, and by default never reads the original again.
-func (h Host) OutdatedMultusConf() (string, error) {
+func (h Dirs) OutdatedMultusConf() (string, error) {
 	all, err := h.readNetworks()
 	if err != nil || len(all) == 0 {
 		return "", err

@@ -119,8 +119,8 @@ func parseNetwork(conf []byte) (n network) {
 }
 
 // MissingPlugins returns the plugins in conf that do not exist in h.BinDir. The runtime may have
-// another folder for them.
-func (h Host) MissingPlugins(conf []byte) []string {
+// another directory for them.
+func (h Dirs) MissingPlugins(conf []byte) []string {
 	return slices.DeleteFunc(parseNetwork(conf).pluginTypes(), func(name string) bool {
 		found, err := exists(filepath.Join(h.BinDir, name))
 		mayExist := found || err != nil
@@ -146,7 +146,7 @@ func (n network) hasAllodIPAM() bool {
 // PodNetwork returns the name of the network for the first interface of pods, or "" if Allod does not
 // serve this network. Container runtimes use the configuration whose file name sorts first. If this
 // configuration calls Multus, the pods have the network that Multus calls.
-func (h Host) PodNetwork() (string, error) {
+func (h Dirs) PodNetwork() (string, error) {
 	all, err := h.readNetworks()
 	if err != nil || len(all) == 0 {
 		return "", err
@@ -174,7 +174,7 @@ type Conf struct {
 }
 
 // Confs returns the configurations in h.ConfDir that a runtime accepts. Runtimes prefer the first.
-func (h Host) Confs() ([]Conf, error) {
+func (h Dirs) Confs() ([]Conf, error) {
 	all, err := h.readNetworks()
 	confs := make([]Conf, len(all))
 	for i, n := range all {
@@ -189,7 +189,7 @@ func (n network) hasHostLocalIPAM() bool {
 }
 
 // readNetworks returns the configurations in h.ConfDir. Runtimes prefer the first.
-func (h Host) readNetworks() ([]network, error) {
+func (h Dirs) readNetworks() ([]network, error) {
 	entries, err := readDir(h.ConfDir)
 	var all []network
 	for _, e := range entries {
@@ -206,7 +206,7 @@ func (h Host) readNetworks() ([]network, error) {
 
 // findDelegate returns the configuration that Multus calls for a pod's first interface, or an empty
 // network. n is the configuration of Multus. The delegate is embedded in n, or n.ClusterNetwork names
-// one of all, by network name or by path. Multus may know the folder by another path, so only the name
+// one of all, by network name or by path. Multus may know the directory by another path, so only the name
 // of the file counts.
 func (n network) findDelegate(all []network) network {
 	if n.ClusterNetwork == "" && len(n.Delegates) > 0 {

@@ -37,7 +37,7 @@ func TestPodNetwork(t *testing.T) {
 		"a field that is not readable": {map[string]string{"10.conflist": `{"name":"pods","clusterNetwork":1,"plugins":[{"type":"ptp","ipam":{"type":"allod"}}]}`}, "pods"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := Host{ConfDir: filepath.Join(t.TempDir(), "net.d")}
+			h := Dirs{ConfDir: filepath.Join(t.TempDir(), "net.d")}
 			for file, text := range tt.files {
 				if err := os.MkdirAll(h.ConfDir, 0o755); err != nil {
 					t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 // newWaitingHost returns a host whose network configuration was not due.
 func newWaitingHost(t *testing.T) host {
 	t.Helper()
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	h.o.HeldBack = func([]string) {}
 	h.installEarly(t, "v1")
 	h.expectNetwork(t, "", true)

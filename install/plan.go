@@ -21,7 +21,7 @@ const (
 	opRestore                   // undo opSave or opSetAside
 	opRemoveSaved               // remove the file with savedSuffix, because its program has written a new one
 	opRemove                    // remove a file of Allod
-	opRemoveRecord              // remove the record and its folder
+	opRemoveRecord              // remove the record and its directory
 	opCallLast                  // call Options.Last
 )
 

@@ -22,7 +22,7 @@ type PodConf struct {
 
 // ReadPodConf returns the configuration in h.ConfDir that the runtime prefers. If that calls Multus, it
 // returns the configuration that Multus calls.
-func (h Host) ReadPodConf() (PodConf, error) {
+func (h Dirs) ReadPodConf() (PodConf, error) {
 	all, err := h.readNetworks()
 	if err != nil || len(all) == 0 {
 		return PodConf{}, err
@@ -45,7 +45,7 @@ func (h Host) ReadPodConf() (PodConf, error) {
 
 // IsWithoutNetwork reports whether Allod was installed on purpose without a network configuration. It is false
 // if the configuration was left out because of another CNI plugin, and if the host has no readable record.
-func (h Host) IsWithoutNetwork() bool {
+func (h Dirs) IsWithoutNetwork() bool {
 	r, err := readRecord(h.Path(recordFile))
 	if err != nil || r.Files == nil {
 		return false
@@ -55,7 +55,7 @@ func (h Host) IsWithoutNetwork() bool {
 
 // HasPendingNetwork reports whether the network configuration waits for InstallPending. It is false if the host
 // has no readable record.
-func (h Host) HasPendingNetwork() bool {
+func (h Dirs) HasPendingNetwork() bool {
 	r, _ := readRecord(h.Path(recordFile))
 	return r.Pending != ""
 }

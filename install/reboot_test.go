@@ -13,7 +13,7 @@ const flannelConf = `{"name": "cbr0", "plugins": [{"type": "flannel"}]}`
 
 // newTalosHost returns a host whose ConfDir is in memory, with the options of a cluster's node.
 func newTalosHost(t *testing.T) host {
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	h.o.isInMemory = func(string) bool { return true }
 	h.o.HeldBack = func([]string) {}
 	return h

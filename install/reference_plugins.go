@@ -9,7 +9,7 @@ import (
 )
 
 // ReferencePlugins returns the names of the other CNI plugins that the default network and container
-// runtimes need. Install writes those that have a source to Host.BinDir, in place of any file of that
+// runtimes need. Install writes those that have a source to Dirs.BinDir, in place of any file of that
 // name. They are not recorded and Uninstall leaves them, because other networks may have come to use them.
 func ReferencePlugins() []string { return []string{"loopback", "portmap", "ptp"} }
 

@@ -77,7 +77,7 @@ func (p Public) Write(_ context.Context, path string) error {
 
 // writeAtomically creates or replaces the file at path in one atomic step.
 func writeAtomically(path string, content io.Reader, mode fs.FileMode) error {
-	// The temporary file is in the same folder: another folder may be on another file system, or
+	// The temporary file is in the same directory: another directory may be on another file system, or
 	// give the file another SELinux label.
 	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))
 	if err != nil {

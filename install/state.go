@@ -32,7 +32,7 @@ type state struct {
 	plugins   []string            // the ReferencePlugins that this run must write
 	others    []foreignConf       // network configurations of other programs
 	temporary []string            // paths of temporary files of killed runs
-	empty     bool                // the record's folder exists, and has no files but temporary ones
+	empty     bool                // the record's directory exists, and has no files but temporary ones
 
 	isCopyCurrent  bool     // the record and its copy are equal
 	lostMigrations []string // networks of a migration that a reboot has deleted
@@ -71,7 +71,7 @@ func (s state) isEdited(f file, ifUnknown bool) bool {
 }
 
 // readState reads the state of a host. sources are the files to install; nil for an Uninstall.
-func readState(ctx context.Context, h Host, sources map[string]Source, isConfDirInMemory bool) (state, error) {
+func readState(ctx context.Context, h Dirs, sources map[string]Source, isConfDirInMemory bool) (state, error) {
 	var s state
 	r, err := readRecord(h.Path(recordFile))
 	if err != nil {
@@ -130,7 +130,7 @@ func readState(ctx context.Context, h Host, sources map[string]Source, isConfDir
 }
 
 // readFile reads the state of one file. recorded means that the record lists the file.
-func readFile(h Host, name string, recorded bool) (file, error) {
+func readFile(h Dirs, name string, recorded bool) (file, error) {
 	f := file{name: name, ours: recorded}
 	info, err := os.Lstat(h.Path(name))
 	switch {
@@ -199,7 +199,7 @@ type record struct {
 }
 
 // recoverRecord returns the record that a reboot has deleted. If Allod is not installed, the result has no Files.
-func recoverRecord(h Host) (record, error) {
+func recoverRecord(h Dirs) (record, error) {
 	// A copy without the agent is left over from an uninstallation.
 	if isInstalled, err := exists(h.Path(Agent)); !isInstalled {
 		return record{Wrote: map[string][]string{}}, err
@@ -270,7 +270,7 @@ func (o Options) writeRecord(r record) error {
 // temporaryFiles lists the temporary files of interrupted writes. Their names are like .allod123,
 // for the target allod. The agent may just be renewing the token or the kubeconfig, so their
 // temporary files count only after an hour.
-func temporaryFiles(h Host, now time.Time) ([]string, error) {
+func temporaryFiles(h Dirs, now time.Time) ([]string, error) {
 	var found []string
 	paths := []string{h.Path(recordFile), h.Path(recordCopy)}
 	for _, name := range editable {
@@ -307,7 +307,7 @@ func temporaryFiles(h Host, now time.Time) ([]string, error) {
 	return found, nil
 }
 
-// readDir is os.ReadDir, but returns no entries and no error if the folder does not exist.
+// readDir is os.ReadDir, but returns no entries and no error if the directory does not exist.
 func readDir(dir string) ([]fs.DirEntry, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

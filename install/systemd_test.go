@@ -18,7 +18,7 @@ func TestSystemdAcceptsBootUnit(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a folder")
 	must(t, errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, Agent), []byte("#!/bin/sh\n"), 0o755)))
 	unit := filepath.Join(t.TempDir(), Unit)
-	must(t, os.WriteFile(unit, Host{BinDir: dir}.BootUnit("/var/lib/allod/ipam.db"), 0o644))
+	must(t, os.WriteFile(unit, Dirs{BinDir: dir}.BootUnit("/var/lib/allod/ipam.db"), 0o644))
 	said, err := exec.CommandContext(t.Context(), "systemd-analyze", "verify", "--man=no", unit).CombinedOutput()
 	if err != nil || strings.Contains(string(said), Unit) {
 		t.Errorf("systemd-analyze verify: %v\n%s", err, said)

@@ -37,18 +37,18 @@ WantedBy=` + unitTarget + `
 
 // BootUnit returns the text of [Unit]. At boot the unit releases the addresses of stopped
 // containers in the embedded store. The path of the store must not have blanks.
-func (h Host) BootUnit(store string) []byte {
+func (h Dirs) BootUnit(store string) []byte {
 	systemdEscaper := strings.NewReplacer(`\`, `\\`, `%`, `%%`, ` `, `\x20`)
 	return fmt.Appendf(nil, unitText, systemdEscaper.Replace(h.Path(Agent)), store)
 }
 
 // enableLinkPath returns the path of the link that "systemctl enable" creates.
-func (h Host) enableLinkPath() string { return filepath.Join(h.UnitDir, unitTarget+".wants", Unit) }
+func (h Dirs) enableLinkPath() string { return filepath.Join(h.UnitDir, unitTarget+".wants", Unit) }
 
 // Enabled reports whether systemd starts the unit at boot.
-func (h Host) Enabled() (bool, error) { return exists(h.enableLinkPath()) }
+func (h Dirs) Enabled() (bool, error) { return exists(h.enableLinkPath()) }
 
-func (h Host) disableUnit() error {
+func (h Dirs) disableUnit() error {
 	err := os.Remove(h.enableLinkPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

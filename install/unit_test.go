@@ -13,7 +13,7 @@ import (
 func TestBootUnit(t *testing.T) {
 	want, err := os.ReadFile("testdata/allod-release.service")
 	must(t, err)
-	got := Host{BinDir: "/opt/cni/bin"}.BootUnit("/var/lib/allod/ipam.db")
+	got := Dirs{BinDir: "/opt/cni/bin"}.BootUnit("/var/lib/allod/ipam.db")
 	if diff := cmp.Diff(string(want), string(got)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -21,7 +21,7 @@ func TestBootUnit(t *testing.T) {
 
 // An installation of only the unit writes no network configuration, and renames none.
 func TestUnitReplacesNoNetwork(t *testing.T) {
-	h := newHost(folder(t))
+	h := newHost(dir(t))
 	worlds["another network"](h)
 	h.o.Replace = true
 	must(t, Install(t.Context(), h.o, map[string]Source{Unit: Public("unit")}))

@@ -184,7 +184,7 @@ func TestBlockThatIsBeingDeletedGetsNoRecord(t *testing.T) {
 			if !hasHome {
 				w.releaseAffinity("node-a", "10.0.0.0/30")
 			}
-			c, _ := w.holding(node, &marked)
+			c, _ := w.allocation(node, &marked)
 			for name, err := range map[string]error{
 				"automatic": errorOf(w.attach(c, request(o, 1, 0))),
 				"static":    errorOf(w.attach(c, with(request(o, 0, 0), "10.0.0.2"))),

@@ -81,14 +81,14 @@ func TestNewPoolWithAGatewayInUse(t *testing.T) {
 	}
 }
 
-func TestStrangerHoldsUpNoEdit(t *testing.T) {
+func TestOtherMachineHoldsUpNoEdit(t *testing.T) {
 	for _, change := range []func(*pool.Spec){
 		func(s *pool.Spec) { s.CIDR = netip.MustParsePrefix("10.0.0.0/25") },
 		func(s *pool.Spec) { s.Gateway.Addr = addrOf("10.0.0.200") },
 	} {
 		editInBothStores(t, func(w *world, user AttachRequest, edit func(func(*pool.Spec)) pool.Pool) {
-			report := StrangerReport{Attachment: user.Owner.Attachment(), Node: "node-a", MACs: map[netip.Addr]string{user.Addrs[0]: "02:00:00:00:00:01"}}
-			w.create(nil, w.c.RecordStrangers(w.t.Context(), report))
+			report := OtherMachineReport{Attachment: user.Owner.Attachment(), Node: "node-a", MACs: map[netip.Addr]string{user.Addrs[0]: "02:00:00:00:00:01"}}
+			w.create(nil, w.c.RecordOtherMachines(w.t.Context(), report))
 			delete(w.ledger, user.Owner.Attachment())
 			p := edit(change)
 			want := p.Spec

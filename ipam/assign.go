@@ -91,7 +91,7 @@ func (r AssignRequest) withDefaults() (AssignRequest, error) {
 func (c *Client) Assign(ctx context.Context, r AssignRequest) (AssignResult, error) {
 	var unused surplus
 	got, err := c.assignBy(ctx, r, func(a *assigner) (err error) {
-		if unused, err = a.reuseHoldings(ctx, nil); err != nil {
+		if unused, err = a.reuseAllocations(ctx, nil); err != nil {
 			return err
 		}
 		if err := a.takeMissing(ctx, false /* willProbe */); err != nil || r.Accept == nil {
@@ -128,13 +128,13 @@ func (c *Client) assignBy(ctx context.Context, r AssignRequest, steps func(*assi
 // assignOnce is one attempt of assignBy. It reads, runs the steps, and undoes them if they fail.
 func (c *Client) assignOnce(ctx context.Context, r AssignRequest, from records.Source, steps func(*assigner) error) (Assigned, error) {
 	a, err := c.newAssigner(ctx, r, from, func(h *home.Home, f pool.Family) bool {
-		return !r.isStatic(f) && r.lacksRoom(h, f) && !r.hasEnoughHoldings(h, f)
+		return !r.isStatic(f) && r.lacksRoom(h, f) && !r.hasEnoughAllocations(h, f)
 	})
 	if err != nil {
 		return Assigned{}, err
 	}
 	defer a.home.HandOver()
-	if err := c.expireStrangers(ctx, a.home); err != nil {
+	if err := c.expireOtherMachines(ctx, a.home); err != nil {
 		return Assigned{}, err
 	}
 	if err := recordNamedPools(ctx, a.home, a.search.Criteria); err != nil {

@@ -26,7 +26,7 @@ type assigner struct {
 	search *search.Searcher // chooses among them
 	taker  *take.Taker      // has the addresses that the request has taken
 	kept   []Assignment     // the addresses that the owner has had before
-	spare  []holding        // the sticky addresses that it takes over from other interfaces of the owner
+	spare  []allocation     // the sticky addresses that it takes over from other interfaces of the owner
 	// listSiblings is [Sticky.ListSiblings].
 	listSiblings func(context.Context, netip.Addr) ([]string, error)
 }

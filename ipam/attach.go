@@ -26,7 +26,7 @@ type AttachRequest struct {
 	// Sticky, unless nil, makes the addresses outlive the pod.
 	Sticky *Sticky
 	// WillProbe, unless nil, says that the caller probes the addresses before anybody uses them. Addrs may then
-	// name the address of a stranger. WillProbe is called with each address that the owner did not have before.
+	// name the address of another machine. WillProbe is called with each address that the owner did not have before.
 	WillProbe func(netip.Addr)
 	// ListGuestAddrs, unless nil, returns the addresses in the request's pools that the source of a VM's migration reports
 	// for this interface. Only package vmipam calls it, and only if the records lack an address of that guest.
@@ -60,14 +60,14 @@ func (c *Client) Attach(ctx context.Context, r AttachRequest) (Assigned, error) 
 
 // serve has the steps of an ADD. After an error the caller rolls them back.
 func (r AttachRequest) serve(ctx context.Context, a *assigner) (err error) {
-	var listed []Holding
+	var listed []Allocation
 	if r.Sticky != nil {
 		if listed, err = a.prepareSticky(ctx, *r.Sticky); err != nil {
 			return err
 		}
 	}
 	// First use the addresses that the sandbox has, or that its pod had in an older one.
-	unused, err := a.reuseHoldings(ctx, listed)
+	unused, err := a.reuseAllocations(ctx, listed)
 	if err != nil {
 		return err
 	}

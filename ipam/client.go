@@ -69,12 +69,12 @@ type Warm struct {
 // Client assigns and releases addresses in one store. It knows nothing between calls;
 // methods are safe for concurrent use.
 type Client struct {
-	store     *records.Store
-	homes     home.Homes
-	pools     pooladmin.Admin
-	guard     *Guard
-	searches  search.Shared
-	strangers sync.Mutex // held by RecordStrangers, so that each call counts the records of the others
+	store         *records.Store
+	homes         home.Homes
+	pools         pooladmin.Admin
+	guard         *Guard
+	searches      search.Shared
+	otherMachines sync.Mutex // held by RecordOtherMachines, so that each call counts the records of the others
 }
 
 // New returns a Client on s.

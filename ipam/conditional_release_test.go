@@ -166,7 +166,7 @@ func TestReleaseIPsOfOneBlock(t *testing.T) {
 	w, ended, running := smallWorld(t), pod("node-a", "u1", "c1"), pod("node-a", "u2", "c2")
 	w.mustAttach(ended, 2, 0)
 	w.mustAttach(running, 1, 0)
-	held, err := w.c.HostHoldings(t.Context(), "node-a")
+	held, err := w.c.HostAllocations(t.Context(), "node-a")
 	w.create(nil, err)
 	rs := []Release{held[2].Release(), held[0].Release(), held[1].Release(), held[2].Release(), {Release: block.Release{Addr: addrOf("192.0.2.1")}}}
 	rs[0].BlockUID = "another"
@@ -230,7 +230,7 @@ func TestAddressThatTheCacheLacksIsFound(t *testing.T) {
 	if got, err := c.AttachmentIPs(t.Context(), o.Attachment(), "node-a"); err != nil || !slices.Equal(addrs(got), had) {
 		t.Errorf("the sandbox has %v, %v; want %v", addrs(got), err, had)
 	}
-	if got, err := c.HostHoldings(t.Context(), "node-a"); err != nil || len(got) != 1 {
+	if got, err := c.HostAllocations(t.Context(), "node-a"); err != nil || len(got) != 1 {
 		t.Errorf("the node has %v, %v; want %v", got, err, had)
 	}
 	if got, err := c.Locate(t.Context(), had...); err != nil || len(got) != 1 || got[0].Pool.Name != "v4" {
@@ -252,7 +252,7 @@ func TestLookupsReturnOnlyTheirOwnAddresses(t *testing.T) {
 	w.mustDetach(ended)
 	w.record(addrOf("10.0.0.3"), block.Slot{Type: block.VM, Handle: "vm", Active: pod("node-b", "u4", "c4"), Alternate: target})
 
-	held, err := w.c.HostHoldings(ctx, "node-a")
+	held, err := w.c.HostAllocations(ctx, "node-a")
 	if err != nil || len(held) != 2 || held[0].Active != local || held[1].Alternate != target {
 		t.Errorf("node-a has %+v, %v", held, err)
 	}
@@ -262,11 +262,11 @@ func TestLookupsReturnOnlyTheirOwnAddresses(t *testing.T) {
 		if got, err := w.c.SandboxHas(ctx, "node-a", o.ContainerID, o.IfName); err != nil || got != want {
 			t.Errorf("SandboxHas(%s, %s): %t, %v", o.ContainerID, o.IfName, got, err)
 		}
-		if got, err := w.c.HasOwnHolding(ctx, "node-a", func(s block.Slot) bool { return s.Holds(o.Attachment()) }); err != nil || got != want {
+		if got, err := w.c.HasOwnAllocation(ctx, "node-a", func(s block.Slot) bool { return s.Holds(o.Attachment()) }); err != nil || got != want {
 			t.Errorf("HasOwnHolding(%s, %s): %t, %v", o.ContainerID, o.IfName, got, err)
 		}
 	}
-	if has, err := w.c.HasOwnHolding(ctx, "node-a", func(s block.Slot) bool { return s.Active == borrower }); err != nil || has {
+	if has, err := w.c.HasOwnAllocation(ctx, "node-a", func(s block.Slot) bool { return s.Active == borrower }); err != nil || has {
 		t.Errorf("node-a has the address of a borrower: %t, %v", has, err)
 	}
 	e := w.blocks()[0]

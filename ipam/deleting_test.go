@@ -54,7 +54,7 @@ func (h held) Update(ctx context.Context, e blockEntry) (blockEntry, error) {
 
 func (h held) Delete(context.Context, blockEntry) error { return errHeld }
 
-func (w *world) holding(name string, marked *bool) (*Client, *memstore.Faults) {
+func (w *world) allocation(name string, marked *bool) (*Client, *memstore.Faults) {
 	s, f := w.mem.Client(name)
 	s.Blocks = held{s.Blocks, marked}
 	return New(s, Options{Clock: w.clock}), f
@@ -77,7 +77,7 @@ func TestFaultFenceOfABlockThatIsBeingDeleted(t *testing.T) {
 			w.pool("v4", "10.0.0.0/30", size(30))
 			w.mustAttach(pod("node-a", "u0", "c0"), 1, 0)
 			marked := false
-			c, f := w.holding("a", &marked)
+			c, f := w.allocation("a", &marked)
 			for k := 1; k <= commit.MaxFaults; k++ {
 				f.Plan(k, tt.fault)
 			}
@@ -112,7 +112,7 @@ func TestReleaseOfABlockThatIsBeingDeleted(t *testing.T) {
 	w.pool("v4", "10.0.0.0/29", size(30))
 	w.mustAttach(pod("node-a", "u0", "c0"), 1, 0)
 	marked := true
-	c, _ := w.holding("a", &marked)
+	c, _ := w.allocation("a", &marked)
 	key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: w.blocks()[0].Key}
 	for name, release := range map[string]func() error{
 		"ReleaseAffinity":       func() error { return c.ReleaseAffinity(t.Context(), key, false) },

@@ -29,7 +29,7 @@ type DetachRequest struct {
 	// stays. A runtime repeats the DEL of a dead sandbox while the next one runs, and a rebuilt or restored record
 	// may not name that next sandbox.
 	Checker interface {
-		IsStillUsed(context.Context, Holding) bool
+		IsStillUsed(context.Context, Allocation) bool
 	}
 }
 
@@ -80,7 +80,7 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 	for _, e := range list {
 		for addr, s := range e.Value.All() {
 			if r.Checker != nil && filter.selects(s) {
-				filter.kept[addr] = r.Checker.IsStillUsed(ctx, Holding{addr, Attributes{s, e.Key, e.UID}})
+				filter.kept[addr] = r.Checker.IsStillUsed(ctx, Allocation{addr, Attributes{s, e.Key, e.UID}})
 			}
 		}
 	}

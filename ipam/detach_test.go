@@ -14,7 +14,7 @@ import (
 
 type usedAddresses map[netip.Addr]bool
 
-func (u usedAddresses) IsStillUsed(_ context.Context, h Holding) bool { return u[h.Addr] }
+func (u usedAddresses) IsStillUsed(_ context.Context, h Allocation) bool { return u[h.Addr] }
 
 // bookRebuilt records an address as the collector or an agent does after a loss.
 func (w *world) bookRebuilt(o block.Owner) netip.Addr {

@@ -22,12 +22,12 @@ import (
 // A program gives its virtual machines addresses, and keeps the records in one file.
 func Example() {
 	ctx := context.Background()
-	folder, err := os.MkdirTemp("", "example")
+	dir, err := os.MkdirTemp("", "example")
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(folder)
-	store, err := open(ctx, filepath.Join(folder, "ipam.db"))
+	defer os.RemoveAll(dir)
+	store, err := open(ctx, filepath.Join(dir, "ipam.db"))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -14,7 +14,7 @@ func init() {
 	ipam.CollectOnce = func(ctx context.Context, c ipam.Cluster) error {
 		facts := clusterFacts(c)
 		return gc.NewRunner(gc.Options{
-			Store: c.Store, Client: c.Collector, Clock: c.Clock, Facts: facts, Live: liveFacts{facts},
+			Store: c.Store, Client: c.Collector, Clock: c.Clock, Owners: facts, Live: liveFacts{facts},
 		}).Once(ctx, c.Wait)
 	}
 }

@@ -17,7 +17,7 @@ import (
 var windowsHost = block.HostReserved{StartOfBlock: 2, EndOfBlock: 1}
 
 func libraryScenarios() []scenario {
-	return slices.Concat(reservedScenarios(), ownerScenarios(), claimScenarios(), collectScenarios(), countScenarios(), poolScenarios(), splitScenarios(), renameScenarios(), ownedScenarios(), strangerScenarios())
+	return slices.Concat(reservedScenarios(), ownerScenarios(), claimScenarios(), collectScenarios(), countScenarios(), poolScenarios(), splitScenarios(), renameScenarios(), ownedScenarios(), otherMachineScenarios())
 }
 
 // reserved returns how many ordinals of all blocks are reserved.
@@ -162,11 +162,11 @@ func claimScenarios() []scenario {
 			setup(w)
 			w.create(nil, w.c.ReleaseHostAffinities(w.t.Context(), "node-a", false))
 		}, run: func(w *world, c *Client) error {
-			held, err := c.HostHoldings(w.t.Context(), "node-a")
+			held, err := c.HostAllocations(w.t.Context(), "node-a")
 			if err != nil {
 				return err
 			}
-			_, err = c.AcquireBlockOf(w.t.Context(), AutoAssignRequest{Host: pool.Node{Name: "node-a"}}, Located{Holding: held[0]})
+			_, err = c.AcquireBlockOf(w.t.Context(), AutoAssignRequest{Host: pool.Node{Name: "node-a"}}, Located{Allocation: held[0]})
 			return err
 		}, after: owns(1)},
 		{method: "ClaimAffinity", name: "claimed already", setup: func(w *world) { setup(w); w.create(nil, claim(w, w.c)) }, run: claim, reads: true, after: owns(3)},

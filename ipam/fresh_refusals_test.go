@@ -44,7 +44,7 @@ func TestCachedReservationRefusesNoAddress(t *testing.T) {
 	for name, r := range map[string]AttachRequest{"given": requestGiven(pod("node-a", "u1", "c1")), "automatic": request(pod("node-a", "u1", "c1"), 1, 0)} {
 		w := newWorld(t)
 		w.pool("v4", "10.0.0.2/32", size(32))
-		reservation := pool.Reservation{Name: "old", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{givenAddr}}}}
+		reservation := pool.Reservation{Name: "old", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{givenAddr}}}}
 		e, err := w.mem.Store().Reservations.Create(t.Context(), reservation.Name, reservation)
 		w.create(nil, err)
 		c, faults := w.process("late")

@@ -31,7 +31,7 @@ type Guard struct {
 	Withheld func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error)
 	// IsDisputed, unless nil, reports whether another pod may have an address that a new sandbox is about to take over
 	// from an earlier sandbox or pod. isNeeded says that the request cannot do with another address.
-	IsDisputed func(ctx context.Context, h Holding, isNeeded bool) (bool, error)
+	IsDisputed func(ctx context.Context, h Allocation, isNeeded bool) (bool, error)
 }
 
 var errDisputed = errors.New("another pod reports it too, and its record was rebuilt or restored: run kubectl allod check")

@@ -18,7 +18,7 @@ func TestHostLeavesTheOtherFamilyAutomatic(t *testing.T) {
 		w.pool("v6", "fd00::/124", size(126))
 		add := func(container string, ofHost ...netip.Addr) []netip.Addr {
 			r := request(pod("node-a", "u1", container), 1, 1)
-			r.Owner.Keeper, r.Sticky, r.Addrs, r.AddrsOfHost = block.NewKeeper(block.StatefulSetKind, "db"), sticky, ofHost, true
+			r.Owner.Keeper, r.Sticky, r.Addrs, r.IsReservedForMAC = block.NewKeeper(block.StatefulSetKind, "db"), sticky, ofHost, true
 			got, err := w.c.Attach(t.Context(), r)
 			if err != nil || len(got.V4) != 1 || len(got.V6) != 1 {
 				t.Fatalf("sticky %t, sandbox %s: got %v, %v", sticky != nil, container, got, err)
@@ -41,7 +41,7 @@ func TestRepeatedAddKeepsItsIPBesideANewHost(t *testing.T) {
 		w := newWorld(t)
 		w.pool("v4", "10.0.0.0/28", size(30))
 		r := request(pod("node-a", "u1", "c1"), 1, 0)
-		r.Owner.Keeper, r.Sticky, r.AddrsOfHost = block.NewKeeper(block.StatefulSetKind, "db"), sticky, true
+		r.Owner.Keeper, r.Sticky, r.IsReservedForMAC = block.NewKeeper(block.StatefulSetKind, "db"), sticky, true
 		first, err := w.c.Attach(t.Context(), r)
 		if err != nil {
 			t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 
 // Located is an allocated address with its pool.
 type Located struct {
-	Holding
+	Allocation
 	Pool pool.Pool      // the zero Pool if the block has outlived its pool
 	Home block.Affinity // the home of the block; zero if it has none
 }
@@ -25,7 +25,7 @@ func (l Located) Assignment() Assignment {
 }
 
 // Release returns the release of exactly this allocation (INV-8).
-func (h Holding) Release() Release {
+func (h Allocation) Release() Release {
 	return Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: h.Seq, Handle: h.Handle, BlockUID: h.BlockUID}}
 }
 
@@ -50,7 +50,7 @@ func (c *Client) Locate(ctx context.Context, addrs ...netip.Addr) ([]Located, er
 		}
 		if s, ok := e.Value.Slot(addr); ok && s.State == block.Allocated {
 			p, _ := find.View.PoolOf("", e.Key)
-			out = append(out, Located{Holding{addr, Attributes{s, e.Key, e.UID}}, p, e.Value.Affinity})
+			out = append(out, Located{Allocation{addr, Attributes{s, e.Key, e.UID}}, p, e.Value.Affinity})
 		}
 	}
 	return out, nil

@@ -45,27 +45,27 @@ func (c *Client) SandboxHas(ctx context.Context, node, containerID, ifName strin
 	}), err
 }
 
-// Holding is an allocated address with its record.
-type Holding struct {
+// Allocation is an allocated address with its record.
+type Allocation struct {
 	Addr netip.Addr
 	Attributes
 }
 
-// HostHoldings returns the addresses that are allocated for a node, in address order, from a consistent
+// HostAllocations returns the addresses that are allocated for a node, in address order, from a consistent
 // list. Addresses whose owner cannot be read are left out.
-func (c *Client) HostHoldings(ctx context.Context, node string) ([]Holding, error) {
-	return c.hostHoldings(ctx, node, records.FromStore)
+func (c *Client) HostAllocations(ctx context.Context, node string) ([]Allocation, error) {
+	return c.hostAllocations(ctx, node, records.FromStore)
 }
 
-// OwnHoldings is HostHoldings for the host that the client serves. In the node agent the cache answers.
+// OwnAllocations is HostAllocations for the host that the client serves. In the node agent the cache answers.
 // That answer lacks no address, but another node may have changed or released an allocation since.
-func (c *Client) OwnHoldings(ctx context.Context, node string) ([]Holding, error) {
-	return c.hostHoldings(ctx, node, c.store.Fastest())
+func (c *Client) OwnAllocations(ctx context.Context, node string) ([]Allocation, error) {
+	return c.hostAllocations(ctx, node, c.store.Fastest())
 }
 
-// HasOwnHolding reports whether match accepts the record of one of the addresses that OwnHoldings would return.
+// HasOwnAllocation reports whether match accepts the record of one of the addresses that OwnAllocations would return.
 // It stops at the first, and copies none of the others.
-func (c *Client) HasOwnHolding(ctx context.Context, node string, match func(block.Slot) bool) (bool, error) {
+func (c *Client) HasOwnAllocation(ctx context.Context, node string, match func(block.Slot) bool) (bool, error) {
 	list, err := c.store.ListHostBlocks(ctx, node, c.store.Fastest())
 	for _, e := range list {
 		for _, s := range e.Value.All() {
@@ -77,11 +77,11 @@ func (c *Client) HasOwnHolding(ctx context.Context, node string, match func(bloc
 	return false, err
 }
 
-func (c *Client) hostHoldings(ctx context.Context, node string, from records.Source) ([]Holding, error) {
+func (c *Client) hostAllocations(ctx context.Context, node string, from records.Source) ([]Allocation, error) {
 	list, err := c.store.ListHostBlocks(ctx, node, from)
-	var out []Holding
+	var out []Allocation
 	for _, e := range list {
-		out = append(out, HoldingsIn(e, node)...)
+		out = append(out, AllocationsIn(e, node)...)
 	}
 	return out, err
 }
@@ -91,12 +91,12 @@ func isHeldOn(s block.Slot, node string) bool {
 	return s.State == block.Allocated && !s.Unknown() && (s.Active.Node == node || s.Alternate.Node == node)
 }
 
-// HoldingsIn returns the addresses of one block that are allocated for a node.
-func HoldingsIn(e datastore.Entry[netip.Prefix, block.Block], node string) []Holding {
-	var out []Holding
+// AllocationsIn returns the addresses of one block that are allocated for a node.
+func AllocationsIn(e datastore.Entry[netip.Prefix, block.Block], node string) []Allocation {
+	var out []Allocation
 	for a, s := range e.Value.All() {
 		if isHeldOn(s, node) {
-			out = append(out, Holding{Addr: a, Attributes: Attributes{Slot: s, Block: e.Key, BlockUID: e.UID}})
+			out = append(out, Allocation{Addr: a, Attributes: Attributes{Slot: s, Block: e.Key, BlockUID: e.UID}})
 		}
 	}
 	return out

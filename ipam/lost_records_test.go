@@ -91,7 +91,7 @@ func TestDisputedRecordIsNotTakenOver(t *testing.T) {
 		if err := w.c.RecordInUse(t.Context(), []Booking{record})[0]; err != nil {
 			t.Fatal(err)
 		}
-		c, _ := w.guarded(Guard{IsDisputed: func(_ context.Context, h Holding, isNeeded bool) (bool, error) {
+		c, _ := w.guarded(Guard{IsDisputed: func(_ context.Context, h Allocation, isNeeded bool) (bool, error) {
 			return tt.isDisputed && h.Addr == addr && isNeeded == tt.isStatic, nil
 		}})
 		r := request(pod("node-a", "u1", "c2"), 1, 0)
@@ -332,7 +332,7 @@ func TestAddressInUseIsRecordedDuringItsCooldown(t *testing.T) {
 func TestDisputedStickyAddressIsNotResumed(t *testing.T) {
 	w, r := stickyWorld(t), inSet("node-a", 1)
 	had := w.mustGet(w.c, r)
-	c, _ := w.guarded(Guard{IsDisputed: func(_ context.Context, h Holding, isNeeded bool) (bool, error) {
+	c, _ := w.guarded(Guard{IsDisputed: func(_ context.Context, h Allocation, isNeeded bool) (bool, error) {
 		return isNeeded && slices.Contains(had, h.Addr), nil
 	}})
 	w.mustGet(c, r) // a repeated ADD
@@ -346,7 +346,7 @@ func TestDisputedStickyAddressIsNotResumed(t *testing.T) {
 func TestDisputedRetainedAddressIsNotResumed(t *testing.T) {
 	w := stickyWorld(t)
 	had := w.left(inSet("node-a", 1))
-	c, _ := w.guarded(Guard{IsDisputed: func(context.Context, Holding, bool) (bool, error) { return true, nil }})
+	c, _ := w.guarded(Guard{IsDisputed: func(context.Context, Allocation, bool) (bool, error) { return true, nil }})
 	if got, err := w.attach(c, inSet("node-a", 2)); !errors.Is(err, errDisputed) {
 		t.Errorf("got %v, %v", got, err)
 	}
@@ -430,7 +430,7 @@ func TestActivationOpensNoLostBlockForAReport(t *testing.T) {
 func TestRetainedAddressIsNotResumedIfTheGuardFails(t *testing.T) {
 	w := stickyWorld(t)
 	had := w.left(inSet("node-a", 1))
-	c, _ := w.guarded(Guard{IsDisputed: func(context.Context, Holding, bool) (bool, error) { return false, memstore.ErrUnreachable }})
+	c, _ := w.guarded(Guard{IsDisputed: func(context.Context, Allocation, bool) (bool, error) { return false, memstore.ErrUnreachable }})
 	if got, err := w.attach(c, inSet("node-a", 2)); !errors.Is(err, memstore.ErrUnreachable) {
 		t.Errorf("got %v, %v", got, err)
 	}

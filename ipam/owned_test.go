@@ -143,15 +143,15 @@ func TestBookVirtual(t *testing.T) {
 			t.Fatalf("%+v: %v, want %v", k, err, want)
 		}
 	}
-	holding := func() Holding {
+	allocation := func() Allocation {
 		t.Helper()
 		found, err := w.c.Locate(t.Context(), addr)
 		if err != nil || len(found) != 1 {
 			t.Fatal(found, err)
 		}
-		return found[0].Holding
+		return found[0].Allocation
 	}
-	released := func(h Holding) bool {
+	released := func(h Allocation) bool {
 		got, err := w.c.ReleaseIPs(t.Context(), []Release{h.Release()})
 		return err == nil && got.Outcomes[0] == block.Released
 	}
@@ -159,15 +159,15 @@ func TestBookVirtual(t *testing.T) {
 	book(Booking{Addr: off}, "a", nil)
 
 	book(Booking{Addr: addr, New: true}, "a", nil)
-	first := holding()
+	first := allocation()
 	book(Booking{Addr: addr, Replaces: first.Seq}, "a", nil)
 	if released(first) {
 		t.Fatal("an outdated release freed the address: breaks INV-2")
 	}
 	book(Booking{Addr: addr, Replaces: first.Seq}, "b", ErrAddressInUse)
-	book(Booking{Addr: addr, Replaces: holding().Seq}, "b", nil)
+	book(Booking{Addr: addr, Replaces: allocation().Seq}, "b", nil)
 
-	if !released(holding()) {
+	if !released(allocation()) {
 		t.Fatal("the address was not released")
 	}
 	w.pass(block.ServiceCooldown - time.Second)

@@ -65,11 +65,11 @@ type AutoAssignRequest struct {
 	// of its blocks (Windows). They force strictAffinity; pools whose blocks are too
 	// small are skipped.
 	Reserved4, Reserved6 block.HostReserved
-	// MAC is the address of the interface, as in [pool.Host], or "". Only a request with a host's MAC may name its addresses.
+	// MAC is the address of the interface, as in [pool.MACReservation], or "". Only a request with a host's MAC may name its addresses.
 	MAC string
-	// AddrsOfHost says that the given addresses of the request are reserved for MAC by a [pool.Host]; it is not about
+	// IsReservedForMAC says that the given addresses of the request are reserved for MAC by a [pool.MACReservation]; it is not about
 	// the node. They then replace only the counts of their own families, and a guest that migrates keeps what it has.
-	AddrsOfHost bool
+	IsReservedForMAC bool
 	// ForOtherInterfaces covers the addresses that other interfaces of the pod are to get. If such an address is kept for this
 	// interface from an earlier sandbox, the request does not take it, and releases it only if an IPAMClaim keeps it.
 	ForOtherInterfaces []netip.Prefix
@@ -100,7 +100,7 @@ func (r AssignRequest) mayUseAnyBlock() bool {
 
 // isStatic reports whether the addresses that r names are all that it wants of a family.
 func (r AssignRequest) isStatic(f pool.Family) bool {
-	return pool.IsFamilyStatic(f, r.Addrs, r.AddrsOfHost)
+	return pool.IsFamilyStatic(f, r.Addrs, r.IsReservedForMAC)
 }
 
 func validateReserved(v4, v6 block.HostReserved) error {

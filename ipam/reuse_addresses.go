@@ -40,21 +40,21 @@ type surplus struct {
 
 func (s surplus) all() []Release { return slices.Concat(s.own, s.stale, s.disputed) }
 
-// reuseHoldings serves the request from existing addresses: it keeps those that the owner has, and takes
+// reuseAllocations serves the request from existing addresses: it keeps those that the owner has, and takes
 // over those of an earlier sandbox or pod. It returns the addresses that the request does not need or cannot
 // use, or errCacheOutdated if an address has changed and the request must start again. listed is the
 // result of prepareSticky.
-func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused surplus, err error) {
-	holdings, disputed, err := a.listUndisputed(ctx, listed)
+func (a *assigner) reuseAllocations(ctx context.Context, listed []Allocation) (unused surplus, err error) {
+	allocations, disputed, err := a.listUndisputed(ctx, listed)
 	if err != nil {
 		return unused, err
 	}
 	unused.disputed = disputed
-	decision, err := a.chooseAmong(ctx, holdings)
+	decision, err := a.chooseAmong(ctx, allocations)
 	if err != nil {
 		return unused, err
 	}
-	for _, h := range holdings {
+	for _, h := range allocations {
 		switch {
 		case decision.Keeps(h.Addr):
 			if err := a.reuse(ctx, h); err != nil {
@@ -74,9 +74,9 @@ func (a *assigner) reuseHoldings(ctx context.Context, listed []Holding) (unused 
 	return unused, a.verifyKept(ctx)
 }
 
-// listUndisputed returns the holdings that no other pod may be using, and the releases of the others.
-func (a *assigner) listUndisputed(ctx context.Context, listed []Holding) (holdings []holding, disputed []Release, _ error) {
-	for _, h := range a.listHoldings() {
+// listUndisputed returns the allocations that no other pod may be using, and the releases of the others.
+func (a *assigner) listUndisputed(ctx context.Context, listed []Allocation) (allocations []allocation, disputed []Release, _ error) {
+	for _, h := range a.listAllocations() {
 		if a.hasUncheckedPod(h, listed) {
 			return nil, nil, errCacheOutdated
 		}
@@ -84,18 +84,18 @@ func (a *assigner) listUndisputed(ctx context.Context, listed []Holding) (holdin
 		case err != nil:
 			return nil, nil, err
 		case !isDisputed:
-			holdings = append(holdings, h)
+			allocations = append(allocations, h)
 		case a.needs(h):
 			return nil, nil, fmt.Errorf("%s: %w", h.Addr, errDisputed)
 		case !block.IsRebuilt(h.slot): // the agent or the collector releases a rebuilt record
 			disputed = append(disputed, h.asRelease())
 		}
 	}
-	return holdings, disputed, nil
+	return allocations, disputed, nil
 }
 
 // reuse makes h an address of the request.
-func (a *assigner) reuse(ctx context.Context, h holding) error {
+func (a *assigner) reuse(ctx context.Context, h allocation) error {
 	var hasPool bool
 	if h.Pool, hasPool = a.poolOf(h); !hasPool {
 		return errCacheOutdated
@@ -141,7 +141,7 @@ func (a *assigner) verifyKept(ctx context.Context) error {
 
 // isReusableLive is isReusable, but reads the pools from the store before it gives up an address. A cached
 // list may lack a pool that exists (INV-10).
-func (a *assigner) isReusableLive(ctx context.Context, h holding) (bool, error) {
+func (a *assigner) isReusableLive(ctx context.Context, h allocation) (bool, error) {
 	ok, err := a.isReusable(ctx, h)
 	if err != nil || ok || a.home.View.IsLive {
 		return ok, err
@@ -153,7 +153,7 @@ func (a *assigner) isReusableLive(ctx context.Context, h holding) (bool, error) 
 }
 
 // isReusable reports whether the pools of the request and the node allow h.
-func (a *assigner) isReusable(ctx context.Context, h holding) (bool, error) {
+func (a *assigner) isReusable(ctx context.Context, h allocation) (bool, error) {
 	switch p, hasPool := a.poolOf(h); {
 	case !hasPool:
 		return false, nil
@@ -165,10 +165,10 @@ func (a *assigner) isReusable(ctx context.Context, h holding) (bool, error) {
 }
 
 // poolOf finds the pool by the block's range, because the name in a cached block may be another pool's by now.
-func (a *assigner) poolOf(h holding) (pool.Pool, bool) { return a.home.View.PoolOf("", h.Block) }
+func (a *assigner) poolOf(h allocation) (pool.Pool, bool) { return a.home.View.PoolOf("", h.Block) }
 
-// judgeHolding decides whether the request may have h again in this way.
-func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.Verdict {
+// judgeAllocation decides whether the request may have h again in this way.
+func (a *assigner) judgeAllocation(p pool.Pool, h allocation, way permit.Way) permit.Verdict {
 	r := a.search.PermitFor(p.Family())
 	r.HadRequested, r.Pools = strings.Contains(h.slot.Active.Named, p.Family().String()), a.home.View.Pools
 	return r.Judge(p, h.Addr, way)
@@ -177,12 +177,12 @@ func (a *assigner) judgeHolding(p pool.Pool, h holding, way permit.Way) permit.V
 // canKeep reports whether the owner may keep its address h of the pool p. It may unless the request asks for
 // other pools, or the block of h has another size than p's blocks and may overlap one. Disabling a pool
 // takes no address away.
-func (a *assigner) canKeep(ctx context.Context, h holding, p pool.Pool) (bool, error) {
+func (a *assigner) canKeep(ctx context.Context, h allocation, p pool.Pool) (bool, error) {
 	if a.req.isSticky() && h.slot.Active != a.req.Owner {
 		if ok, err := a.canKeepSticky(ctx, h, p); err != nil || !ok {
 			return false, err
 		}
-	} else if !a.req.isStatic(p.Family()) && a.judgeHolding(p, h, permit.Repeated).Outcome != permit.Granted {
+	} else if !a.req.isStatic(p.Family()) && a.judgeAllocation(p, h, permit.Repeated).Outcome != permit.Granted {
 		return false, nil
 	}
 	if p.HasBlock(h.Block) {
@@ -193,7 +193,7 @@ func (a *assigner) canKeep(ctx context.Context, h holding, p pool.Pool) (bool, e
 
 // canTakeOver reports whether the request may take over the address h of an older sandbox. It may only if
 // a new request could get this address.
-func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (bool, error) {
+func (a *assigner) canTakeOver(ctx context.Context, h allocation, p pool.Pool) (bool, error) {
 	if !p.HasBlock(h.Block) {
 		return false, nil
 	}
@@ -211,23 +211,23 @@ func (a *assigner) canTakeOver(ctx context.Context, h holding, p pool.Pool) (boo
 }
 
 // isDisputed reports whether another pod may use the address of an earlier sandbox or pod.
-func (a *assigner) isDisputed(ctx context.Context, h holding) (bool, error) {
+func (a *assigner) isDisputed(ctx context.Context, h allocation) (bool, error) {
 	guard, sandbox := cmp.Or(a.req.Guard, a.client.guard), h.slot.Active.ContainerID
 	if guard == nil || guard.IsDisputed == nil || h.slot.OfVM() || sandbox == a.req.Owner.ContainerID {
 		return false, nil
 	}
-	return guard.IsDisputed(ctx, h.asHolding(), a.needs(h) || a.req.isSticky())
+	return guard.IsDisputed(ctx, h.asAllocation(), a.needs(h) || a.req.isSticky())
 }
 
 // needs reports whether the request must not get another address instead of h.
-func (a *assigner) needs(h holding) bool {
+func (a *assigner) needs(h allocation) bool {
 	return h.slot.IsSticky() || slices.Contains(a.req.Addrs, h.Addr)
 }
 
 // takeOver records the request's owner as the owner of h, so that a late DEL of the previous sandbox
 // releases nothing (case S1). If the request fails later, the previous owner gets h back. takeOver returns
 // false if the allocation has changed since it was read.
-func (a *assigner) takeOver(ctx context.Context, h holding) (bool, error) {
+func (a *assigner) takeOver(ctx context.Context, h allocation) (bool, error) {
 	e, exists := a.home.Block(h.Block)
 	if !exists {
 		return false, nil

@@ -252,8 +252,8 @@ func TestSplitOfAFullPool(t *testing.T) {
 	w.verify()
 }
 
-// The router of a part answers probes, so it may be recorded as a stranger.
-func TestSplitTakesAStrangerForTheGateway(t *testing.T) {
+// The router of a part answers probes, so it may be recorded as another machine.
+func TestSplitTakesAnotherMachineForTheGateway(t *testing.T) {
 	w, router := newWorld(t), addrOf("10.0.0.9")
 	w.pool("v4", "10.0.0.0/28", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 30, gatewayOf("10.0.0.1") })
 	w.create(nil, w.c.Book(t.Context(), pool.Node{Name: "node-a"}, []Booking{{Addr: router, Type: block.Foreign, Handle: "foreign.10.0.0.9"}})[0])

@@ -36,7 +36,7 @@ type Sticky struct {
 
 // StickyAddrs returns the addresses with this [block.Slot.StickyHandle] or [block.Owner.VMKey], in address
 // order, from one consistent list. A VM's address is missed until this version has written its block.
-func (c *Client) StickyAddrs(ctx context.Context, h block.HandleID) ([]Holding, error) {
+func (c *Client) StickyAddrs(ctx context.Context, h block.HandleID) ([]Allocation, error) {
 	blocks, err := c.listStickyBlocks(ctx, h)
 	return stickyIn(blocks, h), err
 }
@@ -52,11 +52,11 @@ func (c *Client) listStickyBlocks(ctx context.Context, h block.HandleID) ([]bloc
 }
 
 // stickyIn returns the addresses in blocks that are kept for the handle h.
-func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
+func stickyIn(blocks []blockEntry, h block.HandleID) (out []Allocation) {
 	for _, e := range blocks {
 		for addr, s := range e.Value.All() {
 			if s.StickyHandle() == h || (s.OfVM() && s.Active.VMKey() == h) {
-				out = append(out, Holding{addr, Attributes{s, e.Key, e.UID}})
+				out = append(out, Allocation{addr, Attributes{s, e.Key, e.UID}})
 			}
 		}
 	}
@@ -66,7 +66,7 @@ func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
 // prepareSticky does what a sticky request needs before addresses are reused or taken.
 //
 // A sticky address stays in its block when its pod moves to another node. The move is one write that
-// records the new pod, and reuseHoldings makes it. For that the request must know the block, so
+// records the new pod, and reuseAllocations makes it. For that the request must know the block, so
 // prepareSticky adds the blocks with the owner's label to those of the host. It skips this list if the
 // host's own blocks have all addresses. If the last pod has had no DEL, it may still run, and MayDisplace
 // must agree before its address is taken (INV-1). Should an address change after these checks, the request
@@ -74,7 +74,7 @@ func stickyIn(blocks []blockEntry, h block.HandleID) (out []Holding) {
 // pools whose addresses can follow the pod.
 //
 // It returns the addresses with the request's handle, if it has listed them.
-func (a *assigner) prepareSticky(ctx context.Context, s Sticky) (listed []Holding, err error) {
+func (a *assigner) prepareSticky(ctx context.Context, s Sticky) (listed []Allocation, err error) {
 	// A network that ties addresses to nodes fails every ADD. strictAffinity is checked only for new addresses.
 	const ignoreStrictAffinity = false
 	if tie := a.search.Placement(ignoreStrictAffinity).TieToBlock(); tie != "" && !s.Pinned {
@@ -119,7 +119,7 @@ func (r stickyCoverage) isIncomplete() bool { return len(r.missing) > 0 }
 // It fails if another pod still has one of them. These blocks may come from the cache, so after any error
 // the caller must use findStickyAnywhere.
 func (a *assigner) findStickyOnHost(ctx context.Context) (stickyCoverage, error) {
-	if slices.ContainsFunc(a.listHoldings(), a.isHeldByOtherPod) {
+	if slices.ContainsFunc(a.listAllocations(), a.isHeldByOtherPod) {
 		return stickyCoverage{}, ErrAddressInUse
 	}
 	return a.measureCoverage(ctx)
@@ -128,7 +128,7 @@ func (a *assigner) findStickyOnHost(ctx context.Context) (stickyCoverage, error)
 // findStickyAnywhere lists the blocks with the owner's sticky addresses on all nodes, and adds them to the
 // host's view. If another pod still has one of the addresses, it asks Sticky.MayDisplace whether the request
 // may take it. It returns the addresses.
-func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding, error) {
+func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Allocation, error) {
 	blocks, err := a.client.listStickyBlocks(ctx, a.req.Handle)
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding,
 		return nil, err
 	}
 	asked := map[string]bool{} // by pod UID
-	for _, h := range a.listHoldings() {
+	for _, h := range a.listAllocations() {
 		o := h.slot.Active
 		if !a.isHeldByOtherPod(h) || asked[o.PodUID] {
 			continue
@@ -164,19 +164,19 @@ func (a *assigner) findStickyAnywhere(ctx context.Context, s Sticky) ([]Holding,
 }
 
 // isHeldByOtherPod reports whether another pod has a sticky address, and has had no DEL.
-func (a *assigner) isHeldByOtherPod(h holding) bool {
+func (a *assigner) isHeldByOtherPod(h allocation) bool {
 	return h.slot.IsSticky() && !h.slot.Retained() && h.slot.Active.PodUID != a.req.Owner.PodUID
 }
 
 // hasUncheckedPod reports whether another pod has got h since findStickyAnywhere checked the pods.
-func (a *assigner) hasUncheckedPod(h holding, listed []Holding) bool {
-	isSameAllocation := func(checked Holding) bool { return checked.Addr == h.Addr && checked.Seq == h.Seq }
+func (a *assigner) hasUncheckedPod(h allocation, listed []Allocation) bool {
+	isSameAllocation := func(checked Allocation) bool { return checked.Addr == h.Addr && checked.Seq == h.Seq }
 	return a.isHeldByOtherPod(h) && !slices.ContainsFunc(listed, isSameAllocation)
 }
 
 // checkClaimIsFree returns an error if the request's IPAMClaim is used by a VM, or by another interface of
 // the same sandbox.
-func (a *assigner) checkClaimIsFree(listed []Holding) error {
+func (a *assigner) checkClaimIsFree(listed []Allocation) error {
 	me := a.req.Owner
 	if !me.Keeper.IsClaim() {
 		return nil
@@ -194,16 +194,16 @@ func (a *assigner) checkClaimIsFree(listed []Holding) error {
 	return nil
 }
 
-// measureCoverage predicts which of the owner's sticky addresses reuseHoldings will use. It returns the
+// measureCoverage predicts which of the owner's sticky addresses reuseAllocations will use. It returns the
 // families that need new addresses, and the addresses that these replace.
 func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage, err error) {
-	holdings := slices.DeleteFunc(a.listHoldings(), func(h holding) bool { return !h.slot.IsSticky() })
-	decision, err := a.chooseAmong(ctx, holdings)
+	allocations := slices.DeleteFunc(a.listAllocations(), func(h allocation) bool { return !h.slot.IsSticky() })
+	decision, err := a.chooseAmong(ctx, allocations)
 	if err != nil {
 		return coverage, err
 	}
 	var replaced []string
-	for _, h := range holdings {
+	for _, h := range allocations {
 		switch isKept := decision.Keeps(h.Addr); {
 		case !isKept && a.req.count(pool.FamilyOf(h.Addr)) > 0:
 			replaced = append(replaced, h.Addr.String())
@@ -225,7 +225,7 @@ func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage
 // one for the same claim since prepareSticky. Two pods can name one claim. They may write different blocks,
 // so no compare-and-swap decides between them. Instead each lists the claim's addresses after its write,
 // and at least one of the two sees the other. Package vmipam does the same for VMs.
-func (a *assigner) checkNoRivalClaim(ctx context.Context, listed []Holding) error {
+func (a *assigner) checkNoRivalClaim(ctx context.Context, listed []Allocation) error {
 	if !a.req.isSticky() || !a.req.Owner.Keeper.IsClaim() || a.taker.Count() == 0 {
 		return nil
 	}

@@ -38,7 +38,7 @@ func BlockNodeOf(home block.Affinity, node string) pool.BlockNode {
 //
 // If the address needs its block on this node, canKeepSticky acquires the block. If the address cannot work
 // here, it returns ErrCannotMove, because the pod has not asked for a new one.
-func (a *assigner) canKeepSticky(ctx context.Context, h holding, p pool.Pool) (bool, error) {
+func (a *assigner) canKeepSticky(ctx context.Context, h allocation, p pool.Pool) (bool, error) {
 	if err := a.search.LookUpLabelsFor(ctx, p); err != nil {
 		return false, err
 	}
@@ -46,7 +46,7 @@ func (a *assigner) canKeepSticky(ctx context.Context, h holding, p pool.Pool) (b
 	if a.req.isStatic(p.Family()) {
 		way = permit.KeptStatic
 	}
-	switch verdict := a.judgeHolding(p, h, way); verdict.Outcome {
+	switch verdict := a.judgeAllocation(p, h, way); verdict.Outcome {
 	case permit.Another:
 		return false, nil
 	case permit.Refused:

@@ -17,12 +17,12 @@ func (a *assigner) chooseSpare(ctx context.Context) error {
 	if len(spare) == 0 {
 		return err
 	}
-	decision, err := a.chooseAmong(ctx, append(a.req.findHoldings(a.home), spare...))
-	a.spare = slices.DeleteFunc(spare, func(h holding) bool { return !decision.Keeps(h.Addr) })
+	decision, err := a.chooseAmong(ctx, append(a.req.findAllocations(a.home), spare...))
+	a.spare = slices.DeleteFunc(spare, func(h allocation) bool { return !decision.Keeps(h.Addr) })
 	return err
 }
 
-func (a *assigner) listSpare(ctx context.Context) (spare []holding, err error) {
+func (a *assigner) listSpare(ctx context.Context) (spare []allocation, err error) {
 	for _, h := range stickyIn(a.home.Blocks, a.req.Handle) {
 		me := kept.Interface{Owner: a.req.Owner, Named: a.req.Addrs}
 		if a.listSiblings == nil || !h.IsSticky() || me.FindTie(h.Addr, h.Active) != kept.Spare {
@@ -33,15 +33,15 @@ func (a *assigner) listSpare(ctx context.Context) (spare []holding, err error) {
 		}
 		if me.FindTie(h.Addr, h.Active) == kept.Spare {
 			assignment := Assignment{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Seq: h.Seq}
-			spare = append(spare, holding{Assignment: assignment, slot: h.Slot, isOwn: true, isSpare: true, isReordered: me.IsReordered(h.Active)})
+			spare = append(spare, allocation{Assignment: assignment, slot: h.Slot, isOwn: true, isSpare: true, isReordered: me.IsReordered(h.Active)})
 		}
 	}
-	slices.SortFunc(spare, func(x, y holding) int { return kept.CompareSpare(x.slot, y.slot) })
+	slices.SortFunc(spare, func(x, y allocation) int { return kept.CompareSpare(x.slot, y.slot) })
 	return spare, nil
 }
 
 // maySiblingGet reports whether another interface of the pod may want a retained address that the request does not use.
-func (a *assigner) maySiblingGet(ctx context.Context, h holding) bool {
+func (a *assigner) maySiblingGet(ctx context.Context, h allocation) bool {
 	if a.listSiblings == nil || !h.slot.Retained() || h.slot.Keeper().IsClaim() {
 		return false
 	}
@@ -49,5 +49,7 @@ func (a *assigner) maySiblingGet(ctx context.Context, h holding) bool {
 	return err != nil || len(siblings) > 0
 }
 
-// listHoldings returns the addresses from which the request is served, in the order of its preference.
-func (a *assigner) listHoldings() []holding { return append(a.req.findHoldings(a.home), a.spare...) }
+// listAllocations returns the addresses from which the request is served, in the order of its preference.
+func (a *assigner) listAllocations() []allocation {
+	return append(a.req.findAllocations(a.home), a.spare...)
+}

@@ -118,7 +118,7 @@ func TestOnlyTheSameInterfaceKeepsAnAddressThatIsReservedForAnotherMAC(t *testin
 		w, first, next := stickyWorld(t), inSet("node-a", 1), inSet("node-b", 2)
 		first.Owner.IfName, next.Owner.IfName, next.MAC = tt.lastName, "net2", own
 		had := w.left(first)[0]
-		reservation := pool.Reservation{Hosts: []pool.Host{{MAC: tt.reservedFor, Addrs: []netip.Addr{had}}}}
+		reservation := pool.Reservation{Hosts: []pool.MACReservation{{MAC: tt.reservedFor, Addrs: []netip.Addr{had}}}}
 		if _, err := w.mem.Store().Reservations.Create(t.Context(), "vms", reservation); err != nil {
 			t.Fatal(err)
 		}

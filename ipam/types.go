@@ -27,12 +27,12 @@ type OwnerKind string
 
 // The kinds of owners. An address is leaked when its owner is gone.
 const (
-	OwnerPod      OwnerKind = "pod"
-	OwnerVM       OwnerKind = "VM"
-	OwnerService  OwnerKind = "service"
-	OwnerNode     OwnerKind = "node"
-	OwnerStranger OwnerKind = "stranger" // a machine that has answered a probe
-	OwnerBlock    OwnerKind = "block"    // released together with the block, never alone
+	OwnerPod          OwnerKind = "pod"
+	OwnerVM           OwnerKind = "VM"
+	OwnerService      OwnerKind = "service"
+	OwnerNode         OwnerKind = "node"
+	OwnerOtherMachine OwnerKind = "stranger" // a machine that has answered a probe
+	OwnerBlock        OwnerKind = "block"    // released together with the block, never alone
 )
 
 // String names the kind for people: "owner" if the kind is not known.
@@ -74,7 +74,7 @@ var allocationTypes = []struct {
 	{block.VXLANV6Tunnel, TypeRules{Owner: OwnerNode, handle: nodeHandle("vxlan-v6-tunnel-addr-")}},
 	{block.WireguardTunnel, TypeRules{Owner: OwnerNode, handle: nodeHandle("wireguard-tunnel-addr-")}},
 	{block.WireguardV6, TypeRules{Owner: OwnerNode, handle: nodeHandle("wireguard-v6-tunnel-addr-")}},
-	{block.Foreign, TypeRules{Owner: OwnerStranger}}, // RecordStrangers forms the handle from the address
+	{block.Foreign, TypeRules{Owner: OwnerOtherMachine}}, // RecordOtherMachines forms the handle from the address
 	{block.WindowsReserved, TypeRules{Owner: OwnerBlock, handle: func(block.Owner) block.HandleID { return WindowsHandle }}},
 }
 

@@ -21,7 +21,7 @@ type Allocation struct {
 
 // AddressOwner returns the owner of a tunnel address of n. The interface tells it from addresses
 // that another program has assigned with the library.
-func (n Node) AddressOwner(t Type) block.Owner {
+func (n NodeFacts) AddressOwner(t Type) block.Owner {
 	return block.Owner{Node: n.Name, NodeUID: n.UID, IfName: t.Encap.linkName()}
 }
 
@@ -58,7 +58,7 @@ type AddressChoice struct {
 //
 // If another machine has the same address, the node gives it up. The node releases it before it asks
 // for a new one, because the store would otherwise return the same address.
-func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
+func (needs Needs) ChooseAddress(n NodeFacts, t Type) (c AddressChoice) {
 	needed := needs.Types().Has(t)
 	if !needed && !needs.isMissingAddress(n, t.Family) { // case T56
 		return c
@@ -114,17 +114,17 @@ func (needs Needs) ChooseAddress(n Node, t Type) (c AddressChoice) {
 }
 
 // isMissingAddress reports whether a wanted tunnel of the family has no address of its own.
-func (needs Needs) isMissingAddress(n Node, f pool.Family) bool {
+func (needs Needs) isMissingAddress(n NodeFacts, f pool.Family) bool {
 	return needs.Wanted.filter(func(t Type) bool { return t.Family == f && !needs.ChooseAddress(n, t).Use.IsValid() }) != 0
 }
 
-func (n Node) hasPodIn(cidr netip.Prefix) bool {
+func (n NodeFacts) hasPodIn(cidr netip.Prefix) bool {
 	return slices.ContainsFunc(n.Held, func(a Allocation) bool { return !a.IsTunnelAddress() && cidr.Contains(a.Addr) })
 }
 
 // selectForTunnel returns the pools from which n may get a tunnel address. Replies to that address must
 // reach the node, so only routed pools are eligible. Manual pools come last.
-func (ps Pools) selectForTunnel(n Node, f pool.Family) pool.Selection {
+func (ps Pools) selectForTunnel(n NodeFacts, f pool.Family) pool.Selection {
 	r := pool.Request{Family: f, Use: pool.UseTunnel, Node: pool.Node{Name: n.Name, Labels: n.Labels}}
 	for _, mode := range []pool.AssignmentMode{pool.Automatic, pool.Manual} {
 		for _, p := range ps {

@@ -45,7 +45,7 @@ func TestChooseAddress(t *testing.T) {
 		"a disabled pool serves until another does": {func(in *input) { in.Pools[0].Spec.Disabled = true }, choice{Use: old, TakeFrom: []string{"w"}}},
 		"the other pool has served": {
 			func(in *input) {
-				in.Pools[0].Spec.Disabled, in.Held = true, append(in.Held, tunneltest.TunnelAddress(in.Node, "172.16.0.1", 0))
+				in.Pools[0].Spec.Disabled, in.Held = true, append(in.Held, tunneltest.TunnelAddress(in.NodeFacts, "172.16.0.1", 0))
 			},
 			choice{Use: addr("172.16.0.1")},
 		},
@@ -64,9 +64,9 @@ func TestChooseAddress(t *testing.T) {
 			in := newInput()
 			in.Pools = append(in.Pools, tunneltest.Pool("w", "172.16.0.0/24"))
 			tt.change(in)
-			needs, _ := in.Needs(in.Node)
-			wantSame(t, "IPv4", needs.ChooseAddress(in.Node, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4}), tt.want)
-			wantSame(t, "IPv6, which no pool wants (case T56)", needs.ChooseAddress(in.Node, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V6}), choice{})
+			needs, _ := in.Needs(in.NodeFacts)
+			wantSame(t, "IPv4", needs.ChooseAddress(in.NodeFacts, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4}), tt.want)
+			wantSame(t, "IPv6, which no pool wants (case T56)", needs.ChooseAddress(in.NodeFacts, tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V6}), choice{})
 		})
 	}
 }
@@ -92,10 +92,10 @@ func TestNewTunnelWaitsForAdmission(t *testing.T) {
 // A link that loses its last IPv4 address loses its routes.
 func TestFullPoolKeepsTheOldAddress(t *testing.T) {
 	in := inMode(tunneltest.IPIP)
-	needs, _ := in.Needs(in.Node)
+	needs, _ := in.Needs(in.NodeFacts)
 	old := in.Held[0]
-	wantSame(t, "beside the new address", needs.ChooseAddress(in.Node, old.TunnelType()), tunnel.AddressChoice{})
+	wantSame(t, "beside the new address", needs.ChooseAddress(in.NodeFacts, old.TunnelType()), tunnel.AddressChoice{})
 	in.Held = in.Held[:1]
-	wantSame(t, "alone", needs.ChooseAddress(in.Node, old.TunnelType()), tunnel.AddressChoice{Use: old.Addr})
+	wantSame(t, "alone", needs.ChooseAddress(in.NodeFacts, old.TunnelType()), tunnel.AddressChoice{Use: old.Addr})
 	wantSame(t, "addresses", texts(in.plan().Addresses), []string{"address 10.64.0.2/32 on allod-ipip"})
 }

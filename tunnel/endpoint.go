@@ -17,7 +17,7 @@ type Endpoint struct {
 	Node, NodeUID string
 	Created       time.Time      // given by the API server
 	Underlay      Pair           // the addresses to which other nodes send
-	Networks      []netip.Prefix // see [Host.Segments]
+	Networks      []netip.Prefix // see [HostFacts.Segments]
 	// The node wants its Active tunnels, or sends through them. It only receives through those on
 	// Standby, and removes them when they are active on no node.
 	Active, Standby Set
@@ -42,7 +42,7 @@ type Endpoint struct {
 }
 
 // BareEndpoint returns the endpoint of n without networks and tunnels.
-func (n Node) BareEndpoint() Endpoint {
+func (n NodeFacts) BareEndpoint() Endpoint {
 	u := n.Host.Underlay
 	return Endpoint{
 		Node: n.Name, NodeUID: n.UID, Underlay: u.destinationAddrs(), Private: u.Addrs.inFamiliesOf(u.Public),

@@ -20,7 +20,7 @@ const mergedNote = " (adjacent pools are merged into one range)"
 // firewallProblems returns a problem for each firewall that may drop the pods' packets and whose rules Allod does
 // not write: iptables-legacy, firewalld and ufw (case T62). Each message has the commands that let the packets
 // pass.
-func (h Host) firewallProblems(pools Pools, links []Link) (problems []Problem) {
+func (h HostFacts) firewallProblems(pools Pools, links []Link) (problems []Problem) {
 	var legacy, firewalld, ufw []string // commands
 	for _, f := range Families() {
 		iptables := map[pool.Family]string{pool.V4: "iptables-legacy", pool.V6: "ip6tables-legacy"}[f]

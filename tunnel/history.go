@@ -32,7 +32,7 @@ type History struct {
 	silent []wait             // as of the last plan for the whole cluster
 }
 
-// Recent returns the value for [Node.Recent].
+// Recent returns the value for [NodeFacts.Recent].
 func (h *History) Recent(now time.Time) Set {
 	return h.inUse | allTypes.filter(func(t Type) bool { return now.Sub(h.left[t]) < lingerTime })
 }

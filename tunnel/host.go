@@ -88,8 +88,8 @@ type Sessions struct {
 // Traffic counts the bytes to and from a peer, with handshakes and keepalives.
 type Traffic struct{ Sent, Received int64 }
 
-// Host has the facts of a machine that Allod does not own, and on which the plan depends.
-type Host struct {
+// HostFacts has the facts of a machine that Allod does not own, and on which the plan depends.
+type HostFacts struct {
 	Underlay
 	Segments       []Segment // at most one of each family, IPv4 first
 	WireGuard      Sessions
@@ -108,7 +108,7 @@ type Host struct {
 
 // directSegments returns the segments on which the node can have direct routes. Behind NAT it has none, because
 // the private networks of two sites often have the same addresses.
-func (h Host) directSegments(yield func(Segment) bool) {
+func (h HostFacts) directSegments(yield func(Segment) bool) {
 	for _, s := range h.Segments {
 		isBehindNAT := h.Public.Of(pool.FamilyOf(s.Network.Addr())).IsValid()
 		if !isBehindNAT && !yield(s) {
@@ -118,7 +118,7 @@ func (h Host) directSegments(yield func(Segment) bool) {
 }
 
 // Networks returns the value for [Endpoint.Networks].
-func (h Host) Networks() (networks []netip.Prefix) {
+func (h HostFacts) Networks() (networks []netip.Prefix) {
 	for s := range h.directSegments {
 		networks = append(networks, s.Network)
 	}
@@ -126,7 +126,7 @@ func (h Host) Networks() (networks []netip.Prefix) {
 }
 
 // wantedSysctls returns the settings for a family. links are the tunnels that carry the family.
-func (h Host) wantedSysctls(f pool.Family, links []string, needsLooseFilter bool) (all []Sysctl) {
+func (h HostFacts) wantedSysctls(f pool.Family, links []string, needsLooseFilter bool) (all []Sysctl) {
 	set := func(device, name, value string) {
 		if device != "" {
 			all = append(all, Sysctl{fmt.Sprintf("ipv%d/conf/%s/%s", f, device, name), value})
@@ -159,7 +159,7 @@ func (h Host) wantedSysctls(f pool.Family, links []string, needsLooseFilter bool
 
 // hiddenSubnetProblems warns of networks of the host that overlap a routed pool. The pods' own bridge
 // has the pool's gateway, and is no such network.
-func (h Host) hiddenSubnetProblems(pools Pools) (problems []Problem) {
+func (h HostFacts) hiddenSubnetProblems(pools Pools) (problems []Problem) {
 	for _, subnet := range h.Subnets {
 		for _, p := range pools {
 			if isRouted(p) && p.Spec.CIDR.Overlaps(subnet) && p.GatewayOf(subnet) != subnet.Addr() {

@@ -20,7 +20,7 @@ type member struct {
 func (m member) isEmpty() bool { return m.endpoint == nil && len(m.affinities) == 0 }
 
 // addTo adds the objects of m to c.
-func (m member) addTo(c *Cluster) {
+func (m member) addTo(c *ClusterFacts) {
 	if m.endpoint != nil {
 		c.Endpoints = append(c.Endpoints, *m.endpoint)
 	}

@@ -42,7 +42,7 @@ func TestEveryAddressIsReached(t *testing.T) {
 	const nodes = 4
 	rapid.Check(t, func(t *rapid.T) {
 		c, seq := tunneltest.Cluster(nodes), uint64(1)
-		var all [nodes]tunnel.Node
+		var all [nodes]tunnel.NodeFacts
 		var dead [nodes]bool
 		for i := range all {
 			all[i] = tunneltest.Node(i)

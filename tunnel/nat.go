@@ -48,7 +48,7 @@ func (p *planner) planNAT(t *Table) {
 // inactivePodPools returns the pools of pods that have never given an address, such as a pool that was created
 // disabled. They count for NAT, so that two pools with one spec have one effect. A pool that has lost its
 // range to another pool is left out, because a stray object must not change the NAT of others.
-func (c Cluster) inactivePodPools(live []pool.Pool) (inactive Pools) {
+func (c ClusterFacts) inactivePodPools(live []pool.Pool) (inactive Pools) {
 	if len(live) == len(c.Pools) {
 		return nil
 	}

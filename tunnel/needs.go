@@ -23,7 +23,7 @@ type Needs struct {
 }
 
 // Needs returns the tunnels of n. The problems name the requests that are not served.
-func (c Cluster) Needs(n Node) (needs Needs, problems []Problem) {
+func (c ClusterFacts) Needs(n NodeFacts) (needs Needs, problems []Problem) {
 	needs.Pools = c.podPools()
 	needs.Machines = c.machinesIn(needs.Pools, n)
 	needs.WireGuard = c.wireGuardOf(n.Name)
@@ -59,7 +59,7 @@ func (c Cluster) Needs(n Node) (needs Needs, problems []Problem) {
 // typesInUse returns the types through which packets may arrive at n: those that are active on any node, or that n
 // has used a moment ago. A type counts only if there is a pool of its family. If no such pool has a tunnel mode,
 // the type counts only if n has published it, so n keeps that tunnel but builds no new one.
-func (c Cluster) typesInUse(n Node, pools Pools) Set {
+func (c ClusterFacts) typesInUse(n NodeFacts, pools Pools) Set {
 	active, published := n.Recent, c.publishedEndpoint(n.Name).Tunnels()
 	for i := range c.Endpoints {
 		active |= c.Endpoints[i].Active
@@ -80,7 +80,7 @@ func (needs Needs) isEncryptionRequired() bool { return needs.WireGuard == datas
 // wireGuardOf returns the setting for a node. Only Disabled ends the encryption, because a manifest
 // that lacks the field can remove it by mistake. Then a node keeps its published mode, and a new node
 // takes the strictest of the others.
-func (c Cluster) wireGuardOf(node string) (mode datastore.WireGuardMode) {
+func (c ClusterFacts) wireGuardOf(node string) (mode datastore.WireGuardMode) {
 	switch {
 	case c.Config.WireGuard.On():
 		return c.Config.WireGuard
@@ -99,7 +99,7 @@ func (c Cluster) wireGuardOf(node string) (mode datastore.WireGuardMode) {
 }
 
 // publishedEndpoint returns the published endpoint of a node, or the zero Endpoint.
-func (c Cluster) publishedEndpoint(node string) Endpoint {
+func (c ClusterFacts) publishedEndpoint(node string) Endpoint {
 	for i := range c.Endpoints {
 		if c.Endpoints[i].Node == node {
 			return c.Endpoints[i]

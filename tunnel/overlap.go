@@ -39,7 +39,7 @@ func findLowestOverlap(p pool.Pool, occupied []pool.Occupied) (first pool.Occupi
 
 // nodeInPoolProblems returns a problem for each routed pool that contains an address of n. Other nodes work around
 // the address and report nothing, so that the report points to the node that must change.
-func (ps Pools) nodeInPoolProblems(n Node) (problems []Problem) {
+func (ps Pools) nodeInPoolProblems(n NodeFacts) (problems []Problem) {
 	for _, a := range n.Host.allAddrs() {
 		if ps.isInRoutedPool(singleIPPrefix(a)) {
 			own := []pool.Occupied{{CIDR: singleIPPrefix(a), By: "node " + n.Name}}
@@ -50,7 +50,7 @@ func (ps Pools) nodeInPoolProblems(n Node) (problems []Problem) {
 }
 
 // machinesIn returns the addresses of nodes and of the API server that lie in the pools, sorted.
-func (c Cluster) machinesIn(pools Pools, n Node) (machines []netip.Addr) {
+func (c ClusterFacts) machinesIn(pools Pools, n NodeFacts) (machines []netip.Addr) {
 	add := func(addrs ...netip.Addr) {
 		for _, a := range addrs {
 			if a.IsValid() && slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(a) }) {

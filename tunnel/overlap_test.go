@@ -122,10 +122,10 @@ func TestPoolWithoutModeKeepsNATAroundANode(t *testing.T) {
 func TestTunnelAddressYieldsToAMachine(t *testing.T) {
 	in, vxlan := newInput(), tunnel.Type{Encap: tunnel.VXLAN, Family: pool.V4}
 	in.Endpoints[1].Underlay.V4 = in.Held[0].Addr
-	needs, _ := in.Needs(in.Node)
-	wantSame(t, "while the address is recorded", needs.ChooseAddress(in.Node, vxlan), tunnel.AddressChoice{})
+	needs, _ := in.Needs(in.NodeFacts)
+	wantSame(t, "while the address is recorded", needs.ChooseAddress(in.NodeFacts, vxlan), tunnel.AddressChoice{})
 	in.Held = in.Held[1:]
-	wantSame(t, "after its release", needs.ChooseAddress(in.Node, vxlan), tunnel.AddressChoice{TakeFrom: []string{in.Pools[0].Name}})
+	wantSame(t, "after its release", needs.ChooseAddress(in.NodeFacts, vxlan), tunnel.AddressChoice{TakeFrom: []string{in.Pools[0].Name}})
 }
 
 func TestDetourFollowsASplitRoute(t *testing.T) {

@@ -88,7 +88,7 @@ func (e *Endpoint) isBehindNAT() bool {
 
 // precedenceOf returns the value of [Endpoint.Claim] for n. A node that has published its underlay address keeps
 // its value. Otherwise it gets a higher value than all endpoints that have this address.
-func (c Cluster) precedenceOf(n Node) (precedence uint32) {
+func (c ClusterFacts) precedenceOf(n NodeFacts) (precedence uint32) {
 	local := n.Host.destinationAddrs().First()
 	if published := c.publishedEndpoint(n.Name); published.Underlay.First() == local {
 		return published.Claim

@@ -10,9 +10,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Cluster has the objects that all nodes see. Each list must be complete (INV-14), because a
+// ClusterFacts has the objects that all nodes see. Each list must be complete (INV-14), because a
 // missing object takes its routes away.
-type Cluster struct {
+type ClusterFacts struct {
 	Config     datastore.Config
 	Pools      []pool.Pool // by name
 	Affinities []Affinity
@@ -26,12 +26,12 @@ type Cluster struct {
 // Affinity is a stored affinity.
 type Affinity = datastore.Entry[datastore.AffinityKey, datastore.Affinity]
 
-// Node is the node for which a plan is made.
-type Node struct {
+// NodeFacts is the node for which a plan is made.
+type NodeFacts struct {
 	Name, UID string
 	Labels    map[string]string
 	Held      []Allocation
-	Host      Host
+	Host      HostFacts
 	Key       PrivateKey // needed if [Needs] has WireGuard
 	// Inherited, unless zero, is the MAC address of a VXLAN link that another program has made. The link
 	// keeps the address, because that program's peers know it.
@@ -83,15 +83,15 @@ type Desired struct {
 // planner has the input of a plan, and the results that later steps need.
 type planner struct {
 	*Desired
-	cluster Cluster
-	node    Node
+	cluster ClusterFacts
+	node    NodeFacts
 	links   [Direct]Link // by encapsulation; the zero Link: none
 	offered Set          // the needed tunnels that work
 }
 
 // Plan returns the objects for the kernel of a node, and the node's endpoint. If no pool asks for
 // a tunnel or for NAT, the State is empty.
-func Plan(c Cluster, n Node) *Desired {
+func Plan(c ClusterFacts, n NodeFacts) *Desired {
 	needs, problems := c.Needs(n)
 	d := &Desired{live: c.livePools(), needs: needs, Endpoint: n.BareEndpoint()}
 	d.Endpoint.WireGuard, d.Endpoint.Claim = needs.WireGuard, c.precedenceOf(n)

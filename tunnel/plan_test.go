@@ -45,8 +45,8 @@ func reasons(problems []tunnel.Problem) (out []tunnel.Reason) {
 
 // input is node 0 in an IPv4 cluster of three nodes.
 type input struct {
-	tunnel.Cluster
-	tunnel.Node
+	tunnel.ClusterFacts
+	tunnel.NodeFacts
 }
 
 func newInput() *input {
@@ -55,7 +55,7 @@ func newInput() *input {
 	return in
 }
 
-func (in *input) plan() *tunnel.Desired { return tunnel.Plan(in.Cluster, in.Node) }
+func (in *input) plan() *tunnel.Desired { return tunnel.Plan(in.ClusterFacts, in.NodeFacts) }
 
 func (in *input) hostRoute(node int, a string, seq uint64) {
 	in.Endpoints[node].HostRoutes = append(in.Endpoints[node].HostRoutes, tunnel.HostRoute{Addr: addr(a), Seq: seq})
@@ -116,7 +116,7 @@ func TestRoutes(t *testing.T) {
 			routes: []string{own, one, two}, published: []tunnel.HostRoute{{Addr: addr("10.64.0.9"), Seq: 6}},
 		},
 		"a borrowed tunnel address is published (case T24)": {
-			change: func(in *input) { in.Held[0] = tunneltest.TunnelAddress(in.Node, "10.64.1.9", 3) },
+			change: func(in *input) { in.Held[0] = tunneltest.TunnelAddress(in.NodeFacts, "10.64.1.9", 3) },
 			routes: []string{own, one, two}, published: []tunnel.HostRoute{{Addr: addr("10.64.1.9"), Seq: 3}},
 		},
 		"nobody attracts addresses outside the pools": {
@@ -176,7 +176,7 @@ func TestProblems(t *testing.T) {
 		},
 		"another node wins an address": {change: func(in *input) { in.hostRoute(1, "10.64.0.2", 9) }, want: tunnel.AddressOutranked, link: true, nat: true},
 		"no room for IPv6": {
-			change: func(in *input) { in.Cluster, in.Host.MTU = tunneltest.Cluster(3), 1300 },
+			change: func(in *input) { in.ClusterFacts, in.Host.MTU = tunneltest.Cluster(3), 1300 },
 			want:   tunnel.MTUTooSmall, link: true, nat: true,
 		},
 		"too many borrowed addresses": {

@@ -33,7 +33,7 @@ func isCrossSubnet(p *pool.Pool) bool {
 type Pools []pool.Pool
 
 // podPools returns the pools of the pods' network. Pools that serve only Services are no part of it (case T37).
-func (c Cluster) podPools() Pools {
+func (c ClusterFacts) podPools() Pools {
 	return slices.DeleteFunc(c.livePools(), isOnlyForServices)
 }
 
@@ -63,7 +63,7 @@ func (ps Pools) withoutServiceRanges(prefixes []netip.Prefix) (rest []netip.Pref
 
 // livePools returns the pools that may have allocated addresses: those that are or were active, or have an
 // affinity. The finalizer alone cannot tell, because "kubectl replace" removes it from a pool in use.
-func (c Cluster) livePools() (live []pool.Pool) {
+func (c ClusterFacts) livePools() (live []pool.Pool) {
 	for i, p := range c.Pools {
 		isOfPool := func(a Affinity) bool {
 			return a.Key.CIDR.Overlaps(p.Spec.CIDR) && pool.OfBlock(c.Pools, a.Value.Pool, a.Key.CIDR) == i

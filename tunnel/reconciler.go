@@ -89,7 +89,7 @@ func isEndpointReset(c Change) bool {
 // Follow makes a plan, and carries it out with sync, which is Update or Resync. If that changes which links are
 // broken, it plans and syncs once more. So the endpoint of the result offers only tunnels whose link works.
 // Otherwise, if a node lacks a kernel module, its peers would leave a working tunnel for one that it cannot have.
-func (r *Reconciler) Follow(c Cluster, n Node, sync func(State) Outcome) *Desired {
+func (r *Reconciler) Follow(c ClusterFacts, n NodeFacts, sync func(State) Outcome) *Desired {
 	n.Broken, n.lostSubnet = r.broken, r.findLostSubnet(n.Host)
 	d := Plan(c, n)
 	o := sync(d.State)

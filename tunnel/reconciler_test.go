@@ -56,7 +56,7 @@ func TestNewObjectsComeFirstAndOldOnesGoLast(t *testing.T) {
 	in.Endpoints = in.Endpoints[:2]
 	in.Endpoints[1].MAC = tunnel.MAC{2}
 	before := in.plan().State
-	in.Held[0], in.Endpoints[1].Underlay.V4 = tunneltest.TunnelAddress(in.Node, "10.64.0.3", 2), addr("192.0.2.99")
+	in.Held[0], in.Endpoints[1].Underlay.V4 = tunneltest.TunnelAddress(in.NodeFacts, "10.64.0.3", 2), addr("192.0.2.99")
 	wantSame(t, "changes", texts(tunnel.Diff(before, in.plan().State)), []string{
 		"add address 10.64.0.3/32 on allod-vxlan",
 		"change FDB entry 02:00:00:00:00:00 to 192.0.2.99",

@@ -50,7 +50,7 @@ func (p *planner) planSenders(t *Table) {
 
 // findLostSubnet returns the subnet that the kernel's table allows, if no interface has the underlay address. The table then
 // stays as it is, so that it accepts the same senders as soon as the interface is back (case T1).
-func (r *Reconciler) findLostSubnet(h Host) netip.Prefix {
+func (r *Reconciler) findLostSubnet(h HostFacts) netip.Prefix {
 	for _, t := range r.have.Tables {
 		if h.NIC == "" && t.Subnet.Contains(h.Addrs.First()) {
 			return t.Subnet

@@ -40,7 +40,7 @@ func TestWhoMaySendToTheTunnels(t *testing.T) {
 		},
 		"IPIP without NAT and without a tunnel address": {
 			func(in *input) {
-				tunneltest.IPIP.ApplyTo(&in.Cluster)
+				tunneltest.IPIP.ApplyTo(&in.ClusterFacts)
 				in.Endpoints, in.Held, in.Pools[0].Spec.NATOutgoing = nil, nil, false
 			},
 			[]string{"IPv4: port 0, IPIP true, 192.0.0.0/16 []"},
@@ -50,8 +50,8 @@ func TestWhoMaySendToTheTunnels(t *testing.T) {
 			[]string{subnetOnly},
 		},
 		"a link that the kernel has refused": {func(in *input) { in.Broken = tunnel.VXLAN.Types() }, nil},
-		"WireGuard Preferred":                {func(in *input) { tunneltest.Preferred.ApplyTo(&in.Cluster) }, []string{subnetOnly}},
-		"WireGuard Required":                 {func(in *input) { tunneltest.Required.ApplyTo(&in.Cluster) }, nil},
+		"WireGuard Preferred":                {func(in *input) { tunneltest.Preferred.ApplyTo(&in.ClusterFacts) }, []string{subnetOnly}},
+		"WireGuard Required":                 {func(in *input) { tunneltest.Required.ApplyTo(&in.ClusterFacts) }, nil},
 	} {
 		in := newInput()
 		tt.change(in)
@@ -70,9 +70,9 @@ func TestTheSubnetOutlastsItsInterface(t *testing.T) {
 	for nic, want := range map[string]string{"": "192.0.0.0/16", "lo": "invalid Prefix"} {
 		in := newInput()
 		r := tunnel.Reconciler{Kernel: &stuck{have: in.plan().State}}
-		r.Follow(in.Cluster, in.Node, r.Resync)
+		r.Follow(in.ClusterFacts, in.NodeFacts, r.Resync)
 		in.Host.NIC, in.Host.Segments = nic, nil
-		wantSame(t, "with the interface "+nic, r.Follow(in.Cluster, in.Node, r.Resync).Tables[0].Subnet.String(), want)
+		wantSame(t, "with the interface "+nic, r.Follow(in.ClusterFacts, in.NodeFacts, r.Resync).Tables[0].Subnet.String(), want)
 	}
 }
 

@@ -85,7 +85,7 @@ type Link struct {
 	VNI             int        // VXLAN
 	MAC             MAC        // VXLAN
 	ChecksumOffload bool       // VXLAN
-	Inherited       bool       // VXLAN: a present link may stay bound to an interface, see [Node.Inherited]
+	Inherited       bool       // VXLAN: a present link may stay bound to an interface, see [NodeFacts.Inherited]
 	Key             PrivateKey // WireGuard
 	Down, Altered   bool
 }

@@ -29,8 +29,8 @@ type Tracker struct {
 
 // basis is a plan that was carried out, with its input.
 type basis struct {
-	shared Cluster
-	node   Node
+	shared ClusterFacts
+	node   NodeFacts
 	plan   Desired
 }
 
@@ -87,10 +87,10 @@ func (t *Tracker) SetSessions(s Sessions) {
 func (t *Tracker) Count() (endpoints, affinities int) { return len(t.ring), t.affinities }
 
 // Whole returns shared with all endpoints and affinities.
-func (t *Tracker) Whole(shared Cluster) Cluster { return t.buildWhole(shared, nil) }
+func (t *Tracker) Whole(shared ClusterFacts) ClusterFacts { return t.buildWhole(shared, nil) }
 
 // buildWhole is Whole, but takes the nodes in replacements from there.
-func (t *Tracker) buildWhole(c Cluster, replacements map[string]member) Cluster {
+func (t *Tracker) buildWhole(c ClusterFacts, replacements map[string]member) ClusterFacts {
 	c.Endpoints, c.Affinities = make([]Endpoint, 0, len(t.ring)), make([]Affinity, 0, t.affinities)
 	for node, m := range t.byName {
 		if _, isReplaced := replacements[node]; !isReplaced {
@@ -105,7 +105,7 @@ func (t *Tracker) buildWhole(c Cluster, replacements map[string]member) Cluster 
 
 // Successors returns the endpoints and affinities of the count nodes that follow node on the ring of names, and of
 // the nodes that contend with them.
-func (t *Tracker) Successors(node string, count int) (c Cluster) {
+func (t *Tracker) Successors(node string, count int) (c ClusterFacts) {
 	for _, name := range t.findRivals(t.successorsOf(node, count), nil) {
 		t.byName[name].addTo(&c)
 	}
@@ -114,7 +114,7 @@ func (t *Tracker) Successors(node string, count int) (c Cluster) {
 
 // cutExcerpt returns the part of the cluster that the changes since the last plan touch, as it was then and as it is
 // now. It reports false if something has changed that concerns all peers.
-func (t *Tracker) cutExcerpt(shared Cluster, n Node) (before, after Cluster, ok bool) {
+func (t *Tracker) cutExcerpt(shared ClusterFacts, n NodeFacts) (before, after ClusterFacts, ok bool) {
 	if t.last == nil || !reflect.DeepEqual(shared, t.last.shared) || !hasSameSettings(n, t.last.node) {
 		return before, after, false
 	}
@@ -149,8 +149,8 @@ func (t *Tracker) cutExcerpt(shared Cluster, n Node) (before, after Cluster, ok 
 }
 
 // hasSameSettings reports whether two nodes differ only in what an excerpt accounts for.
-func hasSameSettings(a, b Node) bool {
-	for _, n := range []*Node{&a, &b} {
+func hasSameSettings(a, b NodeFacts) bool {
+	for _, n := range []*NodeFacts{&a, &b} {
 		n.Held, n.Host.WireGuard = nil, Sessions{}
 		// Needs uses none of these, so its caller need not know them yet. hasSameFrame sees their effects.
 		n.Key, n.Broken, n.Departing = PrivateKey{}, 0, nil
@@ -159,7 +159,7 @@ func hasSameSettings(a, b Node) bool {
 }
 
 // Needs returns the Needs of n in the whole cluster.
-func (t *Tracker) Needs(shared Cluster, n Node) Needs {
+func (t *Tracker) Needs(shared ClusterFacts, n NodeFacts) Needs {
 	if before, after, ok := t.cutExcerpt(shared, n); ok {
 		old, _ := before.Needs(t.last.node)
 		needs, _ := after.Needs(n)
@@ -174,7 +174,7 @@ func (t *Tracker) Needs(shared Cluster, n Node) Needs {
 // Follow is [Reconciler.Follow] for the tracked cluster, and returns all that it has done. A resync plans the whole
 // cluster and reads the kernel. Otherwise the State of the result may have only an excerpt's peers, senders and routes.
 // All calls must pass the same r, and nobody else may write through it.
-func (t *Tracker) Follow(r *Reconciler, shared Cluster, n Node, resync bool) (*Desired, Outcome) {
+func (t *Tracker) Follow(r *Reconciler, shared ClusterFacts, n NodeFacts, resync bool) (*Desired, Outcome) {
 	n.Broken, n.lostSubnet, n.Host.WireGuard = r.broken, r.findLostSubnet(n.Host), t.sessions
 	var o Outcome
 	if !resync && r.exact {
@@ -201,13 +201,13 @@ func (t *Tracker) Follow(r *Reconciler, shared Cluster, n Node, resync bool) (*D
 	return d, o
 }
 
-func (t *Tracker) rememberPlan(shared Cluster, n Node, d *Desired) {
+func (t *Tracker) rememberPlan(shared ClusterFacts, n NodeFacts, d *Desired) {
 	t.last, t.before = &basis{shared: shared, node: n, plan: *d}, map[string]member{}
 }
 
 // planChanges plans the excerpt, and returns the changes for the kernel. The counts and waits of the plan are those
 // of the whole cluster. It reports false if the excerpt cannot stand for the whole cluster.
-func (t *Tracker) planChanges(shared Cluster, n Node) (*Desired, []Change, bool) {
+func (t *Tracker) planChanges(shared ClusterFacts, n NodeFacts) (*Desired, []Change, bool) {
 	before, after, ok := t.cutExcerpt(shared, n)
 	if !ok || t.last.plan.isEntangled {
 		return nil, nil, false

@@ -101,15 +101,15 @@ type tracked struct {
 	tunnel.Tracker
 	kernel     modelKernel
 	reconciler tunnel.Reconciler
-	shared     tunnel.Cluster
-	node       tunnel.Node
+	shared     tunnel.ClusterFacts
+	node       tunnel.NodeFacts
 	endpoints  map[string]tunnel.Endpoint
 	affinities map[datastore.AffinityKey]datastore.Affinity
 }
 
-func newTracked(c tunnel.Cluster) *tracked {
+func newTracked(c tunnel.ClusterFacts) *tracked {
 	w := &tracked{
-		shared: tunnel.Cluster{Config: c.Config, Pools: c.Pools}, node: tunneltest.Node(0),
+		shared: tunnel.ClusterFacts{Config: c.Config, Pools: c.Pools}, node: tunneltest.Node(0),
 		endpoints: map[string]tunnel.Endpoint{}, affinities: map[datastore.AffinityKey]datastore.Affinity{},
 	}
 	w.reconciler.Kernel = &w.kernel
@@ -136,7 +136,7 @@ func (w *tracked) follow(resync bool) (*tunnel.Desired, tunnel.Outcome) {
 	return w.Follow(&w.reconciler, w.shared, w.node, resync)
 }
 
-func (w *tracked) wholeCluster() tunnel.Cluster {
+func (w *tracked) wholeCluster() tunnel.ClusterFacts {
 	c := w.shared
 	c.Endpoints = slices.Collect(maps.Values(w.endpoints))
 	for key, a := range w.affinities {

@@ -87,7 +87,7 @@ func TestChooseUnderlay(t *testing.T) {
 			u, problems := node.ChooseUnderlay(tt.selector, have, tt.previous)
 			wantSame(t, "addresses", []tunnel.Pair{u.Addrs, u.Public}, []tunnel.Pair{pair(tt.want), pair(tt.wantPublic)})
 			wantSame(t, "problems", fmt.Sprint(reasons(problems)), fmt.Sprintf("[%s]", tt.problem))
-			published := tunnel.Node{Host: tunnel.Host{Underlay: u}}.BareEndpoint()
+			published := tunnel.NodeFacts{Host: tunnel.HostFacts{Underlay: u}}.BareEndpoint()
 			wantSame(t, "read from the endpoint", tunnel.EndpointOf(stored(published)).Chosen(), u)
 		})
 	}
@@ -105,7 +105,7 @@ func TestParseSelector(t *testing.T) {
 }
 
 // behindNAT returns node i at a site whose private network has the addresses of node 0.
-func behindNAT(i int, public string) tunnel.Node {
+func behindNAT(i int, public string) tunnel.NodeFacts {
 	n := tunneltest.Node(i)
 	n.Host.Addrs, n.Host.Public = tunneltest.Node(0).Host.Addrs, pair(public)
 	n.Host.Addrs.V6, n.Host.Segments = netip.Addr{}, n.Host.Segments[:1]
@@ -115,11 +115,11 @@ func behindNAT(i int, public string) tunnel.Node {
 func TestNodesBehindNAT(t *testing.T) {
 	in := newInput()
 	in.Pools[0].Spec.VXLANMode = pool.CrossSubnet
-	publish := func(i int, n tunnel.Node) {
-		in.Endpoints[i] = tunnel.EndpointOf(stored(tunnel.Plan(in.Cluster, n).Endpoint))
+	publish := func(i int, n tunnel.NodeFacts) {
+		in.Endpoints[i] = tunnel.EndpointOf(stored(tunnel.Plan(in.ClusterFacts, n).Endpoint))
 	}
-	in.Node = behindNAT(0, "203.0.113.10")
-	publish(0, in.Node)
+	in.NodeFacts = behindNAT(0, "203.0.113.10")
+	publish(0, in.NodeFacts)
 	publish(1, behindNAT(1, "203.0.113.11"))
 
 	d := in.plan()
@@ -148,7 +148,7 @@ func TestEveryAddressOfANodeStaysOutOfTheTunnel(t *testing.T) {
 	} {
 		in, n := newInput(), tunneltest.Node(1)
 		n.Host.Addrs, n.Host.Public, n.Host.Internal = u.Addrs, u.Public, u.Internal
-		in.Endpoints[1] = tunnel.EndpointOf(stored(tunnel.Plan(in.Cluster, n).Endpoint))
+		in.Endpoints[1] = tunnel.EndpointOf(stored(tunnel.Plan(in.ClusterFacts, n).Endpoint))
 		wantSame(t, name, reasons(in.Endpoints[1].Problems), []tunnel.Reason{tunnel.NodeInPool})
 		for _, r := range in.plan().Routes {
 			if r.Dst.Contains(addr(inPool)) {
@@ -181,7 +181,7 @@ func TestLinkMTU(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			in := newInput()
 			if tt.hasIPv6 {
-				in.Cluster = tunneltest.Cluster(3)
+				in.ClusterFacts = tunneltest.Cluster(3)
 			}
 			in.Host.MTU, in.Host.Path, in.Host.FollowsPath, in.MTU = tt.nic, tunnel.Path{NIC: "vpn0", MTU: tt.path}, !tt.isOlder, tt.setting
 			d := in.plan()
@@ -236,7 +236,7 @@ func TestNodeOfAnotherUnderlayFamilyIsNotReady(t *testing.T) {
 		"one of two has only IPv6":   {nodes: 2, overIPv6: 1, want: []int{0}},
 		"two of four have only IPv6": {nodes: 4, overIPv6: 2, want: []int{0, 1}},
 	} {
-		c, nodes := tunneltest.Cluster(tt.nodes), make([]tunnel.Node, tt.nodes)
+		c, nodes := tunneltest.Cluster(tt.nodes), make([]tunnel.NodeFacts, tt.nodes)
 		for i := range nodes {
 			nodes[i] = tunneltest.Node(i)
 			if i < tt.overIPv6 {

@@ -25,7 +25,7 @@ type arrival struct {
 
 // Due returns the addresses that need an announcement now, and whether more will follow. At the first
 // call every VM counts as arrived, because it may have come while no agent ran.
-func (s *Arrivals) Due(n Node, now time.Time) (due []netip.Addr, more bool) {
+func (s *Arrivals) Due(n NodeFacts, now time.Time) (due []netip.Addr, more bool) {
 	before := s.guests // nil at the first call
 	s.guests = map[netip.Addr]arrival{}
 	for _, a := range n.Held {

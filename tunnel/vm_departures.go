@@ -12,10 +12,10 @@ import (
 // this node would go to the idle pod in between. The zero value is ready for use.
 type Departures struct{ idle []Allocation }
 
-// Update returns the value for [Node.Departing]. hasPodRoute reports whether the kernel routes an
+// Update returns the value for [NodeFacts.Departing]. hasPodRoute reports whether the kernel routes an
 // address to a pod of this node. No event follows the removal of that route, so the caller must call
 // Update again soon while the result is not empty.
-func (d *Departures) Update(n Node, hasPodRoute func(netip.Addr) bool) []Allocation {
+func (d *Departures) Update(n NodeFacts, hasPodRoute func(netip.Addr) bool) []Allocation {
 	var departing []Allocation
 	for _, former := range d.idle {
 		isHeld := slices.ContainsFunc(n.Held, func(a Allocation) bool { return a.Addr == former.Addr })

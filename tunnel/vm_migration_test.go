@@ -68,7 +68,7 @@ func TestDetourOutlastsTheDEL(t *testing.T) {
 	plan := func(hasPodRoute bool, held ...tunnel.Allocation) *tunnel.Desired {
 		in := newInput()
 		in.Held = append(in.Held, held...)
-		in.Departing = departures.Update(in.Node, func(netip.Addr) bool { return hasPodRoute })
+		in.Departing = departures.Update(in.NodeFacts, func(netip.Addr) bool { return hasPodRoute })
 		return in.plan()
 	}
 	idle, active := tunneltest.VMAddress(vm, 7, "node-1", "node-0"), tunneltest.VMAddress(vm, 9, "node-0", "")
@@ -110,7 +110,7 @@ const (
 // vmWorld has one VM. A node sees the allocation as of its last write or read.
 type vmWorld struct {
 	*rapid.T
-	cluster           tunnel.Cluster
+	cluster           tunnel.ClusterFacts
 	active, alternate int // nodes
 	stored            tunnel.Allocation
 	seen              [vmNodes][]tunnel.Allocation

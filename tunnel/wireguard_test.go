@@ -23,9 +23,9 @@ import (
 func inMode(m mode) *input {
 	in := &input{tunneltest.Cluster(0), tunneltest.Node(0)}
 	in.Pools, in.Host.WireGuard.Handshaken = in.Pools[:1], map[tunnel.PublicKey]bool{}
-	m.ApplyTo(&in.Cluster)
+	m.ApplyTo(&in.ClusterFacts)
 	for i := range 3 {
-		tunneltest.Join(&in.Cluster, tunneltest.Node(i))
+		tunneltest.Join(&in.ClusterFacts, tunneltest.Node(i))
 		in.Host.WireGuard.Handshaken[in.Endpoints[i].PublicKey] = true
 	}
 	return in
@@ -109,7 +109,7 @@ func TestKeyPair(t *testing.T) {
 func TestPrivateKeyIsNeverPrinted(t *testing.T) {
 	key := tunnel.PrivateKeyOf([tunnel.KeySize]byte(bytes.Repeat([]byte("X"), tunnel.KeySize)))
 	var out strings.Builder
-	for _, v := range []any{key, tunnel.Node{Key: key}, tunnel.Change{New: tunnel.Link{Key: key}}} {
+	for _, v := range []any{key, tunnel.NodeFacts{Key: key}, tunnel.Change{New: tunnel.Link{Key: key}}} {
 		fmt.Fprintf(&out, "%v %+[1]v %#[1]v %[1]s %[1]x\n", v)
 		slog.New(slog.NewJSONHandler(&out, nil)).Info("", "value", v)
 	}

@@ -21,7 +21,7 @@ type mode = tunneltest.Mode
 
 // world has three agents that see modes and endpoints late. Node 2 is behind a router.
 type world struct {
-	tunnel.Cluster
+	tunnel.ClusterFacts
 	modes  []mode              // every mode so far
 	stored [][]tunnel.Endpoint // the endpoints after every write so far
 	agents []*agent
@@ -29,16 +29,16 @@ type world struct {
 }
 
 type agent struct {
-	tunnel.Node
+	tunnel.NodeFacts
 	mode, seen int // indexes of world.modes and world.stored
 	history    tunnel.History
 	kernel     tunnel.State
 }
 
 func newWorld(first mode) *world {
-	w := &world{Cluster: tunneltest.Cluster(3), modes: []mode{first}, stored: [][]tunnel.Endpoint{make([]tunnel.Endpoint, 3)}, now: time.Unix(0, 0)}
+	w := &world{ClusterFacts: tunneltest.Cluster(3), modes: []mode{first}, stored: [][]tunnel.Endpoint{make([]tunnel.Endpoint, 3)}, now: time.Unix(0, 0)}
 	for i := range 3 {
-		a := &agent{Node: tunneltest.Node(i)}
+		a := &agent{NodeFacts: tunneltest.Node(i)}
 		a.Host.WireGuard.Handshaken = map[tunnel.PublicKey]bool{}
 		w.agents = append(w.agents, a)
 	}
@@ -51,10 +51,10 @@ func (w *world) endpoints() []tunnel.Endpoint { return w.stored[len(w.stored)-1]
 
 // write is a pass that ends before it publishes the result.
 func (w *world) write(a *agent) tunnel.Endpoint {
-	c := w.Cluster
+	c := w.ClusterFacts
 	w.modes[a.mode].ApplyTo(&c)
 	c.Endpoints, a.Recent = w.stored[a.seen], a.history.Recent(w.now)
-	d := tunnel.Plan(c, a.Node)
+	d := tunnel.Plan(c, a.NodeFacts)
 	a.history.Record(d, c.Endpoints[slices.Index(w.agents, a)].Problems, w.now)
 	a.kernel = d.State
 	maps.DeleteFunc(a.Host.WireGuard.Handshaken, func(k tunnel.PublicKey, _ bool) bool { return a.allowed(k) == nil })
@@ -124,7 +124,7 @@ func (a *agent) accepts(from *agent) bool {
 }
 
 // send returns the way of a packet between two pods, and whether the packet arrives. held is the
-// index of the family in Node.Held.
+// index of the family in NodeFacts.Held.
 func (a *agent) send(to *agent, held int) (tunnel.Encap, bool) {
 	src, dst := a.Held[held], to.Held[held]
 	r := bestRoute(a.kernel, dst.Addr)

@@ -14,7 +14,7 @@ import (
 // Adopt hands an address of a running launcher to its VM. The launcher got the address as an ordinary
 // pod: for example while persistence was disabled, or after a restore of the store. Adopt
 // does nothing while persistence is disabled, or if h has changed since it was read.
-func (c *Client) Adopt(ctx context.Context, k Cluster, l Launcher, h ipam.Holding) error {
+func (c *Client) Adopt(ctx context.Context, k LiveReader, l Launcher, h ipam.Allocation) error {
 	config, err := c.readConfig(ctx)
 	if err != nil || !config.KubeVirtVMAddressPersistence {
 		return err
@@ -31,7 +31,7 @@ func (c *Client) Adopt(ctx context.Context, k Cluster, l Launcher, h ipam.Holdin
 
 // Rebind hands a VM's address to the VM with the given UID, which has adopted the running VMI. Rebind
 // does nothing if h has changed since it was read.
-func (c *Client) Rebind(ctx context.Context, h ipam.Holding, vmUID string) error {
+func (c *Client) Rebind(ctx context.Context, h ipam.Allocation, vmUID string) error {
 	vm := h.Active
 	vm.VMUID = vmUID
 	if err := c.handToVM(ctx, h, vm); err != nil {
@@ -42,7 +42,7 @@ func (c *Client) Rebind(ctx context.Context, h ipam.Holding, vmUID string) error
 
 // handToVM makes h an address of vm, and gives its owners the UID of vm. The pods of h stay its owners. It does
 // nothing if the handle or the active owner of h has changed since h was read.
-func (c *Client) handToVM(ctx context.Context, h ipam.Holding, vm block.Owner) error {
+func (c *Client) handToVM(ctx context.Context, h ipam.Allocation, vm block.Owner) error {
 	return retryIfStale(func() error {
 		rec, err := c.readRecord(ctx, vm, []netip.Addr{h.Addr})
 		if err != nil {

@@ -28,17 +28,17 @@ const cleanupTimeout = 2 * time.Second
 // this claim. Without a claim or a MAC reservation the launcher is an ordinary pod while persistence is disabled.
 //
 // Attach returns ErrOwnerRuns, ErrCannotMigrate, or an error of package ipam.
-func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {
+func (c *Client) Attach(ctx context.Context, k LiveReader, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {
 	config, err := c.readConfig(ctx)
 	if err != nil {
 		return got, err
 	}
 	r.Owner.Node = r.Host.Name
-	held, err := c.listPodHoldings(ctx, r.Owner, config.KubeVirtVMAddressPersistence)
+	held, err := c.listPodAllocations(ctx, r.Owner, config.KubeVirtVMAddressPersistence)
 	if err != nil {
 		return got, err
 	}
-	if !config.KubeVirtVMAddressPersistence && !r.AddrsOfHost && !needsPersistence(r.Owner, held) {
+	if !config.KubeVirtVMAddressPersistence && !r.IsReservedForMAC && !needsPersistence(r.Owner, held) {
 		// The launcher is an ordinary pod. But a requested address that is in use may be the VM's own.
 		got, err = c.ipam.Attach(ctx, r)
 		if !errors.Is(err, ipam.ErrAddressInUse) {
@@ -57,20 +57,20 @@ func (c *Client) Attach(ctx context.Context, k Cluster, l Launcher, r ipam.Attac
 	return got, nil
 }
 
-// listPodHoldings returns the addresses of a launcher. Without persistence, a repeated ADD must know whether a migration's
+// listPodAllocations returns the addresses of a launcher. Without persistence, a repeated ADD must know whether a migration's
 // target has made them the VM's meanwhile, which the agent's cache may not show.
-func (c *Client) listPodHoldings(ctx context.Context, launcher block.Owner, hasPersistence bool) ([]ipam.Holding, error) {
-	held, err := c.ipam.OwnHoldings(ctx, launcher.Node)
-	isRepeated := slices.ContainsFunc(held, func(h ipam.Holding) bool { return isSandbox(launcher)(h.Active) })
+func (c *Client) listPodAllocations(ctx context.Context, launcher block.Owner, hasPersistence bool) ([]ipam.Allocation, error) {
+	held, err := c.ipam.OwnAllocations(ctx, launcher.Node)
+	isRepeated := slices.ContainsFunc(held, func(h ipam.Allocation) bool { return isSandbox(launcher)(h.Active) })
 	if err == nil && isRepeated && !hasPersistence {
-		held, err = c.ipam.HostHoldings(ctx, launcher.Node)
+		held, err = c.ipam.HostAllocations(ctx, launcher.Node)
 	}
-	return filter(held, func(h ipam.Holding) bool { return ownersOf(h.Slot).has(launcher.SamePod) }), err
+	return filter(held, func(h ipam.Allocation) bool { return ownersOf(h.Slot).has(launcher.IsSamePodInterface) }), err
 }
 
 // attachToVM is Attach for a launcher whose addresses belong to its VM. If the pod had no address before,
 // a failed ADD is undone. Otherwise the pod may be running, and keeps what it has.
-func (c *Client) attachToVM(ctx context.Context, k Cluster, a arrival, isFirstAdd bool) (got ipam.Assigned, err error) {
+func (c *Client) attachToVM(ctx context.Context, k LiveReader, a arrival, isFirstAdd bool) (got ipam.Assigned, err error) {
 	leave, err := c.turns.take(ctx)
 	if err != nil {
 		return got, err
@@ -91,7 +91,7 @@ func (c *Client) attachToVM(ctx context.Context, k Cluster, a arrival, isFirstAd
 
 // readInstanceAndLabels fills in the VMI, the VM's identity in a.Owner, and the labels of the node. It returns
 // ErrCannotMigrate for the receiver of a decentralized migration, unless persistence is disabled.
-func (a *arrival) readInstanceAndLabels(ctx context.Context, k Cluster) (err error) {
+func (a *arrival) readInstanceAndLabels(ctx context.Context, k LiveReader) (err error) {
 	if a.vmi, err = readInstance(ctx, k, a.Owner.Namespace, a.launcher); err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (a *arrival) readInstanceAndLabels(ctx context.Context, k Cluster) (err err
 // attachOnce is one attempt of attachToVM. It chooses among the VM's addresses, allocates the missing ones,
 // records the pod as an owner, and releases the addresses that the interface gives up. It returns ipam.ErrStale if
 // another writer came in between.
-func (c *Client) attachOnce(ctx context.Context, k Cluster, a arrival) (none ipam.Assigned, err error) {
+func (c *Client) attachOnce(ctx context.Context, k LiveReader, a arrival) (none ipam.Assigned, err error) {
 	rec, chosen, err := c.findAddresses(ctx, &a)
 	if err != nil {
 		return none, err
@@ -118,11 +118,11 @@ func (c *Client) attachOnce(ctx context.Context, k Cluster, a arrival) (none ipa
 	// A pod that loses an address to this one must have ended (INV-1).
 	displaced := a.displacedPods(chosen)
 	for _, h := range displaced {
-		fate, err := k.Fate(ctx, h.By)
+		state, err := k.HolderState(ctx, h.By)
 		if err != nil {
 			return none, err
 		}
-		if obstacle := fate.Obstacle(h.By); obstacle != "" {
+		if obstacle := state.Obstacle(h.By); obstacle != "" {
 			return none, block.OccupiedByRecord(fmt.Errorf("%w: %s", ErrOwnerRuns, obstacle), h.Addr, h.By)
 		}
 	}
@@ -193,7 +193,7 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 	if err != nil {
 		return rec, chosen, err
 	}
-	unlisted := filter(labelled, func(h ipam.Holding) bool {
+	unlisted := filter(labelled, func(h ipam.Allocation) bool {
 		return a.findTie(h.Addr, h.Slot) != kept.None && !slices.Contains(addrsOf(rec.slots), h.Addr)
 	})
 	if len(unlisted) == 0 {
@@ -273,12 +273,12 @@ func (a arrival) checkNotAbandoned() error {
 // IPAMClaim has. The VM's intent is not enough to find them: it lists neither the addresses that a launcher
 // got as an ordinary pod, nor those of an earlier VM with the same claim.
 func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.Addr, err error) {
-	held, err := c.ipam.OwnHoldings(ctx, a.Host.Name)
+	held, err := c.ipam.OwnAllocations(ctx, a.Host.Name)
 	if err != nil {
 		return nil, err
 	}
 	if a.isTarget() && a.vmi.Node != "" {
-		atSource, err := c.ipam.HostHoldings(ctx, a.vmi.Node)
+		atSource, err := c.ipam.HostAllocations(ctx, a.vmi.Node)
 		if err != nil {
 			return nil, err
 		}
@@ -321,7 +321,7 @@ func (c *Client) allocateMissing(ctx context.Context, a arrival, have []ipam.Loc
 	for _, assigned := range got.All() {
 		slot.Seq = assigned.Seq
 		attributes := ipam.Attributes{Slot: slot, Block: assigned.Block, BlockUID: assigned.BlockUID}
-		have = append(have, ipam.Located{Holding: ipam.Holding{Addr: assigned.Addr, Attributes: attributes}, Pool: assigned.Pool})
+		have = append(have, ipam.Located{Allocation: ipam.Allocation{Addr: assigned.Addr, Attributes: attributes}, Pool: assigned.Pool})
 	}
 	return have, nil
 }

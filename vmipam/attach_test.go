@@ -291,7 +291,7 @@ func TestRefusedADD(t *testing.T) {
 				(isOccupied && !slices.Contains(s.read().slots[refused.Addr].Sandboxes(), refused.By)) {
 				s.t.Errorf("%v names %+v as the holder", err, refused)
 			}
-			if held, err := s.plain.lib.HostHoldings(s.t.Context(), nodeB); err != nil || len(held) > 0 || s.read().names(s.pod) {
+			if held, err := s.plain.lib.HostAllocations(s.t.Context(), nodeB); err != nil || len(held) > 0 || s.read().names(s.pod) {
 				s.t.Errorf("breaks INV-3: the refused pod has %v (%v)", held, err)
 			}
 		})

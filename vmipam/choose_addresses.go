@@ -27,8 +27,8 @@ func interfaceOf(o block.Owner) string { return cmp.Or(o.IfName, FirstInterface)
 
 // needsPersistence reports whether the addresses of a launcher belong to its VM even while persistence is
 // disabled: the launcher names an IPAMClaim, or it has an address of the VM already. held are its addresses.
-func needsPersistence(launcher block.Owner, held []ipam.Holding) bool {
-	return launcher.Keeper != "" || slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Type == block.VM })
+func needsPersistence(launcher block.Owner, held []ipam.Allocation) bool {
+	return launcher.Keeper != "" || slices.ContainsFunc(held, func(h ipam.Allocation) bool { return h.Type == block.VM })
 }
 
 // arrival is the ADD of one interface of a launcher. Its methods are pure.
@@ -171,9 +171,9 @@ func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error)
 }
 
 // describeInterface returns the facts about the interface, without the VM's addresses.
-func (a arrival) describeInterface() choice.Facts {
-	facts := choice.Facts{Num4: a.Num4, Num6: a.Num6, GuestHasInterface: a.guestHasInterface(), Reported: a.reported}
-	return facts.WithRequest(a.Addrs, a.AddrsOfHost)
+func (a arrival) describeInterface() choice.InterfaceFacts {
+	facts := choice.InterfaceFacts{Num4: a.Num4, Num6: a.Num6, GuestHasInterface: a.guestHasInterface(), Reported: a.reported}
+	return facts.WithRequest(a.Addrs, a.IsReservedForMAC)
 }
 
 // describe returns the facts about an address that the interface may get.
@@ -285,7 +285,7 @@ func (a arrival) checkFit(s ipam.Located) pool.Fit {
 // Accept and no Abandoned, because attachOnce calls these for all addresses together.
 func (a arrival) requestForMissing(have []ipam.Located) (r ipam.AttachRequest, lacks bool) {
 	r = ipam.AttachRequest{AutoAssignRequest: a.AutoAssignRequest, WillProbe: a.WillProbe}
-	if len(a.Addrs) > 0 && !a.AddrsOfHost {
+	if len(a.Addrs) > 0 && !a.IsReservedForMAC {
 		r.Addrs = filter(a.Addrs, func(addr netip.Addr) bool { return !slices.Contains(addrsOf(have), addr) })
 		return r, len(r.Addrs) > 0
 	}
@@ -297,7 +297,7 @@ func (a arrival) requestForMissing(have []ipam.Located) (r ipam.AttachRequest, l
 		if !isMissing[ip.Family] || ip.Source == choice.Automatic {
 			continue
 		}
-		r.Addrs, r.AddrsOfHost = append(r.Addrs, ip.Addr), true // it replaces only the count of its family
+		r.Addrs, r.IsReservedForMAC = append(r.Addrs, ip.Addr), true // it replaces only the count of its family
 		switch {
 		case ip.Source != choice.Guest:
 		case ip.Family == pool.V4:

@@ -202,9 +202,9 @@ func TestWhichPodIsARival(t *testing.T) {
 		launcherOn("node-a", "listed", ""):        false,
 		ended:                                     false,
 	} {
-		var h ipam.Holding
+		var h ipam.Allocation
 		h.Active = o
-		if _, got := arrivalOnNodeB("").findRival([]ipam.Holding{h}, []block.Hold{{By: ended}}); got != want {
+		if _, got := arrivalOnNodeB("").findRival([]ipam.Allocation{h}, []block.Hold{{By: ended}}); got != want {
 			t.Errorf("pod %s of the run %q is a rival: %t", o.Pod, o.VMIUID, got)
 		}
 	}
@@ -236,7 +236,7 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 	const mac = "02:00:00:00:00:01"
 	addr := netip.MustParseAddr("10.0.0.1")
 	reserveFor := func(a *arrival, mac string) {
-		a.reservations = []pool.Reservation{{Hosts: []pool.Host{{MAC: mac, Addrs: []netip.Addr{addr}}}}}
+		a.reservations = []pool.Reservation{{Hosts: []pool.MACReservation{{MAC: mac, Addrs: []netip.Addr{addr}}}}}
 	}
 	leaveToOthers := func(a *arrival) { a.ForOtherInterfaces = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/24")} }
 	type held = choice.Held

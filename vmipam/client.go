@@ -92,7 +92,7 @@ func (c *Client) readPools(ctx context.Context) (pools []pool.Pool, err error) {
 }
 
 // readInstance reads the VMI of a launcher.
-func readInstance(ctx context.Context, k Cluster, namespace string, l Launcher) (Instance, error) {
+func readInstance(ctx context.Context, k LiveReader, namespace string, l Launcher) (Instance, error) {
 	vmi, err := k.Instance(ctx, namespace, l.VMI)
 	if err != nil {
 		return vmi, err

@@ -197,8 +197,8 @@ func (c *cluster) Instance(_ context.Context, namespace, name string) (vmipam.In
 	return vmi, nil
 }
 
-func (c *cluster) Fate(_ context.Context, o block.Owner) (vmipam.Fate, error) {
-	return gc.FateOf(c.nodes[o.Node], c.presence(owner.Holder{Owner: o})), nil
+func (c *cluster) HolderState(_ context.Context, o block.Owner) (vmipam.HolderState, error) {
+	return gc.HolderStateOf(c.nodes[o.Node], c.presence(owner.Holder{Owner: o})), nil
 }
 
 func (c *cluster) presence(h owner.Holder) owner.Presence {
@@ -216,7 +216,7 @@ func (c *cluster) VM(o block.Owner) owner.VM {
 	return gc.VMOf(o, v.uid, gc.VMI{UID: v.vmi.UID, VMUID: v.uid, Running: v.running && c.nodes[v.vmi.Node] == owner.Present})
 }
 
-// live is a cluster as gc.LiveFacts.
+// live is a cluster as gc.LiveLookup.
 type live struct{ c *cluster }
 
 func (l live) Node(_ context.Context, name string) (owner.Presence, error) {

@@ -7,6 +7,6 @@
 // Pure functions decide on these owners (choose_addresses.go, owners.go, kubevirt.go), and [Client] writes the
 // result by compare-and-swap.
 //
-// The package does not call Kubernetes, see [Cluster], and does not judge whether a VM is gone: the
+// The package does not call Kubernetes, see [LiveReader], and does not judge whether a VM is gone: the
 // collector does. docs/design/owners.md#virtual-machines has the order of writes.
 package vmipam

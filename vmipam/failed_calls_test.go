@@ -79,19 +79,19 @@ func TestEveryCallIsRefused(t *testing.T) {
 	}
 }
 
-// unknownFates is a cluster whose pods cannot be read.
-type unknownFates struct{ vmipam.Cluster }
+// unknownHolderStates is a cluster whose pods cannot be read.
+type unknownHolderStates struct{ vmipam.LiveReader }
 
-func (unknownFates) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+func (unknownHolderStates) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
 	return vmipam.Ended, errRefused
 }
 
 // A pod that cannot be read counts as alive, and keeps the address of its VM (INV-2).
-func TestPodWithAnUnknownFateIsNotDisplaced(t *testing.T) {
+func TestPodWithAnUnknownHolderStateIsNotDisplaced(t *testing.T) {
 	runSecondADD(t, "restart", func(s *secondADD) {
 		s.restartByForce(owner.Absent)
 		before := s.read().String()
-		_, err := s.plain.Attach(s.t.Context(), unknownFates{s.world}, s.pod.Launcher, firstRequest(s.pod))
+		_, err := s.plain.Attach(s.t.Context(), unknownHolderStates{s.world}, s.pod.Launcher, firstRequest(s.pod))
 		if after := s.read().String(); !errors.Is(err, errRefused) || after != before {
 			s.t.Errorf("%v, and the store went from\n%s\nto\n%s", err, before, after)
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 func withHost(addr netip.Addr) option {
-	return func(r *ipam.AttachRequest) { r.Addrs, r.AddrsOfHost = []netip.Addr{addr}, true }
+	return func(r *ipam.AttachRequest) { r.Addrs, r.IsReservedForMAC = []netip.Addr{addr}, true }
 }
 
 func TestHostTakesEffectAtTheNextStart(t *testing.T) {

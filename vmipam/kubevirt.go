@@ -10,30 +10,30 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// Cluster reads objects of Kubernetes, never from a cache.
-type Cluster interface {
+// LiveReader reads objects of Kubernetes, never from a cache.
+type LiveReader interface {
 	// Instance returns the VirtualMachineInstance with this name, and an error if none exists.
 	Instance(ctx context.Context, namespace, name string) (Instance, error)
-	// Fate returns the state of the pod that o names.
-	Fate(ctx context.Context, o block.Owner) (Fate, error)
+	// HolderState returns the state of the pod that o names.
+	HolderState(ctx context.Context, o block.Owner) (HolderState, error)
 }
 
-// Fate is the state of a pod that has an address. With the zero value the pod keeps the address (INV-2).
-type Fate uint8
+// HolderState is the state of a pod that has an address. With the zero value the pod keeps the address (INV-2).
+type HolderState uint8
 
-// The fates.
+// The states.
 const (
-	Alive  Fate = iota // the pod exists and has not finished
-	Silent             // the pod is deleted or finished, but its node is not Ready and may still run it
-	Ended              // the pod is deleted or finished, and its node is deleted or out of service
-	Ending             // the pod is deleted or finished, and its node is Ready and has yet to stop it
+	Alive  HolderState = iota // the pod exists and has not finished
+	Silent                    // the pod is deleted or finished, but its node is not Ready and may still run it
+	Ended                     // the pod is deleted or finished, and its node is deleted or out of service
+	Ending                    // the pod is deleted or finished, and its node is Ready and has yet to stop it
 )
 
-// Obstacle returns why the next pod cannot take an address from the pod o, which has this fate and has had
+// Obstacle returns why the next pod cannot take an address from the pod o, which has this state and has had
 // no DEL, and what ends the wait. It returns "" if the address may be taken (INV-1).
-func (f Fate) Obstacle(o block.Owner) string {
+func (s HolderState) Obstacle(o block.Owner) string {
 	const ifOff = "if the machine is off, taint the node with node.kubernetes.io/out-of-service, or delete it"
-	switch f {
+	switch s {
 	case Ended:
 		return ""
 	case Silent:

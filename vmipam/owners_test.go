@@ -125,11 +125,11 @@ func TestSourceResumesAfterAMinute(t *testing.T) {
 	}
 }
 
-// Only a pod that has certainly ended gives way, so neither does one whose fate is unknown (INV-1, INV-2).
+// Only a pod that has certainly ended gives way, so neither does one whose state is unknown (INV-1, INV-2).
 func TestOnlyAnEndedPodIsNoObstacle(t *testing.T) {
-	for _, fate := range []vmipam.Fate{0, vmipam.Silent, vmipam.Ended, vmipam.Ending, 99} {
-		if obstacle := fate.Obstacle(block.Owner{}); (obstacle == "") != (fate == vmipam.Ended) {
-			t.Errorf("fate %d: the obstacle is %q", fate, obstacle)
+	for _, state := range []vmipam.HolderState{0, vmipam.Silent, vmipam.Ended, vmipam.Ending, 99} {
+		if obstacle := state.Obstacle(block.Owner{}); (obstacle == "") != (state == vmipam.Ended) {
+			t.Errorf("fate %d: the obstacle is %q", state, obstacle)
 		}
 	}
 }
@@ -172,7 +172,7 @@ func TestAdoptLeavesAChangedRecord(t *testing.T) {
 	} {
 		inWorld(t, func(w *world) {
 			guest, ctx := w.olderVM().guest, w.t.Context()
-			held, err := w.plain.lib.HostHoldings(ctx, nodeA)
+			held, err := w.plain.lib.HostAllocations(ctx, nodeA)
 			w.must(err)
 			before := w.read().String()
 			change(&held[0].Slot)
@@ -192,7 +192,7 @@ func TestAdoptLeavesAChangedRecord(t *testing.T) {
 func TestAdoptAfterAnotherNodeHasNamedAnEarlierVM(t *testing.T) {
 	inWorld(t, func(w *world) {
 		v, ctx := w.olderVM(), w.t.Context()
-		held, err := w.plain.lib.HostHoldings(ctx, nodeA)
+		held, err := w.plain.lib.HostAllocations(ctx, nodeA)
 		w.must(err)
 		h, named := held[0], held[0].Active
 		named.VM, named.VMIUID, named.VMUID = v.name, v.vmi.UID, "earlier"
@@ -211,7 +211,7 @@ func TestRebindDuringAMigration(t *testing.T) {
 		v := w.switchedVM()
 		found, err := w.plain.lib.Locate(w.t.Context(), v.guest.uses[podNet]...)
 		w.must(err)
-		w.must(w.plain.Rebind(w.t.Context(), found[0].Holding, "new"))
+		w.must(w.plain.Rebind(w.t.Context(), found[0].Allocation, "new"))
 		rebound, other := w.read().slots[found[0].Addr], w.read().slots[found[1].Addr]
 		if rebound.Active.VMUID != "new" || rebound.Alternate.VMUID != "new" || other != found[1].Slot {
 			t.Errorf("only %s was handed over, and the store has\n%s", found[0].Addr, w.read())

@@ -35,7 +35,7 @@ func (c *Client) yieldToRival(ctx context.Context, a arrival, slots []ipam.Locat
 }
 
 // findRival returns a pod that has an address of the claim, and does not belong to this run of the VM.
-func (a arrival) findRival(ofClaim []ipam.Holding, displaced []block.Hold) (block.Owner, bool) {
+func (a arrival) findRival(ofClaim []ipam.Allocation, displaced []block.Hold) (block.Owner, bool) {
 	isRival := func(o block.Owner) bool {
 		isOurs := o.VMIUID == a.vmi.UID || slices.Contains(a.vmi.Pods, o.PodUID)
 		return o.Network == a.Owner.Network && !isOurs && !hasPod(displaced, o)

@@ -151,7 +151,7 @@ func TestCachedClaimOfAPodRefusesNoVM(t *testing.T) {
 		w.num6 = 0
 		p, agent := w.newPod(nodeA), w.agent(nodeA)
 		w.do(w.addWithClaim(p))
-		held, err := agent.lib.OwnHoldings(w.t.Context(), nodeA)
+		held, err := agent.lib.OwnAllocations(w.t.Context(), nodeA)
 		w.must(err)
 		w.end(p)
 		_, err = w.plain.lib.ReleaseIPs(w.t.Context(), []ipam.Release{{Release: block.Release{Addr: held[0].Addr, Seq: held[0].Seq, Handle: held[0].Handle}}})

@@ -191,7 +191,7 @@ func (w *world) del(p *pod) operation {
 func (w *world) monitor(p *pod) operation {
 	return func(by process) error {
 		ctx := w.t.Context()
-		held, err := by.lib.OwnHoldings(ctx, p.node)
+		held, err := by.lib.OwnAllocations(ctx, p.node)
 		vmi, _ := w.Instance(ctx, p.vm.namespace, p.VMI) // Due accepts the zero Instance
 		for _, h := range held {
 			switch {
@@ -214,7 +214,7 @@ func (w *world) collect(by process) error {
 
 // collectAround calls wait after the collector has read the store.
 func (w *world) collectAround(by process, wait func(time.Duration)) error {
-	return gc.NewRunner(gc.Options{Store: by.store, Client: by.lib, Facts: w, Live: live{&w.cluster}}).Once(w.t.Context(), wait)
+	return gc.NewRunner(gc.Options{Store: by.store, Client: by.lib, Owners: w, Live: live{&w.cluster}}).Once(w.t.Context(), wait)
 }
 
 // run starts v on nodeA and boots the guest.

@@ -39,7 +39,7 @@ func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
 func runScripts(t *testing.T, dir string) {
 	// `status` does not call a host healthy unless it can enter the network namespaces, which needs root.
 	statusIfHealthy := "0"
-	if signs, _ := containers.Look(t.Context(), nil); signs.Unread != nil {
+	if evidence, _ := containers.Look(t.Context(), nil); evidence.Unread != nil {
 		statusIfHealthy = "3"
 	}
 	testscript.Run(t, testscript.Params{

@@ -128,9 +128,9 @@ func TestApplyKilled(t *testing.T) {
 	}
 }
 
-func names(t *testing.T, folder string) []string {
+func names(t *testing.T, dir string) []string {
 	t.Helper()
-	entries, err := os.ReadDir(folder)
+	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/allod/allod/agent/kube/auth"
 )
 
-// The manifest grants the rights that the collector checks at its start. A test of
+// The manifest grants the permissions that the collector checks at its start. A test of
 // test/kube/collector compares them with the calls made.
 func TestAccessIsTheManifest(t *testing.T) {
 	text, err := os.ReadFile("../../manifests/rbac/collector.yaml")

@@ -43,20 +43,20 @@ import (
 
 // Collector is one replica of the collector. Call New to make one.
 type Collector struct {
-	o        config.GC
-	log      *slog.Logger
-	registry *prometheus.Registry
-	metrics  *gc.Metrics
-	process  *monitoring.Process
-	rights   *auth.Rights
-	election *election
+	o           config.GC
+	log         *slog.Logger
+	registry    *prometheus.Registry
+	metrics     *gc.Metrics
+	process     *monitoring.Process
+	permissions *auth.Monitor
+	election    *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
-	facts       *kubeowners.Facts
+	cache       *kubeowners.Cache
 	followPools func(context.Context) error
 	spaces      *spaceRunners
 	report      *reporter
-	services    *kubeservices.Cluster
+	services    *kubeservices.Client
 	balancer    *loadbalancer.Controller
 	reserver    *reserver
 	janitor     *endpointJanitor
@@ -76,7 +76,7 @@ func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, er
 	agent := "allod-agent/" + version + " (gc)"
 	cfg, err := auth.InCluster(agent) // a kubeconfig replaces both results
 	if o.Kubeconfig != "" {
-		cfg, err = auth.Config(o.Kubeconfig, agent)
+		cfg, err = auth.ReadKubeconfig(o.Kubeconfig, agent)
 	}
 	if err != nil {
 		return nil, err
@@ -87,8 +87,8 @@ func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, er
 			return nil, err
 		}
 	}
-	c.rights = auth.NewRights(cfg, auth.SelectAccess(requiredAccess(o), o.WithoutPodNetwork), log)
-	cfg.Wrap(c.rights.Watch)
+	c.permissions = auth.NewMonitor(cfg, auth.SelectAccess(requiredAccess(o), o.WithoutPodNetwork), log)
+	cfg.Wrap(c.permissions.Watch)
 	if c.election, err = newElection(cfg, o, log); err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, er
 	// that renewing the lease never waits for that limit.
 	cfg = rest.CopyConfig(cfg)
 	cfg.RateLimiter = flowcontrol.NewTokenBucketRateLimiter(float32(o.APIRate), o.APIBurst)
-	cfg.Wrap(c.election.lease.guardWrites)
+	cfg.Wrap(c.election.lease.limitWrites)
 	cfg.Wrap(apiclient.WithTimeouts)
 	return c, c.buildLeaderParts(cfg)
 }
@@ -136,7 +136,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	if err != nil {
 		return err
 	}
-	if c.facts, err = kubeowners.New(cfg, c.log); err != nil {
+	if c.cache, err = kubeowners.New(cfg, c.log); err != nil {
 		return err
 	}
 	if c.services, err = kubeservices.New(cfg, c.log); err != nil {
@@ -152,7 +152,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	}
 	// The reporter, the reserver and the janitor, and the changes that wake them.
 	c.report = newReporter(c.metrics, c.log)
-	c.report.claims = &claimReporter{all: c.facts.Claims, write: claims.Report}
+	c.report.claims = &claimReporter{all: c.cache.Claims, write: claims.Report}
 	occupied := &occupants{waitNodes: c.awaitMachines, nodes: c.listMachines, services: serviceCIDRs.Occupied}
 	c.report.occupied, c.report.overlaps.write = occupied.list, newEventWriter(client).write
 	pools := &mirror[pool.Pool]{}
@@ -179,7 +179,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	}
 	c.services.OnAddresses = c.reserver.noteServiceAddresses
 	c.janitor = &endpointJanitor{
-		task: newTask(janitorPause), nodes: c.facts.Nodes, liveNode: c.facts.Live().Node, failed: c.report.warn,
+		task: newTask(janitorPause), nodes: c.cache.Nodes, liveNode: c.cache.Live().Node, failed: c.report.warn,
 		markAvailable: nodeConditions{client.Nodes(), c.log}.markAvailable,
 	}
 	endpointsChanged := func(string) {
@@ -193,7 +193,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	if c.policies, err = c.newPolicyChecker(cfg, store.Store().Config, newEventWriter(client)); err != nil {
 		return err
 	}
-	c.facts.NodesChanged = func() {
+	c.cache.NodesChanged = func() {
 		occupied.forgetCIDRs()
 		c.policies.wake()
 		c.reserver.wake()
@@ -207,7 +207,7 @@ func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, cl
 	storeForServices := store.Store()
 	storeForServices.Reservations = withOccupants{storeForServices.Reservations, occupied.listCIDRs}
 	c.report.write, c.report.writeEvent = store.ReportPool, newEventWriter(client).writeForPool
-	inUse := inuse.Cluster{API: cfg, Facts: c.awaitFacts, Spaces: store.Store().Spaces}
+	inUse := inuse.Finder{API: cfg, Pods: c.awaitCache, Spaces: store.Store().Spaces}
 	reader, err := kube.NewReader(cfg)
 	if err != nil {
 		return err
@@ -230,13 +230,13 @@ func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, cl
 			tracked.Reservations = store.Store().Reservations // a booking does not need the addresses of all nodes
 			return ipam.New(tracked, options)
 		},
-		Cluster: c.services, ServicesChanged: c.services.ServicesChanged, NamespacesChanged: c.services.NamespacesChanged,
+		Client: c.services, ServicesChanged: c.services.ServicesChanged, NamespacesChanged: c.services.NamespacesChanged,
 		Observer: serviceReporter{c.metrics, newEventWriter(client), c.log}, Log: c.log,
 	})
 	c.spaces.newRunner = func(space string, o gc.Options) *gc.Runner {
 		o.Clock, o.InUse, o.Workers = store, inUse.FindInSources, c.o.ReleaseWorkers
-		o.Live = inuse.LiveFacts{LiveReader: c.facts.Live(), Space: space, Networks: judge.Networks, ListLaunchers: reader.ListLaunchers}
-		o.Facts, o.Reports, o.Reserver = c.facts, c.facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: c.log}
+		o.Live = inuse.LivePodLookup{LiveReader: c.cache.Live(), Space: space, Networks: judge.Networks, ListLaunchers: reader.ListLaunchers}
+		o.Owners, o.Reports, o.Reserver = c.cache, c.cache, &inuse.Reserver{Finder: inUse, Judge: judge, Log: c.log}
 		if space == "" {
 			o.Store, o.Client, o.Log = c.balancer.Tap(store.Store()), ipamClient, c.log
 			return gc.NewRunner(o)
@@ -250,12 +250,12 @@ func (c *Collector) buildAllocators(cfg *rest.Config, store *kubestore.Store, cl
 	return nil
 }
 
-// awaitFacts waits for the first list of pods and nodes. It has a timeout, because the work that needs the facts
+// awaitCache waits for the first list of pods and nodes. It has a timeout, because the work that needs the facts
 // is blocked meanwhile.
-func (c *Collector) awaitFacts(ctx context.Context) (inuse.Facts, error) {
+func (c *Collector) awaitCache(ctx context.Context) (inuse.PodLookup, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	return c.facts, c.facts.WaitSynced(ctx)
+	return c.cache, c.cache.WaitSynced(ctx)
 }
 
 // Run takes part in the election, and collects while this replica holds the lease. When ctx ends,
@@ -271,7 +271,7 @@ func (c *Collector) Run(ctx context.Context) error {
 	}
 	defer web.Close()
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return c.rights.Run(ctx) })
+	g.Go(func() error { return c.permissions.Run(ctx) })
 	g.Go(func() error { return c.newHTTPServer().Serve(ctx, web) })
 	g.Go(func() error { return c.election.run(ctx, c.collect) })
 	c.log.Info("serving", "http", web.Addr().String(), "identity", c.election.lease.Identity())
@@ -286,7 +286,7 @@ func (c *Collector) collect(ctx context.Context) error {
 	defer c.metrics.Lead(false)
 	g, ctx := errgroup.WithContext(ctx)
 	parts := []func(context.Context) error{
-		c.facts.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.networks.run,
+		c.cache.Run, c.followPools, c.spaces.run, c.report.run, c.startPasses, c.services.Run, c.serveServices, c.reserver.run, c.networks.run,
 	}
 	if !c.o.WithoutPodNetwork {
 		parts = append(parts, c.cleanEndpoints, c.policies.run)
@@ -309,7 +309,7 @@ func (c *Collector) startPasses(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	factsSynced := make(chan struct{}, 1)
 	g.Go(func() error {
-		if c.facts.WaitSynced(ctx) == nil {
+		if c.cache.WaitSynced(ctx) == nil {
 			factsSynced <- struct{}{}
 		}
 		return nil
@@ -320,9 +320,9 @@ func (c *Collector) startPasses(ctx context.Context) error {
 		for {
 			select {
 			case <-factsSynced:
-			case <-c.facts.NodeGone():
-			case <-c.facts.VMsChanged():
-			case <-c.facts.KeepersKnown():
+			case <-c.cache.NodeGone():
+			case <-c.cache.VMsChanged():
+			case <-c.cache.KeepersKnown():
 			case <-ticker.C:
 				c.countWatchFailures()
 			case <-ctx.Done():
@@ -338,7 +338,7 @@ func (c *Collector) startPasses(ctx context.Context) error {
 func (c *Collector) cleanEndpoints(ctx context.Context) error {
 	var watch sync.WaitGroup
 	watch.Go(func() { c.endpoints.Run(ctx) })
-	if errors.Join(c.facts.WaitNodes(ctx), c.endpoints.Wait(ctx)) == nil {
+	if errors.Join(c.cache.WaitNodes(ctx), c.endpoints.Wait(ctx)) == nil {
 		c.janitor.repeat(ctx, func(ctx context.Context) bool {
 			// The reserver is woken once per pass and not at each change of an endpoint, because most
 			// changes concern only host routes.
@@ -353,13 +353,13 @@ func (c *Collector) cleanEndpoints(ctx context.Context) error {
 // countWatchFailures counts a failure for each broken watch of pods and nodes, VMs, keepers or Services. Passes
 // continue while a watch is broken, but find no leaks among the owners that it covers.
 func (c *Collector) countWatchFailures() {
-	if c.facts.Fault() != nil { // The error has been logged already.
+	if c.cache.Fault() != nil { // The error has been logged already.
 		c.metrics.Failed(opOwners)
 	}
-	if c.facts.VMFault() != nil {
+	if c.cache.VMFault() != nil {
 		c.metrics.Failed(opVMs)
 	}
-	if c.facts.KeeperFault() != nil {
+	if c.cache.KeeperFault() != nil {
 		c.metrics.Failed(opKeepers)
 	}
 	if c.services.Fault() != nil && c.balancer.Needed() {
@@ -370,7 +370,7 @@ func (c *Collector) countWatchFailures() {
 // newHTTPServer returns the server for the collector's metrics and probes.
 func (c *Collector) newHTTPServer() monitoring.Server {
 	return monitoring.Server{Metrics: c.registry, Pprof: c.o.Pprof, Log: c.log, Ready: []monitoring.Check{
-		{Name: "rights", Run: func(context.Context) error { return c.rights.State() }},
+		{Name: "rights", Run: func(context.Context) error { return c.permissions.State() }},
 		{Name: "lease", Run: func(context.Context) error { return c.election.checkLeaderKnown() }},
 	}}
 }

@@ -55,8 +55,8 @@ func TestPodsThatCannotBeWatched(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
-	go func() { ended <- c.facts.Run(ctx) }()
-	fixture.Await(t, "the API server has refused", func() bool { return c.facts.Fault() != nil }, nil)
+	go func() { ended <- c.cache.Run(ctx) }()
+	fixture.Await(t, "the API server has refused", func() bool { return c.cache.Fault() != nil }, nil)
 	if n := counted(); n != 1 {
 		t.Errorf("%v failures, want 1", n)
 	}
@@ -75,12 +75,12 @@ func TestCollectorWithoutAPodNetworkAwaitsNoEndpoints(t *testing.T) {
 	}))
 	defer api.Close()
 	cfg := &rest.Config{Host: api.URL}
-	facts, errOfFacts := kubeowners.List(t.Context(), cfg, func(int) {})
+	cache, errOfFacts := kubeowners.List(t.Context(), cfg, func(int) {})
 	endpoints, err := kube.NewEndpoints(cfg, func(string) {}, slog.New(slog.DiscardHandler))
 	if errOfFacts != nil || err != nil {
 		t.Fatal(errOfFacts, err)
 	}
-	c := &Collector{facts: facts, endpoints: endpoints}
+	c := &Collector{cache: cache, endpoints: endpoints}
 	c.o.WithoutPodNetwork = true
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()

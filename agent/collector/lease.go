@@ -25,7 +25,7 @@ const (
 //
 // A process that was paused may resume after another replica has taken over, and write before client-go
 // notices the loss. To prevent this, lease records at each renewal the earliest time at which another
-// replica could take over, and guardWrites refuses every write after that time.
+// replica could take over, and limitWrites refuses every write after that time.
 type lease struct {
 	resourcelock.Interface
 
@@ -95,22 +95,22 @@ func (l *lease) release(ctx context.Context) error {
 // was paused and does not know yet that another replica collects.
 var errNoLease = errors.New("not sent: this replica does not hold the lease")
 
-// guardWrites returns a transport that lets a call pass only while the lease is held. A GET may always
+// limitWrites returns a transport that lets a call pass only while the lease is held. A GET may always
 // pass.
-func (l *lease) guardWrites(next http.RoundTripper) http.RoundTripper {
-	return &writeGuard{next: next, lease: l}
+func (l *lease) limitWrites(next http.RoundTripper) http.RoundTripper {
+	return &leaderOnlyWrites{next: next, lease: l}
 }
 
-// writeGuard is the transport that guardWrites returns.
-type writeGuard struct {
+// leaderOnlyWrites is the transport that limitWrites returns.
+type leaderOnlyWrites struct {
 	next  http.RoundTripper
 	lease *lease
 }
 
 // RoundTrip implements http.RoundTripper.
-func (f *writeGuard) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Method == http.MethodGet || f.lease.isHeld() {
-		return f.next.RoundTrip(r)
+func (w *leaderOnlyWrites) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodGet || w.lease.isHeld() {
+		return w.next.RoundTrip(r)
 	}
 	if r.Body != nil {
 		_ = r.Body.Close() // a RoundTripper must close the body
@@ -119,4 +119,4 @@ func (f *writeGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // WrappedRoundTripper lets client-go find the transport below.
-func (f *writeGuard) WrappedRoundTripper() http.RoundTripper { return f.next }
+func (w *leaderOnlyWrites) WrappedRoundTripper() http.RoundTripper { return w.next }

@@ -165,7 +165,7 @@ func (a *answers) RoundTrip(*http.Request) (*http.Response, error) {
 func TestWriteGuard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, next := &lease{Interface: &lock{name: "a"}}, &answers{}
-		client := http.Client{Transport: l.guardWrites(next)}
+		client := http.Client{Transport: l.limitWrites(next)}
 		try := func(method string, sent bool) {
 			t.Helper()
 			before := next.n

@@ -18,7 +18,7 @@ import (
 // occupants lists the addresses of a cluster's nodes and Services. Its methods are safe for concurrent use.
 type occupants struct {
 	waitNodes func(context.Context) error
-	nodes     func() []kubeowners.Node
+	nodes     func() []kubeowners.NodeSummary
 	services  func(context.Context) ([]pool.Occupied, error)
 
 	mu           sync.Mutex
@@ -96,7 +96,7 @@ func (o *occupants) serviceRanges(ctx context.Context) ([]pool.Occupied, error) 
 		return o.ranges, nil
 	}
 	ranges, err := o.services(ctx)
-	if err != nil && !apierrors.IsForbidden(err) { // auth.Rights reports a missing permission.
+	if err != nil && !apierrors.IsForbidden(err) { // auth.Monitor reports a missing permission.
 		return nil, err
 	}
 	o.ranges, o.rangesReadAt = ranges, time.Now()
@@ -112,9 +112,9 @@ func (o *occupants) forgetServices() {
 }
 
 // awaitMachines waits until nodes and endpoints have been listed. It does not wait for endpoints that the
-// collector cannot read, because pools must still become active. auth.Rights reports a missing permission.
+// collector cannot read, because pools must still become active. auth.Monitor reports a missing permission.
 func (c *Collector) awaitMachines(ctx context.Context) error {
-	if err := c.facts.WaitNodes(ctx); err != nil {
+	if err := c.cache.WaitNodes(ctx); err != nil {
 		return err
 	}
 	if fault := c.endpoints.Fault(); c.o.WithoutPodNetwork || apierrors.IsForbidden(fault) || apierrors.IsNotFound(fault) {
@@ -124,6 +124,6 @@ func (c *Collector) awaitMachines(ctx context.Context) error {
 }
 
 // listMachines returns the nodes, each with the addresses from its TunnelEndpoint added.
-func (c *Collector) listMachines() []kubeowners.Node {
-	return kubeowners.AddEndpoints(c.facts.Nodes(), c.endpoints.All())
+func (c *Collector) listMachines() []kubeowners.NodeSummary {
+	return kubeowners.AddEndpoints(c.cache.Nodes(), c.endpoints.All())
 }

@@ -49,19 +49,19 @@ type policy struct {
 type policyChecker struct {
 	task
 	policies    *kubewatch.Objects[string, policy]
-	newReports  func() *kubewatch.Objects[string, enforcement.Node]
+	newReports  func() *kubewatch.Objects[string, enforcement.NodeFacts]
 	configTable datastore.Table[string, datastore.Config]
-	facts       *kubeowners.Facts
+	cache       *kubeowners.Cache
 	events      *policyEvents
 	gauge       prometheus.Gauge
 	metrics     *gc.Metrics
 	log         *slog.Logger
 
 	config      mirror[datastore.Config]
-	reports     *kubewatch.Objects[string, enforcement.Node] // nil while they are not watched
+	reports     *kubewatch.Objects[string, enforcement.NodeFacts] // nil while they are not watched
 	stopReports func()
-	observed    map[string]enforcement.Node // at the last pass, by name
-	logged      string                      // the codes of the gaps in the last line of the log
+	observed    map[string]enforcement.NodeFacts // at the last pass, by name
+	logged      string                           // the codes of the gaps in the last line of the log
 	lastFailure time.Time
 }
 
@@ -76,7 +76,7 @@ func (c *Collector) newPolicyChecker(cfg *rest.Config, config datastore.Table[st
 		return nil, err
 	}
 	p := &policyChecker{
-		task: newTask(policyPause), configTable: config, facts: c.facts, events: newPolicyEvents(events.write, c.report.warn),
+		task: newTask(policyPause), configTable: config, cache: c.cache, events: newPolicyEvents(events.write, c.report.warn),
 		gauge: enforcement.NewGauge(c.registry), metrics: c.metrics, log: c.log,
 	}
 	api := metadata.Resource(policyResource)
@@ -92,11 +92,11 @@ func (c *Collector) newPolicyChecker(cfg *rest.Config, config datastore.Table[st
 		},
 	})
 	resource := v1alpha1.Resource(v1alpha1.KindNodeReport).Resource
-	p.newReports = func() *kubewatch.Objects[string, enforcement.Node] {
-		return kubewatch.New(kubewatch.Source[string, enforcement.Node]{
+	p.newReports = func() *kubewatch.Objects[string, enforcement.NodeFacts] {
+		return kubewatch.New(kubewatch.Source[string, enforcement.NodeFacts]{
 			Resource: resource, Group: v1alpha1.Group, Latest: true, Otherwise: policiesUnchecked, Log: c.log, Changed: p.wake,
 			Trim: trimReport,
-			Same: func(before, after enforcement.Node) bool {
+			Same: func(before, after enforcement.NodeFacts) bool {
 				before.Since = after.Since // It moves with each write of a report that lacks the condition.
 				return before == after
 			},
@@ -106,10 +106,10 @@ func (c *Collector) newPolicyChecker(cfg *rest.Config, config datastore.Table[st
 	return p, nil
 }
 
-func trimReport(o metav1.Object) (string, enforcement.Node, bool) {
+func trimReport(o metav1.Object) (string, enforcement.NodeFacts, bool) {
 	report, ok := o.(*v1alpha1.NodeReport)
 	if !ok {
-		return "", enforcement.Node{}, false
+		return "", enforcement.NodeFacts{}, false
 	}
 	return report.Name, enforcement.NodeOf(report), true
 }
@@ -131,7 +131,7 @@ func (p *policyChecker) run(ctx context.Context) error {
 			}
 		}
 	})
-	if p.facts.WaitNodes(ctx) == nil {
+	if p.cache.WaitNodes(ctx) == nil {
 		p.repeat(ctx, p.check)
 	}
 	p.setReportWatch(ctx, false)
@@ -149,7 +149,7 @@ func (p *policyChecker) check(ctx context.Context) (done bool) {
 		return false
 	}
 	policies := p.policies.All()
-	known := enforcement.Facts{HasPolicies: len(policies) > 0, Now: time.Now()}
+	known := enforcement.PolicyFacts{HasPolicies: len(policies) > 0, Now: time.Now()}
 	if len(configs) > 0 { // The CRD allows only one.
 		known.Config = configs[0]
 	}
@@ -200,10 +200,10 @@ func (p *policyChecker) setReportWatch(ctx context.Context, isNeeded bool) {
 }
 
 // observeNodes returns the Ready nodes that have a report, and remembers them for the next pass.
-func (p *policyChecker) observeNodes() (nodes []enforcement.Node) {
+func (p *policyChecker) observeNodes() (nodes []enforcement.NodeFacts) {
 	before := p.observed
-	p.observed = make(map[string]enforcement.Node, len(before))
-	for _, node := range p.facts.Nodes() {
+	p.observed = make(map[string]enforcement.NodeFacts, len(before))
+	for _, node := range p.cache.Nodes() {
 		n, hasReport, _ := p.reports.Get(node.Name)
 		if !hasReport || node.Is != owner.Present {
 			continue

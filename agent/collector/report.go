@@ -129,10 +129,10 @@ func describeLeak(l gc.Leak) string {
 
 // poolReport is the last report about a pool.
 type poolReport struct {
-	status      v1alpha1.IPPoolStatus
-	written     time.Time
-	leakEventAt time.Time             // time of the last Event about leaks
-	strangers   map[netip.Addr]uint64 // the sequences of the records of strangers that have had their Event
+	status        v1alpha1.IPPoolStatus
+	written       time.Time
+	leakEventAt   time.Time             // time of the last Event about leaks
+	otherMachines map[netip.Addr]uint64 // the sequences of the records of other machines that have had their Event
 }
 
 // run writes the status of pools and IPAMClaims, and the Events, for each new Snapshot until ctx ends. If the
@@ -160,7 +160,7 @@ func (r *reporter) run(ctx context.Context) error {
 				hadConflict = true
 			}
 			r.reportLeaks(ctx, &report, p.Pool, s.At)
-			r.reportStrangers(ctx, &report, p)
+			r.reportOtherMachines(ctx, &report, p)
 			current[p.Pool.UID] = report
 		}
 		if err := r.overlaps.report(ctx, s, occupied); err != nil {

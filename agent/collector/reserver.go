@@ -30,7 +30,7 @@ type reserver struct {
 	occupants *occupants
 	// watchServices is kube.Services.Watch.
 	watchServices func(ctx context.Context, changed func()) error
-	// serviceAddresses is kubeservices.Cluster.Addresses.
+	// serviceAddresses is kubeservices.Client.Addresses.
 	serviceAddresses func() ([]netip.Addr, bool)
 	afterWrite       func() // called after the reservations may have changed
 	failed           func(ctx context.Context, op string, err error)

@@ -77,7 +77,7 @@ func (s *spaceRunners) reconcile(ctx context.Context) (done bool) {
 	// Blocks outlive their pool if somebody removes its finalizer. If that has happened while no collector ran,
 	// only the blocks name the space.
 	spaces, err := s.withBlocks(ctx, "")
-	if err != nil && !apierrors.IsForbidden(err) { // auth.Rights reports a missing permission.
+	if err != nil && !apierrors.IsForbidden(err) { // auth.Monitor reports a missing permission.
 		s.report.warn(ctx, opSpaces, err)
 		return false
 	}

@@ -64,7 +64,7 @@ func TestRunnersFollowTheSpaces(t *testing.T) {
 			report: newReporter(gc.NewMetrics(), log), running: map[string]spaceRunner{},
 			newRunner: func(space string, o gc.Options) *gc.Runner {
 				started[space]++
-				o.Store, o.Facts, o.Live = spaces.Open(space), emptyCluster{}, emptyLiveCluster{}
+				o.Store, o.Owners, o.Live = spaces.Open(space), emptyCluster{}, emptyLiveCluster{}
 				o.Client = ipam.New(o.Store, ipam.Options{})
 				return gc.NewRunner(o)
 			},

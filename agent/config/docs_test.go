@@ -11,7 +11,7 @@ import (
 // docs/configuration.md lists the settings of the modes.
 func TestReferenceOfSettings(t *testing.T) {
 	reference.Check(t, "../../docs/configuration.md", map[string]string{
-		"node":           table(new(Node).settings()),
+		"node":           table(new(NodeAgent).settings()),
 		"gc":             table(new(GC).settings()),
 		"network-policy": table(new(NetworkPolicy).settings()),
 	})

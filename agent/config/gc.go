@@ -74,7 +74,7 @@ func (g *GC) settings() []setting {
 // AddFlags gives cmd the collector's flags.
 func (g *GC) AddFlags(cmd *cobra.Command) { addFlags(cmd, g.settings()) }
 
-// Load sets all of g, with the same precedence as Node.Load.
+// Load sets all of g, with the same precedence as NodeAgent.Load.
 func (g *GC) Load(cmd *cobra.Command) error {
 	var err error
 	g.sources, err = loadAll(cmd, g.settings())

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// The folders that container runtimes read by default, and the file for the operator's network
+// The directories that container runtimes read by default, and the file for the operator's network
 // configuration. install uses this file if it exists.
 const (
 	DefaultBinDir  = "/opt/cni/bin"
@@ -44,12 +44,12 @@ type Install struct {
 	Datastore string
 
 	// Only for uninstall.
-	StateDir string // see Node.StateDir
-	RunDir   string // folder of the agent's socket and of the host lock
+	StateDir string // see NodeAgent.StateDir
+	RunDir   string // directory of the agent's socket and of the host lock
 	Purge    bool   // remove the embedded store too
 
 	// Only for install.
-	From       string   // folder of both binaries; "": the folder of this program
+	From       string   // directory of both binaries; "": the directory of this program
 	Conflist   string   // file with the network configuration; "": the default configuration; or NoNetwork
 	Families   []string // of the default network configuration
 	Replace    bool
@@ -59,7 +59,7 @@ type Install struct {
 	InCluster  bool   // this process runs in a pod
 	BootUnit   bool   // install only the systemd unit
 
-	DirectAccount string // see Node.DirectAccount
+	DirectAccount string // see NodeAgent.DirectAccount
 
 	AllowedPaths []hostpaths.Path // for the networks of pods
 
@@ -112,7 +112,7 @@ var installEnv = [][2]string{
 	{flagAllowedPaths, hostpaths.Setting},
 }
 
-// addHostFlags gives cmd the flags for folders of this host, and --dry-run.
+// addHostFlags gives cmd the flags for directories of this host, and --dry-run.
 func (s *Install) addHostFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&s.BinDir, flagBinDir, DefaultBinDir, "directory where the container runtime looks for CNI plugins (env ALLOD_CNI_BIN_DIR)")
@@ -199,7 +199,7 @@ func (s *Install) Load(cmd *cobra.Command) error {
 
 // LoadAgentPaths returns the paths that a node agent with this environment uses.
 func LoadAgentPaths() []hostpaths.Path {
-	var n Node
+	var n NodeAgent
 	agent := &cobra.Command{}
 	n.AddFlags(agent)
 	_ = n.Load(agent) // the agent reports its invalid settings

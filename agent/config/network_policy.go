@@ -61,7 +61,7 @@ func (n *NetworkPolicy) settings() []setting {
 // AddFlags gives cmd the enforcer's flags.
 func (n *NetworkPolicy) AddFlags(cmd *cobra.Command) { addFlags(cmd, n.settings()) }
 
-// Load sets all of n, with the same precedence as Node.Load.
+// Load sets all of n, with the same precedence as NodeAgent.Load.
 func (n *NetworkPolicy) Load(cmd *cobra.Command) (err error) {
 	n.sources, err = loadAll(cmd, n.settings())
 	return err

@@ -42,9 +42,9 @@ const (
 	FormatJSON = "json"
 )
 
-// Node has all settings of "allod-agent node". Call AddFlags before the command line is parsed, and
+// NodeAgent has all settings of "allod-agent node". Call AddFlags before the command line is parsed, and
 // Load after.
-type Node struct {
+type NodeAgent struct {
 	Name             string // of the Node object
 	PodUID           string // of the agent's own pod; "": the agent does not run in a pod
 	Kubeconfig       string // "": the cluster in which the agent's pod runs
@@ -53,7 +53,7 @@ type Node struct {
 	LockFile         string
 	StateDir         string
 	CRISocket        string // a path; Off; "": the usual paths
-	ConfDir          string // folder of the network configurations; it need not exist
+	ConfDir          string // directory of the network configurations; it need not exist
 	BinDir           string // directory of the CNI plugins; it need not exist
 	DirectKubeconfig string // kubeconfig of direct mode that the agent renews; "": none
 	DirectAccount    string // account of direct mode: NAMESPACE/NAME; NAME alone: in the namespace of the agent's account
@@ -64,7 +64,7 @@ type Node struct {
 }
 
 // settings returns all settings, in the order of the documentation.
-func (n *Node) settings() []setting {
+func (n *NodeAgent) settings() []setting {
 	return slices.Concat([]setting{
 		{"node-name", "", field[string]{&n.Name, parseNodeName}, "name of this node's Node object; required"},
 		{"pod-uid", "", field[string]{&n.PodUID, parseString}, "UID of the agent's own pod, used to identify the node's container runtime; default: use any running pod with an IP address from Allod"},
@@ -82,12 +82,12 @@ func (n *Node) settings() []setting {
 }
 
 // AddFlags gives cmd the node agent's flags.
-func (n *Node) AddFlags(cmd *cobra.Command) { addFlags(cmd, n.settings()) }
+func (n *NodeAgent) AddFlags(cmd *cobra.Command) { addFlags(cmd, n.settings()) }
 
 // Load sets all of n. The command line of cmd wins, then the environment, then the file of
 // --config, then the default. An empty variable counts as not set. The error has everything that is
 // wrong, each with the flag, variable or line that set it.
-func (n *Node) Load(cmd *cobra.Command) error {
+func (n *NodeAgent) Load(cmd *cobra.Command) error {
 	var err error
 	if n.sources, err = loadAll(cmd, n.settings()); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (n *Node) Load(cmd *cobra.Command) error {
 }
 
 // Validate returns everything that is wrong with n.
-func (n *Node) Validate() error {
+func (n *NodeAgent) Validate() error {
 	var errs []error
 	for _, s := range n.settings() {
 		// Parsing the value's own text runs the checks of its parser.
@@ -114,7 +114,7 @@ func (n *Node) Validate() error {
 }
 
 // CRISockets returns the sockets of the container runtimes that may run this node's pods.
-func (n *Node) CRISockets() []string {
+func (n *NodeAgent) CRISockets() []string {
 	switch n.CRISocket {
 	case Off:
 		return nil
@@ -130,7 +130,7 @@ func InstallsNoNetwork() bool { return os.Getenv("ALLOD_CONFLIST") == NoNetwork 
 
 // LogValue returns every setting, and for values other than the default the flag, variable or line
 // that set them.
-func (n *Node) LogValue() slog.Value { return n.sources.logValue(n.settings()) }
+func (n *NodeAgent) LogValue() slog.Value { return n.sources.logValue(n.settings()) }
 
 func parseString(text string) (string, error) { return text, nil }
 

@@ -19,8 +19,8 @@ import (
 )
 
 // defaults returns the settings of a node agent that is started with its node's name alone.
-func defaults() Node {
-	return Node{
+func defaults() NodeAgent {
+	return NodeAgent{
 		Name: "a", Socket: "/run/allod/agent.sock", LockFile: "/run/allod/host.lock", StateDir: "/var/lib/allod", ConfDir: DefaultConfDir, BinDir: DefaultBinDir,
 		DirectAccount: DefaultDirectAccount,
 		Network:       Network{Options: tunnel.Options{ChecksumOffload: true, RandomPorts: true}, SysctlDir: "/proc/sys/net", Resync: 10 * time.Second, ProbeInterval: 10 * time.Second},
@@ -29,7 +29,7 @@ func defaults() Node {
 }
 
 // loadNode loads a Node as the command does. file is the text of --config.
-func loadNode(t *testing.T, file string, env map[string]string, args ...string) (n Node, err error) {
+func loadNode(t *testing.T, file string, env map[string]string, args ...string) (n NodeAgent, err error) {
 	t.Helper()
 	for _, s := range n.settings() {
 		t.Setenv(s.envName(), env[s.envName()])
@@ -54,29 +54,29 @@ func TestNodeLoad(t *testing.T) {
 		args []string
 		env  env
 		file string
-		want func(*Node)
+		want func(*NodeAgent)
 	}{
-		"defaults":            {env: env{"ALLOD_NODE_NAME": "a"}, want: func(*Node) {}},
-		"file over default":   {file: "node-name: a\nlog-level: debug\n", want: func(n *Node) { n.LogLevel = slog.LevelDebug }},
-		"env over file":       {file: "node-name: a\nlog-format: json", env: env{"ALLOD_LOG_FORMAT": "text"}, want: func(*Node) {}},
-		"flag over env":       {args: []string{"--node-name=a"}, env: env{"ALLOD_NODE_NAME": "b"}, want: func(*Node) {}},
-		"flag over all":       {args: []string{"--node-name=a"}, env: env{"ALLOD_NODE_NAME": "b"}, file: "node-name: c", want: func(*Node) {}},
-		"good over bad":       {args: []string{"--node-name=a", "--log-level=info"}, file: "log-level: loud", want: func(*Node) {}},
-		"empty env":           {file: "node-name: a\npprof: true", env: env{"ALLOD_PPROF": ""}, want: func(n *Node) { n.Pprof = true }},
-		"empty flag":          {args: []string{"--node-name=a", "--kubeconfig="}, env: env{"ALLOD_KUBECONFIG": "/k"}, want: func(*Node) {}},
-		"a flag says yes":     {args: []string{"--node-name=a", "--pprof"}, want: func(n *Node) { n.Pprof = true }},
-		"a flag says no":      {args: []string{"--node-name=a", "--pprof=false"}, env: env{"ALLOD_PPROF": "true"}, want: func(*Node) {}},
-		"text that looks odd": {file: "node-name: 0123\npod-uid: 1e3", want: func(n *Node) { n.Name, n.PodUID = "0123", "1e3" }},
-		"only comments":       {file: "# node-name: b\n", env: env{"ALLOD_NODE_NAME": "a"}, want: func(*Node) {}},
-		"an empty document":   {file: "---\n# node-name: b\n", env: env{"ALLOD_NODE_NAME": "a"}, want: func(*Node) {}},
-		"runtime as kubelet":  {file: "node-name: a\ncri-socket: unix:///run/c.sock", want: func(n *Node) { n.CRISocket = "/run/c.sock" }},
-		"brackets serve both": {args: []string{"--node-name=a", "--http-address=[10.0.0.1]:1"}, want: func(n *Node) { n.HTTPAddress = "[10.0.0.1]:1" }},
+		"defaults":            {env: env{"ALLOD_NODE_NAME": "a"}, want: func(*NodeAgent) {}},
+		"file over default":   {file: "node-name: a\nlog-level: debug\n", want: func(n *NodeAgent) { n.LogLevel = slog.LevelDebug }},
+		"env over file":       {file: "node-name: a\nlog-format: json", env: env{"ALLOD_LOG_FORMAT": "text"}, want: func(*NodeAgent) {}},
+		"flag over env":       {args: []string{"--node-name=a"}, env: env{"ALLOD_NODE_NAME": "b"}, want: func(*NodeAgent) {}},
+		"flag over all":       {args: []string{"--node-name=a"}, env: env{"ALLOD_NODE_NAME": "b"}, file: "node-name: c", want: func(*NodeAgent) {}},
+		"good over bad":       {args: []string{"--node-name=a", "--log-level=info"}, file: "log-level: loud", want: func(*NodeAgent) {}},
+		"empty env":           {file: "node-name: a\npprof: true", env: env{"ALLOD_PPROF": ""}, want: func(n *NodeAgent) { n.Pprof = true }},
+		"empty flag":          {args: []string{"--node-name=a", "--kubeconfig="}, env: env{"ALLOD_KUBECONFIG": "/k"}, want: func(*NodeAgent) {}},
+		"a flag says yes":     {args: []string{"--node-name=a", "--pprof"}, want: func(n *NodeAgent) { n.Pprof = true }},
+		"a flag says no":      {args: []string{"--node-name=a", "--pprof=false"}, env: env{"ALLOD_PPROF": "true"}, want: func(*NodeAgent) {}},
+		"text that looks odd": {file: "node-name: 0123\npod-uid: 1e3", want: func(n *NodeAgent) { n.Name, n.PodUID = "0123", "1e3" }},
+		"only comments":       {file: "# node-name: b\n", env: env{"ALLOD_NODE_NAME": "a"}, want: func(*NodeAgent) {}},
+		"an empty document":   {file: "---\n# node-name: b\n", env: env{"ALLOD_NODE_NAME": "a"}, want: func(*NodeAgent) {}},
+		"runtime as kubelet":  {file: "node-name: a\ncri-socket: unix:///run/c.sock", want: func(n *NodeAgent) { n.CRISocket = "/run/c.sock" }},
+		"brackets serve both": {args: []string{"--node-name=a", "--http-address=[10.0.0.1]:1"}, want: func(n *NodeAgent) { n.HTTPAddress = "[10.0.0.1]:1" }},
 		"everything": {
 			file: "node-name: n.example\npod-uid: u\nkubeconfig: /k\nsocket: /s\nlock-file: /l\nstate-dir: /d/\ncri-socket: off\ncni-conf-dir: /c\ncni-bin-dir: /b\n" +
 				"mtu: 1350\nvxlan-checksum-offload: false\nnat-random-ports: false\nnetwork-resync: 1m\nprobe-interval: 0s\nsysctl-dir: /net\nready-file: /r\n" +
 				"direct-kubeconfig: /e\ndirect-account: lab-node\nhttp-address: ':0'\npprof: true\nlog-level: warn\nlog-format: json\n",
-			want: func(n *Node) {
-				*n = Node{
+			want: func(n *NodeAgent) {
+				*n = NodeAgent{
 					Name: "n.example", PodUID: "u", Kubeconfig: "/k", Socket: "/s", LockFile: "/l", StateDir: "/d", CRISocket: Off,
 					ConfDir: "/c", BinDir: "/b", DirectKubeconfig: "/e", DirectAccount: "lab-node",
 					Network: Network{Options: tunnel.Options{MTU: 1350}, ReadyFile: "/r", SysctlDir: "/net", Resync: time.Minute},
@@ -89,7 +89,7 @@ func TestNodeLoad(t *testing.T) {
 			want := defaults()
 			tt.want(&want)
 			got, err := loadNode(t, tt.file, tt.env, tt.args...)
-			if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Node{})); diff != "" || err != nil {
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(NodeAgent{})); diff != "" || err != nil {
 				t.Errorf("%v (-want +got):\n%s", err, diff)
 			}
 		})
@@ -194,7 +194,7 @@ func FuzzParseFile(f *testing.F) {
 	} {
 		f.Add([]byte(seed))
 	}
-	all := new(Node).settings()
+	all := new(NodeAgent).settings()
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		lines, _ := parseFile("f", raw, all)
 		for name, l := range lines {

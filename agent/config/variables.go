@@ -58,7 +58,7 @@ const envInUse = "ALLOD_IN_USE"
 // knownVariables returns the variables of all commands, because the containers of a pod share one ConfigMap.
 func knownVariables() []string {
 	names := []string{EnvConfig, EnvDatastore, EnvDatastorePath, EnvKubeconfig, EnvCallLog, envInUse}
-	for _, s := range slices.Concat(new(Node).settings(), new(GC).settings(), new(NetworkPolicy).settings()) {
+	for _, s := range slices.Concat(new(NodeAgent).settings(), new(GC).settings(), new(NetworkPolicy).settings()) {
 		names = append(names, s.envName())
 	}
 	for _, flagAndVariable := range installEnv {

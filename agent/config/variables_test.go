@@ -47,7 +47,7 @@ func TestOtherVariablesGetNoWarning(t *testing.T) {
 func TestEveryVariableInTheHelpIsKnown(t *testing.T) {
 	variable := regexp.MustCompile(`ALLOD_\w+`)
 	for _, addFlags := range []func(*cobra.Command){
-		new(Node).AddFlags, new(GC).AddFlags, new(NetworkPolicy).AddFlags, new(Install).AddFlags, new(Install).AddUninstallFlags, new(Datastore).AddFlags,
+		new(NodeAgent).AddFlags, new(GC).AddFlags, new(NetworkPolicy).AddFlags, new(Install).AddFlags, new(Install).AddUninstallFlags, new(Datastore).AddFlags,
 	} {
 		var cmd cobra.Command
 		addFlags(&cmd)

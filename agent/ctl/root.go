@@ -83,10 +83,10 @@ const (
 
 // Machine is what the commands need of the machine that they run on.
 type Machine interface {
-	bugreport.Host
-	check.Host
-	migrate.Host
-	release.Host
+	bugreport.HostCollector
+	check.HostChecker
+	migrate.HostMigrator
+	release.HostReleaser
 }
 
 // Program describes allod-agent or kubectl-allod.

@@ -78,7 +78,7 @@ func listRangesOnNodes(objects []*unstructured.Unstructured, isPodNetwork bool) 
 }
 
 // readTalos returns the facts for CheckPodSubnets. It reads pods only if a node runs Talos.
-func readTalos(ctx context.Context, client dynamic.Interface) (f preflight.Facts, err error) {
+func readTalos(ctx context.Context, client dynamic.Interface) (f preflight.ClusterFacts, err error) {
 	err = forEach(ctx, client.Resource(nodesResource), "nodes", func(n *corev1.Node) error {
 		if preflight.IsTalos(*n) {
 			f.Nodes = []corev1.Node{*n}

@@ -46,7 +46,7 @@ func (r *run) addCredential(sources map[string]install.Source, cfg *rest.Config)
 
 func (r *run) loadRESTConfig(userAgent string) (*rest.Config, error) {
 	if path := r.settings.Kubeconfig; path != "" {
-		return auth.Config(path, userAgent)
+		return auth.ReadKubeconfig(path, userAgent)
 	}
 	return auth.InCluster(userAgent)
 }

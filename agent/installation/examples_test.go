@@ -44,7 +44,7 @@ func TestDocumentedExamples(t *testing.T) {
 			for object := range strings.SplitSeq(code, "\n---\n") {
 				if kind == "yaml" && strings.Contains(object, "apiVersion: "+v1alpha1.Group+"/") {
 					manifests++
-					if _, _, err := manifest.ReadManifest(strings.NewReader(object), nil); err != nil {
+					if _, _, err := manifest.Read(strings.NewReader(object), nil); err != nil {
 						t.Errorf("%s: %v:\n%s", page, err, object)
 					}
 				}

@@ -36,7 +36,7 @@ func (r reader) follow(code string) error {
 		if !strings.Contains(object, "\nkind: IPPool\n") || !strings.Contains(object, v1alpha1.Group) {
 			continue
 		}
-		objects, _, err := manifest.ReadManifest(strings.NewReader(object), nil)
+		objects, _, err := manifest.Read(strings.NewReader(object), nil)
 		if err != nil {
 			return err
 		}

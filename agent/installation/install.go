@@ -147,7 +147,7 @@ func newRun(cmd *cobra.Command, s config.Install) *run {
 	}
 	r.note = func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), "note: "+format+"\n", args...) }
 	r.options = install.Options{
-		Host: install.Host{BinDir: s.BinDir, ConfDir: s.ConfDir, UnitDir: s.UnitDir}, Replace: s.Replace, DryRun: s.DryRun,
+		Dirs: install.Dirs{BinDir: s.BinDir, ConfDir: s.ConfDir, UnitDir: s.UnitDir}, Replace: s.Replace, DryRun: s.DryRun,
 		RequirePlugins: s.Cluster(), // On one host, podman searches several directories.
 		Say: func(format string, args ...any) {
 			r.changes++

@@ -88,7 +88,7 @@ func TestPackagedPlugins(t *testing.T) {
 		say := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
 		r := &run{
 			settings: config.Install{Families: []string{"IPv4"}, InCluster: cluster, BinDir: "/bins"}, packageDirs: []string{"/nowhere", packaged},
-			options: install.Options{Host: install.Host{BinDir: "/bins"}, Warn: say}, note: say,
+			options: install.Options{Dirs: install.Dirs{BinDir: "/bins"}, Warn: say}, note: say,
 		}
 		network, err := r.chooseNetwork()
 		if err != nil {
@@ -111,7 +111,7 @@ func TestOneHost(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
 		r := &run{
 			settings: config.Install{Families: []string{"IPv4"}, InCluster: cluster},
-			options:  install.Options{Host: install.Host{BinDir: t.TempDir(), ConfDir: t.TempDir()}, Warn: t.Logf}, note: t.Logf,
+			options:  install.Options{Dirs: install.Dirs{BinDir: t.TempDir(), ConfDir: t.TempDir()}, Warn: t.Logf}, note: t.Logf,
 		}
 		text, err := r.chooseNetwork()
 		if err != nil {

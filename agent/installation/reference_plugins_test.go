@@ -47,7 +47,7 @@ func TestReferencePluginsAreCopiedIfNeeded(t *testing.T) {
 		"the source is not from Allod": {script("v1.1.1", current), "", network10, 0, false},
 	} {
 		from := t.TempDir()
-		r := &run{options: install.Options{Host: install.Host{BinDir: t.TempDir()}}}
+		r := &run{options: install.Options{Dirs: install.Dirs{BinDir: t.TempDir()}}}
 		hasWarned := false
 		r.options.Warn = func(string, ...any) { hasWarned = true }
 		err := os.WriteFile(filepath.Join(from, "ptp"), []byte(tt.source), 0o755)

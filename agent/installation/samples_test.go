@@ -27,7 +27,7 @@ func poolsOf(t *testing.T, path string) map[string]pool.Pool {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	objects, _, err := manifest.ReadManifest(f, nil)
+	objects, _, err := manifest.Read(f, nil)
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}

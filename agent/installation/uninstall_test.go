@@ -124,7 +124,7 @@ func TestUninstallRemovesOnlyItsOwnReadyFile(t *testing.T) {
 }
 
 // lived gives the host of r an installation, and the files that an agent leaves. It returns the
-// folder above the run folder.
+// directory above the run directory.
 func lived(t *testing.T, r *run) string {
 	t.Helper()
 	run, state := r.settings.RunDir, r.settings.StateDir
@@ -142,12 +142,12 @@ func lived(t *testing.T, r *run) string {
 	return filepath.Dir(run)
 }
 
-func TestUninstallRemovesItsFolders(t *testing.T) {
+func TestUninstallRemovesItsDirs(t *testing.T) {
 	r, out := runOn(t, 1500, config.Install{})
 	above := lived(t, r)
 	out.Reset()
 	dry, planned := runOn(t, 1500, config.Install{})
-	dry.settings, dry.options.Host = r.settings, r.options.Host
+	dry.settings, dry.options.Dirs = r.settings, r.options.Dirs
 	dry.settings.DryRun, dry.options.DryRun = true, true
 	must(t, dry.uninstall(t.Context()))
 	must(t, r.uninstall(t.Context()))
@@ -207,7 +207,7 @@ func TestUninstallNamesWhatStays(t *testing.T) {
 }
 
 // Somebody may have given the wrong --state-dir.
-func TestUninstallKeepsAFolderThatResemblesTheQueue(t *testing.T) {
+func TestUninstallKeepsADirThatResemblesTheQueue(t *testing.T) {
 	for _, name := range []string{"del/tmp/notes", "del/tmp", "del/notes"} {
 		r, out := runOn(t, 1500, config.Install{})
 		path := filepath.Join(r.settings.StateDir, name)
@@ -220,7 +220,7 @@ func TestUninstallKeepsAFolderThatResemblesTheQueue(t *testing.T) {
 	}
 }
 
-func TestUninstallNamesALinkedFolder(t *testing.T) {
+func TestUninstallNamesALinkedDir(t *testing.T) {
 	r, out := runOn(t, 1500, config.Install{})
 	lived(t, r)
 	link, target := filepath.Join(t.TempDir(), "link"), r.settings.StateDir
@@ -286,7 +286,7 @@ func TestUninstallBesideAnAgent(t *testing.T) {
 	}
 }
 
-func TestUninstallKeepsItsProgramForTheFolders(t *testing.T) {
+func TestUninstallKeepsItsProgramForTheDirs(t *testing.T) {
 	r, _ := runOn(t, 1500, config.Install{})
 	lived(t, r)
 	lock := r.settings.RunDir + "/host.lock"

@@ -86,7 +86,7 @@ func isKeptAnnotation(key string) bool {
 	return annotation.Ours(key) || key == kubeobjects.MirrorKey || key == kubeobjects.HashKey
 }
 
-// PodState is the part of a pod that Facts keeps.
+// PodState is the part of a pod that Cache keeps.
 type PodState struct {
 	Namespace, Name string
 	Meta

@@ -22,10 +22,10 @@ import (
 type OwnNode struct {
 	Meta
 	tunnel.NodeAddresses
-	Flannel flannelnode.Node
+	Flannel flannelnode.Notes
 }
 
-// WatchOwnNode returns a watch of one Node with its status, which Facts does not read. It makes no
+// WatchOwnNode returns a watch of one Node with its status, which Cache does not read. It makes no
 // call. changed is called after each change.
 func WatchOwnNode(cfg *rest.Config, name string, changed func(), log *slog.Logger) (*kubewatch.Objects[string, OwnNode], error) {
 	client, err := apiclient.CoreREST(cfg, runtime.ContentTypeProtobuf)
@@ -41,7 +41,7 @@ func WatchOwnNode(cfg *rest.Config, name string, changed func(), log *slog.Logge
 
 // OwnNodeOf trims a Node.
 func OwnNodeOf(n *corev1.Node) OwnNode {
-	own := OwnNode{Meta: metaOf(n), Flannel: flannelnode.NodeOf(n.Labels, n.Annotations)}
+	own := OwnNode{Meta: metaOf(n), Flannel: flannelnode.NotesOf(n.Labels, n.Annotations)}
 	own.UnderlayText, own.PublicText = n.Annotations[tunnel.UnderlayAnnotation], n.Annotations[tunnel.PublicAnnotation]
 	for _, a := range n.Status.Addresses {
 		switch addr, err := netip.ParseAddr(a.Address); {

@@ -106,11 +106,11 @@ func (r *Reader) ReadPod(ctx context.Context, namespace, name string) (PodState,
 
 // ReadNode reads whether a node exists and works. It returns owner.Unknown if the read fails.
 func (r *Reader) ReadNode(ctx context.Context, name string) owner.Presence {
-	facts, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{{Owner: block.Owner{Node: name}}})
+	lookup, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{{Owner: block.Owner{Node: name}}})
 	if err != nil {
 		return owner.Unknown
 	}
-	return facts.Node(name)
+	return lookup.Node(name)
 }
 
 // Namespace reads one namespace.

@@ -32,12 +32,12 @@ import (
 
 var vmiResource = kubeowners.VMIResource
 
-var _ vmipam.Cluster = (*Reader)(nil)
+var _ vmipam.LiveReader = (*Reader)(nil)
 
 // ErrNoInstance is the error of [Reader.Instance] if the instance or its kind does not exist.
 var ErrNoInstance = errors.New("no VirtualMachineInstance")
 
-// Instance implements vmipam.Cluster.
+// Instance implements vmipam.LiveReader.
 func (r *Reader) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
 	raw, err := r.readInstance(ctx, namespace, name)
 	if err != nil {
@@ -127,14 +127,14 @@ func (r *Reader) readInstance(ctx context.Context, namespace, name string) ([]by
 	return res.Raw()
 }
 
-// Fate implements vmipam.Cluster. It reads the pod that o names, and its node.
-func (r *Reader) Fate(ctx context.Context, o block.Owner) (vmipam.Fate, error) {
+// HolderState implements vmipam.LiveReader. It reads the pod that o names, and its node.
+func (r *Reader) HolderState(ctx context.Context, o block.Owner) (vmipam.HolderState, error) {
 	holder := owner.Holder{Type: block.Workload, Owner: o}
-	facts, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{holder})
+	lookup, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{holder})
 	if err != nil {
 		return vmipam.Alive, err
 	}
-	return gc.FateOf(facts.Node(o.Node), facts.Owners(holder)[0]), nil
+	return gc.HolderStateOf(lookup.Node(o.Node), lookup.Owners(holder)[0]), nil
 }
 
 // WatchArrivals returns a watch of the VMIs that migrate to a node, by namespace/name. A VMI leaves

@@ -45,7 +45,7 @@ type Metrics struct {
 	batch           prometheus.Histogram
 	promotions      *prometheus.CounterVec
 	sweep, adopt    *prometheus.CounterVec
-	strangers       prometheus.Counter
+	otherMachines   prometheus.Counter
 }
 
 // NewMetrics registers the metrics of a node agent with this version. Call it once for a registry.
@@ -62,11 +62,11 @@ func NewMetrics(registry *prometheus.Registry, version string) *Metrics {
 		sweep:      newCounterVec("ipam_sweep_addresses_total", "IPs that the agent compared with the container runtime. The result released counts lost DELs.", "result"),
 		adopt:      newCounterVec("ipam_adopt_addresses_total", "Attempts to record an IP that a pod uses and that was missing from the records.", "result"),
 		promotions: newCounterVec("ipam_vm_promotions_total", "Attempts to move the address of a migrated VM to this node, by result.", "result"),
-		strangers: prometheus.NewCounter(prometheus.CounterOpts{
+		otherMachines: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "ipam_foreign_addresses_total", Help: "New IPs that ipam.probe found in use by another machine.",
 		}),
 	}
-	registry.MustRegister(m.strangers, m.assign, m.release, m.batch, m.sweep, m.adopt, m.promotions)
+	registry.MustRegister(m.otherMachines, m.assign, m.release, m.batch, m.sweep, m.adopt, m.promotions)
 	m.promotions.WithLabelValues(string(OK))
 	m.promotions.WithLabelValues(string(Unavailable))
 	for _, r := range results { // all series start at 0. Otherwise rate() would miss the first event
@@ -95,8 +95,8 @@ func (m *Metrics) Assigned(r Result, took time.Duration) {
 	m.assign.WithLabelValues(string(r)).Observe(took.Seconds())
 }
 
-// FoundStrangers counts n addresses for which another machine has answered a probe.
-func (m *Metrics) FoundStrangers(n int) { m.strangers.Add(float64(n)) }
+// FoundOtherMachines counts n addresses for which another machine has answered a probe.
+func (m *Metrics) FoundOtherMachines(n int) { m.otherMachines.Add(float64(n)) }
 
 // Released counts a DEL.
 func (m *Metrics) Released(r Result, took time.Duration) {

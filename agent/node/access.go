@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// agentAccess has the rights that the node agent needs. manifests/rbac/agent.yaml grants the same
-// rights. A test compares this list, the manifest and the calls made.
+// agentAccess has the permissions that the node agent needs. manifests/rbac/agent.yaml grants the same
+// permissions. A test compares this list, the manifest and the calls made.
 var agentAccess = []auth.Access{
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindPool).Resource, Verbs: []string{"get", "list", "watch"}},
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindReservation).Resource, Verbs: []string{"list", "watch"}},

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The manifest grants the rights that the agent checks.
+// The manifest grants the permissions that the agent checks.
 func TestAccessIsTheManifests(t *testing.T) {
 	text, err := os.ReadFile("../../manifests/rbac/agent.yaml")
 	if err != nil {

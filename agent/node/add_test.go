@@ -44,7 +44,7 @@ func (k *known) Node(_ context.Context, name string) (kube.Meta, error) {
 // backendKnowing returns the agent's backend for s, in the cluster k.
 func backendKnowing(t *testing.T, s *serve.Service, k *known) *backend {
 	b := newBackend(s, t.TempDir(), func() {})
-	b.adder.attacher.Pods.Facts = k
+	b.adder.attacher.Pods.Objects = k
 	b.adder.node.ReadLabels = b.adder.attacher.Pods.NodeLabels
 	return b
 }
@@ -117,7 +117,7 @@ func TestAsked(t *testing.T) {
 	if err != nil || len(reply.Addresses) != 2 || reply.Asked == nil || reply.Asked.Num4 != 2 || len(reply.Asked.Addrs) != 2 {
 		t.Fatalf("got %+v, %v", reply, err)
 	}
-	b.adder.attacher.Pods.Facts = &known{pod: kube.Meta{UID: "u1"}}
+	b.adder.attacher.Pods.Objects = &known{pod: kube.Meta{UID: "u1"}}
 	other := podRequest("u1")
 	other.ContainerID = "c2"
 	other.IfName = "net1"

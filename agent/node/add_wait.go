@@ -114,7 +114,7 @@ func (a *adder) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnown b
 	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) {
 		return false, false
 	}
-	if slices.ContainsFunc(record.Sandboxes(), h.By.SamePod) {
+	if slices.ContainsFunc(record.Sandboxes(), h.By.IsSamePodInterface) {
 		return false, true
 	}
 	isOnThisNode := func(o block.Owner) bool { return o.Node == a.node.Self.Name }

@@ -68,7 +68,7 @@ func (m *move) beginAdd() (result func() (time.Duration, error)) {
 		m.putPod(m.old)
 	}
 	m.putPod(m.next)
-	_, err := m.facts.Namespace(m.t.Context(), "shop") // the first call waits for a watch that this API server lacks
+	_, err := m.cache.Namespace(m.t.Context(), "shop") // the first call waits for a watch that this API server lacks
 	m.must(err)
 	r := addOf("next", "next")
 	r.Pod.Name, r.HostMask = m.next.Name, true

@@ -61,7 +61,7 @@ const writeInterval = 25 * time.Millisecond
 // Agent is the long-running process of one node. It answers the plugin from its cache, and later
 // releases the addresses that could not be released at once. Call NewAgent to make one.
 type Agent struct {
-	settings     config.Node
+	settings     config.NodeAgent
 	log          *slog.Logger
 	registry     *prometheus.Registry
 	metrics      *monitoring.Metrics
@@ -69,21 +69,21 @@ type Agent struct {
 	pace         *apiclient.Pace
 	connections  *apiclient.Connections
 	acquisitions unfinishedAcquisitions
-	hostAddrs    linkaddr.Host
+	hostAddrs    linkaddr.Tracker
 	machine      machine
-	cluster      cluster
+	cluster      clusterAccess
 
-	history *journal.Recorder
-	spaces  *spaces
-	facts   *kube.Facts
-	queue   *delqueue.Queue
-	backend *backend
-	devices *deviceBackend // nil: DRANET is not served
-	network *network.Network
-	monitor *vms.Monitor
-	sweeper *sweep.Sweeper // nil: no runtime is asked
-	rights  *auth.Rights
-	token   *auth.NodeToken // nil: the agent does not renew direct mode's token
+	history     *journal.Recorder
+	spaces      *spaces
+	cache       *kube.Cache
+	queue       *delqueue.Queue
+	backend     *backend
+	devices     *deviceBackend // nil: DRANET is not served
+	network     *network.Network
+	monitor     *vms.Monitor
+	sweeper     *sweep.Sweeper // nil: no runtime is asked
+	permissions *auth.Monitor
+	token       *auth.NodeToken // nil: the agent does not renew direct mode's token
 
 	reporter *report.Reporter
 	prober   *probe.Prober
@@ -94,7 +94,7 @@ type Agent struct {
 
 // NewAgent returns an Agent. It makes no call and does not listen. callLog is the file of the log
 // of API calls; "" for no log.
-func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent, error) {
+func NewAgent(o config.NodeAgent, version, callLog string, log *slog.Logger) (*Agent, error) {
 	a := &Agent{settings: o, log: log, registry: prometheus.NewRegistry(), pace: apiclient.NewPace(), connections: apiclient.NewConnections(), acquisitions: newUnfinishedAcquisitions()}
 	a.metrics, a.cacheChanged = monitoring.NewMetrics(a.registry, version), loop.NewSignal()
 	if err := a.configureClient(version, callLog); err != nil {
@@ -104,10 +104,10 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 	if err != nil {
 		return nil, err
 	}
-	if a.facts, err = kube.NewFacts(a.cfg, o.Name, log); err != nil {
+	if a.cache, err = kube.NewCache(a.cfg, o.Name, log); err != nil {
 		return nil, err
 	}
-	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: store}
+	a.cluster = clusterAccess{podCache: a.cache, live: a.cache.Live(), claims: a.cache.Live().Claims, clock: store}
 	a.machine = machine{
 		addrs: a.hostAddrs.List, podLink: kernel.PodLink, tunnelAddresses: network.LinkAddresses, uptime: readUptime,
 		hasNetns: plugin.HasNetns,
@@ -123,8 +123,8 @@ func NewAgent(o config.Node, version, callLog string, log *slog.Logger) (*Agent,
 		return nil, err
 	}
 	a.buildAllocator(store.Store(), runtimes)
-	a.facts.PodsChanged = a.hurrySweep
-	a.facts.LaunchersChanged = a.monitor.Hurry
+	a.cache.PodsChanged = a.hurrySweep
+	a.cache.LaunchersChanged = a.monitor.Hurry
 	if a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, o.Name, a.monitor.Hurry, log); err != nil {
 		return nil, err
 	}
@@ -170,7 +170,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.history = journal.NewQueuedRecorder(journal.OfNode(o.StateDir, o.LockFile), a.log)
 	a.queue = delqueue.New(serve.QueueDir(o.StateDir), o.Name, a.log)
 	a.queue.Refusal = apiclient.Refusal
-	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Holding) bool {
+	a.queue.Holds = a.newHoldsFunc(func(key agentapi.Attachment, h ipam.Allocation) bool {
 		return block.MayHold(h.Slot, block.Attachment(key))
 	})
 	entries := ledger.New(o.LockFile, o.StateDir, a.machine.bootID, a.log)
@@ -183,7 +183,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.backend.nodeRecovery = a.newRecovery(store.Spaces)
 	if o.DRANETSocket != "" {
 		a.devices = &deviceBackend{
-			backend: a.backend, facts: a.cluster, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, a.log),
+			backend: a.backend, objects: a.cluster, sandboxes: a.listSandboxes, queue: delqueue.New(dra.QueueDir(o.StateDir), o.Name, a.log),
 		}
 		a.devices.queue.Refusal = apiclient.Refusal
 		a.devices.queue.Holds = a.newHoldsFunc(isKeyOfAddress)
@@ -236,12 +236,12 @@ func (a *Agent) listQueues() []*delqueue.Queue {
 	return []*delqueue.Queue{a.queue, a.devices.queue}
 }
 
-// configureClient sets a.cfg and a.rights: it reads the configuration of the API server, and wraps its transport
+// configureClient sets a.cfg and a.permissions: it reads the configuration of the API server, and wraps its transport
 // to count, pace and log calls. It returns an error if the credential is bound to another node.
 func (a *Agent) configureClient(version, callLog string) (err error) {
 	userAgent := "allod-agent/" + version + " (node)"
 	if a.settings.Kubeconfig != "" {
-		a.cfg, err = auth.Config(a.settings.Kubeconfig, userAgent)
+		a.cfg, err = auth.ReadKubeconfig(a.settings.Kubeconfig, userAgent)
 	} else {
 		a.cfg, err = auth.InCluster(userAgent)
 	}
@@ -257,8 +257,8 @@ func (a *Agent) configureClient(version, callLog string) (err error) {
 			return err
 		}
 	}
-	a.rights = auth.NewRights(a.cfg, auth.SelectAccess(agentAccess, a.settings.Network.WithoutPodNetwork), a.log)
-	a.cfg.Wrap(a.rights.Watch)
+	a.permissions = auth.NewMonitor(a.cfg, auth.SelectAccess(agentAccess, a.settings.Network.WithoutPodNetwork), a.log)
+	a.cfg.Wrap(a.permissions.Watch)
 	boundNode, err := auth.BoundNode(a.cfg)
 	if err != nil {
 		return err
@@ -298,11 +298,11 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.Service = &serve.Service{
 		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Checker: s.recovery.Recorder,
 		Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
-		Lacks: func(ctx context.Context) error { return errors.Join(a.rights.Credential(ctx), a.queue.Writable()) },
+		Lacks: func(ctx context.Context) error { return errors.Join(a.permissions.Credential(ctx), a.queue.Writable()) },
 	}
 	s.adder = newAdder(podattach.Attacher{
 		Pods: podrequest.Reader{
-			Node: node.Name, Facts: a.cluster, Reservations: s.recovery.Cache.Store().Reservations,
+			Node: node.Name, Objects: a.cluster, Reservations: s.recovery.Cache.Store().Reservations,
 			Live: a.cluster.live, ListLaunchers: a.cluster.live.ListLaunchers, Log: s.log,
 		},
 		IPAM: s.recovery.IPAM, VMs: s.vms, Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
@@ -339,7 +339,7 @@ func (a *Agent) buildSweeper(runtimes []sweep.Source) {
 	}
 	a.sweeper = &sweep.Sweeper{
 		Runtimes: runtimes, Node: a.settings.Name, OwnPod: a.settings.PodUID,
-		Reread: a.backend.rereadBlocks, Holdings: a.listHoldings, MarkListed: a.backend.markListed, Detach: a.backend.detachLost,
+		Reread: a.backend.rereadBlocks, Allocations: a.listAllocations, MarkListed: a.backend.markListed, Detach: a.backend.detachLost,
 		MarkForgotten: a.backend.markForgotten,
 		InFlight:      a.isInFlight, ListAlive: a.listAlivePods, ListUnfinished: a.listUnfinishedPods, Hurry: loop.NewSignal(), Uptime: a.machine.uptime,
 		Report: func(counts map[sweep.Result]int) {
@@ -398,12 +398,12 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer a.startJournal()()
 	g, ctx := errgroup.WithContext(ctx)
 	for _, part := range append(a.listAllocatorParts(),
-		a.facts.Run, a.rights.Run,
+		a.cache.Run, a.permissions.Run,
 		withCause(journal.ByTunnel, a.network.Run),
 		a.reporter.Run, a.prober.Run, a.enforcer.Run, a.installPendingNetwork,
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
-			return socket.Serve(ctx, plugin, newHandoverBackend(a.backend, a.rights), a.log)
+			return socket.Serve(ctx, plugin, newHandoverBackend(a.backend, a.permissions), a.log)
 		},
 		func(ctx context.Context) error { return a.newHTTPServer().Serve(ctx, web) },
 	) {

@@ -162,7 +162,7 @@ func TestWorkNeedsTheHostLockAndTheTurn(t *testing.T) {
 		}},
 		"DEL": {hasTurn: true, isQueued: true, do: func(ctx context.Context, n *wiredNode) error { return n.agent.Del(ctx, del("u1")) }},
 		"a lost DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
-			return n.agent.detachLost(ctx, sweep.Holding{Owner: sandboxOwner("u1")})
+			return n.agent.detachLost(ctx, sweep.Allocation{Owner: sandboxOwner("u1")})
 		}},
 		"a queued DEL": {hasTurn: true, do: func(ctx context.Context, n *wiredNode) error {
 			n.must(n.queue.Put(del("u1"), memstore.ErrUnreachable))
@@ -172,7 +172,7 @@ func TestWorkNeedsTheHostLockAndTheTurn(t *testing.T) {
 			return n.agent.GC(ctx, agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
 		}},
 		"the sweep's list": {do: func(ctx context.Context, n *wiredNode) error {
-			_, err := n.listHoldings(ctx)
+			_, err := n.listAllocations(ctx)
 			return err
 		}},
 		"the sweep's read": {do: func(ctx context.Context, n *wiredNode) error { return n.agent.rereadBlocks(ctx) }},
@@ -288,7 +288,7 @@ func TestAddSeesTheWritesOfDirectMode(t *testing.T) {
 		release()
 		leave, err := n.lockHost(n.t.Context())
 		n.must(err)
-		held, err := n.agent.recovery.IPAM.OwnHoldings(n.t.Context(), "node-a")
+		held, err := n.agent.recovery.IPAM.OwnAllocations(n.t.Context(), "node-a")
 		leave()
 		if got := n.runPod(newPod("u2")); got != want || len(held) != 2 || err != nil {
 			t.Errorf("got %s, want %s; the agent knew %d addresses, %v", got, want, len(held), err)

@@ -44,13 +44,13 @@ type backend struct {
 	*space // the default space; its Service routes the requests
 	spaces *spaces
 
-	cluster         cluster
+	cluster         clusterAccess
 	stopping        chan struct{} // closed when the agent stops, which ends the waits of ADDs
 	confDir         string        // of the CNI configurations
 	isRuntimeSilent func() bool
 	turns           turns
 	podTurns        turns // for ADDs, by the pod's UID in place of a container ID
-	nodeRecovery    *recovery.Node
+	nodeRecovery    *recovery.Coordinator
 	ledger          *ledger.Ledger
 	dels            servedDels
 	lock            serve.HostLock
@@ -121,7 +121,7 @@ func (s *backend) openSpace(ctx context.Context, name string) (*space, error) {
 func (s *backend) Add(ctx context.Context, r agentapi.AddRequest) (reply agentapi.AddReply, err error) {
 	began, state := time.Now(), &addState{request: r}
 	defer func() { s.metrics.Assigned(resultOf(ctx, err), time.Since(began)-state.holderWait.spent) }()
-	s.metrics.FoundStrangers(len(r.Probe.NewStrangers()))
+	s.metrics.FoundOtherMachines(len(r.Probe.NewOtherMachines()))
 	space, err := s.openSpace(ctx, r.AddressSpace)
 	if err != nil {
 		return reply, serve.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment))
@@ -191,7 +191,7 @@ func (s *backend) attemptInTurn(ctx context.Context, space *space, state *addSta
 // addresses from an earlier ADD. Otherwise it returns addErr, the error of the failed ADD. The caller holds the
 // attachment's turn and the host lock, and no DEL of the attachment is queued.
 func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
-	wantsOtherAddress := len(r.Probe.NewStrangers()) > 0
+	wantsOtherAddress := len(r.Probe.NewOtherMachines()) > 0
 	if s.cachedAddresses == nil || wantsOtherAddress || !apiclient.IsOutage(addErr) || s.recovery.Ready.IsShut() {
 		return agentapi.AddReply{}, addErr
 	}

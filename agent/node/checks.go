@@ -39,8 +39,8 @@ func (a *Agent) listChecks(networks *hostcheck.Networks) []report.Check {
 		readLog = "The agent's log on this node has the details."
 	)
 	return append([]report.Check{
-		{Name: "credential", AffectsReadiness: true, Condition: healthy, Reason: "CredentialRefused", Run: a.rights.Credential},
-		{Name: "rights", AffectsReadiness: true, Condition: healthy, Reason: "PermissionDenied", Run: func(context.Context) error { return a.rights.State() }},
+		{Name: "credential", AffectsReadiness: true, Condition: healthy, Reason: "CredentialRefused", Run: a.permissions.Credential},
+		{Name: "rights", AffectsReadiness: true, Condition: healthy, Reason: "PermissionDenied", Run: func(context.Context) error { return a.permissions.State() }},
 		{Name: "api-server", Run: a.reachAPIServer},
 		{
 			Name: "memory", AffectsReadiness: true, Condition: healthy, Reason: "NotReady", FailsBriefly: true, Remedy: readLog,
@@ -63,16 +63,16 @@ func (a *Agent) listChecks(networks *hostcheck.Networks) []report.Check {
 // affects its readiness.
 func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 	const often, seldom = 15 * time.Second, 30 * time.Second
-	node := hostcheck.Node{Pods: a.facts.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.findRecord}
-	links := &hostcheck.PodLinks{Node: node, Kernel: hostcheck.Kernel{}, Booted: hostcheck.BootTime(), Log: a.log}
-	services := &hostcheck.Services{Target: config.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.facts.Pods}
-	flannel := &hostcheck.Flannel{Node: node, IsSoleRouter: a.network.IsSoleRouter, ListRanges: kernel.ListNATRanges}
-	folders := []hostcheck.Folder{
+	node := hostcheck.NodeView{Pods: a.cache.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.findRecord}
+	links := &hostcheck.PodLinks{NodeView: node, Kernel: hostcheck.Kernel{}, Booted: hostcheck.BootTime(), Log: a.log}
+	services := &hostcheck.Services{Target: config.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.cache.Pods}
+	flannel := &hostcheck.Flannel{NodeView: node, IsSoleRouter: a.network.IsSoleRouter, ListRanges: kernel.ListNATRanges}
+	dirs := []hostcheck.Dir{
 		{Path: ledger.Dir(a.settings.LockFile), Loss: "no new pod gets an IP"},
 		{Path: a.settings.StateDir, Loss: "the history of IPs has gaps, and no pod can end while the API server is unreachable"},
 	}
 	if path := a.settings.DirectKubeconfig; path != "" {
-		folders = append(folders, hostcheck.Folder{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
+		dirs = append(dirs, hostcheck.Dir{Path: filepath.Dir(path), Loss: "the token expires with which pods start while the agent is down"})
 	}
 	checks := []report.Check{
 		// The first report must not have the networks from before the agent knew its pods, or a full pool would seem to recover.
@@ -85,13 +85,13 @@ func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 		{Name: "services", Reason: "ServicesUnreachable", Interval: seldom, FailsBriefly: true, Run: services.Check},
 		{
 			Name: "host-ports", Reason: "HostPortRulesLost", Interval: seldom, HasStableText: true, FailsBriefly: true,
-			Run: hostcheck.HostPorts{Node: node, ReadRules: hostcheck.ReadHostPortRules}.Check,
+			Run: hostcheck.HostPorts{NodeView: node, ReadRules: hostcheck.ReadHostPortRules}.Check,
 		},
 		{Name: "flannel", Reason: "FlannelLeftovers", Interval: often, Run: flannel.Check},
 		{Name: "bridges", Reason: string(audit.BridgeMismatch), Interval: often, FailsBriefly: true, Run: a.checkBridges},
 		{
 			Name: "disk", Reason: "DiskFull", Interval: seldom,
-			Run: func(context.Context) error { return hostcheck.Disks(folders) },
+			Run: func(context.Context) error { return hostcheck.Disks(dirs) },
 		},
 		{
 			Name: "runtime", Reason: "RuntimeNotFound", Interval: seldom, FailsBriefly: true, // A runtime that restarts removes its socket.
@@ -108,7 +108,7 @@ func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 	return checks
 }
 
-// findRecord implements hostcheck.Node.FindRecord.
+// findRecord implements hostcheck.NodeView.FindRecord.
 func (s *space) findRecord(ctx context.Context, addr netip.Addr) (r hostcheck.Record) {
 	for _, e := range s.recovery.Cache.LastSeen() {
 		slot, _ := e.Value.Slot(addr)
@@ -129,7 +129,7 @@ func (s *space) findRecord(ctx context.Context, addr netip.Addr) (r hostcheck.Re
 
 // checkBridges returns an error if the gateway of a bridge does not fit the node's blocks. The caches answer.
 func (a *Agent) checkBridges(ctx context.Context) error {
-	var node bridges.Node
+	var node bridges.NodeRecords
 	cached := datastore.Query{MayBeStale: true}
 	for _, s := range a.spaces.list() {
 		pools, _ := s.recovery.Cache.Store().Pools.List(ctx, cached) // other checks report a cache that does not answer
@@ -184,13 +184,13 @@ func (a *Agent) checkDelQueues(context.Context) error {
 
 // newHoldsFunc returns a delqueue.Queue.Holds that answers from the caches of all spaces. isOf reports whether a queued
 // release is about a record.
-func (a *Agent) newHoldsFunc(isOf func(agentapi.Attachment, ipam.Holding) bool) func(context.Context, agentapi.Attachment) (bool, error) {
+func (a *Agent) newHoldsFunc(isOf func(agentapi.Attachment, ipam.Allocation) bool) func(context.Context, agentapi.Attachment) (bool, error) {
 	return func(ctx context.Context, key agentapi.Attachment) (bool, error) {
 		if err := errors.Join(a.spaces.discoverIfDue(ctx), checkCompared(ctx, a.spaces.list()...)); err != nil {
 			return false, err
 		}
 		return slices.ContainsFunc(a.spaces.list(), func(s *space) bool {
-			return slices.ContainsFunc(s.recovery.ListCached(), func(h ipam.Holding) bool { return isOf(key, h) })
+			return slices.ContainsFunc(s.recovery.ListCached(), func(h ipam.Allocation) bool { return isOf(key, h) })
 		}), nil
 	}
 }

@@ -16,17 +16,17 @@ import (
 	"github.com/allod/allod/agent/node/recovery"
 )
 
-// cluster is what the agent reads from Kubernetes in order to allocate and release addresses.
-type cluster struct {
-	nodeFacts
+// clusterAccess is what the agent reads from Kubernetes in order to allocate and release addresses.
+type clusterAccess struct {
+	podCache
 	live   clusterReader
 	claims podattach.Claims
 	clock  clock.PassiveClock // of the API server
 }
 
-// nodeFacts has the pods of one node in memory; kube.Facts implements it.
-type nodeFacts interface {
-	podrequest.Facts
+// podCache has the pods of one node in memory; kube.Cache implements it.
+type podCache interface {
+	podrequest.ObjectReader
 	WaitSynced(ctx context.Context) error
 	Pods() []kube.PodState
 	Launchers() []kube.PodState

@@ -16,7 +16,7 @@ import (
 
 // Command returns "allod-agent node".
 func Command(version string) *cobra.Command {
-	var o config.Node
+	var o config.NodeAgent
 	cmd := &cobra.Command{
 		Use:   "node",
 		Short: "Run the node agent (the DaemonSet does this)",

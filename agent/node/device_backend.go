@@ -34,7 +34,7 @@ import (
 // served one after the other. docs/design/owners.md#dra-devices has the reasons.
 type deviceBackend struct {
 	backend *backend
-	facts   podrequest.Facts
+	objects podrequest.ObjectReader
 	// sandboxes returns the READY sandboxes by container ID, or an error if no runtime can tell.
 	sandboxes func(context.Context) (map[string]sweep.Sandbox, error)
 	// queue has the releases that the store has not accepted. It has its own directory, because direct mode
@@ -140,7 +140,7 @@ func (d *deviceBackend) buildRequest(ctx context.Context, a dranet.Allocation, s
 	}
 	node, owner := d.backend.Node, a.Owner
 	owner.Node = node.Name
-	pod, err := d.facts.Pod(ctx, owner.Namespace, owner.Pod, owner.PodUID)
+	pod, err := d.objects.Pod(ctx, owner.Namespace, owner.Pod, owner.PodUID)
 	switch {
 	case kube.IsMissing(err):
 		return r, dranet.Refusal{Status: http.StatusNotFound, Cause: err}
@@ -153,7 +153,7 @@ func (d *deviceBackend) buildRequest(ctx context.Context, a dranet.Allocation, s
 		return r, dranet.Refusal{Status: http.StatusBadRequest, Cause: fmt.Errorf(
 			"pod %s is on node %s, but this agent serves node %s; check its setting node-name", owner.PodName(), pod.Node, node.Name)}
 	}
-	namespace, err := d.facts.Namespace(ctx, owner.Namespace)
+	namespace, err := d.objects.Namespace(ctx, owner.Namespace)
 	if err != nil {
 		return r, err
 	}

@@ -30,7 +30,7 @@ func keyOfAddress(r dranet.Release, addr netip.Addr) agentapi.Attachment {
 }
 
 // isKeyOfAddress reports whether a result of keyOfAddress may be about a record.
-func isKeyOfAddress(key agentapi.Attachment, h ipam.Holding) bool {
+func isKeyOfAddress(key agentapi.Attachment, h ipam.Allocation) bool {
 	return h.Type == block.DRA && key.IfName == h.Addr.String()
 }
 
@@ -92,13 +92,13 @@ func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error 
 	defer leave()
 	remaining := len(r.Addrs)
 	// The cache usually has all addresses. Only the store can prove that there is nothing more to release (INV-10).
-	type lister func(*ipam.Client, context.Context, string) ([]ipam.Holding, error)
-	for _, listHoldings := range []lister{(*ipam.Client).OwnHoldings, (*ipam.Client).HostHoldings} {
+	type lister func(*ipam.Client, context.Context, string) ([]ipam.Allocation, error)
+	for _, listAllocations := range []lister{(*ipam.Client).OwnAllocations, (*ipam.Client).HostAllocations} {
 		if remaining <= 0 {
 			break
 		}
 		err := d.backend.Router.ForEach(ctx, func(s serve.Space) error {
-			held, err := listHoldings(s.Client, ctx, d.backend.Node.Name)
+			held, err := listAllocations(s.Client, ctx, d.backend.Node.Name)
 			if err != nil {
 				return err
 			}

@@ -25,13 +25,13 @@ import (
 )
 
 // prepareDevice gives a new pod a device with the address, and returns its record.
-func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Holding {
+func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Allocation {
 	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, ResourceClaims: []string{"nic"}})
 	owner := block.Owner{Network: "allod.io/p", Namespace: "shop", Pod: "pod-" + uid, PodUID: uid, IfName: "eth0", Node: "node-a", Claim: "nic"}
 	request := ipam.AutoAssignRequest{Type: block.DRA, Handle: dra.Handle("c1", uid), Owner: owner, Host: pool.Node{Name: "node-a"}}
 	_, err := n.agent.recovery.IPAM.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
 	n.must(err)
-	return ipam.Holding{Addr: addr, Attributes: ipam.Attributes{Slot: n.slots()[addr]}}
+	return ipam.Allocation{Addr: addr, Attributes: ipam.Attributes{Slot: n.slots()[addr]}}
 }
 
 // claimOf returns a ResourceClaim that reports an address for the device of a pod.

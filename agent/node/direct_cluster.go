@@ -41,7 +41,7 @@ import (
 
 // newClusterBackend returns a Backend that uses the API server of the configured kubeconfig.
 func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *delqueue.Queue, log *slog.Logger) (agentapi.Backend, error) {
-	cfg, err := auth.Config(c.Datastore.Kubeconfig, "allod-agent/"+m.Version+" (direct)")
+	cfg, err := auth.ReadKubeconfig(c.Datastore.Kubeconfig, "allod-agent/"+m.Version+" (direct)")
 	if err != nil {
 		return nil, kubeconfigError(err)
 	}
@@ -75,7 +75,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 	dels.Refusal = apiclient.Refusal
 	b := directNode{
 		name: name, stateDir: stateDir, space: c.AddressSpace, netns: c.Netns,
-		store: store.Store().Spaces, clock: store, facts: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
+		store: store.Store().Spaces, clock: store, objects: reader, live: reader, readPod: reader.ReadPod, claims: reader.Claims,
 		machine: machine{bootID: bootID, addrs: serve.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
 		permits: newPodCIDRCheck(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
@@ -97,7 +97,7 @@ type directNode struct {
 	netns       string // the path of the request's network namespace
 	store       *datastore.Spaces
 	clock       clock.PassiveClock // of the store
-	facts       podrequest.Facts
+	objects     podrequest.ObjectReader
 	live        podrequest.LiveReader
 	readPod     func(ctx context.Context, namespace, name string) (kube.PodState, error)
 	claims      podattach.Claims
@@ -143,7 +143,7 @@ func (n directNode) newAdder(tables datastore.Store, router *serve.Router, entri
 	recorder := &recovery.Recorder{
 		Node: n.name, Space: space, Ledger: entries, Load: entries.Load, Store: tables,
 		ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
-		GuestIPs: recovery.GuestIPFinder{Store: n.store, ListAllPools: inuse.Cluster{Spaces: n.store}.ListAllPools},
+		GuestIPs: recovery.GuestIPFinder{Store: n.store, ListAllPools: inuse.Finder{Spaces: n.store}.ListAllPools},
 	}
 	recorder.Recheck = func(ctx context.Context, _ recovery.Failure) bool { return n.endReleasedEntries(ctx, recorder) }
 	recorder.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(router, recorder, who) }
@@ -151,7 +151,7 @@ func (n directNode) newAdder(tables datastore.Store, router *serve.Router, entri
 	lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
 	recorder.IPAM = lib
 	a := newAdder(podattach.Attacher{
-		Pods: podrequest.Reader{Node: n.name, Facts: n.facts, Reservations: tables.Reservations, Live: n.live, Log: n.log},
+		Pods: podrequest.Reader{Node: n.name, Objects: n.objects, Reservations: tables.Reservations, Live: n.live, Log: n.log},
 		IPAM: lib, VMs: vmipam.New(lib, tables, n.log), Claims: n.claims, Clock: n.clock, Log: n.log,
 	}, router, recorder, n.withTimeout)
 	if space == "" { // The host's addresses and routes belong to the default space.
@@ -185,12 +185,12 @@ func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.R
 // to be on another network, and does not keep a static address from the applicant. Any other address can be skipped in doubt.
 func (n directNode) newGuard(router *serve.Router, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
 	listUsed := func(ctx context.Context) []netip.Addr {
-		var elsewhere []ipam.Holding
+		var elsewhere []ipam.Allocation
 		_ = router.ForEach(ctx, func(s serve.Space) error { // without these records more addresses are withheld
 			if s.AddressSpace == recorder.Space {
 				return nil
 			}
-			held, err := s.Client.HostHoldings(ctx, n.name)
+			held, err := s.Client.HostAllocations(ctx, n.name)
 			elsewhere = append(elsewhere, held...)
 			return err
 		})
@@ -208,15 +208,15 @@ func (n directNode) newGuard(router *serve.Router, recorder *recovery.Recorder, 
 			ofEntries, err := recorder.ListWithheld(ctx, who, cidr, uid)
 			return slices.Concat(ofEntries, used), errors.Join(err, context.Cause(ctx))
 		},
-		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
+		IsDisputed: func(ctx context.Context, h ipam.Allocation, isNeeded bool) (bool, error) {
 			return recorder.IsKeptFrom(ctx, who, h, isNeeded)
 		},
 	}
 }
 
 // listContainerAddresses returns the addresses on the interfaces of the node's containers, except for those that
-// one of the holdings records.
-func (m machine) listContainerAddresses(ctx context.Context, except []ipam.Holding) []netip.Addr {
+// one of the allocations records.
+func (m machine) listContainerAddresses(ctx context.Context, except []ipam.Allocation) []netip.Addr {
 	var ids []string
 	for _, held := range except {
 		ids = append(ids, held.Active.ContainerID)
@@ -225,10 +225,10 @@ func (m machine) listContainerAddresses(ctx context.Context, except []ipam.Holdi
 	return listUnrecorded(seen.Interfaces, except)
 }
 
-// listUnrecorded returns the addresses of the containers' interfaces that none of the holdings records.
-func listUnrecorded(interfaces []containers.Interface, holdings []ipam.Holding) (addrs []netip.Addr) {
+// listUnrecorded returns the addresses of the containers' interfaces that none of the allocations records.
+func listUnrecorded(interfaces []containers.Interface, allocations []ipam.Allocation) (addrs []netip.Addr) {
 	for _, i := range interfaces {
-		isRecorded := slices.ContainsFunc(holdings, func(h ipam.Holding) bool { return h.Addr == i.Addr && direct.IsRecordedFor(i, h.Active) })
+		isRecorded := slices.ContainsFunc(allocations, func(h ipam.Allocation) bool { return h.Addr == i.Addr && direct.IsRecordedFor(i, h.Active) })
 		if !i.OnHost && !isRecorded {
 			addrs = append(addrs, i.Addr)
 		}

@@ -64,8 +64,8 @@ func directModeIn(t *testing.T, dir, node, space string) (agentapi.Backend, *del
 // The agent ignores another plugin's pod in a named address space, so a static IP must not depend on whether the agent runs.
 func TestContainerBlocksAStaticAddressOnlyInTheDefaultSpace(t *testing.T) {
 	static, other := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("10.0.0.6")
-	look := func(context.Context, []string) (containers.Signs, error) {
-		return containers.Signs{Interfaces: []containers.Interface{{Addr: static}, {Addr: other}}}, nil
+	look := func(context.Context, []string) (containers.Evidence, error) {
+		return containers.Evidence{Interfaces: []containers.Interface{{Addr: static}, {Addr: other}}}, nil
 	}
 	for space, want := range map[string][]netip.Addr{"": {static, other}, "blue": {other}} {
 		b, _ := directModeOn(t, "node-a")
@@ -149,7 +149,7 @@ func TestDirectModeWithoutANodeNameServesOnlyDels(t *testing.T) {
 // The sweep and direct mode must share the agent's turns, lock and queue (INV-2, INV-3).
 func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	dir := t.TempDir()
-	a, err := NewAgent(config.Node{
+	a, err := NewAgent(config.NodeAgent{
 		Name: "node-a", PodUID: "own", Kubeconfig: refusingCluster(t), StateDir: dir, LockFile: filepath.Join(dir, "host.lock"),
 		CRISocket: filepath.Join(dir, "cri.sock"), DRANETSocket: filepath.Join(dir, "dranet.sock"), ConfDir: dir, BinDir: dir,
 	}, "test", "", slog.New(slog.DiscardHandler))
@@ -163,7 +163,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if s := a.sweeper; !s.InFlight(block.Attachment(attachment("c1"))) || s.InFlight(block.Attachment(attachment("c2"))) || s.OwnPod != "own" || s.Node != "node-a" {
 		t.Errorf("the sweeper is %+v", s)
 	}
-	if a.facts.PodsChanged(); !a.sweeper.Hurry.IsPending() || a.machine.bootID == "" {
+	if a.cache.PodsChanged(); !a.sweeper.Hurry.IsPending() || a.machine.bootID == "" {
 		t.Error("a changed pod does not hurry the sweep, or the ledger would outlast a reboot")
 	}
 	if a.backend.Checker != a.backend.recovery.Recorder {
@@ -203,7 +203,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 // Direct mode withholds a container's address unless a record has this address for this very interface (INV-1).
 func TestListUnrecorded(t *testing.T) {
 	addr := netip.MustParseAddr("10.0.0.5")
-	record := ipam.Holding{Addr: addr}
+	record := ipam.Allocation{Addr: addr}
 	record.Active = block.Owner{ContainerID: "c1", IfName: "eth0"}
 	for name, tt := range map[string]struct {
 		on         containers.Interface
@@ -215,7 +215,7 @@ func TestListUnrecorded(t *testing.T) {
 		"another interface": {containers.Interface{Addr: addr, Name: "net1", Containers: []string{"c1"}}, true},
 		"another container": {containers.Interface{Addr: addr, Name: "eth0"}, true},
 	} {
-		got := listUnrecorded([]containers.Interface{tt.on}, []ipam.Holding{record})
+		got := listUnrecorded([]containers.Interface{tt.on}, []ipam.Allocation{record})
 		if slices.Contains(got, tt.on.Addr) != tt.isWithheld {
 			t.Errorf("%s: withholds %v", name, got)
 		}

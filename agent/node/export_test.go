@@ -42,14 +42,14 @@ type SimulatedNode struct {
 	BootedAt  time.Time
 	Store     datastore.Store
 	Clock     clock.PassiveClock
-	Facts     nodeFacts
+	Facts     podCache
 	Live      clusterReader
 	Claims    podattach.Claims
 	Runtimes  []sweep.Source
 	Arrivals  vms.Arrivals
 	HasNetns  func(agentapi.Netns) (bool, error)
 	// Look and NamespaceAt are nil for an agent in a pod.
-	Look        func(context.Context, []string) (containers.Signs, error)
+	Look        func(context.Context, []string) (containers.Evidence, error)
 	NamespaceAt func(string) (uint64, error)
 	Log         *slog.Logger
 }
@@ -84,10 +84,10 @@ type SimulatedAgent struct {
 func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 	cfg := &rest.Config{Host: "http://api.invalid", Transport: noTransport{}}
 	a := &Agent{
-		settings: config.Node{Name: n.Name, PodUID: "agent", StateDir: n.Dir, LockFile: n.lockFile(), ConfDir: filepath.Join(n.Dir, "net.d")},
-		log:      n.Log, cfg: cfg, rights: auth.NewRights(cfg, agentAccess, n.Log), metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"),
+		settings: config.NodeAgent{Name: n.Name, PodUID: "agent", StateDir: n.Dir, LockFile: n.lockFile(), ConfDir: filepath.Join(n.Dir, "net.d")},
+		log:      n.Log, cfg: cfg, permissions: auth.NewMonitor(cfg, agentAccess, n.Log), metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"),
 		pace: apiclient.NewPace(), acquisitions: newUnfinishedAcquisitions(),
-		cluster: cluster{nodeFacts: n.Facts, live: n.Live, claims: n.Claims, clock: n.Clock}, machine: n.describeMachine(),
+		cluster: clusterAccess{podCache: n.Facts, live: n.Live, claims: n.Claims, clock: n.Clock}, machine: n.describeMachine(),
 	}
 	a.buildAllocator(n.Store, n.Runtimes)
 	a.monitor.Arrivals = n.Arrivals
@@ -117,7 +117,7 @@ func (n SimulatedNode) NewAgent() (SimulatedAgent, error) {
 // NewDirectMode returns the backend for one request on a network of the address space. netns is its CNI_NETNS.
 func (n SimulatedNode) NewDirectMode(space, netns string) agentapi.Backend {
 	return directNode{
-		name: n.Name, stateDir: n.Dir, space: space, netns: netns, store: n.Store.Spaces, clock: n.Clock, facts: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
+		name: n.Name, stateDir: n.Dir, space: space, netns: netns, store: n.Store.Spaces, clock: n.Clock, objects: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
 		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), withTimeout: context.WithTimeout, log: n.Log,
 	}.newBackend(serve.HostLock{Path: n.lockFile()}, delqueue.New(serve.QueueDir(n.Dir), n.Name, n.Log))
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 )
 
-// account tells whether the API server refuses the agent; auth.Rights implements it.
+// account tells whether the API server refuses the agent; auth.Monitor implements it.
 type account interface {
 	IsCause(err error) bool
 	Revoked() error

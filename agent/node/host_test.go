@@ -257,8 +257,8 @@ func (h *host) Check(ctx context.Context, s fixture.Sandbox, has []netip.Addr) e
 // hasLateAddress reports whether a late write may have given a container a further address, beside all that it has.
 // Its CHECK must fail then.
 func (h *host) hasLateAddress(containerID string, has []netip.Addr) bool {
-	stored := slices.DeleteFunc(h.holdings(), func(s fixture.Holding) bool { return s.ContainerID != containerID })
-	further := slices.DeleteFunc(slices.Clone(stored), func(s fixture.Holding) bool { return slices.Contains(has, s.Address) })
+	stored := slices.DeleteFunc(h.allocations(), func(s fixture.Allocation) bool { return s.ContainerID != containerID })
+	further := slices.DeleteFunc(slices.Clone(stored), func(s fixture.Allocation) bool { return slices.Contains(has, s.Address) })
 	return h.late && len(further) > 0 && len(stored)-len(further) == len(has)
 }
 

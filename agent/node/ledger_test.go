@@ -23,9 +23,9 @@ import (
 
 // directMode returns the backend of one request in direct mode, on the machine of the last agent.
 func (n *wiredNode) directMode() agentapi.Backend {
-	live := n.facts.Live()
+	live := n.cache.Live()
 	return directNode{
-		name: "node-a", stateDir: n.dir, store: n.store.Spaces, clock: n.cluster.clock, facts: live, live: live, readPod: live.ReadPod,
+		name: "node-a", stateDir: n.dir, store: n.store.Spaces, clock: n.cluster.clock, objects: live, live: live, readPod: live.ReadPod,
 		machine: n.describeMachine(), withTimeout: context.WithTimeout, log: n.log,
 	}.newBackend(n.agent.lock, n.queue)
 }

@@ -122,7 +122,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
 		Timeout: addTimeout, WithTimeout: context.WithTimeout, Checker: s.recovery.Recorder,
 	}
-	attacher := podattach.Attacher{Pods: podrequest.Reader{Node: s.node, Facts: plainFacts{}}, IPAM: s.recovery.IPAM}
+	attacher := podattach.Attacher{Pods: podrequest.Reader{Node: s.node, Objects: plainFacts{}}, IPAM: s.recovery.IPAM}
 	s.adder = newAdder(attacher, b.spaces.router, s.recovery.Recorder, s.WithTimeout)
 	s.adder.agent, s.adder.space = b, s
 	s.parts = []func(context.Context) error{s.recovery.Run}
@@ -131,7 +131,7 @@ func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 
 // newPlainAdder returns the adder of an agent that has only one address space.
 func newPlainAdder(b *backend, s *space, lib *ipam.Client) *adder {
-	pods := podrequest.Reader{Node: s.node, Facts: plainFacts{}, Log: s.log}
+	pods := podrequest.Reader{Node: s.node, Objects: plainFacts{}, Log: s.log}
 	return &adder{
 		node: serve.NodeAccess{Self: s.Node, Records: lib, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
 		recorder: s.recovery.Recorder, withTimeout: s.WithTimeout, agent: b, space: s,
@@ -155,7 +155,7 @@ type lossyHost struct {
 	n *lossyNode
 }
 
-func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Node {
+func (n *lossyNode) newRecovery(b *backend, store datastore.Store) *recovery.Coordinator {
 	h := lossyHost{recoveryHost{&Agent{backend: b, pace: apiclient.NewPace()}}, n}
 	return recovery.New(recovery.Agent{
 		Node: "node-a", Store: store.Spaces, Host: h, Cluster: h, Requests: h, Spaces: b.spaces, Sources: h,
@@ -188,13 +188,13 @@ func (h lossyHost) SelectPods(matches func(kube.PodState) bool) []kube.PodState 
 
 func (lossyHost) NamespaceLabels(context.Context, string) map[string]string { return nil }
 
-func (lossyHost) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool {
+func (lossyHost) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Allocation) bool {
 	return false
 }
 
 func (lossyHost) IsDelQueued(agentapi.Attachment) (bool, error) { return false, nil }
 
-func (h lossyHost) Fate(_ context.Context, o block.Owner) (vmipam.Fate, error) {
+func (h lossyHost) HolderState(_ context.Context, o block.Owner) (vmipam.HolderState, error) {
 	if slices.ContainsFunc(h.Pods(), func(p kube.PodState) bool { return p.Is(o.PodUID) }) {
 		return vmipam.Alive, nil
 	}
@@ -283,7 +283,7 @@ func (n *lossyNode) del(uid string, a agentapi.Attachment) {
 }
 
 func (n *lossyNode) slots() map[netip.Addr]block.Slot {
-	held, err := ipam.New(n.store, ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+	held, err := ipam.New(n.store, ipam.Options{}).HostAllocations(n.t.Context(), "node-a")
 	n.must(err)
 	slots := map[netip.Addr]block.Slot{}
 	for _, h := range held {
@@ -725,8 +725,8 @@ func adoptPod(uid, addr string, set func(*kube.PodState)) kube.PodState {
 	return p
 }
 
-func heldBy(uid, container, addr string) ipam.Holding {
-	return ipam.Holding{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: block.Slot{
+func heldBy(uid, container, addr string) ipam.Allocation {
+	return ipam.Allocation{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: block.Slot{
 		State: block.Allocated, Type: block.Workload, Active: block.Owner{Network: "net", PodUID: uid, ContainerID: container, IfName: "net1"},
 	}}}
 }

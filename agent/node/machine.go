@@ -30,7 +30,7 @@ type machine struct {
 	uptime          func() time.Duration
 	hasNetns        func(agentapi.Netns) (bool, error)
 	// look and namespaceAt are nil if the process cannot see the network namespaces of pods.
-	look        func(ctx context.Context, ids []string) (containers.Signs, error)
+	look        func(ctx context.Context, ids []string) (containers.Evidence, error)
 	namespaceAt func(path string) (uint64, error)
 }
 
@@ -46,7 +46,7 @@ func readUptime() time.Duration {
 // isUsedOutside is a recovery.Recorder.HasOtherSandbox that looks for the address in the other network namespaces than that of the DEL.
 // The name of the interface does not matter, because the next sandbox can have the address on another one.
 // In doubt a record stays.
-func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
 	own, _ := m.namespaceAt(r.Netns) // without one, every namespace is another
 	addrs, isComplete := m.listOutside(ctx, own)
 	return !isComplete || slices.Contains(addrs, h.Addr)
@@ -65,7 +65,7 @@ func (m machine) listOutside(ctx context.Context, namespace uint64) (addrs []net
 
 // hasOtherSandbox is the agent's recovery.Recorder.HasOtherSandbox. It asks the container runtime, or else looks at the network namespaces.
 // If it can do neither, a record stays.
-func (a *Agent) hasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+func (a *Agent) hasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
 	limited, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	sandboxes, err := a.listSandboxes(limited)

@@ -160,11 +160,11 @@ func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 func TestAddressCountsAsUsedUnlessAllNamespacesAreRead(t *testing.T) {
 	seen := map[netip.Addr]string{netip.IPv6Loopback(): "host"}
 	for name, tt := range map[string]struct {
-		signs  containers.Signs
-		isUsed bool
-	}{"everything": {containers.Signs{}, true}, "a namespace": {containers.Signs{Addresses: seen, Unread: os.ErrPermission}, true}, "a process": {containers.Signs{Addresses: seen}, false}} {
+		evidence containers.Evidence
+		isUsed   bool
+	}{"everything": {containers.Evidence{}, true}, "a namespace": {containers.Evidence{Addresses: seen, Unread: os.ErrPermission}, true}, "a process": {containers.Evidence{Addresses: seen}, false}} {
 		m := new(wiredNode).describeMachine()
-		m.look = func(context.Context, []string) (containers.Signs, error) { return tt.signs, os.ErrPermission }
+		m.look = func(context.Context, []string) (containers.Evidence, error) { return tt.evidence, os.ErrPermission }
 		if got := m.isUsedOutside(t.Context(), del("c1"), heldBy("u1", "c1", "10.0.0.3")); got != tt.isUsed {
 			t.Errorf("%s is unreadable: used %t", name, got)
 		}

@@ -46,7 +46,7 @@ func del(id string) agentapi.DelRequest { return agentapi.DelRequest{Attachment:
 // held lists the containers that have an address.
 func held(t *testing.T, mem *memstore.Store) []string {
 	t.Helper()
-	list, err := ipam.New(mem.Store(), ipam.Options{}).HostHoldings(t.Context(), "node-a")
+	list, err := ipam.New(mem.Store(), ipam.Options{}).HostAllocations(t.Context(), "node-a")
 	if err != nil {
 		t.Fatal(err)
 	}

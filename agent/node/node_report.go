@@ -29,7 +29,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		Interval: a.settings.Network.ProbeInterval, Wire: sockets.Wire{}, Topology: a.network.Topology,
 		Changed: a.notePathChange, Gauge: probe.NewGauge(a.registry), Log: a.log,
 	}
-	a.enforcer = &networkpolicy.Observer{Facts: a.facts, Changed: func() { a.reporter.Hurry() }, Log: a.log}
+	a.enforcer = &networkpolicy.Observer{Cache: a.cache, Changed: func() { a.reporter.Hurry() }, Log: a.log}
 	features := []string{nodecheck.Feature}
 	for _, f := range pool.KnownFeatures() {
 		features = append(features, string(f))
@@ -44,7 +44,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 		a.sweeper.StuckPodsChanged = func() { a.reporter.Hurry() }
 	}
 	networks := &hostcheck.Networks{
-		Entries: a.backend.ledger.Select, Pods: a.facts.Pods, Pools: a.spaces.ListAllPools, FindIndex: hostlink.FindIndex, ReadState: hostlink.ReadState,
+		Entries: a.backend.ledger.Select, Pods: a.cache.Pods, Pools: a.spaces.ListAllPools, FindIndex: hostlink.FindIndex, ReadState: hostlink.ReadState,
 		ListSubnets: hostlink.ListSubnets, CountPorts: hostlink.CountPorts,
 	}
 	a.reporter, err = report.New(report.Agent{
@@ -55,7 +55,7 @@ func (a *Agent) buildReporter(version string) (err error) {
 			return metav1.Condition{Status: s.Status, Reason: s.Reason, Message: s.Message}
 		},
 		NodeUID:         a.readNodeUID,
-		SeenNodeUID:     func() string { return a.facts.SeenNodeUID(a.settings.Name) },
+		SeenNodeUID:     func() string { return a.cache.SeenNodeUID(a.settings.Name) },
 		Checks:          a.listChecks(networks),
 		Networks:        networks.List,
 		CNI:             a.describeCNISources(),
@@ -87,10 +87,10 @@ func (a *Agent) describeStuckPods() *v1alpha1.StuckPods {
 // describeCNISources returns the sources of the condition CNIConfigured.
 func (a *Agent) describeCNISources() report.CNI {
 	sources := report.CNI{
-		Host:        install.Host{BinDir: a.settings.BinDir, ConfDir: a.settings.ConfDir},
+		Host:        install.Dirs{BinDir: a.settings.BinDir, ConfDir: a.settings.ConfDir},
 		IsSecondary: config.InstallsNoNetwork(),
 		HasRunningPods: func() bool {
-			return slices.ContainsFunc(a.facts.Pods(), func(p kube.PodState) bool { return len(p.ListReported()) > 0 })
+			return slices.ContainsFunc(a.cache.Pods(), func(p kube.PodState) bool { return len(p.ListReported()) > 0 })
 		},
 	}
 	if a.sweeper != nil {

@@ -20,7 +20,7 @@ const installRetryInterval = 10 * time.Second
 // as soon as the cluster has one. The init container cannot wait for that, because secondary networks need the agent.
 func (a *Agent) installPendingNetwork(ctx context.Context) error {
 	o := install.Options{
-		Host: install.Host{BinDir: a.settings.BinDir, ConfDir: a.settings.ConfDir},
+		Dirs: install.Dirs{BinDir: a.settings.BinDir, ConfDir: a.settings.ConfDir},
 		Say: func(format string, args ...any) {
 			a.log.InfoContext(ctx, "the pod network has a pool", "change", fmt.Sprintf(format, args...))
 		},

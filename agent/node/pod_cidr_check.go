@@ -25,7 +25,7 @@ import (
 // node (INV-1). The methods are safe for concurrent use.
 type podCIDRCheck struct {
 	node     string
-	facts    podrequest.Facts
+	objects  podrequest.ObjectReader
 	readNode func(ctx context.Context, name string) (*corev1.Node, error)
 	records  func(context.Context) (map[string]migration.Record, error)
 
@@ -39,9 +39,9 @@ type registration struct {
 }
 
 // newPodCIDRCheck makes no call.
-func newPodCIDRCheck(node string, f podrequest.Facts, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *podCIDRCheck {
+func newPodCIDRCheck(node string, f podrequest.ObjectReader, readNode func(context.Context, string) (*corev1.Node, error), cfg *rest.Config) *podCIDRCheck {
 	return &podCIDRCheck{
-		node: node, facts: f, readNode: readNode,
+		node: node, objects: f, readNode: readNode,
 		records: func(ctx context.Context) (map[string]migration.Record, error) {
 			return migration.ReadRecords(ctx, cfg)
 		},
@@ -55,7 +55,7 @@ func (g *podCIDRCheck) checkAddress(ctx context.Context, a ipam.Assignment) erro
 	if source == "" {
 		return nil
 	}
-	self, err := g.facts.Node(ctx, g.node)
+	self, err := g.objects.Node(ctx, g.node)
 	if err != nil {
 		return err
 	}

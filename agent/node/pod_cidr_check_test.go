@@ -22,7 +22,7 @@ import (
 
 // migratedNode plays the API server for a podCIDRCheck.
 type migratedNode struct {
-	podrequest.Facts
+	podrequest.ObjectReader
 	self      kube.Meta
 	podCIDRs  []string
 	migration string // the source in the record; "": no migration is under way
@@ -36,7 +36,7 @@ func (m *migratedNode) Node(context.Context, string) (kube.Meta, error) { return
 
 func (m *migratedNode) guard() *podCIDRCheck {
 	return &podCIDRCheck{
-		node: "a", facts: m,
+		node: "a", objects: m,
 		readNode: func(context.Context, string) (*corev1.Node, error) {
 			m.reads++
 			return &corev1.Node{ObjectMeta: metav1.ObjectMeta{UID: types.UID(m.self.UID)}, Spec: corev1.NodeSpec{PodCIDRs: m.podCIDRs}}, m.errNode

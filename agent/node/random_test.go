@@ -154,12 +154,12 @@ func (c *randomTest) judge() {
 		c.workers[0].Collect(c.t.Context())
 		c.workers[len(c.workers)-1].Collect(c.t.Context())
 	}
-	stored, held := c.holdings(), c.told.Held()
+	stored, held := c.allocations(), c.told.Held()
 	if c.late {
 		// A late write of a killed agent can give a container a second address, if the container's
 		// next ADD found none. The container's DEL releases both.
-		stored = slices.DeleteFunc(stored, func(s fixture.Holding) bool {
-			lives := func(h fixture.Holding) bool { return h.ContainerID == s.ContainerID && h.IfName == s.IfName }
+		stored = slices.DeleteFunc(stored, func(s fixture.Allocation) bool {
+			lives := func(h fixture.Allocation) bool { return h.ContainerID == s.ContainerID && h.IfName == s.IfName }
 			return slices.ContainsFunc(held, lives) && !slices.Contains(held, s)
 		})
 	}
@@ -168,8 +168,8 @@ func (c *randomTest) judge() {
 	}
 }
 
-// holdings returns the stored allocations, and checks each block (INV-4).
-func (c *randomTest) holdings() (out []fixture.Holding) {
+// allocations returns the stored allocations, and checks each block (INV-4).
+func (c *randomTest) allocations() (out []fixture.Allocation) {
 	c.t.Helper()
 	list, err := c.mem.Store().Blocks.List(c.t.Context(), datastore.Query{})
 	if err != nil {
@@ -181,7 +181,7 @@ func (c *randomTest) holdings() (out []fixture.Holding) {
 		}
 		for a, s := range e.Value.All() {
 			if o := s.Active; s.State == block.Allocated {
-				out = append(out, fixture.Holding{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName})
+				out = append(out, fixture.Allocation{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName})
 			}
 		}
 	}

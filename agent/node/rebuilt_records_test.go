@@ -45,7 +45,7 @@ func TestPoolOfASpaceComesBackLater(t *testing.T) {
 		if reply, err := n.agent.Add(n.t.Context(), r); err == nil {
 			t.Errorf("u2 got %s, which u1 has", reply.Addresses[0].Addr)
 		}
-		held, err := ipam.New(n.store.Spaces.Open("blue"), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+		held, err := ipam.New(n.store.Spaces.Open("blue"), ipam.Options{}).HostAllocations(n.t.Context(), "node-a")
 		if err != nil || len(held) != 1 || held[0].Active.PodUID != "u1" {
 			t.Errorf("the address space has %v: %v", held, err)
 		}

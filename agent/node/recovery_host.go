@@ -31,11 +31,11 @@ import (
 type recoveryHost struct{ *Agent }
 
 // newRecovery returns the recovery of the node. a.backend must be set.
-func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
+func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Coordinator {
 	host := recoveryHost{a}
 	return recovery.New(recovery.Agent{
 		Node: a.settings.Name, Store: store, Host: host, Cluster: a.cluster.live, Requests: host, Spaces: a.spaces,
-		Sources: inuse.Node{
+		Sources: inuse.NodeSources{
 			Name: a.settings.Name, API: a.cfg, ServesDevices: a.settings.DRANETSocket != "", ReadUID: a.readNodeUID,
 			LinkAddresses: a.machine.tunnelAddresses, ListAllPools: a.spaces.ListAllPools, OpenSpace: func(name string) { a.spaces.open(name) },
 		},
@@ -47,7 +47,7 @@ func (a *Agent) newRecovery(store *datastore.Spaces) *recovery.Node {
 
 // readPodNetwork returns the network of the pods' first interface. Without a readable configuration it goes by the settings.
 func (a *Agent) readPodNetwork() podnetwork.Network {
-	conf, _ := install.Host{ConfDir: a.settings.ConfDir}.ReadPodConf() // the NodeReport has the error
+	conf, _ := install.Dirs{ConfDir: a.settings.ConfDir}.ReadPodConf() // the NodeReport has the error
 	if n := podnetwork.Parse(report.RenderConfig(conf.Text)); n.IPAM == podnetwork.Allod || n.IPAM == podnetwork.Other {
 		return n
 	}
@@ -59,7 +59,7 @@ func (a recoveryHost) WaitSynced(ctx context.Context, cache *storecache.Store) e
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = errors.New("the API server has not answered yet")
 		}
-		return fmt.Errorf("read pools, block affinities and this node's blocks: %w", cmp.Or(a.rights.State(), err))
+		return fmt.Errorf("read pools, block affinities and this node's blocks: %w", cmp.Or(a.permissions.State(), err))
 	}
 	if err := a.cluster.WaitSynced(ctx); err != nil {
 		return fmt.Errorf("read this node's pods: %w", err)
@@ -88,7 +88,7 @@ func (a recoveryHost) NamespaceLabels(ctx context.Context, name string) map[stri
 // else the default name. It returns "" if host-local still serves that network, because the node has not been
 // migrated yet.
 func (a recoveryHost) PodNetwork() string {
-	host := install.Host{ConfDir: a.settings.ConfDir}
+	host := install.Dirs{ConfDir: a.settings.ConfDir}
 	name, err := host.PodNetwork()
 	if err != nil {
 		a.log.Warn("the name of the pods' network cannot be read; "+ipam.DefaultNetwork+" is assumed", "err", err)
@@ -109,7 +109,7 @@ func (a recoveryHost) ListSandboxes(ctx context.Context) (map[string]sweep.Sandb
 	return a.sweeper.Sandboxes(ctx)
 }
 
-func (a recoveryHost) HasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+func (a recoveryHost) HasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
 	return a.hasOtherSandbox(ctx, r, h)
 }
 

@@ -129,9 +129,9 @@ func TestDelPrefersItsOwnNetworkName(t *testing.T) {
 				n.must(err)
 			}
 			want := func(a agentapi.Attachment, space string, exists bool) {
-				held, err := ipam.New(n.store.Spaces.Open(space), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+				held, err := ipam.New(n.store.Spaces.Open(space), ipam.Options{}).HostAllocations(n.t.Context(), "node-a")
 				n.must(err)
-				hasRecord := slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Holds(block.Attachment(a)) })
+				hasRecord := slices.ContainsFunc(held, func(h ipam.Allocation) bool { return h.Holds(block.Attachment(a)) })
 				entries := n.agent.ledger.Select(func(e ledger.Entry) bool { return e.IsOf(block.Attachment(a)) })
 				if hasRecord != exists || (len(entries) > 0) != exists {
 					t.Errorf("%s in %q has a record: %t, and the entries %v", a, space, hasRecord, entries)

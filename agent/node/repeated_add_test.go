@@ -57,7 +57,7 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 		"another gateway":   {during: func(s scene) { s.r.Gateways = []netip.Addr{netip.MustParseAddr("10.9.9.9")} }},
 		"its pools by name": {served: true, during: func(s scene) { s.r.Pools4, s.r.Pools6 = []string{"v4"}, []string{"v6"} }},
 		"a stranger has the address": {during: func(s scene) {
-			s.r.Probe = &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: s.memory.Untouched()[0].Addr, MAC: "02:00:00:00:00:01"}}}
+			s.r.Probe = &agentapi.ProbeReport{Found: []agentapi.OtherMachine{{Addr: s.memory.Untouched()[0].Addr, MAC: "02:00:00:00:00:01"}}}
 		}},
 		"a loss shows meanwhile": {during: func(s scene) {
 			s.faults.Hook(func(context.Context, memstore.Op) error { s.recovery.Ready.Shut(); return down })

@@ -159,7 +159,7 @@ func (w *world) findBudget(c *addCall, s *sandbox, i *iface, got []netip.Addr) i
 	// If the agent's last list has had a report of the address, the first attempt fails, and the agent judges its reports again.
 	wasReported := func(addr netip.Addr) bool { return c.by.knows[i.network.space].reported[addr] }
 	addIf(slices.ContainsFunc(got, wasReported), budget+1+3*len(c.by.knows[i.network.space].reported))
-	return budget + 2*c.strangers // the record of each is read and written
+	return budget + 2*c.otherMachines // the record of each is read and written
 }
 
 // noteUnrecordedReports notes the pods that report an address which is not recorded for them, and returns those addresses.

@@ -193,7 +193,7 @@ type addCall struct {
 	hasNetwork       bool         // the node has an address of the network
 	kept             []netip.Addr // what was kept for the interface before
 	hasOldName       bool         // the VM has an address of the network or of the interface under another network's name
-	strangers        int          // the machines that have answered the plugin's last probe
+	otherMachines    int          // the machines that have answered the plugin's last probe
 	writesBefore     int
 	failedBefore     int // the length of by.failedWrites at the start
 	lastWriters      map[place]string

@@ -317,14 +317,14 @@ func (l liveFacts) Keeping(_ context.Context, h owner.Holder) (owner.Keeping, er
 	return o.keeping(h), nil
 }
 
-// nodeFacts are the facts and the live reads of an agent, or of direct mode, which has no view.
-type nodeFacts struct {
+// podCache are the facts and the live reads of an agent, or of direct mode, which has no view.
+type podCache struct {
 	*process
 	node string
 }
 
 // find returns the view if it is current and has an object, and otherwise reads the objects.
-func (f nodeFacts) find(ctx context.Context, what string, has func(objects) bool) (objects, error) {
+func (f podCache) find(ctx context.Context, what string, has func(objects) bool) (objects, error) {
 	if o, isCurrent := f.readView(); isCurrent && has(o) {
 		return o, nil
 	}
@@ -335,23 +335,23 @@ func (f nodeFacts) find(ctx context.Context, what string, has func(objects) bool
 	return o, err
 }
 
-func (f nodeFacts) Pod(ctx context.Context, _, name, uid string) (kube.Meta, error) {
+func (f podCache) Pod(ctx context.Context, _, name, uid string) (kube.Meta, error) {
 	o, err := f.find(ctx, "pod "+name, func(o objects) bool { return o.pods[name].uid == uid })
 	return o.pods[name].state().Meta, err
 }
 
-func (f nodeFacts) Node(ctx context.Context, name string) (kube.Meta, error) {
+func (f podCache) Node(ctx context.Context, name string) (kube.Meta, error) {
 	_, err := f.find(ctx, "node "+name, func(o objects) bool { return o.presenceOfNode(name) != owner.Absent })
 	return kube.Meta{UID: name}, err
 }
 
-func (nodeFacts) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
+func (podCache) Namespace(context.Context, string) (kube.Meta, error) { return kube.Meta{}, nil }
 
-func (f nodeFacts) Pods() []kube.PodState {
+func (f podCache) Pods() []kube.PodState {
 	return f.SelectPods(func(kube.PodState) bool { return true })
 }
 
-func (f nodeFacts) SelectPods(matches func(kube.PodState) bool) (pods []kube.PodState) {
+func (f podCache) SelectPods(matches func(kube.PodState) bool) (pods []kube.PodState) {
 	o, _ := f.readView()
 	for _, p := range o.pods {
 		if p.node == f.node && matches(p.state()) {
@@ -361,7 +361,7 @@ func (f nodeFacts) SelectPods(matches func(kube.PodState) bool) (pods []kube.Pod
 	return pods
 }
 
-func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.PodState, isSmall bool, _ error) {
+func (f podCache) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.PodState, isSmall bool, _ error) {
 	o, err := f.readLive(ctx)
 	if call, isOfAdd := ctx.Value(addCallKey{}).(*addCall); isOfAdd {
 		f.w.locked(func() { f.w.notePodList(call) })
@@ -375,7 +375,7 @@ func (f nodeFacts) PodsOfSmallCluster(ctx context.Context, _ int) (pods []kube.P
 	return pods, true, err
 }
 
-func (f nodeFacts) ListLaunchers(ctx context.Context, _, vmiUID string) (launchers []kube.PodState, _ error) {
+func (f podCache) ListLaunchers(ctx context.Context, _, vmiUID string) (launchers []kube.PodState, _ error) {
 	o, err := f.readLive(ctx)
 	for _, p := range o.pods {
 		if state := p.state(); state.Launcher != nil && state.Launcher.VMIUID == vmiUID {
@@ -398,35 +398,35 @@ func (p *process) ReadNode(ctx context.Context, name string) owner.Presence {
 	return o.presenceOfNode(name)
 }
 
-func (f nodeFacts) Fate(ctx context.Context, who block.Owner) (vmipam.Fate, error) {
+func (f podCache) HolderState(ctx context.Context, who block.Owner) (vmipam.HolderState, error) {
 	o, err := f.readLive(ctx)
 	if err != nil {
 		return vmipam.Alive, err
 	}
-	return gc.FateOf(o.presenceOfNode(who.Node), o.presenceOfPod(owner.Holder{Owner: who})), nil
+	return gc.HolderStateOf(o.presenceOfNode(who.Node), o.presenceOfPod(owner.Holder{Owner: who})), nil
 }
 
-func (nodeFacts) Outside(context.Context, string, string, string) (string, error) { return "", nil }
+func (podCache) Outside(context.Context, string, string, string) (string, error) { return "", nil }
 
-func (f nodeFacts) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
+func (f podCache) InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
 	vmi, err := f.Instance(ctx, namespace, name)
 	f.w.locked(func() { vmi.BridgedLinks = f.w.objects.vm.listLinks() })
 	return vmi, err
 }
 
-func (f nodeFacts) ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error) {
+func (f podCache) ReadGuest(ctx context.Context, namespace, name string) (vmipam.Instance, kept.Run, error) {
 	vmi, err := f.InstanceWithTaps(ctx, namespace, name)
 	return vmi, kept.Run{VMIUID: vmi.UID, GuestLinks: vmi.BridgedLinks}, err
 }
 
-func (f nodeFacts) NetworkConfig(ctx context.Context, selected multus.Network) (config string, _ error) {
+func (f podCache) NetworkConfig(ctx context.Context, selected multus.Network) (config string, _ error) {
 	_, err := f.readLive(ctx)
 	n := secondaryNetworks[slices.IndexFunc(secondaryNetworks, func(n *network) bool { return n.definition == selected.Name })]
 	f.w.locked(func() { config = f.w.formatConfig(n) })
 	return config, err
 }
 
-func (nodeFacts) WholeNode(context.Context, string) (*corev1.Node, error) {
+func (podCache) WholeNode(context.Context, string) (*corev1.Node, error) {
 	return nil, errors.New("only a migration from another plugin reads a whole Node")
 }
 

@@ -41,7 +41,7 @@ func (w *world) setHost(owner, choice string) {
 	addr, table := hostChoices[owner][choice], w.mem.Store().Reservations
 	w.hosts[owner] = host{addr, time.Now(), append(w.hosts[owner].had, addr)}
 	e, err := table.Get(w.ctx, owner)
-	e.Value = pool.Reservation{Name: owner, Hosts: []pool.Host{{MAC: macOf[owner], Addrs: []netip.Addr{addr}}}}
+	e.Value = pool.Reservation{Name: owner, Hosts: []pool.MACReservation{{MAC: macOf[owner], Addrs: []netip.Addr{addr}}}}
 	switch isStored := !errors.Is(err, datastore.ErrNotFound); {
 	case isStored && addr.IsValid():
 		_, err = table.Update(w.ctx, e)

@@ -132,7 +132,7 @@ func (w *world) reserve(c *nic) {
 		return
 	}
 	w.hosts[c.mac] = host{c.addrs[0], time.Now(), c.addrs[:1]}
-	_, err := w.mem.Store().Reservations.Create(w.ctx, c.link, pool.Reservation{Name: c.link, Hosts: []pool.Host{{MAC: c.mac, Addrs: c.addrs}}})
+	_, err := w.mem.Store().Reservations.Create(w.ctx, c.link, pool.Reservation{Name: c.link, Hosts: []pool.MACReservation{{MAC: c.mac, Addrs: c.addrs}}})
 	w.must(err)
 	w.readRecords()
 }

@@ -298,7 +298,7 @@ func (s *sandbox) removeNetns() {
 func (n *simNode) dir() string { return filepath.Join(n.w.dir, n.name) }
 
 func (n *simNode) describe(p *process) node.SimulatedNode {
-	facts := nodeFacts{p, n.name}
+	facts := podCache{p, n.name}
 	var boots int
 	var bootedAt time.Time
 	n.w.locked(func() { boots, bootedAt = n.boots, n.bootedAt })
@@ -378,19 +378,19 @@ func (n *simNode) updateCondition() {
 }
 
 // look returns the interfaces in the network namespaces of the node.
-func (n *simNode) look(context.Context, []string) (signs containers.Signs, _ error) {
+func (n *simNode) look(context.Context, []string) (evidence containers.Evidence, _ error) {
 	n.w.locked(func() {
 		for _, s := range n.sandboxes {
 			for _, i := range s.interfaces {
 				for _, addr := range i.addrs {
 					if s.netns != 0 {
-						signs.Interfaces = append(signs.Interfaces, containers.Interface{Addr: addr, Name: i.name, Namespace: uint64(s.netns), Containers: []string{s.id}})
+						evidence.Interfaces = append(evidence.Interfaces, containers.Interface{Addr: addr, Name: i.name, Namespace: uint64(s.netns), Containers: []string{s.id}})
 					}
 				}
 			}
 		}
 	})
-	return signs, nil
+	return evidence, nil
 }
 
 // containerRuntime answers the agent's questions about sandboxes.

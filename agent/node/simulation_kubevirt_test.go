@@ -181,11 +181,11 @@ func (l liveFacts) VM(_ context.Context, who block.Owner) (owner.VM, error) {
 	return o.describeVM(who), nil
 }
 
-func (f nodeFacts) Launchers() []kube.PodState {
+func (f podCache) Launchers() []kube.PodState {
 	return f.SelectPods(func(p kube.PodState) bool { return p.Launcher != nil })
 }
 
-func (f nodeFacts) Instance(ctx context.Context, _, _ string) (vmipam.Instance, error) {
+func (f podCache) Instance(ctx context.Context, _, _ string) (vmipam.Instance, error) {
 	o, err := f.readLive(ctx)
 	if err == nil && o.vm.instance.UID == "" {
 		err = kube.ErrNoInstance
@@ -195,7 +195,7 @@ func (f nodeFacts) Instance(ctx context.Context, _, _ string) (vmipam.Instance, 
 }
 
 // arrivals is an agent's watch of the instances that migrate to its node.
-type arrivals struct{ nodeFacts }
+type arrivals struct{ podCache }
 
 func (arrivals) Run(context.Context)   {}
 func (arrivals) Gone() <-chan struct{} { return nil }

@@ -112,7 +112,7 @@ func (n *simNode) sendAdd(s *sandbox, i *iface, r agentapi.AddRequest) (reply ag
 	var netns string
 	var call *addCall
 	n.w.locked(func() { netns, r.Netns, call = s.netnsPath(), s.identifyNetns(), n.w.beginAdd(s, i) })
-	call.strangers = len(r.Probe.NewStrangers())
+	call.otherMachines = len(r.Probe.NewOtherMachines())
 	by, err = n.serve(r.AddressSpace, netns, func(ctx context.Context, b agentapi.Backend) (err error) {
 		reply, err = plugin.AddWithoutOldLinks(context.WithValue(ctx, addCallKey{}, call), b, r, n.removeOldLink)
 		return err

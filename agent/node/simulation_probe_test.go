@@ -37,7 +37,7 @@ var (
 	dockCIDR    = netip.MustParsePrefix("10.7.0.0/27")
 	dockNetwork = &network{name: "dock", definition: "dock", pools: []string{"dock"}, cidrs: prefixes("10.7.0.16/28")}
 	// camera is a machine on the dock that Allod does not know. Its IP is one of the automatic ones.
-	camera = agentapi.Stranger{Addr: netip.MustParseAddr("10.7.0.17"), MAC: "02:00:00:00:ff:ff"}
+	camera = agentapi.OtherMachine{Addr: netip.MustParseAddr("10.7.0.17"), MAC: "02:00:00:00:ff:ff"}
 )
 
 // listDockRanges returns the ranges of the pool dock.
@@ -168,7 +168,7 @@ func (w *world) probe(s *sandbox, i *iface, order agentapi.ProbeOrder, last agen
 		if guest != nil && guest == w.findInterfaceOfGuest(s.pod, i.name) {
 			w.fail(ownGuest, addr.String(), "%s has probed %s, which its guest has on %s", s, addr, i.name)
 		}
-		answer := agentapi.Stranger{Addr: addr, MAC: mac}
+		answer := agentapi.OtherMachine{Addr: addr, MAC: mac}
 		if !slices.Contains(order.New, addr) || len(next.Earlier) >= maxAnswers {
 			return nil, errors.New(answer.String())
 		}

@@ -320,22 +320,22 @@ func (w *world) startCollector(name string) {
 	}
 	w.running.Go(func() {
 		facts, store, log := collectorFacts{p.readView}, p.store(), w.newLog(name)
-		awaitFacts := func(ctx context.Context) (inuse.Facts, error) { return facts, p.WaitSynced(ctx) }
-		inUse := inuse.Cluster{Facts: awaitFacts, Spaces: store.Spaces}
-		networks := &inuse.Networks{ReadConfig: nodeFacts{process: p}.NetworkConfig, ReadPodNetwork: func() podnetwork.Network { return inuse.AssumePodNetwork(false) }}
+		awaitFacts := func(ctx context.Context) (inuse.PodLookup, error) { return facts, p.WaitSynced(ctx) }
+		inUse := inuse.Finder{Pods: awaitFacts, Spaces: store.Spaces}
+		networks := &inuse.Networks{ReadConfig: podCache{process: p}.NetworkConfig, ReadPodNetwork: func() podnetwork.Network { return inuse.AssumePodNetwork(false) }}
 		judge := inuse.Judge{ReadPod: p.ReadPod, Networks: networks, NamespaceLabels: func(context.Context, string) map[string]string { return nil }}
 		options := ipam.Options{Clock: p, InUse: inUse.Find, Log: log}
 		services, servicesChanged := &serviceFacts{p: p}, loop.NewSignal()
 		balancer := loadbalancer.New(loadbalancer.Options{
-			Settings: plan.Settings{Classes: []string{serviceClass}}, Store: store, Clock: p, Cluster: services, Observer: services, Log: log,
+			Settings: plan.Settings{Classes: []string{serviceClass}}, Store: store, Clock: p, Client: services, Observer: services, Log: log,
 			NewClient: func(tracked datastore.Store) *ipam.Client { return ipam.New(tracked, options) }, ServicesChanged: servicesChanged,
 		})
 		w.running.Go(func() { _ = balancer.Run(p.ctx) }) // it ends with the process
 		var hurries []loop.Signal
 		for _, space := range spaceNames {
 			o := gc.Options{Store: store.Spaces.Open(space), Clock: p, InUse: inUse.FindInSources, Log: log}
-			o.Live = inuse.LiveFacts{LiveReader: liveFacts{p}, Space: space, Networks: networks, ListLaunchers: nodeFacts{process: p}.ListLaunchers}
-			o.Facts, o.Reports, o.Reserver = watchedReports{facts, p}, facts, &inuse.Reserver{Cluster: inUse, Judge: judge, Log: log}
+			o.Live = inuse.LivePodLookup{LiveReader: liveFacts{p}, Space: space, Networks: networks, ListLaunchers: podCache{process: p}.ListLaunchers}
+			o.Owners, o.Reports, o.Reserver = watchedReports{facts, p}, facts, &inuse.Reserver{Finder: inUse, Judge: judge, Log: log}
 			hurry := loop.NewSignal()
 			o.Client, o.Hurry, hurries = ipam.New(o.Store, options), hurry, append(hurries, hurry)
 			if space == "" {

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 )
 
-// The DaemonSet mounts the folder of each socket that the agent looks for. Mounts that the host
+// The DaemonSet mounts the directory of each socket that the agent looks for. Mounts that the host
 // adds or removes there later change in the agent's container, too.
 func TestSocketsAreMounted(t *testing.T) {
 	text, err := os.ReadFile("../../manifests/daemonset.yaml")
@@ -27,7 +27,7 @@ func TestSocketsAreMounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	pod := ds.Spec.Template.Spec
-	for _, socket := range new(config.Node).CRISockets() {
+	for _, socket := range new(config.NodeAgent).CRISockets() {
 		dir := filepath.Dir(socket)
 		i := slices.IndexFunc(pod.Containers[0].VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == dir })
 		if i < 0 {

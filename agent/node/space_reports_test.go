@@ -101,7 +101,7 @@ func TestWhichRecordMayEndWithADel(t *testing.T) {
 		{"u2", "", ofPod, false},
 		{"", "", agentapi.DelRequest{Attachment: ofPod.Attachment}, false},
 	} {
-		if got := mayEndWith(with(heldBy(tt.uid, tt.container, "10.0.0.1"), func(h *ipam.Holding) { h.Handle = "h" }), tt.r); got != tt.want {
+		if got := mayEndWith(with(heldBy(tt.uid, tt.container, "10.0.0.1"), func(h *ipam.Allocation) { h.Handle = "h" }), tt.r); got != tt.want {
 			t.Errorf("%+v: got %t", tt, got)
 		}
 	}
@@ -134,11 +134,11 @@ func TestSweepReadsTheStore(t *testing.T) {
 	onWiredNode(t, func(n *wiredNode) {
 		addr := n.book("10.0.0.2", block.Workload, "net.u1", sandboxOwner("u1"))
 		n.start()
-		stale, err := n.listHoldings(n.t.Context())
+		stale, err := n.listAllocations(n.t.Context())
 		n.must(err)
 		n.giveTo(addr, sandboxOwner("u2"))
 		n.must(n.sweeper.Reread(n.t.Context()))
-		got, err := n.listHoldings(n.t.Context())
+		got, err := n.listAllocations(n.t.Context())
 		if err != nil || len(got) != 1 || got[0].Owner != sandboxOwner("u2") || got[0].Seq != n.record(addr).Seq {
 			n.t.Fatalf("got %+v, %v", got, err)
 		}

@@ -51,12 +51,12 @@ type space struct {
 
 // mayEndWith reports whether a DEL may release h. A record that was made from a pod's report has no container ID,
 // and may lack the interface.
-func mayEndWith(h ipam.Holding, r agentapi.DelRequest) bool {
+func mayEndWith(h ipam.Allocation, r agentapi.DelRequest) bool {
 	isRecordedByPod := h.Active.ContainerID == "" && r.Pod.UID != "" && h.Active.PodUID == r.Pod.UID
 	return isRecordedByPod || namesSandboxOf(h, r)
 }
 
-func namesSandboxOf(h ipam.Holding, r agentapi.DelRequest) bool {
+func namesSandboxOf(h ipam.Allocation, r agentapi.DelRequest) bool {
 	return block.MayHoldForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
 }
 
@@ -272,7 +272,7 @@ func (all *spaces) openWithAffinities(ctx context.Context) error {
 		switch {
 		case len(own) > 0:
 			all.open(name)
-		case err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err): // missing CRDs or rights must not stop the others
+		case err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err): // missing CRDs or permissions must not stop the others
 			return fmt.Errorf("list the affinities of address space %s: %w", name, err)
 		}
 	}
@@ -303,16 +303,16 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 	}
 	for _, s := range all.list() {
 		blocks, err := s.recovery.Cache.Store().Blocks.List(ctx, datastore.Query{Node: all.node, MayBeStale: true})
-		var held []ipam.Holding
+		var held []ipam.Allocation
 		for _, e := range blocks {
 			if e.Value.HasOwner("", r.ContainerID, r.Pod.UID) {
-				held = append(held, ipam.HoldingsIn(e, all.node)...)
+				held = append(held, ipam.AllocationsIn(e, all.node)...)
 			}
 		}
-		if err != nil || slices.ContainsFunc(held, func(h ipam.Holding) bool { return mayEndWith(h, r) }) {
+		if err != nil || slices.ContainsFunc(held, func(h ipam.Allocation) bool { return mayEndWith(h, r) }) {
 			names = append(names, s.AddressSpace)
 		}
-		ok = ok || slices.ContainsFunc(held, func(h ipam.Holding) bool { return namesSandboxOf(h, r) })
+		ok = ok || slices.ContainsFunc(held, func(h ipam.Allocation) bool { return namesSandboxOf(h, r) })
 	}
 	return names, ok
 }

@@ -63,7 +63,7 @@ func (n *lossyNode) wantOwners(when string, want ...string) {
 	n.t.Helper()
 	var got []string
 	for _, space := range []string{"", "blue", "red"} {
-		held, err := ipam.New(n.store.Spaces.Open(space), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+		held, err := ipam.New(n.store.Spaces.Open(space), ipam.Options{}).HostAllocations(n.t.Context(), "node-a")
 		n.must(err)
 		uid := ""
 		if len(held) > 0 {

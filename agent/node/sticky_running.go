@@ -68,7 +68,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 		return err
 	}
 	defer leave()
-	held, err := s.recovery.IPAM.OwnHoldings(ctx, a.settings.Name)
+	held, err := s.recovery.IPAM.OwnAllocations(ctx, a.settings.Name)
 	for _, h := range held {
 		pod, isListed := pods[h.Active.PodUID]
 		isPodAddress := h.Type == block.Workload || h.IsSticky()
@@ -84,7 +84,7 @@ func (a *Agent) makeAllSticky(ctx context.Context, s *space) error {
 }
 
 // makeSticky makes one address sticky if its pod asks for it, or records a changed controller or retention.
-func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h ipam.Holding) error {
+func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h ipam.Allocation) error {
 	ns, err := a.cluster.Namespace(ctx, pod.Namespace)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 		if err != nil {
 			return err
 		}
-		isInUse := func(other ipam.Holding) bool { return !other.Retained() && other.Active.PodUID == o.PodUID }
+		isInUse := func(other ipam.Allocation) bool { return !other.Retained() && other.Active.PodUID == o.PodUID }
 		if block.IsRebuilt(h.Slot) && slices.ContainsFunc(others, isInUse) {
 			return nil // the record comes from the report of an earlier sandbox, and ends with that report
 		}
@@ -143,9 +143,9 @@ func (a *Agent) makeSticky(ctx context.Context, s *space, pod kube.PodState, h i
 }
 
 // listStickyOfInterface returns the sticky addresses of o on its interface and in the family of addr.
-func (s *space) listStickyOfInterface(ctx context.Context, o block.Owner, addr netip.Addr) ([]ipam.Holding, error) {
+func (s *space) listStickyOfInterface(ctx context.Context, o block.Owner, addr netip.Addr) ([]ipam.Allocation, error) {
 	all, err := s.recovery.IPAM.StickyAddrs(ctx, o.StickyHandle())
-	return slices.DeleteFunc(all, func(h ipam.Holding) bool {
+	return slices.DeleteFunc(all, func(h ipam.Allocation) bool {
 		isSameInterface := h.Active.Network == o.Network && (h.Active.IfName == o.IfName || o.Keeper.IsClaim())
 		return !isSameInterface || h.Addr.Is4() != addr.Is4()
 	}), err
@@ -153,7 +153,7 @@ func (s *space) listStickyOfInterface(ctx context.Context, o block.Owner, addr n
 
 // releaseRetained releases those sticky addresses that are still kept from an earlier pod. Another address is about
 // to replace them. If both stayed, the next pod would get one or the other, depending on its node.
-func (s *space) releaseRetained(ctx context.Context, sticky []ipam.Holding) error {
+func (s *space) releaseRetained(ctx context.Context, sticky []ipam.Allocation) error {
 	var replaced []ipam.Release
 	for _, h := range sticky {
 		if h.Retained() {
@@ -166,7 +166,7 @@ func (s *space) releaseRetained(ctx context.Context, sticky []ipam.Holding) erro
 
 // mayBeTiedToNodes reports whether a setting may restrict the address to some nodes. Such an address is left
 // to the next ADD, whose error reaches the author of the pod. The cache answers.
-func (s *space) mayBeTiedToNodes(ctx context.Context, h ipam.Holding) (bool, error) {
+func (s *space) mayBeTiedToNodes(ctx context.Context, h ipam.Allocation) (bool, error) {
 	cached := datastore.Query{MayBeStale: true}
 	configs, errConfig := s.recovery.Cache.Store().Config.List(ctx, cached)
 	pools, errPools := s.recovery.Cache.Store().Pools.List(ctx, cached)

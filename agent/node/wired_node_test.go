@@ -199,16 +199,16 @@ func (n *wiredNode) start() {
 	lock := serve.HostLock{Path: filepath.Join(n.dir, "host.lock")}
 	registry := prometheus.NewRegistry()
 	a := &Agent{
-		settings: config.Node{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
+		settings: config.NodeAgent{Name: "node-a", ConfDir: filepath.Join(n.dir, "net.d")}, log: log, cfg: cfg,
 		registry: registry, metrics: monitoring.NewMetrics(registry, "test"), pace: apiclient.NewPace(), acquisitions: newUnfinishedAcquisitions(),
-		rights: auth.NewRights(cfg, agentAccess, log), machine: n.describeMachine(),
+		permissions: auth.NewMonitor(cfg, agentAccess, log), machine: n.describeMachine(),
 	}
 	a.settings.StateDir, a.settings.LockFile, a.settings.DRANETSocket = n.dir, lock.Path, "unused"
 	var errs [2]error
-	a.facts, errs[0] = kube.NewFacts(cfg, "node-a", log)
+	a.cache, errs[0] = kube.NewCache(cfg, "node-a", log)
 	a.network, errs[1] = network.New(network.Agent{Node: "node-a", API: cfg, Log: log})
 	n.must(errors.Join(errs[:]...))
-	a.cluster = cluster{nodeFacts: a.facts, live: a.facts.Live(), claims: a.facts.Live().Claims, clock: clock.RealClock{}}
+	a.cluster = clusterAccess{podCache: a.cache, live: a.cache.Live(), claims: a.cache.Live().Claims, clock: clock.RealClock{}}
 	store, faults := n.mem.Client("agent")
 	store.Spaces = n.store.Spaces
 	faults.Hook(func(_ context.Context, o memstore.Op) error {
@@ -223,7 +223,7 @@ func (n *wiredNode) start() {
 	})
 	a.settings.PodUID = "agent"
 	a.buildAllocator(store, []sweep.Source{wiredRuntime{n: n}})
-	a.facts.PodsChanged = a.hurrySweep
+	a.cache.PodsChanged = a.hurrySweep
 	a.monitor.Arrivals = noArrivals{}
 	runs := []func(context.Context) error{a.spaces.run}
 	if n.runsAllParts {
@@ -234,7 +234,7 @@ func (n *wiredNode) start() {
 	for _, run := range runs {
 		parts.Go(func() { _ = run(ctx) })
 	}
-	parts.Go(func() { _ = a.facts.Run(ctx) })
+	parts.Go(func() { _ = a.cache.Run(ctx) })
 	n.Agent, n.agent, n.stop = a, a.backend, func() { cancel(); parts.Wait() }
 	settle()
 }
@@ -252,9 +252,9 @@ func (n *wiredNode) describeMachine() machine {
 			return link, nil
 		},
 		tunnelAddresses: func() map[netip.Addr]tunnel.Type { return nil },
-		look: func(context.Context, []string) (signs containers.Signs, _ error) {
-			n.locked(func() { signs.Interfaces = n.interfaces })
-			return signs, nil
+		look: func(context.Context, []string) (evidence containers.Evidence, _ error) {
+			n.locked(func() { evidence.Interfaces = n.interfaces })
+			return evidence, nil
 		},
 		hasNetns: func(netns agentapi.Netns) (exists bool, _ error) {
 			n.locked(func() { exists = netns == n.mounted })

@@ -19,11 +19,11 @@ type ProbeOrder struct {
 }
 
 // ProbeReport has the results for the New addresses of all earlier replies of one ADD. It has none in the first
-// request. The backend records the strangers, and replies with other addresses in place of theirs.
+// request. The backend records the other machines, and replies with other addresses in place of theirs.
 type ProbeReport struct {
-	// Found are the strangers of the last reply, and Earlier those that were reported before.
-	Found   []Stranger `json:"found,omitempty"`
-	Earlier []Stranger `json:"earlier,omitempty"`
+	// Found are the other machines of the last reply, and Earlier those that were reported before.
+	Found   []OtherMachine `json:"found,omitempty"`
+	Earlier []OtherMachine `json:"earlier,omitempty"`
 	// Unanswered are the addresses for which nobody has answered.
 	Unanswered []netip.Addr `json:"unanswered,omitempty"`
 	// WasInterrupted says that an earlier ADD has ended during its probe, so the pod's addresses must be probed again.
@@ -32,19 +32,19 @@ type ProbeReport struct {
 	Unprobed []netip.Addr `json:"unprobed,omitempty"`
 }
 
-// Stranger is a machine that has answered a probe for an address.
-type Stranger struct {
+// OtherMachine is a machine that has answered a probe for an address.
+type OtherMachine struct {
 	Addr netip.Addr `json:"addr"`
 	MAC  string     `json:"mac"`
 }
 
 // String says what the probe has found.
-func (s Stranger) String() string {
+func (s OtherMachine) String() string {
 	return fmt.Sprintf("%s is in use by another machine on the network, with MAC address %s", s.Addr, s.MAC)
 }
 
-// NewStrangers returns Found. p may be nil.
-func (p *ProbeReport) NewStrangers() []Stranger {
+// NewOtherMachines returns Found. p may be nil.
+func (p *ProbeReport) NewOtherMachines() []OtherMachine {
 	if p == nil {
 		return nil
 	}

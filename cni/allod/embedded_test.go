@@ -53,7 +53,7 @@ func newHost(t *testing.T) host {
 // held returns the containers with an address.
 func (h host) held(t *testing.T) []string {
 	t.Helper()
-	list, err := h.HostHoldings(t.Context(), "node-a")
+	list, err := h.HostAllocations(t.Context(), "node-a")
 	if err != nil {
 		t.Fatal(err)
 	}

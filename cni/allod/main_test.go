@@ -26,7 +26,7 @@ import (
 )
 
 // Paths of the programs that TestMain builds: the plugin, and a fake agent. Each is alone in its
-// folder.
+// directory.
 var allod, fakeAgent string
 
 func TestMain(m *testing.M) { os.Exit(testMain(m)) }

@@ -60,7 +60,7 @@ type interfaceKey struct {
 // connected to no other, only hardware interfaces count, because they may reach any network.
 func (l *hostScan) readInterfaces(host uint64) {
 	if _, isOpen := l.namespaces[host]; !isOpen {
-		l.signs.Unread = errors.New("no network namespace can be entered; run this as root, with all capabilities")
+		l.evidence.Unread = errors.New("no network namespace can be entered; run this as root, with all capabilities")
 	}
 	links := map[uint64]map[uint32]link{}    // by the inode of the namespace, then by index
 	linkedIDs := map[uint64]map[int32]bool{} // for each namespace, the IDs of those that it is linked to
@@ -82,16 +82,16 @@ func (l *hostScan) readInterfaces(host uint64) {
 		for _, link := range links[inode] {
 			mayReachHost := isConnected || (isAlone && !link.isVirtual)
 			for _, addr := range link.addrs {
-				l.signs.Addresses[addr] = s.name
+				l.evidence.Addresses[addr] = s.name
 				if mayReachHost && !l.deleting[interfaceKey{inode, link.name}] {
-					l.signs.Interfaces = append(l.signs.Interfaces, Interface{
+					l.evidence.Interfaces = append(l.evidence.Interfaces, Interface{
 						Addr: addr, Name: link.name, Namespace: inode, Place: s.name, OnHost: inode == host, Containers: l.residents[inode],
 					})
 				}
 			}
 		}
 	}
-	slices.SortFunc(l.signs.Interfaces, func(a, b Interface) int {
+	slices.SortFunc(l.evidence.Interfaces, func(a, b Interface) int {
 		return cmp.Or(a.Addr.Compare(b.Addr), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
 }

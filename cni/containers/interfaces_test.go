@@ -26,12 +26,12 @@ func unreadableNetns(t *testing.T) openNetns {
 // A namespace that was not read may have any address, so the caller must learn of it (INV-2).
 func TestUnreadNamespaceIsReported(t *testing.T) {
 	var withoutHost hostScan
-	if withoutHost.readInterfaces(1); withoutHost.signs.Unread == nil {
+	if withoutHost.readInterfaces(1); withoutHost.evidence.Unread == nil {
 		t.Error("the host's namespace is missing, and that is not reported")
 	}
 	l := hostScan{namespaces: map[uint64]openNetns{1: unreadableNetns(t)}}
-	if l.readInterfaces(1); l.signs.Unread == nil || l.summarizeErrors() == nil {
-		t.Errorf("a namespace cannot be entered: %v and %v", l.signs.Unread, l.summarizeErrors())
+	if l.readInterfaces(1); l.evidence.Unread == nil || l.summarizeErrors() == nil {
+		t.Errorf("a namespace cannot be entered: %v and %v", l.evidence.Unread, l.summarizeErrors())
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Signs are the signs of containers on a host.
-type Signs struct {
+// Evidence is what shows that containers run on a host.
+type Evidence struct {
 	// Containers has the container IDs that were found, each with a process that names it.
 	Containers map[string]string
 	// Addresses has the addresses of all interfaces, each with its place: "network namespace …".
@@ -62,9 +62,9 @@ func Whole() error {
 // Look finds every container that had its address before Look began and runs until Look returns.
 // While its main plugin still runs, the plugin's process names the container. After that, the
 // interface has the address, and Look reads the addresses after all processes.
-func Look(ctx context.Context, ids []string) (signs Signs, err error) {
-	onSpareThread(func() { signs, err = scanHost(ctx, ids) })
-	return signs, err
+func Look(ctx context.Context, ids []string) (evidence Evidence, err error) {
+	onSpareThread(func() { evidence, err = scanHost(ctx, ids) })
+	return evidence, err
 }
 
 // onSpareThread runs f on a thread that Go ends afterwards, so that f may move it into other network namespaces.
@@ -85,21 +85,21 @@ func onSpareThread(f func()) {
 }
 
 // scanHost does the work of Look. The caller must have locked its thread, and must not reuse it.
-func scanHost(ctx context.Context, ids []string) (Signs, error) {
+func scanHost(ctx context.Context, ids []string) (Evidence, error) {
 	l := hostScan{
 		ids:        newIDSet(ids),
-		signs:      Signs{Containers: map[string]string{}, Addresses: map[netip.Addr]string{}},
+		evidence:   Evidence{Containers: map[string]string{}, Addresses: map[netip.Addr]string{}},
 		namespaces: map[uint64]openNetns{}, scannedViews: map[mountView]bool{}, hidden: map[uint64]hiddenNamespace{},
 		residents: map[uint64][]string{}, deleting: map[interfaceKey]bool{},
 	}
 	defer l.close()
 	host, err := NamespaceAt("/proc/thread-self/ns/net")
 	if err != nil {
-		return l.signs, fmt.Errorf("network namespace of this process: %w", err)
+		return l.evidence, fmt.Errorf("network namespace of this process: %w", err)
 	}
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
-		return l.signs, err
+		return l.evidence, err
 	}
 	for _, e := range entries {
 		pid, err := strconv.Atoi(e.Name())
@@ -107,19 +107,19 @@ func scanHost(ctx context.Context, ids []string) (Signs, error) {
 			continue // The entry is not a process.
 		}
 		if err := context.Cause(ctx); err != nil {
-			return l.signs, err
+			return l.evidence, err
 		}
 		l.scanProcess(process(pid))
 	}
 	l.noteHidden()
 	l.readInterfaces(host)
-	return l.signs, l.summarizeErrors()
+	return l.evidence, l.summarizeErrors()
 }
 
 // hostScan is the state of one call of Look.
 type hostScan struct {
 	ids          idSet
-	signs        Signs
+	evidence     Evidence
 	namespaces   map[uint64]openNetns       // by inode
 	scannedViews map[mountView]bool         // the mount tables that need not be read again
 	hidden       map[uint64]hiddenNamespace // by inode
@@ -155,10 +155,10 @@ func (l *hostScan) noteError(what fmt.Stringer, err error) {
 	}
 }
 
-// noteUnread stores the error of an unreadable network namespace in Signs.Unread, unless an earlier error is there.
+// noteUnread stores the error of an unreadable network namespace in Evidence.Unread, unless an earlier error is there.
 // It returns err.
 func (l *hostScan) noteUnread(err error) error {
-	l.signs.Unread = cmp.Or(l.signs.Unread, err)
+	l.evidence.Unread = cmp.Or(l.evidence.Unread, err)
 	return err
 }
 
@@ -197,7 +197,7 @@ func (l *hostScan) scanContainerIDs(p process) {
 	}
 	environ := read("environ")
 	if id := lookUpVariable(environ, "CNI_CONTAINERID"); l.ids.ids[id] {
-		l.signs.Containers[id] = p.String()
+		l.evidence.Containers[id] = p.String()
 	}
 	if lookUpVariable(environ, "CNI_COMMAND") == "DEL" {
 		if namespace, err := NamespaceAt(p.path("root") + lookUpVariable(environ, "CNI_NETNS")); err == nil {
@@ -205,10 +205,10 @@ func (l *hostScan) scanContainerIDs(p process) {
 		}
 	}
 	for _, id := range l.ids.findIn(read("cmdline")) {
-		l.signs.Containers[id] = p.String()
+		l.evidence.Containers[id] = p.String()
 	}
 	for _, id := range l.ids.findIn(cgroupPaths(read("cgroup"))) {
-		l.signs.Containers[id] = p.String()
+		l.evidence.Containers[id] = p.String()
 		if namespace, err := NamespaceAt(p.path("ns/net")); err == nil {
 			l.noteResident(namespace, id)
 		}

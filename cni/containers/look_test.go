@@ -34,9 +34,9 @@ func TestLook(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	signs, err := Look(t.Context(), []string{inEnvironment, inArguments, nowhere})
+	evidence, err := Look(t.Context(), []string{inEnvironment, inArguments, nowhere})
 	for id, process := range map[string]string{inEnvironment: "(sh)", inArguments: "(sh)", nowhere: ""} {
-		if by := signs.Containers[id]; !strings.Contains(by, process) || (by == "") != (process == "") {
+		if by := evidence.Containers[id]; !strings.Contains(by, process) || (by == "") != (process == "") {
 			t.Errorf("%s: named by %q, want %q (%v)", id, by, process, err)
 		}
 	}

@@ -146,7 +146,7 @@ func TestStrangeFiles(t *testing.T) {
 }
 
 // Files that never belonged to the queue stay as they are: somebody may have configured the wrong
-// folder.
+// directory.
 func TestAliensStay(t *testing.T) {
 	q, log := newQueue(t.TempDir())
 	put(t, q, 1)

@@ -125,7 +125,7 @@ func TestCompleteWaitsForAnotherProcess(t *testing.T) {
 	close(open)
 }
 
-// 200 callers use two Queues on one folder. DELs of one attachment never overlap, and after each
+// 200 callers use two Queues on one directory. DELs of one attachment never overlap, and after each
 // Put a DEL runs.
 func TestConcurrent(t *testing.T) {
 	const callers, keys = 200, 5
@@ -307,8 +307,8 @@ func TestUnnamedNode(t *testing.T) {
 	}
 }
 
-// If the state folder is a file, the queue cannot be read, and the error names the setting.
-func TestStateFolderIsAFile(t *testing.T) {
+// If the state directory is a file, the queue cannot be read, and the error names the setting.
+func TestStateDirIsAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -323,7 +323,7 @@ func TestStateFolderIsAFile(t *testing.T) {
 	}
 }
 
-// Writable succeeds if the folder does not exist but can be created. Writable does not create it.
+// Writable succeeds if the directory does not exist but can be created. Writable does not create it.
 func TestWritable(t *testing.T) {
 	dir := t.TempDir()
 	q, _ := newQueue(filepath.Join(dir, "state", "del"))

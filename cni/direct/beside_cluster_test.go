@@ -36,7 +36,7 @@ func clusterWith(t *testing.T, containerIDs ...string) (agentapi.Backend, func()
 		must(t, err)
 	}
 	return s, func() (ids []string) {
-		held, err := client.HostHoldings(t.Context(), s.Node.Name)
+		held, err := client.HostAllocations(t.Context(), s.Node.Name)
 		must(t, err)
 		for _, h := range held {
 			ids = append(ids, h.Active.ContainerID)
@@ -70,7 +70,7 @@ func TestDelReachesTheStoreOfItsAttachment(t *testing.T) {
 				cluster, listCluster := clusterWith(t, "c", "c2")
 				s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
 				if tt.isDamaged {
-					must(t, os.WriteFile(s.embedded.db.(*GuardedDB).path, []byte("damaged"), 0o600))
+					must(t, os.WriteFile(s.embedded.db.(*RecoveringDB).path, []byte("damaged"), 0o600))
 				}
 				must(t, s.Del(t.Context(), tt.r))
 				isQueued, _ := s.embedded.Queue.Has(tt.r.Attachment)

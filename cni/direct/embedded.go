@@ -53,7 +53,7 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 	if err != nil {
 		return nil, err
 	}
-	db := Guard(path, c.LockFile)
+	db := NewRecoveringDB(path, c.LockFile)
 	db.isPlugin = true
 	db.node = name
 	// Podman and nerdctl show the plugin's stderr to their user. So only warnings go there, and the journal is the log.
@@ -156,11 +156,11 @@ func (b *embeddedBackend) releaseUnusedRecovered(ctx context.Context) error {
 }
 
 func (b *embeddedBackend) releaseUnusedRecoveredIn(ctx context.Context, client *ipam.Client) error {
-	held, err := client.HostHoldings(ctx, b.Node.Name)
+	held, err := client.HostAllocations(ctx, b.Node.Name)
 	if err != nil {
 		return fmt.Errorf("read the recovered addresses: %w", err)
 	}
-	held = slices.DeleteFunc(held, func(h ipam.Holding) bool { return h.Active.Network != recoveredNetwork })
+	held = slices.DeleteFunc(held, func(h ipam.Allocation) bool { return h.Active.Network != recoveredNetwork })
 	if len(held) == 0 {
 		return nil
 	}
@@ -172,7 +172,7 @@ func (b *embeddedBackend) releaseUnusedRecoveredIn(ctx context.Context, client *
 }
 
 // findUnused returns the releases of the addresses that certainly no interface has.
-func findUnused(held []ipam.Holding, seen containers.Signs) (unused []ipam.Release) {
+func findUnused(held []ipam.Allocation, seen containers.Evidence) (unused []ipam.Release) {
 	if seen.Unread != nil || len(seen.Addresses) == 0 {
 		return nil // An interface that was not seen may have one of the addresses.
 	}

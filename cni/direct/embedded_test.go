@@ -74,9 +74,9 @@ func TestLookForRecoveredDecodesNoBlock(t *testing.T) {
 	}
 }
 
-func listEmbedded(t *testing.T, b *embeddedBackend, space string) []ipam.Holding {
+func listEmbedded(t *testing.T, b *embeddedBackend, space string) []ipam.Allocation {
 	t.Helper()
-	held, err := b.Router.Open(space).Client.HostHoldings(t.Context(), b.Node.Name)
+	held, err := b.Router.Open(space).Client.HostAllocations(t.Context(), b.Node.Name)
 	must(t, err)
 	return held
 }
@@ -110,7 +110,7 @@ func testRecoveredAddressEndsWithItsInterface(t *testing.T) {
 				t.Errorf("space %q: CHECK of %s: %v", space, addr, err)
 			}
 		}
-		g := b.db.(*GuardedDB)
+		g := b.db.(*RecoveringDB)
 		writable := g.DB
 		g.DB = readOnlyDB{writable}
 		if b.assignRecovered(t.Context(), del("c1")) == nil {
@@ -118,7 +118,7 @@ func testRecoveredAddressEndsWithItsInterface(t *testing.T) {
 		}
 		g.DB = writable
 		must(t, s.Del(t.Context(), del("c1")))
-		if left := listEmbedded(t, b, space); len(left) != 3 || slices.ContainsFunc(left, func(h ipam.Holding) bool { return h.Addr == own }) {
+		if left := listEmbedded(t, b, space); len(left) != 3 || slices.ContainsFunc(left, func(h ipam.Allocation) bool { return h.Addr == own }) {
 			t.Errorf("space %q: left after the DEL: %v", space, left)
 		}
 	}
@@ -148,7 +148,7 @@ func TestOrdinaryAddressNeedsNoInterface(t *testing.T) {
 	if len(listEmbedded(t, b, "")) != 1 {
 		t.Error("the address was released")
 	}
-	if b.HostAddrs == nil || b.Queue.Holds == nil || !b.db.(*GuardedDB).isPlugin {
+	if b.HostAddrs == nil || b.Queue.Holds == nil || !b.db.(*RecoveringDB).isPlugin {
 		t.Error("the backend would ignore the host's addresses, the DELs of older versions, or a replaced store")
 	}
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // marker is the state of a store after a write. A store with a lower revision is an older copy. A higher
-// revision is normal, because writers without a guard do not update the marker. The UID of a pool
+// revision is normal, because writers without a RecoveringDB do not update the marker. The UID of a pool
 // reveals a store that was created separately, whatever its revision is.
 type marker struct {
 	rev     uint64

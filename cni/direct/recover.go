@@ -57,7 +57,7 @@ type Comparison struct {
 	Unseen error
 }
 
-// Recorded returns the mismatches that [GuardedDB.Recover] corrects.
+// Recorded returns the mismatches that [RecoveringDB.Recover] corrects.
 func (c Comparison) Recorded() []Mismatch {
 	return slices.DeleteFunc(slices.Clone(c.Mismatches), func(m Mismatch) bool { return m.owner == block.Attachment{} })
 }
@@ -123,7 +123,7 @@ func compareWithHost(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison
 }
 
 // compareSpaces compares the records of each address space with the interfaces.
-func compareSpaces(spaces []records, seen containers.Signs, isOutdated bool) Comparison {
+func compareSpaces(spaces []records, seen containers.Evidence, isOutdated bool) Comparison {
 	c := Comparison{Unseen: seen.Unread}
 	for i, r := range spaces {
 		r.isOutdated = isOutdated

@@ -197,7 +197,7 @@ func TestRecordMismatches(t *testing.T) {
 
 // The marker must follow every write, and only a successful comparison may clear a doubt (INV-1).
 func TestGuardKeepsItsDoubt(t *testing.T) {
-	g := embeddedWith(t, "", "net", 1).db.(*GuardedDB)
+	g := embeddedWith(t, "", "net", 1).db.(*RecoveringDB)
 	expect := func(after string, want doubt) {
 		t.Helper()
 		must(t, g.DB.View(t.Context(), func(tx kv.Tx) error {
@@ -270,7 +270,7 @@ func TestGuardNoticesAnotherFile(t *testing.T) {
 	path, otherPath := filepath.Join(dir, "ipam.db"), filepath.Join(dir, "other.db")
 	must(boltstore.Create(t.Context(), path))
 	must(boltstore.Create(t.Context(), otherPath))
-	g := Guard(path, filepath.Join(dir, "host.lock"))
+	g := NewRecoveringDB(path, filepath.Join(dir, "host.lock"))
 	g.isPlugin = true
 	expect := func(after string, want doubt) {
 		t.Helper()
@@ -296,7 +296,7 @@ func TestGuardNoticesAnotherFile(t *testing.T) {
 			must(os.WriteFile(probe, []byte("x"), 0o600))
 		}
 	}
-	command := Guard(path, filepath.Join(dir, "host.lock"))
+	command := NewRecoveringDB(path, filepath.Join(dir, "host.lock"))
 
 	addPools(command, "198.18.5.0/24")
 	expect("the boot", mayLackRecords)
@@ -343,11 +343,11 @@ func TestCompareSpaces(t *testing.T) {
 		"the container is unknown":   {want: []string{"red"}},
 		"the same, in an older copy": {isOutdated: true, want: []string{"blue", "red"}},
 	} {
-		signs := containers.Signs{
+		evidence := containers.Evidence{
 			Interfaces: []containers.Interface{{Addr: addr, Name: "eth0", Namespace: 2, Containers: tt.containers}},
 			Unread:     os.ErrPermission,
 		}
-		c := compareSpaces(spaces, signs, tt.isOutdated)
+		c := compareSpaces(spaces, evidence, tt.isOutdated)
 		var got []string
 		for _, m := range c.Recorded() {
 			got = append(got, m.AddressSpace)
@@ -361,18 +361,18 @@ func TestCompareSpaces(t *testing.T) {
 // A recovered address is released only if every namespace was read, and none has it (INV-2, INV-3). The release
 // names the record that was seen (INV-8).
 func TestFindUnused(t *testing.T) {
-	used, unused := ipam.Holding{Addr: netip.MustParseAddr("10.0.0.5")}, ipam.Holding{Addr: netip.MustParseAddr("10.0.0.6")}
+	used, unused := ipam.Allocation{Addr: netip.MustParseAddr("10.0.0.5")}, ipam.Allocation{Addr: netip.MustParseAddr("10.0.0.6")}
 	unused.Seq = 7
 	seen := map[netip.Addr]string{used.Addr: "network namespace 2"}
 	for name, tt := range map[string]struct {
-		signs containers.Signs
-		want  []ipam.Release
+		evidence containers.Evidence
+		want     []ipam.Release
 	}{
-		"all were read":    {containers.Signs{Addresses: seen}, []ipam.Release{unused.Release()}},
-		"one was not read": {containers.Signs{Addresses: seen, Unread: os.ErrPermission}, nil},
+		"all were read":    {containers.Evidence{Addresses: seen}, []ipam.Release{unused.Release()}},
+		"one was not read": {containers.Evidence{Addresses: seen, Unread: os.ErrPermission}, nil},
 		"none was read":    {},
 	} {
-		if got := findUnused([]ipam.Holding{used, unused}, tt.signs); !reflect.DeepEqual(got, tt.want) {
+		if got := findUnused([]ipam.Allocation{used, unused}, tt.evidence); !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%s: releases %+v, want %+v", name, got, tt.want)
 		}
 	}

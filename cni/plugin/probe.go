@@ -107,15 +107,15 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 		next := agentapi.ProbeReport{Earlier: slices.Concat(r.Probe.Earlier, r.Probe.Found), Unanswered: r.Probe.Unanswered}
 		for _, addr := range targets {
 			mac, isInUse := macs[addr]
-			stranger := agentapi.Stranger{Addr: addr, MAC: mac.String()}
+			otherMachine := agentapi.OtherMachine{Addr: addr, MAC: mac.String()}
 			isNew := slices.Contains(order.New, addr)
 			switch {
 			case isInUse && !isNew:
-				return reply, tryAgainError(stranger.String(),
+				return reply, tryAgainError(otherMachine.String(),
 					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
 						`that machine, or give the address up with "`+c.nameOperatorProgram(r.Pod)+` release --force `+addr.String()+`"; `+proxyAdvice)
 			case isInUse:
-				next.Found = append(next.Found, stranger)
+				next.Found = append(next.Found, otherMachine)
 			case isNew:
 				next.Unanswered = append(next.Unanswered, addr)
 			}

@@ -36,14 +36,14 @@ type NodeAccess struct {
 // namespace's name.
 type AddInput struct {
 	agentapi.AddRequest
-	Routing     pool.Routing      // [RoutingOf] the request as the plugin has sent it, which annotations cannot change
-	Namespace   pool.Namespace    // of the pod; with labels if they are known
-	PodLabels   map[string]string // for the podSelector of ranges; nil if they are unknown
-	By          string            // what chose the pools or addresses, for messages; "" for the network's configuration
-	AwaitsGuest bool              // see agentapi.AddReply
-	IsNotFirst  bool              // see agentapi.AddReply
-	MAC         string            // as in ipam.AutoAssignRequest
-	AddrsOfHost bool              // as in ipam.AutoAssignRequest
+	Routing          pool.Routing      // [RoutingOf] the request as the plugin has sent it, which annotations cannot change
+	Namespace        pool.Namespace    // of the pod; with labels if they are known
+	PodLabels        map[string]string // for the podSelector of ranges; nil if they are unknown
+	By               string            // what chose the pools or addresses, for messages; "" for the network's configuration
+	AwaitsGuest      bool              // see agentapi.AddReply
+	IsNotFirst       bool              // see agentapi.AddReply
+	MAC              string            // as in ipam.AutoAssignRequest
+	IsReservedForMAC bool              // as in ipam.AutoAssignRequest
 	// DefaultRouters is as in agentapi.AddReply.
 	DefaultRouters []netip.Addr
 	// ForOtherInterfaces is as in ipam.AutoAssignRequest.
@@ -84,7 +84,7 @@ func (n *NodeAccess) Begin(ctx context.Context, r AddInput) (*AddAttempt, error)
 			Num4: r.Num4, Num6: r.Num6,
 			Owner: OwnerOf(r.Attachment, r.Pod), Host: n.Self, HostLabels: n.ReadLabels,
 			Namespace: r.Namespace, OwnerLabels: r.PodLabels, Use: pool.UseWorkload,
-			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, AddrsOfHost: r.AddrsOfHost, ForOtherInterfaces: r.ForOtherInterfaces,
+			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, IsReservedForMAC: r.IsReservedForMAC, ForOtherInterfaces: r.ForOtherInterfaces,
 			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, Routers: r.Routers, Routing: r.Routing,
 			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
 		},
@@ -133,7 +133,7 @@ func (a *AddAttempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got 
 		return agentapi.AddReply{}, err
 	}
 	r := a.request
-	if r.AddrsOfHost {
+	if r.IsReservedForMAC {
 		r.Addrs = nil // The plugin would require exactly these, and a migrating guest or the other family can have others.
 	}
 	reply := agentapi.AddReply{

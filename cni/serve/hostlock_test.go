@@ -79,12 +79,12 @@ func TestHostLockLeavesOtherFilesAlone(t *testing.T) {
 
 // If the path cannot be a lock file, the error names the setting.
 func TestHostLockNamesItsSetting(t *testing.T) {
-	folder := t.TempDir()
-	file := filepath.Join(folder, "file")
+	dir := t.TempDir()
+	file := filepath.Join(dir, "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{folder, filepath.Join(file, "below")} {
+	for _, path := range []string{dir, filepath.Join(file, "below")} {
 		if _, err := (HostLock{Path: path}).Exclusive(t.Context()); err == nil || !strings.Contains(err.Error(), "set ipam.lockFile") {
 			t.Errorf("%s: %v", path, err)
 		}

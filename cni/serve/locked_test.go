@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
-// onHost returns direct mode with the service s, and with the files of a host in a new folder.
+// onHost returns direct mode with the service s, and with the files of a host in a new directory.
 func onHost(t *testing.T, s *Service) *Locked {
 	t.Helper()
 	dir := t.TempDir()
@@ -39,7 +39,7 @@ func del(id string) agentapi.DelRequest { return agentapi.DelRequest{Attachment:
 // held returns the containers with an address.
 func held(t *testing.T, mem *memstore.Store) []string {
 	t.Helper()
-	list, err := ipam.New(mem.Store(), ipam.Options{}).HostHoldings(t.Context(), "node-a")
+	list, err := ipam.New(mem.Store(), ipam.Options{}).HostAllocations(t.Context(), "node-a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -295,7 +295,7 @@ func TestCancelledAddKeepsNoAddress(t *testing.T) {
 	}
 }
 
-// The queued DEL shows that the ADD of the earlier sandbox may have failed on a stranger's address (INV-1).
+// The queued DEL shows that the ADD of the earlier sandbox may have failed on another machine's address (INV-1).
 func TestDirectModeProbesTheAddressOfAQueuedDel(t *testing.T) {
 	s, _ := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
 	d := onHost(t, s)

@@ -17,23 +17,23 @@ import (
 // ProbeRecords has the methods of ipam.Client that an ADD with a probe needs.
 type ProbeRecords interface {
 	AssignmentAttributes(ctx context.Context, a netip.Addr) (ipam.Attributes, error)
-	OwnHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
-	RecordStrangers(ctx context.Context, r ipam.StrangerReport) error
+	OwnAllocations(ctx context.Context, node string) ([]ipam.Allocation, error)
+	RecordOtherMachines(ctx context.Context, r ipam.OtherMachineReport) error
 }
 
 // hasProbe reports whether the plugin probes.
 func (a *AddAttempt) hasProbe() bool { return a.request.Probe != nil }
 
-// prepareProbe records the strangers that the plugin has found, and notes what orderProbes needs.
+// prepareProbe records the other machines that the plugin has found, and notes what orderProbes needs.
 func (a *AddAttempt) prepareProbe(ctx context.Context) (err error) {
 	if a.request.SkipsProbe {
-		a.ToLibrary.WillProbe = func(netip.Addr) {} // An earlier probe may have recorded the guest as a stranger.
+		a.ToLibrary.WillProbe = func(netip.Addr) {} // An earlier probe may have recorded the guest as another machine.
 		return nil
 	}
 	if !a.hasProbe() {
 		return nil
 	}
-	if err := a.recordStrangers(ctx); err != nil {
+	if err := a.recordOtherMachines(ctx); err != nil {
 		return err
 	}
 	a.ToLibrary.WillProbe = func(addr netip.Addr) { a.allocated = append(a.allocated, addr) }
@@ -78,16 +78,16 @@ func (a *AddAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agent
 }
 
 // listAddressesOfPod returns the addresses that the interface has in this or an earlier sandbox of its pod. A sandbox
-// with a queued DEL does not count: its ADD may have failed because a stranger has answered for the address.
+// with a queued DEL does not count: its ADD may have failed because another machine has answered for the address.
 func (n *NodeAccess) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs []netip.Addr, _ error) {
-	held, err := n.Records.OwnHoldings(ctx, n.Self.Name)
+	held, err := n.Records.OwnAllocations(ctx, n.Self.Name)
 	if err != nil {
 		return nil, err
 	}
 	pod.Node = n.Self.Name
 	for _, h := range held {
 		for _, sandbox := range h.Sandboxes() {
-			if sandbox.Attachment() != pod.Attachment() && !sandbox.SamePod(pod) {
+			if sandbox.Attachment() != pod.Attachment() && !sandbox.IsSamePodInterface(pod) {
 				continue
 			}
 			hasEnded := false
@@ -104,24 +104,24 @@ func (n *NodeAccess) listAddressesOfPod(ctx context.Context, pod block.Owner) (a
 	return addrs, nil
 }
 
-// recordStrangers records the strangers of the request. It returns an error if the request asks for the address of one of them.
-func (a *AddAttempt) recordStrangers(ctx context.Context) error {
+// recordOtherMachines records the other machines of the request. It returns an error if the request asks for the address of one of them.
+func (a *AddAttempt) recordOtherMachines(ctx context.Context) error {
 	r := a.request
 	if len(r.Probe.Found) == 0 {
 		return nil
 	}
-	if err := a.node.Records.RecordStrangers(ctx, a.reportStrangers()); err != nil {
+	if err := a.node.Records.RecordOtherMachines(ctx, a.reportOtherMachines()); err != nil {
 		return err
 	}
-	for _, stranger := range r.Probe.Found {
-		if slices.Contains(r.Addrs, stranger.Addr) {
-			return fmt.Errorf("%s; request another address, or switch that machine off if this VM or pod replaces it", stranger)
+	for _, otherMachine := range r.Probe.Found {
+		if slices.Contains(r.Addrs, otherMachine.Addr) {
+			return fmt.Errorf("%s; request another address, or switch that machine off if this VM or pod replaces it", otherMachine)
 		}
 	}
 	return nil
 }
 
-// checkForProxyOnExhaustion returns the error for an ADD whose allocation has failed with err. If the ADD's strangers
+// checkForProxyOnExhaustion returns the error for an ADD whose allocation has failed with err. If the ADD's other machines
 // have exhausted the pools, it reports them again, because a proxy must not keep the last addresses.
 func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) error {
 	exhausted, isExhausted := errors.AsType[*ipam.ExhaustedError](err)
@@ -129,9 +129,9 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 		return err
 	}
 	if found := a.request.Probe.Found; len(found) > 0 {
-		report := a.reportStrangers()
+		report := a.reportOtherMachines()
 		report.Exhausted = exhausted.Family
-		if err := a.node.Records.RecordStrangers(ctx, report); err != nil {
+		if err := a.node.Records.RecordOtherMachines(ctx, report); err != nil {
 			return err
 		}
 		err = fmt.Errorf("%w; %s", err, found[0])
@@ -139,14 +139,14 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 	return fmt.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "allod-agent check" lists them`, err)
 }
 
-// reportStrangers returns all that the probes of the ADD have found so far.
-func (a *AddAttempt) reportStrangers() ipam.StrangerReport {
+// reportOtherMachines returns all that the probes of the ADD have found so far.
+func (a *AddAttempt) reportOtherMachines() ipam.OtherMachineReport {
 	r := a.request
-	report := ipam.StrangerReport{
+	report := ipam.OtherMachineReport{
 		Attachment: block.Attachment(r.Attachment), Node: a.node.Self.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,
 	}
-	for _, stranger := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
-		report.MACs[stranger.Addr] = stranger.MAC
+	for _, otherMachine := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
+		report.MACs[otherMachine.Addr] = otherMachine.MAC
 	}
 	return report
 }

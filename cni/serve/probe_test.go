@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-const strangerMAC = "02:00:00:00:00:01"
+const otherMachineMAC = "02:00:00:00:00:01"
 
 func probingService(t *testing.T, cidr string, blockSize int, o ipam.Options) (*Service, datastore.Store) {
 	t.Helper()
@@ -44,7 +44,7 @@ func addAgainst(ctx context.Context, s *Service, id string, n int) (agentapi.Add
 		if err != nil || n == 0 {
 			return reply, err
 		}
-		found := []agentapi.Stranger{{Addr: reply.Probe.New[0], MAC: strangerMAC}}
+		found := []agentapi.OtherMachine{{Addr: reply.Probe.New[0], MAC: otherMachineMAC}}
 		r.Probe = &agentapi.ProbeReport{Found: found, Earlier: slices.Concat(r.Probe.Earlier, r.Probe.Found)}
 	}
 }
@@ -91,12 +91,12 @@ func TestProxyLeavesTheLastTwoAddressesFree(t *testing.T) {
 }
 
 // One answer is no sign of a proxy, so the record stays, and the error names the machine.
-func TestStrangerOnTheLastAddress(t *testing.T) {
+func TestOtherMachineOnTheLastAddress(t *testing.T) {
 	s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{})
 	if _, err := addAgainst(t.Context(), s, "first", 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := addAgainst(t.Context(), s, "second", 1); !errors.Is(err, ipam.ErrExhausted) || !strings.Contains(err.Error(), strangerMAC) {
+	if _, err := addAgainst(t.Context(), s, "second", 1); !errors.Is(err, ipam.ErrExhausted) || !strings.Contains(err.Error(), otherMachineMAC) {
 		t.Errorf("the ADD that found the stranger: %v", err)
 	}
 	if _, err := addAgainst(t.Context(), s, "third", 0); !errors.Is(err, ipam.ErrExhausted) {
@@ -104,7 +104,7 @@ func TestStrangerOnTheLastAddress(t *testing.T) {
 	}
 }
 
-func TestStrangerExpiresOnOneHost(t *testing.T) {
+func TestOtherMachineExpiresOnOneHost(t *testing.T) {
 	for passed, isExpired := range map[time.Duration]bool{59 * time.Minute: false, time.Hour: true, -time.Hour: true} {
 		clock := clocktesting.NewFakePassiveClock(time.Now())
 		s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{SoleHost: true, Clock: clock})
@@ -120,7 +120,7 @@ func TestStrangerExpiresOnOneHost(t *testing.T) {
 }
 
 // A pod whose record was lost answers a probe. Its node must still be able to record it again.
-func TestPodReplacesStranger(t *testing.T) {
+func TestPodReplacesOtherMachine(t *testing.T) {
 	s, _ := probingService(t, "10.0.0.0/31", 31, ipam.Options{})
 	if _, err := addAgainst(t.Context(), s, "first", 1); err != nil {
 		t.Fatal(err)
@@ -136,7 +136,7 @@ func TestPodReplacesStranger(t *testing.T) {
 	}
 }
 
-// If the store was unreachable after a conflict, the failed sandbox still has the stranger's address.
+// If the store was unreachable after a conflict, the failed sandbox still has the other machine's address.
 func TestAddressOfFailedSandboxIsProbed(t *testing.T) {
 	s, _ := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
 	s.IsDelQueued = func(a agentapi.Attachment) (bool, error) { return a == attachment("failed"), nil }
@@ -150,7 +150,7 @@ func TestAddressOfFailedSandboxIsProbed(t *testing.T) {
 	}
 }
 
-// An address that is not probed may be a stranger's (INV-1). The sandbox has one from an earlier ADD.
+// An address that is not probed may be another machine's (INV-1). The sandbox has one from an earlier ADD.
 func TestWhenAnAddressIsProbedAgain(t *testing.T) {
 	addr := []netip.Addr{netip.MustParseAddr("10.0.0.1")}
 	for name, tt := range map[string]struct {
@@ -175,12 +175,12 @@ func TestWhenAnAddressIsProbedAgain(t *testing.T) {
 	}
 }
 
-// The ADD would otherwise answer with the stranger's address again (INV-1).
-func TestAddFailsIfAStrangerKeepsItsAddress(t *testing.T) {
+// The ADD would otherwise answer with the other machine's address again (INV-1).
+func TestAddFailsIfAnotherMachineKeepsItsAddress(t *testing.T) {
 	for _, isStatic := range []bool{false, true} {
 		s, _, faults := service(t)
 		addr := add(t, s, "c1").Addr
-		r := agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Probe: &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: addr, MAC: strangerMAC}}}}
+		r := agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Probe: &agentapi.ProbeReport{Found: []agentapi.OtherMachine{{Addr: addr, MAC: otherMachineMAC}}}}
 		if isStatic {
 			r.Addrs = []netip.Addr{addr}
 		} else {
@@ -212,7 +212,9 @@ func (*oneVM) Instance(context.Context, string, string) (vmipam.Instance, error)
 	return vmipam.Instance{Namespace: "shop", Name: "db", UID: "i1", VMUID: "v1", Node: "node-a"}, nil
 }
 
-func (*oneVM) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return vmipam.Alive, nil }
+func (*oneVM) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
+	return vmipam.Alive, nil
+}
 
 func TestProbeOrderOfVM(t *testing.T) {
 	s, store := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
@@ -231,7 +233,7 @@ func TestProbeOrderOfVM(t *testing.T) {
 	}
 	var none agentapi.ProbeReport
 	expect("first", "c1", none, first, agentapi.ProbeOrder{New: []netip.Addr{first}})
-	found := agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: first, MAC: strangerMAC}}}
+	found := agentapi.ProbeReport{Found: []agentapi.OtherMachine{{Addr: first, MAC: otherMachineMAC}}}
 	expect("first", "c1", found, second, agentapi.ProbeOrder{New: []netip.Addr{second}})
 	expect("first", "c2", none, second, agentapi.ProbeOrder{})
 	if err := s.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("c2")}); err != nil {
@@ -280,13 +282,13 @@ func TestInterfaceOfARunningGuestGetsAnEmptyProbeOrder(t *testing.T) {
 	}
 }
 
-func TestRunningGuestTakesOverItsRecordAsAStranger(t *testing.T) {
+func TestRunningGuestTakesOverItsRecordAsAnotherMachine(t *testing.T) {
 	for name, probe := range map[string]*agentapi.ProbeReport{"with a probe": {}, "the probe is turned off by now": nil} {
 		add := newAdd(t)
 		if _, err := add("c1", &agentapi.ProbeReport{}, false); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := add("c1", &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: guestAddr, MAC: "02:00:00:00:00:01"}}}, false); err == nil {
+		if _, err := add("c1", &agentapi.ProbeReport{Found: []agentapi.OtherMachine{{Addr: guestAddr, MAC: "02:00:00:00:00:01"}}}, false); err == nil {
 			t.Fatal("the address has answered, and the ADD succeeds")
 		}
 		if _, err := add("c2", nil, false); !errors.Is(err, ipam.ErrAddressInUse) {

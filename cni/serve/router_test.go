@@ -86,7 +86,7 @@ func (n *twins) book(space, network, containerID string) {
 // countHeld returns the number of the node's addresses in each of allSpaces.
 func (n *twins) countHeld() (counts []int) {
 	for _, space := range allSpaces {
-		held, err := ipam.New(n.store.Open(space), ipam.Options{}).HostHoldings(n.t.Context(), "node-a")
+		held, err := ipam.New(n.store.Open(space), ipam.Options{}).HostAllocations(n.t.Context(), "node-a")
 		must(n.t, err)
 		counts = append(counts, len(held))
 	}

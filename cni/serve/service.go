@@ -39,7 +39,7 @@ type sandboxChecker interface {
 	// BeginDel is called before a DEL asks the store, and FinishDel afterwards, whatever the result.
 	BeginDel(r agentapi.DelRequest) error
 	FinishDel(r agentapi.DelRequest)
-	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+	IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool
 	// BeginGC is BeginDel for a GC. It returns the attachments whose records must stay although they are not valid.
 	BeginGC(ctx context.Context, r agentapi.GCRequest) ([]block.Attachment, error)
 }
@@ -50,7 +50,7 @@ type delChecker struct {
 	del     agentapi.DelRequest
 }
 
-func (c delChecker) IsStillUsed(ctx context.Context, h ipam.Holding) bool {
+func (c delChecker) IsStillUsed(ctx context.Context, h ipam.Allocation) bool {
 	return c.checker.IsStillUsed(ctx, c.del, h)
 }
 

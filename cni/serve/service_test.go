@@ -80,7 +80,7 @@ func TestOtherGateway(t *testing.T) {
 			t.Errorf("%s: %v", id, err)
 		}
 	}
-	held, err := s.IPAM.(*ipam.Client).HostHoldings(t.Context(), "node-a")
+	held, err := s.IPAM.(*ipam.Client).HostAllocations(t.Context(), "node-a")
 	if err != nil || len(held) != 1 || held[0].Addr != had.Addr {
 		t.Errorf("held: %+v, %v; want %s alone", held, err, had.Addr)
 	}

@@ -99,7 +99,7 @@ func (n *NodeAccess) findUncheckedPools(ctx context.Context, network string, poo
 	if len(overlapping) == 0 {
 		return nil, nil
 	}
-	hasAddress, err := n.Spaces.OpenOwn().HasOwnHolding(ctx, n.Self.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
+	hasAddress, err := n.Spaces.OpenOwn().HasOwnAllocation(ctx, n.Self.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
 	if err != nil || hasAddress {
 		return nil, err
 	}

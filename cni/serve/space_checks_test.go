@@ -53,7 +53,7 @@ func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
 	if err == nil || agentapi.AsError(err).Code != agentapi.CodeBadConfig {
 		t.Errorf("the second ADD returned %v, %v; want it refused", got, err)
 	}
-	if held, err := blue.Client.HostHoldings(t.Context(), "node-a"); err != nil || len(held) > 0 {
+	if held, err := blue.Client.HostAllocations(t.Context(), "node-a"); err != nil || len(held) > 0 {
 		t.Errorf("the refused ADD keeps %v, %v", held, err)
 	}
 }

@@ -41,7 +41,7 @@ func auditObjects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 	}
 	a.checkPools(occupied)
 	a.checkReservations()
-	a.checkHosts()
+	a.checkMACReservations()
 	if a.isDefaultSpace() {
 		a.checkConfiguration()
 	}
@@ -61,11 +61,11 @@ func auditObjects(s snapshot.Snapshot, occupied []pool.Occupied) []Finding {
 // Owners returns the contradictions between a store and the pods, nodes and VMs of its cluster: leaked
 // addresses first, then used addresses, then VMs and sticky addresses, then missing nodes, then Services.
 // It covers one address space after the other.
-func Owners(s snapshot.Snapshot, f Facts) []Finding {
+func Owners(s snapshot.Snapshot, f ObjectLookup) []Finding {
 	return snapshot.Gather(s, func(space snapshot.Snapshot) []Finding { return auditOwners(space, f) })
 }
 
-func auditOwners(s snapshot.Snapshot, f Facts) []Finding {
+func auditOwners(s snapshot.Snapshot, f ObjectLookup) []Finding {
 	a := newAudit(s)
 	judged := scanTwice(s, f)
 	a.reportLeakedAddresses(f, judged.Suspects)
@@ -78,7 +78,7 @@ func auditOwners(s snapshot.Snapshot, f Facts) []Finding {
 	a.reportDeadOwners(f, judged.DeadOwners)
 	a.checkMigrations(f)
 	a.reportMissingNodes(f)
-	if services, ok := f.(ServiceFacts); ok && a.isDefaultSpace() {
+	if services, ok := f.(ServiceLookup); ok && a.isDefaultSpace() {
 		a.checkServices(services)
 	}
 	return a.findings

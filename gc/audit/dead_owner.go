@@ -10,7 +10,7 @@ import (
 )
 
 // reportDeadOwners reports the pods that the collector would clear from addresses that outlive them (INV-13).
-func (a *audit) reportDeadOwners(f Facts, dead []gc.DeadOwner) {
+func (a *audit) reportDeadOwners(f ObjectLookup, dead []gc.DeadOwner) {
 	isDead := map[block.Owner]bool{}
 	for _, d := range dead {
 		isDead[d.Owner] = true

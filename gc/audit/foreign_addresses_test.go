@@ -11,12 +11,12 @@ import (
 )
 
 // silentNodes is a cluster in which no node is Ready.
-type silentNodes struct{ Facts }
+type silentNodes struct{ ObjectLookup }
 
 func (silentNodes) Node(string) owner.Presence { return owner.Silent }
 
-// The record of a stranger expires whatever the grace period, the nodes and its own time are.
-func TestStrangerExpires(t *testing.T) {
+// The record of another machine expires whatever the grace period, the nodes and its own time are.
+func TestOtherMachineExpires(t *testing.T) {
 	start := time.Date(2026, 12, 2, 0, 0, 0, 0, time.UTC)
 	for age, left := range map[time.Duration]time.Duration{0: time.Hour, 50 * time.Minute: 10 * time.Minute, -1000 * time.Hour: time.Hour} {
 		for _, grace := range []time.Duration{0, time.Second, 24 * time.Hour} {
@@ -30,7 +30,7 @@ func TestStrangerExpires(t *testing.T) {
 			state := stateOf(s, cfg)
 			for _, passed := range []time.Duration{0, left - time.Second, left} {
 				plan, seen := state.Scan(silentNodes{cast}, start.Add(passed))
-				if isDue := len(plan.Leaks) == 1; isDue != (passed == left) || len(seen.Pools[0].Strangers) != 1 {
+				if isDue := len(plan.Leaks) == 1; isDue != (passed == left) || len(seen.Pools[0].OtherMachines) != 1 {
 					t.Errorf("age %v, grace %v, after %v: leaks %+v, pool %+v", age, grace, passed, plan.Leaks, seen.Pools[0])
 				}
 			}

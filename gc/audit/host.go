@@ -7,8 +7,8 @@ import (
 	"github.com/allod/allod/internal/rules/permit"
 )
 
-// checkHosts reports the hosts of reservations whose interfaces will not get their IPs.
-func (a *audit) checkHosts() {
+// checkMACReservations reports the hosts of reservations whose interfaces will not get their IPs.
+func (a *audit) checkMACReservations() {
 	for _, f := range permit.FindReservationFaults(a.Reservations, a.Pools) {
 		if f.IsConflict {
 			a.add(HostConflict, problem.About("reservation", f.Reservation), "%s", f.What)

@@ -14,7 +14,7 @@ import (
 )
 
 // reportLeakedAddresses reports the addresses that the collector would release (INV-13).
-func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
+func (a *audit) reportLeakedAddresses(f ObjectLookup, suspects []gc.Leak) {
 	type place struct { // an address may be in several blocks
 		block netip.Prefix
 		addr  netip.Addr
@@ -51,7 +51,7 @@ func (a *audit) reportLeakedAddresses(f Facts, suspects []gc.Leak) {
 
 // lastOwned returns the last time at which the address is known to have had the owner h: the end of
 // the pod, or else the time of the allocation.
-func lastOwned(f Facts, h owner.Holder, s block.Slot) time.Time {
+func lastOwned(f ObjectLookup, h owner.Holder, s block.Slot) time.Time {
 	if e, ok := f.(interface{ Ended(owner.Holder) time.Time }); ok {
 		if at := e.Ended(h); at.After(s.Since) {
 			return at

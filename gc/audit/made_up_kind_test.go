@@ -68,11 +68,11 @@ func TestMadeUpKind(t *testing.T) {
 			}
 			s, cast := snapshottest.WithVM(t, "1 allocated hall 5 type=printer pod=shop/ keeper=Printer.example.com/hall")
 			s.Handles, s.Blocks[0].UID = nil, "b1"
-			facts := withKeeper{Cast: cast, keeping: owner.Keeping{Keeper: tc.cached}}
+			lookup := withKeeper{Cast: cast, keeping: owner.Keeping{Keeper: tc.cached}}
 			at := s.Find(s.Blocks[0].Addr(1))[0]
 
 			var found []string
-			for _, f := range Owners(s, facts) {
+			for _, f := range Owners(s, lookup) {
 				found = append(found, f.What)
 			}
 			if got := strings.Join(found, "; "); got != tc.finding {
@@ -80,7 +80,7 @@ func TestMadeUpKind(t *testing.T) {
 			}
 
 			policy := gc.Policy{Grace: s.Settings().LeakGracePeriod}
-			node, is := gc.PresenceOf(facts, at.Addr, at.Slot)
+			node, is := gc.PresenceOf(lookup, at.Addr, at.Slot)
 			_, reason := gc.Classify(at.Slot.Type, node, is, policy, 0)
 			if got := Explain(reason, at.Addr, at.Slot, policy.GraceOf(at.Slot.Type).String(), owner.Present); got != tc.why {
 				t.Errorf("explained as %q, want %q", got, tc.why)
@@ -95,7 +95,7 @@ func TestMadeUpKind(t *testing.T) {
 				t.Fatal(err)
 			}
 			runner := gc.NewRunner(gc.Options{
-				Store: store, Client: ipam.New(store, ipam.Options{Clock: clock}), Clock: clock, Facts: facts, Live: livePrinter{is: tc.live},
+				Store: store, Client: ipam.New(store, ipam.Options{Clock: clock}), Clock: clock, Owners: lookup, Live: livePrinter{is: tc.live},
 			})
 			if err := runner.Once(t.Context(), func(d time.Duration) { clock.SetTime(clock.Now().Add(d)) }); err != nil {
 				t.Fatal(err)

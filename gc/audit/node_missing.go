@@ -14,7 +14,7 @@ import (
 )
 
 // reportMissingNodes reports nodes that do not exist any more and still have blocks or affinities.
-func (a *audit) reportMissingNodes(f Facts) {
+func (a *audit) reportMissingNodes(f ObjectLookup) {
 	type remains struct {
 		blocks  map[netip.Prefix]bool
 		claimed time.Time // when the node last acquired a block; it existed then

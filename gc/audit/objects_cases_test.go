@@ -425,10 +425,10 @@ var objectCases = []struct {
 	{
 		name: "hosts that conflict, or are in no pool",
 		plant: func(_ *testing.T, s *stage) {
-			host := func(mac, addr string) pool.Host {
-				return pool.Host{MAC: "02:00:00:00:00:" + mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
+			host := func(mac, addr string) pool.MACReservation {
+				return pool.MACReservation{MAC: "02:00:00:00:00:" + mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
 			}
-			s.Reservations = []pool.Reservation{{Name: "r", Hosts: []pool.Host{host("01", "10.64.9.1"), host("02", "10.64.9.1"), host("03", "192.0.2.1")}}}
+			s.Reservations = []pool.Reservation{{Name: "r", Hosts: []pool.MACReservation{host("01", "10.64.9.1"), host("02", "10.64.9.1"), host("03", "192.0.2.1")}}}
 		},
 		want: []finding{
 			{HostConflict, "reservation r", "10.64.9.1 has two MAC addresses: it is listed for MAC address 02:00:00:00:00:01 in IPReservation r and for MAC address 02:00:00:00:00:02 in IPReservation r; remove one of them"},

@@ -34,7 +34,7 @@ func (a *audit) checkOccupiedAddresses(occupied []pool.Occupied) {
 	a.checkSharedNodeAddresses(occupied)
 	for _, b := range a.Blocks {
 		for addr, s := range b.All() {
-			if s.State != block.Allocated || s.IsForeign() { // the stranger is probably that very machine
+			if s.State != block.Allocated || s.IsForeign() { // the other machine is probably that very machine
 				continue
 			}
 			isRival := func(o pool.Occupied) bool { return o.CIDR.Contains(addr) && !isTunnelOf(o, s) }

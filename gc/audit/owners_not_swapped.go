@@ -10,7 +10,7 @@ import (
 
 // checkMigrations reports the addresses of VMs whose guest has migrated to the pod that is still recorded as the
 // alternate owner. The node agent should have made that pod the active owner, by the same rule (case D19).
-func (a *audit) checkMigrations(f Facts) {
+func (a *audit) checkMigrations(f ObjectLookup) {
 	for _, at := range a.vms {
 		alternate := at.Slot.Alternate
 		runsGuest := alternate.HasPod() && f.Instance(alternate).RunsAt(alternate, a.At)

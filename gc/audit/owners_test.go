@@ -127,7 +127,7 @@ var ownerCases = []struct {
 		name: "used outside the ranges of a pool for pods",
 		plant: func(_ *testing.T, s *snapshot.Snapshot, c *snapshottest.Cast) {
 			s.Pools[0].Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.64.0.0/24"}}}
-			s.Reservations = append(s.Reservations, pool.Reservation{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{netip.MustParseAddr("10.64.9.2")}}}})
+			s.Reservations = append(s.Reservations, pool.Reservation{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{netip.MustParseAddr("10.64.9.2")}}}})
 			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.64.9.1"), snapshottest.Running("web-2", "78", "10.64.9.2"))
 			twin := snapshottest.Running("web-3", "79", "10.64.9.1") // Another plugin may use one range on every node.
 			twin.Annotated = 1

@@ -14,7 +14,7 @@ import (
 )
 
 // reportRetainedAddresses reports each keeper whose addresses wait for a pod, so that nobody takes them for leaks.
-func (a *audit) reportRetainedAddresses(f Facts) {
+func (a *audit) reportRetainedAddresses(f ObjectLookup) {
 	byKeeper := map[string][]string{}
 	for _, at := range a.Where(block.Slot.Retained) {
 		if _, ownerIs := gc.PresenceOf(f, at.Addr, at.Slot); ownerIs == owner.Waiting {

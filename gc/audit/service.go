@@ -14,8 +14,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ServiceFacts are the optional part of [Facts] that knows the Services of type LoadBalancer.
-type ServiceFacts interface {
+// ServiceLookup is the optional part of [ObjectLookup] that knows the Services of type LoadBalancer.
+type ServiceLookup interface {
 	// Services returns the Services of every class, or why they cannot be read. They must be read after
 	// the store.
 	Services() ([]Service, error)
@@ -49,7 +49,7 @@ func (f *Finding) adviseOnVirtualBlock(owner block.Affinity) {
 }
 
 // checkServices reports Services that wait, and Services that show an address without owning it.
-func (a *audit) checkServices(f ServiceFacts) {
+func (a *audit) checkServices(f ServiceLookup) {
 	all, err := f.Services()
 	if err != nil {
 		a.reportUnknownServices(err)

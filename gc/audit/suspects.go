@@ -17,10 +17,10 @@ import (
 // Suspects returns the allocations without an owner, as the collector's own State finds them
 // (INV-13). The collector would release them after the grace period, except for those with the
 // reason owner.SiblingIsInUse: another address of their handle is in use (INV-9).
-func Suspects(s snapshot.Snapshot, f gc.Facts) []gc.Leak { return scanTwice(s, f).Suspects }
+func Suspects(s snapshot.Snapshot, f gc.OwnerLookup) []gc.Leak { return scanTwice(s, f).Suspects }
 
 // scanTwice returns the view of a collector after all grace periods, if nothing changes until then.
-func scanTwice(s snapshot.Snapshot, f gc.Facts) gc.Snapshot {
+func scanTwice(s snapshot.Snapshot, f gc.OwnerLookup) gc.Snapshot {
 	cfg := s.Settings()
 	cfg.LeakGracePeriod = graceOf(s)
 	s.Blocks = findBlocksToJudge(s.Blocks, f)
@@ -35,7 +35,7 @@ func scanTwice(s snapshot.Snapshot, f gc.Facts) gc.Snapshot {
 // findBlocksToJudge leaves out the blocks that cannot change the verdict on any suspect, because a State of all
 // blocks takes as much memory as the snapshot. It keeps each block with an allocation that is not plainly in use, or
 // that has the handle or the pod of such an allocation (INV-9).
-func findBlocksToJudge(blocks []snapshot.Block, f gc.Facts) (kept []snapshot.Block) {
+func findBlocksToJudge(blocks []snapshot.Block, f gc.OwnerLookup) (kept []snapshot.Block) {
 	handles, pods := map[block.HandleID]bool{}, map[string]bool{}
 	for _, b := range blocks {
 		for addr, slot := range b.All() {
@@ -57,7 +57,7 @@ func findBlocksToJudge(blocks []snapshot.Block, f gc.Facts) (kept []snapshot.Blo
 }
 
 // isPlainlyInUse reports whether an allocation is on a Ready node, and is that of its tunnel or of a running pod.
-func isPlainlyInUse(f gc.Facts, addr netip.Addr, slot block.Slot) bool {
+func isPlainlyInUse(f gc.OwnerLookup, addr netip.Addr, slot block.Slot) bool {
 	if slot.Active.Node == "" || f.Node(slot.Active.Node) != owner.Present {
 		return false
 	}

@@ -21,7 +21,7 @@ const launcherPrefix = "virt-launcher-"
 
 // checkUsedTwice reports addresses that several pods report, whatever the store says. Outside the pools and their ranges
 // only the pods' status counts: secondary networks of other plugins may use one range on every node.
-func (a *audit) checkUsedTwice(f Facts, pods []kubeowners.Pod, finder snapshot.Finder) {
+func (a *audit) checkUsedTwice(f ObjectLookup, pods []kubeowners.Pod, finder snapshot.Finder) {
 	first := map[netip.Addr]int{} // the index of the first pod that reports the address
 	shared := map[netip.Addr][]kubeowners.Pod{}
 	for i, p := range pods {

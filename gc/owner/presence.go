@@ -13,9 +13,9 @@ const (
 	Unreported                  // exists, and reports other addresses of the family than this one
 	NodeBound                   // a static pod that the API server does not list; it exists as long as its node
 	Absent                      // is gone or finished, or another pod has its name
-	Superseded                  // exists, and reports a newer address; only Scan finds this, Facts never return it
+	Superseded                  // exists, and reports a newer address; only Scan finds this, an OwnerLookup never returns it
 
-	// Stuck: a pod is gone, but the agent of its Ready node reports that its sandbox runs. Facts never return it, see gc.PresenceOfPod.
+	// Stuck: a pod is gone, but the agent of its Ready node reports that its sandbox runs. an OwnerLookup never returns it, see gc.PresenceOfPod.
 	Stuck
 
 	// Of nodes only:

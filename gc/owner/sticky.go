@@ -80,7 +80,7 @@ func explainStickyPod(r Reason, s block.Slot) string {
 	case InterfaceGone:
 		return "Leaked: a later pod with this name runs without this IP. The IP is released after GRACE (leakGracePeriod)"
 	case OwnerGone, NodeGone, NodeOutOfService: // the grace period holds, whatever became of the node
-		return "Leaked: the pod no longer exists, and KEEPER " + KeeperFate(s.Active) + ". The IP is released after GRACE (leakGracePeriod)"
+		return "Leaked: the pod no longer exists, and KEEPER " + KeeperState(s.Active) + ". The IP is released after GRACE (leakGracePeriod)"
 	}
 	return ""
 }
@@ -92,11 +92,11 @@ func describeStickyLeak(r Reason, s block.Slot) string {
 	case OwnerHasAnother:
 		return ""
 	}
-	return "that pod no longer exists, and " + s.Active.KeeperName() + " " + KeeperFate(s.Active)
+	return "that pod no longer exists, and " + s.Active.KeeperName() + " " + KeeperState(s.Active)
 }
 
-// KeeperFate says how the keeper of o can have given up its address.
-func KeeperFate(o block.Owner) string {
+// KeeperState says how the keeper of o can have given up its address.
+func KeeperState(o block.Owner) string {
 	switch {
 	case o.Keeper.IsClaim():
 		return "is deleted or names another network"

@@ -7,12 +7,12 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// stranger is a machine that has answered a probe for an address. Only another probe can tell whether it is still
+// otherMachine is a machine that has answered a probe for an address. Only another probe can tell whether it is still
 // there, so its record expires, and the address is probed again when its turn comes.
-var stranger = Kind{
-	Noun:      ipam.OwnerStranger,
+var otherMachine = Kind{
+	Noun:      ipam.OwnerOtherMachine,
 	IsNamedBy: block.Slot.IsForeign,
-	Lifetime:  ipam.StrangerLifetime,
+	Lifetime:  ipam.OtherMachineLifetime,
 	Advice: Advice{
 		Stays:      "The IPs of machines that have answered a probe stay recorded for an hour",
 		NewAddress: `to forget such a machine now, run "allod-agent release --force ADDRESS"`,

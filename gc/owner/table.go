@@ -29,7 +29,7 @@ var Table = []Row{
 	{block.VXLANV6Tunnel, &tunnel},
 	{block.WireguardTunnel, &tunnel},
 	{block.WireguardV6, &tunnel},
-	{block.Foreign, &stranger},
+	{block.Foreign, &otherMachine},
 	{block.WindowsReserved, &hostReservation},
 }
 

@@ -30,7 +30,7 @@ var kubectlCompletion = archive.File{
 }
 
 // generateAgentTexts runs the agent binary to get its completion scripts and its systemd unit. The agent
-// writes the unit only as part of an installation, so it installs into a temporary folder.
+// writes the unit only as part of an installation, so it installs into a temporary directory.
 func generateAgentTexts(ctx context.Context, agent string) (t agentTexts, err error) {
 	for shell, script := range map[string]*[]byte{"bash": &t.bash, "zsh": &t.zsh, "fish": &t.fish} {
 		if *script, err = runAgent(ctx, agent, "completion", shell); err != nil {

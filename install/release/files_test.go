@@ -117,7 +117,7 @@ func TestImageIsThatOfTheDockerfile(t *testing.T) {
 	}
 }
 
-// followDockerfile runs the Dockerfile's steps without an engine, with this machine's Go. It returns the folder with the
+// followDockerfile runs the Dockerfile's steps without an engine, with this machine's Go. It returns the directory with the
 // files of the last stage.
 func followDockerfile(t *testing.T, args map[string]string) (stage, entrypoint string) {
 	t.Helper()

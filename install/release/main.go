@@ -92,7 +92,7 @@ func writeLicences(ctx context.Context, root, arch, out string) error {
 	return writeRelease(out, files)
 }
 
-// writeRelease creates the folder out. The last file has the checksums, so an interrupted run leaves none.
+// writeRelease creates the directory out. The last file has the checksums, so an interrupted run leaves none.
 func writeRelease(out string, files []archive.File) error {
 	if err := os.Mkdir(out, 0o755); err != nil {
 		return err

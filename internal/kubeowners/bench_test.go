@@ -52,15 +52,15 @@ func realistic(random *rand.Rand, i int) *corev1.Pod {
 	return p
 }
 
-// cached returns Facts of n realistic pods, read page by page. It calls see with each pod.
-func cached(t testing.TB, n int, see func(i int, p *corev1.Pod)) *Facts {
+// cached returns a Cache of n realistic pods, read page by page. It calls see with each pod.
+func cached(t testing.TB, n int, see func(i int, p *corev1.Pod)) *Cache {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
 	api, err := newServer(&rest.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := newFacts(api, &cache.ListWatch{ListWithContextFunc: func(_ context.Context, o metav1.ListOptions) (runtime.Object, error) {
+	f := newCache(api, &cache.ListWatch{ListWithContextFunc: func(_ context.Context, o metav1.ListOptions) (runtime.Object, error) {
 		page := &corev1.PodList{}
 		i, _ := strconv.Atoi(o.Continue)
 		for ; i < n && len(page.Items) < int(o.Limit); i++ {
@@ -88,7 +88,7 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// bytesPerPod returns the memory that Facts take for each of n pods.
+// bytesPerPod returns the memory that a Cache takes for each of n pods.
 func bytesPerPod(t testing.TB, n int) float64 {
 	t.Helper()
 	before := heap()
@@ -98,7 +98,7 @@ func bytesPerPod(t testing.TB, n int) float64 {
 	return float64(after-before) / float64(n)
 }
 
-// Case E9: Facts keep a small part of each pod, and no reference to the rest.
+// Case E9: a Cache keeps a small part of each pod, and no reference to the rest.
 func TestMemory(t *testing.T) {
 	const budget = 400
 	if got := bytesPerPod(t, 20_000); got > budget {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package kubeowners tells the collector about the pods, nodes and VMs of a cluster. [Facts] answers from
+// Package kubeowners tells the collector about the pods, nodes and VMs of a cluster. [Cache] answers from
 // memory, which watches keep in step. [Live] asks the API server, right before a release.
 //
 // Both use the function podPresence to decide whether a pod is gone, and gc.VMOf for a VM. Package gc

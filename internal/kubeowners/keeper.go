@@ -21,16 +21,16 @@ import (
 )
 
 var (
-	_ gc.KeeperFacts     = (*Facts)(nil)
-	_ gc.KeeperFacts     = (*Some)(nil)
-	_ gc.LiveKeeperFacts = (*Live)(nil)
+	_ gc.KeeperLookup     = (*Cache)(nil)
+	_ gc.KeeperLookup     = (*Partial)(nil)
+	_ gc.LiveKeeperLookup = (*Live)(nil)
 )
 
 // keepers caches the keepers of each kind that a pass has asked about.
 type keepers struct {
 	server *server
 	log    *slog.Logger
-	known  loop.Signal // see Facts.KeepersKnown
+	known  loop.Signal // see Cache.KeepersKnown
 	added  loop.Signal // pending after a kind was added
 
 	// goneNamespaces has what ListKeepers has read, because a command may not list the namespaces.
@@ -98,12 +98,12 @@ func (k *keepers) run(ctx context.Context) {
 	}
 }
 
-// Keeping implements gc.KeeperFacts. The first question about a kind makes Run watch it. While the kind is
+// Keeping implements gc.KeeperLookup. The first question about a kind makes Run watch it. While the kind is
 // missing, forbidden or not read yet, a keeper of this kind is gone only with its namespace.
-func (f *Facts) Keeping(h owner.Holder) owner.Keeping {
-	kind := f.keepers.cacheOf(h.Keeper.Kind())
+func (c *Cache) Keeping(h owner.Holder) owner.Keeping {
+	kind := c.keepers.cacheOf(h.Keeper.Kind())
 	kind.noteQuestion()
-	is := owner.Keeping{Keeper: owner.Absent, Successor: f.successorPresence(h)}
+	is := owner.Keeping{Keeper: owner.Absent, Successor: c.successorPresence(h)}
 	k, isInNamespace, current := kind.Get(keeperNameOf(h.Owner))
 	exists := isInNamespace
 	if !exists { // a record does not say whether its keeper is cluster-scoped
@@ -115,7 +115,7 @@ func (f *Facts) Keeping(h owner.Holder) owner.Keeping {
 	if !current && is.Keeper != owner.Present {
 		is.Keeper = owner.Unknown
 	}
-	if is.Keeper != owner.Absent && (!current || !isInNamespace) && isCustom(h.Keeper) && f.isNamespaceGone(h.Namespace) {
+	if is.Keeper != owner.Absent && (!current || !isInNamespace) && isCustom(h.Keeper) && c.isNamespaceGone(h.Namespace) {
 		is.Keeper = owner.Absent
 	}
 	return is
@@ -125,8 +125,8 @@ func (f *Facts) Keeping(h owner.Holder) owner.Keeping {
 func isCustom(k block.Keeper) bool { return k.Kind() != block.StatefulSetKind }
 
 // successorPresence returns owner.Keeping.Successor from the cache: the presence of the pod that has the name of h now.
-func (f *Facts) successorPresence(h owner.Holder) owner.Presence {
-	named, exists, current := f.pods.Get(keyOf(h.Namespace, h.Pod))
+func (c *Cache) successorPresence(h owner.Holder) owner.Presence {
+	named, exists, current := c.pods.Get(keyOf(h.Namespace, h.Pod))
 	switch {
 	case h.Keeper.IsClaim():
 		return owner.Absent
@@ -151,10 +151,10 @@ func (p *pod) presenceAsSuccessor(h owner.Holder) owner.Presence {
 	return owner.Present
 }
 
-// Keeping implements gc.LiveKeeperFacts. It reads the keeper and then the pod. In this order no pod is
+// Keeping implements gc.LiveKeeperLookup. It reads the keeper and then the pod. In this order no pod is
 // missed, because a keeper that is gone creates none.
 func (l *Live) Keeping(ctx context.Context, h owner.Holder) (owner.Keeping, error) {
-	u, err := l.facts.server.readKeeper(ctx, keeperRef{h.Namespace, h.Keeper})
+	u, err := l.cache.server.readKeeper(ctx, keeperRef{h.Namespace, h.Keeper})
 	if err != nil {
 		return owner.Keeping{}, err
 	}
@@ -162,7 +162,7 @@ func (l *Live) Keeping(ctx context.Context, h owner.Holder) (owner.Keeping, erro
 	if h.Keeper.IsClaim() {
 		return is, nil
 	}
-	whole, err := l.facts.server.readPod(ctx, h.Namespace, h.Pod)
+	whole, err := l.cache.server.readPod(ctx, h.Namespace, h.Pod)
 	if err != nil {
 		return owner.Keeping{}, err
 	}
@@ -172,22 +172,22 @@ func (l *Live) Keeping(ctx context.Context, h owner.Holder) (owner.Keeping, erro
 	return is, nil
 }
 
-// ListKeepers adds the keepers that the holders name to the Facts of [List]. If a kind cannot be read, its keepers
+// ListKeepers adds the keepers that the holders name to the Cache of [List]. If a kind cannot be read, its keepers
 // count as gone only with their namespaces.
-func (f *Facts) ListKeepers(ctx context.Context, holders []owner.Holder) (err error) {
+func (c *Cache) ListKeepers(ctx context.Context, holders []owner.Holder) (err error) {
 	all, inDoubt := keepersNamedBy(holders), map[string]bool{}
 	for named := range all {
-		f.keepers.cacheOf(named.Kind()) // creates the cache, which the next loop fills
+		c.keepers.cacheOf(named.Kind()) // creates the cache, which the next loop fills
 	}
-	for _, kind := range f.keepers.allCaches() {
+	for _, kind := range c.keepers.allCaches() {
 		err = errors.Join(err, kind.Fill(ctx, func(int) {}))
 	}
 	for named := range all {
-		if _, isInNamespace, _ := f.keepers.cacheOf(named.Kind()).Get(keeperName{named.namespace, named.Name()}); !isInNamespace && isCustom(named.Keeper) {
+		if _, isInNamespace, _ := c.keepers.cacheOf(named.Kind()).Get(keeperName{named.namespace, named.Name()}); !isInNamespace && isCustom(named.Keeper) {
 			inDoubt[named.namespace] = true
 		}
 	}
-	f.keepers.goneNamespaces, _ = readEach(ctx, inDoubt, func(ctx context.Context, name string) (bool, error) { return f.server.isNamespaceGone(ctx, name), nil })
+	c.keepers.goneNamespaces, _ = readEach(ctx, inDoubt, func(ctx context.Context, name string) (bool, error) { return c.server.isNamespaceGone(ctx, name), nil })
 	return err
 }
 
@@ -203,8 +203,8 @@ func keepersNamedBy(holders []owner.Holder) map[keeperRef]bool {
 }
 
 // KeeperFault returns why keepers are not watched although passes ask about them, or nil.
-func (f *Facts) KeeperFault() (err error) {
-	for _, kind := range f.keepers.allCaches() {
+func (c *Cache) KeeperFault() (err error) {
+	for _, kind := range c.keepers.allCaches() {
 		if kind.watching.Load() {
 			err = errors.Join(err, kind.Fault())
 		}
@@ -214,12 +214,12 @@ func (f *Facts) KeeperFault() (err error) {
 
 // KeepersKnown receives a value when the keepers of a kind have become known, so that the next pass can
 // come early. The channel has room for one value.
-func (f *Facts) KeepersKnown() <-chan struct{} { return f.keepers.known }
+func (c *Cache) KeepersKnown() <-chan struct{} { return c.keepers.known }
 
 // Claims returns the IPAMClaims as they were seen last, in no order; none while they are not watched. The
 // objects must not be changed.
-func (f *Facts) Claims() (claims []*unstructured.Unstructured) {
-	kind := f.keepers.cacheOf(block.ClaimKind)
+func (c *Cache) Claims() (claims []*unstructured.Unstructured) {
+	kind := c.keepers.cacheOf(block.ClaimKind)
 	if _, _, current := kind.Get(keeperName{}); current {
 		for _, k := range kind.All() {
 			claims = append(claims, k.claim)
@@ -234,21 +234,21 @@ type keeperRef struct {
 	block.Keeper
 }
 
-// Keeping implements gc.KeeperFacts.
-func (s *Some) Keeping(h owner.Holder) (is owner.Keeping) {
+// Keeping implements gc.KeeperLookup.
+func (s *Partial) Keeping(h owner.Holder) (is owner.Keeping) {
 	if u, read := s.keepers[keeperRef{h.Namespace, h.Keeper}]; read {
 		is.Keeper = keeperOf(u).presenceFor(h.Owner)
 	}
 	if _, read := s.pods[podName{h.Namespace, h.Pod}]; read || h.Keeper.IsClaim() {
-		is.Successor = s.facts.successorPresence(h)
+		is.Successor = s.cache.successorPresence(h)
 	}
 	return is
 }
 
 // Keeper returns the keeper of o as it was read; nil if there is none, or it was not read.
-func (s *Some) Keeper(o block.Owner) *unstructured.Unstructured {
+func (s *Partial) Keeper(o block.Owner) *unstructured.Unstructured {
 	return s.keepers[keeperRef{o.Namespace, o.Keeper}]
 }
 
 // KeeperFault returns why a keeper could not be read, or nil.
-func (s *Some) KeeperFault() error { return s.keeperFault }
+func (s *Partial) KeeperFault() error { return s.keeperFault }

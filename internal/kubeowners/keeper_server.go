@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// The resources of the two usual keepers. Facts and Live need the verbs get, list and watch on the resource
+// The resources of the two usual keepers. Cache and Live need the verbs get, list and watch on the resource
 // of a keeper, but only while it keeps an address.
 var (
 	StatefulSetResource = schema.GroupVersionResource{Group: "apps", Version: "v1", Resource: "statefulsets"}

@@ -140,8 +140,8 @@ const (
 	garbage = "no object" // makes a read fail
 )
 
-// served returns Facts that have read nothing yet from a server with these objects.
-func served(t *testing.T, objects map[string]any) *Facts {
+// served returns a Cache that has read nothing yet from a server with these objects.
+func served(t *testing.T, objects map[string]any) *Cache {
 	t.Helper()
 	cfg, _ := serving(t, objects)
 	f, err := New(cfg, slog.New(slog.DiscardHandler))

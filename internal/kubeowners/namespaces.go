@@ -17,11 +17,11 @@ const namespaceKind = "Namespace"
 var namespaceResource = corev1.SchemeGroupVersion.WithResource("namespaces")
 
 // isNamespaceGone answers from the cache. The first question makes Run watch the namespaces.
-func (f *Facts) isNamespaceGone(name string) bool {
-	if isGone, wasRead := f.keepers.goneNamespaces[name]; wasRead {
+func (c *Cache) isNamespaceGone(name string) bool {
+	if isGone, wasRead := c.keepers.goneNamespaces[name]; wasRead {
 		return isGone
 	}
-	namespaces := f.keepers.cacheOf(namespaceKind)
+	namespaces := c.keepers.cacheOf(namespaceKind)
 	namespaces.noteQuestion()
 	_, exists, isCurrent := namespaces.Get(keeperName{name: name})
 	return isCurrent && !exists && name != ""

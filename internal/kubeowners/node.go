@@ -21,8 +21,8 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// Node has the fields of a node that the collector and the operator's commands need.
-type Node struct {
+// NodeSummary has the fields of a node that the collector and the operator's commands need.
+type NodeSummary struct {
 	Name, UID string
 	Addrs     []netip.Addr // of type InternalIP or ExternalIP
 	Internal  []netip.Addr // of type InternalIP
@@ -37,7 +37,7 @@ type Node struct {
 
 // AddEndpoints adds the addresses of their TunnelEndpoints to nodes, and returns nodes. Only an endpoint has the
 // address that the setting underlay has chosen.
-func AddEndpoints(nodes []Node, endpoints []tunnel.Endpoint) []Node {
+func AddEndpoints(nodes []NodeSummary, endpoints []tunnel.Endpoint) []NodeSummary {
 	byName := make(map[string]*tunnel.Endpoint, len(endpoints))
 	for i := range endpoints {
 		byName[endpoints[i].Node] = &endpoints[i]
@@ -52,7 +52,7 @@ func AddEndpoints(nodes []Node, endpoints []tunnel.Endpoint) []Node {
 
 // Occupied returns each address of the node once. All are Secondary, except for the underlay addresses and the
 // first InternalIP of each family. If the node has no InternalIP, its first ExternalIPs count instead.
-func (n Node) Occupied() []pool.Occupied {
+func (n NodeSummary) Occupied() []pool.Occupied {
 	first := tunnel.PairOf(n.Internal...)
 	if first == (tunnel.Pair{}) {
 		first = tunnel.PairOf(n.Addrs...)
@@ -72,7 +72,7 @@ func (n Node) Occupied() []pool.Occupied {
 	return out
 }
 
-func (n Node) equal(o Node) bool {
+func (n NodeSummary) equal(o NodeSummary) bool {
 	hasSameConditions := n.Is == o.Is && n.NetworkUnavailable == o.NetworkUnavailable
 	hasSameAddrs := slices.Equal(n.Addrs, o.Addrs) && slices.Equal(n.Internal, o.Internal) && slices.Equal(n.Underlay, o.Underlay)
 	return n.UID == o.UID && n.Labels == o.Labels && hasSameConditions && hasSameAddrs
@@ -80,7 +80,7 @@ func (n Node) equal(o Node) bool {
 
 // ListNodes reads the present nodes, in no order. After each page progress gets the number of nodes
 // read so far.
-func ListNodes(ctx context.Context, cfg *rest.Config, progress func(n int)) ([]Node, error) {
+func ListNodes(ctx context.Context, cfg *rest.Config, progress func(n int)) ([]NodeSummary, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
@@ -92,11 +92,11 @@ func ListNodes(ctx context.Context, cfg *rest.Config, progress func(n int)) ([]N
 }
 
 // Nodes returns the nodes as they were seen last, in no order.
-func (f *Facts) Nodes() []Node { return f.nodes.All() }
+func (c *Cache) Nodes() []NodeSummary { return c.nodes.All() }
 
 // NodeLabels returns the labels of a node, or nil if the node is unknown.
-func (f *Facts) NodeLabels(name string) map[string]string {
-	n, exists, _ := f.nodes.Get(name)
+func (c *Cache) NodeLabels(name string) map[string]string {
+	n, exists, _ := c.nodes.Get(name)
 	set, err := labels.ConvertSelectorToLabelsMap(n.Labels)
 	if !exists || err != nil {
 		return nil
@@ -106,16 +106,16 @@ func (f *Facts) NodeLabels(name string) map[string]string {
 
 // WaitNodes returns when the nodes of the cluster are known. If ctx ends before, the error says why they
 // are not.
-func (f *Facts) WaitNodes(ctx context.Context) error { return f.nodes.Wait(ctx) }
+func (c *Cache) WaitNodes(ctx context.Context) error { return c.nodes.Wait(ctx) }
 
 // trimNode copies the fields of Node, so that the whole object can be freed. The list of images
 // alone takes kilobytes.
-func trimNode(o metav1.Object) (string, Node, bool) {
+func trimNode(o metav1.Object) (string, NodeSummary, bool) {
 	whole, ok := o.(*corev1.Node)
 	if !ok {
-		return "", Node{}, false
+		return "", NodeSummary{}, false
 	}
-	n := Node{Name: strings.Clone(whole.Name), UID: strings.Clone(string(whole.UID)), Is: nodePresence(whole), Labels: labels.Set(whole.Labels).String()}
+	n := NodeSummary{Name: strings.Clone(whole.Name), UID: strings.Clone(string(whole.UID)), Is: nodePresence(whole), Labels: labels.Set(whole.Labels).String()}
 	for _, key := range []string{tunnel.UnderlayAnnotation, tunnel.PublicAnnotation} {
 		annotated, _ := tunnel.ParsePair(whole.Annotations[key]) // the node's agent reports the error
 		n.Underlay = append(n.Underlay, annotated.All()...)

@@ -78,8 +78,8 @@ func TestDeletedNodeIsAbsent(t *testing.T) {
 // A node that stops answering, is created again or gets an address counts as changed.
 func TestChangesOfANode(t *testing.T) {
 	addrs := []netip.Addr{netip.MustParseAddr("192.0.2.1")}
-	for i, n := range []Node{{}, {Is: owner.Silent}, {UID: uidA}, {Addrs: addrs}, {Internal: addrs}, {Underlay: addrs}, {NetworkUnavailable: "x"}} {
-		if n.equal(Node{}) != (i == 0) {
+	for i, n := range []NodeSummary{{}, {Is: owner.Silent}, {UID: uidA}, {Addrs: addrs}, {Internal: addrs}, {Underlay: addrs}, {NetworkUnavailable: "x"}} {
+		if n.equal(NodeSummary{}) != (i == 0) {
 			t.Errorf("%+v is compared wrongly", n)
 		}
 	}
@@ -141,7 +141,7 @@ func TestOccupiedHasEveryKindOfUnderlayAddress(t *testing.T) {
 	})
 	published := tunnel.Endpoint{Node: "a", Underlay: tunnel.PairOf(netip.MustParseAddr("10.2.0.1"))}
 	var primary []string
-	for _, o := range AddEndpoints([]Node{n}, []tunnel.Endpoint{published})[0].Occupied() {
+	for _, o := range AddEndpoints([]NodeSummary{n}, []tunnel.Endpoint{published})[0].Occupied() {
 		if !o.Secondary {
 			primary = append(primary, o.CIDR.Addr().String())
 		}

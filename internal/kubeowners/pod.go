@@ -105,7 +105,7 @@ func podOf(o *corev1.Pod) pod {
 	return p
 }
 
-// namedPod is a pod with its name, as Facts keeps it.
+// namedPod is a pod with its name, as Cache keeps it.
 type namedPod struct {
 	pod
 	namespace unique.Handle[string]
@@ -114,13 +114,13 @@ type namedPod struct {
 
 // trimPod copies the needed fields of a pod. For an unchanged pod it returns the copy that f has, so that a new list
 // does not hold every pod twice.
-func (f *Facts) trimPod(o metav1.Object) (key, *namedPod, bool) {
+func (c *Cache) trimPod(o metav1.Object) (key, *namedPod, bool) {
 	whole, ok := o.(*corev1.Pod)
 	if !ok {
 		return 0, nil, false
 	}
 	k, p, namespace := keyOf(whole.Namespace, whole.Name), podOf(whole), unique.Make(whole.Namespace)
-	known, exists, _ := f.pods.Get(k)
+	known, exists, _ := c.pods.Get(k)
 	if exists && known.namespace == namespace && known.name == whole.Name && known.equal(&p) {
 		return k, known, true
 	}

@@ -14,21 +14,21 @@ import (
 )
 
 var (
-	_ gc.ReportFacts    = (*Facts)(nil)
-	_ gc.InterfaceFacts = (*Facts)(nil)
+	_ gc.ReportLookup    = (*Cache)(nil)
+	_ gc.InterfaceLookup = (*Cache)(nil)
 )
 
-// Reported implements gc.ReportFacts.
-func (f *Facts) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[owner.Holder], current bool) {
-	_, _, current = f.pods.Get(0) // only asks whether the watch works
-	return f.listReports(wanted), current
+// Reported implements gc.ReportLookup.
+func (c *Cache) Reported(wanted func(netip.Addr) bool) (holders iter.Seq[owner.Holder], current bool) {
+	_, _, current = c.pods.Get(0) // only asks whether the watch works
+	return c.listReports(wanted), current
 }
 
 // listReports yields the wanted addresses of all pods. It lists the pods again for each iteration.
-func (f *Facts) listReports(wanted func(netip.Addr) bool) iter.Seq[owner.Holder] {
+func (c *Cache) listReports(wanted func(netip.Addr) bool) iter.Seq[owner.Holder] {
 	return func(yield func(owner.Holder) bool) {
 		var annotated []owner.Holder // they come last, because a pod's author can forge them
-		for _, p := range f.pods.All() {
+		for _, p := range c.pods.All() {
 			if p.finished || p.hostNetwork || p.node.Value() == "" {
 				continue
 			}
@@ -60,10 +60,10 @@ func (p *namedPod) ownerOf(i int) block.Owner {
 	}
 }
 
-// IsOnOtherInterface implements gc.InterfaceFacts. An address that the annotation lists without an interface may be on
+// IsOnOtherInterface implements gc.InterfaceLookup. An address that the annotation lists without an interface may be on
 // any of them.
-func (f *Facts) IsOnOtherInterface(h owner.Holder) bool {
-	p, exists, _ := f.pods.Get(keyOf(h.Namespace, h.Pod))
+func (c *Cache) IsOnOtherInterface(h owner.Holder) bool {
+	p, exists, _ := c.pods.Get(keyOf(h.Namespace, h.Pod))
 	if !exists {
 		return false
 	}
@@ -81,16 +81,16 @@ func (f *Facts) IsOnOtherInterface(h owner.Holder) bool {
 }
 
 // NodeUID returns the UID of a node, or "" if no such node is known.
-func (f *Facts) NodeUID(name string) string {
-	n, _, _ := f.nodes.Get(name)
+func (c *Cache) NodeUID(name string) string {
+	n, _, _ := c.nodes.Get(name)
 	return n.UID
 }
 
 // NodesOfPodsWithClaims returns, by the pod's UID, the node of each pod that has ResourceClaims and has not finished.
 // Such a pod may have addresses that only its claims report.
-func (f *Facts) NodesOfPodsWithClaims() map[string]string {
+func (c *Cache) NodesOfPodsWithClaims() map[string]string {
 	nodes := map[string]string{}
-	for _, p := range f.pods.Select(func(p *namedPod) bool { return p.hasClaims && !p.finished }) {
+	for _, p := range c.pods.Select(func(p *namedPod) bool { return p.hasClaims && !p.finished }) {
 		nodes[p.uid.String()] = p.node.Value()
 	}
 	return nodes

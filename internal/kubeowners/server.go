@@ -27,9 +27,9 @@ const (
 	nodes = "nodes"
 )
 
-// Rights are the verbs that an account needs for Facts and Live, by resource of the core
+// Permissions are the verbs that an account needs for Cache and Live, by resource of the core
 // group.
-var Rights = map[string][]string{
+var Permissions = map[string][]string{
 	pods:  {"get", "list", "watch"},
 	nodes: {"get", "list", "watch"},
 }

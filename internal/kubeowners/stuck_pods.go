@@ -24,9 +24,9 @@ import (
 )
 
 var (
-	_ gc.SandboxFacts     = (*Facts)(nil)
-	_ gc.SandboxFacts     = (*Some)(nil)
-	_ gc.LiveSandboxFacts = (*Live)(nil)
+	_ gc.SandboxLookup     = (*Cache)(nil)
+	_ gc.SandboxLookup     = (*Partial)(nil)
+	_ gc.LiveSandboxLookup = (*Live)(nil)
 )
 
 var reportResource = v1alpha1.Resource(v1alpha1.KindNodeReport)
@@ -91,54 +91,54 @@ func newNodeReports(s *server, log *slog.Logger) *nodeReports {
 	})}
 }
 
-// StuckPods implements gc.SandboxFacts. The first question makes Run watch the NodeReports. While they are not current, no pod
+// StuckPods implements gc.SandboxLookup. The first question makes Run watch the NodeReports. While they are not current, no pod
 // is stuck, and the live reads keep its addresses.
-func (f *Facts) StuckPods(node string) gc.StuckPods {
-	if f.reports.read != nil {
-		read, wasRead := f.reports.read[node]
+func (c *Cache) StuckPods(node string) gc.StuckPods {
+	if c.reports.read != nil {
+		read, wasRead := c.reports.read[node]
 		read.stuck.AreUnknown = !wasRead
 		return read.stuck
 	}
-	f.reports.noteQuestion()
-	r, _, isCurrent := f.reports.byNode.Get(node)
+	c.reports.noteQuestion()
+	r, _, isCurrent := c.reports.byNode.Get(node)
 	if !isCurrent {
 		return gc.StuckPods{}
 	}
-	if agent, exists, _ := f.pods.Get(keyOf(r.agent.Namespace, r.agent.Pod)); exists {
+	if agent, exists, _ := c.pods.Get(keyOf(r.agent.Namespace, r.agent.Pod)); exists {
 		return r.judge(&agent.pod)
 	}
 	return r.judge(nil)
 }
 
-// ReadStuckPods adds stuck pods to the Facts of [List], for those of the holders whose pod is gone from a Ready node. The stuck
-// pods of any other node are unknown, as are those that could not be read. Call it before the Facts are shared.
-func (f *Facts) ReadStuckPods(ctx context.Context, holders []owner.Holder) (err error) {
+// ReadStuckPods adds stuck pods to the Cache of [List], for those of the holders whose pod is gone from a Ready node. The stuck
+// pods of any other node are unknown, as are those that could not be read. Call it before the Cache is shared.
+func (c *Cache) ReadStuckPods(ctx context.Context, holders []owner.Holder) (err error) {
 	nodes := map[string]bool{}
 	for _, h := range holders {
-		if h.PodUID != "" && f.Node(h.Node) == owner.Present && f.Owners(h)[0] == owner.Absent {
+		if h.PodUID != "" && c.Node(h.Node) == owner.Present && c.Owners(h)[0] == owner.Absent {
 			nodes[h.Node] = true
 		}
 	}
-	f.reports.read, err = readEach(ctx, nodes, f.server.readReport)
+	c.reports.read, err = readEach(ctx, nodes, c.server.readReport)
 	return err
 }
 
-// ReadStuckPods is like [Facts.ReadStuckPods], for holders that were given to Read.
-func (s *Some) ReadStuckPods(ctx context.Context, holders []owner.Holder) error {
-	return s.facts.ReadStuckPods(ctx, holders)
+// ReadStuckPods is like [Cache.ReadStuckPods], for holders that were given to Read.
+func (s *Partial) ReadStuckPods(ctx context.Context, holders []owner.Holder) error {
+	return s.cache.ReadStuckPods(ctx, holders)
 }
 
-// StuckPods implements gc.SandboxFacts.
-func (s *Some) StuckPods(node string) gc.StuckPods { return s.facts.StuckPods(node) }
+// StuckPods implements gc.SandboxLookup.
+func (s *Partial) StuckPods(node string) gc.StuckPods { return s.cache.StuckPods(node) }
 
 // MayTurnOutStuck reports whether the pod of h is gone, and an agent that lists stuck pods has not listed it so far.
-func (s *Some) MayTurnOutStuck(h owner.Holder) bool {
-	return s.facts.reports.read[h.Node].listsStuckPods && gc.PresenceOfPod(s, h) == owner.Absent
+func (s *Partial) MayTurnOutStuck(h owner.Holder) bool {
+	return s.cache.reports.read[h.Node].listsStuckPods && gc.PresenceOfPod(s, h) == owner.Absent
 }
 
-// StuckPods implements gc.LiveSandboxFacts.
+// StuckPods implements gc.LiveSandboxLookup.
 func (l *Live) StuckPods(ctx context.Context, node string) (gc.StuckPods, error) {
-	read, err := l.facts.server.readReport(ctx, node)
+	read, err := l.cache.server.readReport(ctx, node)
 	return read.stuck, err
 }
 

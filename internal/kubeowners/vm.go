@@ -18,9 +18,9 @@ import (
 )
 
 var (
-	_ gc.VMFacts     = (*Facts)(nil)
-	_ gc.VMFacts     = (*Some)(nil)
-	_ gc.LiveVMFacts = (*Live)(nil)
+	_ gc.VMLookup     = (*Cache)(nil)
+	_ gc.VMLookup     = (*Partial)(nil)
+	_ gc.LiveVMLookup = (*Live)(nil)
 )
 
 // kubeVirt caches the VirtualMachines and their instances. It watches them only while passes ask
@@ -28,7 +28,7 @@ var (
 type kubeVirt struct {
 	vms       *kubewatch.Objects[vmName, string] // the UIDs
 	instances *kubewatch.Objects[vmName, instance]
-	changed   loop.Signal // see Facts.VMsChanged
+	changed   loop.Signal // see Cache.VMsChanged
 	*demand
 }
 
@@ -64,23 +64,23 @@ func (k *kubeVirt) run(ctx context.Context) {
 	})
 }
 
-// VM implements gc.VMFacts. The first question makes Run watch KubeVirt's kinds. While a kind is
+// VM implements gc.VMLookup. The first question makes Run watch KubeVirt's kinds. While a kind is
 // missing, forbidden or not read yet, a VM is gone only with its namespace, and none is running.
-func (f *Facts) VM(o block.Owner) owner.VM {
+func (c *Cache) VM(o block.Owner) owner.VM {
 	name := vmNameOf(o)
 	if !name.isValid() {
 		return owner.VM{}
 	}
-	f.virt.noteQuestion()
-	vmUID, _, vmsCurrent := f.virt.vms.Get(name)
-	vmi, _, vmisCurrent := f.virt.instances.Get(name)
+	c.virt.noteQuestion()
+	vmUID, _, vmsCurrent := c.virt.vms.Get(name)
+	vmi, _, vmisCurrent := c.virt.instances.Get(name)
 	// The phase of an instance may be outdated while its node is not Ready.
-	vmi.Running = vmi.Running && f.Node(vmi.node) == owner.Present
+	vmi.Running = vmi.Running && c.Node(vmi.node) == owner.Present
 	vm := vmi.describeVM(o, vmUID)
 	switch {
 	case vmsCurrent && vmisCurrent:
 		return vm
-	case f.VMFault() != nil && f.isNamespaceGone(o.Namespace):
+	case c.VMFault() != nil && c.isNamespaceGone(o.Namespace):
 		return instance{}.describeVM(o, "")
 	case vm.Is == owner.Present: // a stale cache may keep an address, but must not say that the guest runs
 		return owner.VM{Is: owner.Present}
@@ -88,32 +88,32 @@ func (f *Facts) VM(o block.Owner) owner.VM {
 	return owner.VM{}
 }
 
-// ListVMs adds the present VMs to the Facts of [List]. After an error no VM counts as gone.
-func (f *Facts) ListVMs(ctx context.Context) error {
-	if err := f.virt.vms.Fill(ctx, func(int) {}); err != nil {
+// ListVMs adds the present VMs to the Cache of [List]. After an error no VM counts as gone.
+func (c *Cache) ListVMs(ctx context.Context) error {
+	if err := c.virt.vms.Fill(ctx, func(int) {}); err != nil {
 		return err
 	}
-	return f.virt.instances.Fill(ctx, func(int) {})
+	return c.virt.instances.Fill(ctx, func(int) {})
 }
 
 // VMFault returns why VMs are not watched although passes ask about them, or nil.
-func (f *Facts) VMFault() error {
-	if !f.virt.watching.Load() {
+func (c *Cache) VMFault() error {
+	if !c.virt.watching.Load() {
 		return nil
 	}
-	return errors.Join(f.virt.vms.Fault(), f.virt.instances.Fault())
+	return errors.Join(c.virt.vms.Fault(), c.virt.instances.Fault())
 }
 
 // VMsChanged receives a value when the next pass should come early: the VMs have become known, or a
 // VirtualMachine has adopted an instance. The channel has room for one value.
-func (f *Facts) VMsChanged() <-chan struct{} { return f.virt.changed }
+func (c *Cache) VMsChanged() <-chan struct{} { return c.virt.changed }
 
-// VM implements gc.LiveVMFacts.
+// VM implements gc.LiveVMLookup.
 func (l *Live) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 	if !vmNameOf(o).isValid() {
 		return owner.VM{}, errors.New("no VM is recorded")
 	}
-	m, err := l.facts.server.readVM(ctx, vmNameOf(o))
+	m, err := l.cache.server.readVM(ctx, vmNameOf(o))
 	if err != nil {
 		return owner.VM{}, err
 	}
@@ -133,8 +133,8 @@ func vmsNamedBy(holders []owner.Holder) map[vmName]bool {
 	return names
 }
 
-// VM implements gc.VMFacts.
-func (s *Some) VM(o block.Owner) owner.VM {
+// VM implements gc.VMLookup.
+func (s *Partial) VM(o block.Owner) owner.VM {
 	m, read := s.vms[vmNameOf(o)]
 	if !read {
 		return owner.VM{}
@@ -143,4 +143,4 @@ func (s *Some) VM(o block.Owner) owner.VM {
 }
 
 // VMFault returns why a VM could not be read, or nil.
-func (s *Some) VMFault() error { return s.vmFault }
+func (s *Partial) VMFault() error { return s.vmFault }

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// The resources of KubeVirt. Facts and Live need the verbs get, list and watch on them, but only in
+// The resources of KubeVirt. Cache and Live need the verbs get, list and watch on them, but only in
 // a cluster in which a VM has an address.
 var (
 	VMResource  = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachines"}

@@ -66,7 +66,7 @@ func each(t *testing.T, test func(t *testing.T, streams, latest bool)) {
 	}
 }
 
-// Case C6: a repeated fault is logged once, with the missing right. It causes neither a flood of
+// Case C6: a repeated fault is logged once, with the missing permission. It causes neither a flood of
 // calls nor one list of all objects after the other. Nothing counts as current until the watch is
 // open again (INV-2). An account that may list and not watch, like that of a node agent, gets the
 // first list: the agent waits for it before it serves.

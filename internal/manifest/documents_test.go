@@ -106,7 +106,7 @@ func TestManifestForms(t *testing.T) {
 		"tabs behind keys":          strings.ReplaceAll(exported, ": ", ":\t"),
 		"directive and comments":    "%YAML 1.2\n---\n# one\n" + exported + "---\n# nothing\n---\n---\n",
 	} {
-		objects, _, err := ReadManifest(strings.NewReader(text), nil)
+		objects, _, err := Read(strings.NewReader(text), nil)
 		if got := refs(objects); err != nil || !slices.Equal(got, []string{"IPPool/a", "IPReservation/r"}) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
@@ -117,13 +117,13 @@ func TestManifestForms(t *testing.T) {
 func TestTypedList(t *testing.T) {
 	text := `{"kind":"IPPoolList","apiVersion":"ipam.allod.io/v1alpha1","metadata":{"resourceVersion":"1"},"items":[` +
 		`{"metadata":{"name":"a"},"spec":{"cidr":"10.0.0.0/16"}},{"metadata":{"name":"b"},"spec":{"cidr":"10.1.0.0/16"}}]}`
-	objects, _, err := ReadManifest(strings.NewReader(text), nil)
+	objects, _, err := Read(strings.NewReader(text), nil)
 	if got := refs(objects); err != nil || !slices.Equal(got, []string{"IPPool/a", "IPPool/b"}) {
 		t.Errorf("%v, %v", got, err)
 	} else if p := objects[1].(*v1alpha1.IPPool); p.Kind != v1alpha1.KindPool || p.APIVersion != v1alpha1.APIVersion {
 		t.Errorf("a pool of the list is a %+v", p.TypeMeta)
 	}
-	if objects, _, err := ReadManifest(strings.NewReader("apiVersion: v1\nkind: List\nitems: []\n"), nil); err != nil || len(objects) != 0 {
+	if objects, _, err := Read(strings.NewReader("apiVersion: v1\nkind: List\nitems: []\n"), nil); err != nil || len(objects) != 0 {
 		t.Errorf("an empty list: %v, %v", refs(objects), err)
 	}
 }
@@ -168,7 +168,7 @@ func TestLines(t *testing.T) {
 		"surrogates":                  {strings.Replace(pool, `"name"`, `"labels": {"a": "\ud83d\ude00"}, "nam"`, 1), `line 4: unknown field "metadata.nam"`},
 		"field of a list":             {"apiVersion: v1\nkind: List\nitem: []\n", `line 3: unknown field "item"`},
 	} {
-		objects, _, err := ReadManifest(strings.NewReader(tt.in), nil)
+		objects, _, err := Read(strings.NewReader(tt.in), nil)
 		if err == nil || !strings.Contains(err.Error(), tt.want) || objects != nil {
 			t.Errorf("%s: %v, error %v; want %q", name, refs(objects), err, tt.want)
 		}
@@ -181,7 +181,7 @@ func TestReservedRanges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		objects, _, err := ReadManifest(strings.NewReader(head+"kind: IPReservation\nmetadata: {name: r}\nspec: {reservedCIDRs: [10.9.0.0/16, "+string(quoted)+"]}\n"), nil)
+		objects, _, err := Read(strings.NewReader(head+"kind: IPReservation\nmetadata: {name: r}\nspec: {reservedCIDRs: [10.9.0.0/16, "+string(quoted)+"]}\n"), nil)
 		if err != nil {
 			return nil, err
 		}

@@ -27,7 +27,7 @@ func TestEmptyValues(t *testing.T) {
 		"nodeSelector: zone=a": "",
 		"gateway:":             "",
 	} {
-		_, warnings, err := ReadManifest(strings.NewReader(lanManifest+"  "+field+"\n"), nil)
+		_, warnings, err := Read(strings.NewReader(lanManifest+"  "+field+"\n"), nil)
 		got := strings.Join(warnings, "\n")
 		if err != nil {
 			got = "error: " + err.Error()
@@ -42,7 +42,7 @@ func TestEmptyValues(t *testing.T) {
 func TestEmptyAddressSpaceOfAReservation(t *testing.T) {
 	const reservation = "apiVersion: ipam.allod.io/v1alpha1\nkind: IPReservation\nmetadata: {name: r}\nspec:\n  reservedCIDRs: [192.168.10.8/30]\n"
 	for field, wantWarning := range map[string]bool{"addressSpace:": true, `addressSpace: ""`: true, "addressSpace: blue": false, "": false} {
-		_, warnings, err := ReadManifest(strings.NewReader(reservation+"  "+field+"\n"), nil)
+		_, warnings, err := Read(strings.NewReader(reservation+"  "+field+"\n"), nil)
 		got := strings.Join(warnings, "\n")
 		if err != nil || (got != "") != wantWarning || (wantWarning && !strings.HasPrefix(got, "line 6: IPReservation/r: spec.addressSpace")) {
 			t.Errorf("%q: got %q, %v", field, got, err)
@@ -57,7 +57,7 @@ func TestPoolsAndReservationsReadTheSameSpellings(t *testing.T) {
 		"192.168.10.8−192.168.10.11", " 192.168.10.8/30\t",
 	} {
 		manifest := lanManifest + fmt.Sprintf("  ranges: [{addresses: [%q]}]\n---\n", text) + fmt.Sprintf(reservation, text)
-		objects, _, err := ReadManifest(strings.NewReader(manifest), nil)
+		objects, _, err := Read(strings.NewReader(manifest), nil)
 		if err != nil {
 			t.Errorf("%q: %v", text, err)
 			continue
@@ -87,7 +87,7 @@ func TestLimitsOfAManifest(t *testing.T) {
 		"errors in each of all": {strings.Repeat("a: [\n---\n", 10*maxErrors), maxErrors + 1},
 	} {
 		got := 0
-		if _, _, err := ReadManifest(strings.NewReader(tt.text), nil); err != nil {
+		if _, _, err := Read(strings.NewReader(tt.text), nil); err != nil {
 			got = strings.Count(err.Error(), "\n") + 1
 		}
 		if got != tt.maxErrors {

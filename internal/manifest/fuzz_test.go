@@ -26,7 +26,7 @@ func FuzzReadManifest(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		objects, _, err := ReadManifest(bytes.NewReader(data), nil)
+		objects, _, err := Read(bytes.NewReader(data), nil)
 		if err != nil {
 			if !strings.HasPrefix(err.Error(), "line ") && !strings.HasPrefix(err.Error(), "manifest: ") {
 				t.Fatalf("error names no line: %v", err)
@@ -42,7 +42,7 @@ func FuzzReadManifest(f *testing.F) {
 			again.WriteString(separator)
 			again.Write(y)
 		}
-		got, _, err := ReadManifest(&again, nil)
+		got, _, err := Read(&again, nil)
 		if err != nil {
 			t.Fatalf("its own output is refused: %v\n%s", err, again.String())
 		}

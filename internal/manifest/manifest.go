@@ -21,9 +21,9 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-// MaxManifest is the largest manifest that is read, in bytes. The limit also applies after the
+// MaxSize is the largest manifest that is read, in bytes. The limit also applies after the
 // expansion of YAML aliases.
-const MaxManifest = 16 << 20
+const MaxSize = 16 << 20
 
 // The other limits of a manifest. Within them the decoders need seconds at worst.
 const (
@@ -38,7 +38,7 @@ const (
 // +kubebuilder:object:generate=false
 type ForeignReader func(t metav1.TypeMeta, object []byte) (isKnown bool, err error)
 
-// ReadManifest reads a manifest strictly and validates each object. The manifest may have
+// Read reads a manifest strictly and validates each object. The manifest may have
 // YAML documents, several JSON values, and lists of objects such as those from kubectl, in
 // UTF-8, or in UTF-16 with a byte order mark. Empty documents and the status of an object are
 // ignored. The ranges and addresses of a reservation become CIDRs. YAML must pass [CheckYAML].
@@ -48,7 +48,7 @@ type ForeignReader func(t metav1.TypeMeta, object []byte) (isKnown bool, err err
 //
 // The error joins all errors; each begins with its line and names the field. After an error no
 // object is returned.
-func ReadManifest(r io.Reader, foreign ForeignReader) (objects []v1alpha1.Object, warnings []string, err error) {
+func Read(r io.Reader, foreign ForeignReader) (objects []v1alpha1.Object, warnings []string, err error) {
 	data, err := plaintext.Read(r)
 	if err != nil {
 		return nil, nil, fmt.Errorf("manifest: %w", err)

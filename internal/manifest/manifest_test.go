@@ -33,7 +33,7 @@ func TestReadManifest(t *testing.T) {
 		"as it is": string(text),
 		"from DOS": strings.ReplaceAll(string(text), "\n", "\r\n"),
 	} {
-		objects, _, err := ReadManifest(strings.NewReader(data), nil)
+		objects, _, err := Read(strings.NewReader(data), nil)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -84,7 +84,7 @@ func TestReadManifestRefuses(t *testing.T) {
 		"no YAML":                   {"{", "line 1: not YAML"},
 		"a list":                    {"- a\n", "line 1: a string, not an object"},
 		"text":                      {"hello\n", "line 1: a string"},
-		"too large":                 {strings.Repeat("#", MaxManifest+1), "larger than"},
+		"too large":                 {strings.Repeat("#", MaxSize+1), "larger than"},
 		// A YAML decoder would read the first of these two documents and ignore the second.
 		"hidden document": {goodPool + "--- {kind: Pod, apiVersion: v1}\n", `line 5: apiVersion: "v1"`},
 		"hidden behind a carriage return": {
@@ -93,7 +93,7 @@ func TestReadManifestRefuses(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			objects, _, err := ReadManifest(strings.NewReader(tt.in), nil)
+			objects, _, err := Read(strings.NewReader(tt.in), nil)
 			if err == nil || !strings.Contains(err.Error(), tt.want) || objects != nil {
 				t.Errorf("%d objects, error %v; want %q", len(objects), err, tt.want)
 			}
@@ -102,7 +102,7 @@ func TestReadManifestRefuses(t *testing.T) {
 }
 
 func TestReadManifestReportsEverything(t *testing.T) {
-	_, _, err := ReadManifest(strings.NewReader(
+	_, _, err := Read(strings.NewReader(
 		head+"kind: IPPool\nmetadata: {name: p}\nspec: {cidr: wrong, gateway: wrong}\n"+separator+"kind: Pod\n"), nil)
 	for _, want := range []string{"line 4: IPPool/p: spec.cidr", "line 4: IPPool/p: spec.gateway", "line 6: apiVersion"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -113,7 +113,7 @@ func TestReadManifestReportsEverything(t *testing.T) {
 
 func TestReadManifestOfNothing(t *testing.T) {
 	for _, in := range []string{"", "\n \n", "---\n---\n", "# a comment\n", separator + "# one\n" + separator} {
-		if objects, _, err := ReadManifest(strings.NewReader(in), nil); err != nil || len(objects) != 0 {
+		if objects, _, err := Read(strings.NewReader(in), nil); err != nil || len(objects) != 0 {
 			t.Errorf("%q: %d objects, %v; want none", in, len(objects), err)
 		}
 	}
@@ -121,7 +121,7 @@ func TestReadManifestOfNothing(t *testing.T) {
 
 func TestReadManifestReadError(t *testing.T) {
 	broken := errors.New("disk on fire")
-	if _, _, err := ReadManifest(iotest.ErrReader(broken), nil); !errors.Is(err, broken) {
+	if _, _, err := Read(iotest.ErrReader(broken), nil); !errors.Is(err, broken) {
 		t.Errorf("error %v; want %v", err, broken)
 	}
 }

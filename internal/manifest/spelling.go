@@ -58,7 +58,7 @@ func foldFieldName(name string) string {
 // fieldNames are the fields that an operator may write, by their folded names.
 var fieldNames = sync.OnceValue(func() map[string]string {
 	names := map[string]string{"items": "items", "name": "name", "labels": "labels", "annotations": "annotations"}
-	for _, o := range []any{v1alpha1.IPPool{}, v1alpha1.IPPoolSpec{}, v1alpha1.IPRange{}, v1alpha1.IPReservationSpec{}, v1alpha1.Host{}, v1alpha1.IPAMConfigurationSpec{}} {
+	for _, o := range []any{v1alpha1.IPPool{}, v1alpha1.IPPoolSpec{}, v1alpha1.IPRange{}, v1alpha1.IPReservationSpec{}, v1alpha1.MACReservation{}, v1alpha1.IPAMConfigurationSpec{}} {
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(o)) {
 			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" && len(f.Index) <= 2 {
 				names[foldFieldName(name)] = name

@@ -15,8 +15,8 @@ import (
 
 // CheckYAML returns an error for YAML that a decoder would not read as it was typed: an unknown
 // tag, as in a selector "!gpu" without quotes, and a number with a leading zero. It also refuses
-// invalid YAML, and a text that is larger than [MaxManifest] once its aliases are expanded. Each
-// error begins with its line. [ReadManifest] makes the same checks.
+// invalid YAML, and a text that is larger than [MaxSize] once its aliases are expanded. Each
+// error begins with its line. [Read] makes the same checks.
 //
 // textKeys are the keys whose values the caller reads as text, so that 007 stays 007.
 func CheckYAML(data []byte, textKeys ...string) error {
@@ -121,7 +121,7 @@ func (c *yamlChecker) checkValues(d *document, n *yaml.Node, isText bool) []erro
 const quoteAdvice = `put a value that begins with ! in quotes, as in nodeSelector: "!gpu"`
 
 // measureExpanded returns the size of n with its aliases expanded. It adds each alias to c.expandedSize,
-// and fails if that exceeds MaxManifest or an alias is inside its own anchor. anchors has the size of
+// and fails if that exceeds MaxSize or an alias is inside its own anchor. anchors has the size of
 // each anchored node that has been measured to its end.
 func (c *yamlChecker) measureExpanded(d *document, n *yaml.Node, anchors map[*yaml.Node]int) (int, error) {
 	if n.Kind == yaml.AliasNode {
@@ -131,8 +131,8 @@ func (c *yamlChecker) measureExpanded(d *document, n *yaml.Node, anchors map[*ya
 			return 0, fmt.Errorf("line %d: the alias *%s is inside its own anchor: write the value out", line, n.Value)
 		}
 		c.expandedSize += size
-		if c.expandedSize > MaxManifest {
-			return 0, fmt.Errorf("line %d: the alias *%s expands the file to more than %d bytes: use fewer aliases, or split the file", line, n.Value, MaxManifest)
+		if c.expandedSize > MaxSize {
+			return 0, fmt.Errorf("line %d: the alias *%s expands the file to more than %d bytes: use fewer aliases, or split the file", line, n.Value, MaxSize)
 		}
 		return size, nil
 	}

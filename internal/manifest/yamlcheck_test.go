@@ -40,7 +40,7 @@ func TestMisreadYAMLIsRefused(t *testing.T) {
 		"{\"kind\": \"IPPool\",\n\"spec\": {\"blockSize\":\n026}}": {"line 3: ", "leading zero"},
 		poolWith("allowedUses: &a [*a]"):                           {"line 6: ", "inside its own anchor"},
 	} {
-		_, _, err := ReadManifest(strings.NewReader(manifest), nil)
+		_, _, err := Read(strings.NewReader(manifest), nil)
 		for _, words := range want {
 			if err == nil || !strings.Contains(err.Error(), words) {
 				t.Errorf("%s\ngives %v, want an error with %q", manifest, err, words)
@@ -60,7 +60,7 @@ func TestYAMLIsReadAsTyped(t *testing.T) {
 		"namespaceSelector: &s \"!gpu\"\n  nodeSelector: *s":       "!gpu",
 		"<<: {nodeSelector: gpu}\n  allowedUses: !!seq [Workload]": "gpu",
 	} {
-		objects, _, err := ReadManifest(strings.NewReader(poolWith(fields)), nil)
+		objects, _, err := Read(strings.NewReader(poolWith(fields)), nil)
 		if err != nil {
 			t.Errorf("%s: %v", fields, err)
 			continue
@@ -84,7 +84,7 @@ func TestAliasExpansionIsLimited(t *testing.T) {
 		"documents that are small alone": strings.Repeat(document(10_000, 100), 20),
 		"aliases of aliases":             nested,
 	} {
-		_, _, err := ReadManifest(strings.NewReader(manifest), nil)
+		_, _, err := Read(strings.NewReader(manifest), nil)
 		for _, err := range []error{err, CheckYAML([]byte(manifest))} {
 			if err == nil || !strings.Contains(err.Error(), "expands the file to more than") {
 				t.Errorf("%s: %.200v", name, err)

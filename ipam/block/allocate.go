@@ -23,7 +23,7 @@ type Request struct {
 	Type   Type
 	Owner  Owner
 	Now    time.Time
-	// InUse: the owner uses the address already, so that it cannot be cooling or a stranger's. Assign only.
+	// InUse: the owner uses the address already, so that it cannot be cooling or another machine's. Assign only.
 	InUse bool
 	// Usable reports whether automatic assignment may hand an address out (INV-13); nil allows
 	// every address. Assign does not call it.
@@ -73,14 +73,14 @@ func (b Block) Assign(a netip.Addr, r Request) (Block, Allocation, error) {
 		return b, Allocation{}, fmt.Errorf("%s in block %s: %w", a, b.CIDR, ErrNotInBlock)
 	}
 	if s := b.slots[i]; s != nil {
-		replacesStranger := r.InUse && s.IsForeign() // a pod whose record was lost answers probes too
-		if s.State == Allocated && !replacesStranger {
+		replacesOtherMachine := r.InUse && s.IsForeign() // a pod whose record was lost answers probes too
+		if s.State == Allocated && !replacesOtherMachine {
 			return b, Allocation{}, fmt.Errorf("%s: %w", a, ErrInUse)
 		}
 		hasLastHandle := r.Handle != "" && r.Handle == s.LastHandle
 		last := s.Active
 		last.Network = r.Owner.Network // the network may have been renamed since the pod's last sandbox
-		isLastOwner := hasLastHandle || last.SamePod(r.Owner)
+		isLastOwner := hasLastHandle || last.IsSamePodInterface(r.Owner)
 		if !isLastOwner && !r.InUse {
 			return b, Allocation{}, fmt.Errorf("%s, released %s: %w", a, s.Released.Format(time.RFC3339), ErrCooling)
 		}

@@ -226,7 +226,7 @@ func (b Block) Counts() Counts {
 }
 
 // Empty reports whether nothing is allocated or cooling apart from
-// Windows-reserved ordinals and the records of strangers.
+// Windows-reserved ordinals and the records of other machines.
 func (b Block) Empty() bool {
 	for _, s := range b.slots {
 		if s != nil && (s.State != Allocated || s.Type.lifecycle() != endsWithBlock) {

@@ -214,13 +214,13 @@ func TestSamePodNeedsAUID(t *testing.T) {
 		"no UID":                  {change(func(o *Owner) { o.PodUID = "" }), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := pod.SamePod(tc.o); got != tc.want {
+			if got := pod.IsSamePodInterface(tc.o); got != tc.want {
 				t.Errorf("SamePod = %v, want %v", got, tc.want)
 			}
 		})
 	}
 	noUID := change(func(o *Owner) { o.PodUID = "" })
-	if noUID.SamePod(noUID) {
+	if noUID.IsSamePodInterface(noUID) {
 		t.Error("a name alone is taken for an identity (INV-8)")
 	}
 }

@@ -25,7 +25,7 @@ const (
 	KindVM           = "VM"
 	KindService      = "Service"
 	KindSharingGroup = "sharing group"
-	KindStranger     = "the unknown machine" // its name is its MAC address
+	KindOtherMachine = "the unknown machine" // its name is its MAC address
 	KindHandle       = "handle"              // the record names no object; a tunnel address is an example
 )
 
@@ -52,7 +52,7 @@ func (s Slot) Owner() OwnerRef {
 	case s.Type == VM && o.VM != "":
 		return OwnerRef{KindVM, o.Namespace, o.VM, o.VMUID}
 	case s.Type == Foreign:
-		return OwnerRef{Kind: KindStranger, Name: o.MAC}
+		return OwnerRef{Kind: KindOtherMachine, Name: o.MAC}
 	case s.namesService():
 		return o.serviceRef()
 	case o.Pod != "":

@@ -325,7 +325,7 @@ func (m *machine) Reserve(t *rapid.T) {
 			}
 			continue
 		}
-		if s, cooling := m.o.cooling[i]; cooling && s.LastHandle != r.Handle && !s.Active.SamePod(r.Owner) {
+		if s, cooling := m.o.cooling[i]; cooling && s.LastHandle != r.Handle && !s.Active.IsSamePodInterface(r.Owner) {
 			want++
 			continue
 		}

@@ -39,8 +39,8 @@ type Owner struct {
 	Retention    Retention
 	Named        string // the families whose pools or addresses the request of a sticky pod named: "IPv4,IPv6"
 	Replaces     string // sticky addresses that did not suit this pod, separated by commas; for people
-	MAC          string // of the stranger that has a [Foreign] address
-	SeenFrom     string // the node whose probe the stranger answered; unlike Node, it gets no route
+	MAC          string // of the other machine that has a [Foreign] address
+	SeenFrom     string // the node whose probe the other machine answered; unlike Node, it gets no route
 	Claim        string // name of the ResourceClaim of a [DRA] address, in Namespace
 }
 
@@ -82,10 +82,10 @@ func (o Owner) Attachment() Attachment {
 	return Attachment{Network: o.Network, ContainerID: o.ContainerID, IfName: o.IfName}
 }
 
-// SamePod reports whether o and p are the same interface of the same pod on the
+// IsSamePodInterface reports whether o and p are the same interface of the same pod on the
 // same node, whatever sandbox it runs in now. Without a pod UID the answer is
 // no: a name alone is not an identity (INV-8).
-func (o Owner) SamePod(p Owner) bool {
+func (o Owner) IsSamePodInterface(p Owner) bool {
 	return o.PodUID != "" && o.PodUID == p.PodUID &&
 		o.Network == p.Network && o.IfName == p.IfName && o.Node == p.Node
 }

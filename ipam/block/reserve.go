@@ -53,7 +53,7 @@ func (b Block) isReservedFor(ordinal int, r Request) bool {
 	return s != nil && s.State == Allocated && s.Type == r.Type && s.Handle == r.Handle && s.Active == r.Owner
 }
 
-// releaseHostReserved releases the ordinals that a host kept for itself or for strangers: they start cooling. An
+// releaseHostReserved releases the ordinals that a host kept for itself or for other machines: they start cooling. An
 // ordinal with an unreadable record stays allocated (INV-2).
 func (b Block) releaseHostReserved(now time.Time) Block {
 	next, _ := b.ReleaseWhere(func(_ netip.Addr, s Slot) bool { return s.Type.lifecycle() == endsWithBlock }, now)

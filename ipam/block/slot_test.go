@@ -171,15 +171,15 @@ func TestSetOwnerComparesEachField(t *testing.T) {
 	}
 }
 
-// An owner that uses an address already may replace a stranger or end a cooldown, but displaces no other owner (INV-1).
+// An owner that uses an address already may replace another machine or end a cooldown, but displaces no other owner (INV-1).
 func TestAssignOfAnAddressInUse(t *testing.T) {
-	stranger, pod := blockWith(t, Slot{Type: Foreign, Handle: "h"}), blockWith(t, Slot{Type: Workload, Handle: "h", Active: source})
+	otherMachine, pod := blockWith(t, Slot{Type: Foreign, Handle: "h"}), blockWith(t, Slot{Type: Workload, Handle: "h", Active: source})
 	cooling, _ := pod.ReleaseHandle("h", t0)
 	for name, tt := range map[string]struct {
 		b              Block
 		inUse, notUsed error
 	}{
-		"a stranger's": {stranger, nil, ErrInUse},
+		"a stranger's": {otherMachine, nil, ErrInUse},
 		"a pod's":      {pod, ErrInUse, ErrInUse},
 		"cooling":      {cooling, nil, ErrCooling},
 	} {

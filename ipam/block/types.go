@@ -75,7 +75,7 @@ func (s Slot) namesService() bool {
 	return s.Type == LoadBalancer && (s.Active.ServiceUID != "" || s.Active.SharingKey != "")
 }
 
-// IsForeign reports whether the address is recorded for a stranger, a machine that has answered a probe.
+// IsForeign reports whether the address is recorded for another machine, a machine that has answered a probe.
 func (s Slot) IsForeign() bool { return s.State == Allocated && s.Type == Foreign && !s.Unknown() }
 
 // IsSticky reports whether the address is allocated to a pod and its keeper. Users of the library may

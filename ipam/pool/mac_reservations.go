@@ -40,26 +40,26 @@ func HasMACReservations(reservations []Reservation) bool {
 
 // ListMACEntries returns the entries of all MAC reservations.
 func ListMACEntries(reservations ...Reservation) []MACEntry {
-	return selectEntries(reservations, func(*Host, netip.Addr) bool { return true })
+	return selectEntries(reservations, func(*MACReservation, netip.Addr) bool { return true })
 }
 
 // ListEntriesOfMAC returns the entries of a MAC address.
 func ListEntriesOfMAC(reservations []Reservation, mac string) []MACEntry {
-	return selectEntries(reservations, func(h *Host, _ netip.Addr) bool { return h.MAC == mac })
+	return selectEntries(reservations, func(m *MACReservation, _ netip.Addr) bool { return m.MAC == mac })
 }
 
 // ListEntriesOfAddr returns the entries of an IP.
 func ListEntriesOfAddr(reservations []Reservation, addr netip.Addr) []MACEntry {
-	return selectEntries(reservations, func(_ *Host, listed netip.Addr) bool { return listed == addr })
+	return selectEntries(reservations, func(_ *MACReservation, listed netip.Addr) bool { return listed == addr })
 }
 
-func selectEntries(reservations []Reservation, matches func(*Host, netip.Addr) bool) (entries []MACEntry) {
+func selectEntries(reservations []Reservation, matches func(*MACReservation, netip.Addr) bool) (entries []MACEntry) {
 	for _, r := range reservations {
 		for i := range r.Hosts {
-			h := &r.Hosts[i]
-			for _, addr := range h.Addrs {
-				if matches(h, addr) {
-					entries = append(entries, MACEntry{r.Name, h.Name, h.MAC, addr})
+			m := &r.Hosts[i]
+			for _, addr := range m.Addrs {
+				if matches(m, addr) {
+					entries = append(entries, MACEntry{r.Name, m.Name, m.MAC, addr})
 				}
 			}
 		}
@@ -69,7 +69,7 @@ func selectEntries(reservations []Reservation, matches func(*Host, netip.Addr) b
 
 // FindOtherMAC returns an entry that reserves addr for another MAC address than mac.
 func FindOtherMAC(reservations []Reservation, addr netip.Addr, mac string) (_ MACEntry, exists bool) {
-	others := selectEntries(reservations, func(h *Host, listed netip.Addr) bool { return listed == addr && h.MAC != mac })
+	others := selectEntries(reservations, func(m *MACReservation, listed netip.Addr) bool { return listed == addr && m.MAC != mac })
 	if len(others) == 0 {
 		return MACEntry{}, false
 	}

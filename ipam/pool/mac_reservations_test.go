@@ -13,11 +13,11 @@ func reservationOf(name string, hosts ...string) Reservation {
 	r := Reservation{Name: name}
 	for _, text := range hosts {
 		words := strings.Fields(text)
-		h := Host{MAC: words[0]}
+		m := MACReservation{MAC: words[0]}
 		for _, addr := range words[1:] {
-			h.Addrs = append(h.Addrs, netip.MustParseAddr(addr))
+			m.Addrs = append(m.Addrs, netip.MustParseAddr(addr))
 		}
-		r.Hosts = append(r.Hosts, h)
+		r.Hosts = append(r.Hosts, m)
 	}
 	return r
 }

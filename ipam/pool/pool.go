@@ -169,11 +169,11 @@ type Reservation struct {
 	Name         string
 	CIDRs        []netip.Prefix
 	AddressSpace string // it applies only to the pools of this space
-	Hosts        []Host
+	Hosts        []MACReservation
 }
 
-// Host reserves addresses for the interface with one MAC address. No other owner gets them, not even by name.
-type Host struct {
+// MACReservation reserves addresses for the interface with one MAC address. No other owner gets them, not even by name.
+type MACReservation struct {
 	Name  string // only a note
 	MAC   string // in lower case, with colons
 	Addrs []netip.Addr
@@ -182,8 +182,8 @@ type Host struct {
 // Prefixes returns all that r reserves: its CIDRs and the addresses of its hosts. The caller must not change the result.
 func (r Reservation) Prefixes() []netip.Prefix {
 	all := slices.Grow(slices.Clip(r.CIDRs), len(r.Hosts))
-	for _, h := range r.Hosts {
-		for _, addr := range h.Addrs {
+	for _, m := range r.Hosts {
+		for _, addr := range m.Addrs {
 			all = append(all, netip.PrefixFrom(addr, addr.BitLen()))
 		}
 	}

@@ -121,9 +121,9 @@ func (r Reservation) Validate() error {
 	if len(r.CIDRs) == 0 && len(r.Hosts) == 0 {
 		errs = append(errs, errors.New("spec.reservedCIDRs: empty; name at least one CIDR, or a MAC reservation in spec.hosts"))
 	}
-	for i, h := range r.Hosts {
-		if err := h.validate(); err != nil {
-			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, NameMACReservation(err, h.Name)))
+	for i, m := range r.Hosts {
+		if err := m.validate(); err != nil {
+			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, NameMACReservation(err, m.Name)))
 		}
 	}
 	for i, c := range r.CIDRs {
@@ -135,16 +135,16 @@ func (r Reservation) Validate() error {
 }
 
 // validate returns the first fault of h, beginning with the name of its field.
-func (h Host) validate() error {
-	switch mac, err := ParseMAC(h.MAC); {
+func (m MACReservation) validate() error {
+	switch mac, err := ParseMAC(m.MAC); {
 	case err != nil:
 		return fmt.Errorf("mac: %w", err)
-	case mac != h.MAC:
-		return fmt.Errorf("mac: %q is not in its stored form; write %s", h.MAC, mac)
-	case len(h.Addrs) == 0:
+	case mac != m.MAC:
+		return fmt.Errorf("mac: %q is not in its stored form; write %s", m.MAC, mac)
+	case len(m.Addrs) == 0:
 		return errors.New("addresses: empty; name at least one IP address")
 	}
-	for i, addr := range h.Addrs {
+	for i, addr := range m.Addrs {
 		if !addr.IsValid() || addr.Is4In6() || addr.Zone() != "" {
 			return fmt.Errorf("addresses[%d]: %q is no plain IPv4 or IPv6 address", i, addr)
 		}

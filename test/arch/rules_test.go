@@ -28,7 +28,7 @@ var rules = []rule{
 	{"context", checkContext},
 	{"environment", checkEnvironment},
 	{"documentation", checkDocumentation},
-	{"folder name", checkFolderName},
+	{"folder name", checkDirName},
 	{"fault test", checkFaultTest},
 }
 
@@ -243,8 +243,8 @@ func exportedReceiver(f *ast.FuncDecl) bool {
 	}
 }
 
-// checkFolderName refuses names that do not say what a package owns.
-func checkFolderName(s source) []string {
+// checkDirName refuses names that do not say what a package owns.
+func checkDirName(s source) []string {
 	for element := range strings.SplitSeq(s.dir(), "/") {
 		switch element {
 		case "pkg", "util", "utils", "common", "helper", "helpers", "models", "misc":

@@ -90,8 +90,8 @@ func (s source) at(n ast.Node, format string, args ...any) string {
 	return fmt.Sprintf("%s:%d: %s", s.path, p.Line, fmt.Sprintf(format, args...))
 }
 
-// function returns the function around n as folder.Name, for methods without the receiver.
-// Outside of functions it returns the folder.
+// function returns the function around n as directory.Name, for methods without the receiver.
+// Outside of functions it returns the directory.
 func (s source) function(n ast.Node) string {
 	for _, d := range s.file.Decls {
 		if f, ok := d.(*ast.FuncDecl); ok && f.Pos() <= n.Pos() && n.Pos() < f.End() {

@@ -31,7 +31,7 @@ func builtPaths(dryRun string) (paths []string) {
 	for _, found := range regexp.MustCompile(`mv "\$tmp" (\S+)`).FindAllStringSubmatch(dryRun, -1) {
 		paths = append(paths, found[1])
 	}
-	// KubeVirt's scripts fill a folder, for which make looks at one file.
+	// KubeVirt's scripts fill a directory, for which make looks at one file.
 	for script, file := range map[string]string{"programs": "bin/virtctl", "layers": "guest.tar"} {
 		for _, found := range regexp.MustCompile(`kubevirt/`+script+`\.sh .*?(\S+)\n`).FindAllStringSubmatch(dryRun, -1) {
 			paths = append(paths, filepath.Join(found[1], file))

@@ -27,7 +27,7 @@ type contender struct {
 	name   string
 	plugin fixture.Plugin
 	config []byte
-	state  string // state folder of the node
+	state  string // state directory of the node
 	pods   []fixture.Sandbox
 	user   string          // its user name on the API server
 	line   *apiserver.Line // its connection to the API server; nil: it needs none

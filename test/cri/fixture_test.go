@@ -76,7 +76,7 @@ func TestPodNetwork(t *testing.T) {
 	}
 }
 
-// After a killed test its processes and mounts end at once. The next test removes its folders
+// After a killed test its processes and mounts end at once. The next test removes its directories
 // and cgroups.
 func TestKilled(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0])

@@ -20,7 +20,7 @@ const victimEnv = "ALLOD_TEST_VICTIM"
 
 var (
 	workspace *fixture.Workspace
-	plugins   string // folder of the reference plugins
+	plugins   string // directory of the reference plugins
 )
 
 func TestMain(m *testing.M) {

@@ -68,7 +68,7 @@ func newNodeWith(t *testing.T, c containerd.Config) *node {
 	}
 	t.Cleanup(func() { _ = r.Close() })
 	n.sweeper = &sweep.Sweeper{
-		Runtimes: []sweep.Source{r}, Node: "node-a", OwnPod: agentUID, Holdings: n.holdings, Detach: n.detach,
+		Runtimes: []sweep.Source{r}, Node: "node-a", OwnPod: agentUID, Allocations: n.allocations, Detach: n.detach,
 		ListAlive:      func() map[string]bool { return nil },
 		ListUnfinished: func(context.Context) (map[string]bool, bool) { return nil, true },
 		Reread:         func(context.Context) error { return nil },
@@ -81,20 +81,20 @@ func newNodeWith(t *testing.T, c containerd.Config) *node {
 	return n
 }
 
-func (n *node) holdings(ctx context.Context) ([]sweep.Holding, error) {
+func (n *node) allocations(ctx context.Context) ([]sweep.Allocation, error) {
 	blocks, err := n.store.Blocks.List(ctx, datastore.Query{Node: "node-a"})
-	var out []sweep.Holding
+	var out []sweep.Allocation
 	for _, b := range blocks {
 		for a, s := range b.Value.All() {
 			if s.State == block.Allocated {
-				out = append(out, sweep.Holding{Addr: a, Owner: s.Active, Type: s.Type, Seq: s.Seq})
+				out = append(out, sweep.Allocation{Addr: a, Owner: s.Active, Type: s.Type, Seq: s.Seq})
 			}
 		}
 	}
 	return out, err
 }
 
-func (n *node) detach(ctx context.Context, h sweep.Holding) error {
+func (n *node) detach(ctx context.Context, h sweep.Allocation) error {
 	o := h.Owner
 	_, err := n.ipam.Detach(ctx, ipam.DetachRequest{Attachment: o.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node})
 	return err
@@ -140,12 +140,12 @@ func (n *node) pass(want ...string) {
 	if err != nil && !errors.Is(err, sweep.ErrUnproven) {
 		n.Fatal(err)
 	}
-	holdings, err := n.holdings(n.Context())
+	allocations, err := n.allocations(n.Context())
 	if err != nil {
 		n.Fatal(err)
 	}
 	var got []string
-	for _, h := range holdings {
+	for _, h := range allocations {
 		got = append(got, h.Owner.Pod)
 	}
 	slices.Sort(got)

@@ -157,8 +157,8 @@ func (d *demo) pingPairs(ctx context.Context) error {
 }
 
 func (d *demo) showAddresses(ctx context.Context) error {
-	holdings, err := d.store.listAllocated(ctx)
-	for _, h := range holdings {
+	allocations, err := d.store.listAllocated(ctx)
+	for _, h := range allocations {
 		fmt.Printf("  %-12s belongs to %s of %s\n", h.Address, h.IfName, h.ContainerID)
 	}
 	return err

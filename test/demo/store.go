@@ -44,22 +44,22 @@ func newPool(name, cidr string) pool.Pool {
 }
 
 // listAllocated returns the allocated addresses with their owners.
-func (s store) listAllocated(ctx context.Context) ([]fixture.Holding, error) {
+func (s store) listAllocated(ctx context.Context) ([]fixture.Allocation, error) {
 	blocks, err := s.Blocks.List(ctx, datastore.Query{Strict: true})
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
-	var holdings []fixture.Holding
+	var allocations []fixture.Allocation
 	for _, b := range blocks {
 		for addr, slot := range b.Value.All() {
 			if slot.State != block.Allocated {
 				continue
 			}
 			owner := slot.Active
-			holdings = append(holdings, fixture.Holding{
+			allocations = append(allocations, fixture.Allocation{
 				Address: addr, State: fixture.Allocated, Pod: owner.Pod, ContainerID: owner.ContainerID, IfName: owner.IfName,
 			})
 		}
 	}
-	return holdings, nil
+	return allocations, nil
 }

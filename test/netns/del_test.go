@@ -199,8 +199,8 @@ var _ = Describe("DEL", func() {
 	})
 })
 
-// onHost runs fn, and processes that fn starts, with its own folders in the place of /var/lib
-// and /run. So the defaults of the product can be used without touching the machine's folders.
+// onHost runs fn, and processes that fn starts, with its own directories in the place of /var/lib
+// and /run. So the defaults of the product can be used without touching the machine's directories.
 func onHost(fn func(state string)) {
 	GinkgoHelper()
 	state := GinkgoT().TempDir()

@@ -17,7 +17,7 @@ import (
 
 var _ = Describe("the agent's list of the host's addresses", func() {
 	var n *node
-	var host *linkaddr.Host
+	var host *linkaddr.Tracker
 	ip := netip.MustParseAddr
 	run := func(ctx context.Context, script string) {
 		GinkgoHelper()
@@ -32,7 +32,7 @@ var _ = Describe("the agent's list of the host's addresses", func() {
 		return addrs
 	}
 	BeforeEach(func(ctx context.Context) {
-		n, host = newNode(), &linkaddr.Host{}
+		n, host = newNode(), &linkaddr.Tracker{}
 		DeferCleanup(host.Close)
 		run(ctx, "ip link add veth0 up type veth peer name veth1 && ip link set veth1 up && ip addr add 10.9.0.1/32 dev veth0")
 		Expect(listWith(host.List)).To(ContainElement(ip("10.9.0.1")))

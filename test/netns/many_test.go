@@ -146,7 +146,7 @@ func noting(l *fixture.Ledger) func(string, fixture.Answer) error {
 func (r *rig) agrees(l *fixture.Ledger, earlier ...error) {
 	GinkgoHelper()
 	r.settle()
-	stored, err := r.agent.Holdings(r.ctx)
+	stored, err := r.agent.Allocations(r.ctx)
 	Expect(err).NotTo(HaveOccurred())
 	Expect(errors.Join(errors.Join(earlier...), l.Judge(stored).Err())).To(Succeed())
 }

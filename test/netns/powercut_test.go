@@ -289,11 +289,11 @@ func (h *host) live(l *fixture.Ledger, id string, network int, awaitRun func()) 
 	addrs := resultAddrs(res)
 	l.Added(s, addrs...)
 	awaitRun()
-	stored, err := h.agent.Holdings(ctx)
+	stored, err := h.agent.Allocations(ctx)
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(stored, func(a fixture.Holding) bool {
+	if !slices.ContainsFunc(stored, func(a fixture.Allocation) bool {
 		return a.State == fixture.Allocated && a.ContainerID == id && a.Address == addrs[0]
 	}) {
 		return fmt.Errorf("container %s runs and has lost its address: breaks INV-2", id)

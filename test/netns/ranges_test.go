@@ -141,7 +141,7 @@ func widenFullPool(ctx context.Context, main mainPlugin, l lan) {
 	old := []member{n.mustAttach(list, "old-0"), n.mustAttach(list, "old-1")}
 	r.allocate(l, 248)
 	r.exhaust(r.plugin, r.conf(l.ipam(), fixture.Merge(object{"name": "lan", "mode": nil}, main.conf)), "no IP address is left")
-	before, err := r.agent.Holdings(ctx)
+	before, err := r.agent.Allocations(ctx)
 	Expect(err).NotTo(HaveOccurred())
 	Expect(len(before)).To(BeNumerically(">=", 253))
 	streams := []*fixture.Stream{startStream(old[0].ns, old[1].ns, old[1].addr()), startStream(old[0].ns, gateway, l.gateway)}
@@ -159,15 +159,15 @@ func widenFullPool(ctx context.Context, main mainPlugin, l lan) {
 		Expect(n.Check(ctx, list, p.sandbox)).To(Succeed())
 	}
 	r.settle()
-	after, err := r.agent.Holdings(ctx)
+	after, err := r.agent.Allocations(ctx)
 	Expect(err).NotTo(HaveOccurred())
-	Expect(slices.DeleteFunc(after, func(h fixture.Holding) bool { return h.Pod == "next" })).To(Equal(before))
+	Expect(slices.DeleteFunc(after, func(h fixture.Allocation) bool { return h.Pod == "next" })).To(Equal(before))
 
 	for _, p := range old {
 		Expect(n.Del(ctx, list, p.sandbox)).To(Succeed())
 	}
 	r.settle()
-	Expect(r.agent.Holdings(ctx)).To(HaveLen(len(before) + 1 - len(old)))
+	Expect(r.agent.Allocations(ctx)).To(HaveLen(len(before) + 1 - len(old)))
 	ping(next.ns, l.gateway)
 }
 

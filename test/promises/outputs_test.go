@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/test/promises/recorded"
 )
 
-// verbs are calls of allod-agent on the stored data. STORE stands for the folder with a copy of the
+// verbs are calls of allod-agent on the stored data. STORE stands for the directory with a copy of the
 // data.
 var verbs = []string{
 	"version",
@@ -62,7 +62,7 @@ var verbs = []string{
 }
 
 // plugged are calls of the plugin. conf and ipam are added to the network configuration. BIN stands
-// for the folder of the binaries.
+// for the directory of the binaries.
 var plugged = []struct{ name, verb, container, args, main, conf, ipam string }{
 	{name: "VERSION", verb: "VERSION"},
 	{name: "STATUS", verb: "STATUS"},

@@ -64,7 +64,7 @@ func writeBundledPlugins(dir string) (err error) {
 	return err
 }
 
-// track opens the folders of the module. `go test` repeats a cached result until a file or folder
+// track opens the directories of the module. `go test` repeats a cached result until a file or directory
 // changes that the test has opened. It does not notice the files that only the compilers read.
 var track = sync.OnceValue(func() error {
 	return filepath.WalkDir(today.dir, func(path string, d fs.DirEntry, err error) error {

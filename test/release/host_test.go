@@ -22,7 +22,7 @@ import (
 const debianPackages = "podman buildah netavark runc containernetworking-plugins golang-github-containernetworking-plugin-dnsname iptables busybox-static rpm skopeo"
 
 // setUpHost turns a booted host into a Debian with podman and without systemctl. All changes go to
-// the folder $1, which has the downloaded packages in debs.
+// the directory $1, which has the downloaded packages in debs.
 const setUpHost = `
 for dir in /etc /opt /root /usr /var; do
 	mkdir -p "$1/upper$dir" "$1/work$dir"
@@ -76,13 +76,13 @@ func (h host) sh(ctx context.Context, script string, args ...string) string {
 	return out
 }
 
-// files lists the host's files and folders outside /var, and Allod's in /var.
+// files lists the host's files and directories outside /var, and Allod's in /var.
 func (h host) files(ctx context.Context) []string {
 	GinkgoHelper()
 	return strings.Split(h.sh(ctx, `cd "$1/upper"; find etc opt usr ! -type c; find var -iname '*allod*' ! -type c`, h.disk), "\n")
 }
 
-// added returns the new files, and the new folders of Allod. Shared folders, such as /opt/cni/bin, do not count.
+// added returns the new files, and the new directories of Allod. Shared directories, such as /opt/cni/bin, do not count.
 func (h host) added(ctx context.Context, before []string) []string {
 	GinkgoHelper()
 	had := map[string]bool{}

@@ -26,7 +26,7 @@ const (
 	image   = "registry.example.com/allod"
 )
 
-// first is the folder of a release that `make release` made.
+// first is the directory of a release that `make release` made.
 var first string
 
 var _ = BeforeSuite(func(ctx context.Context) { first = release(ctx, "umask 022; export TZ=UTC") })
@@ -50,7 +50,7 @@ func sh(ctx context.Context, dir, script string, args ...string) string {
 	return out
 }
 
-// checkOut copies the working tree to a new folder, after the shell has run setup. The files get new
+// checkOut copies the working tree to a new directory, after the shell has run setup. The files get new
 // times and modes. The copy shares the repository's history.
 func checkOut(ctx context.Context, setup string) string {
 	GinkgoHelper()
@@ -61,7 +61,7 @@ func checkOut(ctx context.Context, setup string) string {
 	return dir
 }
 
-// release makes a release in a new copy of the working tree, and returns its folder.
+// release makes a release in a new copy of the working tree, and returns its directory.
 func release(ctx context.Context, setup string) string {
 	GinkgoHelper()
 	dir := checkOut(ctx, setup)

@@ -19,7 +19,7 @@ import (
 )
 
 // setUpPublisher gives a host without an uplink its own registry, the credentials that `docker login` leaves, and a
-// certificate for all names. $1 is its folder.
+// certificate for all names. $1 is its directory.
 const setUpPublisher = `cd "$1"
 ip link set lo up
 printf '127.0.0.1 localhost registry.example.com\n127.0.0.2 github.com api.github.com uploads.github.com\n' >hosts

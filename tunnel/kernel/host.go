@@ -17,7 +17,7 @@ import (
 )
 
 // Host returns the facts of the machine with these underlay addresses.
-func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.Host, err error) {
+func (k *Kernel) Host(addrs tunnel.Pair) (h tunnel.HostFacts, err error) {
 	if h, err = k.readInterfaces(addrs); err != nil {
 		return h, err
 	}
@@ -52,7 +52,7 @@ func (k *Kernel) findAcceptRANICs(nic string) ([]string, error) {
 
 // findFirewalls fills in the fields of h that describe the host's firewalls: ufw, firewalld, the FORWARD chains
 // that drop by policy, and the barriers. A chain or table that cannot be read counts as missing, see readRules.
-func (k *Kernel) findFirewalls(h *tunnel.Host) {
+func (k *Kernel) findFirewalls(h *tunnel.HostFacts) {
 	const ufwChain, firewalldChain = "ufw-user-input", "INPUT_ZONES"
 	conn, err := dialNftables()
 	if err != nil {

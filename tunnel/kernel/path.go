@@ -31,7 +31,7 @@ func defaultRouteProbe(f pool.Family) netip.Addr {
 //
 // A node without a path to a peer, such as the first node, takes the interface with its address. If that interface
 // has no subnet, it may be a loopback or dummy interface that carries no packets, so the default route counts too.
-func (k *Kernel) NarrowestPath(h tunnel.Host, peers []netip.Addr) tunnel.Path {
+func (k *Kernel) NarrowestPath(h tunnel.HostFacts, peers []netip.Addr) tunnel.Path {
 	if h.NIC == "" {
 		return tunnel.Path{}
 	}

@@ -70,8 +70,8 @@ func (k *Kernel) readInterfaceAddresses() (have []tunnel.InterfaceAddress, err e
 }
 
 // readInterfaces returns a Host with Underlay, Segments, Subnets and StrictRPFilter.
-func (k *Kernel) readInterfaces(addrs tunnel.Pair) (tunnel.Host, error) {
-	h := tunnel.Host{Underlay: tunnel.Underlay{Addrs: addrs}}
+func (k *Kernel) readInterfaces(addrs tunnel.Pair) (tunnel.HostFacts, error) {
+	h := tunnel.HostFacts{Underlay: tunnel.Underlay{Addrs: addrs}}
 	isSubnet := func(p netip.Prefix) bool { return !p.IsSingleIP() && p.Addr().IsGlobalUnicast() }
 	all, err := k.dumpAddressesOf(anyLink, func(p netip.Prefix) bool { // this leaves out the addresses of the pods' veths
 		return isSubnet(p) || p.Contains(addrs.V4) || p.Addr() == addrs.V6

@@ -55,7 +55,7 @@ func DeletionOf(o tunnel.Object) (Event, bool) {
 }
 
 // Concerns reports whether e may have outdated h, or a link or a route of Allod.
-func (e Event) Concerns(h tunnel.Host) bool {
+func (e Event) Concerns(h tunnel.HostFacts) bool {
 	if e.Pod.Addr.IsValid() || e.Replaced.IsValid() {
 		return false
 	}

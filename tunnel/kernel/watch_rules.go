@@ -20,7 +20,7 @@ import (
 //
 // It subscribes to no events. For a subscriber the kernel builds a message for every rule that kube-proxy
 // writes, and keeps all messages until the transaction ends.
-func (k *Kernel) HaveRulesChanged(want tunnel.State, h tunnel.Host) bool {
+func (k *Kernel) HaveRulesChanged(want tunnel.State, h tunnel.HostFacts) bool {
 	generation := k.readGeneration()
 	if bytes.Equal(generation, k.generation) {
 		return false
@@ -33,7 +33,7 @@ func (k *Kernel) HaveRulesChanged(want tunnel.State, h tunnel.Host) bool {
 	if len(tunnel.Diff(have, tunnel.State{Tables: want.Tables, Firewalls: want.Firewalls})) > 0 {
 		return true
 	}
-	var now tunnel.Host
+	var now tunnel.HostFacts
 	k.findFirewalls(&now)
 	return !slices.Equal(now.ForwardDrops, h.ForwardDrops) || !reflect.DeepEqual(now.Barriers, h.Barriers)
 }

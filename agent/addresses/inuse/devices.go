@@ -18,13 +18,13 @@ import (
 )
 
 // This file is the source for the addresses that pods have on DRANET's devices. Only their ResourceClaims report them.
-// An installation that lacks the permission has none; auth.Rights reports that.
+// An installation that lacks the permission has none; auth.Monitor reports that.
 
 // claimsAtOnce limits the pods whose claims are read at the same time.
 const claimsAtOnce = 8
 
 // listDevicesOnNode reads the ResourceClaims of the pods, one by one.
-func listDevicesOnNode(ctx context.Context, n Node, space string, pods []kube.PodState) (uses []usage.Use, err error) {
+func listDevicesOnNode(ctx context.Context, n NodeSources, space string, pods []kube.PodState) (uses []usage.Use, err error) {
 	if !n.ServesDevices {
 		return nil, nil
 	}

@@ -27,19 +27,19 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Cluster is the source of the reports.
-type Cluster struct {
+// Finder is the source of the reports.
+type Finder struct {
 	API *rest.Config
-	// Facts returns the pods and nodes.
-	Facts func(context.Context) (Facts, error)
+	// Pods returns the pods and nodes.
+	Pods func(context.Context) (PodLookup, error)
 	// Spaces has the records of the other address spaces.
 	Spaces *datastore.Spaces
 }
 
-// Facts has the methods of kubeowners.Facts that Find calls.
-type Facts interface {
-	gc.ReportFacts
-	gc.Facts
+// PodLookup has the methods of kubeowners.Cache that Find calls.
+type PodLookup interface {
+	gc.ReportLookup
+	gc.OwnerLookup
 	MayLackSandbox(namespace, name string) bool
 	NodeUID(name string) string
 	NodesOfPodsWithClaims() map[string]string
@@ -49,33 +49,33 @@ type Facts interface {
 // Find returns a booking for each address of the pools that a pod or one of the sources reports.
 // It is an ipam.InUseFunc for the client of any address space. The pools must all be in one space, and Find
 // leaves out the addresses that belong to another.
-func (c Cluster) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
-	return c.find(ctx, pools, c.listOfPods, c.listOfSources)
+func (f Finder) Find(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	return f.find(ctx, pools, f.listOfPods, f.listOfSources)
 }
 
 // FindInSources is Find without the reports of pods. Only their nodes record those again after a loss.
-func (c Cluster) FindInSources(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
-	return c.find(ctx, pools, c.listOfSources)
+func (f Finder) FindInSources(ctx context.Context, pools []pool.Pool) (iter.Seq[ipam.Booking], error) {
+	return f.find(ctx, pools, f.listOfSources)
 }
 
 // lister returns the uses of some pools, and perhaps others.
-type lister func(context.Context, Facts, []pool.Pool) (iter.Seq[usage.Use], error)
+type lister func(context.Context, PodLookup, []pool.Pool) (iter.Seq[usage.Use], error)
 
-func (c Cluster) find(ctx context.Context, pools []pool.Pool, listers ...lister) (iter.Seq[ipam.Booking], error) {
-	pools, err := c.withoutMigrating(ctx, pools)
+func (f Finder) find(ctx context.Context, pools []pool.Pool, listers ...lister) (iter.Seq[ipam.Booking], error) {
+	pools, err := f.withoutMigrating(ctx, pools)
 	if err != nil || len(pools) == 0 {
 		return slices.Values([]ipam.Booking(nil)), err
 	}
-	facts, err := c.Facts(ctx)
+	pods, err := f.Pods(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if _, current := facts.Reported(netip.Addr.IsValid); !current {
-		return nil, errors.Join(errors.New("the watch of pods is interrupted"), facts.Fault())
+	if _, current := pods.Reported(netip.Addr.IsValid); !current {
+		return nil, errors.Join(errors.New("the watch of pods is interrupted"), pods.Fault())
 	}
 	lists := make([]iter.Seq[usage.Use], len(listers))
 	for i, list := range listers {
-		if lists[i], err = list(ctx, facts, pools); err != nil {
+		if lists[i], err = list(ctx, pods, pools); err != nil {
 			return nil, err
 		}
 	}
@@ -92,33 +92,33 @@ func (c Cluster) find(ctx context.Context, pools []pool.Pool, listers ...lister)
 	}, nil
 }
 
-func (c Cluster) listOfSources(ctx context.Context, facts Facts, pools []pool.Pool) (iter.Seq[usage.Use], error) {
-	devices, err := listDevices(ctx, c.API, pools[0].Spec.AddressSpace, facts.NodesOfPodsWithClaims(), c.ListAllPools)
+func (f Finder) listOfSources(ctx context.Context, pods PodLookup, pools []pool.Pool) (iter.Seq[usage.Use], error) {
+	devices, err := listDevices(ctx, f.API, pools[0].Spec.AddressSpace, pods.NodesOfPodsWithClaims(), f.ListAllPools)
 	if err != nil {
 		return nil, err
 	}
-	tunnels, err := listEndpointAddresses(ctx, c.API, pools, facts.NodeUID)
+	tunnels, err := listEndpointAddresses(ctx, f.API, pools, pods.NodeUID)
 	return slices.Values(append(devices, tunnels...)), err
 }
 
-func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool) (iter.Seq[usage.Use], error) {
-	reservations, err := c.listReservations(ctx, pools)
+func (f Finder) listOfPods(ctx context.Context, pods PodLookup, pools []pool.Pool) (iter.Seq[usage.Use], error) {
+	reservations, err := f.listReservations(ctx, pools)
 	if err != nil {
 		return nil, err
 	}
-	holders, _ := facts.Reported(func(addr netip.Addr) bool { // find has checked the watch
+	holders, _ := pods.Reported(func(addr netip.Addr) bool { // find has checked the watch
 		return slices.ContainsFunc(pools, func(p pool.Pool) bool {
 			return p.Spec.CIDR.Contains(addr) && !permit.IsLeftToOthers(p, addr, reservations)
 		})
 	})
 	reports := func(yield func(withheld.Report) bool) {
 		for h := range holders {
-			if mayHaveSandbox(facts, h.Owner) && !yield(withheld.Report{Addr: h.Addr, Pod: h.Owner}) {
+			if mayHaveSandbox(pods, h.Owner) && !yield(withheld.Report{Addr: h.Addr, Pod: h.Owner}) {
 				return
 			}
 		}
 	}
-	all, err := c.ListAllPools(ctx)
+	all, err := f.ListAllPools(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool)
 		return !slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(other.Spec.CIDR) })
 	})
 	if others := ListOtherSpaces(overlapping, pools[0].Spec.AddressSpace); len(others) > 0 {
-		here, err := CompareElsewhere(ctx, c.Spaces, others, slices.Collect(reports))
+		here, err := CompareElsewhere(ctx, f.Spaces, others, slices.Collect(reports))
 		if err != nil {
 			return nil, err
 		}
@@ -142,11 +142,11 @@ func (c Cluster) listOfPods(ctx context.Context, facts Facts, pools []pool.Pool)
 }
 
 // listReservations returns the reservations of the pools' address space, if they can matter for [permit.IsLeftToOthers].
-func (c Cluster) listReservations(ctx context.Context, pools []pool.Pool) (reservations []pool.Reservation, _ error) {
+func (f Finder) listReservations(ctx context.Context, pools []pool.Pool) (reservations []pool.Reservation, _ error) {
 	if !slices.ContainsFunc(pools, func(p pool.Pool) bool { return len(p.Spec.Ranges) > 0 }) {
 		return nil, nil
 	}
-	entries, err := c.Spaces.Open(pools[0].Spec.AddressSpace).Reservations.List(ctx, datastore.Query{})
+	entries, err := f.Spaces.Open(pools[0].Spec.AddressSpace).Reservations.List(ctx, datastore.Query{})
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
 	}
@@ -157,11 +157,11 @@ func (c Cluster) listReservations(ctx context.Context, pools []pool.Pool) (reser
 }
 
 // mayHaveSandbox is false if a working kubelet says that the pod has no sandbox.
-func mayHaveSandbox(facts Facts, pod block.Owner) bool {
-	if !facts.MayLackSandbox(pod.Namespace, pod.Pod) || facts.Node(pod.Node) != owner.Present {
+func mayHaveSandbox(pods PodLookup, pod block.Owner) bool {
+	if !pods.MayLackSandbox(pod.Namespace, pod.Pod) || pods.Node(pod.Node) != owner.Present {
 		return true
 	}
-	return facts.Owners(owner.Holder{Type: block.Workload, Owner: pod})[0] == owner.Terminating
+	return pods.Owners(owner.Holder{Type: block.Workload, Owner: pod})[0] == owner.Terminating
 }
 
 // FindPool returns the pool in which addr may get a record.
@@ -181,8 +181,8 @@ func MayBeRecorded(addr netip.Addr, p pool.Pool) bool {
 }
 
 // ListAllPools returns the pools of all address spaces.
-func (c Cluster) ListAllPools(ctx context.Context) (pools []pool.Pool, err error) {
-	entries, err := c.Spaces.Pools.List(ctx, datastore.Query{})
+func (f Finder) ListAllPools(ctx context.Context) (pools []pool.Pool, err error) {
+	entries, err := f.Spaces.Pools.List(ctx, datastore.Query{})
 	if err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
 	}
@@ -194,11 +194,11 @@ func (c Cluster) ListAllPools(ctx context.Context) (pools []pool.Pool, err error
 
 // withoutMigrating leaves out the pools of a migration that is under way. The migration records their
 // addresses with the sandboxes, and the old allocator still serves some of their DELs.
-func (c Cluster) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]pool.Pool, error) {
+func (f Finder) withoutMigrating(ctx context.Context, pools []pool.Pool) ([]pool.Pool, error) {
 	isFromMigration := func(p pool.Pool) bool { return migration.SourceOf(p) != "" }
 	if !slices.ContainsFunc(pools, isFromMigration) {
 		return pools, nil
 	}
-	records, err := migration.ReadRecords(ctx, c.API)
+	records, err := migration.ReadRecords(ctx, f.API)
 	return slices.DeleteFunc(slices.Clone(pools), func(p pool.Pool) bool { return records[migration.SourceOf(p)].Direction != "" }), err
 }

@@ -23,9 +23,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// onePod are the Facts of a cluster with one pod.
+// onePod is the PodLookup of a cluster with one pod.
 type onePod struct {
-	Facts
+	PodLookup
 	pod          kubeowners.Pod
 	lacksSandbox bool
 	isStale      bool
@@ -49,8 +49,8 @@ func (f onePod) Reported(isWanted func(netip.Addr) bool) (iter.Seq[owner.Holder]
 	return slices.Values(holders), !f.isStale
 }
 
-func clusterOf(facts *onePod) Cluster {
-	return Cluster{Spaces: memstore.New(memstore.Options{}).Store().Spaces, Facts: func(context.Context) (Facts, error) { return facts, nil }}
+func clusterOf(lookup *onePod) Finder {
+	return Finder{Spaces: memstore.New(memstore.Options{}).Store().Spaces, Pods: func(context.Context) (PodLookup, error) { return lookup, nil }}
 }
 
 // find returns the addresses that inUse books in the pool.
@@ -117,7 +117,7 @@ func TestOnlyAnAddKeepsAReportFromOtherSpaces(t *testing.T) {
 
 // The collector judges a tunnel address by the UID of its Node, so none is recorded without that (INV-2).
 func TestTunnelUsesNeedTheNode(t *testing.T) {
-	n := Node{ReadUID: func(context.Context) (string, error) { return "", memstore.ErrUnreachable }}
+	n := NodeSources{ReadUID: func(context.Context) (string, error) { return "", memstore.ErrUnreachable }}
 	if got, err := n.ListOwn(t.Context(), "", nil); err == nil {
 		t.Errorf("got %+v", got)
 	}
@@ -141,16 +141,16 @@ func TestActivationRecordsOnlyWhatThePoolCanGive(t *testing.T) {
 }
 
 func reservationFor(addr netip.Addr) pool.Reservation {
-	return pool.Reservation{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{addr}}}}
+	return pool.Reservation{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{addr}}}}
 }
 
 func TestActivationNeedsAllCurrentReports(t *testing.T) {
-	facts := &onePod{pod: kubeowners.Pod{Addrs: []netip.Addr{reported.Addr, reported.Addr.Next()}}}
-	c := clusterOf(facts)
-	if got := find(t, c.Find, lan().Spec); !slices.Equal(got, facts.pod.Addrs) {
+	lookup := &onePod{pod: kubeowners.Pod{Addrs: []netip.Addr{reported.Addr, reported.Addr.Next()}}}
+	c := clusterOf(lookup)
+	if got := find(t, c.Find, lan().Spec); !slices.Equal(got, lookup.pod.Addrs) {
 		t.Errorf("got %v", got)
 	}
-	facts.isStale = true
+	lookup.isStale = true
 	if _, err := c.Find(t.Context(), []pool.Pool{lan()}); err == nil {
 		t.Error("an interrupted watch was enough")
 	}
@@ -175,7 +175,7 @@ func TestUnreadableOtherSpace(t *testing.T) {
 		if _, err := c.Find(t.Context(), []pool.Pool{lan()}); !errors.Is(err, want) {
 			t.Errorf("the activation after %v: %v", fault, err)
 		}
-		r := Reserver{Cluster: c}
+		r := Reserver{Finder: c}
 		if err := r.Reserve(t.Context(), withheld.Findings{Reports: []withheld.Report{reported}}); !errors.Is(err, want) {
 			t.Errorf("the reservation after %v: %v", fault, err)
 		}
@@ -190,7 +190,7 @@ func TestSingleSpaceLeavesReportsUnchanged(t *testing.T) {
 }
 
 func TestOtherSpacesHaveNoTunnelUses(t *testing.T) {
-	if got, err := (Node{}).ListOwn(t.Context(), "blue", nil); err != nil || len(got) > 0 {
+	if got, err := (NodeSources{}).ListOwn(t.Context(), "blue", nil); err != nil || len(got) > 0 {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -246,14 +246,14 @@ func TestReportOnAnotherNetworkFollowsOnlyTheNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScene()
 		s.pool.Spec.AddressSpace = "blue"
-		r := Reserver{Cluster: clusterOf(&onePod{node: owner.Present}), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
+		r := Reserver{Finder: clusterOf(&onePod{node: owner.Present}), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
 		for i, step := range []struct {
 			ipam         string
 			reads, lists int
 		}{{"host-local", 2, 0}, {"host-local", 3, 0}, {"allod", 5, 1}} {
 			s.config = configOf(step.ipam, "blue")
 			err := r.Reserve(t.Context(), withheld.Findings{Space: "blue", Pools: []pool.Pool{s.pool}, Reports: []withheld.Report{reported}})
-			stored, _ := r.Cluster.Spaces.Open("blue").Reservations.List(t.Context(), datastore.Query{})
+			stored, _ := r.Finder.Spaces.Open("blue").Reservations.List(t.Context(), datastore.Query{})
 			if err != nil || len(stored) != step.lists || s.reads != step.reads {
 				t.Errorf("step %d: the store has %v after %d reads: %v", i, stored, s.reads, err)
 			}
@@ -264,9 +264,9 @@ func TestReportOnAnotherNetworkFollowsOnlyTheNetwork(t *testing.T) {
 
 func TestReservationFollowsTheVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, facts := newScene(), &onePod{node: owner.Present, owner: owner.Present}
+		s, lookup := newScene(), &onePod{node: owner.Present, owner: owner.Present}
 		s.pod.Networks = nil
-		r := Reserver{Cluster: clusterOf(facts), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
+		r := Reserver{Finder: clusterOf(lookup), Judge: s.judge(), Log: slog.New(slog.DiscardHandler)}
 		found := withheld.Findings{Pools: []pool.Pool{s.pool}, Reports: []withheld.Report{reported}}
 		for _, step := range []struct {
 			name string
@@ -276,16 +276,16 @@ func TestReservationFollowsTheVerdicts(t *testing.T) {
 			{"the network is not requested", func() {}, false},
 			{"it has just been requested", func() { s.pod = newScene().pod }, false},
 			{"the verdict has expired", func() { <-time.After(verdictLasts) }, true},
-			{"the pod has no sandbox", func() { facts.lacksSandbox = true }, false},
-			{"its node is silent", func() { facts.node = owner.Silent }, true},
-			{"its node is out of service", func() { facts.node = owner.OutOfService; <-time.After(verdictLasts) }, false},
+			{"the pod has no sandbox", func() { lookup.lacksSandbox = true }, false},
+			{"its node is silent", func() { lookup.node = owner.Silent }, true},
+			{"its node is out of service", func() { lookup.node = owner.OutOfService; <-time.After(verdictLasts) }, false},
 			{"a device has the address", func() { found.Certain = []netip.Addr{reported.Addr} }, true},
 		} {
 			step.do()
 			if err := r.Reserve(t.Context(), found); err != nil {
 				t.Fatal(err)
 			}
-			stored, err := r.Cluster.Spaces.Open("").Reservations.List(t.Context(), datastore.Query{})
+			stored, err := r.Finder.Spaces.Open("").Reservations.List(t.Context(), datastore.Query{})
 			if got := len(stored) > 0 && withheld.IsListedIn(stored[0].Value, reported.Addr); err != nil || got != step.want {
 				t.Errorf("%s: the store has %+v, %v", step.name, stored, err)
 			}

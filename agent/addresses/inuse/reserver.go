@@ -18,9 +18,9 @@ const verdictLasts = 20 * time.Second
 
 // Reserver is the withheld.Reserver of one address space. It is not safe for concurrent use.
 type Reserver struct {
-	Cluster Cluster
-	Judge   Judge // without Space, Pools, Reservations and ReadNode
-	Log     *slog.Logger
+	Finder Finder
+	Judge  Judge // without Space, Pools, Reservations and ReadNode
+	Log    *slog.Logger
 
 	verdicts map[withheld.Report]datedVerdict
 }
@@ -33,7 +33,7 @@ type datedVerdict struct {
 
 // Reserve implements withheld.Reserver.
 func (r *Reserver) Reserve(ctx context.Context, found withheld.Findings) error {
-	facts, err := r.Cluster.Facts(ctx)
+	pods, err := r.Finder.Pods(ctx)
 	if err != nil {
 		return err
 	}
@@ -41,14 +41,14 @@ func (r *Reserver) Reserve(ctx context.Context, found withheld.Findings) error {
 	var due []withheld.Report
 	for _, report := range found.Reports {
 		switch last := r.verdicts[report]; {
-		case !mayHaveSandbox(facts, report.Pod): // that needs no call, and can change at any moment
+		case !mayHaveSandbox(pods, report.Pod): // that needs no call, and can change at any moment
 		case r.stillHolds(ctx, found.Space, last):
 			verdicts[report] = last
 		default:
 			due = append(due, report)
 		}
 	}
-	fresh, err := r.judgeReports(ctx, facts, found, due)
+	fresh, err := r.judgeReports(ctx, pods, found, due)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (r *Reserver) Reserve(ctx context.Context, found withheld.Findings) error {
 		}
 	}
 	r.verdicts = verdicts
-	return reserve.SyncWithheld(ctx, r.Cluster.Spaces.Open(found.Space), found.Reservations, addrs)
+	return reserve.SyncWithheld(ctx, r.Finder.Spaces.Open(found.Space), found.Reservations, addrs)
 }
 
 // stillHolds reports whether v can be used again. Thousands of pods of other networks must not cost a call each, so for
@@ -81,22 +81,22 @@ func (r *Reserver) stillHolds(ctx context.Context, space string, v datedVerdict)
 }
 
 // judgeReports leaves out the reports whose records are in another address space.
-func (r *Reserver) judgeReports(ctx context.Context, facts Facts, found withheld.Findings, reports []withheld.Report) (map[withheld.ReportID]verdict, error) {
+func (r *Reserver) judgeReports(ctx context.Context, pods PodLookup, found withheld.Findings, reports []withheld.Report) (map[withheld.ReportID]verdict, error) {
 	if len(reports) == 0 {
 		return nil, nil
 	}
-	all, err := r.Cluster.ListAllPools(ctx)
+	all, err := r.Finder.ListAllPools(ctx)
 	if err != nil {
 		return nil, err
 	}
-	here, err := CompareElsewhere(ctx, r.Cluster.Spaces, ListOtherSpaces(all, found.Space), reports)
+	here, err := CompareElsewhere(ctx, r.Finder.Spaces, ListOtherSpaces(all, found.Space), reports)
 	if err != nil {
 		return nil, err
 	}
 	judge := r.Judge
-	judge.Space, judge.ReadNode = found.Space, func(_ context.Context, name string) owner.Presence { return facts.Node(name) }
+	judge.Space, judge.ReadNode = found.Space, func(_ context.Context, name string) owner.Presence { return pods.Node(name) }
 	judge.Reservations = found.Reservations
-	if judge.Pools, err = r.Cluster.withoutMigrating(ctx, found.Pools); err != nil {
+	if judge.Pools, err = r.Finder.withoutMigrating(ctx, found.Pools); err != nil {
 		return nil, err
 	}
 	verdicts := map[withheld.ReportID]verdict{}

@@ -14,9 +14,9 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-// Node is what the sources need to know of one node and its agent. A source is a kind of object, other than the pod
+// NodeSources is what the sources need to know of one node and its agent. A source is a kind of object, other than the pod
 // itself, that shows addresses in use.
-type Node struct {
+type NodeSources struct {
 	Name string
 	API  *rest.Config
 	// ServesDevices says that the agent serves DRANET.
@@ -30,7 +30,7 @@ type Node struct {
 }
 
 // ListOwn returns the addresses of the node's devices and tunnels in an address space. pods are those that may use devices.
-func (n Node) ListOwn(ctx context.Context, space string, pods []kube.PodState) ([]usage.Use, error) {
+func (n NodeSources) ListOwn(ctx context.Context, space string, pods []kube.PodState) ([]usage.Use, error) {
 	devices, err := listDevicesOnNode(ctx, n, space, pods)
 	if err != nil || space != "" {
 		return devices, err
@@ -40,7 +40,7 @@ func (n Node) ListOwn(ctx context.Context, space string, pods []kube.PodState) (
 }
 
 // ListOthers returns the addresses of the other nodes' devices in an address space. Every agent watches their tunnels anyway.
-func (n Node) ListOthers(ctx context.Context, space string, pods []kube.PodState) ([]usage.Use, error) {
+func (n NodeSources) ListOthers(ctx context.Context, space string, pods []kube.PodState) ([]usage.Use, error) {
 	nodesOfClaims := map[string]string{}
 	for _, p := range pods {
 		if n.ServesDevices && len(p.ResourceClaims) > 0 && p.Node != n.Name && !p.Terminal {

@@ -21,13 +21,13 @@ import (
 // This file is the source for the addresses of tunnels. They belong to the default address space.
 
 // listLinkAddresses returns the addresses on the node's tunnel links.
-func listLinkAddresses(ctx context.Context, n Node) (uses []usage.Use, err error) {
+func listLinkAddresses(ctx context.Context, n NodeSources) (uses []usage.Use, err error) {
 	uid, err := n.ReadUID(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for addr, t := range n.LinkAddresses() {
-		uses = append(uses, useOfTunnel(tunnel.Node{Name: n.Name, UID: uid}, t, addr))
+		uses = append(uses, useOfTunnel(tunnel.NodeFacts{Name: n.Name, UID: uid}, t, addr))
 	}
 	return uses, nil
 }
@@ -58,14 +58,14 @@ func usesOfEndpoints(endpoints []tunnel.Endpoint, nodeUID func(string) string) (
 		for t := range e.Tunnels().All {
 			if addr := e.Addresses[t.Encap].Of(t.Family); !slices.Contains(seen, addr) {
 				seen = append(seen, addr)
-				uses = append(uses, useOfTunnel(tunnel.Node{Name: e.Node, UID: e.NodeUID}, t, addr))
+				uses = append(uses, useOfTunnel(tunnel.NodeFacts{Name: e.Node, UID: e.NodeUID}, t, addr))
 			}
 		}
 	}
 	return uses
 }
 
-func useOfTunnel(n tunnel.Node, t tunnel.Type, addr netip.Addr) usage.Use {
+func useOfTunnel(n tunnel.NodeFacts, t tunnel.Type, addr netip.Addr) usage.Use {
 	kind := t.AddressType()
 	return usage.Use{Addr: addr, Owner: n.AddressOwner(t), Type: kind, Handle: ipam.TunnelHandle(kind, n.Name)}
 }

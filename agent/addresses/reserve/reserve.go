@@ -32,7 +32,7 @@ const maxCIDRs = 4096
 // OfServices returns the addresses that are reserved for single Services.
 func OfServices(stored []pool.Reservation) []netip.Addr { return listAddrs(ServicesName, stored) }
 
-// Underlays returns the addresses for [tunnel.Cluster.Underlays].
+// Underlays returns the addresses for [tunnel.ClusterFacts.Underlays].
 func Underlays(stored []pool.Reservation) []netip.Addr { return listAddrs(underlayName, stored) }
 
 func listAddrs(name string, stored []pool.Reservation) (addrs []netip.Addr) {

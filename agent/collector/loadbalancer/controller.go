@@ -21,8 +21,8 @@ import (
 	"github.com/allod/allod/ipam/datastore"
 )
 
-// Cluster has the Services. Its methods are safe for concurrent use.
-type Cluster interface {
+// ServiceClient has the Services. Its methods are safe for concurrent use.
+type ServiceClient interface {
 	// Services returns the Services for [plan.State]. It reads those of type LoadBalancer consistently.
 	Services(ctx context.Context) ([]*plan.Service, error)
 	// TakeChanges returns the changes since the last call of TakeChanges or Services. It makes no call.
@@ -51,7 +51,7 @@ type Options struct {
 	// NewClient returns a client on the given store, which is Store with some tables wrapped.
 	NewClient func(datastore.Store) *ipam.Client
 	Clock     clock.PassiveClock // the same as in that client
-	Cluster   Cluster
+	Client    ServiceClient
 	// ServicesChanged and NamespacesChanged receive a value after a change.
 	ServicesChanged, NamespacesChanged <-chan struct{}
 	Observer                           Observer

@@ -46,7 +46,7 @@ func (f *follower) expectNoPartialPass(want error) {
 var ofPod = ipam.Booking{Handle: "pod", Type: block.Workload}
 
 // brokenWatch is a Cluster whose watch of Services has missed changes.
-type brokenWatch struct{ Cluster }
+type brokenWatch struct{ ServiceClient }
 
 func (brokenWatch) TakeChanges() plan.ServiceChanges { return plan.ServiceChanges{IsIncomplete: true} }
 
@@ -59,7 +59,7 @@ func TestMirrorIsOutdated(t *testing.T) {
 		w.must(err)
 	}
 	for name, change := range map[string]func(w *world, f *follower){
-		"the watch of Services was broken": func(_ *world, f *follower) { f.Cluster = brokenWatch{f.Cluster} },
+		"the watch of Services was broken": func(_ *world, f *follower) { f.Client = brokenWatch{f.Client} },
 		"a watch of the store has started again": func(w *world, f *follower) {
 			for c := range f.Tap(w.mem.Store()).Handles.Watch(w.t.Context()) {
 				if c.Kind == datastore.Synced {

@@ -115,7 +115,7 @@ func (h *history) event() func() {
 
 // collect runs the real collector, which knows no Services.
 func (h *history) collect() {
-	runner := gc.NewRunner(gc.Options{Store: h.mem.Store(), Client: h.client(), Clock: h.clock, Facts: noOwners{}, Live: noLiveOwners{}})
+	runner := gc.NewRunner(gc.Options{Store: h.mem.Store(), Client: h.client(), Clock: h.clock, Owners: noOwners{}, Live: noLiveOwners{}})
 	h.must(runner.Once(h.t.Context(), h.wait))
 	h.judge()
 }

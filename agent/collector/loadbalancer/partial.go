@@ -67,7 +67,7 @@ func (c *Controller) applyChanges(ctx context.Context) error {
 	if x == nil {
 		return errOutdated
 	}
-	inStore, inCluster := c.watch.takeChanges(), c.Cluster.TakeChanges()
+	inStore, inCluster := c.watch.takeChanges(), c.Client.TakeChanges()
 	if inStore.isIncomplete || inCluster.IsIncomplete {
 		return errOutdated
 	}
@@ -172,7 +172,7 @@ func (c *Controller) confirmMoves(ctx context.Context, steps []plan.Step) error 
 // group it reads the LoadBalancer Services of the namespace.
 func (c *Controller) confirmReleases(ctx context.Context, steps []plan.Step) error {
 	type query struct{ namespace, name string }
-	releases := map[query][]ipam.Holding{}
+	releases := map[query][]ipam.Allocation{}
 	for _, step := range steps {
 		for _, h := range step.Releases {
 			q := query{h.Active.Namespace, h.Active.Service}
@@ -182,15 +182,15 @@ func (c *Controller) confirmReleases(ctx context.Context, steps []plan.Step) err
 	if len(releases) > maxSingleReads {
 		return errOutdated
 	}
-	for q, holdings := range releases {
-		live, err := c.Cluster.ServicesIn(ctx, q.namespace, q.name)
+	for q, allocations := range releases {
+		live, err := c.Client.ServicesIn(ctx, q.namespace, q.name)
 		if err != nil {
 			return err
 		}
 		for _, s := range live {
 			planned := c.mirror.index.Service(s.UID)
 			isKnown := planned != nil && planned.Version == s.Version
-			if !isKnown && slices.ContainsFunc(holdings, func(h ipam.Holding) bool { return s.Keeps(h.Addr, h.Active) }) {
+			if !isKnown && slices.ContainsFunc(allocations, func(h ipam.Allocation) bool { return s.Keeps(h.Addr, h.Active) }) {
 				return errOutdated
 			}
 		}

@@ -185,7 +185,7 @@ func TestRanges(t *testing.T) {
 			w.sharedLAN()
 			w.addPod("10.9.0.6")
 			w.serve("web", fromPool("services"))
-			held, err := w.client().HostHoldings(w.t.Context(), "node-a")
+			held, err := w.client().HostAllocations(w.t.Context(), "node-a")
 			w.must(err)
 			if len(held) != 1 {
 				w.t.Fatalf("the node holds %v", held)

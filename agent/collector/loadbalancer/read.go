@@ -73,10 +73,10 @@ func (c *Controller) readState(ctx context.Context, given setup) (s plan.State, 
 	if s.Blocks, err = c.listBlocks(ctx, s.Pools); err != nil {
 		return s, fmt.Errorf("list the blocks of Services: %w", err)
 	}
-	if s.Services, err = c.Cluster.Services(ctx); err != nil { // last, see plan.State
+	if s.Services, err = c.Client.Services(ctx); err != nil { // last, see plan.State
 		return s, err
 	}
-	s.Settings, s.NamespaceLabels, s.Now, s.Released = c.Settings, c.Cluster.NamespaceLabels, c.Clock.Now(), c.released
+	s.Settings, s.NamespaceLabels, s.Now, s.Released = c.Settings, c.Client.NamespaceLabels, c.Clock.Now(), c.released
 	return s, nil
 }
 

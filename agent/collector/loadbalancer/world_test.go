@@ -251,7 +251,7 @@ func (w *world) leader() *leader {
 	l.Controller = New(Options{
 		Settings: w.settings, Store: store, Clock: w.clock,
 		NewClient: func(s datastore.Store) *ipam.Client { return ipam.New(s, ipam.Options{Clock: w.clock}) },
-		Cluster:   l, ServicesChanged: w.changed, Observer: l, Log: slog.New(slog.DiscardHandler),
+		Client:    l, ServicesChanged: w.changed, Observer: l, Log: slog.New(slog.DiscardHandler),
 	})
 	return l
 }

@@ -139,7 +139,7 @@ var errServiceChanged = errors.New("the Service has changed")
 // writeStatus writes one status. No partial pass decides about the Service again until the watch has delivered its
 // next version, and with it every earlier change of any Service.
 func (c *Controller) writeStatus(ctx context.Context, s plan.Status) error {
-	err := c.Cluster.WriteStatus(ctx, s)
+	err := c.Client.WriteStatus(ctx, s)
 	isConflict := errors.Is(err, datastore.ErrConflict)
 	c.mirror.update(func(x *plan.Index) bool {
 		x.Await(s.Service, time.Now())

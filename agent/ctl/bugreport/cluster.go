@@ -37,13 +37,13 @@ const (
 // ofAllod selects the pods and workloads of Allod.
 var ofAllod = metav1.ListOptions{LabelSelector: nodepod.NameLabel + "=allod"}
 
-// cluster collects from an API server.
-type cluster struct {
+// clusterCollector collects from an API server.
+type clusterCollector struct {
 	*store.Cluster
 	archive *archive
 }
 
-func (c *cluster) readServerVersion(ctx context.Context) (string, error) {
+func (c *clusterCollector) readServerVersion(ctx context.Context) (string, error) {
 	text, err := c.API.Core.RESTClient().Get().AbsPath("/version").DoRaw(ctx)
 	if err != nil {
 		return "unknown", err
@@ -56,7 +56,7 @@ func (c *cluster) readServerVersion(ctx context.Context) (string, error) {
 }
 
 // collect adds the objects, Events, logs and the nodes' files. It returns the lines with the agents' versions.
-func (c *cluster) collect(ctx context.Context, o *options, found []status.Finding) (versions string) {
+func (c *clusterCollector) collect(ctx context.Context, o *options, found []status.Finding) (versions string) {
 	c.archive.say("Reading objects and Events")
 	for _, kind := range []string{
 		v1alpha1.KindPool, v1alpha1.KindReservation, v1alpha1.KindConfiguration, v1alpha1.KindAffinity,
@@ -92,7 +92,7 @@ func (c *cluster) collect(ctx context.Context, o *options, found []status.Findin
 }
 
 // addList adds the objects of a resource for which keep is true, or all if keep is nil.
-func (c *cluster) addList(ctx context.Context, r schema.GroupVersionResource, namespace string, o metav1.ListOptions, keep func(*unstructured.Unstructured) bool) {
+func (c *clusterCollector) addList(ctx context.Context, r schema.GroupVersionResource, namespace string, o metav1.ListOptions, keep func(*unstructured.Unstructured) bool) {
 	var batch []map[string]any
 	name, files := r.Resource, 1
 	flush := func() {
@@ -113,7 +113,7 @@ func (c *cluster) addList(ctx context.Context, r schema.GroupVersionResource, na
 }
 
 // addEvents adds the Events about Allod, pod networking and nodes.
-func (c *cluster) addEvents(ctx context.Context, namespace string) {
+func (c *clusterCollector) addEvents(ctx context.Context, namespace string) {
 	add := func(name, namespace, selector, namePart string) {
 		var events []map[string]any
 		options := metav1.ListOptions{FieldSelector: selector}
@@ -149,7 +149,7 @@ func keepNewest(events []map[string]any) []map[string]any {
 }
 
 // addWorkloads adds Allod's workloads, the collector's pods, and Allod's pods on these nodes. It returns the pods.
-func (c *cluster) addWorkloads(ctx context.Context, namespace string, nodes []string) (pods []*corev1.Pod) {
+func (c *clusterCollector) addWorkloads(ctx context.Context, namespace string, nodes []string) (pods []*corev1.Pod) {
 	for _, resource := range []string{"daemonsets", "deployments"} {
 		c.addList(ctx, appsv1.SchemeGroupVersion.WithResource(resource), namespace, ofAllod, nil)
 	}
@@ -170,7 +170,7 @@ func (c *cluster) addWorkloads(ctx context.Context, namespace string, nodes []st
 }
 
 // addSettings adds the ConfigMaps that the manifests name, and those that the pods read.
-func (c *cluster) addSettings(ctx context.Context, namespace string, pods []*corev1.Pod) {
+func (c *clusterCollector) addSettings(ctx context.Context, namespace string, pods []*corev1.Pod) {
 	names := map[string]bool{"allod": true, "allod-collector": true}
 	for _, pod := range pods {
 		for _, from := range pod.Spec.Containers[0].EnvFrom {

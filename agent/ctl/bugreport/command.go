@@ -49,8 +49,8 @@ func NewPart(name, text string, err error) Part {
 	return Part{Name: name, Text: text}
 }
 
-// Host is the machine on which the command runs.
-type Host interface {
+// HostCollector is the machine on which the command runs.
+type HostCollector interface {
 	// DescribeHost returns the objects and the journal of the embedded store in the file path, and the machine's
 	// network.
 	DescribeHost(ctx context.Context, path string) []Part
@@ -61,7 +61,7 @@ var homepage string
 
 type options struct {
 	ds        store.Opener
-	host      Host
+	host      HostCollector
 	newRoot   func() *cobra.Command
 	file      string
 	namespace string
@@ -70,7 +70,7 @@ type options struct {
 }
 
 // Command returns the command bugreport. newRoot returns a new root command with status and check below it.
-func Command(ds store.Opener, host Host, newRoot func() *cobra.Command) *cobra.Command {
+func Command(ds store.Opener, host HostCollector, newRoot func() *cobra.Command) *cobra.Command {
 	o := &options{ds: ds, host: host, newRoot: newRoot}
 	cmd := &cobra.Command{
 		Use:   "bugreport",
@@ -146,7 +146,7 @@ func (o *options) run(cmd *cobra.Command) error {
 
 // collectCluster adds everything about a cluster, and returns the lines with its versions.
 func (o *options) collectCluster(ctx context.Context, a *archive, c *store.Cluster) (versions string) {
-	cl := &cluster{Cluster: c, archive: a}
+	cl := &clusterCollector{Cluster: c, archive: a}
 	server, err := cl.readServerVersion(ctx)
 	if _, isUnreachable := errors.AsType[net.Error](err); isUnreachable {
 		// Each further call would wait for its own timeout.

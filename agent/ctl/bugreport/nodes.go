@@ -86,7 +86,7 @@ func (f nodeFacts) describeVersions() string {
 }
 
 // addLogsAndNodes adds the logs of the pods, and the answers of the agents on the nodes.
-func (c *cluster) addLogsAndNodes(ctx context.Context, pods []*corev1.Pod, nodes []string, agentOf map[string]agents.Agent) {
+func (c *clusterCollector) addLogsAndNodes(ctx context.Context, pods []*corev1.Pod, nodes []string, agentOf map[string]agents.Agent) {
 	var group errgroup.Group
 	group.SetLimit(parallelCalls)
 	for i, node := range nodes {
@@ -111,7 +111,7 @@ func (c *cluster) addLogsAndNodes(ctx context.Context, pods []*corev1.Pod, nodes
 	_ = group.Wait() // The functions record their errors in the archive.
 }
 
-func (c *cluster) askAgent(ctx context.Context, agent agents.Agent) error {
+func (c *clusterCollector) askAgent(ctx context.Context, agent agents.Agent) error {
 	for _, query := range []string{NetworkQuery, JournalQuery} {
 		answer, err := agent.Ask(ctx, c.Cluster, query)
 		if err != nil {
@@ -128,7 +128,7 @@ func (c *cluster) askAgent(ctx context.Context, agent agents.Agent) error {
 
 // addLogs adds the present and the previous log of each of Allod's containers that has run. It leaves out sidecars
 // with another image, because nobody knows what they log.
-func (c *cluster) addLogs(ctx context.Context, pod *corev1.Pod) error {
+func (c *clusterCollector) addLogs(ctx context.Context, pod *corev1.Pod) error {
 	statuses := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 	var errs []error
 	hasRun := false
@@ -152,7 +152,7 @@ func (c *cluster) addLogs(ctx context.Context, pod *corev1.Pod) error {
 	return cmp.Or(errs...) // The logs of one pod usually fail for one reason.
 }
 
-func (c *cluster) addLog(ctx context.Context, pod *corev1.Pod, container string, previous bool) error {
+func (c *clusterCollector) addLog(ctx context.Context, pod *corev1.Pod, container string, previous bool) error {
 	options := &corev1.PodLogOptions{Container: container, Previous: previous, TailLines: new(int64(logLines))}
 	stream, err := c.API.Core.Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/allod/allod/internal/snapshot"
 )
 
-// Host is the machine on which check runs.
-type Host interface {
+// HostChecker is the machine on which check runs.
+type HostChecker interface {
 	// Addresses returns the addresses of the machine's own interfaces.
 	Addresses() ([]netip.Addr, error)
 	// AuditInterfaces returns the contradictions between the interfaces of the machine and its containers and
@@ -32,7 +32,7 @@ type Host interface {
 }
 
 // Command returns the command check.
-func Command(ds store.Opener, host Host) *cobra.Command {
+func Command(ds store.Opener, host HostChecker) *cobra.Command {
 	var out output.Format
 	cmd := &cobra.Command{
 		Use:   "check",
@@ -91,7 +91,7 @@ The exit code is 3 if there is a problem, and 0 if there is none or there are on
 type Auditor struct {
 	Store    store.Store
 	Path     string // the file of an embedded store
-	Host     Host
+	Host     HostChecker
 	Progress *output.Progress
 	// StartsNoPods leaves out the other allocator's side of a migration, because reading it can start pods.
 	StartsNoPods bool
@@ -136,13 +136,13 @@ func (a Auditor) Audit(ctx context.Context, s snapshot.Snapshot) (view.Report, e
 // AuditCluster returns the report on a cluster. Its objects are read one after the other and can change
 // meanwhile, so a contradiction between objects counts only if a second look shows it too.
 func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, around Surroundings) (view.Report, error) {
-	facts, occupied := around.Owners, around.listOccupied()
+	lookup, occupied := around.Owners, around.listOccupied()
 	rivals, err := findRivals(a.Host, s, around.Services, occupied)
 	if err != nil {
 		return view.Report{}, err
 	}
 	occupied = append(occupied, rivals...)
-	objectFindings, ownerFindings := audit.Objects(s, occupied), audit.Owners(s, facts)
+	objectFindings, ownerFindings := audit.Objects(s, occupied), audit.Owners(s, lookup)
 	// A momentary finding is one that a change between two reads could have caused.
 	if audit.Momentary(objectFindings) || audit.Momentary(ownerFindings) {
 		if err := cli.WaitForSecondLook(ctx); err != nil {
@@ -168,7 +168,7 @@ func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 	r := view.NewReport(s.AsOf(s.At), found)
 	r.Store = c.Identity(ctx)
 	r.At = output.Time(s.At)
-	r.Unknown = facts.Unknown
+	r.Unknown = lookup.Unknown
 	r.Collector = around.Collector.Note
 	return r, nil
 }

@@ -16,7 +16,7 @@ import (
 // findRivals returns the allocated addresses that something else uses too, and that no Node object shows.
 // These are external IPs of Services, and addresses on the interfaces of this machine if it is one of the
 // nodes in occupied.
-func findRivals(host Host, s snapshot.Snapshot, services []*owners.Service, occupied []pool.Occupied) (rivals []pool.Occupied, err error) {
+func findRivals(host HostChecker, s snapshot.Snapshot, services []*owners.Service, occupied []pool.Occupied) (rivals []pool.Occupied, err error) {
 	finder := snapshot.NewFinder(s)
 	// addIfRival records that by uses a, if a is allocated in a slot for which isRival is true.
 	addIfRival := func(a netip.Addr, by string, isRival func(block.Slot) bool) {
@@ -47,7 +47,7 @@ func findRivals(host Host, s snapshot.Snapshot, services []*owners.Service, occu
 }
 
 // occupiedOnHost returns the addresses of the host's own interfaces, which Allod did not assign.
-func occupiedOnHost(host Host) ([]pool.Occupied, error) {
+func occupiedOnHost(host HostChecker) ([]pool.Occupied, error) {
 	addrs, err := host.Addresses()
 	if err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 
 // Surroundings are the objects of a cluster with which its records are compared.
 type Surroundings struct {
-	Owners        owners.Facts
+	Owners        owners.Lookup
 	Endpoints     []tunnel.Endpoint
 	EndpointsErr  error // a permission or the CRD is missing
 	ServiceRanges []pool.Occupied

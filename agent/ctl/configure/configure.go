@@ -343,7 +343,7 @@ func prepareWireGuardWarnings(cmd *cobra.Command, st store.Store, want datastore
 	}
 	p := output.NewProgress(cmd.ErrOrStderr())
 	defer p.Clear()
-	var facts tunnels.Facts
+	var facts tunnels.TunnelFacts
 	s, err := c.Snapshot(cmd.Context(), p)
 	if err == nil {
 		facts, err = tunnels.Read(cmd.Context(), c, s, p)

@@ -24,7 +24,7 @@ func cilium(version, name, spec string) string {
 // convertText returns a line for each range that the manifest becomes, and the warnings.
 func convertText(text string) (ranges, warnings []string, err error) {
 	var c Converter
-	if _, _, err := manifest.ReadManifest(strings.NewReader(text), c.Read); err != nil {
+	if _, _, err := manifest.Read(strings.NewReader(text), c.Read); err != nil {
 		return nil, nil, err
 	}
 	objects, err := c.Pools()

@@ -43,7 +43,7 @@ func TestMergeWithStored(t *testing.T) {
 		var stored []pool.Pool
 		for line := range strings.SplitSeq(tt.stored, "\n") {
 			name, spec, _ := strings.Cut(line, ": ")
-			objects, _, err := manifest.ReadManifest(strings.NewReader(fmt.Sprintf("{apiVersion: %s, kind: IPPool, metadata: {name: %s}, spec: {%s}}", v1alpha1.APIVersion, name, spec)), nil)
+			objects, _, err := manifest.Read(strings.NewReader(fmt.Sprintf("{apiVersion: %s, kind: IPPool, metadata: {name: %s}, spec: {%s}}", v1alpha1.APIVersion, name, spec)), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,7 +51,7 @@ func TestMergeWithStored(t *testing.T) {
 			stored = append(stored, p)
 		}
 		var c Converter
-		_, _, errRead := manifest.ReadManifest(strings.NewReader(metalLB("api", "addresses: ["+tt.addresses+"]")), c.Read)
+		_, _, errRead := manifest.Read(strings.NewReader(metalLB("api", "addresses: ["+tt.addresses+"]")), c.Read)
 		objects, errPools := c.Pools()
 		if err := errors.Join(errRead, errPools); err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ import (
 const ofAllod = nodepod.NameLabel + "=allod"
 
 // judgeAgents checks that each Linux node that needs an agent has a ready one whose current report names no problem.
-func judgeAgents(f Facts, earlier causes) Part {
+func judgeAgents(f HealthFacts, earlier causes) Part {
 	if f.nodes.err != nil {
 		return unreadPart(Agents, "nodes and pods", f.nodes.err)
 	}
@@ -49,7 +49,7 @@ func judgeAgents(f Facts, earlier causes) Part {
 	}
 	f.addUnreadyNodes(&p, append(slices.Clone(earlier), &p))
 
-	var versions groups[string, node]
+	var versions groups[string, nodeFacts]
 	ready := 0
 	for _, n := range f.nodes.value {
 		if report := f.currentReport(n); report != nil {
@@ -78,7 +78,7 @@ func judgeAgents(f Facts, earlier causes) Part {
 
 // listServedNodes returns the nodes that have or need an agent. Beside another CNI plugin, an operator may keep the
 // DaemonSet off some nodes. Such a node needs an agent only once one of its pods needs Allod.
-func (f Facts) listServedNodes() []node {
+func (f HealthFacts) listServedNodes() []nodeFacts {
 	if len(f.agents.value) == 0 || f.hasNetwork {
 		return f.nodes.value
 	}
@@ -103,7 +103,7 @@ func (f Facts) listServedNodes() []node {
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(f.nodes.value), func(n node) bool { return isLeftOut[n.name] })
+	return slices.DeleteFunc(slices.Clone(f.nodes.value), func(n nodeFacts) bool { return isLeftOut[n.name] })
 }
 
 // absence is the reason why a node has no agent that is ready and reports.
@@ -122,7 +122,7 @@ const (
 	none
 )
 
-func (f Facts) findAbsence(n node) absence {
+func (f HealthFacts) findAbsence(n nodeFacts) absence {
 	agent, hasPod := f.agents.value[n.name]
 	switch {
 	case f.findNewName(n) != "":
@@ -146,8 +146,8 @@ func (f Facts) findAbsence(n node) absence {
 }
 
 // addAbsentAgents adds a finding for each reason why nodes have no agent that is ready and reports.
-func (f Facts) addAbsentAgents(p *Part, earlier causes) {
-	var nodes [none + 1][]node
+func (f HealthFacts) addAbsentAgents(p *Part, earlier causes) {
+	var nodes [none + 1][]nodeFacts
 	var explained groups[*Finding, string]
 	for _, n := range f.nodes.value {
 		why := f.findAbsence(n)
@@ -168,16 +168,16 @@ func (f Facts) addAbsentAgents(p *Part, earlier causes) {
 	for _, n := range nodes[renamed] {
 		p.add(f.renamedNodeFinding(n))
 	}
-	var byState groups[string, node]
+	var byState groups[string, nodeFacts]
 	for _, n := range nodes[stopped] {
 		byState.add(f.agents.value[n.name].State, n)
 	}
 	for state, group := range byState.all {
 		p.add(f.stoppedAgentFinding(state, group))
 	}
-	for why, describe := range [none]func([]node) Finding{
+	for why, describe := range [none]func([]nodeFacts) Finding{
 		missing: f.missingAgentFinding, unready: f.unreadyAgentFinding, down: f.downNodeFinding, silent: f.silentAgentFinding,
-		starting: f.startingAgentFinding, leaving: func(nodes []node) Finding { return leavingNodeFinding(namesOf(nodes)) },
+		starting: f.startingAgentFinding, leaving: func(nodes []nodeFacts) Finding { return leavingNodeFinding(namesOf(nodes)) },
 	} {
 		if describe != nil && len(nodes[why]) > 0 {
 			p.add(describe(nodes[why]))
@@ -191,7 +191,7 @@ func isAgentAtFault(c metav1.Condition) bool {
 }
 
 // countReadyButFailing returns the number of nodes that have a ready agent and a failure in p.
-func (f Facts) countReadyButFailing(p Part) int {
+func (f HealthFacts) countReadyButFailing(p Part) int {
 	isFailing := map[string]bool{}
 	for _, found := range p.findings {
 		for _, name := range found.Nodes {
@@ -203,7 +203,7 @@ func (f Facts) countReadyButFailing(p Part) int {
 	return len(isFailing)
 }
 
-func namesOf(nodes []node) []string {
+func namesOf(nodes []nodeFacts) []string {
 	names := make([]string, len(nodes))
 	for i, n := range nodes {
 		names[i] = n.name
@@ -230,11 +230,11 @@ func adviseStoppedPod(pod agents.Agent) (next string, command problem.Command) {
 
 const adviseInstallation = "Allod has no pod at all. If it was uninstalled, install it again: its pools and IPs are still there. To see what is left:"
 
-func (f Facts) isUninstalled() bool {
+func (f HealthFacts) isUninstalled() bool {
 	return f.scope != oneNode && f.agents.err == nil && len(f.agents.value)+len(f.collectorPods.value) == 0 && len(f.reports.value) > 0 && f.collector.Leader == ""
 }
 
-func (f Facts) missingAgentFinding(nodes []node) Finding {
+func (f HealthFacts) missingAgentFinding(nodes []nodeFacts) Finding {
 	names := namesOf(nodes)
 	found := Finding{
 		Code: "AgentMissing", Nodes: names,
@@ -263,7 +263,7 @@ func (f Facts) missingAgentFinding(nodes []node) Finding {
 
 // describeMissingRoutes names the routed blocks that other nodes have claimed since the agent of a node stopped.
 // Only the agent adds routes. If isExact is false, the agent may have stopped later than since.
-func (f Facts) describeMissingRoutes(node string, since time.Time, isExact bool) []string {
+func (f HealthFacts) describeMissingRoutes(node string, since time.Time, isExact bool) []string {
 	claims := map[netip.Prefix]time.Time{}
 	for _, b := range f.snapshot.value.Blocks {
 		claims[b.CIDR] = b.ClaimedAt
@@ -287,7 +287,7 @@ func (f Facts) describeMissingRoutes(node string, since time.Time, isExact bool)
 	return []string{fmt.Sprintf("Node %s %s to %s, claimed since then.", node, lacks, nameAll("block", blocks))}
 }
 
-func (f Facts) stoppedAgentFinding(state string, nodes []node) Finding {
+func (f HealthFacts) stoppedAgentFinding(state string, nodes []nodeFacts) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	found := Finding{
 		Code: "AgentNotRunning", Nodes: names,
@@ -299,7 +299,7 @@ func (f Facts) stoppedAgentFinding(state string, nodes []node) Finding {
 	return found
 }
 
-func (f Facts) unreadyAgentFinding(nodes []node) Finding {
+func (f HealthFacts) unreadyAgentFinding(nodes []nodeFacts) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return f.withComplaint(Finding{
 		Code: "AgentNotReady", Nodes: names,
@@ -309,7 +309,7 @@ func (f Facts) unreadyAgentFinding(nodes []node) Finding {
 	})
 }
 
-func (f Facts) silentAgentFinding(nodes []node) Finding {
+func (f HealthFacts) silentAgentFinding(nodes []nodeFacts) Finding {
 	names, agent := namesOf(nodes), f.agents.value[nodes[0].name]
 	return f.withComplaint(Finding{
 		Code: "ReportMissing", Nodes: names,

@@ -22,7 +22,7 @@ func listCollectorPods() problem.Command {
 }
 
 // judgeCollector checks that a collector holds the Lease.
-func judgeCollector(f Facts) Part {
+func judgeCollector(f HealthFacts) Part {
 	p := Part{Name: Collector, State: OK}
 	leaderPod := f.findLeaderPod()
 	switch {
@@ -43,12 +43,12 @@ func judgeCollector(f Facts) Part {
 }
 
 // leaderName returns the holder of the Lease without its random suffix. In a pod that is the pod's name.
-func (f Facts) leaderName() string {
+func (f HealthFacts) leaderName() string {
 	name, _, _ := strings.Cut(f.collector.Leader, "_")
 	return name
 }
 
-func (f Facts) findLeaderPod() *agents.Agent {
+func (f HealthFacts) findLeaderPod() *agents.Agent {
 	i := slices.IndexFunc(f.collectorPods.value, func(pod agents.Agent) bool { return pod.Pod == f.leaderName() })
 	if i < 0 {
 		return nil
@@ -58,7 +58,7 @@ func (f Facts) findLeaderPod() *agents.Agent {
 
 // isCollectorDown reports whether no collector runs. The Lease looks valid for a while after the last collector has
 // ended, so the pods count too. A leader that is none of the pods may run outside the cluster.
-func (f Facts) isCollectorDown() bool {
+func (f HealthFacts) isCollectorDown() bool {
 	if f.collector.Presence != owner.Present { // A new collector waits out the Lease of an earlier one, however old it is.
 		return f.collector.Presence == owner.Absent && !slices.ContainsFunc(f.collectorPods.value, f.hasPodJustStarted)
 	}
@@ -69,7 +69,7 @@ func (f Facts) isCollectorDown() bool {
 	return !slices.ContainsFunc(f.collectorPods.value, func(pod agents.Agent) bool { return pod.Running || f.isPodChanging(pod) })
 }
 
-func (f Facts) collectorDownFinding() Finding {
+func (f HealthFacts) collectorDownFinding() Finding {
 	found := Finding{
 		Code:    collectorDown,
 		Cause:   "No collector runs, so new pools stay inactive, Services get no IP and leaked IPs are not released.",
@@ -106,6 +106,6 @@ func (f Facts) collectorDownFinding() Finding {
 }
 
 // isAwaitingActivation reports whether no collector has looked at a pool since its last change.
-func (f Facts) isAwaitingActivation(poolName string) bool {
+func (f HealthFacts) isAwaitingActivation(poolName string) bool {
 	return snapshot.Standings(f.snapshot.value.AllPools())[poolName].Status == snapshot.NotAdmitted
 }

@@ -27,7 +27,7 @@ const (
 	noComplaint complaintKind = iota
 	otherWarning
 	reportRefused
-	rightsMissing
+	permissionsMissing
 	tokenRefused
 )
 
@@ -47,8 +47,8 @@ func findComplaint(log string) (c complaint) {
 			continue
 		case has(auth.LogTokenRefused):
 			kind = tokenRefused
-		case has(auth.LogRightsMissing):
-			kind = rightsMissing
+		case has(auth.LogPermissionsMissing):
+			kind = permissionsMissing
 		case has(nodecheck.LogReportRefused):
 			kind = reportRefused
 		case !warningLevel.MatchString(line):
@@ -65,7 +65,7 @@ func findComplaint(log string) (c complaint) {
 var warningLevel = regexp.MustCompile(`\blevel"?[=:]"?(WARN|ERROR)\b`)
 
 // withComplaint replaces the guess of a finding about agents that cannot tell what is wrong.
-func (f Facts) withComplaint(found Finding) Finding {
+func (f HealthFacts) withComplaint(found Finding) Finding {
 	name, nodes := found.Nodes[0], nameAll("node", found.Nodes)
 	c := f.complaints[name]
 	if c.kind == noComplaint {
@@ -77,7 +77,7 @@ func (f Facts) withComplaint(found Finding) Finding {
 	case tokenRefused:
 		found.Code, found.Cause = "CredentialRefused", fmt.Sprintf("The API server refuses the token of the agent on %s.", nodes)
 		found.Command = problem.KubectlCommand("-n %s delete pod -l "+ofAllod, f.agents.value[name].Namespace)
-	case rightsMissing, reportRefused:
+	case permissionsMissing, reportRefused:
 		found.Code, found.Cause = "PermissionDenied", fmt.Sprintf("The agent on %s lacks a permission or a CRD, so it cannot report its health.", nodes)
 		found.Command = problem.Command{}
 	case noComplaint, otherWarning:

@@ -32,7 +32,7 @@ func isOfAgents(c metav1.Condition) bool {
 }
 
 // addMachineChecks adds the failed checks of the machines that belong to a part.
-func (f Facts) addMachineChecks(p *Part, earlier causes) {
+func (f HealthFacts) addMachineChecks(p *Part, earlier causes) {
 	for _, check := range catalog.ListMachineChecks() {
 		if PartName(check.Part) == p.Name {
 			f.addConditions(p, earlier, func(c metav1.Condition) bool { return c.Type == check.Condition })
@@ -41,7 +41,7 @@ func (f Facts) addMachineChecks(p *Part, earlier causes) {
 }
 
 // listConditions returns the conditions of a node's current report.
-func (f Facts) listConditions(n node) []metav1.Condition {
+func (f HealthFacts) listConditions(n nodeFacts) []metav1.Condition {
 	report := f.currentReport(n)
 	if report == nil {
 		return nil
@@ -50,7 +50,7 @@ func (f Facts) listConditions(n node) []metav1.Condition {
 }
 
 // addConditions adds a finding for each cause in the wanted conditions that are not True.
-func (f Facts) addConditions(p *Part, earlier causes, isWanted func(metav1.Condition) bool) {
+func (f HealthFacts) addConditions(p *Part, earlier causes, isWanted func(metav1.Condition) bool) {
 	var byCause groups[conditionKey, nodeMessage]
 	var explained groups[*Finding, nodeMessage]
 	for _, n := range f.nodes.value {
@@ -79,7 +79,7 @@ func (f Facts) addConditions(p *Part, earlier causes, isWanted func(metav1.Condi
 	}
 }
 
-func (f Facts) conditionFinding(key conditionKey, messages []nodeMessage) Finding {
+func (f HealthFacts) conditionFinding(key conditionKey, messages []nodeMessage) Finding {
 	found := findingOfMessages(messages)
 	first := found.Nodes[0]
 	found.Code, found.State = key.reason, cmp.Or(catalog.Find(key.reason).State, Failed)

@@ -25,7 +25,7 @@ type demand struct {
 }
 
 // listDemands returns the demands of all nodes that have a current report and use Allod for their pods.
-func (f Facts) listDemands() (demands []demand) {
+func (f HealthFacts) listDemands() (demands []demand) {
 	pools := f.snapshot.value.AllPools()
 	for _, n := range f.nodes.value {
 		if report := f.currentReport(n); report != nil {
@@ -35,7 +35,7 @@ func (f Facts) listDemands() (demands []demand) {
 	return demands
 }
 
-func (f Facts) listDemandsOf(n node, network podnetwork.Network, pools []pool.Pool) (demands []demand) {
+func (f HealthFacts) listDemandsOf(n nodeFacts, network podnetwork.Network, pools []pool.Pool) (demands []demand) {
 	for _, r := range listRequests(network) {
 		r.Node = pool.Node{Name: n.name, Labels: n.labels}
 		r.Namespace = pool.Namespace{Name: "any"} // with unknown labels
@@ -46,7 +46,7 @@ func (f Facts) listDemandsOf(n node, network podnetwork.Network, pools []pool.Po
 }
 
 // networkOf returns the network in a report.
-func (f Facts) networkOf(report *v1alpha1.NodeReport) podnetwork.Network {
+func (f HealthFacts) networkOf(report *v1alpha1.NodeReport) podnetwork.Network {
 	if network, isParsed := f.networks[report.Status.CNI.Config]; isParsed {
 		return network
 	}
@@ -54,7 +54,7 @@ func (f Facts) networkOf(report *v1alpha1.NodeReport) podnetwork.Network {
 }
 
 // parseNetworks parses each configuration once. Most nodes have the same.
-func (f Facts) parseNetworks() map[string]podnetwork.Network {
+func (f HealthFacts) parseNetworks() map[string]podnetwork.Network {
 	networks := map[string]podnetwork.Network{}
 	for _, report := range f.reports.value {
 		config := report.Status.CNI.Config
@@ -84,7 +84,7 @@ func listRequests(n podnetwork.Network) (requests []pool.Request) {
 }
 
 // findIrreplaceablePools returns the full pools and ranges, each with the nodes that have no other with a free IP.
-func (f Facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool) map[poolPart][]string {
+func (f HealthFacts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool) map[poolPart][]string {
 	if f.isEmbedded { // The network configurations of a host are unknown, so assume the default for each family.
 		for _, family := range []pool.Family{pool.V4, pool.V6} {
 			r := pool.Request{Family: family, Use: pool.UseWorkload}
@@ -111,7 +111,7 @@ func (f Facts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool
 
 // addPoolsWithoutGateway reports the pools that pods cannot use because their main plugin needs a gateway. A pool
 // that pods would not get by default may be meant for another network, so it counts only if a pod waits for it.
-func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
+func (f HealthFacts) addPoolsWithoutGateway(p *Part, demands []demand) {
 	pools := f.snapshot.value.AllPools()
 	lans := pool.FindLANs(pools)
 	for _, candidate := range pools {
@@ -144,7 +144,7 @@ func (f Facts) addPoolsWithoutGateway(p *Part, demands []demand) {
 }
 
 // addUnservedNodes reports the nodes on which no pool can assign an IP of a family that their pods ask for.
-func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
+func (f HealthFacts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
 	pools := f.listPoolsForAnyOwner()
 	var unserved groups[pool.Family, demand]
 	var explained groups[*Finding, string]
@@ -191,7 +191,7 @@ func (f Facts) addUnservedNodes(p *Part, earlier causes, demands []demand) {
 }
 
 // listPoolsForAnyOwner leaves out the selectors for namespaces and pods. A pool serves those that it is meant for.
-func (f Facts) listPoolsForAnyOwner() []pool.Pool {
+func (f HealthFacts) listPoolsForAnyOwner() []pool.Pool {
 	pools := slices.Clone(f.snapshot.value.AllPools())
 	for i, p := range pools {
 		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
@@ -216,7 +216,7 @@ func canServeByName(pools []pool.Pool, r pool.Request) bool {
 
 // addPoolsOverNodes warns of a pool for routed pods that contains the IP of a node. The collector reserves that
 // IP, so the audit is content, but the other machines of the nodes' subnet are unknown to it.
-func (f Facts) addPoolsOverNodes(p *Part, demands []demand) {
+func (f HealthFacts) addPoolsOverNodes(p *Part, demands []demand) {
 	isRouted := map[string]bool{}
 	for _, d := range demands {
 		for _, selected := range d.selection.Pools {
@@ -257,7 +257,7 @@ func addFullPart(p *Part, found Finding, starved []string) {
 }
 
 // addPoolsOutsidePodSubnets warns of the pools whose addresses Talos can take for the IPs of its nodes.
-func (f Facts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
+func (f HealthFacts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
 	if f.scope != everything { // The pods of the control plane are not read.
 		return
 	}
@@ -269,7 +269,7 @@ func (f Facts) addPoolsOutsidePodSubnets(p *Part, demands []demand) {
 }
 
 // addPoolsInOtherPodCIDR warns of the pools that overlap the pod CIDR of the plugin beside which Allod runs.
-func (f Facts) addPoolsInOtherPodCIDR(p *Part) {
+func (f HealthFacts) addPoolsInOtherPodCIDR(p *Part) {
 	if f.scope != everything || !f.IsBeside() || f.isMigrating.value {
 		return
 	}
@@ -277,7 +277,7 @@ func (f Facts) addPoolsInOtherPodCIDR(p *Part) {
 		p.addUnread("Calico's IPPools", f.calicoCIDRs.err)
 		return
 	}
-	cluster := f.kubeProxy.value.Facts
+	cluster := f.kubeProxy.value.ClusterFacts
 	cluster.CalicoCIDRs = f.calicoCIDRs.value
 	for _, candidate := range f.snapshot.value.Pools {
 		for _, found := range cluster.CheckOtherPodCIDR(candidate) {

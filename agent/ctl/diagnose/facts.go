@@ -44,8 +44,8 @@ const (
 	oneNode
 )
 
-// Facts are the input of [Judge].
-type Facts struct {
+// HealthFacts are the input of [Judge].
+type HealthFacts struct {
 	scope      scope
 	storeName  string
 	now        time.Time
@@ -60,7 +60,7 @@ type Facts struct {
 	journal source[journal.Health]
 
 	// Only a cluster has these facts.
-	nodes         source[[]node] // the Linux nodes, by name
+	nodes         source[[]nodeFacts] // the Linux nodes, by name
 	agents        source[map[string]agents.Agent]
 	reports       source[map[string]*v1alpha1.NodeReport]
 	networks      map[string]podnetwork.Network // by their configuration in the reports; Judge sets it
@@ -80,7 +80,7 @@ type Facts struct {
 	isMigrating   source[bool]
 	services      source[[]*owners.Service]
 	announcers    []string
-	cluster       preflight.Facts // only some Nodes and pods
+	cluster       preflight.ClusterFacts // only some Nodes and pods
 	kubeProxy     source[proxySettings]
 	proxyPods     map[string]agents.Agent // by node
 	multusPods    map[string]agents.Agent // by node
@@ -99,8 +99,8 @@ type Facts struct {
 	complaints   map[string]complaint // by node
 }
 
-// node has the fields of a Node that the rules need.
-type node struct {
+// nodeFacts has the fields of a Node that the rules need.
+type nodeFacts struct {
 	name           string
 	labels         map[string]string
 	addrs          []netip.Addr
@@ -115,22 +115,22 @@ type node struct {
 }
 
 // findNode returns false for a node that does not exist, or was not read.
-func (f Facts) findNode(name string) (n node, ok bool) {
-	i, ok := slices.BinarySearchFunc(f.nodes.value, name, func(n node, name string) int { return strings.Compare(n.name, name) })
+func (f HealthFacts) findNode(name string) (n nodeFacts, ok bool) {
+	i, ok := slices.BinarySearchFunc(f.nodes.value, name, func(n nodeFacts, name string) int { return strings.Compare(n.name, name) })
 	if !ok {
-		return node{name: name}, false
+		return nodeFacts{name: name}, false
 	}
 	return f.nodes.value[i], true
 }
 
 // isGone reports whether a node is known not to exist.
-func (f Facts) isGone(name string) bool {
+func (f HealthFacts) isGone(name string) bool {
 	_, exists := f.findNode(name)
 	return !exists && f.nodes.err == nil && f.scope != oneNode
 }
 
 // currentReport returns the report of a node, or nil if it has none that can be trusted.
-func (f Facts) currentReport(n node) *v1alpha1.NodeReport {
+func (f HealthFacts) currentReport(n nodeFacts) *v1alpha1.NodeReport {
 	report := f.reports.value[n.name]
 	if n.isDown || !f.agents.value[n.name].Wrote(report) {
 		return nil
@@ -139,7 +139,7 @@ func (f Facts) currentReport(n node) *v1alpha1.NodeReport {
 }
 
 // isBeside reports whether another CNI plugin is the pod network of a node. An outdated report still tells that.
-func (f Facts) isBeside(nodeName string) bool {
+func (f HealthFacts) isBeside(nodeName string) bool {
 	if report := f.reports.value[nodeName]; report != nil {
 		return nodecheck.IsBeside(report)
 	}
@@ -147,7 +147,7 @@ func (f Facts) isBeside(nodeName string) bool {
 }
 
 // IsBeside reports whether that is so on all nodes that have a pod network.
-func (f Facts) IsBeside() (hasAny bool) {
+func (f HealthFacts) IsBeside() (hasAny bool) {
 	for _, report := range f.reports.value {
 		if nodecheck.IsBeside(report) {
 			hasAny = true
@@ -159,18 +159,18 @@ func (f Facts) IsBeside() (hasAny bool) {
 }
 
 // applies reports whether Allod is to judge a cause on a node.
-func (f Facts) applies(code string, n node) bool {
+func (f HealthFacts) applies(code string, n nodeFacts) bool {
 	return catalog.Find(code).AppliesTo != catalog.PodNetwork || !f.isBeside(n.name)
 }
 
 // Judge returns the report on the facts.
-func Judge(f Facts) Report {
+func Judge(f HealthFacts) Report {
 	f.networks, f.added = f.parseNetworks(), f.findAddedInterfaces()
 	return newReport(f.storeName, f.now, judgeParts(f))
 }
 
 // judgeParts returns the parts in the order in which status shows them.
-func judgeParts(f Facts) []Part {
+func judgeParts(f HealthFacts) []Part {
 	switch {
 	case f.unreachable != nil:
 		return []Part{judgeUnreachableStore(f)}

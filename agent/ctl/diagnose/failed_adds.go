@@ -33,7 +33,7 @@ var (
 )
 
 // findDefinition returns the name of the pod's definition on which Multus has failed, or "".
-func (f Facts) findDefinition(pod pendingPod, e SandboxError) string {
+func (f HealthFacts) findDefinition(pod pendingPod, e SandboxError) string {
 	for _, n := range pod.networks {
 		// Neither a definition with broken JSON nor its error has a name.
 		if network := f.definitions.value[n.Definition()]; network.IPAM != podnetwork.Unreadable && network.Name == e.Network {
@@ -44,7 +44,7 @@ func (f Facts) findDefinition(pod pendingPod, e SandboxError) string {
 }
 
 // mayWaitForAllod leaves out the pods that only other plugins serve. A missing plugin may be a misspelt "allod".
-func (f Facts) mayWaitForAllod(pod pendingPod) bool {
+func (f HealthFacts) mayWaitForAllod(pod pendingPod) bool {
 	e := ParseSandboxError(pod.event)
 	isFailing := func(name string) bool { return e.Network != "" && f.definitions.value[name].Name == e.Network } // Multus can add a network unasked
 	return f.mayUseAllod(pod.node, pod.networks) || slices.ContainsFunc(f.listOwnDefinitions(), isFailing) ||
@@ -52,7 +52,7 @@ func (f Facts) mayWaitForAllod(pod pendingPod) bool {
 }
 
 // listAwaitedPools returns the existing pools whose state may have failed an ADD.
-func (f Facts) listAwaitedPools(e SandboxError) (names []string) {
+func (f HealthFacts) listAwaitedPools(e SandboxError) (names []string) {
 	subjects := e.Refusal.Subjects
 	if e.Refusal.Code == "" {
 		for _, match := range poolInOldText.FindAllStringSubmatch(e.Cause, -1) {
@@ -78,7 +78,7 @@ func (f Facts) listAwaitedPools(e SandboxError) (names []string) {
 }
 
 // findEarlierCause returns the finding that explains why a pod waits, or nil.
-func (f Facts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
+func (f HealthFacts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
 	e := ParseSandboxError(pod.event)
 	for _, name := range f.listAwaitedPools(e) {
 		if cause := earlier.ofPool(name); cause != nil && (e.Refusal.Code != problem.NoEligiblePool || !cause.isAboutFullness()) {
@@ -98,7 +98,7 @@ func (f Facts) findEarlierCause(pod pendingPod, earlier causes) *Finding {
 }
 
 // ExplainWait returns the finding for the last failed ADD of a waiting pod. ok is false unless its cause is known.
-func (f Facts) ExplainWait(namespace, name string) (_ Finding, ok bool) {
+func (f HealthFacts) ExplainWait(namespace, name string) (_ Finding, ok bool) {
 	for _, pod := range f.listWaitingPods() {
 		if pod.namespace == namespace && pod.name == name {
 			found := f.explainFailure(pod).complete()
@@ -109,7 +109,7 @@ func (f Facts) ExplainWait(namespace, name string) (_ Finding, ok bool) {
 }
 
 // explainFailure returns the original error of a pod. Only for a known cause does it add a reason, which brings the advice.
-func (f Facts) explainFailure(pod pendingPod) Finding {
+func (f HealthFacts) explainFailure(pod pendingPod) Finding {
 	e := ParseSandboxError(pod.event)
 	found := Finding{Code: "PodsWaiting", Cause: sentence(pod.shortEvent())}
 	name := f.findDefinition(pod, e)
@@ -152,7 +152,7 @@ var adviceForReservedIP = map[problem.Code]string{
 }
 
 // suggestDefinitions names the networks with this name in any namespace, or else all that use Allod.
-func (f Facts) suggestDefinitions(name string) []string {
+func (f HealthFacts) suggestDefinitions(name string) []string {
 	all := f.listOwnDefinitions()
 	if namesakes := slices.DeleteFunc(slices.Clone(all), func(other string) bool { return path.Base(other) != name }); len(namesakes) > 0 {
 		all = namesakes
@@ -166,7 +166,7 @@ func (f Facts) suggestDefinitions(name string) []string {
 // subjectForm keeps a forged Event from putting a flag into an advised command.
 var subjectForm = regexp.MustCompile(`^[\w:][\w:./-]*$`)
 
-func (f Facts) withRefusal(found Finding, pod pendingPod, why problem.Cause) Finding {
+func (f HealthFacts) withRefusal(found Finding, pod pendingPod, why problem.Cause) Finding {
 	subject := cmp.Or(why.Subjects...)
 	if subject != "" && !subjectForm.MatchString(subject) {
 		return found
@@ -217,7 +217,7 @@ func (f Facts) withRefusal(found Finding, pod pendingPod, why problem.Cause) Fin
 }
 
 // mayBeWantedByOthers keeps a pod's author from having the release of another namespace's address advised, unless it has leaked.
-func (f Facts) mayBeWantedByOthers(at snapshot.Place, namespace string) bool {
+func (f HealthFacts) mayBeWantedByOthers(at snapshot.Place, namespace string) bool {
 	hasLeaked := slices.ContainsFunc(f.audit.value.Problems, func(p view.Problem) bool {
 		return p.Code == audit.LeakedAddress && p.AddressSpace == at.AddressSpace && p.Allocation != nil && p.Allocation.Address == at.Addr.String()
 	})

@@ -38,7 +38,7 @@ func isBypassed(report *v1alpha1.NodeReport) bool {
 
 // addForeignPods reports the pods that have another plugin's IP on a node whose pods should use Allod. During a
 // migration such pods are expected.
-func (f Facts) addForeignPods(p *Part) {
+func (f HealthFacts) addForeignPods(p *Part) {
 	if f.isMigrating.value {
 		return
 	}

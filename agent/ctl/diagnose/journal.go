@@ -24,7 +24,7 @@ const (
 )
 
 // judgeADDs reports the networks of one host whose last CNI ADD was refused.
-func judgeADDs(f Facts) Part {
+func judgeADDs(f HealthFacts) Part {
 	p := Part{Name: ADDs, State: OK, Summary: "no open refusal"}
 	var byNetwork groups[string, journal.Entry]
 	for _, e := range f.journal.value.Refusals {
@@ -54,14 +54,14 @@ func judgeADDs(f Facts) Part {
 
 // isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
 // may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
-func (f Facts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
+func (f HealthFacts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
 	isCalledFull := func(text string) bool { return fullness.IsCalledFull(text, part.pool, part.addressRange, u) }
 	return slices.ContainsFunc(f.journal.value.Refusals, func(e journal.Entry) bool { return isCalledFull(e.Error) }) ||
 		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return isCalledFull(p.event) })
 }
 
 // judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.
-func judgeJournal(f Facts) Part {
+func judgeJournal(f HealthFacts) Part {
 	p := Part{Name: Journal, State: OK, Summary: "no recent gap"}
 	switch gaps := f.journal.value.Gaps; {
 	case f.journal.err != nil:

@@ -20,12 +20,12 @@ import (
 
 // proxySettings are the settings of kube-proxy.
 type proxySettings struct {
-	preflight.Facts
+	preflight.ClusterFacts
 	changed time.Time // the last write of its ConfigMap
 }
 
 // addStoppedProxies reports the nodes whose kube-proxy does not run. Their Services work until a rule has to change.
-func (f Facts) addStoppedProxies(p *Part) {
+func (f HealthFacts) addStoppedProxies(p *Part) {
 	var byState groups[string, string]
 	for _, n := range f.nodes.value {
 		if pod, hasPod := f.proxyPods[n.name]; hasPod && !pod.Running && !n.isDown && !f.isLeaving(n) && !f.isPodChanging(pod) && f.applies("KubeProxyNotRunning", n) {
@@ -45,7 +45,7 @@ func (f Facts) addStoppedProxies(p *Part) {
 }
 
 // completeKubeProxy adds the verdict. Only the agents' connections through a ClusterIP are evidence that Services work.
-func (f Facts) completeKubeProxy(p *Part) {
+func (f HealthFacts) completeKubeProxy(p *Part) {
 	if f.IsBeside() {
 		p.Summary = "not checked"
 		return
@@ -70,7 +70,7 @@ func (f Facts) completeKubeProxy(p *Part) {
 }
 
 // addNodesWithoutProxy warns of the nodes that lack both a pod of kube-proxy, which other nodes have, and working Services.
-func (f Facts) addNodesWithoutProxy(p *Part) {
+func (f HealthFacts) addNodesWithoutProxy(p *Part) {
 	var names []string
 	for _, n := range f.nodes.value {
 		_, hasPod := f.proxyPods[n.name]
@@ -96,7 +96,7 @@ func lacksServices(report *v1alpha1.NodeReport) bool {
 
 // compareProxySettings checks that kube-proxy recognizes the packets of pods, and returns a summary. Only the pools that
 // pods get by default can make that fail. Another pool with a tunnel is also part of the pod network, and gets a warning.
-func (f Facts) compareProxySettings(p *Part) (summary string) {
+func (f HealthFacts) compareProxySettings(p *Part) (summary string) {
 	if f.kubeProxy.err != nil {
 		return p.addUnread("kube-proxy's settings", f.kubeProxy.err)
 	}
@@ -143,7 +143,7 @@ func (f Facts) compareProxySettings(p *Part) (summary string) {
 
 // addUnappliedSettings notes that kube-proxy may not have read its new settings yet. It restarts by itself when the
 // kubelet updates its file, unless the edit has left that file as it was.
-func (f Facts) addUnappliedSettings(p *Part) {
+func (f HealthFacts) addUnappliedSettings(p *Part) {
 	var names []string
 	for _, n := range f.nodes.value {
 		if pod := f.proxyPods[n.name]; pod.Running && pod.Started.Before(f.kubeProxy.value.changed) {

@@ -21,7 +21,7 @@ import (
 // This file finds IPs of LAN pools on the pod network. No ADD gives such an IP, but a pool can become a LAN pool while it is in use.
 
 // addLANPoolsOnPodNetwork reports the LAN pools that have IPs on a pod network which does not name them.
-func (f Facts) addLANPoolsOnPodNetwork(p *Part, demands []demand) {
+func (f HealthFacts) addLANPoolsOnPodNetwork(p *Part, demands []demand) {
 	s := f.snapshot.value
 	lans := pool.FindLANs(s.Pools)
 	for _, candidate := range s.Pools {

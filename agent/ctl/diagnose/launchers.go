@@ -68,7 +68,7 @@ type instance struct {
 }
 
 // readVMs reads what the facts so far leave open about the VMs and these Services. A cluster without launchers gets no request.
-func (f *Facts) readVMs(ctx context.Context, c *store.Cluster, services []*owners.Service) {
+func (f *HealthFacts) readVMs(ctx context.Context, c *store.Cluster, services []*owners.Service) {
 	if found := f.listVMServices(services); len(found) > 0 {
 		f.endpointsPolicy, f.vmServices.err = readEndpointsPolicy(ctx, c)
 		if f.vmServices.err == nil && f.endpointsPolicy != policyInstalled {
@@ -120,7 +120,7 @@ func readInstances(ctx context.Context, c *store.Cluster, wanted []owners.VMName
 // isHotPlugging reports whether a pod lacks a network only because KubeVirt is adding an interface to its VM. KubeVirt
 // writes the network into the annotation of the running pod, and then migrates the VM to a pod that has it. The old pod
 // never gets the network.
-func (f Facts) isHotPlugging(pod runningPod) bool {
+func (f HealthFacts) isHotPlugging(pod runningPod) bool {
 	l := f.launchers[podName(pod.name)]
 	if !l.hasLateNetwork {
 		return false

@@ -21,7 +21,7 @@ import (
 )
 
 // workstation is a machine outside the cluster.
-type workstation struct{ check.Host }
+type workstation struct{ check.HostChecker }
 
 func (workstation) Addresses() ([]netip.Addr, error) { return nil, nil }
 

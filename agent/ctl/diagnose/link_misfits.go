@@ -20,7 +20,7 @@ type linkMisfit struct {
 	state       State // "" for that of the table
 }
 
-func (f Facts) addLinkMisfits(p *Part) {
+func (f HealthFacts) addLinkMisfits(p *Part) {
 	var misfits groups[linkMisfit, servedNetwork]
 	for _, n := range f.nodes.value {
 		report := f.currentReport(n)
@@ -43,7 +43,7 @@ func (f Facts) addLinkMisfits(p *Part) {
 	}
 }
 
-func (f Facts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
+func (f HealthFacts) listMisfits(n v1alpha1.NetworkReport) (found []linkMisfit) {
 	if n.Isolated {
 		found = append(found, linkMisfit{code: "BridgeIsolated", cause: fmt.Sprintf("The bridge %s of network %s has no uplink, so its pods reach only each other.", n.Link, n.Name)})
 	}

@@ -17,7 +17,7 @@ type multusState struct {
 	isStopped bool // the pod does not run, and is not just starting
 }
 
-func (f Facts) findMultusState(n node) (s multusState) {
+func (f HealthFacts) findMultusState(n nodeFacts) (s multusState) {
 	report := f.currentReport(n)
 	if report == nil {
 		return s
@@ -27,13 +27,13 @@ func (f Facts) findMultusState(n node) (s multusState) {
 }
 
 // isMultusBroken reports whether Multus is installed on a node, and does not work.
-func (f Facts) isMultusBroken(n node, s multusState) bool {
+func (f HealthFacts) isMultusBroken(n nodeFacts, s multusState) bool {
 	isIdle := s.reported == nodecheck.MultusAbsent && s.hasPod && !f.isWithin(arrivalPatience, f.multusPods[n.name].Changed)
 	return s.isStopped || isIdle || s.reported == nodecheck.MultusBypassed || s.reported == nodecheck.MultusRenamedByCilium
 }
 
 // addMissingNetworks reports the pods that lack a network, under their cause if Multus does not work on their node.
-func (f Facts) addMissingNetworks(p *Part) {
+func (f HealthFacts) addMissingNetworks(p *Part) {
 	var byNode groups[string, runningPod]
 	for _, pod := range f.runningPods {
 		if len(f.listLacking(pod)) > 0 && !f.isHotPlugging(pod) {
@@ -56,7 +56,7 @@ func (f Facts) addMissingNetworks(p *Part) {
 	}
 }
 
-func (f Facts) missingNetworkFinding(state multusState, nodes []string, pods []runningPod) Finding {
+func (f HealthFacts) missingNetworkFinding(state multusState, nodes []string, pods []runningPod) Finding {
 	found := Finding{Code: "MultusBypassed", Nodes: nodes, Cause: "The container runtime does not call Multus on " + nameAll("node", nodes)}
 	var networks []string
 	for _, pod := range pods {

@@ -18,7 +18,7 @@ import (
 
 // completeNetwork checks the tunnels that the nodes have published, the paths that the agents have probed, and the
 // links of the pods.
-func (f Facts) completeNetwork(p *Part, earlier causes) {
+func (f HealthFacts) completeNetwork(p *Part, earlier causes) {
 	if f.snapshot.err != nil {
 		p.Summary = p.addUnread(theRecords, f.snapshot.err)
 		return
@@ -69,7 +69,7 @@ func summarizeFailures(findings []*Finding) (summary string) {
 }
 
 // listTunnelKinds returns the kinds of tunnels through which any node sends.
-func (f Facts) listTunnelKinds() (kinds []string) {
+func (f HealthFacts) listTunnelKinds() (kinds []string) {
 	for _, kind := range []string{"VXLAN", "IPIP", "WireGuard"} {
 		isOfKind := func(name string) bool { return strings.HasPrefix(strings.ToLower(name), strings.ToLower(kind)) }
 		if slices.ContainsFunc(f.tunnels.value.Tunnels, func(r tunnels.Row) bool { return slices.ContainsFunc(r.Tunnels, isOfKind) }) {
@@ -80,7 +80,7 @@ func (f Facts) listTunnelKinds() (kinds []string) {
 }
 
 // addTunnelProblems adds the problems of the TunnelEndpoints, one finding for each code.
-func (f Facts) addTunnelProblems(p *Part, earlier causes) {
+func (f HealthFacts) addTunnelProblems(p *Part, earlier causes) {
 	type key struct {
 		code  tunnel.Reason
 		state State
@@ -115,7 +115,7 @@ func (f Facts) addTunnelProblems(p *Part, earlier causes) {
 
 // judgeTunnelProblem returns the state of a node's problem, or OK if another finding has the cause. What a node without
 // a running agent has published is outdated.
-func (f Facts) judgeTunnelProblem(listed tunnels.Problem, name string, earlier causes) State {
+func (f HealthFacts) judgeTunnelProblem(listed tunnels.Problem, name string, earlier causes) State {
 	n, isLinux := f.findNode(name)
 	hasNoAgent := n.isDown || f.isInOperation(n) || (f.agents.err == nil && !f.agents.value[name].Running)
 	isNew := func(p pool.Pool) bool {
@@ -137,7 +137,7 @@ func (f Facts) judgeTunnelProblem(listed tunnels.Problem, name string, earlier c
 
 // addClusterProblem adds a problem of "show tunnels" that concerns no single node. A cluster without tunnels is
 // fine, unless a pool asks for one.
-func (f Facts) addClusterProblem(p *Part, listed tunnels.Problem) {
+func (f HealthFacts) addClusterProblem(p *Part, listed tunnels.Problem) {
 	found := Finding{Code: string(listed.Code), State: Failed, Cause: sentence(listed.Message), affectsAllNodes: true}
 	found.Next, found.Command = "For details:", problem.OwnCommand("show tunnels")
 	if listed.Severity == audit.SeverityProblem {
@@ -154,7 +154,7 @@ func (f Facts) addClusterProblem(p *Part, listed tunnels.Problem) {
 
 // addPoolsWithoutNAT points out the private pools behind a tunnel whose pods have no way to the outside, unless the
 // operator's routers provide one.
-func (f Facts) addPoolsWithoutNAT(p *Part) {
+func (f HealthFacts) addPoolsWithoutNAT(p *Part) {
 	s := f.snapshot.value
 	hasBlocks := map[string]bool{}
 	for _, b := range s.Blocks {

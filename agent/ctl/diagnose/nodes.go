@@ -15,14 +15,14 @@ import (
 	"github.com/allod/allod/tunnel"
 )
 
-func (f Facts) downNodeFinding(nodes []node) Finding {
+func (f HealthFacts) downNodeFinding(nodes []nodeFacts) Finding {
 	names, first := namesOf(nodes), nodes[0]
 	found := Finding{
 		Code: "NodeUnreachable", Nodes: names,
 		Cause:    sentence(fmt.Sprintf("%s %s unreachable (NotReady), so the state of Allod there is unknown", nameAll("node", names), output.IsOrAre(len(names)))),
 		Evidence: []string{fmt.Sprintf("The kubelet of %s has been silent since %s.", first.name, f.timeAndAge(first.readySince))},
 	}
-	untainted := slices.IndexFunc(nodes, func(n node) bool { return !n.isOutOfService })
+	untainted := slices.IndexFunc(nodes, func(n nodeFacts) bool { return !n.isOutOfService })
 	if untainted < 0 {
 		found.Next = "Repair the node, or delete its Node if the machine does not come back."
 		return found
@@ -33,7 +33,7 @@ func (f Facts) downNodeFinding(nodes []node) Finding {
 }
 
 // findNewName returns the younger Node that is Ready with the address of a node that is down, or "".
-func (f Facts) findNewName(old node) string {
+func (f HealthFacts) findNewName(old nodeFacts) string {
 	if !old.isDown || !old.internal.IsValid() {
 		return ""
 	}
@@ -53,7 +53,7 @@ func hasRival(ofNode tunnels.List) bool {
 // nodeRenamed is the code for two Nodes of one machine. An autoscaler that reuses an address leaves the same.
 const nodeRenamed = "NodeRenamed"
 
-func (f Facts) renamedNodeFinding(old node) Finding {
+func (f HealthFacts) renamedNodeFinding(old nodeFacts) Finding {
 	name, affected := f.findNewName(old), []string{old.name}
 	if hasRival(f.tunnels.value.OfNode(name)) {
 		affected = append(affected, name)
@@ -68,12 +68,14 @@ func (f Facts) renamedNodeFinding(old node) Finding {
 }
 
 // lacksPodNetwork reports whether the container runtime of a node finds no pod network.
-func lacksPodNetwork(n node) bool { return strings.Contains(n.whyUnready, "NetworkPluginNotReady") }
+func lacksPodNetwork(n nodeFacts) bool {
+	return strings.Contains(n.whyUnready, "NetworkPluginNotReady")
+}
 
 // addUnreadyNodes reports the nodes whose kubelet runs and is not Ready. The agent cannot see which directories the
 // container runtime reads, but the kubelet says what follows.
-func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
-	var withoutNetwork, others []node
+func (f HealthFacts) addUnreadyNodes(p *Part, earlier causes) {
+	var withoutNetwork, others []nodeFacts
 	for _, n := range f.nodes.value {
 		switch {
 		case n.isDown || n.whyUnready == "" || f.isInOperation(n):
@@ -107,8 +109,8 @@ func (f Facts) addUnreadyNodes(p *Part, earlier causes) {
 }
 
 // addNodesStillOutOfService reminds of a taint that nothing removes when its machine is back.
-func (f Facts) addNodesStillOutOfService(p *Part) {
-	if names := namesOf(slices.DeleteFunc(slices.Clone(f.nodes.value), func(n node) bool { return !n.isReady || !n.isOutOfService })); len(names) > 0 {
+func (f HealthFacts) addNodesStillOutOfService(p *Part) {
+	if names := namesOf(slices.DeleteFunc(slices.Clone(f.nodes.value), func(n nodeFacts) bool { return !n.isReady || !n.isOutOfService })); len(names) > 0 {
 		p.add(Finding{
 			Code: "NodeStillOutOfService", Nodes: names, Command: problem.KubectlCommand("taint node %s "+corev1.TaintNodeOutOfService+"-", names[0]),
 			Cause: fmt.Sprintf("The taint out-of-service is still on the Ready %s, so no pod stays there.", nameAll("node", names)),

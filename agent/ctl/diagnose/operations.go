@@ -34,15 +34,15 @@ const (
 	hotPlugPatience = 10 * time.Minute
 )
 
-func (f Facts) isWithin(patience time.Duration, since time.Time) bool {
+func (f HealthFacts) isWithin(patience time.Duration, since time.Time) bool {
 	return f.now.Sub(since) < patience
 }
 
 // isPodChanging reports whether a pod is about to run, or to be replaced.
-func (f Facts) isPodChanging(pod agents.Agent) bool {
+func (f HealthFacts) isPodChanging(pod agents.Agent) bool {
 	switch {
 	case isAfterBoot(pod): // The time for which its node was off does not count.
-		hasJustReturned := func(n node) bool { return n.name == pod.Node && f.isWithin(arrivalPatience, n.readySince) }
+		hasJustReturned := func(n nodeFacts) bool { return n.name == pod.Node && f.isWithin(arrivalPatience, n.readySince) }
 		return f.isWithin(arrivalPatience, pod.Since) || slices.ContainsFunc(f.nodes.value, hasJustReturned)
 	case pod.HasFailed:
 		return false
@@ -58,14 +58,16 @@ func isAfterBoot(pod agents.Agent) bool {
 }
 
 // hasJustStarted reports whether the agent of a node may still be making its first steps.
-func (f Facts) hasJustStarted(name string) bool { return f.hasPodJustStarted(f.agents.value[name]) }
+func (f HealthFacts) hasJustStarted(name string) bool {
+	return f.hasPodJustStarted(f.agents.value[name])
+}
 
-func (f Facts) hasPodJustStarted(pod agents.Agent) bool {
+func (f HealthFacts) hasPodJustStarted(pod agents.Agent) bool {
 	return pod.Running && !pod.HasFailed && f.isWithin(startPatience, pod.Started)
 }
 
 // isStarting reports whether the agent of a node is in the middle of a normal start or restart.
-func (f Facts) isStarting(n node) bool {
+func (f HealthFacts) isStarting(n nodeFacts) bool {
 	agent, hasPod := f.agents.value[n.name]
 	last := f.reports.value[n.name]
 	isFirst := last == nil || last.CreationTimestamp.Time.Before(n.created)
@@ -94,19 +96,19 @@ func isUsualAtStart(c metav1.Condition) bool {
 }
 
 // isLeaving reports whether a drained node has been switched off a short time ago.
-func (f Facts) isLeaving(n node) bool {
+func (f HealthFacts) isLeaving(n nodeFacts) bool {
 	isOff := n.isDown || strings.Contains(n.whyUnready, "shutting down")
 	return n.isDrained && isOff && f.isWithin(removalPatience, n.readySince)
 }
 
 // isInOperation reports whether a note explains why a node gives no evidence.
-func (f Facts) isInOperation(n node) bool { return f.isStarting(n) || f.isLeaving(n) }
+func (f HealthFacts) isInOperation(n nodeFacts) bool { return f.isStarting(n) || f.isLeaving(n) }
 
 func awaitedNote(code, cause string, nodes []string) Finding {
 	return Finding{Code: code, IsAwaited: true, Cause: cause, Nodes: nodes, Command: problem.OwnCommand("status --wait")}
 }
 
-func (f Facts) startingAgentFinding(nodes []node) Finding {
+func (f HealthFacts) startingAgentFinding(nodes []nodeFacts) Finding {
 	names := namesOf(nodes)
 	found := awaitedNote("AgentStarting", fmt.Sprintf("The agent is starting or being replaced on %s.", nameAll("node", names)), names)
 	if agent, hasPod := f.agents.value[names[0]]; hasPod {
@@ -128,7 +130,7 @@ func leavingNodeFinding(names []string) Finding {
 }
 
 // addRemovedNodes reports the deleted Nodes that still have blocks or a TunnelEndpoint.
-func (f Facts) addRemovedNodes(p *Part, earlier causes, names []string) {
+func (f HealthFacts) addRemovedNodes(p *Part, earlier causes, names []string) {
 	var recent, overdue []string
 	for _, name := range names {
 		if removed, isKnown := f.nodeRemovals[name]; isKnown && !f.isWithin(removalPatience, removed) {
@@ -158,7 +160,7 @@ func (f Facts) addRemovedNodes(p *Part, earlier causes, names []string) {
 }
 
 // addRollout reports agents that differ in their version, or in the revision of their DaemonSet.
-func (f Facts) addRollout(p *Part, versions groups[string, node]) {
+func (f HealthFacts) addRollout(p *Part, versions groups[string, nodeFacts]) {
 	revisionOf := map[string]string{} // by DaemonSet
 	isUnfinished, isMoving := false, false
 	for _, n := range f.nodes.value {

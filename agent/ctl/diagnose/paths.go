@@ -16,7 +16,7 @@ import (
 )
 
 // listPaths returns the paths of all current reports, without those to nodes that no longer exist.
-func (f Facts) listPaths() (paths []tunnels.Path) {
+func (f HealthFacts) listPaths() (paths []tunnels.Path) {
 	for _, name := range slices.Sorted(maps.Keys(f.reports.value)) {
 		n, _ := f.findNode(name)
 		if report := f.currentReport(n); report != nil && !f.isGone(name) {
@@ -31,10 +31,10 @@ func (f Facts) listPaths() (paths []tunnels.Path) {
 }
 
 // isStale reports whether the agent that has probed a path is not ready. If it hangs, its last results stay in the report.
-func (f Facts) isStale(p tunnels.Path) bool { return !f.agents.value[p.From].Ready }
+func (f HealthFacts) isStale(p tunnels.Path) bool { return !f.agents.value[p.From].Ready }
 
 // addPaths adds the findings of the probes, and returns their summary.
-func (f Facts) addPaths(p *Part, earlier causes, paths []tunnels.Path) string {
+func (f HealthFacts) addPaths(p *Part, earlier causes, paths []tunnels.Path) string {
 	if f.nodes.err != nil { // the part Agents says why
 		p.worsen(Unknown)
 	}
@@ -73,7 +73,7 @@ func (f Facts) addPaths(p *Part, earlier causes, paths []tunnels.Path) string {
 }
 
 // addDrainedPeers notes the drained nodes that have just stopped answering. Kubernetes notices that a minute later.
-func (f Facts) addDrainedPeers(p *Part, earlier causes, paths []tunnels.Path) {
+func (f HealthFacts) addDrainedPeers(p *Part, earlier causes, paths []tunnels.Path) {
 	var names []string
 	for _, each := range paths {
 		peer, _ := f.findNode(each.Peer)
@@ -169,7 +169,7 @@ func pathFinding(paths []tunnels.Path) Finding {
 }
 
 // addUnprobedNodes makes the part unknown if a node has no results.
-func (f Facts) addUnprobedNodes(p *Part) {
+func (f HealthFacts) addUnprobedNodes(p *Part) {
 	hasTunnel := map[string]bool{}
 	for _, row := range f.tunnels.value.Tunnels {
 		if len(row.Tunnels) > 0 && !f.isGone(row.Node) {
@@ -192,7 +192,7 @@ func (f Facts) addUnprobedNodes(p *Part) {
 	if len(awaited) > 0 {
 		found := awaitedNote("NotProbedYet", fmt.Sprintf("The first probes from %s have no result yet.", nameAll("node", awaited)), awaited)
 		// The first peer of a node may have come long after its agent.
-		if !slices.ContainsFunc(f.nodes.value, func(n node) bool { return f.hasJustStarted(n.name) }) {
+		if !slices.ContainsFunc(f.nodes.value, func(n nodeFacts) bool { return f.hasJustStarted(n.name) }) {
 			found.State = Unknown
 		}
 		p.add(found)

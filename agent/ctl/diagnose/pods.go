@@ -39,7 +39,7 @@ type pendingPod struct {
 
 // judgePods reports the pods that wait for an IP. If an earlier finding explains why a pod waits, the pod becomes
 // evidence of that finding.
-func judgePods(f Facts, earlier causes) Part {
+func judgePods(f HealthFacts, earlier causes) Part {
 	if f.pods.err != nil {
 		return unreadPart(Pods, "pods or their Events", f.pods.err)
 	}
@@ -82,7 +82,7 @@ func judgePods(f Facts, earlier causes) Part {
 }
 
 // addPodsToCause makes waiting pods the first evidence of their cause. They turn a warning into a failure.
-func (f Facts) addPodsToCause(cause *Finding, pods []pendingPod) {
+func (f HealthFacts) addPodsToCause(cause *Finding, pods []pendingPod) {
 	if cause.State == OK || cause.State == Warning {
 		cause.State = Failed
 	}
@@ -101,7 +101,7 @@ func listNodesOf(pods []pendingPod) (names []string) {
 }
 
 // failingPodFinding returns the finding for pods whose Events have the same error.
-func (f Facts) failingPodFinding(pods []pendingPod) Finding {
+func (f HealthFacts) failingPodFinding(pods []pendingPod) Finding {
 	first := pods[0]
 	found := f.explainFailure(first)
 	found.Nodes, found.Evidence = listNodesOf(pods), append(found.Evidence, f.describeWait(pods))
@@ -117,7 +117,7 @@ func (f Facts) failingPodFinding(pods []pendingPod) Finding {
 
 // listWaitingPods returns the pods whose Event blames the network, and those that have lacked a sandbox for long although
 // no Event names a cause. The kubelet publishes a pod's IP only when it has pulled the images, so the records count too.
-func (f Facts) listWaitingPods() (waiting []pendingPod) {
+func (f HealthFacts) listWaitingPods() (waiting []pendingPod) {
 	if len(f.pods.value) == 0 {
 		return nil
 	}
@@ -171,7 +171,7 @@ func (p pendingPod) quoteEvent() string {
 }
 
 // stalledPodFinding is only a warning, because a slow volume looks the same until the kubelet's first Event about it.
-func (f Facts) stalledPodFinding(pods []pendingPod) Finding {
+func (f HealthFacts) stalledPodFinding(pods []pendingPod) Finding {
 	first := pods[0]
 	found := Finding{
 		Code: "PodsStalled", Nodes: listNodesOf(pods), Evidence: []string{f.describeWait(pods), "No error is recorded yet."},
@@ -186,7 +186,7 @@ func (f Facts) stalledPodFinding(pods []pendingPod) Finding {
 }
 
 // describeWait names the first pod, which has waited longest, and counts the others.
-func (f Facts) describeWait(pods []pendingPod) string {
+func (f HealthFacts) describeWait(pods []pendingPod) string {
 	first := pods[0]
 	text := fmt.Sprintf("Pod %s/%s has waited for %s", first.namespace, first.name, f.age(first.since))
 	if others := len(pods) - 1; others > 0 {

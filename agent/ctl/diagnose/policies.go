@@ -12,7 +12,7 @@ import (
 
 // judgePolicies checks that NetworkPolicies are enforced. It returns no part for a cluster that has neither policies
 // nor an enforcer that is active or has a problem.
-func judgePolicies(f Facts) []Part {
+func judgePolicies(f HealthFacts) []Part {
 	for _, needed := range []struct {
 		what string
 		err  error
@@ -24,7 +24,7 @@ func judgePolicies(f Facts) []Part {
 			return nil
 		}
 	}
-	known := enforcement.Facts{HasPolicies: f.hasPolicies.value, Config: f.snapshot.value.Settings(), Now: f.now}
+	known := enforcement.PolicyFacts{HasPolicies: f.hasPolicies.value, Config: f.snapshot.value.Settings(), Now: f.now}
 	isEachGapOrdinary := true
 	for _, n := range f.nodes.value {
 		if report := f.reports.value[n.name]; report != nil && n.isReady {

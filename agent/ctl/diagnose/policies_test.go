@@ -16,11 +16,11 @@ import (
 
 func TestPolicies(t *testing.T) {
 	const works, broken = "True/OK", "False/KernelUnsupported"
-	noPolicies := func(f *Facts) { f.hasPolicies.value = false }
-	noPermission := func(f *Facts) { f.hasPolicies = sourceOf(false, forbidden) }
+	noPolicies := func(f *HealthFacts) { f.hasPolicies.value = false }
+	noPermission := func(f *HealthFacts) { f.hasPolicies = sourceOf(false, forbidden) }
 	for name, tt := range map[string]struct {
 		conditions []string // of n1 and n2, each ten seconds old
-		change     func(*Facts)
+		change     func(*HealthFacts)
 		part       string // its state and summary; "" if there is no such part
 		findings   string // of all parts
 		unhealthy  bool
@@ -45,7 +45,7 @@ func TestPolicies(t *testing.T) {
 		},
 		"a pod that is not reported yet": {
 			conditions: []string{works}, part: "ok: enforced on 1/2 nodes", findings: "EnforcerStarting[n2]",
-			change: func(f *Facts) {
+			change: func(f *HealthFacts) {
 				f.enforcerSince = map[string]time.Time{"n2": now}
 			},
 		},
@@ -53,11 +53,13 @@ func TestPolicies(t *testing.T) {
 			conditions: []string{"True/NoNRI", "True/ForgedSource"}, part: "warning: enforced on 2/2 nodes", findings: "ForgedSource[n2] NoNRI[n1]",
 		},
 		"another enforcer": {
-			change: func(f *Facts) { f.snapshot.value.Config = &datastore.Config{NetworkPolicyEnforcer: "kube-router"} },
-			part:   "unused: left to kube-router",
+			change: func(f *HealthFacts) {
+				f.snapshot.value.Config = &datastore.Config{NetworkPolicyEnforcer: "kube-router"}
+			},
+			part: "unused: left to kube-router",
 		},
 		"an outdated report proves nothing": {
-			conditions: []string{works, works}, change: func(f *Facts) { f.report("n2").PodUID = "earlier" },
+			conditions: []string{works, works}, change: func(f *HealthFacts) { f.report("n2").PodUID = "earlier" },
 			part: "unknown: enforced on 1/2 nodes", findings: "ReportMissing[n2]", unhealthy: true,
 		},
 		"no permission":                         {change: noPermission, part: "unknown: cannot be read", findings: "PermissionMissing[]", unhealthy: true},

@@ -30,7 +30,7 @@ import (
 )
 
 // judgePools checks that the pools are active, have room, and fit the nodes' network configuration.
-func judgePools(f Facts, earlier causes) Part {
+func judgePools(f HealthFacts, earlier causes) Part {
 	if f.snapshot.err != nil {
 		return unreadPart(Pools, theRecords, f.snapshot.err)
 	}
@@ -106,7 +106,7 @@ func judgePools(f Facts, earlier causes) Part {
 
 // countAddresses counts the addresses of the pools of one address space, and of their ranges. Where no node reports a
 // network, only a refused ADD tells that it cannot use the rest.
-func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
+func (f HealthFacts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	all := poolstate.CountAddresses(s, view.Surroundings{ListNetworks: f.ListNetworks}.FindNetworks).Pools
 	for i, u := range all {
 		if f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
@@ -122,7 +122,7 @@ func (f Facts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 }
 
 // ListNetworks returns the secondary networks that the nodes report.
-func (f Facts) ListNetworks() []v1alpha1.NetworkReport {
+func (f HealthFacts) ListNetworks() []v1alpha1.NetworkReport {
 	return nodecheck.ListNetworks(f.reports.value)
 }
 
@@ -164,7 +164,7 @@ func percentUsed(u pool.Usage) int {
 	return int(used.Mul(used, big.NewInt(100)).Div(used, usable).Int64())
 }
 
-func (f Facts) noPoolsFinding() Finding {
+func (f HealthFacts) noPoolsFinding() Finding {
 	found := Finding{
 		Code: "NoPools", Nodes: namesOf(f.nodes.value),
 		Cause: "No IPPool exists, so no pod gets an IP.",
@@ -182,7 +182,7 @@ func (f Facts) noPoolsFinding() Finding {
 }
 
 // addInactivePool reports a pool that has not been activated since its last change.
-func (f Facts) addInactivePool(p *Part, name string) {
+func (f HealthFacts) addInactivePool(p *Part, name string) {
 	if f.isEmbedded { // the audit reports it
 		return
 	}
@@ -198,8 +198,8 @@ func (f Facts) addInactivePool(p *Part, name string) {
 }
 
 // addPoolWithoutNodes warns of an active pool whose nodeSelector matches no node. The nodes may be yet to come.
-func (f Facts) addPoolWithoutNodes(p *Part, active pool.Pool) {
-	isSelected := func(n node) bool { return active.Excludes(pool.Node{Name: n.name, Labels: n.labels}) == "" }
+func (f HealthFacts) addPoolWithoutNodes(p *Part, active pool.Pool) {
+	isSelected := func(n nodeFacts) bool { return active.Excludes(pool.Node{Name: n.name, Labels: n.labels}) == "" }
 	if f.nodes.err != nil || len(f.nodes.value) == 0 || f.scope == oneNode || slices.ContainsFunc(f.nodes.value, isSelected) {
 		return
 	}
@@ -216,7 +216,7 @@ func showAddressesCommand(poolName string) problem.Command {
 
 // fullPoolFinding returns the finding for a pool without a free IP. That is only a warning while nobody needs the
 // pool, because an operator may have added another pool for this very reason.
-func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
+func (f HealthFacts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 	found := Finding{
 		Code: "PoolFull", Pools: []string{u.Name},
 		Cause: fmt.Sprintf("Pool %s is full (%s/%s).", u.Name, u.Allocated, poolstate.Usable(u.Usage)),
@@ -241,7 +241,7 @@ func (f Facts) fullPoolFinding(u ipam.PoolUtilization) Finding {
 
 // withUnusedIPs replaces the advice about a full pool or range if some of its IPs are retained or withheld. The latter count as
 // reserved, but the operator must not change that reservation.
-func (f Facts) withUnusedIPs(found Finding, poolName string, isCounted func(netip.Addr) bool) Finding {
+func (f HealthFacts) withUnusedIPs(found Finding, poolName string, isCounted func(netip.Addr) bool) Finding {
 	var retained []string
 	for _, at := range f.snapshot.value.WhereInAllSpaces(func(s block.Slot) bool { return s.Outlives() && len(s.Sandboxes()) == 0 }) {
 		if at.Pool.Name == poolName && isCounted(at.Addr) {
@@ -266,7 +266,7 @@ func (f Facts) withUnusedIPs(found Finding, poolName string, isCounted func(neti
 }
 
 // describeUse names the users of some IPs of a pool. If waiting helps, it says first for how long.
-func (f Facts) describeUse(poolName string, isCounted func(netip.Addr) bool, awaitsCooldown bool) (evidence []string) {
+func (f HealthFacts) describeUse(poolName string, isCounted func(netip.Addr) bool, awaitsCooldown bool) (evidence []string) {
 	users, firstRelease := f.inspectPool(poolName, isCounted)
 	if awaitsCooldown {
 		free := firstRelease.Add(f.snapshot.value.Settings().IPCooldown)
@@ -280,7 +280,7 @@ func (f Facts) describeUse(poolName string, isCounted func(netip.Addr) bool, awa
 
 // inspectPool returns the users of a pool with their number of IPs, the largest first, and the earliest release of
 // an IP that is still in cooldown. It looks only at the IPs for which isCounted is true.
-func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users []string, firstRelease time.Time) {
+func (f HealthFacts) inspectPool(name string, isCounted func(netip.Addr) bool) (users []string, firstRelease time.Time) {
 	s := f.snapshot.value.OfPool(name)
 	counts := map[string]int{}
 	for _, b := range s.Blocks {
@@ -310,7 +310,7 @@ func (f Facts) inspectPool(name string, isCounted func(netip.Addr) bool) (users 
 	return users, firstRelease
 }
 
-func (f Facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
+func (f HealthFacts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 	return Finding{
 		Code: "PoolNearlyFull", Pools: []string{u.Name},
 		Cause:   fmt.Sprintf("Pool %s is %d%% full, with %s of %s IPs free.", u.Name, percentUsed(u.Usage), u.Available, poolstate.Usable(u.Usage)),
@@ -320,7 +320,7 @@ func (f Facts) nearlyFullFinding(u ipam.PoolUtilization) Finding {
 
 // addBroadcastUsers warns of pods that have the broadcast address of their pool. No ADD assigns it, but a stored
 // record may have it.
-func (f Facts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
+func (f HealthFacts) addBroadcastUsers(p *Part, s snapshot.Snapshot) {
 	finder := snapshot.NewFinder(s)
 	for _, candidate := range s.Pools {
 		for _, at := range finder.Find(netipx.PrefixLastIP(candidate.Spec.CIDR)) {

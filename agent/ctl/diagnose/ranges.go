@@ -30,7 +30,7 @@ func listParts(p pool.Pool) (parts []poolPart) {
 
 // addFullRanges reports the ranges of a pool that are full or nearly full, although the pool has free IPs. As with
 // a pool, that is only a warning while nobody needs the range.
-func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPart][]string) {
+func (f HealthFacts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPart][]string) {
 	for _, r := range u.Ranges {
 		name := fmt.Sprintf("Range %s of pool %s", ipam.DescribeRange(r.Range), u.Name)
 		found := Finding{
@@ -60,7 +60,7 @@ func (f Facts) addFullRanges(p *Part, u ipam.PoolUtilization, starved map[poolPa
 }
 
 // addRangesWithoutLabels warns of the ranges that no container of a single host can use.
-func (f Facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
+func (f HealthFacts) addRangesWithoutLabels(p *Part, active pool.Pool) {
 	for _, r := range active.Spec.Ranges {
 		hasSelector := r.NamespaceSelector != "" || r.PodSelector != ""
 		if f.isEmbedded && hasSelector {
@@ -74,7 +74,7 @@ func (f Facts) addRangesWithoutLabels(p *Part, active pool.Pool) {
 }
 
 // addPendingEdit warns of a change of the CIDR, the gateway or the ranges that is not in effect.
-func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
+func (f HealthFacts) addPendingEdit(p *Part, edited pool.Pool) {
 	if edited.Edit == nil || edited.Deleting {
 		return
 	}
@@ -92,7 +92,7 @@ func (f Facts) addPendingEdit(p *Part, edited pool.Pool) {
 
 // addLostRanges warns of the copies of ranges that no pool has any more. That is
 // the state after a rollback of the CRDs, when the reservation alone keeps pods out of the rest of the subnet.
-func (f Facts) addLostRanges(p *Part) {
+func (f HealthFacts) addLostRanges(p *Part) {
 	s := f.snapshot.value
 	for _, r := range s.Reservations {
 		if !r.IsRangeCopy() || slices.ContainsFunc(s.AllPools(), r.IsSupersededBy) {

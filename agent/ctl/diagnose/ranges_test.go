@@ -17,7 +17,7 @@ import (
 
 // While no pod of a network runs, no node reports that it cannot use the last IPs.
 func TestWaitingPodShowsThatAPoolIsFull(t *testing.T) {
-	var f Facts
+	var f HealthFacts
 	f.pods.value = []pendingPod{{event: "pool lan is full: 1 of 1 IPs are in use"}}
 	for allocated, want := range map[int64]bool{1: true, 0: false} {
 		u := pool.Usage{Allocated: big.NewInt(allocated), Cooling: new(big.Int), Available: big.NewInt(4 - allocated)}
@@ -31,7 +31,7 @@ func TestUnnamedRangeWithSeveralEntries(t *testing.T) {
 	r := pool.AddressRange{Addresses: []pool.Interval{"10.0.0.0-10.0.0.3", "10.0.0.9"}}
 	none, five := new(big.Int), big.NewInt(5)
 	full := pool.Usage{Capacity: five, Allocated: five, Cooling: none, Reserved: none, Available: none}
-	var f Facts
+	var f HealthFacts
 	f.journal.value.Refusals = []journal.Entry{{Error: "range " + ipam.DescribeRange(r) + " of pool lan is full: 5 of 5 IPs are in use"}}
 	if !f.isRefusedAsFull(poolPart{"lan", r.String()}, full) {
 		t.Error("the refusal is not recognised")
@@ -51,7 +51,7 @@ func TestFullRangeSaysWhenItsCooldownEnds(t *testing.T) {
 		u.Capacity, u.Reserved, u.Available = one, none, none
 		var p Part
 		r := ipam.RangeUtilization{Range: pool.AddressRange{Addresses: []pool.Interval{"10.0.0.9"}}, Usage: u}
-		Facts{}.addFullRanges(&p, ipam.PoolUtilization{Name: "lan", Ranges: []ipam.RangeUtilization{r}}, nil)
+		HealthFacts{}.addFullRanges(&p, ipam.PoolUtilization{Name: "lan", Ranges: []ipam.RangeUtilization{r}}, nil)
 		if len(p.findings) != 1 || len(p.findings[0].Evidence) != wantEvidence {
 			t.Errorf("%s cooling: got %+v", u.Cooling, p.findings)
 		}
@@ -61,7 +61,7 @@ func TestFullRangeSaysWhenItsCooldownEnds(t *testing.T) {
 func TestOnlyARefusedEditGetsTheRemedyForAnObstacle(t *testing.T) {
 	for reason, want := range map[string]bool{"": false, "CIDROverlap": true} {
 		var p Part
-		Facts{}.addPendingEdit(&p, pool.Pool{Name: "lan", Edit: &pool.Edit{Reason: reason}})
+		HealthFacts{}.addPendingEdit(&p, pool.Pool{Name: "lan", Edit: &pool.Edit{Reason: reason}})
 		if got := p.findings[0]; (got.Next == catalog.Find(got.Code).Remedy) != want {
 			t.Errorf("reason %q: %s", reason, got.Next)
 		}
@@ -70,7 +70,7 @@ func TestOnlyARefusedEditGetsTheRemedyForAnObstacle(t *testing.T) {
 
 // One pool is to be deleted, and the other one is being renamed.
 func TestEachInactivePoolHasItsOwnAdvice(t *testing.T) {
-	var f Facts
+	var f HealthFacts
 	for _, name := range []string{"services", "office"} {
 		f.audit.value.Problems = append(f.audit.value.Problems, view.Problem{
 			Code: audit.PoolNotAllocatable, Severity: audit.SeverityProblem, Object: "pool " + name, Why: "it overlaps", Action: "correct " + name,

@@ -40,16 +40,16 @@ type JournalReader interface {
 type Reader struct {
 	Store    store.Store
 	Path     string // of an embedded store
-	Host     check.Host
+	Host     check.HostChecker
 	Progress *output.Progress
 }
 
 // Read returns the facts. A source that fails leaves its error in them. On a cluster it lists each kind once, unless the
 // audit has to confirm a finding.
-func (r Reader) Read(ctx context.Context) Facts {
+func (r Reader) Read(ctx context.Context) HealthFacts {
 	defer r.Progress.Clear()
 	cluster, isCluster := r.Store.Cluster()
-	f := Facts{storeName: r.Store.String(), now: time.Now(), isEmbedded: !isCluster}
+	f := HealthFacts{storeName: r.Store.String(), now: time.Now(), isEmbedded: !isCluster}
 	s, err := store.ReadCompact(ctx, r.Store, r.Progress)
 	isRefusal := store.IsForbidden(err) || apierrors.IsNotFound(err)
 	if err != nil && !isRefusal {
@@ -75,7 +75,7 @@ func (r Reader) Read(ctx context.Context) Facts {
 }
 
 // readCluster adds the facts around the records s.
-func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, auditor check.Auditor) {
+func (f *HealthFacts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, auditor check.Auditor) {
 	core := c.API.Core
 	seen := newInventory(s.AllPools())
 	around, err := check.ReadSurroundings(ctx, c, s, auditor.Progress, seen.visit)
@@ -112,7 +112,7 @@ func (f *Facts) readCluster(ctx context.Context, c *store.Cluster, s snapshot.Sn
 	f.isMigrating = sourceOf(isMigrating, f.audit.err)
 }
 
-func (f *Facts) setTunnels(network tunnels.Facts, err error) {
+func (f *HealthFacts) setTunnels(network tunnels.TunnelFacts, err error) {
 	if f.tunnels.err = err; err == nil {
 		f.tunnels.value, f.hasNetwork = network.List(), network.View().IsRunning
 	}

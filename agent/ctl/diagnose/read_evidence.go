@@ -17,7 +17,7 @@ import (
 )
 
 // readEvidence adds the Events and logs that the facts so far call for. A healthy cluster needs none.
-func (f *Facts) readEvidence(ctx context.Context, core coreclient.CoreV1Interface) {
+func (f *HealthFacts) readEvidence(ctx context.Context, core coreclient.CoreV1Interface) {
 	f.agentStops, f.nodeRemovals, f.complaints = map[string]time.Time{}, map[string]time.Time{}, map[string]complaint{}
 	firstOf := map[absence]string{} // A finding quotes only its first node.
 	for _, n := range f.nodes.value {
@@ -48,7 +48,7 @@ func (f *Facts) readEvidence(ctx context.Context, core coreclient.CoreV1Interfac
 
 // newEventReader returns a function that takes what the rules need from an Event. A user can write an Event with any
 // UID, but only into their own namespace.
-func (f *Facts) newEventReader() func(*corev1.Event) {
+func (f *HealthFacts) newEventReader() func(*corev1.Event) {
 	type key struct{ namespace, uid string }
 	pending := map[key]*pendingPod{}
 	for i, pod := range f.pods.value {

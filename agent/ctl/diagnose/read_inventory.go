@@ -26,7 +26,7 @@ import (
 type inventory struct {
 	pools []pool.Pool
 
-	nodes              map[string]node
+	nodes              map[string]nodeFacts
 	tellingNodes       map[string]corev1.Node // the first one, those of the control plane and one of Talos; they tell the distribution
 	agents, collectors map[podName]agents.Agent
 	proxies, multus    map[string]agents.Agent // by node
@@ -45,7 +45,7 @@ type podName string
 
 func newInventory(pools []pool.Pool) *inventory {
 	return &inventory{
-		pools: pools, nodes: map[string]node{}, tellingNodes: map[string]corev1.Node{}, tellingPods: map[string]corev1.Pod{},
+		pools: pools, nodes: map[string]nodeFacts{}, tellingNodes: map[string]corev1.Node{}, tellingPods: map[string]corev1.Pod{},
 		agents: map[podName]agents.Agent{}, collectors: map[podName]agents.Agent{}, proxies: map[string]agents.Agent{}, enforcerSince: map[string]time.Time{},
 		pending: map[podName]pendingPod{}, foreign: map[podName]foreignPod{}, launchers: map[podName]launcher{}, announcers: map[string]bool{},
 		multus: map[string]agents.Agent{},
@@ -77,8 +77,8 @@ func (in *inventory) addNode(whole *corev1.Node) {
 // operator says that its machine is off.
 var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", corev1.TaintNodeOutOfService}
 
-func describeNode(whole *corev1.Node) node {
-	n := node{name: whole.Name, labels: whole.Labels, created: whole.CreationTimestamp.Time}
+func describeNode(whole *corev1.Node) nodeFacts {
+	n := nodeFacts{name: whole.Name, labels: whole.Labels, created: whole.CreationTimestamp.Time}
 	if n.labels == nil { // to package pool, nil labels are unknown ones
 		n.labels = map[string]string{}
 	}
@@ -157,7 +157,7 @@ func LacksSandbox(pod *corev1.Pod) bool {
 }
 
 // takeInventory sets the facts about Nodes and pods, or the errors of their lists.
-func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
+func (f *HealthFacts) takeInventory(in *inventory, errNodes, errPods error) {
 	if f.nodes.err = errNodes; errNodes == nil {
 		f.nodes.value = sortedValues(in.nodes)
 	}
@@ -169,7 +169,7 @@ func (f *Facts) takeInventory(in *inventory, errNodes, errPods error) {
 	f.collectorPods.value, f.foreignPods, f.pods.value = sortedValues(in.collectors), sortedValues(in.foreign), sortedValues(in.pending)
 	slices.SortStableFunc(f.pods.value, func(a, b pendingPod) int { return a.since.Compare(b.since) })
 	f.runningPods, f.launchers, f.multusPods = in.running, in.launchers, in.multus
-	f.cluster = preflight.Facts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
+	f.cluster = preflight.ClusterFacts{Nodes: sortedValues(in.tellingNodes), Pods: sortedValues(in.tellingPods)}
 	f.proxyPods, f.enforcerSince, f.announcers = in.proxies, in.enforcerSince, slices.Sorted(maps.Keys(in.announcers))
 }
 

@@ -90,7 +90,7 @@ func listNetworks(pod *corev1.Pod) []multus.Network {
 	return append(first, multus.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace)...)
 }
 
-func (f Facts) hasSignsOfMultus() bool {
+func (f HealthFacts) hasSignsOfMultus() bool {
 	for _, report := range f.reports.value {
 		if nodecheck.IsBeside(report) || report.Status.CNI.Multus == nodecheck.MultusCalled {
 			return true
@@ -100,7 +100,7 @@ func (f Facts) hasSignsOfMultus() bool {
 		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return len(p.networks) > 0 })
 }
 
-func (f *Facts) readDefinitions(ctx context.Context, c *store.Cluster) {
+func (f *HealthFacts) readDefinitions(ctx context.Context, c *store.Cluster) {
 	if f.hasSignsOfMultus() {
 		f.definitions = sourceOf(podnetwork.ListDefinitions(ctx, c.API.Dynamic))
 	}
@@ -108,7 +108,7 @@ func (f *Facts) readDefinitions(ctx context.Context, c *store.Cluster) {
 
 // readNewerPools reads the pools again if a network seems to have none. The definitions are read long after the pools, so a
 // file with a pool and its network may have been applied in between.
-func (f *Facts) readNewerPools(ctx context.Context, c *store.Cluster) {
+func (f *HealthFacts) readNewerPools(ctx context.Context, c *store.Cluster) {
 	lacksPool := func(name string) bool {
 		_, isUnserved := f.findUnserved(f.definitions.value[name])
 		return isUnserved
@@ -129,7 +129,7 @@ func (f *Facts) readNewerPools(ctx context.Context, c *store.Cluster) {
 }
 
 // readStatefulSets looks for Allod's annotations on the StatefulSets themselves, if one has a pod on a secondary network.
-func (f *Facts) readStatefulSets(ctx context.Context, c *store.Cluster) {
+func (f *HealthFacts) readStatefulSets(ctx context.Context, c *store.Cluster) {
 	if !slices.ContainsFunc(f.runningPods, func(p runningPod) bool { return p.statefulSet != "" && len(p.networks) > 0 }) {
 		return
 	}

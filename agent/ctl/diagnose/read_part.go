@@ -36,18 +36,18 @@ import (
 
 // partReader reads some Nodes and pods.
 type partReader struct {
-	Facts
+	HealthFacts
 	cluster           *store.Cluster
 	seen              *inventory
 	errNodes, errPods error
 }
 
 func newPartReader(c *store.Cluster, s snapshot.Snapshot, of scope) *partReader {
-	return &partReader{Facts: Facts{scope: of}.WithRecords(s), cluster: c, seen: newInventory(s.AllPools())}
+	return &partReader{HealthFacts: HealthFacts{scope: of}.WithRecords(s), cluster: c, seen: newInventory(s.AllPools())}
 }
 
 // WithRecords returns the facts with other records. A pool counts as full only if they show it.
-func (f Facts) WithRecords(s snapshot.Snapshot) Facts {
+func (f HealthFacts) WithRecords(s snapshot.Snapshot) HealthFacts {
 	f.snapshot.value = s
 	return f
 }
@@ -69,7 +69,7 @@ func (r *partReader) readAllNodes(ctx context.Context) {
 }
 
 // finish returns the facts. Of the collector it reads only the Lease.
-func (r *partReader) finish(ctx context.Context) Facts {
+func (r *partReader) finish(ctx context.Context) HealthFacts {
 	r.takeInventory(r.seen, r.errNodes, r.errPods)
 	r.collector, r.collectorPods.err = owners.ReadCollector(ctx, r.cluster), errors.ErrUnsupported
 	if len(r.foreignPods) > 0 {
@@ -83,22 +83,22 @@ func (r *partReader) finish(ctx context.Context) Facts {
 	if slices.ContainsFunc(r.pods.value, func(p pendingPod) bool { return ParseSandboxError(p.event).Refusal.Code == problem.WebhookDown }) {
 		r.webhooks = sourceOf(webhooks.List(ctx, r.cluster.API.Core))
 	}
-	return r.Facts
+	return r.HealthFacts
 }
 
-// ReadNetwork returns the facts for [Facts.ListTunnels]. s must be whole.
-func ReadNetwork(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.Progress) (Facts, error) {
+// ReadNetwork returns the facts for [HealthFacts.ListTunnels]. s must be whole.
+func ReadNetwork(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.Progress) (HealthFacts, error) {
 	r := newPartReader(c, s, allNodes)
 	r.setTunnels(tunnels.Read(ctx, c, s, p))
 	if r.tunnels.err != nil {
-		return Facts{}, r.tunnels.err
+		return HealthFacts{}, r.tunnels.err
 	}
 	r.readAllNodes(ctx)
 	return r.finish(ctx), nil
 }
 
 // ReadPools returns the facts for [Report.AboutPool]. The caller adds the records of the pool, and their audit.
-func ReadPools(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (Facts, error) {
+func ReadPools(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (HealthFacts, error) {
 	r := newPartReader(c, s, allNodes)
 	r.readAllNodes(ctx)
 	r.readPods(ctx, metav1.ListOptions{FieldSelector: "status.phase=Pending"})
@@ -106,19 +106,19 @@ func ReadPools(ctx context.Context, c *store.Cluster, s snapshot.Snapshot) (Fact
 }
 
 // OfHost returns the facts for [Report.AboutPool] of an embedded store.
-func OfHost(s snapshot.Snapshot) Facts {
-	return Facts{scope: allNodes, isEmbedded: true, now: s.At}.WithRecords(s)
+func OfHost(s snapshot.Snapshot) HealthFacts {
+	return HealthFacts{scope: allNodes, isEmbedded: true, now: s.At}.WithRecords(s)
 }
 
 // WithAudit returns the facts with findings of check.
-func (f Facts) WithAudit(found []audit.Finding) Facts {
+func (f HealthFacts) WithAudit(found []audit.Finding) HealthFacts {
 	found = audit.WithCollector(found, f.collector.Presence, f.snapshot.value.Settings().LeakGracePeriod)
 	f.audit.value = view.NewReport(f.snapshot.value, found)
 	return f
 }
 
 // ReadService returns the facts about one Service.
-func ReadService(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, service *owners.Service) (Facts, error) {
+func ReadService(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, service *owners.Service) (HealthFacts, error) {
 	r := newPartReader(c, s, oneNode)
 	r.services.value = []*owners.Service{service}
 	for _, selector := range listAnnouncerSelectors() {
@@ -135,9 +135,9 @@ func ReadService(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, ser
 	return r.finish(ctx), nil
 }
 
-// ReadNode returns the facts for [Report.AboutNode] and [Facts.OfNode]. s needs the records of the node. Without
+// ReadNode returns the facts for [Report.AboutNode] and [HealthFacts.OfNode]. s needs the records of the node. Without
 // withPeers it does not search for the probes towards the node. It reads the other nodes only if they can change the verdict.
-func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, name string, withPeers bool) (Facts, error) {
+func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, name string, withPeers bool) (HealthFacts, error) {
 	r := newPartReader(c, s, oneNode)
 	network, err := tunnels.ReadNode(ctx, c, s, name)
 	r.setTunnels(network, err)

@@ -29,7 +29,7 @@ func eventIn(namespace string, about types.UID, reason string) *corev1.Event {
 	}
 }
 
-func factsOfPods(pods ...*corev1.Pod) (f Facts) {
+func factsOfPods(pods ...*corev1.Pod) (f HealthFacts) {
 	seen := newInventory(nil)
 	for _, pod := range slices.Concat(pods, pods) { // a list may start over
 		seen.visit(pod)
@@ -62,8 +62,8 @@ func TestAPodCannotHideAnotherByItsUID(t *testing.T) {
 }
 
 func TestOnlyEventsOfAllodsNamespaceStopAnAgent(t *testing.T) {
-	f := Facts{now: now}
-	f.nodes.value = []node{{name: "n2"}}
+	f := HealthFacts{now: now}
+	f.nodes.value = []nodeFacts{{name: "n2"}}
 	f.agents.value = map[string]agents.Agent{"n1": {Namespace: "lab"}}
 	f.collectorPods.value = []agents.Agent{{Namespace: "control"}}
 	for namespace, want := range map[string]int{"lab": 1, "control": 1, "kube-system": 1, trusttest.Tenant: 0} {
@@ -108,7 +108,7 @@ func TestFindComplaint(t *testing.T) {
 		{[]line{noise}, otherWarning},
 		{[]line{refused, noise}, tokenRefused},
 		{[]line{refused, accepted}, noComplaint},
-		{[]line{{slog.LevelError, auth.LogRightsMissing}, noise}, rightsMissing},
+		{[]line{{slog.LevelError, auth.LogPermissionsMissing}, noise}, permissionsMissing},
 		{[]line{{slog.LevelWarn, nodecheck.LogReportRefused + ", so"}}, reportRefused},
 	} {
 		var text, json strings.Builder

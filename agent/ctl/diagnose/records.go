@@ -17,7 +17,7 @@ import (
 )
 
 // judgeRecords summarises the findings of check that belong to no other part.
-func judgeRecords(f Facts, earlier causes) Part {
+func judgeRecords(f HealthFacts, earlier causes) Part {
 	if f.audit.err != nil {
 		return unreadPart(Records, theRecords, f.audit.err)
 	}
@@ -42,7 +42,7 @@ func judgeRecords(f Facts, earlier causes) Part {
 }
 
 // partOfProblem returns the part that reports a finding of check, or "" if a part finds that out by itself.
-func (f Facts) partOfProblem(listed view.Problem) PartName {
+func (f HealthFacts) partOfProblem(listed view.Problem) PartName {
 	switch listed.Code {
 	case audit.ServiceWaits, audit.UnknownServices:
 		return ""
@@ -60,7 +60,7 @@ func (f Facts) partOfProblem(listed view.Problem) PartName {
 
 // addAuditFindings adds one finding for each code of check that belongs to the part, and returns the number of
 // problems. It leaves out the notices that an operator would not ask about.
-func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
+func (f HealthFacts) addAuditFindings(p *Part, earlier causes) (problems int) {
 	type key struct {
 		code     audit.Code
 		severity audit.Severity
@@ -90,7 +90,7 @@ func (f Facts) addAuditFindings(p *Part, earlier causes) (problems int) {
 }
 
 // isConsequence reports whether an earlier finding has the cause of a finding of check.
-func (f Facts) isConsequence(listed view.Problem, earlier causes) bool {
+func (f HealthFacts) isConsequence(listed view.Problem, earlier causes) bool {
 	return earlier.find(func(c *Finding) bool {
 		switch {
 		case listed.Code == audit.UsedNotAllocated && listed.UsedBy != nil:
@@ -108,7 +108,7 @@ func (f Facts) isConsequence(listed view.Problem, earlier causes) bool {
 }
 
 // findingOfProblems describes the first of several findings of check that have one code, and names the others.
-func (f Facts) findingOfProblems(group []view.Problem) Finding {
+func (f HealthFacts) findingOfProblems(group []view.Problem) Finding {
 	first := group[0]
 	found := Finding{
 		Code: string(first.Code), State: Note, isOfAudit: true,
@@ -143,7 +143,7 @@ func (f Facts) findingOfProblems(group []view.Problem) Finding {
 }
 
 // judgeUnreachableStore returns the only part of a report whose store has not answered.
-func judgeUnreachableStore(f Facts) Part {
+func judgeUnreachableStore(f HealthFacts) Part {
 	found := Finding{
 		Code: "APIServerUnreachable", Cause: sentence(output.OneLine(f.unreachable)),
 		Evidence: []string{"Running pods keep their IPs. If the nodes cannot reach it either, new pods wait."},
@@ -170,7 +170,9 @@ func judgeMissingInstallation() Part {
 	return p
 }
 
-func judgeEmbeddedStore(f Facts) Part { return Part{Name: Store, State: OK, Summary: f.storeName} }
+func judgeEmbeddedStore(f HealthFacts) Part {
+	return Part{Name: Store, State: OK, Summary: f.storeName}
+}
 
 // Queue is the state of the queue of CNI DELs that the store of a host has not accepted yet.
 type Queue struct {
@@ -180,7 +182,7 @@ type Queue struct {
 }
 
 // judgeQueue checks the DEL queue of one host.
-func judgeQueue(f Facts) Part {
+func judgeQueue(f HealthFacts) Part {
 	if f.queue.err != nil {
 		return unreadPart(DELQueue, "the DEL queue", f.queue.err)
 	}

@@ -42,7 +42,7 @@ func (f Finding) forPod(name string) Finding {
 func isLauncher(pod string) bool { return strings.Contains(pod, "/virt-launcher-") }
 
 // addMisfittingIPs warns of static IPs outside the pools of their networks, which an ADD accepts.
-func (f Facts) addMisfittingIPs(p *Part) {
+func (f HealthFacts) addMisfittingIPs(p *Part) {
 	for _, pod := range f.runningPods {
 		if !slices.Contains(pod.ours, annotation.AddrsKey) && !slices.Contains(pod.ours, annotation.ReplicaIPsKey) {
 			continue
@@ -60,7 +60,7 @@ func (f Facts) addMisfittingIPs(p *Part) {
 
 // isOutsideNetwork reports whether addr lies in none of the pools of a network that Allod serves. If none of these pools
 // exists, the network is at fault, and has its own finding.
-func (f Facts) isOutsideNetwork(definition string, addr netip.Addr) bool {
+func (f HealthFacts) isOutsideNetwork(definition string, addr netip.Addr) bool {
 	network := f.definitions.value[definition]
 	lacksPools := len(network.Request.Pools4)+len(network.Request.Pools6) > 0 && len(f.describePoolsOf(definition)) == 0
 	return network.IsServed() && !lacksPools && !podrequest.IsInPoolsOf(network.Request, addr, f.snapshot.value.AllPools())
@@ -68,7 +68,7 @@ func (f Facts) isOutsideNetwork(definition string, addr netip.Addr) bool {
 
 // addMisfittingReservations warns of the interfaces whose MAC reservation lies outside the pools of their network, as after a
 // move to another subnet. An ADD gives them an automatic IP.
-func (f Facts) addMisfittingReservations(p *Part) {
+func (f HealthFacts) addMisfittingReservations(p *Part) {
 	reserved := map[string][]pool.MACEntry{} // by MAC address
 	for _, e := range pool.ListMACEntries(f.snapshot.value.AllReservations()...) {
 		reserved[e.MAC] = append(reserved[e.MAC], e)
@@ -105,7 +105,7 @@ func (p runningPod) mayAskForIP() bool {
 
 // addRouterUsers warns of a running pod that has the gateway of a network's routes by chance. A pod that is the router asks for
 // that IP, or has it as a host. The record does not say that, so an absent pod cannot be judged.
-func (f Facts) addRouterUsers(p *Part, definition string) {
+func (f HealthFacts) addRouterUsers(p *Part, definition string) {
 	r := f.definitions.value[definition].Request
 	for _, router := range r.Routers {
 		for _, at := range f.snapshot.value.In(r.AddressSpace).Find(router) {
@@ -121,14 +121,14 @@ func (f Facts) addRouterUsers(p *Part, definition string) {
 	}
 }
 
-func (f Facts) isHost(addr netip.Addr) bool {
+func (f HealthFacts) isHost(addr netip.Addr) bool {
 	return slices.ContainsFunc(f.snapshot.value.Reservations, func(r pool.Reservation) bool {
-		return slices.ContainsFunc(r.Hosts, func(h pool.Host) bool { return slices.Contains(h.Addrs, addr) })
+		return slices.ContainsFunc(r.Hosts, func(m pool.MACReservation) bool { return slices.Contains(m.Addrs, addr) })
 	})
 }
 
 // findAddedInterfaces returns, by the UID of each running pod, the interfaces that an ADD has served.
-func (f Facts) findAddedInterfaces() map[string][]string {
+func (f HealthFacts) findAddedInterfaces() map[string][]string {
 	added := map[string][]string{}
 	if len(f.runningPods) == 0 {
 		return added
@@ -149,7 +149,7 @@ func (f Facts) findAddedInterfaces() map[string][]string {
 }
 
 // listLacking returns the networks of Allod that a pod asks for and lacks. A network without a definition counts if the pod has an annotation for Allod.
-func (f Facts) listLacking(pod runningPod) (names []string) {
+func (f HealthFacts) listLacking(pod runningPod) (names []string) {
 	for _, n := range pod.lacking {
 		network, exists := f.definitions.value[n.Definition()]
 		if (network.IPAM == podnetwork.Allod || (!exists && f.definitions.err == nil && len(pod.ours) > 0)) && !slices.Contains(f.added[pod.uid], n.Interface) {
@@ -160,7 +160,7 @@ func (f Facts) listLacking(pod runningPod) (names []string) {
 }
 
 // listForeignIPs returns the IPs that a pod is known to have from another plugin.
-func (f Facts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
+func (f HealthFacts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
 	namesFirst := len(pod.networks) > 0 && pod.networks[0].Interface == kubeobjects.FirstInterface
 	if f.isBeside(pod.node) && !namesFirst && !slices.Contains(f.added[pod.uid], kubeobjects.FirstInterface) {
 		addrs = slices.Clone(pod.report.IPs)
@@ -174,7 +174,7 @@ func (f Facts) listForeignIPs(pod runningPod) (addrs []netip.Addr) {
 }
 
 // mayAssign reports whether a pod can get addr from a pool unasked, once no other pod reports it.
-func (f Facts) mayAssign(p pool.Pool, addr netip.Addr) bool {
+func (f HealthFacts) mayAssign(p pool.Pool, addr netip.Addr) bool {
 	isReserved := func(r pool.Reservation) bool {
 		return r.Name != withheld.ReservationName("") && r.AppliesTo(p) && slices.ContainsFunc(r.Prefixes(), func(cidr netip.Prefix) bool { return cidr.Contains(addr) })
 	}
@@ -182,7 +182,7 @@ func (f Facts) mayAssign(p pool.Pool, addr netip.Addr) bool {
 }
 
 // addSharedPools warns of the pools in which another plugin assigns IPs. A migration shares its pools on purpose.
-func (f Facts) addSharedPools(p *Part) {
+func (f HealthFacts) addSharedPools(p *Part) {
 	var users groups[string, [2]string] // by pool: the pod and its IP
 	for _, pod := range f.runningPods {
 		for _, addr := range f.listForeignIPs(pod) {
@@ -205,7 +205,7 @@ func (f Facts) addSharedPools(p *Part) {
 }
 
 // addIgnoredAnnotations warns before a pod loses an IP that its author believes to be fixed.
-func (f Facts) addIgnoredAnnotations(p *Part) {
+func (f HealthFacts) addIgnoredAnnotations(p *Part) {
 	var byCause groups[string, string]
 	for _, pod := range f.runningPods {
 		if why := f.describeIgnored(pod); why != "" {
@@ -220,7 +220,7 @@ func (f Facts) addIgnoredAnnotations(p *Part) {
 	}
 }
 
-func (f Facts) describeIgnored(pod runningPod) string {
+func (f HealthFacts) describeIgnored(pod runningPod) string {
 	const start = "The annotation %s has no effect, because "
 	misplaced := slices.DeleteFunc(slices.Clone(f.misplaced.value[pod.statefulSet]), func(key string) bool { return slices.Contains(pod.ours, key) })
 	switch {
@@ -239,6 +239,6 @@ func (f Facts) describeIgnored(pod runningPod) string {
 }
 
 // mayUseAllod is false if other plugins are known to serve all networks of a pod.
-func (f Facts) mayUseAllod(nodeName string, networks []multus.Network) bool {
+func (f HealthFacts) mayUseAllod(nodeName string, networks []multus.Network) bool {
 	return !f.isBeside(nodeName) || slices.ContainsFunc(networks, func(n multus.Network) bool { return f.definitions.value[n.Definition()].IPAM != podnetwork.Other })
 }

@@ -28,7 +28,7 @@ const Unseen = "Allod does not see a secondary network beyond the node's link: i
 	`docs/troubleshooting.md has these under "My LAN IP does not answer".`
 
 // addSecondaryNetworks returns a summary of the links.
-func (f Facts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
+func (f HealthFacts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
 	if err := cmp.Or(f.definitions.err, f.misplaced.err); err != nil {
 		p.add(unreadFinding("NetworkAttachmentDefinitions or StatefulSets", err))
 	}
@@ -48,7 +48,7 @@ func (f Facts) addSecondaryNetworks(p *Part, earlier causes) (summary string) {
 }
 
 // listOwnDefinitions returns the names of the definitions that call Allod.
-func (f Facts) listOwnDefinitions() []string {
+func (f HealthFacts) listOwnDefinitions() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.definitions.value)), func(name string) bool { return f.definitions.value[name].IPAM != podnetwork.Allod })
 }
 
@@ -76,7 +76,7 @@ func findingOfNetworks(code string, served []servedNetwork) Finding {
 	return found
 }
 
-func (f Facts) addLinks(p *Part) (summary string) {
+func (f HealthFacts) addLinks(p *Part) (summary string) {
 	var broken groups[string, servedNetwork]
 	isUp := map[[2]string]bool{}
 	for _, n := range f.nodes.value {
@@ -115,12 +115,12 @@ func editDefinitionCommand(name string) problem.Command {
 	return namespacedCommand("edit "+podnetwork.DefinitionResource.GroupResource().String(), name)
 }
 
-func (f Facts) describeInvalid(definition string) string {
+func (f HealthFacts) describeInvalid(definition string) string {
 	return fmt.Sprintf("Network %s is invalid: %s", definition, withFullStop(plaintext.Shorten(f.definitions.value[definition].Refusal.Error(), maxEventLength)))
 }
 
 // describePoolsOf returns a sentence for each pool that a definition names.
-func (f Facts) describePoolsOf(definition string) (sentences []string) {
+func (f HealthFacts) describePoolsOf(definition string) (sentences []string) {
 	r := f.definitions.value[definition].Request
 	for _, p := range f.snapshot.value.AllPools() {
 		if p.Named(slices.Concat(r.Pools4, r.Pools6)) {
@@ -131,7 +131,7 @@ func (f Facts) describePoolsOf(definition string) (sentences []string) {
 }
 
 // addDefinition reports what keeps a network from giving the IPs that its author expects.
-func (f Facts) addDefinition(p *Part, earlier causes, name string) {
+func (f HealthFacts) addDefinition(p *Part, earlier causes, name string) {
 	network := f.definitions.value[name]
 	if network.Refusal != nil {
 		p.add(Finding{Code: "NetworkInvalid", definition: name, Cause: f.describeInvalid(name), Command: editDefinitionCommand(name)})
@@ -161,7 +161,7 @@ func (f Facts) addDefinition(p *Part, earlier causes, name string) {
 }
 
 // findUnserved returns a demand that fails, if the network gets its IPs on no node. It may be meant for only some of them.
-func (f Facts) findUnserved(network podnetwork.Network) (unserved demand, ok bool) {
+func (f HealthFacts) findUnserved(network podnetwork.Network) (unserved demand, ok bool) {
 	pools := f.listPoolsForAnyOwner()
 	for _, n := range f.nodes.value {
 		demands := f.listDemandsOf(n, network, pools)
@@ -174,7 +174,7 @@ func (f Facts) findUnserved(network podnetwork.Network) (unserved demand, ok boo
 	return unserved, ok
 }
 
-func (f Facts) addUnsearchedPlugins(p *Part) {
+func (f HealthFacts) addUnsearchedPlugins(p *Part) {
 	var messages []nodeMessage
 	for _, n := range f.nodes.value {
 		if c := meta.FindStatusCondition(f.listConditions(n), v1alpha1.ConditionCNIConfigured); c != nil && c.Reason == nodecheck.PluginNotSearched {
@@ -189,7 +189,7 @@ func (f Facts) addUnsearchedPlugins(p *Part) {
 }
 
 // ListNetworksOfPool returns the secondary networks that name a pool, or have pods with its IPs.
-func (f Facts) ListNetworksOfPool(p pool.Pool) (names []string) {
+func (f HealthFacts) ListNetworksOfPool(p pool.Pool) (names []string) {
 	for _, n := range f.definitions.value {
 		if named := slices.Concat(n.Request.Pools4, n.Request.Pools6); len(named) > 0 && p.Named(named) {
 			names = append(names, n.Name)

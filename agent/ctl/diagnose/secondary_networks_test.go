@@ -33,7 +33,7 @@ import (
 )
 
 // installBeside turns a healthy cluster into the README's first installation.
-func (f *Facts) installBeside() {
+func (f *HealthFacts) installBeside() {
 	f.snapshot.value.Pools, f.tunnels.value.Tunnels = nil, nil
 	spec := &f.addPool("lan", "192.168.10.0/28").Spec
 	spec.VXLANMode, spec.AssignmentMode = pool.Never, pool.Manual
@@ -46,12 +46,12 @@ func (f *Facts) installBeside() {
 	f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"]`)
 }
 
-func (f *Facts) addMultus(reported string, isRunning bool) {
+func (f *HealthFacts) addMultus(reported string, isRunning bool) {
 	f.report("n1").CNI.Multus = reported
 	f.multusPods = map[string]agents.Agent{"n1": {Namespace: "kube-system", Pod: "multus", Running: isRunning, HasFailed: !isRunning}}
 }
 
-func (f *Facts) addCalico() {
+func (f *HealthFacts) addCalico() {
 	f.defaultPool().Spec.NATOutgoing = false
 	f.calicoCIDRs.value = []netip.Prefix{netip.MustParsePrefix("192.168.0.0/16")}
 }
@@ -68,24 +68,24 @@ func TestNoOtherPodCIDRWhereAllodIsThePodNetwork(t *testing.T) {
 }
 
 // leaveOutNode keeps the DaemonSet off node n1.
-func (f *Facts) leaveOutNode() {
+func (f *HealthFacts) leaveOutNode() {
 	delete(f.agents.value, "n1")
 	delete(f.reports.value, "n1")
 }
 
-func (f *Facts) fillRangeOfOneIP(t *testing.T) {
+func (f *HealthFacts) fillRangeOfOneIP(t *testing.T) {
 	spec := &f.defaultPool().Spec
 	spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.10.8-192.168.10.14"}}, {Name: "dns", Addresses: []pool.Interval{"192.168.10.2"}}}
 	*spec = spec.WithDefaults()
 	f.fillPoolOn(t, "net1", f.defaultPool(), 2)
 }
 
-func (f *Facts) defineLAN(section string) {
+func (f *HealthFacts) defineLAN(section string) {
 	config := `{"cniVersion": "1.0.0", "type": "macvlan", "master": "eth1", "ipam": {` + section + `}}`
 	f.definitions.value = map[string]podnetwork.Network{"shop/lan": podnetwork.ParseDefinition(config, "lan")}
 }
 
-func (f *Facts) runPod(ip string, annotations map[string]string) {
+func (f *HealthFacts) runPod(ip string, annotations map[string]string) {
 	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIPs: []corev1.PodIP{{IP: ip}}}}
 	pod.Namespace, pod.Name, pod.UID, pod.Annotations = "shop", "web", "u0", annotations
 	pod.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: "web", Controller: new(true)}}
@@ -94,20 +94,20 @@ func (f *Facts) runPod(ip string, annotations map[string]string) {
 	}
 }
 
-func (f *Facts) failOnLAN(text string) *pendingPod {
+func (f *HealthFacts) failOnLAN(text string) *pendingPod {
 	pod := f.addPod("web", "n1", `[shop/web/u0:lan]: error adding container to network "lan": `+text)
 	pod.networks = multus.ParseNetworks("lan", "shop")
 	return pod
 }
 
-func (f *Facts) addWebhook(annotations map[string]string) {
+func (f *HealthFacts) addWebhook(annotations map[string]string) {
 	w := webhooks.Webhook{Pods: []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Annotations: annotations}}}}
 	w.Name, w.ClientConfig.Service = "hook", &admissionv1.ServiceReference{}
 	f.webhooks.value = append(f.webhooks.value, w)
 }
 
 func TestReleaseOfAnotherNamespaceIsAdvisedOnlyForALeak(t *testing.T) {
-	var f Facts
+	var f HealthFacts
 	at := snapshot.Place{Addr: netip.MustParseAddr("10.0.0.1"), Slot: block.Slot{State: block.Allocated, Active: block.Owner{Namespace: "shop"}}}
 	if f.mayBeWantedByOthers(at, "shop") || !f.mayBeWantedByOthers(at, "lab") {
 		t.Error("the namespace does not decide")
@@ -133,19 +133,19 @@ func TestBesideAnotherPlugin(t *testing.T) {
 	has := map[string]string{multus.NetworksKey: "lan", multus.StatusKey: `[{"name": "shop/lan", "interface": "net1", "ips": ["192.168.10.5"]}]`}
 	const own, other, wrongPool = "10.0.0.1", `"type": "whereabouts"`, `"type": "allod", "ipv4Pools": ["lna"]`
 	const withRouter = `"type": "allod", "ipv4Pools": ["lan"], "routes": [{"dst": "10.9.0.0/16", "gw": "192.168.10.2"}]`
-	reserveForMAC := func(f *Facts, addrs ...string) *runningPod {
+	reserveForMAC := func(f *HealthFacts, addrs ...string) *runningPod {
 		f.runPod(own, has)
 		f.runningPods[0].networks[0].MAC = "02-00-00-00-10-4A"
 		f.fillPoolOn(t, "net1", f.defaultPool(), 1)
 		f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"], "routes": []`)
-		entry := pool.Host{MAC: "02:00:00:00:10:4a"}
+		entry := pool.MACReservation{MAC: "02:00:00:00:10:4a"}
 		for _, addr := range addrs {
 			entry.Addrs = append(entry.Addrs, netip.MustParseAddr(addr))
 		}
-		f.snapshot.value.Reservations = []pool.Reservation{{Name: "cameras", Hosts: []pool.Host{entry}}}
+		f.snapshot.value.Reservations = []pool.Reservation{{Name: "cameras", Hosts: []pool.MACReservation{entry}}}
 		return &f.runningPods[0]
 	}
-	takeRouterIP := func(f *Facts) *runningPod {
+	takeRouterIP := func(f *HealthFacts) *runningPod {
 		f.defineLAN(withRouter)
 		f.fillPoolOn(t, "net1", f.defaultPool(), 2)
 		f.runPod(own, has)
@@ -153,12 +153,12 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		return &f.runningPods[0]
 	}
 	for name, tt := range map[string]struct {
-		change func(*Facts)
+		change func(*HealthFacts)
 		want   string // of each finding: state, reason or code, pods, and the start of its command
 	}{
-		"healthy":     {func(f *Facts) { f.runPod(own, has) }, ""},
-		"no pool yet": {func(f *Facts) { f.snapshot.value.Pools, f.definitions.value = nil, nil }, "note NoPools []"},
-		"what the other plugin owns": {func(f *Facts) {
+		"healthy":     {func(f *HealthFacts) { f.runPod(own, has) }, ""},
+		"no pool yet": {func(f *HealthFacts) { f.snapshot.value.Pools, f.definitions.value = nil, nil }, "note NoPools []"},
+		"what the other plugin owns": {func(f *HealthFacts) {
 			f.report("n1").Conditions = append(f.report("n1").Conditions, metav1.Condition{Type: nodecheck.ServicesReachable, Status: "False", Reason: "ServicesUnreachable"})
 			f.proxyPods = map[string]agents.Agent{"n2": {HasFailed: true}}
 			f.addPod("db", "n1", "unable to connect to Cilium agent")
@@ -166,168 +166,172 @@ func TestBesideAnotherPlugin(t *testing.T) {
 			f.runPod(own, asks)
 			f.failOnLAN("Link not found")
 		}, ""},
-		"a reboot": {func(f *Facts) {
+		"a reboot": {func(f *HealthFacts) {
 			f.changeAgent("n1", func(a *agents.Agent) { a.Running, a.HasFailed, a.State = false, true, "Unknown" })
 		}, "note AgentStarting [] status --wait"},
-		"a node was off for an hour": {func(f *Facts) {
+		"a node was off for an hour": {func(f *HealthFacts) {
 			f.changeAgent("n1", func(a *agents.Agent) {
 				a.Running, a.HasFailed, a.State, a.Node, a.Since = false, true, "Unknown", "n1", now.Add(-time.Hour)
 			})
 			f.nodes.value[0].readySince = now
 		}, "note AgentStarting [] status --wait"},
-		"a node is left out":   {func(f *Facts) { f.leaveOutNode(); f.addPod("db", "n1", "unable to connect to Cilium agent") }, ""},
-		"it had an agent once": {func(f *Facts) { delete(f.agents.value, "n1") }, ""},
-		"it is switched off":   {func(f *Facts) { f.leaveOutNode(); f.nodes.value[0].isDown = true }, ""},
-		"it has just joined":   {func(f *Facts) { f.leaveOutNode(); f.nodes.value[0].created = now }, "note AgentStarting"},
-		"a pod waits there": {func(f *Facts) {
+		"a node is left out":   {func(f *HealthFacts) { f.leaveOutNode(); f.addPod("db", "n1", "unable to connect to Cilium agent") }, ""},
+		"it had an agent once": {func(f *HealthFacts) { delete(f.agents.value, "n1") }, ""},
+		"it is switched off":   {func(f *HealthFacts) { f.leaveOutNode(); f.nodes.value[0].isDown = true }, ""},
+		"it has just joined":   {func(f *HealthFacts) { f.leaveOutNode(); f.nodes.value[0].created = now }, "note AgentStarting"},
+		"a pod waits there": {func(f *HealthFacts) {
 			f.leaveOutNode()
 			f.failOnLAN(`failed to find plugin \"allod\" in path [/opt/cni/bin]`)
 		}, "failed AgentMissing"},
-		"a pod has an IP there":            {func(f *Facts) { f.leaveOutNode(); f.fillPoolOn(t, "net1", f.defaultPool(), 1) }, "failed AgentMissing"},
-		"it lacks the tunnels":             {func(f *Facts) { f.leaveOutNode(); f.hasNetwork = true }, "failed AgentMissing"},
-		"no node has an agent":             {func(f *Facts) { clear(f.agents.value) }, "failed AgentMissing"},
-		"a Service for another controller": {func(f *Facts) { f.addService("", plan.Condition{}) }, ""},
-		"a pool could serve it": {func(f *Facts) {
+		"a pod has an IP there":            {func(f *HealthFacts) { f.leaveOutNode(); f.fillPoolOn(t, "net1", f.defaultPool(), 1) }, "failed AgentMissing"},
+		"it lacks the tunnels":             {func(f *HealthFacts) { f.leaveOutNode(); f.hasNetwork = true }, "failed AgentMissing"},
+		"no node has an agent":             {func(f *HealthFacts) { clear(f.agents.value) }, "failed AgentMissing"},
+		"a Service for another controller": {func(f *HealthFacts) { f.addService("", plan.Condition{}) }, ""},
+		"a pool could serve it": {func(f *HealthFacts) {
 			f.addService("", plan.Condition{})
 			f.addPool("services", "192.0.2.0/28").Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
 		}, "warning ServiceWithoutClass"},
-		"a range of one IP is in use": {func(f *Facts) { f.fillRangeOfOneIP(t) }, ""},
-		"a pod waits for that range":  {func(f *Facts) { f.fillRangeOfOneIP(t); f.failOnLAN("full [allod:PoolFull lan]") }, "failed RangeFull"},
-		"a forgotten taint":           {func(f *Facts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
-		"a recreated link": {func(f *Facts) {
+		"a range of one IP is in use": {func(f *HealthFacts) { f.fillRangeOfOneIP(t) }, ""},
+		"a pod waits for that range":  {func(f *HealthFacts) { f.fillRangeOfOneIP(t); f.failOnLAN("full [allod:PoolFull lan]") }, "failed RangeFull"},
+		"a forgotten taint":           {func(f *HealthFacts) { f.nodes.value[0].isOutOfService = true }, "warning NodeStillOutOfService [] taint node"},
+		"a recreated link": {func(f *HealthFacts) {
 			n := &f.report("n2").Networks[0]
 			n.LinkState, n.CutOff = catalog.LinkRecreated, []string{"shop/db"}
 		}, "failed LinkRecreated [shop/db] delete pod"},
-		"no routes": {func(f *Facts) {
+		"no routes": {func(f *HealthFacts) {
 			f.runPod(own, has)
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
 		}, ""},
-		"a network that Multus adds": {func(f *Facts) { f.failOnLAN("Link not found").networks = nil }, "failed LinkMissing []"},
-		"a kept IP is in use again": {func(f *Facts) {
+		"a network that Multus adds": {func(f *HealthFacts) { f.failOnLAN("Link not found").networks = nil }, "failed LinkMissing []"},
+		"a kept IP is in use again": {func(f *HealthFacts) {
 			f.fillPool(t, f.defaultPool(), 1)
 			f.failOnLAN("kept [allod:AddressKept 192.168.10.0]")
 		}, "failed PodsWaiting [] explain"},
-		"a kept IP of another namespace": {func(f *Facts) {
+		"a kept IP of another namespace": {func(f *HealthFacts) {
 			f.addSticky(t, block.Owner{Namespace: "lab"})
 			f.failOnLAN("kept [allod:AddressKept 192.168.10.5]")
 		}, "failed AddressKept [] who-has"},
-		"the same IP in a form that no agent writes": {func(f *Facts) {
+		"the same IP in a form that no agent writes": {func(f *HealthFacts) {
 			f.addSticky(t, block.Owner{Namespace: "lab"})
 			f.failOnLAN("kept [allod:AddressKept ::ffff:192.168.10.5]")
 		}, "failed PodsWaiting [] explain"},
-		"a kept IP that is no IP": {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5/32]") }, "failed PodsWaiting [] explain"},
-		"a served network that Multus has not reported": {func(f *Facts) {
+		"a kept IP that is no IP": {func(f *HealthFacts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5/32]") }, "failed PodsWaiting [] explain"},
+		"a served network that Multus has not reported": {func(f *HealthFacts) {
 			f.defineLAN(`"type": "allod", "ipv4Pools": ["lan"], "routes": []`)
 			f.runPod(own, asks)
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
 		}, ""},
-		"an unknown network": {func(f *Facts) { f.runPod(own, map[string]string{multus.NetworksKey: "other"}) }, ""},
-		"an unknown webhook": {func(f *Facts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown other]") }, "failed PodsWaiting [] explain"},
-		"a reserved IP": {func(f *Facts) {
+		"an unknown network": {func(f *HealthFacts) { f.runPod(own, map[string]string{multus.NetworksKey: "other"}) }, ""},
+		"an unknown webhook": {func(f *HealthFacts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown other]") }, "failed PodsWaiting [] explain"},
+		"a reserved IP": {func(f *HealthFacts) {
 			f.runPod("192.168.10.9", nil)
 			f.snapshot.value.Reservations = []pool.Reservation{{Name: "static", CIDRs: []netip.Prefix{netip.MustParsePrefix("192.168.10.9/32")}}}
 		}, ""},
-		"a node's IP": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.5/28"} }, "warning PoolHasNodeIP"},
-		"a pod has it": {func(f *Facts) {
+		"a node's IP": {func(f *HealthFacts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.5/28"} }, "warning PoolHasNodeIP"},
+		"a pod has it": {func(f *HealthFacts) {
 			f.fillPool(t, f.defaultPool(), 2)
 			f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.2/28"}
 		}, "failed PoolHasNodeIP"},
-		"its gateway": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.1/28", "10.9.0.1/8"} }, ""},
-		"a wider LAN": {func(f *Facts) {
+		"its gateway": {func(f *HealthFacts) {
+			f.report("n1").Networks[0].LinkAddresses = []string{"192.168.10.1/28", "10.9.0.1/8"}
+		}, ""},
+		"a wider LAN": {func(f *HealthFacts) {
 			f.defaultPool().Spec.Gateway, f.report("n1").Networks[0].LinkAddresses = pool.Gateway{}, []string{"192.168.10.200/24"}
 		}, "note PoolNarrowerThanLink"},
-		"another subnet": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.1.11/24"} }, "note PoolOutsideLink"},
-		"another family": {func(f *Facts) { f.report("n1").Networks[0].LinkAddresses = []string{"fd00::1/64"} }, ""},
-		"a VLAN of the link": {func(f *Facts) {
+		"another subnet": {func(f *HealthFacts) { f.report("n1").Networks[0].LinkAddresses = []string{"192.168.1.11/24"} }, "note PoolOutsideLink"},
+		"another family": {func(f *HealthFacts) { f.report("n1").Networks[0].LinkAddresses = []string{"fd00::1/64"} }, ""},
+		"a VLAN of the link": {func(f *HealthFacts) {
 			n := &f.report("n1").Networks[0]
 			n.Plugin, n.LinkAddresses = "vlan", []string{"192.168.1.11/24"}
 		}, ""},
-		"no segment": {func(f *Facts) {
+		"no segment": {func(f *HealthFacts) {
 			n := &f.report("n1").Networks[0]
 			n.Segment, n.LinkAddresses = false, []string{"192.168.1.11/24"}
 		}, ""},
-		"a free router's IP":         {func(f *Facts) { f.defineLAN(withRouter) }, ""},
-		"a pod has the router's IP":  {func(f *Facts) { takeRouterIP(f) }, "warning RouterIPInUse [shop/web]"},
-		"an absent pod has it":       {func(f *Facts) { takeRouterIP(f).uid = "other" }, ""},
-		"the router asks for its IP": {func(f *Facts) { takeRouterIP(f).ours = []string{annotation.AddrsKey} }, ""},
-		"it asks in an entry":        {func(f *Facts) { takeRouterIP(f).ours = []string{annotation.NetworksKey} }, ""},
-		"it asks Multus":             {func(f *Facts) { takeRouterIP(f).networks[0].IPs = []string{"192.168.10.2/24"} }, ""},
-		"the router is a host": {func(f *Facts) {
+		"a free router's IP":         {func(f *HealthFacts) { f.defineLAN(withRouter) }, ""},
+		"a pod has the router's IP":  {func(f *HealthFacts) { takeRouterIP(f) }, "warning RouterIPInUse [shop/web]"},
+		"an absent pod has it":       {func(f *HealthFacts) { takeRouterIP(f).uid = "other" }, ""},
+		"the router asks for its IP": {func(f *HealthFacts) { takeRouterIP(f).ours = []string{annotation.AddrsKey} }, ""},
+		"it asks in an entry":        {func(f *HealthFacts) { takeRouterIP(f).ours = []string{annotation.NetworksKey} }, ""},
+		"it asks Multus":             {func(f *HealthFacts) { takeRouterIP(f).networks[0].IPs = []string{"192.168.10.2/24"} }, ""},
+		"the router is a host": {func(f *HealthFacts) {
 			takeRouterIP(f)
-			f.snapshot.value.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{Addrs: []netip.Addr{netip.MustParseAddr("192.168.10.2")}}}}}
+			f.snapshot.value.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{Addrs: []netip.Addr{netip.MustParseAddr("192.168.10.2")}}}}}
 		}, ""},
-		"a pool in the Service range": {func(f *Facts) {
+		"a pool in the Service range": {func(f *HealthFacts) {
 			f.snapshot.value.Reservations = []pool.Reservation{{Name: pool.ClusterReservation, CIDRs: []netip.Prefix{f.defaultPool().Spec.CIDR}}}
 		}, "warning PoolReserved [] show reservations"},
-		"no uplink": {func(f *Facts) { f.report("n1").Networks[0].Isolated = true }, "note BridgeIsolated"},
-		"a webhook on the other plugin's network": {func(f *Facts) { f.addWebhook(nil) }, ""},
-		"a pod waits for that webhook":            {func(f *Facts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookDown [] patch"},
-		"a dead webhook on the LAN":               {func(f *Facts) { f.addWebhook(asks); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookCanDeadlock [] patch"},
-		"before Multus":                           {func(f *Facts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
-		"without Multus":                          {func(f *Facts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
-		"Multus crashes":                          {func(f *Facts) { f.runPod(own, asks); f.addMultus(nodecheck.MultusAbsent, false) }, "failed MultusNotRunning [shop/web]"},
-		"Multus crashes after it has worked":      {func(f *Facts) { f.addMultus(nodecheck.MultusCalled, false) }, "warning MultusNotRunning []"},
-		"Multus writes to another directory":      {func(f *Facts) { f.addMultus(nodecheck.MultusAbsent, true) }, "warning MultusBypassed []"},
-		"Multus works":                            {func(f *Facts) { f.addMultus(nodecheck.MultusCalled, true) }, ""},
-		"a pool in Calico's":                      {(*Facts).addCalico, "warning PoolInPodCIDR []"},
-		"the same during a migration":             {func(f *Facts) { f.addCalico(); f.isMigrating.value = true }, ""},
-		"cni.exclusive":                           {func(f *Facts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
-		"other directory":                         {func(f *Facts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
-		"a misspelt pool":                         {func(f *Facts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
-		"a pod waits for it":                      {func(f *Facts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
-		"a misspelt field":                        {func(f *Facts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
-		"a trailing comma": {func(f *Facts) {
+		"no uplink": {func(f *HealthFacts) { f.report("n1").Networks[0].Isolated = true }, "note BridgeIsolated"},
+		"a webhook on the other plugin's network": {func(f *HealthFacts) { f.addWebhook(nil) }, ""},
+		"a pod waits for that webhook":            {func(f *HealthFacts) { f.addWebhook(nil); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookDown [] patch"},
+		"a dead webhook on the LAN":               {func(f *HealthFacts) { f.addWebhook(asks); f.failOnLAN("down [allod:WebhookDown hook]") }, "failed WebhookCanDeadlock [] patch"},
+		"before Multus":                           {func(f *HealthFacts) { f.runPod(own, asks) }, "failed PodLacksNetwork [shop/web] delete pod"},
+		"without Multus":                          {func(f *HealthFacts) { f.runPod(own, asks); f.report("n1").CNI.Multus = nodecheck.MultusAbsent }, "failed MultusBypassed [shop/web]"},
+		"Multus crashes":                          {func(f *HealthFacts) { f.runPod(own, asks); f.addMultus(nodecheck.MultusAbsent, false) }, "failed MultusNotRunning [shop/web]"},
+		"Multus crashes after it has worked":      {func(f *HealthFacts) { f.addMultus(nodecheck.MultusCalled, false) }, "warning MultusNotRunning []"},
+		"Multus writes to another directory":      {func(f *HealthFacts) { f.addMultus(nodecheck.MultusAbsent, true) }, "warning MultusBypassed []"},
+		"Multus works":                            {func(f *HealthFacts) { f.addMultus(nodecheck.MultusCalled, true) }, ""},
+		"a pool in Calico's":                      {(*HealthFacts).addCalico, "warning PoolInPodCIDR []"},
+		"the same during a migration":             {func(f *HealthFacts) { f.addCalico(); f.isMigrating.value = true }, ""},
+		"cni.exclusive":                           {func(f *HealthFacts) { f.report("n1").CNI.Multus = nodecheck.MultusRenamedByCilium }, "warning MultusDisabledByCilium []"},
+		"other directory":                         {func(f *HealthFacts) { f.report("n1").Conditions[0].Reason = nodecheck.PluginNotSearched }, "warning PluginNotSearched [] preflight --pod-network=false"},
+		"a misspelt pool":                         {func(f *HealthFacts) { f.defineLAN(wrongPool) }, "warning NoPoolForNetwork []"},
+		"a pod waits for it":                      {func(f *HealthFacts) { f.defineLAN(wrongPool); f.failOnLAN("no pool [allod:NoEligiblePool lna]") }, "failed NoPoolForNetwork []"},
+		"a misspelt field":                        {func(f *HealthFacts) { f.defineLAN(`"type": "allod", "pool": 1`); f.failOnLAN("unknown") }, "failed NetworkInvalid [] edit"},
+		"a trailing comma": {func(f *HealthFacts) {
 			f.defineLAN(`"type": "allod",`)
 			f.addPod("web", "n1", "invalid character").networks = multus.ParseNetworks("lan", "shop")
 		}, "failed NetworkInvalid [] edit"},
-		"a static IP of another pool": {func(f *Facts) {
+		"a static IP of another pool": {func(f *HealthFacts) {
 			f.runPod(own, has)
 			f.runningPods[0].ours = []string{annotation.AddrsKey}
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
 			f.addPool("lna", "10.9.0.0/24")
 			f.defineLAN(wrongPool + `, "routes": []`)
 		}, "warning AddressOutsideNetwork [] explain"},
-		"a reservation in another subnet": {func(f *Facts) { reserveForMAC(f, "10.9.0.40") }, "warning ReservationOutsideNetwork [shop/web] explain"},
-		"a reservation in both subnets":   {func(f *Facts) { reserveForMAC(f, "10.9.0.40", "192.168.10.5") }, ""},
-		"an annotation wins anyway":       {func(f *Facts) { reserveForMAC(f, "10.9.0.40").ours = []string{annotation.AddrsKey} }, ""},
-		"a static IP, and the network's pool is missing": {func(f *Facts) {
+		"a reservation in another subnet": {func(f *HealthFacts) { reserveForMAC(f, "10.9.0.40") }, "warning ReservationOutsideNetwork [shop/web] explain"},
+		"a reservation in both subnets":   {func(f *HealthFacts) { reserveForMAC(f, "10.9.0.40", "192.168.10.5") }, ""},
+		"an annotation wins anyway":       {func(f *HealthFacts) { reserveForMAC(f, "10.9.0.40").ours = []string{annotation.AddrsKey} }, ""},
+		"a static IP, and the network's pool is missing": {func(f *HealthFacts) {
 			f.runPod(own, has)
 			f.runningPods[0].ours = []string{annotation.AddrsKey}
 			f.fillPoolOn(t, "net1", f.defaultPool(), 1)
 			f.defineLAN(wrongPool + `, "routes": []`)
 		}, "warning NoPoolForNetwork []"},
-		"an implied family": {func(f *Facts) {
+		"an implied family": {func(f *HealthFacts) {
 			f.addPool("six", "fd00:10::/64")
 			f.defineLAN(`"type": "allod", "ipv6Pools": ["six"]`)
 		}, ""},
-		"an unused family":    {func(f *Facts) { f.defineLAN(`"type": "allod", "families": ["IPv4"], "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
-		"Calico's range":      {func(f *Facts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
-		"an eth0 from an ADD": {func(f *Facts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
-		"another IPAM":        {func(f *Facts) { f.runPod(own, has); f.defineLAN(other) }, "warning PoolSharedWithPlugin [shop/web]"},
-		"only the ends are left": {func(f *Facts) {
+		"an unused family":    {func(f *HealthFacts) { f.defineLAN(`"type": "allod", "families": ["IPv4"], "ipv6Pools": ["six"]`) }, "warning NetworkIgnoresPools [] edit"},
+		"Calico's range":      {func(f *HealthFacts) { f.runPod("192.168.10.9", nil) }, "warning PoolSharedWithPlugin [shop/web]"},
+		"an eth0 from an ADD": {func(f *HealthFacts) { f.runPod("192.168.10.0", nil); f.fillPool(t, f.defaultPool(), 1) }, ""},
+		"another IPAM":        {func(f *HealthFacts) { f.runPod(own, has); f.defineLAN(other) }, "warning PoolSharedWithPlugin [shop/web]"},
+		"only the ends are left": {func(f *HealthFacts) {
 			f.defaultPool().Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"192.168.10.0"}}}
 			f.defaultPool().Spec = f.defaultPool().Spec.WithDefaults()
 		}, "warning PoolReserved [] show"},
-		"no network":              {func(f *Facts) { f.runPod(own, map[string]string{annotation.StickyKey: "Retain"}) }, "warning AnnotationIgnored [shop/web] explain"},
-		"a wrong prefix":          {func(f *Facts) { f.runPod(own, map[string]string{"allod.io/sticky": "Retain"}) }, "warning AnnotationIgnored [shop/web] explain"},
-		"Antrea's key for our IP": {func(f *Facts) { f.runPod(own, map[string]string{"ipam.antrea.io/pod-ips": "192.168.10.9"}) }, "warning AnnotationIgnored [shop/web] explain"},
-		"Antrea's key for its IP": {func(f *Facts) { f.runPod(own, map[string]string{"ipam.antrea.io/pod-ips": "172.30.0.9"}) }, ""},
-		"the pod has that IP": {func(f *Facts) {
+		"no network":              {func(f *HealthFacts) { f.runPod(own, map[string]string{annotation.StickyKey: "Retain"}) }, "warning AnnotationIgnored [shop/web] explain"},
+		"a wrong prefix":          {func(f *HealthFacts) { f.runPod(own, map[string]string{"allod.io/sticky": "Retain"}) }, "warning AnnotationIgnored [shop/web] explain"},
+		"Antrea's key for our IP": {func(f *HealthFacts) { f.runPod(own, map[string]string{"ipam.antrea.io/pod-ips": "192.168.10.9"}) }, "warning AnnotationIgnored [shop/web] explain"},
+		"Antrea's key for its IP": {func(f *HealthFacts) { f.runPod(own, map[string]string{"ipam.antrea.io/pod-ips": "172.30.0.9"}) }, ""},
+		"the pod has that IP": {func(f *HealthFacts) {
 			f.runPod(own, map[string]string{"ipam.antrea.io/pod-ips": "192.168.10.5", multus.NetworksKey: "lan", multus.StatusKey: has[multus.StatusKey]})
 		}, ""},
-		"on the StatefulSet": {func(f *Facts) {
+		"on the StatefulSet": {func(f *HealthFacts) {
 			f.runPod(own, has)
 			f.misplaced.value = map[string][]string{"shop/web": {annotation.StickyKey}}
 		}, "warning AnnotationIgnored [shop/web] explain"},
-		"an unknown error": {func(f *Facts) { f.failOnLAN("pool lan is on fire [allod:Later]") }, "failed PodsWaiting [] explain"},
-		"a forged subject": {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept --force]") }, "failed PodsWaiting [] explain"},
-		"a kept IP":        {func(f *Facts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5]") }, "failed AddressKept [] release 192.168.10.5"},
-		"a shifted list":   {func(f *Facts) { f.failOnLAN("in use [allod:ReplicaIPsChanged 192.168.10.5]") }, "failed ReplicaIPsChanged [] show addresses -n shop"},
-		"a short wait":     {func(f *Facts) { f.failOnLAN("in use [allod:OwnerEnding n2]") }, "note OwnerEnding []"},
-		"a long wait":      {func(f *Facts) { f.failOnLAN("in use [allod:OwnerEnding n2]").since = now.Add(-time.Hour) }, "failed OwnerEnding [] explain node n2"},
-		"no link":          {func(f *Facts) { f.failOnLAN("Link not found") }, "failed LinkMissing []"},
-		"no plugin":        {func(f *Facts) { f.failOnLAN(`failed to find plugin \"macvlan\" in path [/opt/cni/bin]`) }, "failed PluginNotFound []"},
-		"no definition":    {func(f *Facts) { f.failOnLAN("cannot find a network-attachment-definition (lan) in namespace (lab)") }, "failed NetworkNotFound []"},
+		"an unknown error": {func(f *HealthFacts) { f.failOnLAN("pool lan is on fire [allod:Later]") }, "failed PodsWaiting [] explain"},
+		"a forged subject": {func(f *HealthFacts) { f.failOnLAN("kept [allod:AddressKept --force]") }, "failed PodsWaiting [] explain"},
+		"a kept IP":        {func(f *HealthFacts) { f.failOnLAN("kept [allod:AddressKept 192.168.10.5]") }, "failed AddressKept [] release 192.168.10.5"},
+		"a shifted list":   {func(f *HealthFacts) { f.failOnLAN("in use [allod:ReplicaIPsChanged 192.168.10.5]") }, "failed ReplicaIPsChanged [] show addresses -n shop"},
+		"a short wait":     {func(f *HealthFacts) { f.failOnLAN("in use [allod:OwnerEnding n2]") }, "note OwnerEnding []"},
+		"a long wait":      {func(f *HealthFacts) { f.failOnLAN("in use [allod:OwnerEnding n2]").since = now.Add(-time.Hour) }, "failed OwnerEnding [] explain node n2"},
+		"no link":          {func(f *HealthFacts) { f.failOnLAN("Link not found") }, "failed LinkMissing []"},
+		"no plugin":        {func(f *HealthFacts) { f.failOnLAN(`failed to find plugin \"macvlan\" in path [/opt/cni/bin]`) }, "failed PluginNotFound []"},
+		"no definition": {func(f *HealthFacts) {
+			f.failOnLAN("cannot find a network-attachment-definition (lan) in namespace (lab)")
+		}, "failed NetworkNotFound []"},
 	} {
 		f := healthyFacts(2)
 		f.installBeside()
@@ -358,12 +362,12 @@ func TestNextAddThatWaitsKeepsItsEvent(t *testing.T) {
 
 func TestTaintIsAdvisedOnlyIfMissing(t *testing.T) {
 	for _, hasTaint := range []bool{false, true} {
-		found := healthyFacts(1).downNodeFinding([]node{{name: "n1", isOutOfService: hasTaint}})
+		found := healthyFacts(1).downNodeFinding([]nodeFacts{{name: "n1", isOutOfService: hasTaint}})
 		if strings.Contains(found.Command.String(), "taint") == hasTaint {
 			t.Errorf("with the taint %t: %+v", hasTaint, found)
 		}
 	}
-	found := healthyFacts(1).downNodeFinding([]node{{name: "n1", isOutOfService: true}, {name: "n2"}})
+	found := healthyFacts(1).downNodeFinding([]nodeFacts{{name: "n1", isOutOfService: true}, {name: "n2"}})
 	if !strings.Contains(found.Command.String(), "taint node n2") {
 		t.Errorf("the second node lacks the taint: %+v", found)
 	}
@@ -379,7 +383,7 @@ func TestNoAdviceDeletesALauncher(t *testing.T) {
 }
 
 // addSticky gives 192.168.10.5 to a replica, which runs if o has a node.
-func (f *Facts) addSticky(t *testing.T, o block.Owner) {
+func (f *HealthFacts) addSticky(t *testing.T, o block.Owner) {
 	t.Helper()
 	f.fillPool(t, f.defaultPool(), 1)
 	o.Pod, o.Keeper, o.Network, o.IfName = "db-0", block.StatefulSetKind+"/db", "lan", "net1"
@@ -413,7 +417,7 @@ func TestNoAdviceUntaintsANodeThatIsOff(t *testing.T) {
 }
 
 func TestNoAdviceDeletesAPodForANetworkThatMayNotBeAllods(t *testing.T) {
-	var f Facts
+	var f HealthFacts
 	pod := runningPod{lacking: multus.ParseNetworks("lan", "shop"), ours: []string{annotation.StickyKey}}
 	unread, other := f, f
 	unread.definitions.err = errors.New("timeout")
@@ -441,7 +445,7 @@ func TestEarlyReleaseIsAdvisedOnlyForALeakWithoutASandbox(t *testing.T) {
 }
 
 func TestNetworkWithoutPoolsNamesNone(t *testing.T) {
-	var f Facts
+	var f HealthFacts
 	for section, want := range map[string]int{`"type": "allod", "addressSpace": "blue"`: 0, `"type": "allod", "ipv4Pools": ["office"]`: 1} {
 		f.defineLAN(section)
 		if got := f.ListNetworksOfPool(pool.Pool{Name: "office"}); len(got) != want {

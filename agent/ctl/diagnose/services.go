@@ -23,7 +23,7 @@ const (
 
 // judgeServices reports the LoadBalancer Services that wait for an IP, unless they ask for another controller, and the
 // Services that a VM's migration would interrupt.
-func judgeServices(f Facts, earlier causes) Part {
+func judgeServices(f HealthFacts, earlier causes) Part {
 	if f.services.err != nil {
 		return unreadPart(Services, "Services", f.services.err)
 	}
@@ -82,7 +82,7 @@ func whyPending(s *owners.Service) plan.Reason {
 	return ""
 }
 
-func (f Facts) pendingServiceFinding(reason plan.Reason, services []*owners.Service) Finding {
+func (f HealthFacts) pendingServiceFinding(reason plan.Reason, services []*owners.Service) Finding {
 	var names []string
 	first := services[0]
 	for _, s := range services {

@@ -53,10 +53,10 @@ func withFullStop(text string) string {
 }
 
 // age returns the time since t as kubectl shows it.
-func (f Facts) age(t time.Time) string { return duration.HumanDuration(max(f.now.Sub(t), 0)) }
+func (f HealthFacts) age(t time.Time) string { return duration.HumanDuration(max(f.now.Sub(t), 0)) }
 
 // timeAndAge returns "2026-12-01T10:00:00Z (5m ago)".
-func (f Facts) timeAndAge(t time.Time) string {
+func (f HealthFacts) timeAndAge(t time.Time) string {
 	return fmt.Sprintf("%s (%s ago)", output.Time(t), f.age(t))
 }
 

@@ -37,7 +37,7 @@ type NodeView struct {
 }
 
 // OfNode returns what is known about a node.
-func (f Facts) OfNode(name string) NodeView {
+func (f HealthFacts) OfNode(name string) NodeView {
 	n, exists := f.findNode(name)
 	v := NodeView{Name: name, State: "Ready", Labels: n.labels, Agent: f.agents.value[name], Report: f.currentReport(n), HasNetwork: f.hasNetwork, IsBeside: f.isBeside(name)}
 	switch {
@@ -75,7 +75,7 @@ func (f Facts) OfNode(name string) NodeView {
 }
 
 // Nodes returns the Linux nodes by name.
-func (f Facts) Nodes() (nodes []pool.Node, err error) {
+func (f HealthFacts) Nodes() (nodes []pool.Node, err error) {
 	for _, n := range f.nodes.value {
 		nodes = append(nodes, pool.Node{Name: n.name, Labels: n.labels})
 	}
@@ -83,10 +83,10 @@ func (f Facts) Nodes() (nodes []pool.Node, err error) {
 }
 
 // Collector says whether a collector runs.
-func (f Facts) Collector() owners.Collector { return f.collector }
+func (f HealthFacts) Collector() owners.Collector { return f.collector }
 
 // Announcers returns the names of the known announcers that are installed. It returns false if the pods were not read.
-func (f Facts) Announcers() (names []string, ok bool) { return f.announcers, f.nodes.err == nil }
+func (f HealthFacts) Announcers() (names []string, ok bool) { return f.announcers, f.nodes.err == nil }
 
 // WaitingPod is a pod that waits for an IP.
 type WaitingPod struct {
@@ -96,7 +96,7 @@ type WaitingPod struct {
 }
 
 // ListWaitingPods returns the pods that the report counts as waiting, the oldest first.
-func (f Facts) ListWaitingPods() (waiting []WaitingPod) {
+func (f HealthFacts) ListWaitingPods() (waiting []WaitingPod) {
 	for _, p := range f.listWaitingPods() {
 		waiting = append(waiting, WaitingPod{view.PodRow{Namespace: p.namespace, Pod: p.name, PodUID: p.objectUID, Node: p.node}, p.since, cmp.Or(f.listAwaitedPools(ParseSandboxError(p.event))...)})
 	}
@@ -105,7 +105,7 @@ func (f Facts) ListWaitingPods() (waiting []WaitingPod) {
 
 // ListTunnels returns the document of "show tunnels", and the findings about the traffic between nodes that are not
 // among its problems. A problem is only a notice if an ordinary operation is under way on each of its nodes.
-func (f Facts) ListTunnels() (l tunnels.List, more []Finding) {
+func (f HealthFacts) ListTunnels() (l tunnels.List, more []Finding) {
 	l = f.tunnels.value
 	l.Paths, l.Tunnels, l.Problems = f.listPaths(), slices.Clone(l.Tunnels), slices.Clone(l.Problems)
 	if err := cmp.Or(f.agents.err, f.reports.err); err != nil {

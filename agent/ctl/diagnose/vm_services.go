@@ -81,7 +81,7 @@ type vmService struct {
 }
 
 // listVMServices returns these pairs in the order of the Services.
-func (f Facts) listVMServices(services []*owners.Service) (found []vmService) {
+func (f HealthFacts) listVMServices(services []*owners.Service) (found []vmService) {
 	var byNamespace groups[string, launcher]
 	for _, l := range sortedValues(f.launchers) {
 		byNamespace.add(l.vm.Namespace, l)
@@ -102,7 +102,7 @@ func (f Facts) listVMServices(services []*owners.Service) (found []vmService) {
 }
 
 // isKeptInMigration reports whether Allod has assigned an IP to a launcher, and would give it to the target of a migration.
-func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
+func (f HealthFacts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 	settings := f.snapshot.value.Settings()
 	for _, space := range f.snapshot.value.Spaces() {
 		for _, at := range space.Find(ip) {
@@ -113,7 +113,7 @@ func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 			isFixed := at.Slot.Active.Keeper.IsClaim() || slices.Contains(l.staticIPs, ip) || len(pool.ListEntriesOfAddr(space.Reservations, ip)) > 0
 			located := ipam.Located{Pool: at.Pool, Home: at.Block.Affinity}
 			located.Slot = at.Slot
-			canBeTarget := func(n node) bool {
+			canBeTarget := func(n nodeFacts) bool {
 				return n.name != l.node && vmipam.Pinned(located, pool.Node{Name: n.name, Labels: n.labels}, settings.StrictAffinity) == ""
 			}
 			return (settings.KubeVirtVMAddressPersistence || isFixed) && slices.ContainsFunc(f.nodes.value, canBeTarget)
@@ -123,7 +123,7 @@ func (f Facts) isKeptInMigration(l launcher, ip netip.Addr) bool {
 }
 
 // addVMServices adds one warning for each namespace, because one command can patch its Services. It returns their number.
-func (f Facts) addVMServices(p *Part) (count int) {
+func (f HealthFacts) addVMServices(p *Part) (count int) {
 	if f.vmServices.err != nil {
 		p.add(unreadFinding("the objects that tell whether Services survive a VM's migration", f.vmServices.err))
 		return 0
@@ -174,9 +174,9 @@ func ReadServicesOfVM(ctx context.Context, c *store.Cluster, s snapshot.Snapshot
 	if !isLauncher {
 		return nil
 	}
-	f := Facts{launchers: map[podName]launcher{podName(pod.Namespace + "/" + pod.Name): l}}.WithRecords(s)
+	f := HealthFacts{launchers: map[podName]launcher{podName(pod.Namespace + "/" + pod.Name): l}}.WithRecords(s)
 	for _, n := range nodes {
-		f.nodes.value = append(f.nodes.value, node{name: n.Name, labels: n.Labels})
+		f.nodes.value = append(f.nodes.value, nodeFacts{name: n.Name, labels: n.Labels})
 	}
 	services, err := owners.ListServices(ctx, c, fields.Set{"metadata.namespace": pod.Namespace})
 	if f.vmServices.err = err; err == nil {

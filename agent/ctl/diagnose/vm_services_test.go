@@ -23,7 +23,7 @@ import (
 // exposedVM is a cluster in which the Service "db" selects a VM.
 type exposedVM struct {
 	*clustertest.Server
-	nodes    []*clustertest.Node
+	nodes    []*clustertest.NodeObjects
 	launcher *corev1.Pod
 	service  corev1.Service
 	config   datastore.Config
@@ -144,7 +144,7 @@ func TestServicesOfAVM(t *testing.T) {
 	}
 }
 
-func readWithoutAudit(t *testing.T, s *clustertest.Server) Facts {
+func readWithoutAudit(t *testing.T, s *clustertest.Server) HealthFacts {
 	t.Helper()
 	r := newPartReader(s.Cluster, readRecords(t, s), allNodes)
 	r.readAllNodes(t.Context())

@@ -9,7 +9,7 @@ import (
 )
 
 // addWebhooks warns of the webhooks that can keep the cluster down. One that does so explains why agents and pods wait.
-func (f Facts) addWebhooks(p *Part) {
+func (f HealthFacts) addWebhooks(p *Part) {
 	if f.webhooks.err != nil {
 		p.add(unreadFinding("admission webhooks", f.webhooks.err))
 	}

@@ -28,96 +28,100 @@ import (
 // generatedCluster has three nodes, to which a test applies faults.
 type generatedCluster struct {
 	*clustertest.Server
-	nodes []*clustertest.Node
+	nodes []*clustertest.NodeObjects
 }
 
 // faults change the node n of a cluster, or the whole cluster. Those that remove an object come last.
 var faults = []struct {
 	name  string
-	apply func(c generatedCluster, n *clustertest.Node)
+	apply func(c generatedCluster, n *clustertest.NodeObjects)
 }{
-	{"agent crashes", func(_ generatedCluster, n *clustertest.Node) { crash(n.Agent) }},
-	{"agent is unready", func(_ generatedCluster, n *clustertest.Node) { n.Agent.Status.Conditions = nil }},
-	{"agent starts", func(_ generatedCluster, n *clustertest.Node) {
+	{"agent crashes", func(_ generatedCluster, n *clustertest.NodeObjects) { crash(n.Agent) }},
+	{"agent is unready", func(_ generatedCluster, n *clustertest.NodeObjects) { n.Agent.Status.Conditions = nil }},
+	{"agent starts", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Agent.CreationTimestamp, n.Agent.Status.Conditions = metav1.Now(), nil
 	}},
-	{"kube-proxy crashes", func(_ generatedCluster, n *clustertest.Node) { crash(n.Proxy) }},
-	{"node is down", func(_ generatedCluster, n *clustertest.Node) {
+	{"kube-proxy crashes", func(_ generatedCluster, n *clustertest.NodeObjects) { crash(n.Proxy) }},
+	{"node is down", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Node.Status.Conditions[0].Status = corev1.ConditionUnknown
 	}},
-	{"node is drained", func(_ generatedCluster, n *clustertest.Node) {
+	{"node is drained", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Node.Spec.Unschedulable, n.Node.Status.Conditions[0].LastTransitionTime = true, metav1.Now()
 	}},
-	{"node lacks its network", func(_ generatedCluster, n *clustertest.Node) {
+	{"node lacks its network", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Node.Status.Conditions[0].Status, n.Node.Status.Conditions[0].Message = corev1.ConditionFalse, "NetworkPluginNotReady"
 	}},
-	{"node has the address of n0", func(c generatedCluster, n *clustertest.Node) {
+	{"node has the address of n0", func(c generatedCluster, n *clustertest.NodeObjects) {
 		n.Node.CreationTimestamp.Time = time.Now().Add(-time.Hour)
 		n.Node.Status.Addresses[0].Address, n.Endpoint.Spec.UnderlayAddress = "172.16.0.0", "172.16.0.0"
 	}},
-	{"plugins are missing", func(_ generatedCluster, n *clustertest.Node) {
+	{"plugins are missing", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		failCondition(n, v1alpha1.ConditionCNIConfigured, "PluginsMissing", "Missing.")
 	}},
-	{"a setting is unknown", func(_ generatedCluster, n *clustertest.Node) {
+	{"a setting is unknown", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		failCondition(n, v1alpha1.ConditionSettingsValid, "UnknownSetting", "Unknown.")
 	}},
-	{"conntrack is full", func(_ generatedCluster, n *clustertest.Node) {
+	{"conntrack is full", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		failCondition(n, "ConntrackHasRoom", "ConntrackFull", "Full.")
 	}},
-	{"Services fail", func(_ generatedCluster, n *clustertest.Node) {
+	{"Services fail", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		failCondition(n, nodecheck.ServicesReachable, "ServicesUnreachable", "No.")
 	}},
-	{"the disk is full", func(_ generatedCluster, n *clustertest.Node) {
+	{"the disk is full", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		failCondition(n, "DiskHasRoom", "DiskFull", "Full.")
 	}},
-	{"a key is misspelt", func(_ generatedCluster, n *clustertest.Node) {
+	{"a key is misspelt", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, `"allod"`, `"allod","ipv4Pool":[]`, 1)
 		failCondition(n, v1alpha1.ConditionCNIConfigured, "InvalidConfiguration", "Allod refuses the key ipv4Pool.")
 	}},
-	{"pods ask for IPv6", func(_ generatedCluster, n *clustertest.Node) {
+	{"pods ask for IPv6", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, `"allod"`, `"allod","families":["IPv6"]`, 1)
 	}},
-	{"pods ask for the pool tiny", func(_ generatedCluster, n *clustertest.Node) {
+	{"pods ask for the pool tiny", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, `"allod"`, `"allod","ipv4Pools":["tiny"]`, 1)
 	}},
-	{"a tunnel is blocked", func(_ generatedCluster, n *clustertest.Node) {
+	{"a tunnel is blocked", func(_ generatedCluster, n *clustertest.NodeObjects) {
 		n.Report.Status.Paths[0].Result = v1alpha1.PathTunnelBlocked
 	}},
-	{"a route is missing", func(_ generatedCluster, n *clustertest.Node) { n.Report.Status.Paths[1].Result = v1alpha1.PathNoRoute }},
-	{"ICMP is filtered", func(_ generatedCluster, n *clustertest.Node) { n.Report.Status.Paths[1].Result = v1alpha1.PathUnknown }},
-	{"a pod fails", func(c generatedCluster, n *clustertest.Node) {
+	{"a route is missing", func(_ generatedCluster, n *clustertest.NodeObjects) {
+		n.Report.Status.Paths[1].Result = v1alpha1.PathNoRoute
+	}},
+	{"ICMP is filtered", func(_ generatedCluster, n *clustertest.NodeObjects) {
+		n.Report.Status.Paths[1].Result = v1alpha1.PathUnknown
+	}},
+	{"a pod fails", func(c generatedCluster, n *clustertest.NodeObjects) {
 		c.PutWaitingPod("fails", n.Node.Name, time.Hour, sandboxFailed, "network: no")
 	}},
-	{"a pod has just failed on the pool tiny", func(c generatedCluster, n *clustertest.Node) {
+	{"a pod has just failed on the pool tiny", func(c generatedCluster, n *clustertest.NodeObjects) {
 		c.PutWaitingPod("crowded", n.Node.Name, 0, sandboxFailed, "network: pool tiny is full")
 	}},
-	{"a pod waits for a volume", func(c generatedCluster, n *clustertest.Node) {
+	{"a pod waits for a volume", func(c generatedCluster, n *clustertest.NodeObjects) {
 		c.PutWaitingPod("volume", n.Node.Name, time.Hour, "FailedMount", "")
 	}},
-	{"a pod has no Event", func(c generatedCluster, n *clustertest.Node) {
+	{"a pod has no Event", func(c generatedCluster, n *clustertest.NodeObjects) {
 		c.PutWaitingPod("silent", n.Node.Name, time.Hour, "", "")
 	}},
-	{"the pool tiny is full", func(c generatedCluster, _ *clustertest.Node) { c.FillTinyPool() }},
-	{"the pool selects one node", func(c generatedCluster, n *clustertest.Node) {
+	{"the pool tiny is full", func(c generatedCluster, _ *clustertest.NodeObjects) { c.FillTinyPool() }},
+	{"the pool selects one node", func(c generatedCluster, n *clustertest.NodeObjects) {
 		n.Node.Labels = map[string]string{"zone": "a"}
 		c.PutPool("v4", func(s *pool.Spec) { s.NodeSelector = "zone=a" })
 	}},
-	{"the pool has no gateway", func(c generatedCluster, _ *clustertest.Node) {
+	{"the pool has no gateway", func(c generatedCluster, _ *clustertest.NodeObjects) {
 		c.PutPool("v4", func(s *pool.Spec) { s.Gateway = pool.Gateway{} })
 	}},
-	{"no collector runs", func(c generatedCluster, _ *clustertest.Node) { c.PutCollector(time.Now().Add(-time.Hour)) }},
-	{"no probe has a result", func(_ generatedCluster, n *clustertest.Node) { n.Report.Status.Paths = nil }},
-	{"the report is missing", func(_ generatedCluster, n *clustertest.Node) { n.Report = nil }},
-	{"the endpoint is missing", func(_ generatedCluster, n *clustertest.Node) { n.Endpoint = nil }},
-	{"the agent is missing", func(_ generatedCluster, n *clustertest.Node) { n.Agent = nil }},
+	{"no collector runs", func(c generatedCluster, _ *clustertest.NodeObjects) { c.PutCollector(time.Now().Add(-time.Hour)) }},
+	{"no probe has a result", func(_ generatedCluster, n *clustertest.NodeObjects) { n.Report.Status.Paths = nil }},
+	{"the report is missing", func(_ generatedCluster, n *clustertest.NodeObjects) { n.Report = nil }},
+	{"the endpoint is missing", func(_ generatedCluster, n *clustertest.NodeObjects) { n.Endpoint = nil }},
+	{"the agent is missing", func(_ generatedCluster, n *clustertest.NodeObjects) { n.Agent = nil }},
 }
 
 // noHost is a machine outside the cluster.
-type noHost struct{ check.Host }
+type noHost struct{ check.HostChecker }
 
 func (noHost) Addresses() ([]netip.Addr, error) { return nil, nil }
 
-func readStatus(t *testing.T, s *clustertest.Server) diagnose.Facts {
+func readStatus(t *testing.T, s *clustertest.Server) diagnose.HealthFacts {
 	t.Helper()
 	return diagnose.Reader{Store: s.Cluster, Host: noHost{}, Progress: output.NewProgress(io.Discard)}.Read(t.Context())
 }

@@ -66,7 +66,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 		sent := i.request.AddRequest
 		sent.Pod = agentapi.Pod{Namespace: namespace, Name: k.name}
 		reader := podrequest.Reader{
-			Node: cmp.Or(k.pod.Node, k.node.Name), Facts: known, Sandboxes: known, Live: known, ListPools: known.listPools,
+			Node: cmp.Or(k.pod.Node, k.node.Name), Objects: known, Sandboxes: known, Live: known, ListPools: known.listPools,
 			Reservations: knownReservations{all: k.s.In(sent.AddressSpace).Reservations}, Log: slog.New(slog.DiscardHandler),
 		}
 		var err error
@@ -159,7 +159,7 @@ type knownFacts struct {
 	servesFirst bool // the pod has its first interface from Allod
 }
 
-// Pod implements podrequest.Facts. A new start is no migration, even if the present launcher was the target of one.
+// Pod implements podrequest.ObjectReader. A new start is no migration, even if the present launcher was the target of one.
 func (f knownFacts) Pod(context.Context, string, string, string) (kube.Meta, error) {
 	pod := f.k.pod
 	if pod.Launcher != nil {
@@ -169,10 +169,10 @@ func (f knownFacts) Pod(context.Context, string, string, string) (kube.Meta, err
 	return pod, nil
 }
 
-// Namespace implements podrequest.Facts.
+// Namespace implements podrequest.ObjectReader.
 func (f knownFacts) Namespace(context.Context, string) (kube.Meta, error) { return f.k.ns, nil }
 
-// Node implements podrequest.Facts.
+// Node implements podrequest.ObjectReader.
 func (f knownFacts) Node(context.Context, string) (kube.Meta, error) {
 	return kube.Meta{Labels: f.k.node.Labels}, nil
 }

@@ -29,7 +29,7 @@ func listAddrsOfMACs(s snapshot.Snapshot, macs map[string]string) (addrs []netip
 // listReservedAddrs returns the addresses that the interfaces would get from MAC reservations.
 func listReservedAddrs(interfaces []interfaceCase) (addrs []netip.Addr) {
 	for _, i := range interfaces {
-		if i.request.AddrsOfHost {
+		if i.request.IsReservedForMAC {
 			addrs = append(addrs, i.request.Addrs...)
 		}
 	}
@@ -103,7 +103,7 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 	switch {
 	case len(entries) == 0 || isListed:
 		return Finding{}
-	case len(r.Addrs) > 0 && !r.AddrsOfHost:
+	case len(r.Addrs) > 0 && !r.IsReservedForMAC:
 		return Finding{
 			What:   compare(entries[0]) + ", because " + describeNaming(r) + " names the IP, and that wins",
 			Action: "To use the reserved IP, remove that request, and restart the pod or the VM.",

@@ -23,7 +23,7 @@ type nodeHealth struct {
 	whole  diagnose.Report
 }
 
-func newNodeHealth(facts diagnose.Facts, name string) nodeHealth {
+func newNodeHealth(facts diagnose.HealthFacts, name string) nodeHealth {
 	report := diagnose.Judge(facts)
 	return nodeHealth{facts.OfNode(name), report.AboutNode(name), report.Unread(), report}
 }

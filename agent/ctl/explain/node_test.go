@@ -46,7 +46,7 @@ func crash(pod *corev1.Pod) {
 	pod.Status.Conditions, pod.Status.ContainerStatuses[0].State = nil, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}
 }
 
-func failCondition(n *clustertest.Node, name, reason, message string) {
+func failCondition(n *clustertest.NodeObjects, name, reason, message string) {
 	meta.SetStatusCondition(&n.Report.Status.Conditions, metav1.Condition{Type: name, Status: metav1.ConditionFalse, Reason: reason, Message: message})
 }
 

@@ -61,7 +61,7 @@ func (e *Explanation) setResult(predicate string, next Finding) {
 type podCase struct {
 	s      snapshot.Snapshot
 	places []snapshot.Place // of Explanation.Addresses, in the same order
-	facts  owners.Facts
+	lookup owners.Lookup
 	pod    *corev1.Pod
 	faults []audit.Finding // of check
 
@@ -89,17 +89,17 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 
 	self := owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
 	var err error
-	if k.facts, err = owners.Read(ctx, st, s, append(owners.HoldersAt(k.places), self)); err != nil {
+	if k.lookup, err = owners.Read(ctx, st, s, append(owners.HoldersAt(k.places), self)); err != nil {
 		return nil, err
 	}
-	j := owners.Judge(s, k.facts).WithCollector(ctx, st, k.places)
+	j := owners.Judge(s, k.lookup).WithCollector(ctx, st, k.places)
 	for _, at := range k.places {
 		e.Addresses = append(e.Addresses, view.NewHolderRow(s, at, j))
 	}
 	if j.Collector.Note != "" {
 		e.Findings.add(j.Collector.Note, "")
 	}
-	pods, arePodsKnown := k.facts.Partial()
+	pods, arePodsKnown := k.lookup.Partial()
 	if !arePodsKnown {
 		k.concludeFromRecords(e)
 		return e, nil
@@ -143,7 +143,7 @@ func (e *Explanation) addPodFields(k podCase) {
 	if p.DeletionTimestamp != nil {
 		e.State = "Terminating"
 	}
-	for u := range k.facts.Used() {
+	for u := range k.lookup.Used() {
 		if u.Name != p.Name {
 			continue // the other pod of a migration
 		}
@@ -158,11 +158,11 @@ func (e *Explanation) addPodFields(k podCase) {
 
 // readFaults returns the faults that check would report about the pod's addresses.
 func readFaults(ctx context.Context, c *store.Cluster, part *store.Part, k podCase, j owners.Judgement) ([]audit.Finding, error) {
-	if err := readUsedAddresses(ctx, part, k.facts); err != nil {
+	if err := readUsedAddresses(ctx, part, k.lookup); err != nil {
 		return nil, err
 	}
 	// Findings about a whole node, or about all retained addresses, say nothing about this pod.
-	faults := slices.DeleteFunc(audit.Owners(part.Snapshot(), k.facts), func(f audit.Finding) bool {
+	faults := slices.DeleteFunc(audit.Owners(part.Snapshot(), k.lookup), func(f audit.Finding) bool {
 		return f.Code == audit.NodeMissing || f.Code == audit.RetainedAddresses
 	})
 	faults, err := owners.ConfirmFindings(ctx, c, part.Snapshot(), faults)

@@ -28,7 +28,7 @@ import (
 
 // concludeFromRecords sets the result for a pod that cannot be looked up: on a single host, or without permission.
 func (k podCase) concludeFromRecords(e *Explanation) {
-	e.Findings.add("whether the pod exists is unknown: "+k.facts.Unknown, "")
+	e.Findings.add("whether the pod exists is unknown: "+k.lookup.Unknown, "")
 	allocated := k.allocated()
 	if len(allocated) > 0 {
 		e.setResult("has "+describeIPs(allocated)+" in Allod's records", Finding{})

@@ -54,7 +54,7 @@ func TestLastSandboxEvent(t *testing.T) {
 
 // The rehearsal succeeds in each of these cases, so only the node's state decides the result.
 func TestWaitingPodCouldGetAnIPOnlyWithEvidence(t *testing.T) {
-	type node = clustertest.Node
+	type node = clustertest.NodeObjects
 	replace := func(old, with string) func(*node) {
 		return func(n *node) { n.Report.Status.CNI.Config = strings.Replace(clustertest.PodNetwork, old, with, 1) }
 	}

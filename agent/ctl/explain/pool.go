@@ -78,7 +78,7 @@ type poolCase struct {
 	users    map[PoolUser]int // the number of IPs, by kind and name
 	nodes    []pool.Node      // nil if unknown
 	occupied []pool.Occupied
-	facts    diagnose.Facts
+	facts    diagnose.HealthFacts
 	waiting  []WaitingPod
 	unread   []Finding
 }
@@ -164,7 +164,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 			continue
 		}
 		request := requestOfPod(networkOf(s, w.Node, node.Report, ""), w.PodRow)
-		asked, err := podrequest.Reader{Facts: c.Reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Read(ctx, request)
+		asked, err := podrequest.Reader{Objects: c.Reader, Node: w.Node, Log: slog.New(slog.DiscardHandler)}.Read(ctx, request)
 		if store.IsForbidden(err) {
 			return err
 		}

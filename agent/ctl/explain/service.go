@@ -133,7 +133,7 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 
 // addConclusion sets the result. For a Service without a condition it can only name the likely cause, because only
 // the collector knows which classes it serves.
-func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.Facts) {
+func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.HealthFacts) {
 	if !svc.LoadBalancer {
 		var next Finding
 		if e.Type != string(corev1.ServiceTypeExternalName) {

@@ -23,8 +23,8 @@ import (
 // the present facts.
 
 // factsOf returns the facts of a request, without the IPs that its owner has.
-func factsOf(r podrequest.Request) choice.Facts {
-	return choice.Facts{Num4: r.Num4, Num6: r.Num6}.WithRequest(r.Addrs, r.AddrsOfHost)
+func factsOf(r podrequest.Request) choice.InterfaceFacts {
+	return choice.InterfaceFacts{Num4: r.Num4, Num6: r.Num6}.WithRequest(r.Addrs, r.IsReservedForMAC)
 }
 
 // judgeKept says whether the pools and ranges of r allow an address that it has. With hadRequested, a Manual pool must
@@ -133,7 +133,7 @@ func describeSource(source choice.Source, r podrequest.Request) string {
 	case choice.Spare:
 		return "left over from another interface of the same owner"
 	case choice.Automatic:
-		if r.AddrsOfHost { // By names the reservation for the other family
+		if r.IsReservedForMAC { // By names the reservation for the other family
 			return "chosen automatically"
 		}
 		return "chosen automatically" + output.Prefixed(" from the pools in ", r.By)

@@ -36,7 +36,7 @@ type stickyCase struct {
 	ns, pod  kube.Meta
 	network  string // of the pod's eth0
 	isBeside bool   // that network is another plugin's
-	keepers  gc.KeeperFacts
+	keepers  gc.KeeperLookup
 	// controller is that of the pod; nil if it has none, or it could not be read.
 	controller *unstructured.Unstructured
 }
@@ -46,7 +46,7 @@ type stickyCase struct {
 func explainSticky(ctx context.Context, c *store.Cluster, p podCase, e *Explanation, ns, pod kube.Meta) error {
 	k := stickyCase{
 		s: p.s, owner: block.Owner{Namespace: e.Pod.Namespace, Pod: e.Pod.Pod, Keeper: pod.Controller},
-		ns: ns, pod: pod, network: p.network.Network, isBeside: p.health.IsBeside, keepers: p.facts,
+		ns: ns, pod: pod, network: p.network.Network, isBeside: p.health.IsBeside, keepers: p.lookup,
 	}
 	if err := explainClaims(ctx, c, k, e); err != nil {
 		return err
@@ -222,7 +222,7 @@ func (k stickyCase) explainKept(a agentapi.Attachment, keeping podrequest.Keepin
 			output.Prefixed(". ", describeRetention(s.Active))})
 	case owner.Absent:
 		all = append(all, Finding{
-			What:   fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, owner.KeeperFate(s.Active), joinAddresses(here)),
+			What:   fmt.Sprintf("%s %s, so %s will be released after this pod is deleted", keeper, owner.KeeperState(s.Active), joinAddresses(here)),
 			Action: "To keep the IPs, restore it before the pod is deleted.",
 		})
 	default:

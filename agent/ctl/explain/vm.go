@@ -74,7 +74,7 @@ type vmCase struct {
 	launcher *corev1.Pod     // the pod that has the VM's addresses, or nil
 	faults   []audit.Finding // of check, about the VM's addresses
 	nodes    []pool.Node
-	network  tunnels.Facts
+	network  tunnels.TunnelFacts
 	eth0     podNetwork // of the launcher's node, or of any node; read only if the VM has an IP on eth0
 
 	ofLauncher Finding   // the result of "explain pod" for a launcher without addresses, or zero
@@ -83,7 +83,7 @@ type vmCase struct {
 
 // explainVM explains the addresses of a VM.
 func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.VMName) (*VMExplanation, error) {
-	v := vmCase{VMName: n, s: part.Snapshot(), Judgement: owners.Judgement{Facts: owners.Unknown("")}}
+	v := vmCase{VMName: n, s: part.Snapshot(), Judgement: owners.Judgement{Lookup: owners.Unknown("")}}
 	c, ok := st.Cluster()
 	if !ok {
 		v.unknown = "the embedded store of a single host has no VMs. For a cluster, add --datastore kubernetes"

@@ -84,7 +84,7 @@ func (v vmCase) explainPresentState(e *VMExplanation, own []snapshot.Place) {
 func (v vmCase) explainBlockingPod(e *VMExplanation, o block.Owner) {
 	switch {
 	case !v.s.Settings().KubeVirtVMAddressPersistence && !o.Keeper.IsClaim(): // the next launcher gets new addresses
-	case v.Facts.Node(o.Node) == owner.Silent:
+	case v.Lookup.Node(o.Node) == owner.Silent:
 		e.Findings.add(fmt.Sprintf("node %s is not Ready, and pod %s may still use the IPs there, so a restart or a migration has to wait", o.Node, o.Pod),
 			"If the machine is off, add the taint "+corev1.TaintNodeOutOfService+" to the node, or delete the node.")
 	case o.VMIUID != v.vmi.UID && !v.IsPodGone(o):
@@ -168,7 +168,7 @@ func (v vmCase) explainMissingMACs(e *VMExplanation, own []snapshot.Place) {
 // explainIPAMClaims adds a finding for each address that names an IPAMClaim. It reports whether there are
 // addresses, and an IPAMClaim keeps each of them.
 func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (allKept bool) {
-	keepers, knowsKeepers := v.Facts.(gc.KeeperFacts)
+	keepers, knowsKeepers := v.Lookup.(gc.KeeperLookup)
 	kept := 0
 	for _, at := range places {
 		holder := gc.HoldersOf(at.Addr, at.Slot)[0]
@@ -180,7 +180,7 @@ func (v vmCase) explainIPAMClaims(e *VMExplanation, places []snapshot.Place) (al
 			kept++
 			e.Findings.add(fmt.Sprintf("%s keeps %s, also after the VM is deleted", holder.KeeperName(), at.Addr), "")
 		case owner.Absent:
-			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), owner.KeeperFate(holder.Owner), at.Addr),
+			e.Findings.add(fmt.Sprintf("%s %s, so it no longer keeps %s", holder.KeeperName(), owner.KeeperState(holder.Owner), at.Addr),
 				"If the VM still names this IPAMClaim, create it again before the next start or migration.")
 		}
 	}

@@ -132,7 +132,7 @@ func TestExplainVM(t *testing.T) {
 		{"disabled", running, "src", func(v *vmStage) { v.config.KubeVirtVMAddressPersistence = false }, "running/no/no", "persistence Enabled"},
 		{"a host, disabled", running, "src", func(v *vmStage) {
 			v.config.KubeVirtVMAddressPersistence = false
-			v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
+			v.s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:01", Addrs: []netip.Addr{v.s.Blocks[0].Addr(1)}}}}}
 		}, "running/yes/yes", ""},
 		{"an IPAMClaim", running + ofClaim, "src", func(v *vmStage) { v.claim = owner.Present }, "running/yes/yes", claimKeeps},
 		{"an IPAMClaim, bare", running + ofClaim, "src", func(v *vmStage) { v.claim, v.VMUID = owner.Present, "" }, "running/yes/yes", claimKeeps},

@@ -20,7 +20,7 @@ type WaitingPod struct {
 }
 
 // listWaitingPods returns the pods that status counts as waiting, oldest first.
-func listWaitingPods(facts diagnose.Facts, now time.Time) (waiting []WaitingPod) {
+func listWaitingPods(facts diagnose.HealthFacts, now time.Time) (waiting []WaitingPod) {
 	for _, p := range facts.ListWaitingPods() {
 		waiting = append(waiting, WaitingPod{p.PodRow, formatAge(now, p.Since), p.Pool})
 	}

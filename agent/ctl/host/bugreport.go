@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/ipam/datastore/kv"
 )
 
-// DescribeHost implements bugreport.Host. It copies the objects as they are stored, also the unreadable ones.
+// DescribeHost implements bugreport.HostCollector. It copies the objects as they are stored, also the unreadable ones.
 func (Machine) DescribeHost(ctx context.Context, path string) []bugreport.Part {
 	var objects strings.Builder
 	err := embeddedStore{path: path}.openToRead().View(ctx, func(tx kv.Tx) error {

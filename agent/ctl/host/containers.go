@@ -54,7 +54,7 @@ func describeInterfaces(m direct.Mismatch) []string {
 	return names
 }
 
-// AuditInterfaces implements check.Host. It reports a mismatch only if a second comparison shows it too.
+// AuditInterfaces implements check.HostChecker. It reports a mismatch only if a second comparison shows it too.
 func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snapshot) (found []audit.Finding, unseen string, err error) {
 	if len(s.Unreadable) > 0 {
 		return nil, "the store has unreadable objects", nil
@@ -82,8 +82,8 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return !seenBefore[addressInSpace{m.AddressSpace, m.Addr}] })
 	}
 	if len(c.Mismatches) > 0 && len(s.Spaces()) > 1 {
-		signs, _ := containers.Look(ctx, containerIDs(s)) // c.Unseen has what cannot be seen
-		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return mayBeOfOtherSpaces(m, s, signs) })
+		evidence, _ := containers.Look(ctx, containerIDs(s)) // c.Unseen has what cannot be seen
+		c.Mismatches = slices.DeleteFunc(c.Mismatches, func(m direct.Mismatch) bool { return mayBeOfOtherSpaces(m, s, evidence) })
 	}
 	uses := map[string][]audit.InterfaceUse{} // by address space
 	for _, m := range c.Mismatches {
@@ -101,7 +101,7 @@ func (Machine) AuditInterfaces(ctx context.Context, path string, s snapshot.Snap
 
 // auditBridges returns the bridges of this host whose gateway does not fit its blocks.
 func auditBridges(s snapshot.Snapshot) (found []audit.Finding, _ error) {
-	host := bridges.Node{Pools: s.AllPools()}
+	host := bridges.NodeRecords{Pools: s.AllPools()}
 	host.Own = snapshot.Gather(s, func(space snapshot.Snapshot) (own []netip.Prefix) {
 		for _, b := range space.Blocks {
 			if b.Affinity.Type == block.HostAffinity {
@@ -120,7 +120,7 @@ func auditBridges(s snapshot.Snapshot) (found []audit.Finding, _ error) {
 // mayBeOfOtherSpaces reports whether other address spaces have a record for each interface of m, while the space of m
 // has none. Not every interface tells its container. As within one space, a record is then believed unless its
 // container is found in another network namespace.
-func mayBeOfOtherSpaces(m direct.Mismatch, s snapshot.Snapshot, signs containers.Signs) bool {
+func mayBeOfOtherSpaces(m direct.Mismatch, s snapshot.Snapshot, evidence containers.Evidence) bool {
 	if slices.ContainsFunc(m.Interfaces, func(i containers.Interface) bool { return i.OnHost }) {
 		return false // the host is in the default space
 	}
@@ -133,14 +133,14 @@ func mayBeOfOtherSpaces(m direct.Mismatch, s snapshot.Snapshot, signs containers
 		case !isAllocated(at.Slot):
 		case at.AddressSpace == m.AddressSpace:
 			return false
-		case !slices.ContainsFunc(signs.Interfaces, isOfContainer):
+		case !slices.ContainsFunc(evidence.Interfaces, isOfContainer):
 			believed++
 		}
 	}
 	return believed >= len(m.Interfaces)
 }
 
-// Addresses implements check.Host.
+// Addresses implements check.HostChecker.
 func (Machine) Addresses() ([]netip.Addr, error) { return serve.HostAddrs() }
 
 // checkWholeHost returns an error if this process may see only some of the host's containers. With

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// HostLocalSource implements migrate.Host.
+// HostLocalSource implements migrate.HostMigrator.
 func (Machine) HostLocalSource(m migrate.HostMigration) (migrations.Source, error) {
 	host, err := describeHost(m)
 	if err != nil {
@@ -33,31 +33,31 @@ func (Machine) HostLocalSource(m migrate.HostMigration) (migrations.Source, erro
 	return bynode.OnHost(st, host, m.Options), nil
 }
 
-// NodeCommands implements migrate.Host.
+// NodeCommands implements migrate.HostMigrator.
 func (Machine) NodeCommands() []*cobra.Command {
 	return []*cobra.Command{onnode.Command(), onnode.ProbeCommand()}
 }
 
 // describeHost describes this machine for a migration.
-func describeHost(m migrate.HostMigration) (onnode.Host, error) {
+func describeHost(m migrate.HostMigration) (onnode.Runner, error) {
 	if err := checkWholeHost(m.WholeHost); err != nil {
-		return onnode.Host{}, err
+		return onnode.Runner{}, err
 	}
 	name, err := os.Hostname()
 	if err != nil {
-		return onnode.Host{}, err
+		return onnode.Runner{}, err
 	}
 	// The plugin has another working directory, so its configuration needs absolute paths.
 	for _, path := range []*string{&m.StorePath, &m.ConfDir, &m.LockFile} {
 		if *path, err = filepath.Abs(*path); err != nil {
-			return onnode.Host{}, err
+			return onnode.Runner{}, err
 		}
 	}
 	settings := conflist.Object{"datastore": conflist.Object{"type": config.Bolt, "path": m.StorePath}}
 	if m.LockFile != hostpaths.DefaultLockFile {
 		settings["lockFile"] = m.LockFile
 	}
-	return onnode.Host{
+	return onnode.Runner{
 		Node: pool.Node{Name: strings.ToLower(name)}, ConfDir: m.ConfDir, Plugin: filepath.Join(m.BinDir, install.Plugin),
 		Lock: serve.HostLock{Path: m.LockFile}, Settings: settings,
 		Did: func(text string) error {

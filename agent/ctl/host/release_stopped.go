@@ -37,40 +37,40 @@ type StoppedList struct {
 	Addresses []StoppedRow `json:"addresses"`
 }
 
-// ReleaseStopped implements release.Host.
+// ReleaseStopped implements release.HostReleaser.
 func (Machine) ReleaseStopped(cmd *cobra.Command, o release.StoppedOptions) error {
 	b := embeddedStore{path: o.StorePath}
 	store.Announce(cmd.ErrOrStderr(), b)
 	if err := checkWholeHost(o.WholeHost); err != nil {
 		return cli.NothingChanged(err)
 	}
-	s, fates, err := b.releaseStopped(cmd.Context(), o.DryRun)
+	s, decisions, err := b.releaseStopped(cmd.Context(), o.DryRun)
 	if err != nil {
 		return cli.NothingChanged(err)
 	}
 	list := StoppedList{DryRun: o.DryRun, Addresses: []StoppedRow{}}
-	for _, f := range fates {
+	for _, f := range decisions {
 		list.Addresses = append(list.Addresses, StoppedRow{f.row, f.result, f.why})
 	}
-	err = o.Output.Write(cmd.OutOrStdout(), list, func(w io.Writer) { writeFates(w, fates, o.DryRun) })
+	err = o.Output.Write(cmd.OutOrStdout(), list, func(w io.Writer) { writeDecisions(w, decisions, o.DryRun) })
 	return errors.Join(err, cli.CheckComplete(s))
 }
 
 // releaseStopped releases the addresses of stopped containers in one transaction. Meanwhile nobody else
 // reads or writes the store. So if a container starts again under the same ID, it either got its old
 // address before and counts as running, or it asks for an address afterwards.
-func (b embeddedStore) releaseStopped(ctx context.Context, rehearse bool) (s snapshot.Snapshot, fates []fate, err error) {
+func (b embeddedStore) releaseStopped(ctx context.Context, rehearse bool) (s snapshot.Snapshot, decisions []decision, err error) {
 	err = b.changeAddresses(ctx, rehearse, func(tx kv.Tx, clientOf func(string) *ipam.Client) error {
 		s = snapshot.Read(tx)
-		signs, errUnseen := containers.Look(ctx, containerIDs(s))
-		fates = decideFates(s, signs)
+		evidence, errUnseen := containers.Look(ctx, containerIDs(s))
+		decisions = decideReleases(s, evidence)
 		type blockKey struct {
 			space string
 			cidr  netip.Prefix
 		}
 		byBlock := map[blockKey][]gc.Leak{}
-		for _, f := range fates {
-			if f.result == fateRelease {
+		for _, f := range decisions {
+			if f.result == decisionRelease {
 				key := blockKey{f.row.AddressSpace, f.Block}
 				byBlock[key] = append(byBlock[key], f.Leak)
 			}
@@ -94,21 +94,21 @@ func (b embeddedStore) releaseStopped(ctx context.Context, rehearse bool) (s sna
 		}
 		return nil
 	})
-	return s, fates, err
+	return s, decisions, err
 }
 
-// writeFates writes a line for each address that is not in use, and a line with the counts.
-func writeFates(w io.Writer, fates []fate, rehearsed bool) {
-	label := map[string]string{fateRelease: "released", fateKeep: "kept: "}
+// writeDecisions writes a line for each address that is not in use, and a line with the counts.
+func writeDecisions(w io.Writer, decisions []decision, rehearsed bool) {
+	label := map[string]string{decisionRelease: "released", decisionKeep: "kept: "}
 	if rehearsed {
-		label[fateRelease] = "would be released"
+		label[decisionRelease] = "would be released"
 	}
 	counts := map[string]int{}
-	for _, f := range fates {
+	for _, f := range decisions {
 		counts[f.result]++
-		if f.result != fateInUse {
+		if f.result != decisionInUse {
 			fmt.Fprintln(w, plaintext.Line(fmt.Sprintf("%s %s%s", release.DescribeAllocation(f.row.AddressSpace, f.Leak), label[f.result], f.why)))
 		}
 	}
-	fmt.Fprintf(w, "%d %s, %d in use, %d kept\n", counts[fateRelease], label[fateRelease], counts[fateInUse], counts[fateKeep])
+	fmt.Fprintf(w, "%d %s, %d in use, %d kept\n", counts[decisionRelease], label[decisionRelease], counts[decisionInUse], counts[decisionKeep])
 }

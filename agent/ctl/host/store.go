@@ -58,9 +58,9 @@ func (b embeddedStore) String() string { return config.Bolt + " " + b.path }
 
 func (b embeddedStore) openToRead() kv.DB { return boltstore.New(b.path, boltstore.Options{}) }
 
-// openToWrite returns the database behind the guard that notices a lost or restored file.
-func (b embeddedStore) openToWrite() *direct.GuardedDB {
-	return direct.Guard(b.path, hostpaths.DefaultLockFile)
+// openToWrite returns the database that notices a lost or restored file.
+func (b embeddedStore) openToWrite() *direct.RecoveringDB {
+	return direct.NewRecoveringDB(b.path, hostpaths.DefaultLockFile)
 }
 
 // Snapshot implements store.Store. It reads everything in one transaction.

@@ -83,7 +83,7 @@ func TestApplySamples(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			text, err := os.ReadFile(file)
 			must(t, err)
-			objects, _, err := manifest.ReadManifest(bytes.NewReader(text), nil)
+			objects, _, err := manifest.Read(bytes.NewReader(text), nil)
 			must(t, err)
 			st := embeddedStore{path: filepath.Join(t.TempDir(), "ipam.db")}
 			for _, want := range []string{edit.Created, edit.Unchanged} {

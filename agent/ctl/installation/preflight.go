@@ -91,7 +91,7 @@ More: docs/pod-network.md.`,
 	return cmd
 }
 
-func readPreflightFacts(ctx context.Context, c *store.Cluster) (preflight.Facts, error) {
+func readPreflightFacts(ctx context.Context, c *store.Cluster) (preflight.ClusterFacts, error) {
 	facts, err := preflight.Read(ctx, c.API, c.Records.Store())
 	if err != nil {
 		return facts, c.Diagnose(err)

@@ -178,7 +178,7 @@ func checkAllReadable(s snapshot.Snapshot) error {
 
 // findUnrecordedUses returns an error for each pod that reports an address of a pool. Such an address can lack a
 // record, for example after a backup was restored.
-func findUnrecordedUses(pools []pool.Pool, o owners.Facts, foreign map[string][]netip.Addr) (found []error) {
+func findUnrecordedUses(pools []pool.Pool, o owners.Lookup, foreign map[string][]netip.Addr) (found []error) {
 	for pod := range o.Used() {
 		if pod.HostNetwork {
 			continue

@@ -27,7 +27,7 @@ type Options struct {
 
 // List is what a file contains.
 type List struct {
-	Machines []pool.Host
+	Machines []pool.MACReservation
 	// Columns are the titles of the columns that the addresses come from. There are none if the file has no header.
 	Columns []string
 	// Outside are the rows whose IPs all lie outside Options.CIDRs, and Skipped are the others that give no reservation.
@@ -158,12 +158,12 @@ func (e entry) findFault() string {
 
 // machine is the entries of one MAC address.
 type machine struct {
-	pool.Host
+	pool.MACReservation
 	first Row
 }
 
 // merge returns one machine for each MAC address, in the order of the file. It refuses what no IPReservation can hold.
-func merge(entries []entry) ([]pool.Host, error) {
+func merge(entries []entry) ([]pool.MACReservation, error) {
 	if len(entries) == 0 {
 		return nil, errors.New("no row has both a MAC address and a usable IP")
 	}
@@ -173,7 +173,7 @@ func merge(entries []entry) ([]pool.Host, error) {
 	for _, e := range entries {
 		m := ofMAC[e.macs[0]]
 		if m == nil {
-			m = &machine{Host: pool.Host{Name: e.Name, MAC: e.macs[0]}, first: e.Row}
+			m = &machine{MACReservation: pool.MACReservation{Name: e.Name, MAC: e.macs[0]}, first: e.Row}
 			machines, ofMAC[m.MAC] = append(machines, m), m
 		}
 		for _, addr := range e.addrs {
@@ -188,9 +188,9 @@ func merge(entries []entry) ([]pool.Host, error) {
 	if faults = append(faults, checkLimits(machines)...); len(faults) > 0 {
 		return nil, fmt.Errorf("%s\nCorrect or delete these rows, or select one network with --cidr", strings.Join(faults, "\n"))
 	}
-	hosts := make([]pool.Host, len(machines))
+	hosts := make([]pool.MACReservation, len(machines))
 	for i, m := range machines {
-		hosts[i] = m.Host
+		hosts[i] = m.MACReservation
 	}
 	return hosts, nil
 }

@@ -191,7 +191,7 @@ func checkManifest(t *testing.T, list List) {
 		if err := format.Write(&text, want, nil); err != nil {
 			t.Fatal(err)
 		}
-		objects, _, err := manifest.ReadManifest(&text, nil)
+		objects, _, err := manifest.Read(&text, nil)
 		if err != nil {
 			t.Fatalf("%s: %v", format, err)
 		}
@@ -243,12 +243,12 @@ func TestAnySpreadsheet(t *testing.T) {
 			write("Servers; by IP, 2027", "", "", "", "")
 		}
 		write("Name", "MAC address", "IP Address", "Gateway", "Note")
-		var want []pool.Host
+		var want []pool.MACReservation
 		for i := range rapid.IntRange(1, 5).Draw(t, "rows") {
 			name := rapid.StringMatching(`[aü€,;"#]{0,4}`).Draw(t, "name")
-			h := pool.Host{Name: name, MAC: fmt.Sprintf("00:50:56:aa:bb:%02x", i), Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 2)})}}
-			write(name, strings.ToUpper(h.MAC), h.Addrs[0].String(), "10.0.0.1", rapid.SampledFrom([]string{"", "10.0.0.99", "a\nb"}).Draw(t, "note"))
-			want = append(want, h)
+			m := pool.MACReservation{Name: name, MAC: fmt.Sprintf("00:50:56:aa:bb:%02x", i), Addrs: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 2)})}}
+			write(name, strings.ToUpper(m.MAC), m.Addrs[0].String(), "10.0.0.1", rapid.SampledFrom([]string{"", "10.0.0.99", "a\nb"}).Draw(t, "note"))
+			want = append(want, m)
 		}
 		w.Flush()
 		data, err := rapid.SampledFrom(encodings).Draw(t, "encoding").NewEncoder().String(file.String())

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/internal/hostpaths"
 )
 
-func flannelCommand(ds store.Opener, host Host) *cobra.Command {
+func flannelCommand(ds store.Opener, host HostMigrator) *cobra.Command {
 	return completeByNodeCommand(ds, host, &cobra.Command{
 		Use:   migration.Flannel,
 		Short: "Migrate from Flannel without restarting pods",
@@ -39,7 +39,7 @@ More: docs/migrate.md#flannel.`,
 	})
 }
 
-func hostLocalCommand(ds store.Opener, host Host) *cobra.Command {
+func hostLocalCommand(ds store.Opener, host HostMigrator) *cobra.Command {
 	return completeByNodeCommand(ds, host, &cobra.Command{
 		Use:   migration.HostLocal,
 		Short: "Migrate a cluster or a single host from host-local without restarting pods",
@@ -57,7 +57,7 @@ After any interruption run the same command again. More: docs/migrate.md#host-lo
 
 // completeByNodeCommand adds the flags and the run function to the command for Flannel or host-local, which are
 // migrated node by node.
-func completeByNodeCommand(ds store.Opener, host Host, cmd *cobra.Command) *cobra.Command {
+func completeByNodeCommand(ds store.Opener, host HostMigrator, cmd *cobra.Command) *cobra.Command {
 	var r migrations.Request
 	o := nodeOptions{ds: ds, host: host}
 	fs := cmd.Flags()
@@ -78,7 +78,7 @@ func completeByNodeCommand(ds store.Opener, host Host, cmd *cobra.Command) *cobr
 type nodeOptions struct {
 	bynode.Options
 	ds                        store.Opener
-	host                      Host
+	host                      HostMigrator
 	flags                     *pflag.FlagSet // nil: none of the following is set
 	confDir, binDir, lockFile string
 	wholeHost                 bool

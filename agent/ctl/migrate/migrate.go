@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/ipam"
 )
 
-// Host is the machine on which migrate runs.
-type Host interface {
+// HostMigrator is the machine on which migrate runs.
+type HostMigrator interface {
 	// HostLocalSource returns the source of a migration of this machine from host-local to its embedded store.
 	HostLocalSource(m HostMigration) (migrations.Source, error)
 	// NodeCommands returns the hidden commands that a migration of a cluster runs in pods on the nodes.
@@ -40,7 +40,7 @@ type HostMigration struct {
 }
 
 // Command returns the command migrate. Its subcommands take over from another allocator, or rename a node.
-func Command(ds store.Opener, host Host) *cobra.Command {
+func Command(ds store.Opener, host HostMigrator) *cobra.Command {
 	const choices = "flannel, host-local, whereabouts, status or rename-node"
 	cmd := &cobra.Command{
 		Use:   "migrate",

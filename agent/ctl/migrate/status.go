@@ -27,7 +27,7 @@ type MoveList struct {
 	Moves []migrations.Status `json:"moves"`
 }
 
-func moveStatusCommand(ds store.Opener, host Host) *cobra.Command {
+func moveStatusCommand(ds store.Opener, host HostMigrator) *cobra.Command {
 	var out output.Format
 	o := nodeOptions{ds: ds, host: host}
 	cmd := &cobra.Command{

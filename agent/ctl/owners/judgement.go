@@ -19,7 +19,7 @@ import (
 
 // Judgement is the collector's decision on the allocations of a snapshot (INV-13).
 type Judgement struct {
-	Facts  audit.Facts
+	Lookup audit.ObjectLookup
 	Policy gc.Policy
 	// suspects are the allocations without an owner, see audit.Suspects.
 	suspects map[place]gc.Leak
@@ -28,8 +28,8 @@ type Judgement struct {
 }
 
 // Judge applies the rule of the collector to the allocations in all address spaces of s.
-func Judge(s snapshot.Snapshot, f audit.Facts) Judgement {
-	j := Judgement{Facts: f, Policy: gc.Policy{Grace: s.Settings().LeakGracePeriod}, suspects: map[place]gc.Leak{}}
+func Judge(s snapshot.Snapshot, f audit.ObjectLookup) Judgement {
+	j := Judgement{Lookup: f, Policy: gc.Policy{Grace: s.Settings().LeakGracePeriod}, suspects: map[place]gc.Leak{}}
 	for _, space := range s.Spaces() {
 		for _, l := range audit.Suspects(space, f) {
 			j.suspects[place{space.AddressSpace, l.Block, l.Addr}] = l
@@ -49,7 +49,7 @@ func (j Judgement) Suspect(space string, allocation gc.Leak) (gc.Leak, bool) {
 // address of the same owner, and the pods that keep a tunnel address.
 func (j Judgement) Classify(space string, b netip.Prefix, a netip.Addr, s block.Slot) (gc.Verdict, owner.Reason) {
 	h := gc.HolderOf(a, s)
-	node, ownerIs := gc.PresenceOf(j.Facts, a, s)
+	node, ownerIs := gc.PresenceOf(j.Lookup, a, s)
 	suspect, isSuspect := j.suspects[place{space, b, a}]
 	isTunnel := ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
 	switch {

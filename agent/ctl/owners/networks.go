@@ -54,18 +54,18 @@ func isApart(ctx context.Context, networks *inuse.Networks, space string, pod ku
 	return isApart
 }
 
-// apartFacts are Facts whose pods have the field Apart.
-type apartFacts struct {
-	Facts
+// apartLookup is a lookup whose pods have the field Apart.
+type apartLookup struct {
+	Lookup
 	pods []kubeowners.Pod
 }
 
-// Used implements audit.Facts.
-func (f apartFacts) Used() iter.Seq[kubeowners.Pod] { return slices.Values(f.pods) }
+// Used implements audit.ObjectLookup.
+func (f apartLookup) Used() iter.Seq[kubeowners.Pod] { return slices.Values(f.pods) }
 
 // markApart returns o, which must come from Read, for an audit that leaves out the addresses of which IsApart is true. It
 // looks only at the addresses of the findings that name a user in a named address space.
-func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Finding) audit.Facts {
+func markApart(ctx context.Context, c *store.Cluster, o Lookup, found []audit.Finding) audit.ObjectLookup {
 	some, arePodsKnown := o.Partial()
 	if !arePodsKnown {
 		return o
@@ -87,5 +87,5 @@ func markApart(ctx context.Context, c *store.Cluster, o Facts, found []audit.Fin
 			}
 		}
 	}
-	return apartFacts{o, pods}
+	return apartLookup{o, pods}
 }

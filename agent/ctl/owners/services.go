@@ -141,7 +141,7 @@ func isService(h owner.Holder) bool { return h.Type == block.LoadBalancer && h.S
 
 // WithServices adds the Services to o, if they are needed and o lacks them. A missing permission is no
 // error: the Services are unknown then (INV-2).
-func WithServices(ctx context.Context, st store.Store, o Facts, needed bool) (Facts, error) {
+func WithServices(ctx context.Context, st store.Store, o Lookup, needed bool) (Lookup, error) {
 	c, ok := st.Cluster()
 	wasTried := o.LoadBalancers.isRead || o.LoadBalancers.fault != nil
 	if !ok || !needed || wasTried {
@@ -151,26 +151,26 @@ func WithServices(ctx context.Context, st store.Store, o Facts, needed bool) (Fa
 }
 
 // WithAllServices is like WithServices, and also returns the Services of all types.
-func WithAllServices(ctx context.Context, c *store.Cluster, o Facts) (Facts, []*Service, error) {
+func WithAllServices(ctx context.Context, c *store.Cluster, o Lookup) (Lookup, []*Service, error) {
 	all, err := ListServices(ctx, c, nil)
 	o, err = o.withLoadBalancers(c, indexLoadBalancers(all, err))
 	return o, all, err
 }
 
-func (o Facts) withLoadBalancers(c *store.Cluster, b LoadBalancers) (Facts, error) {
-	o.LoadBalancers = b
-	if err := o.LoadBalancers.fault; err != nil && !store.IsForbidden(err) {
-		return o, c.Diagnose(err)
+func (l Lookup) withLoadBalancers(c *store.Cluster, b LoadBalancers) (Lookup, error) {
+	l.LoadBalancers = b
+	if err := l.LoadBalancers.fault; err != nil && !store.IsForbidden(err) {
+		return l, c.Diagnose(err)
 	}
 	// From now on the facts answer questions about the owner of a Service's address from this list.
-	kinds := map[ipam.OwnerKind]kubeowners.Kind{ipam.OwnerService: {Owner: o.LoadBalancers.presenceOf, Live: newLiveServiceLookup(c)}}
-	switch k := o.existenceFacts.(type) {
-	case *kubeowners.Facts:
+	kinds := map[ipam.OwnerKind]kubeowners.Kind{ipam.OwnerService: {Owner: l.LoadBalancers.presenceOf, Live: newLiveServiceLookup(c)}}
+	switch k := l.existenceLookup.(type) {
+	case *kubeowners.Cache:
 		k.Kinds = kinds
-	case *kubeowners.Some:
+	case *kubeowners.Partial:
 		k.SetKinds(kinds)
 	}
-	return o, nil
+	return l, nil
 }
 
 // newLiveServiceLookup returns a function that asks the API server whether a Service still has an address. Any
@@ -192,10 +192,10 @@ func newLiveServiceLookup(c *store.Cluster) func(context.Context, owner.Holder) 
 	}
 }
 
-// Services implements audit.ServiceFacts.
-func (o Facts) Services() (all []audit.Service, err error) {
-	for _, s := range o.LoadBalancers.all {
+// Services implements audit.ServiceLookup.
+func (l Lookup) Services() (all []audit.Service, err error) {
+	for _, s := range l.LoadBalancers.all {
 		all = append(all, s.ForAudit())
 	}
-	return all, o.LoadBalancers.fault
+	return all, l.LoadBalancers.fault
 }

@@ -24,7 +24,7 @@ type VMName struct{ Namespace, Name string }
 
 // withInstances reads the VirtualMachineInstance of each existing VM among the holders, and adds it to o. Only the
 // instance tells how far a migration is. A failed read is stored in o.vmFault, and is no error.
-func withInstances(ctx context.Context, c *store.Cluster, o Facts, of []owner.Holder) (Facts, error) {
+func withInstances(ctx context.Context, c *store.Cluster, o Lookup, of []owner.Holder) (Lookup, error) {
 	names := map[VMName]bool{}
 	for _, h := range of {
 		if h.Type == block.VM && o.VM(h.Owner).Is == owner.Present {
@@ -64,14 +64,14 @@ const (
 
 // IsPodGone reports whether the pod that o names is deleted or has ended, and is not stuck. It is also true if o names no pod.
 func (j Judgement) IsPodGone(o block.Owner) bool {
-	return !o.HasPod() || gc.PresenceOfPod(j.Facts, owner.Holder{Type: block.Workload, Owner: o}) == owner.Absent
+	return !o.HasPod() || gc.PresenceOfPod(j.Lookup, owner.Holder{Type: block.Workload, Owner: o}) == owner.Absent
 }
 
 // VMState returns the state of the VM that has the address in s. details repeats the state for people, with the
 // active and the alternate pod.
 func (j Judgement) VMState(s block.Slot) (state, details string) {
-	vm := j.Facts.VM(s.Active)
-	vmi := j.Facts.Instance(s.Active)
+	vm := j.Lookup.VM(s.Active)
+	vmi := j.Lookup.Instance(s.Active)
 	alternate := s.Alternate
 	role := "former pod"
 	hasLiveTarget := false

@@ -19,9 +19,9 @@ import (
 
 // FindWithholders returns those pods of o whose reports withhold the address of at, sorted by name. It compares the
 // reports with the stored records of these address spaces.
-func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place, spaces []string) (pods []block.Owner, _ error) {
+func (l Lookup) FindWithholders(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place, spaces []string) (pods []block.Owner, _ error) {
 	var reports []withheld.Report
-	for p := range o.Used() {
+	for p := range l.Used() {
 		if p.HostNetwork || !slices.Contains(p.Addrs, at.Addr) {
 			continue
 		}
@@ -43,7 +43,7 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, s snapshot
 	judge := inuse.Judge{
 		Space: at.AddressSpace, Pools: []pool.Pool{at.Pool}, Reservations: s.In(at.AddressSpace).Reservations,
 		ReadPod: c.Reader.ReadPod, Networks: newNetworks(ctx, c),
-		ReadNode: func(_ context.Context, name string) owner.Presence { return o.Node(name) },
+		ReadNode: func(_ context.Context, name string) owner.Presence { return l.Node(name) },
 		NamespaceLabels: func(ctx context.Context, name string) map[string]string {
 			namespace, _ := c.Reader.Namespace(ctx, name) // without its labels the report counts
 			return namespace.Labels
@@ -58,13 +58,13 @@ func (o Facts) FindWithholders(ctx context.Context, c *store.Cluster, s snapshot
 
 // ExplainWithheld returns the pods because of which an address is withheld, a clause that names them, and what ends the
 // wait. o must come from ReadAll, because no selector finds an address of a secondary network.
-func (o Facts) ExplainWithheld(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place) (pods []block.Owner, why, advice string) {
+func (l Lookup) ExplainWithheld(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place) (pods []block.Owner, why, advice string) {
 	const unknown = "%s is withheld, and the pod that reports it is unknown: %s"
-	if o.Unknown != "" {
-		return nil, fmt.Sprintf(unknown, at.Addr, o.Unknown), ""
+	if l.Unknown != "" {
+		return nil, fmt.Sprintf(unknown, at.Addr, l.Unknown), ""
 	}
 	spaces := append(inuse.ListOtherSpaces(s.AllPools(), at.AddressSpace), at.AddressSpace)
-	pods, err := o.FindWithholders(ctx, c, s, at, spaces)
+	pods, err := l.FindWithholders(ctx, c, s, at, spaces)
 	switch {
 	case err != nil:
 		return nil, fmt.Sprintf(unknown, at.Addr, err), ""

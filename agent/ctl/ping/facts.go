@@ -59,8 +59,8 @@ func (e End) String() string {
 
 func (e End) ip(f pool.Family) netip.Addr { return tunnel.PairOf(e.IPs...).Of(f) }
 
-// facts are what the API server knows about the two ends. The maps have the names of nodes as keys.
-type facts struct {
+// pathFacts are what the API server knows about the two ends. The maps have the names of nodes as keys.
+type pathFacts struct {
 	from, to   End
 	agents     map[string]agents.Agent
 	reports    map[string]*v1alpha1.NodeReport
@@ -71,12 +71,12 @@ type facts struct {
 }
 
 // isForeign reports whether ip is a pod's IP that no pool contains.
-func (f facts) isForeign(ip netip.Addr) bool {
+func (f pathFacts) isForeign(ip netip.Addr) bool {
 	return ip.IsValid() && !slices.ContainsFunc(slices.Collect(maps.Values(f.cidrOfPool)), func(cidr netip.Prefix) bool { return cidr.Contains(ip) })
 }
 
 // findPool returns the pool of a pod's IP. Pools of other address spaces may overlap, so the default space comes first.
-func (f facts) findPool(ip netip.Addr) (p pool.Pool, ok bool) {
+func (f pathFacts) findPool(ip netip.Addr) (p pool.Pool, ok bool) {
 	ofDefaultSpace := slices.DeleteFunc(slices.Clone(f.pools), func(p pool.Pool) bool { return p.Spec.AddressSpace != "" })
 	for _, pools := range [][]pool.Pool{ofDefaultSpace, f.pools} {
 		if i := pool.OfBlock(pools, "", netip.PrefixFrom(ip, ip.BitLen())); i >= 0 {
@@ -87,7 +87,7 @@ func (f facts) findPool(ip netip.Addr) (p pool.Pool, ok bool) {
 }
 
 // isInRoutedPool reports whether ip is in a pool with a tunnel mode.
-func (f facts) isInRoutedPool(ip netip.Addr) bool {
+func (f pathFacts) isInRoutedPool(ip netip.Addr) bool {
 	modes := []pool.TunnelMode{pool.Always, pool.CrossSubnet}
 	i := pool.OfBlock(f.topology.Pools, "", netip.PrefixFrom(ip, ip.BitLen()))
 	if i < 0 {
@@ -97,7 +97,7 @@ func (f facts) isInRoutedPool(ip netip.Addr) bool {
 	return slices.Contains(modes, spec.VXLANMode) || slices.Contains(modes, spec.IPIPMode)
 }
 
-func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string) (f facts, err error) {
+func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string) (f pathFacts, err error) {
 	namespace = cmp.Or(namespace, c.Namespace)
 	if f.from, err = findEnd(ctx, c.API.Core, from, namespace); err != nil {
 		return f, err
@@ -137,13 +137,13 @@ func readFacts(ctx context.Context, c *store.Cluster, from, to, namespace string
 	if err != nil {
 		return f, err
 	}
-	cluster := tunnel.Cluster{Affinities: f.topology.Affinities}
+	cluster := tunnel.ClusterFacts{Affinities: f.topology.Affinities}
 	for _, p := range pools {
 		cluster.Pools = append(cluster.Pools, p.Value)
 		f.cidrOfPool[p.Key] = p.Value.Spec.CIDR
 	}
 	f.pools = cluster.Pools
-	needs, _ := cluster.Needs(tunnel.Node{})
+	needs, _ := cluster.Needs(tunnel.NodeFacts{})
 	f.topology.Pools = needs.Pools
 	configs, err := records.Config.List(ctx, datastore.Query{})
 	if err != nil {

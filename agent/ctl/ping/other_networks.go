@@ -32,7 +32,7 @@ func adviseOwnPing(from End, to netip.Addr) string {
 }
 
 // listNetworks returns what the node of a pod reports about the networks whose pools have one of these IPs.
-func (f facts) listNetworks(e End, addrs []kubeobjects.AnnotatedAddress) []v1alpha1.NetworkReport {
+func (f pathFacts) listNetworks(e End, addrs []kubeobjects.AnnotatedAddress) []v1alpha1.NetworkReport {
 	hasAddress := func(name string) bool {
 		return slices.ContainsFunc(addrs, func(a kubeobjects.AnnotatedAddress) bool { return f.cidrOfPool[name].Contains(a.Addr) })
 	}
@@ -43,7 +43,7 @@ func (f facts) listNetworks(e End, addrs []kubeobjects.AnnotatedAddress) []v1alp
 	return slices.DeleteFunc(slices.Clone(report.Status.Networks), func(n v1alpha1.NetworkReport) bool { return !slices.ContainsFunc(n.Pools, hasAddress) })
 }
 
-func (f facts) addLinkSteps(p *Path, addrs []kubeobjects.AnnotatedAddress) {
+func (f pathFacts) addLinkSteps(p *Path, addrs []kubeobjects.AnnotatedAddress) {
 	for _, end := range []End{f.from, f.to} {
 		for _, n := range f.listNetworks(end, addrs) {
 			detail := fmt.Sprintf("on node %s, %s", end.Node, diagnose.DescribeLink(n))
@@ -59,7 +59,7 @@ func (f facts) addLinkSteps(p *Path, addrs []kubeobjects.AnnotatedAddress) {
 }
 
 // judgeSecondaryNetwork is for an end that was named by its IP on a secondary network. No probe of a node takes the pod's path there.
-func (f facts) judgeSecondaryNetwork() Path {
+func (f pathFacts) judgeSecondaryNetwork() Path {
 	from, to := f.from, f.to
 	if to.Network == "" {
 		from, to = to, from
@@ -79,7 +79,7 @@ func (f facts) judgeSecondaryNetwork() Path {
 
 // adviseOnLANPool returns the remedy if the other node does not reach the pod of s, whose IP may be of a LAN pool. Otherwise
 // it returns "".
-func (f facts) adviseOnLANPool(s, other *side) string {
+func (f pathFacts) adviseOnLANPool(s, other *side) string {
 	ip := s.question.LocalPod
 	isUnreached := other.reply != nil && other.question.RemotePod.IsValid() && !other.reachesRemotePod()
 	if !isUnreached {
@@ -101,7 +101,7 @@ func (f facts) adviseOnLANPool(s, other *side) string {
 }
 
 // findIsolatingPlugin returns the main plugin for the IP of an end, if that keeps it from its own node.
-func (f facts) findIsolatingPlugin(e End) string {
+func (f pathFacts) findIsolatingPlugin(e End) string {
 	for _, n := range f.listNetworks(e, e.second) {
 		if n.Plugin == "macvlan" || n.Plugin == "ipvlan" {
 			return n.Plugin
@@ -112,7 +112,7 @@ func (f facts) findIsolatingPlugin(e End) string {
 
 // isBeside reports whether another CNI plugin is the pod network at an end. On a node that the DaemonSet leaves out,
 // only the pod's IPs tell that.
-func (f facts) isBeside(e End) bool {
+func (f pathFacts) isBeside(e End) bool {
 	if report := f.reports[e.Node]; report != nil {
 		return nodecheck.IsBeside(report)
 	}

@@ -20,21 +20,21 @@ import (
 
 func TestNetworksThatAllodDoesNotCarry(t *testing.T) {
 	ip := netip.MustParseAddr
-	answer := func(a probe.Answer) func(*facts, *probe.PodObservation) {
-		return func(_ *facts, seen *probe.PodObservation) { *seen = probe.PodObservation{Answer: a} }
+	answer := func(a probe.Answer) func(*pathFacts, *probe.PodObservation) {
+		return func(_ *pathFacts, seen *probe.PodObservation) { *seen = probe.PodObservation{Answer: a} }
 	}
-	cutOff := func(f *facts, _ *probe.PodObservation) {
+	cutOff := func(f *pathFacts, _ *probe.PodObservation) {
 		link := &f.reports["b"].Status.Networks[0]
 		link.LinkState, link.CutOff = catalog.LinkDown, []string{"shop/db"}
 	}
-	leaveOut := func(f *facts, _ *probe.PodObservation) {
+	leaveOut := func(f *pathFacts, _ *probe.PodObservation) {
 		delete(f.agents, "a")
 		delete(f.reports, "a")
 	}
-	stopAgent := func(f *facts, _ *probe.PodObservation) { f.agents["b"] = agents.Agent{Pod: "agent"} }
+	stopAgent := func(f *pathFacts, _ *probe.PodObservation) { f.agents["b"] = agents.Agent{Pod: "agent"} }
 	for name, tt := range map[string]struct {
 		network   string // by whose IP the pod db is named
-		change    func(*facts, *probe.PodObservation)
+		change    func(*pathFacts, *probe.PodObservation)
 		want      v1alpha1.PathResult
 		isProblem bool
 	}{
@@ -45,16 +45,16 @@ func TestNetworksThatAllodDoesNotCarry(t *testing.T) {
 		"a link is down":              {"", cutOff, catalog.LinkDown, true},
 		"an agent is stopped":         {"", stopAgent, v1alpha1.PathUnknown, true},
 		"a node is left out":          {"", leaveOut, v1alpha1.PathUnknown, false},
-		"its pod has an IP of Allod": {"", func(f *facts, _ *probe.PodObservation) {
+		"its pod has an IP of Allod": {"", func(f *pathFacts, _ *probe.PodObservation) {
 			leaveOut(f, nil)
 			f.from.IPs = []netip.Addr{ip("192.168.10.6")}
 		}, AgentDown, true},
 		"a healthy LAN":                    {"lan", nil, v1alpha1.PathUnknown, false},
 		"the LAN's link is down":           {"lan", cutOff, catalog.LinkDown, true},
 		"the LAN's agent is stopped":       {"lan", stopAgent, v1alpha1.PathUnknown, true},
-		"a node pings its own macvlan pod": {"lan", func(f *facts, _ *probe.PodObservation) { f.from = End{Node: "b"} }, v1alpha1.PathUnknown, true},
+		"a node pings its own macvlan pod": {"lan", func(f *pathFacts, _ *probe.PodObservation) { f.from = End{Node: "b"} }, v1alpha1.PathUnknown, true},
 	} {
-		f := facts{
+		f := pathFacts{
 			from:   End{Node: "a", Pod: "shop/web", IPs: []netip.Addr{ip("10.0.0.1")}},
 			to:     End{Node: "b", Pod: "shop/db", IPs: []netip.Addr{ip("10.0.0.2")}, Network: tt.network, second: []kubeobjects.AnnotatedAddress{{Addr: ip("192.168.10.5")}}},
 			agents: map[string]agents.Agent{}, reports: map[string]*v1alpha1.NodeReport{},

@@ -107,7 +107,7 @@ type Report struct {
 type askFunc func(ctx context.Context, agent agents.Agent, args ...string) ([]byte, error)
 
 // ping asks the nodes of both ends about each family, and judges their replies.
-func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
+func (f pathFacts) ping(ctx context.Context, ask askFunc) (Report, error) {
 	report := Report{From: f.from, To: f.to}
 	if f.to.Service != "" {
 		report.Paths = f.pingService(ctx, ask)
@@ -147,7 +147,7 @@ func (f facts) ping(ctx context.Context, ask askFunc) (Report, error) {
 }
 
 // hasFamily reports whether e can be tested in a family. A node without a tunnel can still ping a pod.
-func (f facts) hasFamily(e End, family pool.Family) bool {
+func (f pathFacts) hasFamily(e End, family pool.Family) bool {
 	switch {
 	case e.Pod != "":
 		return e.ip(family).IsValid()
@@ -158,7 +158,7 @@ func (f facts) hasFamily(e End, family pool.Family) bool {
 }
 
 // findTarget returns the path from one node to another, or nil if Allod has no routes for it.
-func (f facts) findTarget(from, to string, family pool.Family) *probe.Target {
+func (f pathFacts) findTarget(from, to string, family pool.Family) *probe.Target {
 	topology := f.topology
 	topology.Self = f.endpoints[from]
 	if topology.Self.Node == "" {
@@ -189,7 +189,7 @@ type side struct {
 	err       error
 }
 
-func (f facts) newSide(own, other End, family pool.Family) *side {
+func (f pathFacts) newSide(own, other End, family pool.Family) *side {
 	s := &side{End: own, agent: f.agents[own.Node], problems: f.endpoints[own.Node].Problems, question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
 	s.pools = f.topology.ListRoutedCIDRs(family)
 	if own.Node == other.Node {

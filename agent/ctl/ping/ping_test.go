@@ -29,7 +29,7 @@ var (
 
 // world is a cluster with the nodes a and b. The fields name what is wrong with it.
 type world struct {
-	facts
+	pathFacts
 	lacksRoute, lacksPodRoute string // a node
 	lacksLink, dropsForwarded string // a node
 	isBlocked                 bool
@@ -39,7 +39,7 @@ type world struct {
 }
 
 func newWorld() *world {
-	w := &world{facts: facts{from: web, to: db, agents: map[string]agents.Agent{}, endpoints: map[string]tunnel.Endpoint{}}}
+	w := &world{pathFacts: pathFacts{from: web, to: db, agents: map[string]agents.Agent{}, endpoints: map[string]tunnel.Endpoint{}}}
 	w.topology.Pools = tunnel.Pools{{Name: "pods", Spec: pool.Spec{CIDR: podRange, BlockSize: 24, VXLANMode: pool.Always}}}
 	w.cidrOfPool = map[string]netip.Prefix{"p": podRange}
 	for node, cidr := range blocks {

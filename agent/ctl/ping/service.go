@@ -87,7 +87,7 @@ func endOfService(s *corev1.Service) (End, error) {
 }
 
 // pingService asks the node of f.from to connect to each ClusterIP of f.to.
-func (f facts) pingService(ctx context.Context, ask askFunc) (paths []Path) {
+func (f pathFacts) pingService(ctx context.Context, ask askFunc) (paths []Path) {
 	for _, ip := range f.to.IPs {
 		from := &side{End: f.from, agent: f.agents[f.from.Node], question: probe.Question{Service: netip.AddrPortFrom(ip, f.to.Port)}}
 		from.ask(ctx, ask)

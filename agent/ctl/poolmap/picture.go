@@ -23,19 +23,19 @@ type glyph struct {
 }
 
 var (
-	glyphFree     = glyph{"·", "free", output.Faint}
-	glyphEmpty    = glyph{"_", "claimed, empty", output.Green}
-	glyphLow      = glyph{"░", "up to 1/3", output.Green}
-	glyphMedium   = glyph{"▒", "up to 2/3", output.Green}
-	glyphHigh     = glyph{"▓", "over 2/3", output.Yellow}
-	glyphFull     = glyph{"█", "full", output.Red}
-	glyphInUse    = glyph{"█", "in use", output.Green}
-	glyphCooling  = glyph{"~", "cooling down", output.Yellow}
-	glyphReserved = glyph{"x", "reserved", output.Faint}
-	glyphOutside  = glyph{"-", "outside the ranges", output.Faint}
-	glyphStranger = glyph{"!", "another machine", output.Red}
+	glyphFree         = glyph{"·", "free", output.Faint}
+	glyphEmpty        = glyph{"_", "claimed, empty", output.Green}
+	glyphLow          = glyph{"░", "up to 1/3", output.Green}
+	glyphMedium       = glyph{"▒", "up to 2/3", output.Green}
+	glyphHigh         = glyph{"▓", "over 2/3", output.Yellow}
+	glyphFull         = glyph{"█", "full", output.Red}
+	glyphInUse        = glyph{"█", "in use", output.Green}
+	glyphCooling      = glyph{"~", "cooling down", output.Yellow}
+	glyphReserved     = glyph{"x", "reserved", output.Faint}
+	glyphOutside      = glyph{"-", "outside the ranges", output.Faint}
+	glyphOtherMachine = glyph{"!", "another machine", output.Red}
 
-	legendOrder = []glyph{glyphFree, glyphEmpty, glyphLow, glyphMedium, glyphHigh, glyphFull, glyphInUse, glyphCooling, glyphReserved, glyphOutside, glyphStranger}
+	legendOrder = []glyph{glyphFree, glyphEmpty, glyphLow, glyphMedium, glyphHigh, glyphFull, glyphInUse, glyphCooling, glyphReserved, glyphOutside, glyphOtherMachine}
 )
 
 const (
@@ -185,8 +185,8 @@ func (p *Pool) glyphOf(cell netip.Prefix, use cellUse) glyph {
 		return glyphFree
 	case isAddress && use.allocated == 0:
 		return glyphCooling
-	case isAddress && slices.Contains(p.Strangers, cell.Addr()):
-		return glyphStranger
+	case isAddress && slices.Contains(p.OtherMachines, cell.Addr()):
+		return glyphOtherMachine
 	case isAddress:
 		return glyphInUse
 	case isAtMost(1):

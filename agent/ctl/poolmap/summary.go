@@ -31,8 +31,8 @@ type Pool struct {
 	// Namespaces and Nodes are the users of the pool, the largest first.
 	Namespaces []User `json:"namespaces"`
 	Nodes      []User `json:"nodes"`
-	// Strangers are the addresses that probes have found in use by other machines.
-	Strangers []netip.Addr `json:"strangers,omitempty"`
+	// OtherMachines are the addresses that probes have found in use by other machines.
+	OtherMachines []netip.Addr `json:"strangers,omitempty"`
 	// Forecast says when no address will be left, and BlockForecast when no block will be.
 	Forecast      Forecast `json:"forecast"`
 	BlockForecast Forecast `json:"blockForecast"`
@@ -91,7 +91,7 @@ func summarizeSpace(s snapshot.Snapshot, rows map[string]view.PoolRow, around vi
 			pools[i].Cells = append(pools[i].Cells, Cell{b.CIDR, b.Affinity.String(), counts.Allocated, counts.Cooling})
 			for addr, slot := range b.All() {
 				if slot.IsForeign() {
-					pools[i].Strangers = append(pools[i].Strangers, addr)
+					pools[i].OtherMachines = append(pools[i].OtherMachines, addr)
 				}
 			}
 		}

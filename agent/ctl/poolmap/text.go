@@ -69,11 +69,11 @@ func (p *Pool) text(t output.Terminal, program string) string {
 	}
 	addItem("Namespaces", describeUsers(p.Namespaces, t.Width-labelWidth))
 	addItem("Nodes", describeUsers(p.Nodes, t.Width-labelWidth))
-	var strangers []string
-	for _, addr := range p.Strangers {
-		strangers = append(strangers, addr.String())
+	var otherMachines []string
+	for _, addr := range p.OtherMachines {
+		otherMachines = append(otherMachines, addr.String())
 	}
-	addItem("Conflicts", output.Prefixed("Other machines use ", plaintext.FirstFew(strangers)))
+	addItem("Conflicts", output.Prefixed("Other machines use ", plaintext.FirstFew(otherMachines)))
 	if p.isActive() {
 		addItem("Room", p.describeRoom())
 		addItem("Forecast", p.describeForecast())

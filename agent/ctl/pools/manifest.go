@@ -84,19 +84,19 @@ func expandDirectories(sources []string) ([]string, error) {
 	return files, errors.Join(errs...)
 }
 
-func manifestsIn(folder string) ([]string, error) {
-	entries, err := os.ReadDir(folder)
+func manifestsIn(dir string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("manifest: %w", err)
 	}
 	var files []string
 	for _, e := range entries { // sorted by name
 		if !e.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(e.Name())) {
-			files = append(files, filepath.Join(folder, e.Name()))
+			files = append(files, filepath.Join(dir, e.Name()))
 		}
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("manifest: no .yaml, .yml or .json in directory %s", folder)
+		return nil, fmt.Errorf("manifest: no .yaml, .yml or .json in directory %s", dir)
 	}
 	return files, nil
 }
@@ -114,7 +114,7 @@ func readManifest(name string, stdin io.Reader, errOut io.Writer, foreign manife
 		defer func() { _ = f.Close() }() // read only
 		r = f
 	}
-	objects, warnings, err := manifest.ReadManifest(r, foreign)
+	objects, warnings, err := manifest.Read(r, foreign)
 	if err != nil {
 		return nil, cli.PrefixErrors(name, err)
 	}

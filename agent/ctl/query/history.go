@@ -15,7 +15,7 @@ import (
 // historyCommand returns the command that prints a journal.Extract as JSON. It takes the settings of the node agent,
 // so in the agent's container it finds the same state directory.
 func historyCommand() *cobra.Command {
-	var settings config.Node
+	var settings config.NodeAgent
 	cmd := &cobra.Command{
 		Use:   "history ADDRESS...",
 		Short: "Print what this node's journal knows about IP addresses",

@@ -22,7 +22,7 @@ import (
 const filesPerSeries = 2
 
 func journalCommand() *cobra.Command {
-	var settings config.Node
+	var settings config.NodeAgent
 	cmd := &cobra.Command{
 		Use:   bugreport.JournalQuery,
 		Short: "Print the newest files of this node's journal",

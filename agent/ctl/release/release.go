@@ -16,7 +16,7 @@ import (
 
 type releaseOptions struct {
 	ds            store.Opener
-	host          Host
+	host          HostReleaser
 	handles       []string
 	reports       []string
 	space         string
@@ -27,8 +27,8 @@ type releaseOptions struct {
 	out                output.Format
 }
 
-// Host is the machine on which release runs.
-type Host interface {
+// HostReleaser is the machine on which release runs.
+type HostReleaser interface {
 	// ReleaseStopped releases the addresses of the machine's containers that do not run any more, and prints
 	// the result.
 	ReleaseStopped(cmd *cobra.Command, o StoppedOptions) error
@@ -43,7 +43,7 @@ type StoppedOptions struct {
 }
 
 // Command returns the command release.
-func Command(ds store.Opener, host Host) *cobra.Command {
+func Command(ds store.Opener, host HostReleaser) *cobra.Command {
 	o := releaseOptions{ds: ds, host: host}
 	cmd := &cobra.Command{
 		Use:   "release [ADDRESS...]",

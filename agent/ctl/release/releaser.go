@@ -35,7 +35,7 @@ func DescribeAllocation(space string, l gc.Leak) string {
 type Batch struct {
 	space  snapshot.Snapshot
 	leaks  []gc.Leak
-	owners gc.LiveFacts // with which Release checks the owners again; nil with --force
+	owners gc.LiveLookup // with which Release checks the owners again; nil with --force
 }
 
 // Releaser releases allocations of a store, and prints a line for each to Out.
@@ -48,7 +48,7 @@ type Releaser struct {
 	Skipped       int   // allocations that were left alone
 	OutputErr     error // the first error of a write to Out
 
-	allPods *owners.Facts // nil until an address is found to be withheld
+	allPods *owners.Lookup // nil until an address is found to be withheld
 }
 
 // releaseNamed releases the addresses and handles that the operator has named. If one of them is refused, it
@@ -231,7 +231,7 @@ const reportDelay = 10 * time.Second
 
 // readOwners is owners.Read for a release. A pod may have been deleted by force a moment ago, and nothing tells when. So if its
 // node's agent would report a sandbox that still runs, the agent gets the time for that.
-func (r *Releaser) readOwners(ctx context.Context, s snapshot.Snapshot, holders []owner.Holder) (owners.Facts, error) {
+func (r *Releaser) readOwners(ctx context.Context, s snapshot.Snapshot, holders []owner.Holder) (owners.Lookup, error) {
 	o, err := owners.Read(ctx, r.Store, s, holders)
 	if some, ok := o.Partial(); err != nil || !ok || !slices.ContainsFunc(holders, some.MayTurnOutStuck) {
 		return o, err
@@ -240,13 +240,13 @@ func (r *Releaser) readOwners(ctx context.Context, s snapshot.Snapshot, holders 
 	case <-time.After(reportDelay):
 		return owners.Read(ctx, r.Store, s, holders)
 	case <-ctx.Done():
-		return owners.Facts{}, context.Cause(ctx)
+		return owners.Lookup{}, context.Cause(ctx)
 	}
 }
 
 // checkRetainedIsUnwanted returns why a retained address needs --force, or nil. That its StatefulSet still exists
 // is no reason, because the operator accepts that the next pod gets a new address.
-func checkRetainedIsUnwanted(space string, a gc.Leak, o owners.Facts) error {
+func checkRetainedIsUnwanted(space string, a gc.Leak, o owners.Lookup) error {
 	switch pod := a.Slot.Active; {
 	case !a.Slot.Retained():
 		return fmt.Errorf("%s is kept: its pod no longer exists, but may still run because node %s has seen no CNI DEL; after a release the next pod gets another address", DescribeAllocation(space, a), pod.Node)
@@ -281,9 +281,9 @@ func (r *Releaser) releaseBatch(ctx context.Context, b Batch, total int) error {
 	if !r.dryRun { // without clients the releaser only checks the owners
 		releaser.Client, releaser.VMs = r.Store.InSpace(space).Clients()
 	}
-	for fates, err := range releaser.Release(ctx, b.leaks) {
+	for results, err := range releaser.Release(ctx, b.leaks) {
 		var failed error // the first; the others most often are the same
-		for _, f := range fates {
+		for _, f := range results {
 			switch {
 			case f.Owned():
 				r.reportSkipped(space, f.Leak, "by now it has an owner, or its node has changed")

@@ -48,8 +48,8 @@ func TestListOfAllOwnersKnowsStuckPods(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		facts, err := owners.ReadAll(t.Context(), s.Cluster, all, progress, nil)
-		if got := audit.Suspects(all, facts); err != nil || len(got) != leaks {
+		lookup, err := owners.ReadAll(t.Context(), s.Cluster, all, progress, nil)
+		if got := audit.Suspects(all, lookup); err != nil || len(got) != leaks {
 			t.Errorf("with %s, the leaks are %v: %v", report, got, err)
 		}
 	}

@@ -37,7 +37,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 	if len(places) == 0 {
 		return nil
 	}
-	var o owners.Facts
+	var o owners.Lookup
 	if len(places) <= maxSingleLookups {
 		o, err = owners.Read(cmd.Context(), st, s, owners.HoldersAt(places))
 	} else {
@@ -73,7 +73,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 
 // addGroupMembers adds the members of sharing groups to their rows. It makes no call if no row has a group.
 func addGroupMembers(cmd *cobra.Command, st store.Store, rows []view.AddressRow) error {
-	o, err := owners.WithServices(cmd.Context(), st, owners.Facts{}, slices.ContainsFunc(rows, view.AddressRow.IsOfGroup))
+	o, err := owners.WithServices(cmd.Context(), st, owners.Lookup{}, slices.ContainsFunc(rows, view.AddressRow.IsOfGroup))
 	if err != nil {
 		return err
 	}

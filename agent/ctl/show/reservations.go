@@ -29,7 +29,7 @@ type ReservationRow struct {
 
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// Hosts has a row for each address of each host.
-	Hosts []view.HostRow `json:"hosts,omitempty"`
+	Hosts []view.MACReservationRow `json:"hosts,omitempty"`
 
 	isSuperseded bool // it is a range copy that withholds nothing
 }
@@ -59,7 +59,7 @@ func reservationRows(s snapshot.Snapshot, allPools []pool.Pool) []ReservationRow
 			row.ReservedCIDRs = append(row.ReservedCIDRs, c.String())
 		}
 		for _, host := range pool.ListMACEntries(r) {
-			row.Hosts = append(row.Hosts, view.NewHostRow(host, s.Pools))
+			row.Hosts = append(row.Hosts, view.NewMACReservationRow(host, s.Pools))
 		}
 		prefixes := r.Prefixes()
 		row.isSuperseded = slices.ContainsFunc(allPools, r.IsSupersededBy)
@@ -112,7 +112,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 	for _, r := range snapshot.Gather(s, func(space snapshot.Snapshot) []ReservationRow { return reservationRows(space, s.AllPools()) }) {
 		known = append(known, r.Name)
 		r.Pools = slices.DeleteFunc(r.Pools, func(p ReservedRow) bool { return !o.isOfPool(p.Pool) })
-		r.Hosts = slices.DeleteFunc(r.Hosts, func(h view.HostRow) bool { return !o.isOfPool(h.Pool) })
+		r.Hosts = slices.DeleteFunc(r.Hosts, func(h view.MACReservationRow) bool { return !o.isOfPool(h.Pool) })
 		isOutsidePool := o.pool != "" && len(r.Pools) == 0
 		if !o.isNamed(r.Name) || isOutsidePool {
 			continue

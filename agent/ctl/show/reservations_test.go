@@ -30,7 +30,7 @@ func TestCountsOfAReservation(t *testing.T) {
 func TestHostsAreNamed(t *testing.T) {
 	s := snapshottest.Sound(t)
 	addrs := []netip.Addr{netip.MustParseAddr("10.64.0.65"), netip.MustParseAddr("10.64.9.1")}
-	s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{Name: "db", MAC: "00:50:56:aa:bb:01", Addrs: addrs}}}}
+	s.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{Name: "db", MAC: "00:50:56:aa:bb:01", Addrs: addrs}}}}
 	l, err := (&showOptions{format: formatTable}).listReservations(nil, nil, s)
 	want := [][]string{
 		{"vms", "default-v4", "10.64.0.0/16", "2", "1", "", "", ""},

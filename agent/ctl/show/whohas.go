@@ -266,7 +266,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 	}
 
 	isWithheld := func(at snapshot.Place) bool { return withheld.Has(s.In(at.AddressSpace).Reservations, at.Addr) }
-	var all owners.Facts
+	var all owners.Lookup
 	if slices.ContainsFunc(places, isWithheld) {
 		if all, err = owners.ReadAll(ctx, st, s, output.NewProgress(io.Discard), nil); err != nil {
 			return view.HolderList{}, err

@@ -23,7 +23,7 @@ import (
 )
 
 // Command returns the command status.
-func Command(ds store.Opener, host check.Host) *cobra.Command {
+func Command(ds store.Opener, host check.HostChecker) *cobra.Command {
 	var (
 		format      output.Format
 		wait, watch bool

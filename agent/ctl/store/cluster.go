@@ -95,8 +95,8 @@ func OpenCluster(ds config.Datastore, warnings io.Writer) (*Cluster, error) {
 // newClient returns the client for the address space of c.
 func (c *Cluster) newClient() *ipam.Client {
 	tables := reserve.BeforeActivation(c.Tables(), c.OccupiedAddresses)
-	listFacts := func(ctx context.Context) (inuse.Facts, error) { return c.listFacts(ctx) }
-	inUse := inuse.Cluster{API: c.Config, Facts: listFacts, Spaces: c.Records.Store().Spaces}
+	listFacts := func(ctx context.Context) (inuse.PodLookup, error) { return c.listFacts(ctx) }
+	inUse := inuse.Finder{API: c.Config, Pods: listFacts, Spaces: c.Records.Store().Spaces}
 	return ipam.New(tables, ipam.Options{Clock: c.Records, Log: c.log, InUse: inUse.Find})
 }
 
@@ -123,12 +123,12 @@ func (c *Cluster) DryRunTables() datastore.Store { return c.dryRun.Store() }
 // ErrCannotReadPods is the reason why an account cannot activate a pool. The collector activates it instead.
 var ErrCannotReadPods = errors.New("this account may not read pods and nodes")
 
-func (c *Cluster) listFacts(ctx context.Context) (*kubeowners.Facts, error) {
-	facts, err := kubeowners.List(ctx, c.Config, func(int) {})
+func (c *Cluster) listFacts(ctx context.Context) (*kubeowners.Cache, error) {
+	cache, err := kubeowners.List(ctx, c.Config, func(int) {})
 	if IsForbidden(err) {
 		return nil, fmt.Errorf("%w: %w", ErrCannotReadPods, err)
 	}
-	return facts, err
+	return cache, err
 }
 
 // String implements Store.

@@ -41,7 +41,7 @@ func (c *Cluster) OccupiedAddresses(ctx context.Context) ([]pool.Occupied, error
 func (c *Cluster) NodesError() error { return c.nodesErr }
 
 // NodeAddresses returns the addresses of the nodes, with those of their endpoints if the account may read them.
-func (c *Cluster) NodeAddresses(ctx context.Context, nodes []kubeowners.Node) (addrs []pool.Occupied, err error) {
+func (c *Cluster) NodeAddresses(ctx context.Context, nodes []kubeowners.NodeSummary) (addrs []pool.Occupied, err error) {
 	if len(nodes) == 0 {
 		return nil, nil
 	}

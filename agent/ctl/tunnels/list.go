@@ -67,7 +67,7 @@ type Problem struct {
 
 // Read adds the endpoints, Services and Nodes of the cluster to s. It reads the Nodes last, so the Node of an
 // endpoint or a block is missing only if it was deleted (case D1).
-func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.Progress) (Facts, error) {
+func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.Progress) (TunnelFacts, error) {
 	f := factsOf(s)
 	var err error
 	if f.Endpoints, err = c.ListEndpoints(ctx, func(n int) { p.Count("reading tunnel endpoints: %d", n) }); err != nil {
@@ -84,14 +84,14 @@ func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.
 }
 
 // NewFacts is like [Read] for a caller that has read the objects.
-func NewFacts(s snapshot.Snapshot, endpoints []tunnel.Endpoint, services []pool.Occupied, o owners.Facts) Facts {
+func NewFacts(s snapshot.Snapshot, endpoints []tunnel.Endpoint, services []pool.Occupied, o owners.Lookup) TunnelFacts {
 	f := factsOf(s)
 	f.Endpoints, f.Services, f.nodes, f.unknown = endpoints, services, o.ListedNodes(), o.Unknown
 	return f
 }
 
-func factsOf(s snapshot.Snapshot) Facts {
-	f := Facts{Cluster: tunnel.Cluster{Config: s.Settings(), Pools: s.Pools}}
+func factsOf(s snapshot.Snapshot) TunnelFacts {
+	f := TunnelFacts{ClusterFacts: tunnel.ClusterFacts{Config: s.Settings(), Pools: s.Pools}}
 	for _, a := range s.Affinities {
 		f.Affinities = append(f.Affinities, tunnel.Affinity{Key: a.Key, Value: a.Affinity})
 	}

@@ -23,7 +23,7 @@ import (
 
 // ReadNode is like [Read], but its result is right only for one node, see [List.OfNode]. s needs only the
 // affinities of that node.
-func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, node string) (Facts, error) {
+func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, node string) (TunnelFacts, error) {
 	f := factsOf(s)
 	if err := f.readEndpointsFor(ctx, c, node); err != nil {
 		return f, c.Diagnose(err)
@@ -46,7 +46,7 @@ func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, node s
 
 // ReadRoutes is like [Read], but its result is right only for [View.IsRunning], and for [View.RoutedTo] of these
 // places. s needs only the affinities of their blocks.
-func ReadRoutes(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (Facts, error) {
+func ReadRoutes(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (TunnelFacts, error) {
 	f := factsOf(s)
 	var addresses []string
 	for _, at := range places {
@@ -65,7 +65,7 @@ func ReadRoutes(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, plac
 	return f, err
 }
 
-func (f *Facts) addEndpoint(object []byte) error {
+func (f *TunnelFacts) addEndpoint(object []byte) error {
 	var o v1alpha1.TunnelEndpoint
 	if err := json.Unmarshal(object, &o); err != nil {
 		return fmt.Errorf("TunnelEndpoint %s is malformed: %w", kubestore.NameOf(object), err)
@@ -77,7 +77,7 @@ func (f *Facts) addEndpoint(object []byte) error {
 var errOthersMatter = errors.New("other endpoints matter")
 
 // readEndpointsFor reads the endpoint of a node. It decodes the others only if they can change what is said about it.
-func (f *Facts) readEndpointsFor(ctx context.Context, c *store.Cluster, node string) (err error) {
+func (f *TunnelFacts) readEndpointsFor(ctx context.Context, c *store.Cluster, node string) (err error) {
 	if err := c.Search(ctx, store.Selection{Kind: v1alpha1.KindTunnelEndpoint, Name: node}, f.addEndpoint); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (f *Facts) readEndpointsFor(ctx context.Context, c *store.Cluster, node str
 // newFilterFor returns a function that reports whether the JSON of an endpoint can change what is said about own,
 // which is zero if the node has none. That is so if the endpoint has one of its addresses (see tunnel.Peers), has an
 // underlay of the other family, or keeps up WireGuard without the setting.
-func (f *Facts) newFilterFor(own tunnel.Endpoint) func(object []byte) bool {
+func (f *TunnelFacts) newFilterFor(own tunnel.Endpoint) func(object []byte) bool {
 	var addresses []string
 	for _, a := range []netip.Addr{own.Underlay.First(), own.Addresses[tunnel.VXLAN].V4} {
 		if a.IsValid() {

@@ -33,18 +33,18 @@ const (
 
 const seeAgent = "check that allod-agent runs on the node, and read its log"
 
-// Facts are the input of "show tunnels".
-type Facts struct {
-	tunnel.Cluster
-	nodes   []kubeowners.Node
+// TunnelFacts are the input of "show tunnels".
+type TunnelFacts struct {
+	tunnel.ClusterFacts
+	nodes   []kubeowners.NodeSummary
 	unknown string // why the Nodes were not read; "" if they were
 }
 
 // View has the facts by node name, and the decisions of package tunnel on them (INV-13).
 type View struct {
-	Facts
+	TunnelFacts
 	pools              tunnel.Pools
-	node               map[string]kubeowners.Node
+	node               map[string]kubeowners.NodeSummary
 	endpoint           map[string]tunnel.Endpoint
 	blocks             map[string][]netip.Prefix
 	refused            map[string]tunnel.Problem
@@ -57,13 +57,13 @@ type View struct {
 }
 
 // View indexes the facts by node, and works out which tunnels the cluster should have.
-func (f Facts) View() View {
-	needs, _ := f.Needs(tunnel.Node{}) // the endpoints report the problems
+func (f TunnelFacts) View() View {
+	needs, _ := f.Needs(tunnel.NodeFacts{}) // the endpoints report the problems
 	f.Config.WireGuard = cmp.Or(f.Config.WireGuard, needs.WireGuard)
 	pools := needs.Pools
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := View{
-		Facts: f, pools: pools, node: map[string]kubeowners.Node{}, endpoint: map[string]tunnel.Endpoint{},
+		TunnelFacts: f, pools: pools, node: map[string]kubeowners.NodeSummary{}, endpoint: map[string]tunnel.Endpoint{},
 		refused: refused, family: pool.V4, wanted: needs.Wanted,
 	}
 	// Without the setting, the agents keep up a network that they have built before.
@@ -94,7 +94,7 @@ func (f Facts) View() View {
 
 // List returns a row for each name that has a Node, an endpoint or a tunnelled block. A problem that
 // several nodes have is listed once.
-func (f Facts) List() List {
+func (f TunnelFacts) List() List {
 	v := f.View()
 	l := List{WireGuard: cmp.Or(v.Config.WireGuard, datastore.WireGuardDisabled), Tunnels: []Row{}, Problems: v.clusterProblems(), Unknown: f.unknown}
 	names := slices.Concat(slices.Collect(maps.Keys(v.node)), slices.Collect(maps.Keys(v.endpoint)), slices.Collect(maps.Keys(v.blocks)))

@@ -27,13 +27,13 @@ var (
 )
 
 // soundTunnels returns a cluster with the nodes a, b, c and so on. Each node has one block.
-func soundTunnels(nodes byte) Facts {
+func soundTunnels(nodes byte) TunnelFacts {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16"), VXLANMode: pool.Always}.WithDefaults()
-	f := Facts{Cluster: tunnel.Cluster{Config: datastore.ConfigDefaults(), Pools: pool.Admit([]pool.Pool{{Name: "v4", Spec: spec}}, nil)}}
+	f := TunnelFacts{ClusterFacts: tunnel.ClusterFacts{Config: datastore.ConfigDefaults(), Pools: pool.Admit([]pool.Pool{{Name: "v4", Spec: spec}}, nil)}}
 	f.Config.NodeNetwork = datastore.NetworkEnabled
 	for i := range nodes {
 		name, underlay, first := string(rune('a'+i)), netip.AddrFrom4([4]byte{192, 0, 2, i + 1}), netip.AddrFrom4([4]byte{10, 64, i, 0})
-		f.nodes = append(f.nodes, kubeowners.Node{Name: name, UID: name, Internal: []netip.Addr{underlay}, Is: owner.Present})
+		f.nodes = append(f.nodes, kubeowners.NodeSummary{Name: name, UID: name, Internal: []netip.Addr{underlay}, Is: owner.Present})
 		f.Endpoints = append(f.Endpoints, tunnel.Endpoint{
 			Node: name, NodeUID: name, Created: time.Unix(int64(i), 0),
 			Underlay: tunnel.PairOf(underlay), Addresses: [tunnel.Direct]tunnel.Pair{tunnel.VXLAN: {V4: first.Next()}},
@@ -48,13 +48,13 @@ func soundTunnels(nodes byte) Facts {
 }
 
 // move gives node i another address, in its Node and in its endpoint.
-func (f *Facts) move(i int, addr string) {
+func (f *TunnelFacts) move(i int, addr string) {
 	f.nodes[i].Internal[0] = netip.MustParseAddr(addr)
 	f.Endpoints[i].Underlay = tunnel.PairOf(f.nodes[i].Internal...)
 }
 
 // set changes the setting wireguard, and the active tunnels of the first nodes.
-func (f *Facts) set(mode datastore.WireGuardMode, active ...tunnel.Set) {
+func (f *TunnelFacts) set(mode datastore.WireGuardMode, active ...tunnel.Set) {
 	f.Config.WireGuard = mode
 	for i, s := range active {
 		f.Endpoints[i].Active = s
@@ -77,105 +77,105 @@ func TestTunnelProblems(t *testing.T) {
 	const outdated = "EndpointOutdated Ready Ready; problem EndpointOutdated [a]"
 	for _, tt := range []struct {
 		name       string
-		plant      func(f *Facts)
+		plant      func(f *TunnelFacts)
 		want, says string
 	}{
 		{
-			"only a warning", func(f *Facts) { f.Endpoints[0].Report(tunnel.Problemf(tunnel.HostFirewall, "ufw runs")) },
+			"only a warning", func(f *TunnelFacts) { f.Endpoints[0].Report(tunnel.Problemf(tunnel.HostFirewall, "ufw runs")) },
 			"Ready Ready Ready; notice HostFirewall [a]", "ufw runs",
 		},
 		{
-			"a condition (case T59)", func(f *Facts) {
+			"a condition (case T59)", func(f *TunnelFacts) {
 				f.Endpoints[0].Active = 0
 				f.Endpoints[0].Report(tunnel.Problemf(tunnel.KernelFeatureMissing, "load vxlan"))
 			},
 			"KernelFeatureMissing Ready Ready; problem KernelFeatureMissing [a]", "load vxlan",
 		},
 		{
-			"no endpoints", func(f *Facts) { f.Endpoints = f.Endpoints[2:] },
+			"no endpoints", func(f *TunnelFacts) { f.Endpoints = f.Endpoints[2:] },
 			"NoEndpoint NoEndpoint Ready; problem NoEndpoint [a b]", "allod-agent runs",
 		},
 		{
-			"a new node in the pool", func(f *Facts) {
+			"a new node in the pool", func(f *TunnelFacts) {
 				f.move(0, "10.64.9.9")
 				f.nodes[0].Addrs, f.Endpoints = f.nodes[0].Internal, f.Endpoints[1:]
 			},
 			"NodeInPool Ready Ready; problem NodeInPool [a]; problem NoEndpoint [a]", "10.64.9.9 of node a overlaps pool",
 		},
 		{
-			"an endpoint without a Node", func(f *Facts) { f.nodes = f.nodes[1:] },
+			"an endpoint without a Node", func(f *TunnelFacts) { f.nodes = f.nodes[1:] },
 			"NodeMissing Ready Ready; problem NodeMissing [a]", "kubectl delete tunnelendpoint",
 		},
 		{
-			"a block without a Node", func(f *Facts) { f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:] },
+			"a block without a Node", func(f *TunnelFacts) { f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:] },
 			"NodeMissing Ready Ready; problem NodeMissing [a]", "the collector releases",
 		},
 		{
-			"a pending affinity without a Node", func(f *Facts) {
+			"a pending affinity without a Node", func(f *TunnelFacts) {
 				f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:]
 				f.Affinities[0].Value.State = datastore.Pending
 			},
 			"Ready Ready", "",
 		},
 		{
-			"Nodes cannot be read", func(f *Facts) { f.nodes, f.unknown, f.Endpoints = nil, "forbidden", f.Endpoints[1:] },
+			"Nodes cannot be read", func(f *TunnelFacts) { f.nodes, f.unknown, f.Endpoints = nil, "forbidden", f.Endpoints[1:] },
 			"NoEndpoint Ready Ready; problem NoEndpoint [a]", "not compared: forbidden",
 		},
 		{
-			"not Ready", func(f *Facts) { f.nodes[0].Is = owner.Silent },
+			"not Ready", func(f *TunnelFacts) { f.nodes[0].Is = owner.Silent },
 			"NodeNotReady Ready Ready; problem NodeNotReady [a]", "kubectl describe node",
 		},
 		{
-			"another UID (case T23)", func(f *Facts) { f.nodes[0].UID = "new" },
+			"another UID (case T23)", func(f *TunnelFacts) { f.nodes[0].UID = "new" },
 			outdated, "an earlier Node",
 		},
 		{
-			"another InternalIP", func(f *Facts) { f.nodes[0].Internal[0] = netip.MustParseAddr("192.0.2.9") },
+			"another InternalIP", func(f *TunnelFacts) { f.nodes[0].Internal[0] = netip.MustParseAddr("192.0.2.9") },
 			outdated, "address 192.0.2.9",
 		},
 		{
-			"no link", func(f *Facts) { f.Endpoints[0].Active = 0 },
+			"no link", func(f *TunnelFacts) { f.Endpoints[0].Active = 0 },
 			outdated, "asks for a tunnel",
 		},
 		{
-			"one address twice (case T68)", func(f *Facts) { f.move(1, "192.0.2.1") },
+			"one address twice (case T68)", func(f *TunnelFacts) { f.move(1, "192.0.2.1") },
 			"EndpointRefused Ready Ready; problem EndpointRefused [a]", "the endpoint of node b",
 		},
 		{
-			"one node on IPv6", func(f *Facts) { f.move(0, "fd00::1") },
+			"one node on IPv6", func(f *TunnelFacts) { f.move(0, "fd00::1") },
 			"UnderlayFamily Ready Ready; problem UnderlayFamily [a]", "runs over IPv6",
 		},
 		{
-			"one node on IPv4", func(f *Facts) {
+			"one node on IPv4", func(f *TunnelFacts) {
 				f.move(0, "fd00::1")
 				f.move(1, "fd00::2")
 			},
 			"Ready Ready UnderlayFamily; problem UnderlayFamily [c]", "runs over IPv4",
 		},
 		{
-			"never enabled", func(f *Facts) { f.Config.NodeNetwork, f.Endpoints = "", nil },
+			"never enabled", func(f *TunnelFacts) { f.Config.NodeNetwork, f.Endpoints = "", nil },
 			"Off Off Off; notice NetworkOff []", "--node-network Enabled",
 		},
 		{
-			"the setting was lost", func(f *Facts) { f.Config.NodeNetwork, f.Endpoints = "", f.Endpoints[1:] },
+			"the setting was lost", func(f *TunnelFacts) { f.Config.NodeNetwork, f.Endpoints = "", f.Endpoints[1:] },
 			"NoEndpoint Ready Ready; problem NetworkOff []; problem NoEndpoint [a]", "is not set",
 		},
 		{
-			"disabled", func(f *Facts) {
+			"disabled", func(f *TunnelFacts) {
 				f.Config.NodeNetwork, f.Endpoints = datastore.NetworkDisabled, f.Endpoints[:1]
 			},
 			"EndpointOutdated Off Off; notice NetworkOff []; problem EndpointOutdated [a]", "has not removed",
 		},
 		{
-			"no pool with VXLAN", func(f *Facts) { f.Pools[0].Spec.VXLANMode, f.Endpoints = pool.Never, nil },
+			"no pool with VXLAN", func(f *TunnelFacts) { f.Pools[0].Spec.VXLANMode, f.Endpoints = pool.Never, nil },
 			"Off Off Off; notice NoTunnelledPool []", "needs vxlanMode",
 		},
 		{
-			"VXLAN for a family without a pool", func(f *Facts) { f.set("", tunnel.VXLAN.Types()) },
+			"VXLAN for a family without a pool", func(f *TunnelFacts) { f.set("", tunnel.VXLAN.Types()) },
 			"Ready Ready Ready", "",
 		},
 		{
-			"one node holds up the change to IPIP", func(f *Facts) {
+			"one node holds up the change to IPIP", func(f *TunnelFacts) {
 				f.Pools[0].Spec.VXLANMode, f.Pools[0].Spec.IPIPMode = pool.Never, pool.Always
 				f.set("", vxlan, vxlan|ipip, vxlan|ipip)
 				for i := 1; i < 3; i++ {
@@ -185,29 +185,29 @@ func TestTunnelProblems(t *testing.T) {
 			"EndpointOutdated Ready Ready; problem EndpointOutdated [a]; notice ModeChanging [b c]", "ask for (ipip)",
 		},
 		{
-			"one node still sends through WireGuard", func(f *Facts) {
+			"one node still sends through WireGuard", func(f *TunnelFacts) {
 				f.set(datastore.WireGuardDisabled, vxlan|wireguard)
 				f.Endpoints[1].Standby = wireguard
 			},
 			outdated, "earlier mode (wireguard)",
 		},
 		{
-			"a standby tunnel that no node needs", func(f *Facts) { f.Endpoints[0].Standby = ipip },
+			"a standby tunnel that no node needs", func(f *TunnelFacts) { f.Endpoints[0].Standby = ipip },
 			outdated, "earlier mode (ipip)",
 		},
 		{
-			"clear text in spite of Required (case T54)", func(f *Facts) { f.set(datastore.WireGuardRequired, vxlan|wireguard, wireguard, wireguard) },
+			"clear text in spite of Required (case T54)", func(f *TunnelFacts) { f.set(datastore.WireGuardRequired, vxlan|wireguard, wireguard, wireguard) },
 			outdated, "clear text (vxlan)",
 		},
 		{
-			"WireGuard without nodeNetwork", func(f *Facts) {
+			"WireGuard without nodeNetwork", func(f *TunnelFacts) {
 				f.Config.NodeNetwork, f.Endpoints = "", nil
 				f.set(datastore.WireGuardRequired)
 			},
 			"Off Off Off; notice NetworkOff []; problem NothingEncrypted []", "wireguard: Required",
 		},
 		{
-			"a faulty configuration", func(f *Facts) { f.Config.VXLANPort = -1 },
+			"a faulty configuration", func(f *TunnelFacts) { f.Config.VXLANPort = -1 },
 			"Ready Ready Ready; problem ConfigurationFaulty []", "spec.vxlanPort",
 		},
 	} {

@@ -27,13 +27,13 @@ func (v View) whyWireGuardIsIdle() string {
 }
 
 // WarnOfWireGuard prints the pools and nodes for which the setting in f.Config will not work.
-func (f Facts) WarnOfWireGuard(w io.Writer) {
+func (f TunnelFacts) WarnOfWireGuard(w io.Writer) {
 	v := f.View()
 	if why := v.whyWireGuardIsIdle(); why != "" {
 		fmt.Fprintln(w, "warning:", why)
 		return
 	}
-	_, problems := f.Needs(tunnel.Node{})
+	_, problems := f.Needs(tunnel.NodeFacts{})
 	for _, p := range problems {
 		if p.Reason == tunnel.PoolNotEncrypted {
 			fmt.Fprintln(w, "warning:", p.Message)

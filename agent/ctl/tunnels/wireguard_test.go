@@ -14,20 +14,20 @@ import (
 func TestWireGuardWarnings(t *testing.T) {
 	const note = "to lose no packets"
 	for name, tt := range map[string]struct {
-		plant func(f *Facts)
+		plant func(f *TunnelFacts)
 		lines []string
 	}{
-		"all nodes are ready":      {func(*Facts) {}, nil},
-		"Preferred cuts nothing":   {func(f *Facts) { f.set(datastore.WireGuardPreferred, vxlan) }, nil},
-		"blocks of a deleted Node": {func(f *Facts) { f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:] }, nil},
-		"no nodeNetwork":           {func(f *Facts) { f.Config.NodeNetwork = datastore.NetworkDisabled }, []string{"nodeNetwork is not Enabled"}},
-		"no pool with a mode":      {func(f *Facts) { f.Pools[0].Spec.VXLANMode = pool.Never }, []string{"no pool gets a tunnel; set vxlanMode or ipipMode of the pod network's pools, but never of a LAN pool"}},
+		"all nodes are ready":      {func(*TunnelFacts) {}, nil},
+		"Preferred cuts nothing":   {func(f *TunnelFacts) { f.set(datastore.WireGuardPreferred, vxlan) }, nil},
+		"blocks of a deleted Node": {func(f *TunnelFacts) { f.nodes, f.Endpoints = f.nodes[1:], f.Endpoints[1:] }, nil},
+		"no nodeNetwork":           {func(f *TunnelFacts) { f.Config.NodeNetwork = datastore.NetworkDisabled }, []string{"nodeNetwork is not Enabled"}},
+		"no pool with a mode":      {func(f *TunnelFacts) { f.Pools[0].Spec.VXLANMode = pool.Never }, []string{"no pool gets a tunnel; set vxlanMode or ipipMode of the pod network's pools, but never of a LAN pool"}},
 		"no WireGuard, and no endpoint": {
-			func(f *Facts) { f.Endpoints[0].Active, f.Endpoints = vxlan, f.Endpoints[:2] },
+			func(f *TunnelFacts) { f.Endpoints[0].Active, f.Endpoints = vxlan, f.Endpoints[:2] },
 			[]string{"without WireGuard now: nodes a, c\n", note},
 		},
 		"no handshake": {
-			func(f *Facts) {
+			func(f *TunnelFacts) {
 				for i := range 2 {
 					f.Endpoints[i].Report(tunnel.Problemf(tunnel.NotEncrypted, "node c\nis silent"))
 				}

@@ -46,7 +46,7 @@ type HolderRow struct {
 	// NodeIPOf is the node that has the address on one of its own links.
 	NodeIPOf string `json:"nodeIPOf,omitempty"`
 	// Hosts are the hosts of reservations that have the address. More than one MAC address is a conflict.
-	Hosts []HostRow `json:"hosts,omitempty"`
+	Hosts []MACReservationRow `json:"hosts,omitempty"`
 	// Source says why its interface gets the address. Only "explain pod" and "explain vm" set it, and not for an address
 	// that a new start would replace. SourceDetails says the same in words.
 	Source        choice.Source `json:"source,omitempty"`
@@ -58,8 +58,8 @@ type HolderRow struct {
 	History *history.Answer `json:"history,omitempty"`
 }
 
-// HostRow is an address of a host in a reservation.
-type HostRow struct {
+// MACReservationRow is an address of a host in a reservation.
+type MACReservationRow struct {
 	Reservation string     `json:"reservation"`
 	Name        string     `json:"name,omitempty"`
 	MAC         string     `json:"mac"`
@@ -67,9 +67,9 @@ type HostRow struct {
 	Pool        string     `json:"pool,omitempty"`
 }
 
-// NewHostRow returns the row of an entry. pools are those of its address space.
-func NewHostRow(e pool.MACEntry, pools []pool.Pool) HostRow {
-	row := HostRow{Reservation: e.Reservation, Name: e.Name, MAC: e.MAC, Address: e.Addr}
+// NewMACReservationRow returns the row of an entry. pools are those of its address space.
+func NewMACReservationRow(e pool.MACEntry, pools []pool.Pool) MACReservationRow {
+	row := MACReservationRow{Reservation: e.Reservation, Name: e.Name, MAC: e.MAC, Address: e.Addr}
 	if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(e.Addr) }); i >= 0 {
 		row.Pool = pools[i].Name
 	}
@@ -113,7 +113,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.addClosedBlock(s, at)
 	}
 	for i, host := range pool.ListEntriesOfAddr(s.Reservations, at.Addr) {
-		r.Hosts = append(r.Hosts, NewHostRow(host, s.Pools))
+		r.Hosts = append(r.Hosts, NewMACReservationRow(host, s.Pools))
 		if i == 0 && r.State == snapshot.StateReserved {
 			r.Why = whyFree
 		}
@@ -195,7 +195,7 @@ func (r *HolderRow) AddUsers(users []kubeowners.Pod) {
 	}
 }
 
-// AddWithheld replaces AddUsers for a withheld address. Its arguments are the results of owners.Facts.ExplainWithheld.
+// AddWithheld replaces AddUsers for a withheld address. Its arguments are the results of owners.Lookup.ExplainWithheld.
 func (r *HolderRow) AddWithheld(pods []block.Owner, why, advice string) {
 	if r.State == snapshot.StateReserved {
 		r.Why = whyFree

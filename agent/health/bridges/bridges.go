@@ -17,8 +17,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Node is what the store says about a node, in all address spaces.
-type Node struct {
+// NodeRecords is what the store says about a node, in all address spaces.
+type NodeRecords struct {
 	Pools []pool.Pool
 	// Own are the node's blocks, and OfOthers those of other nodes.
 	Own, OfOthers []netip.Prefix
@@ -36,7 +36,7 @@ type Mismatch struct {
 
 // FindMismatches returns the gateways among the addresses of a node's links that do not fit. Such a gateway has the
 // prefix length of its block. If nobody has its block, the node may well get it again, so that is no mismatch yet.
-func (n Node) FindMismatches(onLinks []netip.Prefix) (found []Mismatch) {
+func (n NodeRecords) FindMismatches(onLinks []netip.Prefix) (found []Mismatch) {
 	for _, p := range n.Pools {
 		isStray := func(b netip.Prefix) bool {
 			return p.HasBlock(b) && !slices.ContainsFunc(onLinks, func(a netip.Prefix) bool { return a.Addr() == p.GatewayOf(b) })
@@ -74,7 +74,7 @@ func (m Mismatch) Describe(link string) string {
 }
 
 // Inspect compares the links of this network namespace with n, and describes each mismatch.
-func (n Node) Inspect() (descriptions []string, err error) {
+func (n NodeRecords) Inspect() (descriptions []string, err error) {
 	if !slices.ContainsFunc(n.Pools, subnets.HasGatewayPerBlock) {
 		return nil, nil
 	}

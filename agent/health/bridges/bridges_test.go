@@ -38,7 +38,7 @@ func TestFindMismatches(t *testing.T) {
 		"a block of another pool": {"10.1.1.1/24", "10.1.1.0/24 10.2.1.0/24", "", ""},
 	} {
 		got := ""
-		for _, m := range (Node{pools, prefixes(tt.own), prefixes(tt.ofOthers)}).FindMismatches(prefixes(tt.onLinks)) {
+		for _, m := range (NodeRecords{pools, prefixes(tt.own), prefixes(tt.ofOthers)}).FindMismatches(prefixes(tt.onLinks)) {
 			got += m.Describe("br0")
 		}
 		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {

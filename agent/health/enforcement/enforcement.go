@@ -25,12 +25,12 @@ const (
 	ReasonTurnedOff = "TurnedOff" // a setting keeps the enforcer idle
 )
 
-// Facts are the input of Judge.
-type Facts struct {
+// PolicyFacts are the input of Judge.
+type PolicyFacts struct {
 	HasPolicies bool
 	Config      datastore.Config
 	// Nodes are the Ready nodes that have a NodeReport, in any order.
-	Nodes []Node
+	Nodes []NodeFacts
 	Now   time.Time
 }
 
@@ -62,10 +62,10 @@ func (v Verdict) Has(kind Kind) bool {
 
 // Judge finds the nodes on which policies are not enforced, and the problems that enforcers report. A node is in at
 // most one Problem. The order of the problems does not depend on that of the nodes.
-func Judge(f Facts) Verdict {
+func Judge(f PolicyFacts) Verdict {
 	var v Verdict
-	hasAnyEnforcer := slices.ContainsFunc(f.Nodes, Node.hasEnforcer)
-	byName := slices.SortedFunc(slices.Values(f.Nodes), func(a, b Node) int { return strings.Compare(a.Name, b.Name) })
+	hasAnyEnforcer := slices.ContainsFunc(f.Nodes, NodeFacts.hasEnforcer)
+	byName := slices.SortedFunc(slices.Values(f.Nodes), func(a, b NodeFacts) int { return strings.Compare(a.Name, b.Name) })
 	for _, n := range byName {
 		isOwn := n.isOnAllodNetwork(f.Config)
 		if isOwn {
@@ -113,7 +113,7 @@ func Judge(f Facts) Verdict {
 }
 
 // add adds the node to the problem that is like p, or adds p with that node.
-func (v *Verdict) add(n Node, p Problem) {
+func (v *Verdict) add(n NodeFacts, p Problem) {
 	i := slices.IndexFunc(v.Problems, func(o Problem) bool { return o.Kind == p.Kind && o.Reason == p.Reason && o.IsGap == p.IsGap })
 	if i < 0 {
 		i, p.message = len(v.Problems), n.Message

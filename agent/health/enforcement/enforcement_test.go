@@ -18,9 +18,9 @@ import (
 var now = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
 // node returns a node with ptp that has had a condition, such as "False/EnforcerDown" or "", for age.
-func node(name, condition string, age time.Duration) Node {
+func node(name, condition string, age time.Duration) NodeFacts {
 	status, reason, _ := strings.Cut(condition, "/")
-	return Node{Name: name, Plugin: "ptp", Status: metav1.ConditionStatus(status), Reason: reason, Since: now.Add(-age)}
+	return NodeFacts{Name: name, Plugin: "ptp", Status: metav1.ConditionStatus(status), Reason: reason, Since: now.Add(-age)}
 }
 
 // summarize returns the problems as "Code[a b]", with "!" after each gap.
@@ -39,55 +39,55 @@ func summarize(v Verdict) string {
 func TestJudge(t *testing.T) {
 	const long, short = StartPatience, StartPatience - time.Second
 	works, broken := node("a", "True/OK", long), node("b", "False/KernelUnsupported", 0)
-	with := func(n Node, plugin string) Node {
+	with := func(n NodeFacts, plugin string) NodeFacts {
 		n.Plugin = plugin
 		return n
 	}
 	for name, tt := range map[string]struct {
-		nodes      []Node
+		nodes      []NodeFacts
 		noPolicies bool
 		other      string
 		want       string
 		unenforced int
 	}{
-		"no enforcer":                  {nodes: []Node{node("b", "", long), node("a", "", 0)}, want: "PoliciesNotEnforced[a b]!", unenforced: 2},
-		"no enforcer and no policy":    {nodes: []Node{node("a", "", long)}, noPolicies: true},
-		"another enforcer":             {nodes: []Node{node("a", "", long)}, other: "kube-router"},
-		"another network":              {nodes: []Node{with(node("a", "", long), "calico")}},
-		"idle without a policy":        {nodes: []Node{node("a", "True/Idle", long)}, noPolicies: true},
-		"idle beside another enforcer": {nodes: []Node{node("a", "True/Idle", long)}, other: "kube-router"},
-		"idle beside another network":  {nodes: []Node{with(node("a", "True/Idle", long), "calico")}},
-		"still idle after a policy":    {nodes: []Node{node("a", "True/Idle", long)}, want: "EnforcerStarting[a]"},
-		"turned off":                   {nodes: []Node{node("a", "Unknown/TurnedOff", 0)}, want: "PoliciesNotEnforced[a]!", unenforced: 1},
-		"turned off without a policy":  {nodes: []Node{node("a", "Unknown/TurnedOff", long)}, noPolicies: true},
-		"all nodes enforce":            {nodes: []Node{works}},
-		"half of a migration":          {nodes: []Node{works, with(node("b", "", long), "")}},
-		"a node is left out":           {nodes: []Node{works, node("b", "", long)}, want: "EnforcerMissing[b]!", unenforced: 1},
-		"a kernel lacks a module":      {nodes: []Node{works, broken}, want: "KernelUnsupported[b]!", unenforced: 1},
-		"a fault without policies":     {nodes: []Node{broken, node("c", "", long)}, noPolicies: true, want: "KernelUnsupported[b]"},
+		"no enforcer":                  {nodes: []NodeFacts{node("b", "", long), node("a", "", 0)}, want: "PoliciesNotEnforced[a b]!", unenforced: 2},
+		"no enforcer and no policy":    {nodes: []NodeFacts{node("a", "", long)}, noPolicies: true},
+		"another enforcer":             {nodes: []NodeFacts{node("a", "", long)}, other: "kube-router"},
+		"another network":              {nodes: []NodeFacts{with(node("a", "", long), "calico")}},
+		"idle without a policy":        {nodes: []NodeFacts{node("a", "True/Idle", long)}, noPolicies: true},
+		"idle beside another enforcer": {nodes: []NodeFacts{node("a", "True/Idle", long)}, other: "kube-router"},
+		"idle beside another network":  {nodes: []NodeFacts{with(node("a", "True/Idle", long), "calico")}},
+		"still idle after a policy":    {nodes: []NodeFacts{node("a", "True/Idle", long)}, want: "EnforcerStarting[a]"},
+		"turned off":                   {nodes: []NodeFacts{node("a", "Unknown/TurnedOff", 0)}, want: "PoliciesNotEnforced[a]!", unenforced: 1},
+		"turned off without a policy":  {nodes: []NodeFacts{node("a", "Unknown/TurnedOff", long)}, noPolicies: true},
+		"all nodes enforce":            {nodes: []NodeFacts{works}},
+		"half of a migration":          {nodes: []NodeFacts{works, with(node("b", "", long), "")}},
+		"a node is left out":           {nodes: []NodeFacts{works, node("b", "", long)}, want: "EnforcerMissing[b]!", unenforced: 1},
+		"a kernel lacks a module":      {nodes: []NodeFacts{works, broken}, want: "KernelUnsupported[b]!", unenforced: 1},
+		"a fault without policies":     {nodes: []NodeFacts{broken, node("c", "", long)}, noPolicies: true, want: "KernelUnsupported[b]"},
 		"a fault beside another enforcer": {
-			nodes: []Node{node("a", "False/OtherEnforcer", long)}, other: "kube-router", want: "OtherEnforcer[a]",
+			nodes: []NodeFacts{node("a", "False/OtherEnforcer", long)}, other: "kube-router", want: "OtherEnforcer[a]",
 		},
 		"a rolling restart": {
-			nodes: []Node{works, node("b", "", short), node("c", "False/EnforcerDown", short), node("d", "Unknown/Starting", short)},
+			nodes: []NodeFacts{works, node("b", "", short), node("c", "False/EnforcerDown", short), node("d", "Unknown/Starting", short)},
 			want:  "EnforcerDown[c]! EnforcerStarting[b d]", unenforced: 1,
 		},
 		"a restart that does not end": {
-			nodes: []Node{node("b", "", long), node("d", "Unknown/Starting", long), node("c", "False/EnforcerDown", long)},
+			nodes: []NodeFacts{node("b", "", long), node("d", "Unknown/Starting", long), node("c", "False/EnforcerDown", long)},
 			want:  "EnforcerDown[c]! Starting[d]! EnforcerMissing[b]!", unenforced: 3,
 		},
-		"a restart on the only node": {nodes: []Node{node("a", "", short).After(works)}, want: "EnforcerStarting[a]"},
+		"a restart on the only node": {nodes: []NodeFacts{node("a", "", short).After(works)}, want: "EnforcerStarting[a]"},
 		"a crash loop": {
-			nodes: []Node{node("a", "Unknown/Starting", 0).After(node("a", "False/EnforcerDown", long))}, want: "Starting[a]!", unenforced: 1,
+			nodes: []NodeFacts{node("a", "Unknown/Starting", 0).After(node("a", "False/EnforcerDown", long))}, want: "Starting[a]!", unenforced: 1,
 		},
-		"a clock that is a day ahead": {nodes: []Node{node("a", "False/EnforcerDown", -24*time.Hour)}, want: "EnforcerDown[a]!", unenforced: 1},
+		"a clock that is a day ahead": {nodes: []NodeFacts{node("a", "False/EnforcerDown", -24*time.Hour)}, want: "EnforcerDown[a]!", unenforced: 1},
 		"warnings of working enforcers": {
-			nodes: []Node{node("a", "True/NoNRI", 0), node("b", "True/ForgedSource", 0)}, noPolicies: true, want: "ForgedSource[b] NoNRI[a]",
+			nodes: []NodeFacts{node("a", "True/NoNRI", 0), node("b", "True/ForgedSource", 0)}, noPolicies: true, want: "ForgedSource[b] NoNRI[a]",
 		},
-		"macvlan as the main network": {nodes: []Node{with(works, "macvlan")}, want: "EnforcerBypassed[a]!", unenforced: 1},
+		"macvlan as the main network": {nodes: []NodeFacts{with(works, "macvlan")}, want: "EnforcerBypassed[a]!", unenforced: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := Facts{HasPolicies: !tt.noPolicies, Config: datastore.Config{NetworkPolicyEnforcer: tt.other}, Nodes: tt.nodes, Now: now}
+			f := PolicyFacts{HasPolicies: !tt.noPolicies, Config: datastore.Config{NetworkPolicyEnforcer: tt.other}, Nodes: tt.nodes, Now: now}
 			for range 2 {
 				if v := Judge(f); summarize(v) != tt.want || v.CountUnenforced() != tt.unenforced {
 					t.Errorf("got %q with %d nodes, want %q with %d", summarize(v), v.CountUnenforced(), tt.want, tt.unenforced)
@@ -125,7 +125,7 @@ func TestWhoseNetwork(t *testing.T) {
 }
 
 func TestCauseNamesFewNodesAndTheModule(t *testing.T) {
-	f := Facts{HasPolicies: true, Now: now}
+	f := PolicyFacts{HasPolicies: true, Now: now}
 	for i := range 5000 {
 		n := node(fmt.Sprintf("n%04d", i), "False/KernelUnsupported", 0)
 		n.Message = fmt.Sprintf("Load the module nft_queue (kernel 6.%d).", i)

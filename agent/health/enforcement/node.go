@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
-// Node is what is known about the enforcement on one node.
-type Node struct {
+// NodeFacts is what is known about the enforcement on one node.
+type NodeFacts struct {
 	Name string
 	// Plugin is the type of the CNI plugin that uses Allod for the pods' first interface, or "".
 	Plugin string
@@ -27,7 +27,7 @@ type Node struct {
 	// Since is the latest time at which the enforcer may still have worked.
 	Since time.Time
 
-	// HadEnforcer is true if an earlier report had the condition. See [Node.After].
+	// HadEnforcer is true if an earlier report had the condition. See [NodeFacts.After].
 	HadEnforcer bool
 	// IsOutdated is true if the agent that wrote the report is known not to run. The report then still causes
 	// warnings, but does not prove that policies are enforced.
@@ -35,8 +35,8 @@ type Node struct {
 }
 
 // NodeOf returns the Node that a report describes.
-func NodeOf(report *v1alpha1.NodeReport) Node {
-	n := Node{Name: report.Name, Since: report.LastWrite()}
+func NodeOf(report *v1alpha1.NodeReport) NodeFacts {
+	n := NodeFacts{Name: report.Name, Since: report.LastWrite()}
 	if c := meta.FindStatusCondition(report.Status.Conditions, v1alpha1.ConditionNetworkPolicyEnforced); c != nil {
 		n.Status, n.Reason, n.Message, n.Since = c.Status, c.Reason, c.Message, c.LastTransitionTime.Time
 	}
@@ -54,7 +54,7 @@ func NodeOf(report *v1alpha1.NodeReport) Node {
 
 // After returns n with what an earlier observation of the same node adds. An enforcer in a crash loop keeps renewing
 // the time of its condition, and would otherwise count as starting forever.
-func (n Node) After(earlier Node) Node {
+func (n NodeFacts) After(earlier NodeFacts) NodeFacts {
 	n.HadEnforcer = earlier.HadEnforcer || earlier.hasEnforcer()
 	if earlier.Status != metav1.ConditionTrue {
 		n.Since = earlier.Since
@@ -63,22 +63,24 @@ func (n Node) After(earlier Node) Node {
 }
 
 // IsEnforced reports whether the node's report says that its enforcer is active and works.
-func (n Node) IsEnforced() bool { return n.Status == metav1.ConditionTrue && n.Reason != ReasonIdle }
+func (n NodeFacts) IsEnforced() bool {
+	return n.Status == metav1.ConditionTrue && n.Reason != ReasonIdle
+}
 
 // NeedsEnforcer reports whether NetworkPolicies depend on Allod's enforcer on this node. By default the enforcer is
 // active only then.
-func (n Node) NeedsEnforcer(hasPolicies bool, c datastore.Config) bool {
+func (n NodeFacts) NeedsEnforcer(hasPolicies bool, c datastore.Config) bool {
 	return hasPolicies && c.NetworkPolicyEnforcer == "" && n.isOnAllodNetwork(c)
 }
 
-func (n Node) hasEnforcer() bool { return n.Status != "" }
+func (n NodeFacts) hasEnforcer() bool { return n.Status != "" }
 
 // isBypassed reports whether the packets of the node's pods miss the hooks of the node's kernel.
-func (n Node) isBypassed() bool { return n.Plugin == "macvlan" || n.Plugin == "ipvlan" }
+func (n NodeFacts) isBypassed() bool { return n.Plugin == "macvlan" || n.Plugin == "ipvlan" }
 
 // isOnAllodNetwork reports whether the node's pods have Allod and a reference plugin as their network. Any other
 // plugin belongs to a network product that is responsible for policies itself.
-func (n Node) isOnAllodNetwork(c datastore.Config) bool {
+func (n NodeFacts) isOnAllodNetwork(c datastore.Config) bool {
 	if n.IsNetworkUnknown {
 		return c.NodeNetwork == datastore.NetworkEnabled
 	}

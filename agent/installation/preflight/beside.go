@@ -15,7 +15,7 @@ import (
 // This file checks a cluster whose CNI plugin stays the pod network.
 
 // isInstalled reports whether Allod is installed. A user can set its label in their own namespace, but cannot create a pool.
-func (f Facts) isInstalled() bool {
+func (f ClusterFacts) isInstalled() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
 		return isAllod(set) && (set.Namespace == Namespace || len(f.Pools) > 0)
 	})
@@ -23,7 +23,7 @@ func (f Facts) isInstalled() bool {
 
 func isAllod(set appsv1.DaemonSet) bool { return set.Labels[nodepod.NameLabel] == "allod" }
 
-func (f Facts) isInstalledBeside() bool {
+func (f ClusterFacts) isInstalledBeside() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool {
 		return set.Namespace == Namespace && nodepod.IsWithoutPodNetwork(set.Spec.Template.Spec) // Users own other namespaces.
 	})
@@ -31,14 +31,14 @@ func (f Facts) isInstalledBeside() bool {
 
 // HasOtherPodNetwork reports whether Allod is installed to run beside another CNI plugin, or the cluster has a sign of
 // one that was not removed, and no pool that asks for Allod's pod network.
-func (f Facts) HasOtherPodNetwork() bool {
+func (f ClusterFacts) HasOtherPodNetwork() bool {
 	d := f.detectDistribution()
 	hasOtherPlugin := len(f.checkOtherPlugins(d)) > 0 && f.findRemovedPlugin(d) == ""
 	return f.isInstalledBeside() || (hasOtherPlugin && !podnetwork.HasPool(f.Pools))
 }
 
 // CheckBeside is Check for an installation that serves only secondary networks and Services.
-func CheckBeside(f Facts) Report {
+func CheckBeside(f ClusterFacts) Report {
 	d := f.detectDistribution()
 	var overlaps []Finding
 	for _, p := range f.Pools {
@@ -50,7 +50,7 @@ func CheckBeside(f Facts) Report {
 	return r
 }
 
-func (f Facts) checkNodeVersions() []Finding {
+func (f ClusterFacts) checkNodeVersions() []Finding {
 	return slices.DeleteFunc(f.checkNodes(), func(found Finding) bool {
 		return found.Code != codeKubeletTooOld && found.Code != codeRuntimeUnsupported
 	})
@@ -58,7 +58,7 @@ func (f Facts) checkNodeVersions() []Finding {
 
 const ciliumConfig = "cilium-config"
 
-func (f Facts) checkCilium() []Finding {
+func (f ClusterFacts) checkCilium() []Finding {
 	if isExclusive, _ := strconv.ParseBool(f.ConfigMaps[ciliumConfig]["cni-exclusive"]); !isExclusive {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestTheOtherPluginStays(t *testing.T) {
-	f := Facts{Nodes: make([]corev1.Node, 1)}
+	f := ClusterFacts{Nodes: make([]corev1.Node, 1)}
 	expect := func(problems, warnings int) {
 		t.Helper()
 		r := CheckBeside(f)
@@ -38,14 +38,14 @@ func TestTheOtherPluginStays(t *testing.T) {
 }
 
 func TestMultusAloneIsNoPodNetwork(t *testing.T) {
-	f := Facts{Nodes: make([]corev1.Node, 1)}
+	f := ClusterFacts{Nodes: make([]corev1.Node, 1)}
 	if f.addDaemonSet("kube-multus-ds", "multus"); f.HasOtherPodNetwork() {
 		t.Error("the cluster would stay without a pod network")
 	}
 }
 
 func TestAnUnknownPluginStaysToo(t *testing.T) {
-	f := Facts{Nodes: make([]corev1.Node, 1)}
+	f := ClusterFacts{Nodes: make([]corev1.Node, 1)}
 	f.Nodes[0].Name, f.Nodes[0].Status.Conditions = "node-a", []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	if !f.HasOtherPodNetwork() {
 		t.Error("Allod would become the pod network of nodes that have one")
@@ -60,7 +60,7 @@ func TestAnInstallationWithoutPodNetworkIsCheckedAsOne(t *testing.T) {
 		var set appsv1.DaemonSet
 		set.Namespace, set.Labels = namespace, map[string]string{nodepod.NameLabel: "allod"}
 		set.Spec.Template.Spec.Containers = []corev1.Container{{Env: []corev1.EnvVar{{Name: "ALLOD_WITHOUT_POD_NETWORK", Value: "true"}}}}
-		if got := (Facts{DaemonSets: []appsv1.DaemonSet{set}}).HasOtherPodNetwork(); got != want {
+		if got := (ClusterFacts{DaemonSets: []appsv1.DaemonSet{set}}).HasOtherPodNetwork(); got != want {
 			t.Errorf("in %s: got %v", namespace, got)
 		}
 	}
@@ -74,30 +74,30 @@ func listCodes(r Report) (codes string) {
 }
 
 func TestARemovedPluginIsReplaced(t *testing.T) {
-	stopCalico := func(f *Facts) {
+	stopCalico := func(f *ClusterFacts) {
 		f.Nodes[1].Status.Conditions = append(f.Nodes[1].Status.Conditions, corev1.NodeCondition{Type: corev1.NodeNetworkUnavailable, Reason: "CalicoIsDown"})
 	}
 	for name, tt := range map[string]struct {
-		change            func(*Facts)
+		change            func(*ClusterFacts)
 		stays, isReplaced bool
 		beside            Code
 	}{
 		"Calico":  {stopCalico, false, true, codeLeftoverCNIConfiguration},
-		"Flannel": {func(f *Facts) { f.annotateAsFlannel(); f.Nodes[0].Status = f.Nodes[1].Status }, false, true, codeLeftoverCNIConfiguration},
-		"a DaemonSet that is being deleted": {func(f *Facts) {
+		"Flannel": {func(f *ClusterFacts) { f.annotateAsFlannel(); f.Nodes[0].Status = f.Nodes[1].Status }, false, true, codeLeftoverCNIConfiguration},
+		"a DaemonSet that is being deleted": {func(f *ClusterFacts) {
 			stopCalico(f)
 			f.addDaemonSet("calico-node", "node")
 			f.DaemonSets[2].DeletionTimestamp = &metav1.Time{}
 		}, false, true, codeLeftoverCNIConfiguration},
-		"a known successor":    {func(f *Facts) { stopCalico(f); f.addDaemonSet("cilium", "cilium") }, true, false, ""},
-		"an unknown successor": {func(f *Facts) { stopCalico(f); f.addDaemonSet("mynet", "mynet").Volumes = cniDirectory }, true, false, ""},
-		"Allod as the successor": {func(f *Facts) {
+		"a known successor":    {func(f *ClusterFacts) { stopCalico(f); f.addDaemonSet("cilium", "cilium") }, true, false, ""},
+		"an unknown successor": {func(f *ClusterFacts) { stopCalico(f); f.addDaemonSet("mynet", "mynet").Volumes = cniDirectory }, true, false, ""},
+		"Allod as the successor": {func(f *ClusterFacts) {
 			stopCalico(f)
 			f.addDaemonSet("allod-agent", "allod")
 			f.DaemonSets[2].Labels = map[string]string{nodepod.NameLabel: "allod"}
 		}, false, false, ""},
-		"no trace":                 {func(*Facts) {}, true, false, codeLeftoverCNIConfiguration},
-		"no configuration is left": {func(f *Facts) { f.Nodes[1].Status.Conditions = nil; stopCalico(f) }, false, false, ""},
+		"no trace":                 {func(*ClusterFacts) {}, true, false, codeLeftoverCNIConfiguration},
+		"no configuration is left": {func(f *ClusterFacts) { f.Nodes[1].Status.Conditions = nil; stopCalico(f) }, false, false, ""},
 	} {
 		f := newCluster()
 		f.addDaemonSet("kube-multus-ds", "multus").Volumes = cniDirectory
@@ -133,17 +133,17 @@ func TestMultusMustWork(t *testing.T) {
 }
 
 func TestAPoolInTheOtherPodCIDR(t *testing.T) {
-	wide := func(f *Facts) { f.configureProxy("clusterCIDR: 192.168.0.0/16") }
+	wide := func(f *ClusterFacts) { f.configureProxy("clusterCIDR: 192.168.0.0/16") }
 	for name, tt := range map[string]struct {
-		change func(*Facts)
+		change func(*ClusterFacts)
 		spec   pool.Spec
 		want   Code
 	}{
-		"outside":          {change: func(*Facts) {}},
+		"outside":          {change: func(*ClusterFacts) {}},
 		"kube-proxy's":     {change: wide, want: codePoolInPodCIDR},
-		"Calico's":         {change: func(f *Facts) { f.CalicoCIDRs = parseCIDRs("10.1.0.0/16,192.168.10.64/26") }, want: codePoolInPodCIDR},
-		"outside Calico's": {change: func(f *Facts) { wide(f); f.CalicoCIDRs = []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")} }},
-		"Cilium's": {change: func(f *Facts) {
+		"Calico's":         {change: func(f *ClusterFacts) { f.CalicoCIDRs = parseCIDRs("10.1.0.0/16,192.168.10.64/26") }, want: codePoolInPodCIDR},
+		"outside Calico's": {change: func(f *ClusterFacts) { wide(f); f.CalicoCIDRs = []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")} }},
+		"Cilium's": {change: func(f *ClusterFacts) {
 			f.addDaemonSet("cilium", "cilium")
 			f.ConfigMaps[ciliumConfig] = map[string]string{"ipam": "cluster-pool", "cluster-pool-ipv4-cidr": "10.1.0.0/16 192.168.0.0/16"}
 		}, want: codePoolInPodCIDR},

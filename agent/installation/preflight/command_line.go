@@ -52,7 +52,7 @@ func (l commandLine) isFlagOn(flag string) bool {
 
 // findComponent returns the command line and the volumes of a DaemonSet or a static pod that runs a program. It
 // looks only in Namespace, because a user can give a DaemonSet in their own namespace any command line.
-func (f Facts) findComponent(program string) (line commandLine, volumes []corev1.Volume, found bool) {
+func (f ClusterFacts) findComponent(program string) (line commandLine, volumes []corev1.Volume, found bool) {
 	var specs []*corev1.PodSpec
 	for i := range f.DaemonSets {
 		if f.DaemonSets[i].Namespace == Namespace {

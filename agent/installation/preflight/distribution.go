@@ -33,7 +33,7 @@ type distribution struct {
 	proxyCommandLine commandLine
 }
 
-func (f Facts) detectDistribution() distribution {
+func (f ClusterFacts) detectDistribution() distribution {
 	d := distribution{name: "unknown", binDir: config.DefaultBinDir, confDir: config.DefaultConfDir}
 	switch {
 	case f.hasVersionSuffix("+k3s"):
@@ -63,20 +63,20 @@ func (f Facts) detectDistribution() distribution {
 	return d
 }
 
-func (f Facts) hasNode(matches func(corev1.Node) bool) bool {
+func (f ClusterFacts) hasNode(matches func(corev1.Node) bool) bool {
 	return slices.ContainsFunc(f.Nodes, matches)
 }
 
 // hasVersionSuffix reports whether the version of the API server or of a kubelet contains suffix. The kubelets
 // count too, because the control plane may be of another distribution.
-func (f Facts) hasVersionSuffix(suffix string) bool {
+func (f ClusterFacts) hasVersionSuffix(suffix string) bool {
 	return strings.Contains(f.Version, suffix) ||
 		f.hasNode(func(n corev1.Node) bool { return strings.Contains(n.Status.NodeInfo.KubeletVersion, suffix) })
 }
 
 // findServerCommandLine returns the arguments of a server of k3s or RKE2, which include its configuration file. It
 // returns nil if no server is a Node.
-func (f Facts) findServerCommandLine(program string) commandLine {
+func (f ClusterFacts) findServerCommandLine(program string) commandLine {
 	for _, n := range f.Nodes {
 		var line commandLine
 		if json.Unmarshal([]byte(n.Annotations[program+".io/node-args"]), &line) != nil {
@@ -93,11 +93,11 @@ func (f Facts) findServerCommandLine(program string) commandLine {
 
 // isK3sFlannelOn reports whether k3s runs its built-in Flannel.
 // It prefers the server's arguments, because Flannel's annotations stay after it is turned off.
-func (f Facts) isK3sFlannelOn(server commandLine) bool {
+func (f ClusterFacts) isK3sFlannelOn(server commandLine) bool {
 	if server != nil {
 		return server.flagValue("--flannel-backend") != "none"
 	}
-	return f.hasNode(func(n corev1.Node) bool { return flannelnode.NodeOf(n.Labels, n.Annotations).Backend != "" })
+	return f.hasNode(func(n corev1.Node) bool { return flannelnode.NotesOf(n.Labels, n.Annotations).Backend != "" })
 }
 
 // readRancherServerFlags reads the flags that k3s and RKE2 share. They also share the defaults.
@@ -133,7 +133,7 @@ func (d distribution) addValues(values map[string]string) {
 }
 
 // addAPIServerValues lets Allod's pods reach the API server without the Service "kubernetes".
-func (f Facts) addAPIServerValues(d distribution, values map[string]string) {
+func (f ClusterFacts) addAPIServerValues(d distribution, values map[string]string) {
 	address := cmp.Or(d.apiServer, f.APIServer)
 	if address == "" {
 		return

@@ -29,8 +29,8 @@ import (
 // Namespace is the namespace of the cluster's own components, and of Allod.
 const Namespace = metav1.NamespaceSystem
 
-// Facts is what an API server says about its cluster.
-type Facts struct {
+// ClusterFacts is what an API server says about its cluster.
+type ClusterFacts struct {
 	Version     string // of the API server
 	Nodes       []corev1.Node
 	DaemonSets  []appsv1.DaemonSet // of all namespaces
@@ -49,54 +49,54 @@ type Facts struct {
 
 // Read returns all facts but Occupied, which other commands need too. A missing permission is an error,
 // because a check that has seen no DaemonSet would pass a cluster with another CNI plugin.
-func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (Facts, error) {
+func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (ClusterFacts, error) {
 	core, apps := clients.Core, clients.Apps
 	var server version.Info
 	if err := getJSON(ctx, core.RESTClient(), "/version", &server); err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb get on /version")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb get on /version")
 	}
 	nodes, err := kubewatch.ListAll[corev1.Node](ctx, core.Nodes().List, metav1.ListOptions{})
 	if err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb list on nodes")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb list on nodes")
 	}
 	daemonSets, err := kubewatch.ListAll[appsv1.DaemonSet](ctx, apps.DaemonSets(metav1.NamespaceAll).List, metav1.ListOptions{})
 	if err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb list on daemonsets")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb list on daemonsets")
 	}
 	namespace, err := core.Namespaces().Get(ctx, Namespace, metav1.GetOptions{})
 	if err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb get on namespaces")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb get on namespaces")
 	}
 	pods, err := kubewatch.ListAll[corev1.Pod](ctx, core.Pods(Namespace).List, metav1.ListOptions{})
 	if err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb list on pods")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb list on pods")
 	}
 	configMaps, err := kubewatch.ListAll[corev1.ConfigMap](ctx, core.ConfigMaps(Namespace).List, metav1.ListOptions{})
 	if err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb list on configmaps")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb list on configmaps")
 	}
 	apiServer, err := readAPIServerEndpoint(ctx, core.RESTClient())
 	if err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb get on endpointslices")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb get on endpointslices")
 	}
 	pools, err := store.Pools.List(ctx, datastore.Query{Strict: true})
 	if err != nil && !apierrors.IsNotFound(err) { // before the first installation the CRD is missing
-		return Facts{}, err
+		return ClusterFacts{}, err
 	}
 
-	f := Facts{
+	f := ClusterFacts{
 		Version: server.GitVersion, Nodes: nodes, DaemonSets: daemonSets, APIServer: apiServer,
 		NamespaceLabels: namespace.Labels, Pods: pods, ConfigMaps: map[string]map[string]string{},
 	}
 	if f.Webhooks, err = webhooks.List(ctx, core); err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb list on webhook configurations, services and pods")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb list on webhook configurations, services and pods")
 	}
 	if f.Networks, err = podnetwork.ListDefinitions(ctx, clients.Dynamic); err != nil {
-		return Facts{}, kubewatch.Advised(err, "the verb list on network-attachment-definitions")
+		return ClusterFacts{}, kubewatch.Advised(err, "the verb list on network-attachment-definitions")
 	}
 	if f.hasPlugin(calicoName) {
 		if f.CalicoCIDRs, err = ReadCalicoCIDRs(ctx, clients.Dynamic); err != nil {
-			return Facts{}, fmt.Errorf("listing Calico's IPPools: %w", err)
+			return ClusterFacts{}, fmt.Errorf("listing Calico's IPPools: %w", err)
 		}
 	}
 	for _, m := range configMaps {
@@ -110,7 +110,7 @@ func Read(ctx context.Context, clients apiclient.Set, store datastore.Store) (Fa
 		if err == nil {
 			f.ConfigMaps[ciliumConfig] = m.Data
 		} else if !apierrors.IsNotFound(err) {
-			return Facts{}, kubewatch.Advised(err, "the verb get on configmaps")
+			return ClusterFacts{}, kubewatch.Advised(err, "the verb get on configmaps")
 		}
 	}
 	for _, p := range pools {

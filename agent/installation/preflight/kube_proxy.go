@@ -24,7 +24,7 @@ type kubeProxy struct {
 }
 
 // findKubeProxy returns nil if the cluster shows no sign of a kube-proxy.
-func (f Facts) findKubeProxy(d distribution) *kubeProxy {
+func (f ClusterFacts) findKubeProxy(d distribution) *kubeProxy {
 	if line, volumes, found := f.findComponent("kube-proxy"); found {
 		return f.readProxySettings(line, volumes)
 	}
@@ -39,7 +39,7 @@ func (f Facts) findKubeProxy(d distribution) *kubeProxy {
 
 // readProxySettings returns the settings for a command line of kube-proxy. Like kube-proxy, it ignores the
 // flags if there is a configuration file.
-func (f Facts) readProxySettings(line commandLine, volumes []corev1.Volume) *kubeProxy {
+func (f ClusterFacts) readProxySettings(line commandLine, volumes []corev1.Volume) *kubeProxy {
 	file := line.flagValue("--config")
 	if file == "" {
 		p := &kubeProxy{ClusterCIDR: line.flagValue("--cluster-cidr"), DetectLocalMode: line.flagValue("--detect-local-mode")}

@@ -15,8 +15,8 @@ import (
 // ReadKubeProxy returns only the facts that DescribeKubeProxy and CheckKubeProxy need, and kube-proxy's ConfigMap, which
 // may be empty. Unlike Read, it gets by with the permissions of a viewer. nodes must include those of the control plane,
 // and pods one of kube-proxy, if it has any.
-func ReadKubeProxy(ctx context.Context, core coreclient.CoreV1Interface, nodes []corev1.Node, pods []corev1.Pod) (Facts, *corev1.ConfigMap, error) {
-	f := Facts{Nodes: nodes, Pods: pods}
+func ReadKubeProxy(ctx context.Context, core coreclient.CoreV1Interface, nodes []corev1.Node, pods []corev1.Pod) (ClusterFacts, *corev1.ConfigMap, error) {
+	f := ClusterFacts{Nodes: nodes, Pods: pods}
 	settings, err := core.ConfigMaps(Namespace).Get(ctx, "kube-proxy", metav1.GetOptions{})
 	if err != nil {
 		if apierrors.IsNotFound(err) {
@@ -29,7 +29,7 @@ func ReadKubeProxy(ctx context.Context, core coreclient.CoreV1Interface, nodes [
 }
 
 // DescribeKubeProxy says in a few words how kube-proxy recognizes pods. It returns false if there is no kube-proxy.
-func (f Facts) DescribeKubeProxy() (string, bool) {
+func (f ClusterFacts) DescribeKubeProxy() (string, bool) {
 	switch p := f.findKubeProxy(f.detectDistribution()); {
 	case p == nil:
 		return "", false
@@ -45,6 +45,6 @@ func (f Facts) DescribeKubeProxy() (string, bool) {
 }
 
 // CheckKubeProxy returns the findings about kube-proxy for pods in these ranges.
-func (f Facts) CheckKubeProxy(pods []netip.Prefix) []Finding {
+func (f ClusterFacts) CheckKubeProxy(pods []netip.Prefix) []Finding {
 	return f.findKubeProxy(f.detectDistribution()).check(pods)
 }

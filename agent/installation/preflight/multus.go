@@ -17,12 +17,12 @@ func isMultus(name string) bool { return strings.Contains(name, "multus") }
 // IsMultusPod reports whether a pod is the one that runs Multus on its node.
 func IsMultusPod(pod *corev1.Pod) bool { return pod.Spec.HostNetwork && isMultus(pod.Name) }
 
-func (f Facts) hasMultus() bool {
+func (f ClusterFacts) hasMultus() bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return isMultus(set.Name) })
 }
 
 // checkMultus warns if Multus is missing, does not run, or does not use the directory of k3s.
-func (f Facts) checkMultus(d distribution) (found []Finding) {
+func (f ClusterFacts) checkMultus(d distribution) (found []Finding) {
 	if !f.hasMultus() {
 		return []Finding{{
 			Code: codeNoMultus, Severity: Warning, What: "No DaemonSet of Multus was found, and pods get a secondary network only through it.",

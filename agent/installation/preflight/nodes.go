@@ -50,7 +50,7 @@ var nodeChecks = []struct {
 	}},
 }
 
-func (f Facts) checkNodes() (found []Finding) {
+func (f ClusterFacts) checkNodes() (found []Finding) {
 	linux := f.listLinuxNodes()
 	for _, c := range nodeChecks {
 		if names := formatNodeNames(linux, c.applies); names != "" {
@@ -108,7 +108,7 @@ func keepsCollectorOff(t corev1.Taint) bool {
 const cloudTaint = "node.cloudprovider.kubernetes.io/uninitialized"
 
 // checkCollectorTaints reports a cluster in which every node has a taint that keeps the collector off.
-func (f Facts) checkCollectorTaints() []Finding {
+func (f ClusterFacts) checkCollectorTaints() []Finding {
 	var keys []string
 	for _, n := range f.listLinuxNodes() {
 		i := slices.IndexFunc(n.Spec.Taints, keepsCollectorOff)
@@ -139,7 +139,7 @@ func formatNodeNames(nodes []corev1.Node, matches func(corev1.Node) bool) string
 	return plaintext.FirstFew(names)
 }
 
-func (f Facts) listLinuxNodes() []corev1.Node {
+func (f ClusterFacts) listLinuxNodes() []corev1.Node {
 	return slices.DeleteFunc(slices.Clone(f.Nodes), isNotLinux)
 }
 

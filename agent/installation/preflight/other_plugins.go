@@ -46,7 +46,7 @@ var auxiliaryPlugins = []string{"multus", "whereabouts", "istio", "linkerd", "sr
 
 // checkOtherPlugins returns a problem for each CNI plugin that is known to run. Without one it warns of the
 // signs of an unknown or a removed plugin.
-func (f Facts) checkOtherPlugins(d distribution) []Finding {
+func (f ClusterFacts) checkOtherPlugins(d distribution) []Finding {
 	if plugin := f.findRemovedPlugin(d); plugin != "" {
 		return []Finding{newRemovedPluginFinding(plugin, "The command below replaces that configuration. Then reboot each node; see docs/install.md#replace-another-cni-plugin. "+
 			"If the plugin runs outside a pod and is to stay, run preflight with --pod-network=false instead.")}
@@ -59,7 +59,7 @@ func (f Facts) checkOtherPlugins(d distribution) []Finding {
 }
 
 // findOtherPlugins returns a problem for each known CNI plugin, and the names of the DaemonSets that may be an unknown one.
-func (f Facts) findOtherPlugins(d distribution) (found []Finding, suspects []string) {
+func (f ClusterFacts) findOtherPlugins(d distribution) (found []Finding, suspects []string) {
 	if d.hasBuiltInFlannel {
 		found = append(found, Finding{
 			Code: codeOtherCNIPlugin, Severity: Problem,
@@ -84,13 +84,13 @@ func (f Facts) findOtherPlugins(d distribution) (found []Finding, suspects []str
 	return found, suspects
 }
 
-func (f Facts) hasPlugin(plugin string) bool {
+func (f ClusterFacts) hasPlugin(plugin string) bool {
 	return slices.ContainsFunc(f.DaemonSets, func(set appsv1.DaemonSet) bool { return recognizePlugin(set) == plugin })
 }
 
 // checkSignsOfOtherPlugin warns of an unknown or a removed CNI plugin. suspects are the names of the DaemonSets
 // that mount the CNI configuration directory.
-func (f Facts) checkSignsOfOtherPlugin(suspects []string) []Finding {
+func (f ClusterFacts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 	const replace = "add --set agent.settings.ALLOD_REPLACE=true, and restart the pods afterwards. " +
 		adviseKeeping
 	if len(suspects) > 0 {

@@ -45,7 +45,7 @@ func ReadCalicoCIDRs(ctx context.Context, api dynamic.Interface) (cidrs []netip.
 }
 
 // findOtherPodRanges returns the other plugin's pod CIDRs. Its own settings come first, because it may ignore the cluster's.
-func (f Facts) findOtherPodRanges(d distribution) podRanges {
+func (f ClusterFacts) findOtherPodRanges(d distribution) podRanges {
 	candidates := []podRanges{{cidrs: f.CalicoCIDRs, source: "Calico's IPPools"}}
 	if cilium := f.ConfigMaps[ciliumConfig]; cilium["ipam"] == "cluster-pool" && f.hasPlugin(ciliumName) {
 		candidates = append(candidates, podRanges{cidrs: parseCIDRs(cilium["cluster-pool-ipv4-cidr"], cilium["cluster-pool-ipv6-cidr"]), source: "Cilium's cluster pool"})
@@ -60,7 +60,7 @@ func (f Facts) findOtherPodRanges(d distribution) podRanges {
 
 // CheckOtherPodCIDR warns if a pool can assign IPs of the other plugin's pod CIDR. It spares a pool that is made for the
 // pod network, as that of a migration is, and a pool whose address space says that it may overlap.
-func (f Facts) CheckOtherPodCIDR(p pool.Pool) (found []Finding) {
+func (f ClusterFacts) CheckOtherPodCIDR(p pool.Pool) (found []Finding) {
 	if p.Spec.WithDefaults().IsMadeForPodNetwork() || p.Spec.AddressSpace != "" {
 		return nil
 	}

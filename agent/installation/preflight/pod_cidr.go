@@ -61,7 +61,7 @@ func ParsePodCIDRs(words []string) (cidrs []netip.Prefix, err error) {
 
 // choosePodRanges returns the operator's choice, or else the stored pools. Without either it prefers the ranges
 // that the cluster was set up with to a free range, because other components rely on them.
-func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kubeProxy, occupied []pool.Occupied) podRanges {
+func (f ClusterFacts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kubeProxy, occupied []pool.Occupied) podRanges {
 	if len(wanted) > 0 {
 		return podRanges{cidrs: wanted, source: "--pod-cidr"}
 	}
@@ -78,7 +78,7 @@ func (f Facts) choosePodRanges(wanted []netip.Prefix, d distribution, proxy *kub
 }
 
 // listClusterRanges returns what each of the cluster's settings names as the pod CIDRs, the most telling first.
-func (f Facts) listClusterRanges(d distribution, proxy *kubeProxy) []podRanges {
+func (f ClusterFacts) listClusterRanges(d distribution, proxy *kubeProxy) []podRanges {
 	manager, _, _ := f.findComponent(controllerManager)
 	first := podRanges{cidrs: proxy.clusterCIDRs(), source: "kube-proxy's clusterCIDR"}
 	second := podRanges{cidrs: parseCIDRs(manager.flagValue("--cluster-cidr")), source: "kube-controller-manager's --cluster-cidr"}
@@ -90,7 +90,7 @@ func (f Facts) listClusterRanges(d distribution, proxy *kubeProxy) []podRanges {
 
 // listPodPools returns the CIDRs of the stored pools of the pod network. It leaves out the pools of Services
 // and of secondary networks, whose packets kube-proxy does not see.
-func (f Facts) listPodPools() (cidrs []netip.Prefix) {
+func (f ClusterFacts) listPodPools() (cidrs []netip.Prefix) {
 	lans := pool.FindLANs(f.Pools)
 	for _, p := range f.Pools {
 		spec := p.Spec.WithDefaults()
@@ -112,7 +112,7 @@ func servesPodsUnasked(spec pool.Spec) bool {
 
 // coverNodeRanges returns a CIDR of each family that contains the podCIDRs of all Nodes. It is at least as
 // large as the usual range of a cluster, so that more nodes fit.
-func (f Facts) coverNodeRanges() (cidrs []netip.Prefix) {
+func (f ClusterFacts) coverNodeRanges() (cidrs []netip.Prefix) {
 	for _, family := range []struct {
 		family    pool.Family
 		usualBits int
@@ -159,7 +159,7 @@ func proposeFreeRange(occupied []pool.Occupied) netip.Prefix {
 const serviceCIDRKind = "ServiceCIDR"
 
 // listOccupied completes f.Occupied with the ranges of the Services, which Kubernetes lists only since 1.33.
-func (f Facts) listOccupied(d distribution) []pool.Occupied {
+func (f ClusterFacts) listOccupied(d distribution) []pool.Occupied {
 	if hasServiceRanges(f.Occupied) {
 		return f.Occupied
 	}
@@ -189,7 +189,7 @@ func listOverlaps(cidr netip.Prefix, occupied []pool.Occupied) (texts []string) 
 
 // checkPodRanges reports the pod CIDRs that overlap an occupied address or another pool, or that have fewer blocks
 // than there are nodes. It also warns if the range of the Services is unknown.
-func (f Facts) checkPodRanges(pods podRanges, occupied []pool.Occupied) (found []Finding) {
+func (f ClusterFacts) checkPodRanges(pods podRanges, occupied []pool.Occupied) (found []Finding) {
 	if !hasServiceRanges(occupied) {
 		found = append(found, Finding{
 			Code: codeServiceCIDRUnknown, Severity: Warning,

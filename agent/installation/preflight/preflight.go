@@ -66,7 +66,7 @@ func (r Report) Count(s Severity) (n int) {
 
 // Check returns the findings and the chart values for a cluster. wanted has the pod CIDRs that the operator
 // chose. If it is empty, Check chooses them.
-func Check(f Facts, wanted []netip.Prefix) Report {
+func Check(f ClusterFacts, wanted []netip.Prefix) Report {
 	d := f.detectDistribution()
 	proxy := f.findKubeProxy(d)
 	occupied := f.listOccupied(d)
@@ -94,7 +94,7 @@ func Check(f Facts, wanted []netip.Prefix) Report {
 }
 
 // newReport returns a report with the findings and values of every installation, and further findings.
-func newReport(f Facts, d distribution, further ...[]Finding) Report {
+func newReport(f ClusterFacts, d distribution, further ...[]Finding) Report {
 	r := Report{Kubernetes: f.Version, Distribution: d.name, CNIBinDir: d.binDir, CNIConfDir: d.confDir, Values: map[string]string{}}
 	// Findings is never nil, so that JSON shows an empty list.
 	r.Findings = append([]Finding{}, slices.Concat(f.checkKubernetesVersion(), f.checkPodSecurity(), slices.Concat(further...), f.checkCollectorTaints(), f.checkNetworkPaths(d))...)
@@ -111,7 +111,7 @@ func isVersionBefore(text string, oldest *version.Version) bool {
 	return err == nil && v.LessThan(oldest)
 }
 
-func (f Facts) checkKubernetesVersion() []Finding {
+func (f ClusterFacts) checkKubernetesVersion() []Finding {
 	if !isVersionBefore(f.Version, oldestKubernetes) {
 		return nil
 	}
@@ -124,7 +124,7 @@ func (f Facts) checkKubernetesVersion() []Finding {
 
 const podSecurityLabel = "pod-security.kubernetes.io/enforce"
 
-func (f Facts) checkPodSecurity() []Finding {
+func (f ClusterFacts) checkPodSecurity() []Finding {
 	level := f.NamespaceLabels[podSecurityLabel]
 	if level == "" || level == "privileged" {
 		return nil

@@ -29,7 +29,7 @@ var pluginTraces = []struct {
 
 // findRemovedPlugin returns the plugin that has left a trace on a Ready node, if nothing else can be the pod network.
 // Otherwise it returns "".
-func (f Facts) findRemovedPlugin(d distribution) string {
+func (f ClusterFacts) findRemovedPlugin(d distribution) string {
 	known, suspects := f.findOtherPlugins(d)
 	if len(known)+len(suspects) > 0 || podnetwork.HasPool(f.Pools) || (f.isInstalled() && !f.isInstalledBeside()) {
 		return ""
@@ -57,7 +57,7 @@ func newRemovedPluginFinding(plugin, action string) Finding {
 }
 
 // checkPluginStays warns if no DaemonSet shows that the pod network, beside which Allod is to run, is still there.
-func (f Facts) checkPluginStays(d distribution) []Finding {
+func (f ClusterFacts) checkPluginStays(d distribution) []Finding {
 	const replace = "run preflight with --pod-network to replace it."
 	if plugin := f.findRemovedPlugin(d); plugin != "" {
 		return []Finding{newRemovedPluginFinding(plugin, "Unless it runs outside a pod, install it again, or "+replace)}

@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/internal/plaintext"
 )
 
-func (f Facts) checkWebhooks(isPodNetwork bool) (found []Finding) {
+func (f ClusterFacts) checkWebhooks(isPodNetwork bool) (found []Finding) {
 	needsAllod := func(pod *corev1.Pod) bool {
 		return isPodNetwork || slices.ContainsFunc(multus.ParseNetworks(pod.Annotations[multus.NetworksKey], pod.Namespace), func(n multus.Network) bool {
 			return f.Networks[n.Definition()].IPAM == podnetwork.Allod
@@ -35,7 +35,7 @@ func (f Facts) checkWebhooks(isPodNetwork bool) (found []Finding) {
 }
 
 // checkNetworkPaths names the paths that only a node's own files or settings could allow.
-func (f Facts) checkNetworkPaths(d distribution) (found []Finding) {
+func (f ClusterFacts) checkNetworkPaths(d distribution) (found []Finding) {
 	node := hostpaths.Installation{ConfDir: d.confDir, Own: []hostpaths.Path{
 		{Key: hostpaths.AgentBinary, Value: path.Join(d.binDir, "allod-agent")},
 		{Key: hostpaths.Kubeconfig, Value: path.Join(d.confDir, "allod.d/kubeconfig")},

@@ -51,7 +51,7 @@ func TestWebhookCountsOnASecondaryNetworkOfAllod(t *testing.T) {
 	w := webhooks.Webhook{Pods: make([]corev1.Pod, 1)}
 	w.ClientConfig.Service, w.Pods[0].Annotations = &admissionv1.ServiceReference{}, map[string]string{multus.NetworksKey: "shop/lan"}
 	for ipam, want := range map[podnetwork.IPAM]int{podnetwork.Allod: 1, podnetwork.Other: 0} {
-		f := Facts{Webhooks: []webhooks.Webhook{w}, Networks: map[string]podnetwork.Network{"shop/lan": {IPAM: ipam}}}
+		f := ClusterFacts{Webhooks: []webhooks.Webhook{w}, Networks: map[string]podnetwork.Network{"shop/lan": {IPAM: ipam}}}
 		if got := f.checkWebhooks(false); len(got) != want {
 			t.Errorf("IPAM %d: %+v", ipam, got)
 		}

@@ -45,7 +45,7 @@ func ListPoolsOnNodes(pools []pool.Pool, isPodNetwork bool) []pool.Pool {
 
 // CheckPodSubnets returns a finding for each of these ranges on the nodes that lies outside the podSubnets of Talos, or a
 // warning if those are unknown. It needs the Nodes, and the pods of Namespace.
-func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
+func (f ClusterFacts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
 	if len(cidrs) == 0 || !f.hasNode(IsTalos) {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (f Facts) CheckPodSubnets(cidrs []netip.Prefix) (found []Finding) {
 }
 
 // findPodSubnets returns what all machines of the control plane have in their podSubnets. They differ during a change.
-func (f Facts) findPodSubnets() (common *netipx.IPSet, isKnown bool) {
+func (f ClusterFacts) findPodSubnets() (common *netipx.IPSet, isKnown bool) {
 	for _, pod := range f.Pods {
 		line, _ := findCommandLine(&pod.Spec, controllerManager)
 		var own netipx.IPSetBuilder
@@ -92,7 +92,7 @@ func (f Facts) findPodSubnets() (common *netipx.IPSet, isKnown bool) {
 
 // checkTalos is CheckPodSubnets for the ranges that the cluster has or would get. A stored pool gets only a warning,
 // because an upgrade does not make it worse.
-func (f Facts) checkTalos(pods podRanges, isPodNetwork bool) (found []Finding) {
+func (f ClusterFacts) checkTalos(pods podRanges, isPodNetwork bool) (found []Finding) {
 	var stored []netip.Prefix
 	for _, p := range ListPoolsOnNodes(f.Pools, isPodNetwork) {
 		stored = append(stored, p.Spec.CIDR)

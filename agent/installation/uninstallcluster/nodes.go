@@ -149,7 +149,7 @@ func (r *uninstaller) cleanNode(ctx context.Context, in installation, node strin
 }
 
 // cleanerPod returns the pod that cleans a node. It has the environment of the DaemonSet's containers,
-// which names the folders of the installation.
+// which names the directories of the installation.
 func cleanerPod(set appsv1.DaemonSet, node string, dryRun bool) *corev1.Pod {
 	agent := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace}, Spec: set.Spec.Template.Spec}
 	agent.Spec.NodeName = node

@@ -26,7 +26,7 @@ func workloadsIn(namespace string) []runtime.Object {
 	}
 }
 
-func newUninstaller(t *testing.T, objects ...runtime.Object) (*uninstaller, trusttest.Cluster) {
+func newUninstaller(t *testing.T, objects ...runtime.Object) (*uninstaller, trusttest.Clients) {
 	n1 := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1"}}
 	n1.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	c := trusttest.NewCluster(t, append(objects, n1)...)

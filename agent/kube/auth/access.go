@@ -26,17 +26,17 @@ type Access struct {
 	Verbs           []string
 	Namespace       string // "": the whole cluster
 	Name            string // of one object; "": all objects
-	Optional        bool   // the mode works without this right. An upgrade of the image alone can leave it missing
+	Optional        bool   // the mode works without this permission. An upgrade of the image alone can leave it missing
 	IsForPodNetwork bool
 }
 
-// ForPodNetwork marks a right that only Allod's own pod network uses.
+// ForPodNetwork marks a permission that only Allod's own pod network uses.
 func (a Access) ForPodNetwork() Access {
 	a.IsForPodNetwork = true
 	return a
 }
 
-// SelectAccess returns the rights that an installation with or without a pod network needs.
+// SelectAccess returns the permissions that an installation with or without a pod network needs.
 func SelectAccess(all []Access, withoutPodNetwork bool) []Access {
 	return slices.DeleteFunc(slices.Clone(all), func(a Access) bool { return a.IsForPodNetwork && withoutPodNetwork })
 }
@@ -59,7 +59,7 @@ func (a Access) String() string {
 // maxParallelReviews limits the SelfSubjectAccessReviews that run at the same time.
 const maxParallelReviews = 4
 
-// Missing returns the rights in need that the account of cfg lacks. It asks the API server for the
+// Missing returns the permissions in need that the account of cfg lacks. It asks the API server for the
 // account's rules: one SelfSubjectRulesReview for each namespace in need. Some authorizers cannot
 // list their rules (Node, a webhook). Then each verb that no rule grants costs one more call, a
 // SelfSubjectAccessReview.
@@ -99,7 +99,7 @@ func reviewError(cfg *rest.Config, err error) error {
 }
 
 // Reach makes one call. It returns an error if the API server does not answer or refuses the
-// credential of cfg. A missing right is no error.
+// credential of cfg. A missing permission is no error.
 func Reach(ctx context.Context, cfg *rest.Config) error {
 	noVerbs := []Access{{}} // costs one review, in which nothing can be missing
 	_, err := Missing(ctx, cfg, noVerbs)

@@ -82,7 +82,7 @@ func jsonAt(url string) *rest.Config {
 	return &rest.Config{Host: url, QPS: -1, ContentConfig: rest.ContentConfig{ContentType: runtime.ContentTypeJSON}}
 }
 
-// Case C6: Missing names the rights that the account lacks. If the authorizer cannot list its
+// Case C6: Missing names the permissions that the account lacks. If the authorizer cannot list its
 // rules, each verb that no rule grants is checked alone.
 func TestMissing(t *testing.T) {
 	need := []Access{{Group: "g", Resource: "things", Verbs: []string{"get", "list"}}, {Resource: "pods", Verbs: []string{"get"}}}
@@ -135,7 +135,7 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// Rights on one object or in one namespace are checked there.
+// Permissions on one object or in one namespace are checked there.
 func TestMissingInANamespace(t *testing.T) {
 	need := []Access{
 		{Resource: "pods/status", Verbs: []string{"patch"}},

@@ -34,10 +34,10 @@ func InCluster(userAgent string) (*rest.Config, error) {
 	return withoutRateLimit(cfg, userAgent), nil
 }
 
-// Config reads the kubeconfig at path. Clients send userAgent. Their rate of calls is not limited:
+// ReadKubeconfig reads the kubeconfig at path. Clients send userAgent. Their rate of calls is not limited:
 // a process makes few calls, and the API server has its own priority and fairness. Config makes no
 // call. Errors never quote the file, because it holds a secret.
-func Config(path, userAgent string) (*rest.Config, error) {
+func ReadKubeconfig(path, userAgent string) (*rest.Config, error) {
 	raw, err := plaintext.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

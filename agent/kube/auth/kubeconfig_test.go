@@ -36,7 +36,7 @@ func kubeconfig(user string) string {
 }
 
 func TestConfig(t *testing.T) {
-	cfg, err := Config(write(t, "kubeconfig", kubeconfig(`{"token":"`+secret+`"}`)), "agent/1")
+	cfg, err := ReadKubeconfig(write(t, "kubeconfig", kubeconfig(`{"token":"`+secret+`"}`)), "agent/1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,13 +54,13 @@ func TestInClusterOutside(t *testing.T) {
 	}
 }
 
-// A relative path of a token file starts at the folder of the kubeconfig.
+// A relative path of a token file starts at the directory of the kubeconfig.
 func TestConfigTokenFile(t *testing.T) {
 	path := write(t, "kubeconfig", kubeconfig(`{"tokenFile":"token"}`))
 	if err := os.WriteFile(filepath.Join(filepath.Dir(path), "token"), []byte(secret+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := Config(path, "")
+	cfg, err := ReadKubeconfig(path, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,12 +79,12 @@ func TestConfigErrors(t *testing.T) {
 		"password in a URL": strings.Replace(whole, `"server":"https://127.0.0.1:6443"`, `"server":"https://h","proxy-url":"ftp://bob:`+secret+`@h"`, 1),
 	} {
 		path := write(t, "kubeconfig", text)
-		_, err := Config(path, "")
+		_, err := ReadKubeconfig(path, "")
 		if err == nil || !strings.Contains(err.Error(), path) || strings.Contains(err.Error(), secret) {
 			t.Errorf("%s: %v; want an error that names the file and quotes nothing of it", name, err)
 		}
 	}
-	if _, err := Config(filepath.Join(t.TempDir(), "none"), ""); !errors.Is(err, ErrNoKubeconfig) {
+	if _, err := ReadKubeconfig(filepath.Join(t.TempDir(), "none"), ""); !errors.Is(err, ErrNoKubeconfig) {
 		t.Errorf("no file: %v", err)
 	}
 }
@@ -112,7 +112,7 @@ func TestCredential(t *testing.T) {
 		fmt.Sprintf(`{"client-certificate-data":%q,"client-key-data":%q}`, encoded(pair), encoded(key)): "expired at",
 	} {
 		for _, code := range []int{http.StatusUnauthorized, http.StatusCreated, http.StatusForbidden, http.StatusServiceUnavailable} {
-			cfg, err := Config(write(t, "kubeconfig", kubeconfig(user)), "")
+			cfg, err := ReadKubeconfig(write(t, "kubeconfig", kubeconfig(user)), "")
 			if err == nil {
 				cfg.Wrap(func(http.RoundTripper) http.RoundTripper { return answers(func() int { return code }) })
 				err = CheckCredential(t.Context(), cfg)

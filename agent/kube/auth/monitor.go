@@ -20,71 +20,71 @@ import (
 	"github.com/allod/allod/internal/loop"
 )
 
-// The starts of the messages that [Rights] logs. The commands look for them, and released agents log them too.
+// The starts of the messages that [Monitor] logs. The commands look for them, and released agents log them too.
 //
 //nolint:gosec // no credentials
 const (
-	LogTokenRefused  = "the credential is refused"
-	LogTokenAccepted = "the credential is no longer refused"
-	LogRightsMissing = "permissions are missing"
+	LogTokenRefused       = "the credential is refused"
+	LogTokenAccepted      = "the credential is no longer refused"
+	LogPermissionsMissing = "permissions are missing"
 )
 
-// Rights checks whether the API server grants an account all rights that a mode needs (case C6).
+// Monitor checks whether the API server grants an account all permissions that a mode needs (case C6).
 // Without this check a missing right would show only when it is needed. The methods are safe for
 // concurrent use.
-type Rights struct {
+type Monitor struct {
 	cfg     *rest.Config
 	need    []Access
 	log     *slog.Logger
 	recheck chan struct{} // holds a token after the API server has refused a call
 
 	mu           sync.Mutex
-	missing      []Access  // missing rights; nil before the first answer
+	missing      []Access  // missing permissions; nil before the first answer
 	refusedSince time.Time // zero while the API server accepts the credential, or does not answer
 }
 
 const (
-	tokenEvery    = 5 * time.Second  // time between checks while the credential is refused
-	rightsEvery   = 30 * time.Second // time between checks while rights are missing or no answer comes
-	rightsPause   = time.Second      // least time between two checks
-	rightsTimeout = 10 * time.Second // limit of one check
+	tokenEvery         = 5 * time.Second  // time between checks while the credential is refused
+	permissionsEvery   = 30 * time.Second // time between checks while permissions are missing or no answer comes
+	permissionsPause   = time.Second      // least time between two checks
+	permissionsTimeout = 10 * time.Second // limit of one check
 )
 
 // renewalGrace is how long the API server must have refused a credential before Credential reports it. A
 // token can expire while the API server is away. The kubelet then renews it in far less time.
 const renewalGrace = 5 * time.Minute
 
-// NewRights returns the Rights of the account of cfg. It copies cfg, so that Watch does not see the
-// calls of Rights itself. Otherwise a refused check would start the next one at once.
-func NewRights(cfg *rest.Config, need []Access, log *slog.Logger) *Rights {
-	return &Rights{cfg: rest.CopyConfig(cfg), need: need, log: log, recheck: loop.NewSignal()}
+// NewMonitor returns the Monitor of the account of cfg. It copies cfg, so that Watch does not see the
+// calls of the Monitor itself. Otherwise a refused check would start the next one at once.
+func NewMonitor(cfg *rest.Config, need []Access, log *slog.Logger) *Monitor {
+	return &Monitor{cfg: rest.CopyConfig(cfg), need: need, log: log, recheck: loop.NewSignal()}
 }
 
-// Run checks at once. It checks again while a right is missing, and after each refused call, until
-// ctx ends. It logs the missing rights when they change.
-func (r *Rights) Run(ctx context.Context) error {
+// Run checks at once. It checks again while a permission is missing, and after each refused call, until
+// ctx ends. It logs the missing permissions when they change.
+func (m *Monitor) Run(ctx context.Context) error {
 	for {
-		limit, cancel := context.WithTimeout(ctx, rightsTimeout)
-		missing, err := Missing(limit, r.cfg, r.need)
+		limit, cancel := context.WithTimeout(ctx, permissionsTimeout)
+		missing, err := Missing(limit, m.cfg, m.need)
 		cancel()
-		r.noteAnswer(ctx, apierrors.IsUnauthorized(err))
+		m.noteAnswer(ctx, apierrors.IsUnauthorized(err))
 		if err == nil {
-			err = r.setMissing(ctx, missing)
+			err = m.setMissing(ctx, missing)
 		}
 		var retry <-chan time.Time
 		if apierrors.IsUnauthorized(err) {
 			retry = time.After(tokenEvery)
 		} else if err != nil {
-			retry = time.After(rightsEvery)
+			retry = time.After(permissionsEvery)
 		}
 		select {
-		case <-time.After(rightsPause):
+		case <-time.After(permissionsPause):
 		case <-ctx.Done():
 			return nil
 		}
 		select {
 		case <-retry:
-		case <-r.recheck:
+		case <-m.recheck:
 		case <-ctx.Done():
 			return nil
 		}
@@ -96,29 +96,29 @@ var errTokenRefused = errors.New("the API server refuses this pod's token: it ha
 	"if this lasts for minutes, delete the pod")
 
 // noteAnswer records whether the API server refuses the credential, and since when. It logs each change.
-func (r *Rights) noteAnswer(ctx context.Context, refused bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch wasRefused := !r.refusedSince.IsZero(); {
+func (m *Monitor) noteAnswer(ctx context.Context, refused bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch wasRefused := !m.refusedSince.IsZero(); {
 	case refused && !wasRefused:
-		r.refusedSince = time.Now()
-		r.log.ErrorContext(ctx, LogTokenRefused, "err", errTokenRefused)
+		m.refusedSince = time.Now()
+		m.log.ErrorContext(ctx, LogTokenRefused, "err", errTokenRefused)
 	case !refused && wasRefused:
-		r.refusedSince = time.Time{}
-		r.log.InfoContext(ctx, LogTokenAccepted)
+		m.refusedSince = time.Time{}
+		m.log.InfoContext(ctx, LogTokenAccepted)
 	}
 }
 
 // Revoked returns an error if the API server refuses the credential. For an expired token it waits for
 // renewalGrace first, because the kubelet is probably about to renew the token.
-func (r *Rights) Revoked() error {
-	r.mu.Lock()
-	refusedSince := r.refusedSince
-	r.mu.Unlock()
+func (m *Monitor) Revoked() error {
+	m.mu.Lock()
+	refusedSince := m.refusedSince
+	m.mu.Unlock()
 	if refusedSince.IsZero() {
 		return nil
 	}
-	token, _ := bearerToken(r.cfg) // an unreadable token has no end
+	token, _ := bearerToken(m.cfg) // an unreadable token has no end
 	expires := parseToken(token).Expires
 	hasExpired := expires != 0 && time.Now().Unix() > expires
 	if hasExpired && time.Since(refusedSince) < renewalGrace {
@@ -129,33 +129,33 @@ func (r *Rights) Revoked() error {
 
 // IsCause reports whether a request may have failed with err because the API server refuses this account.
 // The error itself counts too, because the next check comes a moment after the first refused call.
-func (r *Rights) IsCause(err error) bool {
+func (m *Monitor) IsCause(err error) bool {
 	if err == nil {
 		return false
 	}
 	// An admission policy also answers 403, but would refuse any other account as well.
 	lacksRight := apierrors.IsForbidden(err) && deniedByRBAC.MatchString(err.Error())
-	return apierrors.IsUnauthorized(err) || lacksRight || r.State() != nil
+	return apierrors.IsUnauthorized(err) || lacksRight || m.State() != nil
 }
 
 var deniedByRBAC = regexp.MustCompile(`cannot \w+ resource`)
 
 // Credential returns the error of CheckCredential if the API server has refused the credential for
 // at least renewalGrace.
-func (r *Rights) Credential(ctx context.Context) error {
-	r.mu.Lock()
-	refused := r.refusedSince
-	r.mu.Unlock()
+func (m *Monitor) Credential(ctx context.Context) error {
+	m.mu.Lock()
+	refused := m.refusedSince
+	m.mu.Unlock()
 	if refused.IsZero() || time.Since(refused) < renewalGrace {
 		return nil
 	}
-	return CheckCredential(ctx, r.cfg)
+	return CheckCredential(ctx, m.cfg)
 }
 
 // Watch wraps a transport, for rest.Config.Wrap. After each call that the API server refuses, Run
-// checks the rights again.
-func (r *Rights) Watch(next http.RoundTripper) http.RoundTripper {
-	return &refusalWatcher{next: next, again: r.recheck}
+// checks the permissions again.
+func (m *Monitor) Watch(next http.RoundTripper) http.RoundTripper {
+	return &refusalWatcher{next: next, again: m.recheck}
 }
 
 type refusalWatcher struct {
@@ -175,31 +175,31 @@ func (t *refusalWatcher) RoundTrip(r *http.Request) (*http.Response, error) {
 // WrappedRoundTripper lets client-go find the transport below.
 func (t *refusalWatcher) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// setMissing stores the missing rights and returns them as an error. It logs them if they changed.
-func (r *Rights) setMissing(ctx context.Context, missing []Access) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	before := missingError(r.missing)
+// setMissing stores the missing permissions and returns them as an error. It logs them if they changed.
+func (m *Monitor) setMissing(ctx context.Context, missing []Access) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	before := missingError(m.missing)
 	err := missingError(missing)
 	if err != nil && (before == nil || before.Error() != err.Error()) {
-		r.log.ErrorContext(ctx, LogRightsMissing, "err", err)
+		m.log.ErrorContext(ctx, LogPermissionsMissing, "err", err)
 	}
-	r.missing = missing
+	m.missing = missing
 	return err
 }
 
 // State returns an error if the credential is refused, or if a required permission is missing. Optional
 // permissions do not count. It returns nil until the first check has an answer.
-func (r *Rights) State() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !r.refusedSince.IsZero() {
+func (m *Monitor) State() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.refusedSince.IsZero() {
 		return errTokenRefused
 	}
-	return missingError(slices.DeleteFunc(slices.Clone(r.missing), func(a Access) bool { return a.Optional }))
+	return missingError(slices.DeleteFunc(slices.Clone(m.missing), func(a Access) bool { return a.Optional }))
 }
 
-// missingError returns an error that names the missing rights; nil if there are none.
+// missingError returns an error that names the missing permissions; nil if there are none.
 func missingError(missing []Access) error {
 	if len(missing) == 0 {
 		return nil

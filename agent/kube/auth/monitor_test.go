@@ -35,24 +35,24 @@ func TestRefusedQuestionIsNoReasonToAsk(t *testing.T) {
 		server := &refusing{}
 		cfg := jsonAt("http://api")
 		cfg.Transport = server
-		r := NewRights(cfg, []Access{{Resource: "pods", Verbs: []string{"get"}}}, slog.New(slog.DiscardHandler))
+		r := NewMonitor(cfg, []Access{{Resource: "pods", Verbs: []string{"get"}}}, slog.New(slog.DiscardHandler))
 		cfg.Wrap(r.Watch)
-		ctx, cancel := context.WithTimeout(t.Context(), 3*rightsEvery-time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*permissionsEvery-time.Second)
 		defer cancel()
 		if err := r.Run(ctx); err != nil {
 			t.Error(err)
 		}
 		if n := server.asked.Load(); n != 3 {
-			t.Errorf("asked %d times in %v, want once every %v", n, 3*rightsEvery-time.Second, rightsEvery)
+			t.Errorf("asked %d times in %v, want once every %v", n, 3*permissionsEvery-time.Second, permissionsEvery)
 		}
 	})
 }
 
-// After an upgrade of the image alone, the older role lacks rights that are new. A mode that works
+// After an upgrade of the image alone, the older role lacks permissions that are new. A mode that works
 // without such a right stays ready, and its log names the right.
 func TestOptionalRight(t *testing.T) {
 	var log strings.Builder
-	r := NewRights(jsonAt("http://api"), nil, slog.New(slog.NewTextHandler(&log, nil)))
+	r := NewMonitor(jsonAt("http://api"), nil, slog.New(slog.NewTextHandler(&log, nil)))
 	pods := Access{Resource: "pods", Verbs: []string{"get"}}
 	optional := Access{Resource: "servicecidrs", Verbs: []string{"list"}, Optional: true}
 	for _, tt := range []struct {
@@ -85,7 +85,7 @@ func TestCredentialThatIsRefused(t *testing.T) {
 		cfg := jsonAt("http://api")
 		cfg.BearerToken = jwt(`{"exp":1}`)
 		cfg.Transport = answers(func() int { return int(status.Load()) })
-		r := NewRights(cfg, []Access{{Resource: "pods", Verbs: []string{"get"}}}, slog.New(slog.DiscardHandler))
+		r := NewMonitor(cfg, []Access{{Resource: "pods", Verbs: []string{"get"}}}, slog.New(slog.DiscardHandler))
 		ctx, end := context.WithCancel(t.Context())
 		defer end()
 		go func() { _ = r.Run(ctx) }()

@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/internal/plaintext"
 )
 
-// tokenName is the name of the token's file. The file is in the folder of the kubeconfig, which
+// tokenName is the name of the token's file. The file is in the directory of the kubeconfig, which
 // refers to it.
 const tokenName = "token"
 

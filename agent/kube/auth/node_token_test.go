@@ -284,7 +284,7 @@ func TestNodeKubeconfig(t *testing.T) {
 	if err := k.writeIfChanged(t.Context(), k.tokenFile(), []byte("secret\n")); err != nil {
 		t.Fatal(err)
 	}
-	cfg, err := Config(path, "test")
+	cfg, err := ReadKubeconfig(path, "test")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,8 +40,8 @@ const (
 	Replaced Stage = "replaced" // the node agent routes, on Flannel's link
 )
 
-// Node has the facts in Flannel's annotations of a node.
-type Node struct {
+// Notes has the facts in Flannel's annotations of a node.
+type Notes struct {
 	Stage   Stage
 	Backend string // "": Flannel has not run on the node
 	// PublicIPs are the addresses to which other nodes send.
@@ -50,11 +50,11 @@ type Node struct {
 	MAC tunnel.MAC
 }
 
-// NodeOf parses Flannel's facts from the labels and annotations of a Node. The prefix of the annotations is a
-// setting of Flannel, so NodeOf takes it from the key that ends in "kube-subnet-manager", which all versions
+// NotesOf parses Flannel's facts from the labels and annotations of a Node. The prefix of the annotations is a
+// setting of Flannel, so NotesOf takes it from the key that ends in "kube-subnet-manager", which all versions
 // write. An invalid value counts as absent.
-func NodeOf(labels, annotations map[string]string) Node {
-	n := Node{Stage: Stage(labels[StageLabel])}
+func NotesOf(labels, annotations map[string]string) Notes {
+	n := Notes{Stage: Stage(labels[StageLabel])}
 	for _, key := range slices.Sorted(maps.Keys(annotations)) {
 		prefix, found := strings.CutSuffix(key, "kube-subnet-manager")
 		if !found || annotations[key] != "true" {
@@ -80,12 +80,12 @@ func NodeOf(labels, annotations map[string]string) Node {
 }
 
 // Routes reports whether the node's kernel still has Flannel's routes, during the finish of a move.
-func (n Node) Routes() bool { return n.Stage == Running || n.Stage == Stopping }
+func (n Notes) Routes() bool { return n.Stage == Running || n.Stage == Stopping }
 
 // Inherited returns the MAC address that the agent's VXLAN link inherits from Flannel's link, or the zero MAC if
 // the agent has not replaced flanneld. Nodes that still run flanneld send to this address, which they read from
 // the annotations, so the link must have it after a reboot too.
-func (n Node) Inherited() tunnel.MAC {
+func (n Notes) Inherited() tunnel.MAC {
 	if n.Stage != Replaced {
 		return tunnel.MAC{}
 	}
@@ -94,7 +94,7 @@ func (n Node) Inherited() tunnel.MAC {
 
 // Endpoint returns the endpoint of a node on which Flannel routes. Flannel's second link, of a dual-stack
 // cluster, runs over IPv6. Allod has no such link, so the endpoint does not offer it.
-func (n Node) Endpoint(node tunnel.Node) tunnel.Endpoint {
+func (n Notes) Endpoint(node tunnel.NodeFacts) tunnel.Endpoint {
 	e := node.BareEndpoint()
 	e.MAC, e.Networks = n.MAC, node.Host.Networks()
 	if n.MAC != (tunnel.MAC{}) {

@@ -21,7 +21,7 @@ func TestNodeOf(t *testing.T) {
 			standard + "kube-subnet-manager": "true", standard + "backend-type": VXLAN, standard + "backend-v6-data": vtep, standard + "public-ipv6": "2001:db8::1",
 		},
 	} {
-		if n := NodeOf(nil, a); fmt.Sprint(n.Backend, " ", n.PublicIPs.First(), " ", n.MAC) != want {
+		if n := NotesOf(nil, a); fmt.Sprint(n.Backend, " ", n.PublicIPs.First(), " ", n.MAC) != want {
 			t.Errorf("%+v, want %s", n, want)
 		}
 	}
@@ -30,7 +30,7 @@ func TestNodeOf(t *testing.T) {
 // Old annotations alone change nothing: the agent would take a running Flannel's link for its own.
 func TestOnlyTheLabelGivesTheLinkToTheAgent(t *testing.T) {
 	for stage, want := range map[Stage][2]bool{"": {}, "odd": {}, Running: {true}, Stopping: {true}, Replaced: {false, true}} {
-		n := NodeOf(map[string]string{StageLabel: string(stage)}, annotations("f/", vtep, "192.0.2.1"))
+		n := NotesOf(map[string]string{StageLabel: string(stage)}, annotations("f/", vtep, "192.0.2.1"))
 		if got := [2]bool{n.Routes(), n.Inherited() != tunnel.MAC{}}; got != want {
 			t.Errorf("stage %q: Flannel routes, and the link is inherited: %v", stage, got)
 		}
@@ -46,7 +46,7 @@ const vtep = `{"VNI":1,"VtepMAC":"0A:00:00:00:00:01"}`
 func FuzzNode(f *testing.F) {
 	f.Add("flannel.alpha.coreos.com/", vtep, "192.0.2.1")
 	f.Fuzz(func(t *testing.T, prefix, data, publicIP string) {
-		n := NodeOf(nil, annotations(prefix, data, publicIP))
+		n := NotesOf(nil, annotations(prefix, data, publicIP))
 		if a := n.PublicIPs.First(); n.MAC[0]&1 != 0 || a.IsValid() && !a.IsGlobalUnicast() {
 			t.Errorf("%+v", n)
 		}

@@ -29,7 +29,7 @@ const (
 	OfEnforcer     = "network-policy"
 )
 
-// HostRoot is the path at which a pod mounts the root folder of its host.
+// HostRoot is the path at which a pod mounts the root directory of its host.
 const HostRoot = "/host-root"
 
 // Error is the failure of a pod on one node, while the API server works.

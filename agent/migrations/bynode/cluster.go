@@ -27,8 +27,8 @@ import (
 // moveComponent is the component of the pods that a move starts.
 const moveComponent = "migrate"
 
-// cluster has the calls to the API server.
-type cluster struct {
+// clusterClient has the calls to the API server.
+type clusterClient struct {
 	core         coreclient.CoreV1Interface
 	apps         appsclient.AppsV1Interface
 	accounts     trust.Accounts
@@ -36,24 +36,24 @@ type cluster struct {
 	showProgress func(format string, args ...any)
 }
 
-// OnCluster returns the Mover of a source, migration.Flannel or migration.HostLocal. It makes no call.
-func OnCluster(source string, cfg *rest.Config, store migrations.Store, o Options) (*Mover, error) {
+// OnCluster returns the Migrator of a source, migration.Flannel or migration.HostLocal. It makes no call.
+func OnCluster(source string, cfg *rest.Config, store migrations.Store, o Options) (*Migrator, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.WarningHandlerWithContext = rest.NoWarnings{} // Pod Security warns of each pod with the host's files
 	clients, err := apiclient.NewSet(cfg)
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{
+	c := &clusterClient{
 		core: clients.Core, apps: clients.Apps, accounts: trust.Accounts{API: clients.Access},
 		records: migration.Records{API: clients.Dynamic}, showProgress: o.Count,
 	}
-	return &Mover{Options: o, source: source, store: store, cluster: c}, nil
+	return &Migrator{Options: o, source: source, store: store, cluster: c}, nil
 }
 
 // readInto fills in the cluster's part of a survey: the record of the move, the nodes with their agents,
 // the pods that earlier commands have left, and Flannel's DaemonSet.
-func (c *cluster) readInto(ctx context.Context, source string, s *survey) error {
+func (c *clusterClient) readInto(ctx context.Context, source string, s *survey) error {
 	records, err := c.records.All(ctx)
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (c *cluster) readInto(ctx context.Context, source string, s *survey) error 
 }
 
 // findAgentDaemonSets returns the DaemonSets of the node agent. They are all in one namespace.
-func (c *cluster) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, error) {
+func (c *clusterClient) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, error) {
 	list, err := c.apps.DaemonSets("").List(ctx, metav1.ListOptions{LabelSelector: trust.Selector(nodepod.OfAgent)})
 	if err != nil {
 		return nil, fmt.Errorf("list Allod's DaemonSets, which needs an administrator's account: %w", err)
@@ -121,8 +121,8 @@ func (c *cluster) findAgentDaemonSets(ctx context.Context) ([]appsv1.DaemonSet, 
 	return sets, trust.CheckOneNamespace("DaemonSets of Allod's node agent", namespaces)
 }
 
-func nodeOf(o *corev1.Node) *node {
-	n := &node{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: kubeobjects.ReadNodeState(o) == kubeobjects.NodeReady}
+func nodeOf(o *corev1.Node) *inspectedNode {
+	n := &inspectedNode{name: o.Name, OwnNode: kube.OwnNodeOf(o), podCIDRs: o.Spec.PodCIDRs, ready: kubeobjects.ReadNodeState(o) == kubeobjects.NodeReady}
 	for _, c := range o.Status.Conditions {
 		if c.Type == corev1.NodeNetworkUnavailable && c.Status == corev1.ConditionTrue {
 			n.unavailableReason = cmp.Or(c.Reason, "no reason")

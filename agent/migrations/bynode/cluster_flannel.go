@@ -70,7 +70,7 @@ func hasFlag(c *corev1.Container, flag string) bool {
 
 // findFlannel reads Flannel's DaemonSet and configuration into s.flannel. If Flannel is missing or cannot be
 // moved, it sets s.obstacles instead.
-func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
+func (c *clusterClient) findFlannel(ctx context.Context, s *survey) error {
 	list, err := c.apps.DaemonSets("").List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return fmt.Errorf("list DaemonSets to find Flannel, which needs an administrator's account: %w", err)
@@ -130,7 +130,7 @@ func (c *cluster) findFlannel(ctx context.Context, s *survey) error {
 }
 
 // readNetConf returns Flannel's configuration and the name of its ConfigMap; "" if no volume has it.
-func (c *cluster) readNetConf(ctx context.Context, d *appsv1.DaemonSet) (text, from string, err error) {
+func (c *clusterClient) readNetConf(ctx context.Context, d *appsv1.DaemonSet) (text, from string, err error) {
 	for _, v := range d.Spec.Template.Spec.Volumes {
 		if v.ConfigMap == nil {
 			continue
@@ -148,7 +148,7 @@ func (c *cluster) readNetConf(ctx context.Context, d *appsv1.DaemonSet) (text, f
 
 // confineDaemonSet restricts Flannel to the nodes at the stage Running. It also sets the update strategy
 // OnDelete, so that the changed template restarts no pod.
-func (c *cluster) confineDaemonSet(ctx context.Context, d *daemonSet) error {
+func (c *clusterClient) confineDaemonSet(ctx context.Context, d *daemonSet) error {
 	patch := fmt.Appendf(nil, `{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"spec":{"nodeSelector":{%q:%q}}}}}`, flannelnode.StageLabel, flannelnode.Running)
 	_, err := c.apps.DaemonSets(d.Namespace).Patch(ctx, d.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 	return err
@@ -158,7 +158,7 @@ func (c *cluster) confineDaemonSet(ctx context.Context, d *daemonSet) error {
 var stageOrder = []flannelnode.Stage{flannelnode.Running, flannelnode.Stopping, flannelnode.Replaced}
 
 // setStage sets the label of nodes, unless another command has set this or a later stage.
-func (c *cluster) setStage(ctx context.Context, stage flannelnode.Stage, nodes ...*node) error {
+func (c *clusterClient) setStage(ctx context.Context, stage flannelnode.Stage, nodes ...*inspectedNode) error {
 	for i, n := range nodes {
 		c.showProgress("nodes: %d of %d", i, len(nodes))
 		if err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
@@ -182,13 +182,13 @@ func (c *cluster) setStage(ctx context.Context, stage flannelnode.Stage, nodes .
 
 // checkNoUnlabelledNode returns an error if a node has Flannel's annotations but lacks the label
 // flannelnode.StageLabel.
-func (c *cluster) checkNoUnlabelledNode(ctx context.Context) error {
+func (c *clusterClient) checkNoUnlabelledNode(ctx context.Context) error {
 	nodes, err := kubewatch.ListAll[corev1.Node](ctx, c.core.Nodes().List, metav1.ListOptions{LabelSelector: "!" + flannelnode.StageLabel})
 	if err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
 	for _, n := range nodes {
-		if flannelnode.NodeOf(n.Labels, n.Annotations).Backend != "" {
+		if flannelnode.NotesOf(n.Labels, n.Annotations).Backend != "" {
 			return fmt.Errorf("node %s has Flannel", n.Name)
 		}
 	}
@@ -197,7 +197,7 @@ func (c *cluster) checkNoUnlabelledNode(ctx context.Context) error {
 
 // stopFlannel takes the node out of Flannel's DaemonSet, and waits until its pod is gone. The routes of
 // flanneld stay.
-func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error {
+func (c *clusterClient) stopFlannel(ctx context.Context, d *daemonSet, n *inspectedNode) error {
 	if err := c.setStage(ctx, flannelnode.Stopping, n); err != nil {
 		return err
 	}
@@ -213,7 +213,7 @@ func (c *cluster) stopFlannel(ctx context.Context, d *daemonSet, n *node) error 
 
 // awaitEndpoints waits until each node has published a TunnelEndpoint that is complete. pendingWork says what the
 // node's agent has yet to do, or returns "" for a complete endpoint.
-func (c *cluster) awaitEndpoints(ctx context.Context, nodes []*node, pendingWork func(*node, tunnel.Endpoint) string) error {
+func (c *clusterClient) awaitEndpoints(ctx context.Context, nodes []*inspectedNode, pendingWork func(*inspectedNode, tunnel.Endpoint) string) error {
 	for i, n := range nodes {
 		c.showProgress("waiting for the agent of node %s: %d of %d", n.name, i, len(nodes))
 		if err := nodepod.Await(ctx, func() (string, error) {
@@ -241,8 +241,8 @@ func (c *cluster) awaitEndpoints(ctx context.Context, nodes []*node, pendingWork
 
 // awaitPublished waits until each agent has copied Flannel's annotations to its endpoint. A finished
 // node has no route to a node without an endpoint.
-func (c *cluster) awaitPublished(ctx context.Context, nodes []*node) error {
-	return c.awaitEndpoints(ctx, nodes, func(n *node, e tunnel.Endpoint) string {
+func (c *clusterClient) awaitPublished(ctx context.Context, nodes []*inspectedNode) error {
+	return c.awaitEndpoints(ctx, nodes, func(n *inspectedNode, e tunnel.Endpoint) string {
 		if n.Flannel.Backend == flannel.VXLAN && e.MAC != n.Flannel.MAC {
 			return "has not published the MAC address of Flannel's link"
 		}
@@ -251,8 +251,8 @@ func (c *cluster) awaitPublished(ctx context.Context, nodes []*node) error {
 }
 
 // awaitRouting waits until the agent of a node has built its network without a fault.
-func (c *cluster) awaitRouting(ctx context.Context, n *node) error {
-	return c.awaitEndpoints(ctx, []*node{n}, func(n *node, e tunnel.Endpoint) string {
+func (c *clusterClient) awaitRouting(ctx context.Context, n *inspectedNode) error {
+	return c.awaitEndpoints(ctx, []*inspectedNode{n}, func(n *inspectedNode, e tunnel.Endpoint) string {
 		if i := slices.IndexFunc(e.Problems, tunnel.Problem.IsFault); i >= 0 {
 			return "reports " + e.Problems[i].String()
 		}

@@ -21,7 +21,7 @@ const upgradeAction = "upgrade Allod's DaemonSet and Deployment to the version o
 
 // runTask carries out a task in a pod on the node. The pod has the host's network, so it needs neither a
 // working pod network nor a second node (case X5).
-func (c *cluster) runTask(ctx context.Context, n *node, t onnode.Task) (r onnode.Report, err error) {
+func (c *clusterClient) runTask(ctx context.Context, n *inspectedNode, t onnode.Task) (r onnode.Report, err error) {
 	pod, err := nodepod.Run(ctx, c.core, taskPod(n.agent, t))
 	if err != nil {
 		return r, err

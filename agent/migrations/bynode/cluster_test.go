@@ -28,7 +28,7 @@ func readCluster(t *testing.T, source string, objects ...runtime.Object) (*surve
 	fake := trusttest.NewCluster(t, append(objects, n1)...)
 	listKinds := map[schema.GroupVersionResource]string{v1alpha1.Resource(v1alpha1.KindConfiguration): v1alpha1.KindConfiguration + "List"}
 	api := fakedynamic.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), listKinds)
-	c := &cluster{core: fake.Core, apps: fake.Apps, accounts: fake.Accounts, records: migration.Records{API: api}}
+	c := &clusterClient{core: fake.Core, apps: fake.Apps, accounts: fake.Accounts, records: migration.Records{API: api}}
 	s := &survey{}
 	return s, c.readInto(t.Context(), source, s)
 }

@@ -25,11 +25,11 @@ func (p *planner) planFinish(ctx context.Context) error {
 	if p.flannel != nil {
 		return p.planFlannelFinish(ctx)
 	}
-	nodes := p.nodesWhere(func(n *node) bool { return n.chosen && p.isMoving(n) })
+	nodes := p.nodesWhere(func(n *inspectedNode) bool { return n.chosen && p.isMoving(n) })
 	if len(nodes) == 0 && p.record.Direction != migration.Finish {
 		p.Refuse(p.moveName(), "no node is moved, or all moved nodes are finished", fmt.Sprintf("run %q first", p.commandLine(migration.Forward)))
 	}
-	for _, n := range p.nodesWhere(func(n *node) bool { return n.chosen && n.State != migrations.Finished && !p.isMoving(n) }) {
+	for _, n := range p.nodesWhere(func(n *inspectedNode) bool { return n.chosen && n.State != migrations.Finished && !p.isMoving(n) }) {
 		p.Note("node %s was never moved, and stays as it is", n.name)
 	}
 	p.refuseNodes(nodes)
@@ -49,7 +49,7 @@ func (p *planner) planFinish(ctx context.Context) error {
 }
 
 // isMoving reports whether a move from host-local has begun for the node, and has not ended.
-func (p *planner) isMoving(n *node) bool {
+func (p *planner) isMoving(n *inspectedNode) bool {
 	if n.State == migrations.Moved || n.State == migrations.Closed {
 		return true
 	}
@@ -59,7 +59,7 @@ func (p *planner) isMoving(n *node) bool {
 // refuseUnmoved refuses to begin --finish while a node is not moved, or has an address whose owner is only
 // guessed. Once --finish has begun it refuses nothing: no rollback is possible any more, so the plan moves such
 // nodes itself.
-func (p *planner) refuseUnmoved(nodes []*node) {
+func (p *planner) refuseUnmoved(nodes []*inspectedNode) {
 	if p.hasFinishBegun() {
 		return
 	}
@@ -86,8 +86,8 @@ func (p *planner) planFlannelFinish(ctx context.Context) error {
 	p.refuseUnmoved(p.nodes)
 	p.refuseSettings()
 	p.Obstacles = append(p.Obstacles, p.obstaclesToFinish()...)
-	nodes := p.nodesWhere(func(n *node) bool { return n.State != migrations.Finished })
-	for _, n := range p.nodesWhere(func(n *node) bool { return n.joinedLate && !n.Native }) {
+	nodes := p.nodesWhere(func(n *inspectedNode) bool { return n.State != migrations.Finished })
+	for _, n := range p.nodesWhere(func(n *inspectedNode) bool { return n.joinedLate && !n.Native }) {
 		p.Note("node %s: %s", n.name, lacksNetwork)
 	}
 	p.planFinishRecord()
@@ -101,7 +101,7 @@ func (p *planner) planFlannelFinish(ctx context.Context) error {
 	p.planNodeNetwork(nodes)
 	p.planHandOver(nodes)
 	if !p.isForAllNodes {
-		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(migration.Finish))
+		p.Done = fmt.Sprintf("the node agent routes the pods of %s. %q finishes the rest", p.describeNodes(p.nodesWhere(func(n *inspectedNode) bool { return n.chosen })), p.commandLine(migration.Finish))
 		return nil
 	}
 	if len(p.flannel.Links()) > 1 { // no node may send through a link that another node has removed
@@ -148,7 +148,7 @@ func (p *planner) obstaclesToFinish() []migrations.Obstacle {
 	if mode := p.stored.Settings().WireGuard; mode.On() {
 		found.Refuse("IPAMConfiguration default", fmt.Sprintf("wireguard is %s, and nodes with flanneld cannot encrypt", mode), "set wireguard to Disabled until the migration is finished")
 	}
-	for _, n := range p.nodesWhere(func(n *node) bool { return n.Flannel.Backend != "" && n.State != migrations.Finished }) {
+	for _, n := range p.nodesWhere(func(n *inspectedNode) bool { return n.Flannel.Backend != "" && n.State != migrations.Finished }) {
 		public, ours := n.Flannel.PublicIPs, n.Destination()
 		directV6Differs := p.flannel.Direct && public.V6.IsValid() && public.V6 != ours.V6
 		if public.First() != ours.First() || directV6Differs {
@@ -183,8 +183,8 @@ func (p *planner) withFlannelRouting(changed pool.Pool) pool.Pool {
 // planNodeNetwork plans the changes to the cluster that let the node agents route: it labels the nodes, confines
 // Flannel's DaemonSet to labelled nodes, and turns the tunnel on in the pools and in the IPAMConfiguration. The
 // label comes first, because it keeps flanneld running, and keeps the node agents from changing the kernel.
-func (p *planner) planNodeNetwork(nodes []*node) {
-	unlabelled := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.Flannel.Stage != "" })
+func (p *planner) planNodeNetwork(nodes []*inspectedNode) {
+	unlabelled := slices.DeleteFunc(slices.Clone(nodes), func(n *inspectedNode) bool { return n.Flannel.Stage != "" })
 	if len(unlabelled) > 0 {
 		p.addStep(fmt.Sprintf("label %s with %s=%s", p.describeNodes(unlabelled), flannelnode.StageLabel, flannelnode.Running), func(ctx context.Context) error {
 			return p.cluster.setStage(ctx, flannelnode.Running, unlabelled...)
@@ -229,9 +229,9 @@ func (p *planner) planCheckForNewNodes() {
 
 // planHandOver plans the change from flanneld to the node agent on each chosen node, with a probe after each. The
 // plan first probes the last node that was handed over earlier, so a failed probe also stops a repeated command.
-func (p *planner) planHandOver(nodes []*node) {
-	var due []*node
-	var lastReplaced *node
+func (p *planner) planHandOver(nodes []*inspectedNode) {
+	var due []*inspectedNode
+	var lastReplaced *inspectedNode
 	for _, n := range nodes {
 		if n.Flannel.Stage == flannelnode.Replaced {
 			lastReplaced = n
@@ -265,7 +265,7 @@ func (p *planner) planHandOver(nodes []*node) {
 
 // addCleanupStep adds an action that removes something of Flannel. It waits until the node's agent reports
 // no fault, because Flannel's rules may be all that lets packets through a firewall.
-func (p *planner) addCleanupStep(n *node, action onnode.Action, text string) {
+func (p *planner) addCleanupStep(n *inspectedNode, action onnode.Action, text string) {
 	p.addStep("node "+n.name+": "+text, func(ctx context.Context) error {
 		if err := p.cluster.awaitRouting(ctx, n); err != nil {
 			return err

@@ -19,8 +19,8 @@ import (
 // Flannel may give that range to another node. If the node is not moved yet and no pod uses the block, it is noted
 // in formerBlocks for release. Otherwise it becomes an obstacle and a conflict.
 func (s *survey) findFormerRanges() {
-	byName := map[block.Affinity]*node{}
-	for _, n := range s.nodesWhere(func(n *node) bool { return n.Ranges != nil && !n.joinedLate && n.State != migrations.Finished }) {
+	byName := map[block.Affinity]*inspectedNode{}
+	for _, n := range s.nodesWhere(func(n *inspectedNode) bool { return n.Ranges != nil && !n.joinedLate && n.State != migrations.Finished }) {
 		byName[block.Host(n.name)] = n
 	}
 	for _, b := range s.stored.Blocks {
@@ -48,7 +48,7 @@ func (s *survey) findFormerRanges() {
 }
 
 // planFormerRangeRelease plans the release of the unused blocks of former ranges.
-func (p *planner) planFormerRangeRelease(nodes []*node) {
+func (p *planner) planFormerRangeRelease(nodes []*inspectedNode) {
 	for _, n := range nodes {
 		for _, b := range n.formerBlocks {
 			p.addStep(fmt.Sprintf("node %s: release block %s of its former range", n.name, b.CIDR), func(ctx context.Context) error {

@@ -20,7 +20,7 @@ import (
 
 // planForward plans the move of the chosen nodes.
 func (p *planner) planForward(ctx context.Context) error {
-	nodes := p.nodesWhere(func(n *node) bool { return n.chosen })
+	nodes := p.nodesWhere(func(n *inspectedNode) bool { return n.chosen })
 	p.refuseNodes(nodes)
 	p.refuseSettings()
 	for _, o := range p.obstaclesToFinish() {
@@ -48,17 +48,17 @@ func (p *planner) planForward(ctx context.Context) error {
 	p.planRangeEdits(nodes)
 	p.planNodeSwitches(nodes)
 	p.Done = fmt.Sprintf("Allod allocates the addresses of %s. %q rolls back, and %q ends the migration", p.describeNodes(nodes), p.commandLine(migration.Rollback), p.commandLine(migration.Finish))
-	if rest := p.nodesWhere(func(n *node) bool { return !n.chosen }); len(rest) > 0 {
+	if rest := p.nodesWhere(func(n *inspectedNode) bool { return !n.chosen }); len(rest) > 0 {
 		p.Done = fmt.Sprintf(`Allod allocates the addresses of %s. "allod-agent migrate status" shows all nodes`, p.describeNodes(nodes))
 	}
 	return nil
 }
 
-func (s *survey) nodesWhere(is func(*node) bool) []*node {
-	return slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool { return !is(n) })
+func (s *survey) nodesWhere(is func(*inspectedNode) bool) []*inspectedNode {
+	return slices.DeleteFunc(slices.Clone(s.nodes), func(n *inspectedNode) bool { return !is(n) })
 }
 
-func (p *planner) describeNodes(nodes []*node) string {
+func (p *planner) describeNodes(nodes []*inspectedNode) string {
 	switch {
 	case p.cluster == nil && p.Network != "":
 		return "network " + p.Network
@@ -73,9 +73,9 @@ func (p *planner) describeNodes(nodes []*node) string {
 // refuseNodes adds the obstacles of nodes to the plan. A conflict about an address is an obstacle before its node
 // is moved and during --finish, and otherwise at most a note. Harmless differences are only counted. It also
 // refuses nodes that have Allod's own network beside Flannel's, and checks those with Multus.
-func (p *planner) refuseNodes(nodes []*node) {
+func (p *planner) refuseNodes(nodes []*inspectedNode) {
 	for _, n := range nodes {
-		object := p.describeNodes([]*node{n})
+		object := p.describeNodes([]*inspectedNode{n})
 		p.Obstacles = append(p.Obstacles, n.Obstacles...)
 		harmless := n.Omitted
 		for _, d := range n.Differences {
@@ -102,7 +102,7 @@ func (p *planner) refuseNodes(nodes []*node) {
 
 // refuseMultus adds an obstacle if the command would switch a node with Multus together with all others.
 // Multus keeps a copy of the network configuration, so new pods wait until the operator restarts it.
-func (p *planner) refuseMultus(n *node) {
+func (p *planner) refuseMultus(n *inspectedNode) {
 	willSwitch := n.State == migrations.Moved
 	if p.direction == migration.Forward {
 		willSwitch = n.State != migrations.Moved
@@ -132,11 +132,11 @@ func (p *planner) refuseSettings() {
 // planPools plans the creation of the missing pools of the nodes, and tries it with a dry run.
 // With Flannel it covers all nodes, not only the given ones. Each gets its block at once, with an allocation in
 // it, so that no block of a waiting node looks unused (case X1).
-func (p *planner) planPools(ctx context.Context, nodes []*node) error {
+func (p *planner) planPools(ctx context.Context, nodes []*inspectedNode) error {
 	if p.flannel != nil {
-		nodes = p.nodesWhere(func(n *node) bool { return !n.Native && !n.joinedLate })
+		nodes = p.nodesWhere(func(n *inspectedNode) bool { return !n.Native && !n.joinedLate })
 	}
-	unfinished := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == migrations.Finished })
+	unfinished := slices.DeleteFunc(slices.Clone(nodes), func(n *inspectedNode) bool { return n.State == migrations.Finished })
 	missing := p.findMissingObjects(unfinished)
 	if missing.terminating != nil || missing.leftovers != nil {
 		p.addStep("delete the pools and reservations that an interrupted command has left", func(ctx context.Context) error {
@@ -168,7 +168,7 @@ func (p *planner) planPools(ctx context.Context, nodes []*node) error {
 // planFirstBlocks adds a step in which each node acquires the first block of its ranges, and records the address
 // of Flannel's link in it. It leaves out the nodes whose link addresses are recorded already, and those that
 // --finish has labelled.
-func (p *planner) planFirstBlocks(nodes []*node) {
+func (p *planner) planFirstBlocks(nodes []*inspectedNode) {
 	finder := snapshot.NewFinder(p.stored)
 	isUnrecorded := func(b ipam.Booking) bool {
 		for _, at := range finder.Find(b.Addr) {
@@ -178,7 +178,7 @@ func (p *planner) planFirstBlocks(nodes []*node) {
 		}
 		return true
 	}
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool {
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *inspectedNode) bool {
 		return n.Flannel.Stage != "" || !slices.ContainsFunc(n.linkBookings(), isUnrecorded)
 	})
 	if len(nodes) == 0 {
@@ -202,7 +202,7 @@ func (p *planner) planFirstBlocks(nodes []*node) {
 
 // planNodeSwitches plans the switch of each node to Allod. A forward move probes each node after its switch. It
 // first probes the last node that was moved earlier, so a failed probe also stops a repeated command.
-func (p *planner) planNodeSwitches(nodes []*node) {
+func (p *planner) planNodeSwitches(nodes []*inspectedNode) {
 	for _, n := range slices.Backward(nodes) {
 		if n.State == migrations.Moved && n.Settled && p.direction == migration.Forward {
 			p.planProbe(n)

@@ -27,18 +27,18 @@ func hasAddressesOf(r pool.AddressRange, old hostlocal.Range) bool {
 	return slices.ContainsFunc(r.Intervals(), old.Usable().OverlapsRange)
 }
 
-func (n *node) neighboursIn(subnet netip.Prefix) []onnode.Neighbour {
+func (n *inspectedNode) neighboursIn(subnet netip.Prefix) []onnode.Neighbour {
 	return slices.DeleteFunc(slices.Clone(n.Neighbours), func(other onnode.Neighbour) bool { return other.Subnet != subnet })
 }
 
 // isNeededByNeighbour reports whether another network of the host takes its addresses from the pool for a subnet.
-func (n *node) isNeededByNeighbour(subnet netip.Prefix) bool {
+func (n *inspectedNode) isNeededByNeighbour(subnet netip.Prefix) bool {
 	return slices.ContainsFunc(n.neighboursIn(subnet), func(other onnode.Neighbour) bool { return !other.UsesHostLocal })
 }
 
 // arrangeRanges returns the ranges that the pool for own needs on one host, given those that it has. A rollback locks
 // the network's ranges, and the other directions unlock them.
-func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.AddressRange) []pool.AddressRange {
+func (p *planner) arrangeRanges(n *inspectedNode, own hostlocal.Range, existing []pool.AddressRange) []pool.AddressRange {
 	ranges, neighbours := slices.Clone(existing), n.neighboursIn(own.Subnet)
 	isRollback := p.direction == migration.Rollback
 	if n.State == migrations.Waiting && !isRollback {
@@ -82,7 +82,7 @@ func (p *planner) arrangeRanges(n *node, own hostlocal.Range, existing []pool.Ad
 
 // planRangeEdits plans the edits of existing pools on one host. They come before the network's switch, so that a
 // rollback locks a range before host-local allocates from it (INV-1).
-func (p *planner) planRangeEdits(nodes []*node) {
+func (p *planner) planRangeEdits(nodes []*inspectedNode) {
 	if p.cluster != nil {
 		return
 	}
@@ -97,7 +97,7 @@ func (p *planner) planRangeEdits(nodes []*node) {
 	}
 }
 
-func (p *planner) planRangeEdit(n *node, own hostlocal.Range, stored pool.Pool) {
+func (p *planner) planRangeEdit(n *inspectedNode, own hostlocal.Range, stored pool.Pool) {
 	spec := stored.Written()
 	if len(spec.Ranges) == 0 {
 		if len(n.neighboursIn(own.Subnet)) > 0 && n.State == migrations.Waiting && p.direction == migration.Forward {
@@ -126,7 +126,7 @@ func (p *planner) planRangeEdit(n *node, own hostlocal.Range, stored pool.Pool) 
 }
 
 // refuseJoinedRanges refuses a range with addresses of two networks, unless both stay with Allod.
-func (p *planner) refuseJoinedRanges(n *node, own hostlocal.Range, poolName string, ranges []pool.AddressRange) {
+func (p *planner) refuseJoinedRanges(n *inspectedNode, own hostlocal.Range, poolName string, ranges []pool.AddressRange) {
 	staysWithAllod := n.State == migrations.Moved && p.direction != migration.Rollback
 	for _, other := range n.neighboursIn(own.Subnet) {
 		isReportedByNode := own.Usable().Overlaps(other.Usable()) && p.direction != migration.Rollback
@@ -143,7 +143,7 @@ func (p *planner) refuseJoinedRanges(n *node, own hostlocal.Range, poolName stri
 }
 
 // refuseLentAddresses refuses a rollback while another network has an address that host-local would hand out again.
-func (p *planner) refuseLentAddresses(n *node, own hostlocal.Range) {
+func (p *planner) refuseLentAddresses(n *inspectedNode, own hostlocal.Range) {
 	usable := own.Usable()
 	for _, at := range p.stored.Where(isPodAllocation) {
 		if network := at.Slot.Active.Network; n.hasNeighbour(network) && usable.Contains(at.Addr) {
@@ -158,11 +158,11 @@ const recoveredNetwork = "_recovered"
 
 // releaseRecovered releases the recovered allocations in shared pools that a rollback is about to delete. The plugin
 // records every interface in a pool's CIDR, also those of networks that use host-local, which has leases for them.
-func (p *planner) releaseRecovered(ctx context.Context, nodes []*node, pools []pool.Pool) error {
+func (p *planner) releaseRecovered(ctx context.Context, nodes []*inspectedNode, pools []pool.Pool) error {
 	var subnets []netip.Prefix
 	for _, made := range pools {
 		subnet := migration.OriginalCIDR(made, p.source)
-		isBackWithHostLocal := func(n *node) bool { return len(n.neighboursIn(subnet)) > 0 && !n.isNeededByNeighbour(subnet) }
+		isBackWithHostLocal := func(n *inspectedNode) bool { return len(n.neighboursIn(subnet)) > 0 && !n.isNeededByNeighbour(subnet) }
 		if slices.ContainsFunc(nodes, isBackWithHostLocal) {
 			subnets = append(subnets, subnet)
 		}
@@ -188,6 +188,6 @@ func (p *planner) releaseRecovered(ctx context.Context, nodes []*node, pools []p
 	})
 }
 
-func (n *node) hasNeighbour(network string) bool {
+func (n *inspectedNode) hasNeighbour(network string) bool {
 	return slices.ContainsFunc(n.Neighbours, func(other onnode.Neighbour) bool { return other.Network == network })
 }

@@ -39,12 +39,12 @@ func plannerFor(source string, d migration.Direction, subnets ...string) *planne
 		s.flannel = &daemonSet{Config: flannel.Config{Networks: []netip.Prefix{netip.MustParsePrefix("10.244.0.0/16")}, Backend: flannel.VXLAN}}
 	}
 	for i, subnet := range subnets {
-		n := &node{name: fmt.Sprintf("%c", 'a'+i), chosen: true, agent: podWith("allod")}
+		n := &inspectedNode{name: fmt.Sprintf("%c", 'a'+i), chosen: true, agent: podWith("allod")}
 		n.Labels, n.State, n.Settled = map[string]string{corev1.LabelHostname: n.name}, migrations.Waiting, true
 		n.Ranges = []hostlocal.Range{hostlocal.RangeOf(netip.MustParsePrefix(subnet))}
 		s.nodes = append(s.nodes, n)
 	}
-	return &planner{Mover: &Mover{source: source, store: accepting{}, cluster: &cluster{}}, survey: s, direction: d, isForAllNodes: true}
+	return &planner{Migrator: &Migrator{source: source, store: accepting{}, cluster: &clusterClient{}}, survey: s, direction: d, isForAllNodes: true}
 }
 
 func podWith(image string) *corev1.Pod {
@@ -90,7 +90,7 @@ func TestForward(t *testing.T) {
 			p.nodes[1].InternalIPs = []netip.Addr{netip.MustParseAddr("10.244.200.1")}
 		}, "its own address 10.244.200.1 lies in"},
 		{"another interface than the InternalIP's", migration.Flannel, two, func(p *planner) {
-			p.nodes[0].Flannel = flannelnode.Node{Backend: flannel.VXLAN, PublicIPs: tunnel.PairOf(netip.MustParseAddr("192.0.2.1"))}
+			p.nodes[0].Flannel = flannelnode.Notes{Backend: flannel.VXLAN, PublicIPs: tunnel.PairOf(netip.MustParseAddr("192.0.2.1"))}
 		}, "--finish will be refused: node a: Flannel sends to [192.0.2.1]"},
 		{"one subnet on two nodes", migration.HostLocal, []string{"10.88.0.0/16", "10.88.0.0/16"}, nil, "overlaps the range 10.88.0.0/16 of node a"},
 		{"the subnet of a node that was moved before", migration.HostLocal, two, func(p *planner) {
@@ -122,7 +122,7 @@ func TestForward(t *testing.T) {
 }
 
 // limitTo sets rangeStart and rangeEnd of the node's subnet.
-func (n *node) limitTo(spans ...string) {
+func (n *inspectedNode) limitTo(spans ...string) {
 	n.Ranges[0].Spans = nil
 	for _, text := range spans {
 		n.Ranges[0].Spans = append(n.Ranges[0].Spans, netipx.MustParseIPRange(text))
@@ -261,7 +261,7 @@ func TestOnlyTheFinishLooksAtNodesThatAreNotChosen(t *testing.T) {
 	p := plannerFor(migration.Flannel, migration.Forward, "10.244.0.0/24", "10.244.1.0/24", "10.244.2.0/24")
 	p.nodes[0].chosen = false
 	p.nodes[2].addObstacle("bring the node back", "it is not Ready")
-	for direction, want := range map[migration.Direction][]*node{migration.Forward: p.nodes[1:2], migration.Finish: p.nodes[:2]} {
+	for direction, want := range map[migration.Direction][]*inspectedNode{migration.Forward: p.nodes[1:2], migration.Finish: p.nodes[:2]} {
 		if got := p.nodesToInspect(migrations.Request{Direction: direction}); !slices.Equal(got, want) {
 			t.Errorf("%s: got %d nodes, want %d", direction, len(got), len(want))
 		}

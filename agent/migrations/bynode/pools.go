@@ -59,7 +59,7 @@ func (s *survey) canSharePools() bool {
 // If host-local hands out only a part of the subnet, that part is a range of the pool. The range is Automatic, so it
 // also serves a rewritten network that names only the pool. A stored pool may have a reservation instead of the
 // range. An existing pool keeps its CIDR and its ranges, which the operator may have edited.
-func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
+func (p *planner) poolFor(n *inspectedNode, r hostlocal.Range) pool.Pool {
 	spec := pool.Spec{
 		CIDR: r.Subnet, BlockSize: onnode.BlockSize(r.Subnet), Gateway: pool.Gateway{Addr: r.Gateway}, AssignmentMode: pool.Manual,
 		AllowedUses: []pool.Use{pool.UseWorkload, pool.UseTunnel}, IPIPMode: pool.Never, VXLANMode: pool.Never,
@@ -87,7 +87,7 @@ func (p *planner) poolFor(n *node, r hostlocal.Range) pool.Pool {
 }
 
 // listReferences returns [onnode.Task.References] for a node.
-func (p *planner) listReferences(n *node) map[string][]string {
+func (p *planner) listReferences(n *inspectedNode) map[string][]string {
 	if p.flannel != nil {
 		return nil
 	}
@@ -100,7 +100,9 @@ func (p *planner) listReferences(n *node) map[string][]string {
 	return references
 }
 
-func selectorOf(n *node) string { return corev1.LabelHostname + "=" + n.Labels[corev1.LabelHostname] }
+func selectorOf(n *inspectedNode) string {
+	return corev1.LabelHostname + "=" + n.Labels[corev1.LabelHostname]
+}
 
 // missingObjects has the objects that are missing in the store.
 type missingObjects struct {
@@ -112,7 +114,7 @@ type missingObjects struct {
 
 // findMissingObjects returns the pools that must be written for the ranges of the nodes. It adds
 // an obstacle for each range that does not fit its pool, or overlaps another pool or another node's range.
-func (p *planner) findMissingObjects(nodes []*node) (missing missingObjects) {
+func (p *planner) findMissingObjects(nodes []*inspectedNode) (missing missingObjects) {
 	seen := map[string]bool{}
 	for _, n := range nodes {
 		for _, r := range n.Ranges {
@@ -144,12 +146,12 @@ func (p *planner) findMissingObjects(nodes []*node) (missing missingObjects) {
 }
 
 // checkRangeFitsPool reports whether a range of a node can be in the pool want, and adds an obstacle if not.
-func (p *planner) checkRangeFitsPool(n *node, r hostlocal.Range, want pool.Pool) bool {
+func (p *planner) checkRangeFitsPool(n *inspectedNode, r hostlocal.Range, want pool.Pool) bool {
 	stored, exists := p.stored.Pool(want.Name)
 	object := "node " + n.name
 	obstaclesBefore := len(p.Obstacles)
 	indexOfOtherNode := func(selector string) int {
-		return slices.IndexFunc(p.nodes, func(other *node) bool { return other != n && selectorOf(other) == selector })
+		return slices.IndexFunc(p.nodes, func(other *inspectedNode) bool { return other != n && selectorOf(other) == selector })
 	}
 	switch {
 	case p.hasSharedPools && exists && stored.Spec.BlockSize != r.Subnet.Bits():
@@ -194,7 +196,7 @@ func (p *planner) refuseOverlaps(want pool.Pool) {
 const sharedRangeAction = "give each node a subnet of its own; for a segment that nodes share, make a pool by hand, and restart the pods"
 
 // refuseSharedRanges refuses nodes whose ranges overlap.
-func (p *planner) refuseSharedRanges(nodes []*node) {
+func (p *planner) refuseSharedRanges(nodes []*inspectedNode) {
 	type owned struct {
 		subnet netip.Prefix
 		node   string
@@ -222,14 +224,14 @@ func poolNames(pools []pool.Pool) string {
 	return "IPPool " + plaintext.FirstFew(names)
 }
 
-func (n *node) firstBlocks() (blocks []netip.Prefix) {
+func (n *inspectedNode) firstBlocks() (blocks []netip.Prefix) {
 	for _, subnet := range n.subnets() {
 		blocks = append(blocks, netip.PrefixFrom(subnet.Addr(), onnode.BlockSize(subnet)))
 	}
 	return blocks
 }
 
-func (n *node) linkBookings() (all []ipam.Booking) {
+func (n *inspectedNode) linkBookings() (all []ipam.Booking) {
 	for _, subnet := range n.subnets() {
 		all = append(all, onnode.LinkBooking(n.name, n.UID, subnet))
 	}

@@ -22,7 +22,7 @@ const (
 )
 
 // planProbe plans a new pod on the node, which must reach older pods on this node and on another (case X7).
-func (p *planner) planProbe(n *node) {
+func (p *planner) planProbe(n *inspectedNode) {
 	if p.cluster == nil || p.NoProbe {
 		return
 	}
@@ -49,7 +49,7 @@ func (p *planner) planProbe(n *node) {
 
 // probeTargetsOn returns the addresses of a node's oldest running pods, as one comma-separated list for each
 // family. The pods of the move itself do not count.
-func (c *cluster) probeTargetsOn(ctx context.Context, n *node) (lists []string, err error) {
+func (c *clusterClient) probeTargetsOn(ctx context.Context, n *inspectedNode) (lists []string, err error) {
 	if !n.ready {
 		return nil, nil
 	}
@@ -76,7 +76,7 @@ func (c *cluster) probeTargetsOn(ctx context.Context, n *node) (lists []string, 
 	return lists, nil
 }
 
-func (c *cluster) runProbe(ctx context.Context, n *node, lists []string) error {
+func (c *clusterClient) runProbe(ctx context.Context, n *inspectedNode, lists []string) error {
 	want := nodepod.Beside(n.agent, moveComponent, "probe", append([]string{"migrate", "probe"}, lists...)...)
 	want.Spec.AutomountServiceAccountToken = new(false)
 	want.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: new(int64(nobodyUID)), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}}

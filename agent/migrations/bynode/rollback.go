@@ -21,7 +21,7 @@ import (
 // planRollback plans the switch of the chosen nodes back to the old allocator. Without --node it also deletes the
 // pools and reservations of the move, and restores the IPAMConfiguration.
 func (p *planner) planRollback() {
-	nodes := p.nodesWhere(func(n *node) bool { return n.chosen && (n.State != migrations.Unknown || p.hasPool(n)) })
+	nodes := p.nodesWhere(func(n *inspectedNode) bool { return n.chosen && (n.State != migrations.Unknown || p.hasPool(n)) })
 	// After a resize a bridge may have another prefix length, with which the old allocator's ADDs would fail.
 	wasResized := slices.ContainsFunc(p.poolsMadeFor(p.source), func(made pool.Pool) bool { return len(made.FormerCIDRs) > 0 })
 	for _, n := range nodes {
@@ -36,11 +36,11 @@ func (p *planner) planRollback() {
 			p.refuseMultus(n)
 		}
 	}
-	nodes = slices.DeleteFunc(nodes, func(n *node) bool { return n.State == migrations.Finished })
+	nodes = slices.DeleteFunc(nodes, func(n *inspectedNode) bool { return n.State == migrations.Finished })
 	p.refuseAddedAddresses(nodes)
 	p.planRangeEdits(nodes)
 	pools, reservations := p.objectsToDelete()
-	due := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return n.State == migrations.Waiting && n.Settled })
+	due := slices.DeleteFunc(slices.Clone(nodes), func(n *inspectedNode) bool { return n.State == migrations.Waiting && n.Settled })
 	isNothingLeft := pools == nil && reservations == nil && len(due) == 0
 	if p.record.Direction == "" && isNothingLeft && len(p.Steps) == 0 {
 		p.Done = "no " + p.moveName() + " is in progress; nothing to do"
@@ -56,17 +56,17 @@ func (p *planner) planRollback() {
 		}
 		p.addNodeStep(n, onnode.Back, text)
 	}
-	if slices.ContainsFunc(due, func(n *node) bool { return n.State != migrations.Waiting }) {
+	if slices.ContainsFunc(due, func(n *inspectedNode) bool { return n.State != migrations.Waiting }) {
 		p.Note("a DEL that still goes to Allod leaves its file of host-local; the same command removes such files when they are ten minutes old")
 	}
 	if !p.isForAllNodes {
 		p.Done = fmt.Sprintf("%s allocates the addresses of %s again. %q migrates again, and %q undoes the rest",
-			p.source, p.describeNodes(p.nodesWhere(func(n *node) bool { return n.chosen })), p.commandLine(migration.Forward), p.commandLine(migration.Rollback))
+			p.source, p.describeNodes(p.nodesWhere(func(n *inspectedNode) bool { return n.chosen })), p.commandLine(migration.Forward), p.commandLine(migration.Rollback))
 		return
 	}
 	if pools != nil || reservations != nil {
 		p.addStep("delete the pools and reservations of the migration", func(ctx context.Context) error {
-			return p.deletePools(ctx, slices.DeleteFunc(nodes, func(n *node) bool { return !p.hasPool(n) }), pools, reservations)
+			return p.deletePools(ctx, slices.DeleteFunc(nodes, func(n *inspectedNode) bool { return !p.hasPool(n) }), pools, reservations)
 		})
 	}
 	p.addEndStep("restore the settings of the IPAMConfiguration", nil)
@@ -75,7 +75,7 @@ func (p *planner) planRollback() {
 
 // refuseAddedAddresses adds an obstacle for each address that one of the nodes has from the part by which its pool was
 // widened. The old allocator could neither record nor release it.
-func (p *planner) refuseAddedAddresses(nodes []*node) {
+func (p *planner) refuseAddedAddresses(nodes []*inspectedNode) {
 	for _, made := range p.poolsMadeFor(p.source) {
 		original := migration.OriginalCIDR(made, p.source)
 		if original == made.Spec.CIDR {
@@ -83,7 +83,7 @@ func (p *planner) refuseAddedAddresses(nodes []*node) {
 		}
 		for _, at := range p.stored.Where(isPodAllocation) {
 			isAdded := made.Spec.CIDR.Contains(at.Addr) && !original.Contains(at.Addr)
-			isUser := func(n *node) bool {
+			isUser := func(n *inspectedNode) bool {
 				isOnNode := p.cluster == nil || at.Slot.Active.Node == n.name
 				return isOnNode && p.isPoolOf(n, made) && !n.hasNeighbour(at.Slot.Active.Network)
 			}
@@ -97,13 +97,13 @@ func (p *planner) refuseAddedAddresses(nodes []*node) {
 }
 
 // hasPool reports whether a move has made a pool for the node.
-func (p *planner) hasPool(n *node) bool {
+func (p *planner) hasPool(n *inspectedNode) bool {
 	return slices.ContainsFunc(p.stored.Pools, func(of pool.Pool) bool { return p.isPoolOf(n, of) })
 }
 
 // isPoolOf reports whether candidate is a pool that the move has made for n. The node's ranges decide if they are
 // known, because the label in the pool's selector can change.
-func (p *planner) isPoolOf(n *node, candidate pool.Pool) bool {
+func (p *planner) isPoolOf(n *inspectedNode, candidate pool.Pool) bool {
 	switch {
 	case migration.SourceOf(candidate) != p.source:
 		return false
@@ -122,7 +122,7 @@ func (p *planner) isPoolOf(n *node, candidate pool.Pool) bool {
 func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 	var kept []string
 	for _, made := range p.poolsMadeFor(p.source) {
-		i := slices.IndexFunc(p.nodes, func(n *node) bool { return p.isPoolOf(n, made) })
+		i := slices.IndexFunc(p.nodes, func(n *inspectedNode) bool { return p.isPoolOf(n, made) })
 		isOfOtherNetwork := p.cluster == nil && (i < 0 || p.nodes[i].isNeededByNeighbour(migration.OriginalCIDR(made, p.source)))
 		isOfFinishedNode := i >= 0 && p.nodes[i].State == migrations.Finished && !p.hasSharedPools
 		if isOfOtherNetwork || isOfFinishedNode {
@@ -137,7 +137,7 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 		isOfPool := func(name string) bool {
 			return reservation.Name == name || reservation.Name == pool.RangeCopyName(name)
 		}
-		hasReservedRange := func(n *node) bool {
+		hasReservedRange := func(n *inspectedNode) bool {
 			return slices.ContainsFunc(n.Ranges, func(own hostlocal.Range) bool { return isOfPool(migration.PoolName(p.source, own.Subnet)) })
 		}
 		isOfDeletedPool := slices.ContainsFunc(pools, func(made pool.Pool) bool { return isOfPool(made.Name) })
@@ -153,7 +153,7 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 // allocator, because another command may have moved one since the plan was made. Then it releases the addresses of
 // Flannel's links, and deletes the pools and reservations. It releases no address of a pod itself: only the task
 // on the pod's node knows that host-local has the address (INV-2).
-func (p *planner) deletePools(ctx context.Context, nodes []*node, pools []pool.Pool, reservations []string) error {
+func (p *planner) deletePools(ctx context.Context, nodes []*inspectedNode, pools []pool.Pool, reservations []string) error {
 	for _, n := range nodes {
 		n.State = migrations.Unknown // stays so if the inspection fails
 	}

@@ -34,14 +34,14 @@ type survey struct {
 	record         migration.Record
 	stored         snapshot.Snapshot
 	flannel        *daemonSet            // nil: the source is host-local, or Flannel was not found
-	nodes          []*node               // by name
+	nodes          []*inspectedNode      // by name
 	leftoverPods   []corev1.Pod          // ended pods of earlier commands
 	hasSharedPools bool                  // see [survey.canSharePools]
 	obstacles      []migrations.Obstacle // reasons why no node was looked at
 }
 
-// node is a node with the result of a look at it. Without a look its State is Unknown.
-type node struct {
+// inspectedNode is a node with the result of a look at it. Without a look its State is Unknown.
+type inspectedNode struct {
 	name string
 	kube.OwnNode
 	podCIDRs []string
@@ -56,20 +56,20 @@ type node struct {
 	onnode.Report
 }
 
-func (n *node) addObstacle(action, format string, args ...any) {
+func (n *inspectedNode) addObstacle(action, format string, args ...any) {
 	n.Obstacles = append(n.Obstacles, migrations.Obstacle{Object: "node " + n.name, What: fmt.Sprintf(format, args...), Action: action})
 }
 
-func (n *node) subnets() (subnets []netip.Prefix) {
+func (n *inspectedNode) subnets() (subnets []netip.Prefix) {
 	for _, r := range n.Ranges {
 		subnets = append(subnets, r.Subnet)
 	}
 	return subnets
 }
 
-func (n *node) asHost() pool.Node { return pool.Node{Name: n.name, Labels: n.Labels} }
+func (n *inspectedNode) asHost() pool.Node { return pool.Node{Name: n.name, Labels: n.Labels} }
 
-func (n *node) statusPart() migrations.Part {
+func (n *inspectedNode) statusPart() migrations.Part {
 	if n.joinedLate && !n.Native {
 		return migrations.Part{Name: n.name, State: migrations.Unknown, Detail: lacksNetwork}
 	}
@@ -88,7 +88,7 @@ func (n *node) statusPart() migrations.Part {
 
 // hasFinishBegun reports whether the finish has begun. The labels of a move from Flannel outlive its record.
 func (s *survey) hasFinishBegun() bool {
-	return s.record.Direction == migration.Finish || slices.ContainsFunc(s.nodes, func(n *node) bool { return n.Flannel.Stage != "" })
+	return s.record.Direction == migration.Finish || slices.ContainsFunc(s.nodes, func(n *inspectedNode) bool { return n.Flannel.Stage != "" })
 }
 
 // isOver reports whether an earlier move is finished, so that a command in direction d has nothing to do.
@@ -101,15 +101,15 @@ func (s *survey) isOver(d migration.Direction) bool {
 	if s.hasFinishBegun() && (d != migration.Finish || s.flannel == nil) {
 		return true
 	}
-	hasUnfinishedNode := slices.ContainsFunc(s.nodes, func(n *node) bool { return n.State != migrations.Finished })
+	hasUnfinishedNode := slices.ContainsFunc(s.nodes, func(n *inspectedNode) bool { return n.State != migrations.Finished })
 	return s.obstacles == nil && s.nodes != nil && !hasUnfinishedNode
 }
 
 // takeSurvey reads the store and the cluster, and looks at the nodes that matter for a request.
-func (m *Mover) takeSurvey(ctx context.Context, r migrations.Request) (s *survey, err error) {
+func (m *Migrator) takeSurvey(ctx context.Context, r migrations.Request) (s *survey, err error) {
 	s = &survey{}
 	if m.cluster == nil {
-		s.nodes = []*node{{name: m.hostName}}
+		s.nodes = []*inspectedNode{{name: m.hostName}}
 	} else if err := m.cluster.readInto(ctx, m.source, s); err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (m *Mover) takeSurvey(ctx context.Context, r migrations.Request) (s *survey
 		return nil, err
 	}
 	for _, name := range r.Nodes {
-		if !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.name == name }) {
+		if !slices.ContainsFunc(s.nodes, func(n *inspectedNode) bool { return n.name == name }) {
 			return nil, fmt.Errorf("--node: there is no node %q", name)
 		}
 	}
@@ -133,7 +133,7 @@ func (m *Mover) takeSurvey(ctx context.Context, r migrations.Request) (s *survey
 	}
 	s.hasSharedPools = s.canSharePools()
 	err = m.inspectNodes(ctx, s, s.nodesToInspect(r))
-	for _, n := range s.nodesWhere(func(n *node) bool { return n.joinedLate }) {
+	for _, n := range s.nodesWhere(func(n *inspectedNode) bool { return n.joinedLate }) {
 		n.Report = onnode.Report{State: migrations.Finished, Settled: true, Native: n.Native} // nothing of it is in the way
 	}
 	if s.flannel != nil {
@@ -147,7 +147,7 @@ const lacksNetwork = "it has joined after the finish began, and is not known to 
 	"after the finish remove ALLOD_CONFLIST from the ConfigMap, and restart its agent"
 
 // checkNodeObject notes the ranges and obstacles that the API server shows.
-func (s *survey) checkNodeObject(n *node) {
+func (s *survey) checkNodeObject(n *inspectedNode) {
 	switch {
 	case n.agent == nil && n.lookalike != "":
 		n.addObstacle("install Allod with its chart or manifests (docs/migrate.md), and delete the pod if it stays",
@@ -179,14 +179,14 @@ func (s *survey) checkNodeObject(n *node) {
 
 // nodesToInspect returns the nodes that the command works on: the chosen ones, or all for the finish of a move
 // from Flannel. Nodes that have an obstacle already are left out.
-func (s *survey) nodesToInspect(r migrations.Request) []*node {
+func (s *survey) nodesToInspect(r migrations.Request) []*inspectedNode {
 	needsAll := s.flannel != nil && r.Direction == migration.Finish
-	return s.nodesWhere(func(n *node) bool { return n.Obstacles == nil && (n.chosen || needsAll) })
+	return s.nodesWhere(func(n *inspectedNode) bool { return n.Obstacles == nil && (n.chosen || needsAll) })
 }
 
 // inspectNodes fills in the reports of nodes. A node that fails gets an obstacle. Only an error of the API server
 // ends the look.
-func (m *Mover) inspectNodes(ctx context.Context, s *survey, nodes []*node) error {
+func (m *Migrator) inspectNodes(ctx context.Context, s *survey, nodes []*inspectedNode) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxParallelLooks)
 	var mu sync.Mutex
@@ -218,7 +218,7 @@ func (m *Mover) inspectNodes(ctx context.Context, s *survey, nodes []*node) erro
 }
 
 // lookTask returns the task that looks at a node.
-func (s *survey) lookTask(n *node, network string) onnode.Task {
+func (s *survey) lookTask(n *inspectedNode, network string) onnode.Task {
 	t := onnode.Task{Action: onnode.Look, Network: network}
 	if s.flannel != nil {
 		t.Flannel = &onnode.Flannel{Config: s.flannel.Config, Subnets: n.subnets(), Shared: s.hasSharedPools}

@@ -13,12 +13,12 @@ import (
 )
 
 // ToAllod returns the changes that make Allod's records equal to the addresses in use.
-func (f Facts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
+func (f NetworkFacts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
 	uses := f.Compare().Uses
-	recorded := f.sandboxHoldings()
+	recorded := f.sandboxAllocations()
 	for _, u := range uses {
 		b := ipam.Booking{Addr: u.Addr, Handle: ipam.SandboxHandle(u.Owner.Network, u.Owner.ContainerID), Type: block.Workload, Owner: u.Owner}
-		if i := slices.IndexFunc(recorded, func(h ipam.Holding) bool { return h.Addr == u.Addr }); i >= 0 {
+		if i := slices.IndexFunc(recorded, func(h ipam.Allocation) bool { return h.Addr == u.Addr }); i >= 0 {
 			if recorded[i].Active == u.Owner {
 				continue
 			}
@@ -39,7 +39,7 @@ func (f Facts) ToAllod() (book []ipam.Booking, release []ipam.Release) {
 // ToHostLocal returns the leases to write and to remove, so that host-local's files match the addresses in use.
 // The lease of a running sandbox is never removed (INV-2). While host-local still serves, nothing is written, and
 // only leases that a rollback has written are removed.
-func (f Facts) ToHostLocal() (write, remove []Lease) {
+func (f NetworkFacts) ToHostLocal() (write, remove []Lease) {
 	uses := f.withoutEndedSandboxes().Compare().Uses
 	hostLocalServes := f.State == migrations.Waiting
 	for _, u := range uses {
@@ -61,8 +61,8 @@ func (f Facts) ToHostLocal() (write, remove []Lease) {
 // Abandoned returns a release for each of Allod's allocations of this network, for the end of a rollback. It
 // leaves out the allocations of other networks, which can have the same range in a pool that no move has made
 // (INV-2).
-func (f Facts) Abandoned() (release []ipam.Release) {
-	for _, h := range f.sandboxHoldings() {
+func (f NetworkFacts) Abandoned() (release []ipam.Release) {
+	for _, h := range f.sandboxAllocations() {
 		if h.Active.Network == f.Network.Name {
 			release = append(release, releaseOf(h))
 		}
@@ -75,6 +75,6 @@ func hasAddress(uses []Use, a netip.Addr) bool {
 }
 
 // releaseOf returns a release that does nothing if the allocation has changed since it was read (INV-8).
-func releaseOf(h ipam.Holding) ipam.Release {
+func releaseOf(h ipam.Allocation) ipam.Release {
 	return ipam.Release{Block: h.Block, Release: block.Release{Addr: h.Addr, Seq: h.Seq, Handle: h.Handle, BlockUID: h.BlockUID}}
 }

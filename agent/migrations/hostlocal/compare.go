@@ -34,9 +34,9 @@ type Pod struct {
 	Addrs           []netip.Addr // none unless it runs on the pod network, and is not being deleted
 }
 
-// Facts has both sides of one network on one node. Sandboxes and Pods must be read after Leases and
+// NetworkFacts has both sides of one network on one node. Sandboxes and Pods must be read after Leases and
 // Held: then an owner that they lack has ended, or is still being made.
-type Facts struct {
+type NetworkFacts struct {
 	Node, NodeUID string
 	Network       Network
 	// OtherNetworks are the names of the host's other networks, whose leases and allocations are not this network's
@@ -46,8 +46,8 @@ type Facts struct {
 	SharesSubnet bool
 	// The leases are the truth while State is Waiting, else Allod's records.
 	State     migrations.State
-	Leases    []Lease            // also those in the folders of other networks
-	Held      []ipam.Holding     // of the node, in any pool
+	Leases    []Lease            // also those in the directories of other networks
+	Held      []ipam.Allocation  // of the node, in any pool
 	Sandboxes map[string]Sandbox // by container ID
 	Pods      []Pod
 	HasCRIO   bool
@@ -71,7 +71,7 @@ const (
 	harmless    = false
 )
 
-// Comparison is the result of [Facts.Compare].
+// Comparison is the result of [NetworkFacts.Compare].
 type Comparison struct {
 	Uses    []Use // by address
 	Booked  int   // the uses that Allod has recorded
@@ -86,7 +86,7 @@ type Comparison struct {
 // Compare finds the addresses in use, and those on which host-local and Allod disagree. It starts from the records
 // of the side that serves, and adds the running sandboxes that these records lack. Then it checks each address for
 // a second owner and against the ranges. Last it reports addresses of interfaces that have no known owner.
-func (f Facts) Compare() (c Comparison) {
+func (f NetworkFacts) Compare() (c Comparison) {
 	differs := func(a netip.Addr, conflict bool, format string, args ...any) {
 		c.Differences = append(c.Differences, migrations.Difference{Part: f.Node, Addr: a, What: fmt.Sprintf(format, args...), Conflict: conflict})
 	}
@@ -119,7 +119,7 @@ func (f Facts) Compare() (c Comparison) {
 			differs(u.Addr, harmless, "the runtime does not know %s, which may be starting; the address counts as in use", u)
 		}
 		c.Uses = append(c.Uses, u)
-		if h, _ := f.holdingOf(u.Addr); h.Active.Attachment() == u.Owner.Attachment() {
+		if h, _ := f.allocationOf(u.Addr); h.Active.Attachment() == u.Owner.Attachment() {
 			c.Booked++
 		}
 	}
@@ -154,7 +154,7 @@ func (f Facts) Compare() (c Comparison) {
 
 // usesOfOtherNetworks returns the allocations of the host's other networks. Before the migration it also returns the
 // leases of their running containers, which Allod cannot know.
-func (f Facts) usesOfOtherNetworks() (recorded, leased []Use) {
+func (f NetworkFacts) usesOfOtherNetworks() (recorded, leased []Use) {
 	for _, h := range f.Held {
 		if f.isOtherNetwork(h.Active.Network) {
 			recorded = append(recorded, Use{h.Addr, h.Active})
@@ -169,11 +169,11 @@ func (f Facts) usesOfOtherNetworks() (recorded, leased []Use) {
 	return recorded, leased
 }
 
-func (f Facts) isOtherNetwork(name string) bool { return slices.Contains(f.OtherNetworks, name) }
+func (f NetworkFacts) isOtherNetwork(name string) bool { return slices.Contains(f.OtherNetworks, name) }
 
 // isOfOtherNetwork reports whether an allocation belongs to another network of the host. One that the plugin has
 // recovered from an interface does not name its network, so in a shared subnet its address decides.
-func (f Facts) isOfOtherNetwork(h ipam.Holding) bool {
+func (f NetworkFacts) isOfOtherNetwork(h ipam.Allocation) bool {
 	switch {
 	case f.isOtherNetwork(h.Active.Network):
 		return true
@@ -193,7 +193,7 @@ func (u Use) String() string {
 
 // leasedUses returns host-local's leases that may have a live owner. It calls differs for each other lease of the
 // network.
-func (f Facts) leasedUses(differs func(netip.Addr, bool, string, ...any)) (uses []Use) {
+func (f NetworkFacts) leasedUses(differs func(netip.Addr, bool, string, ...any)) (uses []Use) {
 	for _, l := range f.Leases {
 		s, listed := f.Sandboxes[l.ContainerID]
 		_, inRange := f.Network.RangeWith(l.Addr)
@@ -217,8 +217,8 @@ func (f Facts) leasedUses(differs func(netip.Addr, bool, string, ...any)) (uses 
 }
 
 // recordedUses returns the allocations that may have a live owner.
-func (f Facts) recordedUses() (uses []Use) {
-	for _, h := range f.sandboxHoldings() {
+func (f NetworkFacts) recordedUses() (uses []Use) {
+	for _, h := range f.sandboxAllocations() {
 		u := Use{h.Addr, h.Active}
 		if !f.mayBeInUse(u) {
 			continue
@@ -232,7 +232,7 @@ func (f Facts) recordedUses() (uses []Use) {
 }
 
 // mayBeInUse reports whether the owner of an allocation may still use the address.
-func (f Facts) mayBeInUse(u Use) bool {
+func (f NetworkFacts) mayBeInUse(u Use) bool {
 	s, listed := f.Sandboxes[u.Owner.ContainerID]
 	l, leased := f.leaseOf(u)
 	// While the state is Closed a DEL goes to host-local, so a missing lease proves the DEL.
@@ -252,7 +252,7 @@ func (f Facts) mayBeInUse(u Use) bool {
 
 // unrecordedUses returns the addresses of running sandboxes that are not in known. It finds them in the status of
 // pods. Once host-local is closed it also looks in the leases, which help if the store has lost records.
-func (f Facts) unrecordedUses(known []Use) (uses []Use) {
+func (f NetworkFacts) unrecordedUses(known []Use) (uses []Use) {
 	for _, l := range f.Leases {
 		_, inRange := f.Network.RangeWith(l.Addr)
 		isOfNetwork := inRange && l.Network == f.Network.Name
@@ -272,7 +272,7 @@ func (f Facts) unrecordedUses(known []Use) (uses []Use) {
 
 // reportedUses returns the addresses that are known only from the status of a running pod (case X18). A pod's
 // status can be outdated, so it counts only if known has no address of that family for the pod.
-func (f Facts) reportedUses(known []Use) (uses []Use) {
+func (f NetworkFacts) reportedUses(known []Use) (uses []Use) {
 	type podName struct{ namespace, name string }
 	readySandbox := map[podName]string{}
 	for id, s := range f.Sandboxes {
@@ -300,7 +300,7 @@ func (f Facts) reportedUses(known []Use) (uses []Use) {
 }
 
 // ownerOf returns the owner in the form that an ADD records, so that a DEL and the sweep find it.
-func (f Facts) ownerOf(containerID, ifName string) block.Owner {
+func (f NetworkFacts) ownerOf(containerID, ifName string) block.Owner {
 	s, listed := f.Sandboxes[containerID]
 	o := block.Owner{
 		Network: f.Network.Name, ContainerID: containerID, IfName: ifName, Node: f.Node,
@@ -319,10 +319,12 @@ func (u Use) isGuessed() bool { return u.Owner.NodeUID != "" }
 
 // isYoung reports whether the ADD of a lease may still be under way. A time in the future counts as young,
 // because the clock may have been set back.
-func (f Facts) isYoung(l Lease) bool { return l.ContainerID != "" && f.Now.Sub(l.Written) < Young }
+func (f NetworkFacts) isYoung(l Lease) bool {
+	return l.ContainerID != "" && f.Now.Sub(l.Written) < Young
+}
 
-// leaseOf returns the lease of a use in the network's own folder.
-func (f Facts) leaseOf(u Use) (Lease, bool) {
+// leaseOf returns the lease of a use in the network's own directory.
+func (f NetworkFacts) leaseOf(u Use) (Lease, bool) {
 	i := slices.IndexFunc(f.Leases, func(l Lease) bool {
 		return l.Addr == u.Addr && l.Network == f.Network.Name && l.ContainerID == f.leaseID(u)
 	})
@@ -332,33 +334,33 @@ func (f Facts) leaseOf(u Use) (Lease, bool) {
 	return f.Leases[i], true
 }
 
-func (f Facts) hasLease(u Use) bool {
+func (f NetworkFacts) hasLease(u Use) bool {
 	_, ok := f.leaseOf(u)
 	return ok
 }
 
 // leaseID returns the container ID to write into a lease. It falls back on the pod's running sandbox and then on its
 // UID, because an agent that cannot reach the runtime records no container ID.
-func (f Facts) leaseID(u Use) string {
+func (f NetworkFacts) leaseID(u Use) string {
 	if u.Owner.ContainerID != "" {
 		return u.Owner.ContainerID
 	}
 	return cmp.Or(f.readySandboxOf(u.Owner.PodUID), u.Owner.PodUID)
 }
 
-// sandboxHoldings returns the allocations of pods and VMs in the network's ranges, except those of other networks.
-func (f Facts) sandboxHoldings() []ipam.Holding {
-	return slices.DeleteFunc(slices.Clone(f.Held), func(h ipam.Holding) bool {
+// sandboxAllocations returns the allocations of pods and VMs in the network's ranges, except those of other networks.
+func (f NetworkFacts) sandboxAllocations() []ipam.Allocation {
+	return slices.DeleteFunc(slices.Clone(f.Held), func(h ipam.Allocation) bool {
 		_, inRange := f.Network.RangeWith(h.Addr)
 		isOwn := inRange && !f.isOfOtherNetwork(h)
 		return !isOwn || ipam.RulesOf(h.Type).AtDEL == ipam.NoSandbox
 	})
 }
 
-func (f Facts) holdingOf(a netip.Addr) (ipam.Holding, bool) {
-	i := slices.IndexFunc(f.Held, func(h ipam.Holding) bool { return h.Addr == a })
+func (f NetworkFacts) allocationOf(a netip.Addr) (ipam.Allocation, bool) {
+	i := slices.IndexFunc(f.Held, func(h ipam.Allocation) bool { return h.Addr == a })
 	if i < 0 {
-		return ipam.Holding{}, false
+		return ipam.Allocation{}, false
 	}
 	return f.Held[i], true
 }
@@ -366,7 +368,7 @@ func (f Facts) holdingOf(a netip.Addr) (ipam.Holding, bool) {
 // LastOwners returns the container that got each address last. While the state is Waiting, the network's
 // leases win over Allod's records; afterwards the records win. The network's own leases always win over
 // those of other networks.
-func (f Facts) LastOwners() map[netip.Addr]string {
+func (f NetworkFacts) LastOwners() map[netip.Addr]string {
 	owners := map[netip.Addr]string{}
 	for _, l := range f.Leases {
 		if l.Network == f.Network.Name || owners[l.Addr] == "" {

@@ -20,11 +20,11 @@ var now = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 func addr(last int) netip.Addr { return netip.AddrFrom4([4]byte{10, 1, byte(last >> 8), byte(last)}) }
 
 // scene builds the facts of a node with the range 10.1.0.0/24. A container's pod has the container's name.
-type scene struct{ Facts }
+type scene struct{ NetworkFacts }
 
 func sceneIn(state migrations.State) *scene {
 	network := Network{List: conflist.List{Name: "pods"}, Ranges: []Range{RangeOf(netip.MustParsePrefix("10.1.0.0/24"))}}
-	return &scene{Facts{Node: "n", NodeUID: "uid-n", Network: network, State: state, Sandboxes: map[string]Sandbox{}, Now: now}}
+	return &scene{NetworkFacts{Node: "n", NodeUID: "uid-n", Network: network, State: state, Sandboxes: map[string]Sandbox{}, Now: now}}
 }
 
 func (s *scene) lease(last int, id string, age time.Duration) *scene {
@@ -58,7 +58,7 @@ func (s *scene) holds(last int, id string) *scene {
 }
 
 func (s *scene) holdsFor(last int, t block.Type, o block.Owner) *scene {
-	s.Held = append(s.Held, ipam.Holding{Addr: addr(last), Attributes: ipam.Attributes{Slot: block.Slot{State: block.Allocated, Type: t, Seq: 7, Active: o}}})
+	s.Held = append(s.Held, ipam.Allocation{Addr: addr(last), Attributes: ipam.Attributes{Slot: block.Slot{State: block.Allocated, Type: t, Seq: 7, Active: o}}})
 	return s
 }
 

@@ -14,14 +14,14 @@ import (
 // for some time. A rollback must not write the lease again, because no second DEL would remove it (INV-3).
 
 // withoutEndedSandboxes returns f without those records. So none of them hides a running sandbox with the same address.
-func (f Facts) withoutEndedSandboxes() Facts {
+func (f NetworkFacts) withoutEndedSandboxes() NetworkFacts {
 	uses := f.Compare().Uses
-	f.Held = slices.DeleteFunc(slices.Clone(f.Held), func(h ipam.Holding) bool { return f.hasEnded(Use{h.Addr, h.Active}, uses) })
+	f.Held = slices.DeleteFunc(slices.Clone(f.Held), func(h ipam.Allocation) bool { return f.hasEnded(Use{h.Addr, h.Active}, uses) })
 	return f
 }
 
 // hasEnded reports whether the sandbox of u no longer runs and expects no DEL. uses has all addresses in use.
-func (f Facts) hasEnded(u Use, uses []Use) bool {
+func (f NetworkFacts) hasEnded(u Use, uses []Use) bool {
 	s, listed := f.Sandboxes[u.Owner.ContainerID]
 	podUID := cmp.Or(u.Owner.PodUID, s.PodUID) // the record names no pod if the sandbox was starting during the migration
 	isOfKnownPod := podUID != "" && !f.Complete
@@ -47,7 +47,7 @@ func (f Facts) hasEnded(u Use, uses []Use) bool {
 }
 
 // readySandboxOf returns the container ID of a pod's running sandbox, or "".
-func (f Facts) readySandboxOf(podUID string) (containerID string) {
+func (f NetworkFacts) readySandboxOf(podUID string) (containerID string) {
 	for id, s := range f.Sandboxes {
 		if s.Ready && podUID != "" && s.PodUID == podUID {
 			containerID = max(containerID, id) // the same choice in every run, if a pod has two

@@ -10,11 +10,11 @@ import (
 	"github.com/containernetworking/cni/pkg/utils"
 )
 
-// The files of a network's folder that are no leases.
+// The files of a network's directory that are no leases.
 const (
 	LockFile = "lock"
 	// LastFile has the address that host-local has given last. Each ADD writes the file, and fails if a
-	// folder has the name. A DEL does not look at it. So one mkdir closes host-local, whatever the size
+	// directory has the name. A DEL does not look at it. So one mkdir closes host-local, whatever the size
 	// of its ranges, and no DEL opens it again.
 	LastFile = "last_reserved_ip.0"
 )
@@ -24,7 +24,7 @@ const firstInterface = "eth0"
 
 // Lease is host-local's file for one address.
 type Lease struct {
-	Network     string // the name of the folder
+	Network     string // the name of the directory
 	Addr        netip.Addr
 	ContainerID string // "": the file is empty or damaged, as after a power cut
 	IfName      string

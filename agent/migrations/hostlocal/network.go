@@ -18,7 +18,7 @@ import (
 // Type is the name of the plugin.
 const Type = "host-local"
 
-// DefaultDataDir has a folder for each network.
+// DefaultDataDir has a directory for each network.
 const DefaultDataDir = "/var/lib/cni/networks"
 
 // Network is a network whose addresses come from host-local.

@@ -12,9 +12,9 @@ import (
 	"github.com/allod/allod/cni/containers"
 )
 
-// LookForContainers is [Host.Owners] for a host without a cluster. A container runs if a process names
+// LookForContainers is [Runner.Owners] for a host without a cluster. A container runs if a process names
 // it, or if an interface has its address.
-func LookForContainers(ctx context.Context, f *hostlocal.Facts) error {
+func LookForContainers(ctx context.Context, f *hostlocal.NetworkFacts) error {
 	var ids []string
 	for _, l := range f.Leases {
 		ids = append(ids, l.ContainerID)
@@ -22,16 +22,16 @@ func LookForContainers(ctx context.Context, f *hostlocal.Facts) error {
 	for _, h := range f.Held {
 		ids = append(ids, h.Active.ContainerID)
 	}
-	signs, err := containers.Look(ctx, ids)
+	evidence, err := containers.Look(ctx, ids)
 	if err != nil {
 		return fmt.Errorf("look for running containers: %w", err)
 	}
-	f.Complete, f.Interfaces, f.Sandboxes = true, signs.Addresses, map[string]hostlocal.Sandbox{}
-	for id := range signs.Containers {
+	f.Complete, f.Interfaces, f.Sandboxes = true, evidence.Addresses, map[string]hostlocal.Sandbox{}
+	for id := range evidence.Containers {
 		f.Sandboxes[id] = hostlocal.Sandbox{Ready: true}
 	}
 	owners := f.LastOwners()
-	for a := range signs.Addresses {
+	for a := range evidence.Addresses {
 		if id := owners[a]; id != "" {
 			f.Sandboxes[id] = hostlocal.Sandbox{Ready: true}
 		}

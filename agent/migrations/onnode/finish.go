@@ -49,11 +49,11 @@ func (w *taskRun) handOver(ctx context.Context) error {
 func (w *taskRun) handOverAddresses(ctx context.Context) error {
 	var book []ipam.Booking
 	err := w.Change(ctx, func(ctx context.Context, c *ipam.Client) error {
-		held, err := c.HostHoldings(ctx, w.Node.Name)
+		held, err := c.HostAllocations(ctx, w.Node.Name)
 		for _, h := range held {
 			isOfFlannelLink := h.Active.IfName == migration.Flannel && ipam.RulesOf(h.Type).Owner == ipam.OwnerNode
 			if isOfFlannelLink {
-				owner := tunnel.Node{Name: w.Node.Name, UID: w.NodeUID}.AddressOwner(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(h.Addr)})
+				owner := tunnel.NodeFacts{Name: w.Node.Name, UID: w.NodeUID}.AddressOwner(tunnel.Type{Encap: tunnel.VXLAN, Family: pool.FamilyOf(h.Addr)})
 				book = append(book, ipam.Booking{Addr: h.Addr, Handle: h.Handle, Type: h.Type, Owner: owner, Replaces: h.Seq})
 			}
 		}

@@ -24,11 +24,11 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Host is the machine on which tasks run.
-type Host struct {
+// Runner is the machine on which tasks run.
+type Runner struct {
 	Node    pool.Node
 	NodeUID string
-	Flannel flannelnode.Node // as published
+	Flannel flannelnode.Notes // as published
 	// Cluster is set if the host is a node, whose runtime takes the first network configuration.
 	Cluster bool
 	HasCRIO bool // known only on a cluster
@@ -40,12 +40,12 @@ type Host struct {
 	// ReadyFile is the node agent's. The network configuration of a finished node waits for it.
 	ReadyFile string
 
-	// Holdings reads the node's allocations.
-	Holdings func(context.Context) ([]ipam.Holding, error)
+	// Allocations reads the node's allocations.
+	Allocations func(context.Context) ([]ipam.Allocation, error)
 	// Change calls fn with a client of the store.
 	Change func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error
 	// Owners adds the sandboxes and pods to facts. It is called after the leases and allocations were read.
-	Owners func(context.Context, *hostlocal.Facts) error
+	Owners func(context.Context, *hostlocal.NetworkFacts) error
 	// Expect returns an error if the move has another direction.
 	Expect func(ctx context.Context, source string, d migration.Direction) error
 	// Did reports a write after it was made. An error ends the task.
@@ -54,9 +54,9 @@ type Host struct {
 	memoryDir string // for tests: the only directory that counts as being in memory
 }
 
-func (h *Host) isInMemory(dir string) bool {
-	if h.memoryDir != "" {
-		return dir == h.memoryDir
+func (r *Runner) isInMemory(dir string) bool {
+	if r.memoryDir != "" {
+		return dir == r.memoryDir
 	}
 	return hostpaths.IsOnTmpfs(dir)
 }
@@ -66,16 +66,16 @@ const taskTimeout = time.Minute
 
 // taskRun is one run of a task.
 type taskRun struct {
-	*Host
+	*Runner
 	Task
 	networkFiles
 }
 
 // Run carries out a task, and reports the state after it.
-func (h *Host) Run(ctx context.Context, t Task) (Report, error) {
+func (r *Runner) Run(ctx context.Context, t Task) (Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
 	defer cancel()
-	w := &taskRun{Host: h, Task: t}
+	w := &taskRun{Runner: r, Task: t}
 	release, err := w.lockHost(ctx)
 	if err != nil {
 		return Report{}, err
@@ -120,7 +120,7 @@ func (w *taskRun) runAction(ctx context.Context) error {
 		return err
 	}
 	if w.HasCRIO { // there an installation also writes the moved network configuration
-		unlock, err := install.Host{ConfDir: w.ConfDir}.Lock()
+		unlock, err := install.Dirs{ConfDir: w.ConfDir}.Lock()
 		if err != nil {
 			return err
 		}

@@ -33,7 +33,7 @@ var subnet = netip.MustParsePrefix("10.1.0.0/29")
 
 // model is a node with simple copies of host-local and of a runtime that sends a DEL with the present configuration.
 type model struct {
-	Host
+	Runner
 	t      rapid.TB
 	ctx    context.Context
 	client *ipam.Client
@@ -59,14 +59,14 @@ func (m *model) allodServes() bool { return exists(m.path("net-moved.conflist"))
 func newModel(ctx context.Context, t rapid.TB, dir string) *model {
 	store := memstore.New(memstore.Options{}).Store()
 	m := &model{t: t, ctx: ctx, client: ipam.New(store, ipam.Options{}), pods: map[string]netip.Addr{}, listed: map[string]bool{}}
-	m.Host = Host{
+	m.Runner = Runner{
 		Node: pool.Node{Name: "n"}, NodeUID: "uid", Cluster: true, ConfDir: dir, Lock: serve.HostLock{Path: filepath.Join(dir, "lock")},
-		Holdings: func(ctx context.Context) ([]ipam.Holding, error) { return m.client.HostHoldings(ctx, "n") },
+		Allocations: func(ctx context.Context) ([]ipam.Allocation, error) { return m.client.HostAllocations(ctx, "n") },
 		Change: func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error {
 			return fn(ctx, m.client)
 		},
 		Expect: func(context.Context, string, migration.Direction) error { return nil },
-		Owners: func(_ context.Context, f *hostlocal.Facts) error {
+		Owners: func(_ context.Context, f *hostlocal.NetworkFacts) error {
 			f.Sandboxes = map[string]hostlocal.Sandbox{}
 			for _, id := range m.stopped {
 				f.Sandboxes[id] = hostlocal.Sandbox{Namespace: "shop", Pod: id, PodUID: id}
@@ -100,7 +100,7 @@ func (m *model) leases() map[string]netip.Addr {
 }
 
 func (m *model) records() map[string]netip.Addr {
-	held, err := m.Holdings(m.ctx)
+	held, err := m.Allocations(m.ctx)
 	m.must(err)
 	all := map[string]netip.Addr{}
 	for _, h := range held {
@@ -213,7 +213,7 @@ func (m *model) check(t *rapid.T) {
 func TestMoveUnderCRIO(t *testing.T) {
 	m := newModel(t.Context(), t, t.TempDir())
 	m.HasCRIO, m.Did = true, func(string) error { return nil }
-	unlock, err := install.Host{ConfDir: m.ConfDir}.Lock()
+	unlock, err := install.Dirs{ConfDir: m.ConfDir}.Lock()
 	m.must(err)
 	if _, err := m.Run(m.ctx, Task{Action: Move}); err == nil || m.allodServes() {
 		t.Errorf("the task has run during an installation: %v", err)

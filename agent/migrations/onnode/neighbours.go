@@ -25,7 +25,7 @@ func (w *taskRun) findNeighbours() error {
 	if w.Cluster {
 		return nil
 	}
-	confs, err := install.Host{ConfDir: w.ConfDir}.Confs()
+	confs, err := install.Dirs{ConfDir: w.ConfDir}.Confs()
 	if err != nil {
 		return err
 	}

@@ -88,8 +88,8 @@ func oldFileOf(stem string) string {
 }
 
 // Networks returns the names of the networks that have or had host-local; none if they cannot be read.
-func (h *Host) Networks() (names []string) {
-	confs, _ := install.Host{ConfDir: h.ConfDir}.Confs() // a task reports the error
+func (r *Runner) Networks() (names []string) {
+	confs, _ := install.Dirs{ConfDir: r.ConfDir}.Confs() // a task reports the error
 	for _, c := range confs {
 		isOrWasHostLocal := c.HostLocal || strings.HasSuffix(c.File, install.MovedSuffix)
 		if isOrWasHostLocal && !slices.Contains(names, c.Name) {
@@ -103,7 +103,7 @@ func (h *Host) Networks() (names []string) {
 // named. Without a name it is the first one on a cluster's node, and the only one of host-local on a single host.
 // The file of Multus never counts.
 func (w *taskRun) chooseConf() (install.Conf, error) {
-	confs, err := install.Host{ConfDir: w.ConfDir}.Confs()
+	confs, err := install.Dirs{ConfDir: w.ConfDir}.Confs()
 	if err != nil {
 		return install.Conf{}, err
 	}

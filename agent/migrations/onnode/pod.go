@@ -40,7 +40,7 @@ import (
 // Command returns "allod-agent migrate on-node". It takes the settings of the node agent, because its pod
 // is a copy of the agent's.
 func Command() *cobra.Command {
-	var o config.Node
+	var o config.NodeAgent
 	cmd := &cobra.Command{
 		Use:    "on-node HOST-ROOT REPORT-FILE TASK",
 		Short:  "Do the part of a migration that needs this node (run by migrate, in a pod)",
@@ -70,11 +70,11 @@ func Command() *cobra.Command {
 
 // runInPod connects to the API server, and then makes the host's root its own. So every path of a network
 // configuration means the same as for the runtime.
-func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Writer) (Report, error) {
+func runInPod(ctx context.Context, o config.NodeAgent, root string, t Task, out io.Writer) (Report, error) {
 	const agent = "allod-agent (migrate)"
 	cfg, err := auth.InCluster(agent)
 	if o.Kubeconfig != "" {
-		cfg, err = auth.Config(o.Kubeconfig, agent)
+		cfg, err = auth.ReadKubeconfig(o.Kubeconfig, agent)
 	}
 	if err != nil {
 		return Report{}, err
@@ -104,14 +104,14 @@ func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Wr
 	}
 	client := ipam.New(store.Store(), ipam.Options{Clock: store})
 	own := kube.OwnNodeOf(node)
-	h := Host{
+	h := Runner{
 		Node: pool.Node{Name: o.Name, Labels: own.Labels}, NodeUID: string(node.UID), Flannel: own.Flannel,
 		Cluster: true, HasCRIO: install.IsCRIO(node.Status.NodeInfo.ContainerRuntimeVersion),
 		ConfDir: t.hostPath(o.ConfDir), Lock: serve.HostLock{Path: t.hostPath(o.LockFile)},
 		Settings: t.pluginSettings(o), ReadyFile: t.hostPath(o.Network.ReadyFile), Expect: migration.Records{API: api}.Expect,
-		Holdings: func(ctx context.Context) ([]ipam.Holding, error) { return client.HostHoldings(ctx, o.Name) },
-		Change:   func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error { return fn(ctx, client) },
-		Owners:   func(ctx context.Context, f *hostlocal.Facts) error { return readOwners(ctx, &runtimes, core, f) },
+		Allocations: func(ctx context.Context) ([]ipam.Allocation, error) { return client.HostAllocations(ctx, o.Name) },
+		Change:      func(ctx context.Context, fn func(context.Context, *ipam.Client) error) error { return fn(ctx, client) },
+		Owners:      func(ctx context.Context, f *hostlocal.NetworkFacts) error { return readOwners(ctx, &runtimes, core, f) },
 		Did: func(text string) error {
 			_, err := fmt.Fprintln(out, text)
 			return err
@@ -123,9 +123,9 @@ func runInPod(ctx context.Context, o config.Node, root string, t Task, out io.Wr
 // hostPath translates a path in the agent's container to the path on the host, by the longest matching mount.
 func (t Task) hostPath(path string) string {
 	best := ""
-	for folder := range t.Mounts {
-		if len(folder) > len(best) && strings.HasPrefix(path+"/", folder+"/") {
-			best = folder
+	for dir := range t.Mounts {
+		if len(dir) > len(best) && strings.HasPrefix(path+"/", dir+"/") {
+			best = dir
 		}
 	}
 	if best == "" {
@@ -135,7 +135,7 @@ func (t Task) hostPath(path string) string {
 }
 
 // pluginSettings returns the keys of the ipam object for which the agent does not have the plugin's default.
-func (t Task) pluginSettings(o config.Node) conflist.Object {
+func (t Task) pluginSettings(o config.NodeAgent) conflist.Object {
 	settings := conflist.Object{"datastore": conflist.Object{"type": config.Kubernetes, "kubeconfig": t.hostPath(cmp.Or(o.DirectKubeconfig, hostpaths.DefaultKubeconfig))}}
 	for _, s := range []struct{ key, path, standard string }{
 		{"socket", o.Socket, hostpaths.DefaultSocket}, {"lockFile", o.LockFile, hostpaths.DefaultLockFile}, {"stateDir", o.StateDir, hostpaths.DefaultStateDir},
@@ -148,7 +148,7 @@ func (t Task) pluginSettings(o config.Node) conflist.Object {
 }
 
 // readOwners asks the container runtime, and then the API server.
-func readOwners(ctx context.Context, runtimes *sweep.Sweeper, core coreclient.CoreV1Interface, f *hostlocal.Facts) error {
+func readOwners(ctx context.Context, runtimes *sweep.Sweeper, core coreclient.CoreV1Interface, f *hostlocal.NetworkFacts) error {
 	if runtimes.Runtimes == nil || runtimes.OwnPod == "" {
 		return errors.New("the migration must ask the container runtime which sandboxes exist; give the node agent the settings cri-socket and pod-uid of the manifests")
 	}

@@ -71,9 +71,9 @@ func isClosed(n hostlocal.Network) bool {
 	return err == nil && info.IsDir()
 }
 
-// readFacts reads host-local's leases, Allod's allocations, and last their owners. See [hostlocal.Facts] for why.
-func (w *taskRun) readFacts(ctx context.Context) (f hostlocal.Facts, err error) {
-	f = hostlocal.Facts{Node: w.Node.Name, NodeUID: w.NodeUID, Network: w.network, HasCRIO: w.HasCRIO, Now: time.Now()}
+// readFacts reads host-local's leases, Allod's allocations, and last their owners. See [hostlocal.NetworkFacts] for why.
+func (w *taskRun) readFacts(ctx context.Context) (f hostlocal.NetworkFacts, err error) {
+	f = hostlocal.NetworkFacts{Node: w.Node.Name, NodeUID: w.NodeUID, Network: w.network, HasCRIO: w.HasCRIO, Now: time.Now()}
 	f.OtherNetworks, f.SharesSubnet = w.otherNetworks, len(w.neighbours) > 0
 	if f.State, err = w.readState(); err != nil {
 		return f, err
@@ -81,7 +81,7 @@ func (w *taskRun) readFacts(ctx context.Context) (f hostlocal.Facts, err error) 
 	if f.Leases, err = readLeases(w.network); err != nil {
 		return f, err
 	}
-	if f.Held, err = w.Holdings(ctx); err != nil {
+	if f.Held, err = w.Allocations(ctx); err != nil {
 		return f, err
 	}
 	err = w.Owners(ctx, &f)
@@ -91,22 +91,22 @@ func (w *taskRun) readFacts(ctx context.Context) (f hostlocal.Facts, err error) 
 // readLeases reads host-local's leases from the directories of all networks, because n may have had another name.
 // It ignores files that disappear meanwhile.
 func readLeases(n hostlocal.Network) (leases []hostlocal.Lease, err error) {
-	folders, err := os.ReadDir(n.DataDir)
-	for _, folder := range folders {
-		if !folder.IsDir() && folder.Name() != n.Name { // the network's own directory may be a symbolic link
+	dirs, err := os.ReadDir(n.DataDir)
+	for _, dir := range dirs {
+		if !dir.IsDir() && dir.Name() != n.Name { // the network's own directory may be a symbolic link
 			continue
 		}
-		entries, errDir := os.ReadDir(filepath.Join(n.DataDir, folder.Name()))
+		entries, errDir := os.ReadDir(filepath.Join(n.DataDir, dir.Name()))
 		err = errors.Join(err, ignoreNotExist(errDir))
 		for _, e := range entries {
 			if _, isLease := hostlocal.ParseLease(e.Name(), nil); !isLease || !e.Type().IsRegular() {
 				continue
 			}
-			text, errText := plaintext.ReadFile(filepath.Join(n.DataDir, folder.Name(), e.Name()))
+			text, errText := plaintext.ReadFile(filepath.Join(n.DataDir, dir.Name(), e.Name()))
 			info, errInfo := e.Info()
 			if errText == nil && errInfo == nil {
 				l, _ := hostlocal.ParseLease(e.Name(), text)
-				l.Network, l.Written = folder.Name(), info.ModTime()
+				l.Network, l.Written = dir.Name(), info.ModTime()
 				leases = append(leases, l)
 			}
 			err = errors.Join(err, ignoreNotExist(errText), ignoreNotExist(errInfo))
@@ -196,9 +196,9 @@ func (w *taskRun) findObstacles(state migrations.State) (found []obstacle, err e
 		if err != nil {
 			return nil, err
 		}
-		if link != nil && link.MAC != w.Host.Flannel.MAC { // case X12
+		if link != nil && link.MAC != w.Runner.Flannel.MAC { // case X12
 			found = append(found, w.newObstacle("restart Flannel's pod on the node, so that link and annotation agree",
-				"link %s has the MAC address %s, and the Node's annotation has %s, so other nodes do not reach its pods", f.Links()[0], link.MAC, w.Host.Flannel.MAC))
+				"link %s has the MAC address %s, and the Node's annotation has %s, so other nodes do not reach its pods", f.Links()[0], link.MAC, w.Runner.Flannel.MAC))
 		}
 	}
 	return found, nil

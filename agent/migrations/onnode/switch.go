@@ -136,7 +136,7 @@ func runSteps(ctx context.Context, steps ...func(context.Context) error) error {
 	return nil
 }
 
-func checkNoConflict(f hostlocal.Facts) error {
+func checkNoConflict(f hostlocal.NetworkFacts) error {
 	for _, d := range f.Compare().Differences {
 		if d.Conflict {
 			return fmt.Errorf("address %s: %s", d.Addr, d.What)
@@ -163,7 +163,7 @@ func (w *taskRun) listReferences(r hostlocal.Range) []string {
 }
 
 // recordAddresses makes Allod's records equal to the addresses in use.
-func (w *taskRun) recordAddresses(ctx context.Context, f hostlocal.Facts) error {
+func (w *taskRun) recordAddresses(ctx context.Context, f hostlocal.NetworkFacts) error {
 	book, release := f.ToAllod()
 	if err := w.releaseAddresses(ctx, release); err != nil {
 		return err
@@ -255,7 +255,7 @@ func (w *taskRun) syncLeases(ctx context.Context) error {
 	return w.removeLeases(f, remove)
 }
 
-func (w *taskRun) removeLeases(f hostlocal.Facts, leases []hostlocal.Lease) error {
+func (w *taskRun) removeLeases(f hostlocal.NetworkFacts, leases []hostlocal.Lease) error {
 	for _, l := range leases {
 		if err := w.removeSandboxConfig(f, l.Addr, ""); err != nil {
 			return err
@@ -270,7 +270,7 @@ func (w *taskRun) removeLeases(f hostlocal.Facts, leases []hostlocal.Lease) erro
 // removeSandboxConfig removes Flannel's file for the sandbox that has the lease of a, if the runtime no longer
 // lists that sandbox. It spares the sandbox with the container ID nextOwner, whose ADD may be under way. nextOwner
 // is "" if the address gets no new lease.
-func (w *taskRun) removeSandboxConfig(f hostlocal.Facts, a netip.Addr, nextOwner string) error {
+func (w *taskRun) removeSandboxConfig(f hostlocal.NetworkFacts, a netip.Addr, nextOwner string) error {
 	for _, l := range f.Leases {
 		if l.Addr != a || l.Network != w.network.Name || l.ContainerID == nextOwner {
 			continue

@@ -41,7 +41,7 @@ type Task struct {
 	Flannel   *Flannel            `json:"flannel,omitempty"` // nil: the source is host-local
 	// References has the entries for ipv4Pools or ipv6Pools, by the name of each pool that has ranges.
 	References map[string][]string `json:"references,omitempty"`
-	// Mounts has the host's path for each folder of the agent's container. The agent's settings name those folders.
+	// Mounts has the host's path for each directory of the agent's container. The agent's settings name those directories.
 	Mounts map[string]string `json:"mounts,omitempty"`
 }
 

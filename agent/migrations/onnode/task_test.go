@@ -95,7 +95,7 @@ func TestReleaseEndsTheEntryOfItsRecord(t *testing.T) {
 	m.add(nil)
 	m.listed["pod-1"], m.listed["pod-2"] = true, true
 	_, errMove := m.Run(t.Context(), Task{Action: Move})
-	held, errHeld := m.Holdings(t.Context())
+	held, errHeld := m.Allocations(t.Context())
 	bootID, err := ledger.ReadBootID(m.Lock.Path)
 	m.must(errors.Join(errMove, errHeld, err))
 	l := ledger.New(m.Lock.Path, t.TempDir(), bootID, slog.Default())

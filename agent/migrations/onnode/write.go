@@ -23,7 +23,7 @@ func (w *taskRun) writeFile(path string, text []byte) error {
 	return w.finishWrite("wrote", path, renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(filepath.Dir(path))))
 }
 
-// removeFile removes a file or an empty folder, if it exists.
+// removeFile removes a file or an empty directory, if it exists.
 func (w *taskRun) removeFile(path string) error {
 	err := os.Remove(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -64,8 +64,8 @@ func (w *world) compareRange(r *addrRange) *comparison {
 		c.addReports(w.pods[name])
 	}
 	if !c.mayHaveServed {
-		for _, g := range w.guardsIn(r) {
-			c.addGuard(g)
+		for _, g := range w.overlapReservationsIn(r) {
+			c.addOverlapReservation(g)
 		}
 	}
 	// Find Allod's allocation of each address. The later read has those that Allod made after the snapshot.
@@ -180,10 +180,10 @@ func (c *comparison) addReports(p *pod) {
 	}
 }
 
-// addGuard handles an OverlappingRangeIPReservation whose pod is not yet a candidate for the address (case X19).
+// addOverlapReservation handles an OverlappingRangeIPReservation whose pod is not yet a candidate for the address (case X19).
 // The pod becomes a weak candidate if it may use the address and there is no other candidate. A missing
 // reservation proves nothing (case X20).
-func (c *comparison) addGuard(g guard) {
+func (c *comparison) addOverlapReservation(g overlapReservation) {
 	if c.isCandidate(g.addr, g.Pod) {
 		return
 	}

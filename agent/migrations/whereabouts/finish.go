@@ -38,11 +38,11 @@ func (s *Source) planFinish(w *world) migrations.Plan {
 		t.addStep("delete the OverlappingRangeIPReservations", withPods, func(ctx context.Context, w *world) error {
 			var objects []*unstructured.Unstructured
 			for _, r := range w.rangesInUse() {
-				for _, g := range w.guardsIn(r) {
+				for _, g := range w.overlapReservationsIn(r) {
 					objects = append(objects, g.object)
 				}
 			}
-			return s.deleteObjects(ctx, guardResource, objects)
+			return s.deleteObjects(ctx, overlapResource, objects)
 		})
 		t.addStep("empty the IPPools of whereabouts; they stay closed", withoutPods, func(ctx context.Context, w *world) error {
 			var objects []*unstructured.Unstructured

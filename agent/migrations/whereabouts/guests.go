@@ -58,11 +58,11 @@ func (w *world) describeClaims(r *addrRange) (warnings []string) {
 	}
 	for _, a := range slices.SortedFunc(maps.Keys(claimed), netip.Addr.Compare) {
 		e := claimed[a]
-		fate := "no pod runs with it, so the claim will lose it, and another pod may get it"
+		outcome := "no pod runs with it, so the claim will lose it, and another pod may get it"
 		if p := w.pods[e.Pod]; p != nil && !p.terminating {
-			fate = fmt.Sprintf("the claim keeps it only if pod %s runs throughout the migration", p)
+			outcome = fmt.Sprintf("the claim keeps it only if pod %s runs throughout the migration", p)
 		}
-		warnings = append(warnings, fmt.Sprintf("IPAMClaim %s has the IP %s of %s: %s", e.Claim, a, r, fate))
+		warnings = append(warnings, fmt.Sprintf("IPAMClaim %s has the IP %s of %s: %s", e.Claim, a, r, outcome))
 	}
 	return warnings
 }

@@ -202,22 +202,22 @@ type nodeSlice struct {
 	Range string `json:"sliceRange"`
 }
 
-// guard is an OverlappingRangeIPReservation. It keeps other IPPools of its scope from an address.
-type guard struct {
+// overlapReservation is an OverlappingRangeIPReservation. It keeps other IPPools of its scope from an address.
+type overlapReservation struct {
 	object *unstructured.Unstructured
 	addr   netip.Addr
 	entry  // without ID
 }
 
-// parseGuard parses an OverlappingRangeIPReservation, whose name has its address. ok is false unless o is readable
+// parseOverlapReservation parses an OverlappingRangeIPReservation, whose name has its address. ok is false unless o is readable
 // and belongs to the network_name scope.
-func parseGuard(o *unstructured.Unstructured, scope string) (g guard, ok bool) {
+func parseOverlapReservation(o *unstructured.Unstructured, scope string) (g overlapReservation, ok bool) {
 	text := o.GetName()
 	if scope != "" {
 		text = strings.TrimPrefix(text, scope+"-")
 	}
 	a, err := netip.ParseAddr(strings.ReplaceAll(text, "-", ":"))
-	g = guard{object: o, addr: a}
+	g = overlapReservation{object: o, addr: a}
 	ok = err == nil && objectName(scope, "", a.String()) == o.GetName() && decodeField(o, "spec", &g.entry) == nil
 	return g, ok
 }

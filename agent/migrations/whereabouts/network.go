@@ -24,16 +24,16 @@ var errOtherIPAM = errors.New("the configuration does not use whereabouts")
 
 // config has the settings of whereabouts in one CNI configuration.
 type config struct {
-	text         string
-	name         string // of the CNI network; Multus uses the object's name if the text has none
-	scope        string // network_name: equal addresses of two scopes are different addresses
-	spans        []span // at most one of each family
-	gateway      netip.Addr
-	sliced       bool // node_slice_size
-	guarded      bool // enable_overlapping_ranges
-	needsGateway bool // the main plugin would choose a gateway itself
-	routes       []any
-	dns          map[string]any
+	text           string
+	name           string // of the CNI network; Multus uses the object's name if the text has none
+	scope          string // network_name: equal addresses of two scopes are different addresses
+	spans          []span // at most one of each family
+	gateway        netip.Addr
+	sliced         bool // node_slice_size
+	checksOverlaps bool // enable_overlapping_ranges
+	needsGateway   bool // the main plugin would choose a gateway itself
+	routes         []any
+	dns            map[string]any
 }
 
 // span is one range of a configuration.
@@ -102,7 +102,7 @@ func parseConfig(text, name string) (config, error) {
 	isGatewayBridge := (main["type"] == "bridge" || main["type"] == "cnv-bridge") && (main["isGateway"] == true || main["isDefaultGateway"] == true)
 	c := config{
 		text: text, name: cmp.Or(ownName, name), scope: ipam.Scope, sliced: ipam.SliceSize != "",
-		guarded: ipam.Overlapping == nil || *ipam.Overlapping, routes: ipam.Routes, dns: ipam.DNS,
+		checksOverlaps: ipam.Overlapping == nil || *ipam.Overlapping, routes: ipam.Routes, dns: ipam.DNS,
 		needsGateway: main["type"] == "ptp" || isGatewayBridge,
 	}
 	err = c.parseAddresses(ipam)

@@ -138,7 +138,7 @@ func FuzzGuard(f *testing.F) {
 	f.Add("10.1.0.2", "")
 	f.Add("a-b-fd00--0", "a-b")
 	f.Fuzz(func(t *testing.T, name, scope string) {
-		g, ok := parseGuard(newObject(guardResource, "Any", ref{"a", name}), scope)
+		g, ok := parseOverlapReservation(newObject(overlapResource, "Any", ref{"a", name}), scope)
 		if ok && (!g.addr.IsValid() || !strings.HasPrefix(name, scope)) {
 			t.Errorf("%q is %v in the scope %q", name, g.addr, scope)
 		}

@@ -200,8 +200,8 @@ func (r *addrRange) ipPoolsFor(a netip.Addr, networkName string) []*ipPool {
 	own := filter(all, func(p *ipPool) bool {
 		return slices.ContainsFunc(p.users, func(n *network) bool { return n.config.name == networkName })
 	})
-	hasUnguardedNetwork := slices.ContainsFunc(r.networks, func(n *network) bool { return !n.guarded })
-	if len(own) > 0 && !hasUnguardedNetwork {
+	hasUncheckedNetwork := slices.ContainsFunc(r.networks, func(n *network) bool { return !n.checksOverlaps })
+	if len(own) > 0 && !hasUncheckedNetwork {
 		return own
 	}
 	return all
@@ -238,7 +238,7 @@ func (s *Source) handBack(ctx context.Context, w *world) error {
 	if err != nil {
 		return err
 	}
-	if err := s.readPods(ctx, &w.facts); err != nil {
+	if err := s.readPods(ctx, &w.migrationFacts); err != nil {
 		return err
 	}
 	changed, obstacles := w.ipPoolsForRollback(func(space string) []snapshot.Block { return blocks[space] })
@@ -359,10 +359,10 @@ func (s *Source) reopenIPPools(ctx context.Context, w *world) error {
 		return fmt.Errorf("a pod has got an address from Allod after its allocations were written into IPPool %s; repeat the command", late[0].GetName())
 	}
 	pools, stale, missing := w.objectsForReopening()
-	if err := s.deleteObjects(ctx, guardResource, stale); err != nil {
+	if err := s.deleteObjects(ctx, overlapResource, stale); err != nil {
 		return err
 	}
-	if err := s.writeObjects(ctx, guardResource, missing); err != nil {
+	if err := s.writeObjects(ctx, overlapResource, missing); err != nil {
 		return err
 	}
 	return s.writeObjects(ctx, ipPoolResource, pools)
@@ -380,14 +380,14 @@ func (w *world) objectsForReopening() (pools, stale, missing []*unstructured.Uns
 			return isPodGone && e.Claim == "" && w.findNotReadyNode("") == "" // a node that is not Ready may still run the pod
 		})
 		pools = append(pools, p.objectAt(open, entries))
-		for _, n := range filter(p.users, func(n *network) bool { return n.guarded }) {
+		for _, n := range filter(p.users, func(n *network) bool { return n.checksOverlaps }) {
 			for a, e := range entries {
 				want[ref{p.namespace, objectName(n.scope, "", a.String())}] = e
 			}
 		}
 	}
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return r.hasIPPoolAt(closed, booked, returned) }) {
-		for _, g := range w.guardsIn(r) {
+		for _, g := range w.overlapReservationsIn(r) {
 			e, wanted := want[refOf(g.object)]
 			// An IPPool that is open already may have made the reservation after the IPPools were read.
 			inOpen := slices.ContainsFunc(r.ipPools, func(p *ipPool) bool { return p.stage == open && p.cidr.Contains(g.addr) })
@@ -405,7 +405,7 @@ func (w *world) objectsForReopening() (pools, stale, missing []*unstructured.Uns
 		return slices.Compare([]string{a.namespace, a.name}, []string{b.namespace, b.name})
 	}
 	for _, r := range slices.SortedFunc(maps.Keys(want), byName) {
-		o := newObject(guardResource, "OverlappingRangeIPReservation", r)
+		o := newObject(overlapResource, "OverlappingRangeIPReservation", r)
 		spec := want[r].toMap()
 		delete(spec, "id")
 		o.Object["spec"] = spec

@@ -35,17 +35,17 @@ const lanRange = "10.1.0.0/24"
 
 // scene builds facts. It begins with the network shop/lan and a node with an agent.
 type scene struct {
-	facts
+	migrationFacts
 	t *testing.T
 }
 
 func newScene(t *testing.T) *scene {
-	s := &scene{t: t, facts: facts{pods: map[string]*pod{}, agents: map[string]bool{"n1": true}}}
+	s := &scene{t: t, migrationFacts: migrationFacts{pods: map[string]*pod{}, agents: map[string]bool{"n1": true}}}
 	s.define("lan", `"range": "10.1.0.0/24", "gateway": "10.1.0.1"`)
 	return s
 }
 
-func (s *scene) world() *world { return newWorld(s.facts) }
+func (s *scene) world() *world { return newWorld(s.migrationFacts) }
 
 func (s *scene) plan(d migration.Direction) migrations.Plan {
 	source := &Source{}
@@ -92,7 +92,7 @@ func (s *scene) ipPool(name, cidr string, entries ...string) {
 func (s *scene) lan(entries ...string) { s.ipPool("10.1.0.0-24", lanRange, entries...) }
 
 func (s *scene) guard(name, pod string) {
-	s.guardObjects = append(s.guardObjects, s.object(name, fmt.Sprintf(`{"spec": {"podref": "shop/%s", "ifname": "net1"}}`, pod)))
+	s.overlapObjects = append(s.overlapObjects, s.object(name, fmt.Sprintf(`{"spec": {"podref": "shop/%s", "ifname": "net1"}}`, pod)))
 }
 
 // sliced adds the network shop/fast, whose first slice is the one of node n1.

@@ -53,7 +53,7 @@ func (s *scene) apply(objects []v1alpha1.Object) error {
 func (s *scene) convert(name, addresses string, isAutomatic bool) error {
 	var c convert.Converter
 	text := fmt.Sprintf("{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: %s}, spec: {addresses: [%s], autoAssign: %t}}", name, addresses, isAutomatic)
-	_, _, errRead := manifest.ReadManifest(strings.NewReader(text), c.Read)
+	_, _, errRead := manifest.Read(strings.NewReader(text), c.Read)
 	objects, errPools := c.Pools()
 	objects, errMerge := c.MergeWithStored(objects, s.allod.Pools)
 	if err := errors.Join(errRead, errPools, errMerge); err != nil {

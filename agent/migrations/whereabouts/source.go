@@ -40,7 +40,7 @@ var (
 	groupVersion       = schema.GroupVersion{Group: "whereabouts.cni.cncf.io", Version: "v1alpha1"}
 	ipPoolResource     = groupVersion.WithResource("ippools")
 	slicePoolResource  = groupVersion.WithResource("nodeslicepools")
-	guardResource      = groupVersion.WithResource("overlappingrangeipreservations")
+	overlapResource    = groupVersion.WithResource("overlappingrangeipreservations")
 	definitionResource = schema.GroupVersionResource{Group: "k8s.cni.cncf.io", Version: "v1", Resource: "network-attachment-definitions"}
 )
 
@@ -160,13 +160,13 @@ func (s *Source) isInstalled(ctx context.Context) (bool, error) {
 	return err == nil, nil
 }
 
-// readWorld reads both sides. See [facts] for why the pods come last.
+// readWorld reads both sides. See [migrationFacts] for why the pods come last.
 func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 	all, err := s.records.All(ctx)
 	if err != nil {
 		return nil, err
 	}
-	f := facts{direction: all[migration.Whereabouts].Direction}
+	f := migrationFacts{direction: all[migration.Whereabouts].Direction}
 	if f.definitions, err = s.list(ctx, definitionResource); err != nil {
 		return nil, err
 	}
@@ -177,7 +177,7 @@ func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 		return nil, err
 	}
 	if d == withPods {
-		if f.guardObjects, err = s.list(ctx, guardResource); err != nil {
+		if f.overlapObjects, err = s.list(ctx, overlapResource); err != nil {
 			return nil, err
 		}
 	}
@@ -209,7 +209,7 @@ func (s *Source) list(ctx context.Context, kind schema.GroupVersionResource) (ob
 	return objects, nil
 }
 
-func (s *Source) readPods(ctx context.Context, f *facts) error {
+func (s *Source) readPods(ctx context.Context, f *migrationFacts) error {
 	f.pods, f.agents = map[string]*pod{}, map[string]bool{}
 	err := kubewatch.ForEach(ctx, s.core.Pods(metav1.NamespaceAll).List, metav1.ListOptions{}, func(o *corev1.Pod) {
 		f.addPod(o)
@@ -224,7 +224,7 @@ func (s *Source) readPods(ctx context.Context, f *facts) error {
 	return nil
 }
 
-func (f *facts) addPod(o *corev1.Pod) {
+func (f *migrationFacts) addPod(o *corev1.Pod) {
 	if p := podOf(o); p != nil {
 		f.pods[p.String()] = p
 	}
@@ -233,7 +233,7 @@ func (f *facts) addPod(o *corev1.Pod) {
 	}
 }
 
-func (f *facts) addNode(o *corev1.Node) {
+func (f *migrationFacts) addNode(o *corev1.Node) {
 	switch state := kubeobjects.ReadNodeState(o); {
 	case state.CanRunDeletedPods():
 		f.notReadyNodes = append(f.notReadyNodes, o.Name)

@@ -22,25 +22,25 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// facts has everything that was read from the cluster. The pods are read last, so the pod of an entry or
+// migrationFacts has everything that was read from the cluster. The pods are read last, so the pod of an entry or
 // of an allocation is missing only if the pod has ended.
-type facts struct {
-	direction     migration.Direction
-	definitions   []*unstructured.Unstructured
-	ipPoolObjects []*unstructured.Unstructured
-	slicePools    []*unstructured.Unstructured
-	guardObjects  []*unstructured.Unstructured
-	allod         snapshot.Snapshot
-	later         snapshot.Snapshot // read after the pods, if an address in use seemed to be missing
-	pods          map[string]*pod   // by namespace/name
-	agents        map[string]bool   // nodes with a running agent of Allod
-	notReadyNodes []string          // nodes that are not Ready, and may still run deleted pods
-	offNodes      []string          // nodes that are out of service
+type migrationFacts struct {
+	direction      migration.Direction
+	definitions    []*unstructured.Unstructured
+	ipPoolObjects  []*unstructured.Unstructured
+	slicePools     []*unstructured.Unstructured
+	overlapObjects []*unstructured.Unstructured
+	allod          snapshot.Snapshot
+	later          snapshot.Snapshot // read after the pods, if an address in use seemed to be missing
+	pods           map[string]*pod   // by namespace/name
+	agents         map[string]bool   // nodes with a running agent of Allod
+	notReadyNodes  []string          // nodes that are not Ready, and may still run deleted pods
+	offNodes       []string          // nodes that are out of service
 }
 
 // world has the networks, IPPools and ranges that the facts describe. Its methods do no I/O.
 type world struct {
-	facts
+	migrationFacts
 	networks   []*network
 	ipPools    []*ipPool
 	ranges     []*addrRange          // by address space and address
@@ -117,8 +117,8 @@ func compareRanges(a, b *addrRange) int {
 	return cmp.Or(cmp.Compare(a.space, b.space), a.cidr.Compare(b.cidr))
 }
 
-func newWorld(f facts) *world {
-	w := &world{facts: f}
+func newWorld(f migrationFacts) *world {
+	w := &world{migrationFacts: f}
 	for _, o := range f.definitions {
 		w.addNetwork(o)
 	}
@@ -320,11 +320,11 @@ func (w *world) isServingAll(r *addrRange) bool {
 	return w.isServing(r) && slices.EqualFunc(r.pool.Spec.Ranges, r.spec.Ranges, func(a, b pool.AddressRange) bool { return a.Name == b.Name })
 }
 
-// guardsIn returns the OverlappingRangeIPReservations for addresses of r.
-func (w *world) guardsIn(r *addrRange) (out []guard) {
-	for _, o := range w.guardObjects {
+// overlapReservationsIn returns the OverlappingRangeIPReservations for addresses of r.
+func (w *world) overlapReservationsIn(r *addrRange) (out []overlapReservation) {
+	for _, o := range w.overlapObjects {
 		for _, n := range r.networks {
-			if g, ok := parseGuard(o, n.scope); ok && r.cidr.Contains(g.addr) {
+			if g, ok := parseOverlapReservation(o, n.scope); ok && r.cidr.Contains(g.addr) {
 				out = append(out, g)
 				break
 			}

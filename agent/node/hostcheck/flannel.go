@@ -21,7 +21,7 @@ const flannelPause = 10 * time.Minute
 
 // Flannel checks that the NAT of a deleted Flannel does not hide the addresses of Allod's pods.
 type Flannel struct {
-	Node
+	NodeView
 	// IsSoleRouter reports whether Allod routes the node's pods, and no migration from Flannel looks after the rules.
 	IsSoleRouter func() bool
 	// ListRanges is kernel.ListNATRanges.

@@ -14,7 +14,7 @@ import (
 
 // HostPorts checks that the rules exist which the plugin portmap has written for the pods. It writes them only once.
 type HostPorts struct {
-	Node
+	NodeView
 	ReadRules func(pool.Family) (HostPortRules, error)
 }
 

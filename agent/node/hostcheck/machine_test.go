@@ -77,7 +77,7 @@ func TestWhenADiskIsFull(t *testing.T) {
 			t.Errorf("%+v: want %t", s, want)
 		}
 	}
-	expectError(t, Disks([]Folder{{Path: t.TempDir()}, {Path: t.TempDir() + "/missing"}}), "")
+	expectError(t, Disks([]Dir{{Path: t.TempDir()}, {Path: t.TempDir() + "/missing"}}), "")
 }
 
 func TestClock(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// Node is what the checks of pods know about the node. Its functions answer from memory.
-type Node struct {
+// NodeView is what the checks of pods know about the node. Its functions answer from memory.
+type NodeView struct {
 	Pods func() []kube.PodState
 	// Network returns the network of the pods' first interface.
 	Network func() podnetwork.Network
@@ -28,7 +28,7 @@ type Record struct {
 
 // findSandbox returns the record of addr, if it belongs to a sandbox of p. The status of a pod can be outdated, and its
 // annotations forged.
-func (n Node) findSandbox(ctx context.Context, p kube.PodState, addr netip.Addr) (r Record, ok bool) {
+func (n NodeView) findSandbox(ctx context.Context, p kube.PodState, addr netip.Addr) (r Record, ok bool) {
 	r = n.FindRecord(ctx, addr)
 	return r, r.State == block.Allocated && p.Is(r.Active.PodUID) && r.Active.ContainerID != ""
 }

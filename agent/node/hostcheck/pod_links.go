@@ -50,7 +50,7 @@ type Links interface {
 // PodLinks checks the node's side of the pods' links, and repairs it on the default network. It needs no event of
 // the kernel, which sends none when an IPv4 route goes with its link's last address.
 type PodLinks struct {
-	Node
+	NodeView
 	Kernel Links
 	Booted time.Time // see BootTime
 	Log    *slog.Logger

@@ -48,8 +48,8 @@ func newScene() *scene {
 	}
 }
 
-func (s *scene) node() Node {
-	return Node{
+func (s *scene) node() NodeView {
+	return NodeView{
 		Pods:       func() []kube.PodState { return []kube.PodState{s.pod, neighbour} },
 		Network:    func() podnetwork.Network { return s.network },
 		FindRecord: func(context.Context, netip.Addr) Record { return s.record },
@@ -126,7 +126,7 @@ func TestPodLinks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newScene()
-				links := &PodLinks{Node: s.node(), Kernel: s, Booted: time.Now(), Log: slog.New(slog.DiscardHandler)}
+				links := &PodLinks{NodeView: s.node(), Kernel: s, Booted: time.Now(), Log: slog.New(slog.DiscardHandler)}
 				if !tt.isAgentNew {
 					expectError(t, links.Check(t.Context()), "")
 				}
@@ -193,7 +193,7 @@ func TestFlannelLeftovers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene()
-			c := Flannel{Node: s.node(), IsSoleRouter: func() bool { return !tt.isMigrating }}
+			c := Flannel{NodeView: s.node(), IsSoleRouter: func() bool { return !tt.isMigrating }}
 			c.Pods = func() []kube.PodState { return []kube.PodState{s.pod, tt.other} }
 			c.ListRanges = func(f pool.Family, program, _, _ string) []netip.Prefix {
 				if f != pool.V4 || program != "iptables-legacy" {
@@ -208,7 +208,7 @@ func TestFlannelLeftovers(t *testing.T) {
 
 func TestNodeWithoutFlannelIsSeldomSearched(t *testing.T) {
 	reads := 0
-	c := Flannel{Node: newScene().node(), IsSoleRouter: func() bool { return true }}
+	c := Flannel{NodeView: newScene().node(), IsSoleRouter: func() bool { return true }}
 	c.ListRanges = func(pool.Family, string, string, string) []netip.Prefix { reads++; return nil }
 	if err := errors.Join(c.Check(t.Context()), c.Check(t.Context())); err != nil || reads != len(listFlannelNATs()) {
 		t.Errorf("%d reads, %v", reads, err)

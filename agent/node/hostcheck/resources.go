@@ -35,16 +35,16 @@ func Conntrack(sysctlDir string) error {
 // minFreeBytes has room for the largest queued release, and for some hundred lines of the journal.
 const minFreeBytes = 256 << 10
 
-// Folder is a directory to which the agent writes.
-type Folder struct {
+// Dir is a directory to which the agent writes.
+type Dir struct {
 	Path string
 	Loss string // what fails while its disk is full
 }
 
-// Disks returns an error while one of the folders has no room for another file. Other checks report a missing folder.
-func Disks(folders []Folder) error {
+// Disks returns an error while one of the directories has no room for another file. Other checks report a missing directory.
+func Disks(dirs []Dir) error {
 	var errs []error
-	for _, f := range folders {
+	for _, f := range dirs {
 		var s unix.Statfs_t
 		if unix.Statfs(f.Path, &s) == nil && isFull(s) {
 			errs = append(errs, fmt.Errorf("the disk of %s is full, so %s. Free some space on it", f.Path, f.Loss))

@@ -48,7 +48,7 @@ func (a *addresses) listHeld() (all []tunnel.Allocation) {
 
 // assignMissing assigns the tunnel addresses that the node lacks, and reports whether it got one. A failure
 // for one type of tunnel does not stop the others.
-func (a *addresses) assignMissing(ctx context.Context, needs tunnel.Needs, node tunnel.Node) (assigned bool, err error) {
+func (a *addresses) assignMissing(ctx context.Context, needs tunnel.Needs, node tunnel.NodeFacts) (assigned bool, err error) {
 	earlierAttempts := a.attempts
 	a.attempts = map[tunnel.Type]attempt{}
 	for t := range needs.Types().All {
@@ -75,7 +75,7 @@ func (a *addresses) assignMissing(ctx context.Context, needs tunnel.Needs, node 
 }
 
 // tunnelRequest returns the request that carries out a choice.
-func tunnelRequest(needs tunnel.Needs, node tunnel.Node, t tunnel.Type, choice tunnel.AddressChoice) ipam.AssignRequest {
+func tunnelRequest(needs tunnel.Needs, node tunnel.NodeFacts, t tunnel.Type, choice tunnel.AddressChoice) ipam.AssignRequest {
 	kind := t.AddressType()
 	r := ipam.AssignRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 		Handle: ipam.TunnelHandle(kind, node.Name), Type: kind, Owner: node.AddressOwner(t),
@@ -117,7 +117,7 @@ func (a *addresses) rereadIfOutranked(ctx context.Context, outranked []tunnel.Ho
 		return false, nil
 	}
 	err = a.withHostLock(ctx, func(ctx context.Context) error {
-		_, err := a.agent.IPAM.HostHoldings(ctx, a.agent.Node) // the answer updates the cache
+		_, err := a.agent.IPAM.HostAllocations(ctx, a.agent.Node) // the answer updates the cache
 		return err
 	})
 	if err != nil {
@@ -129,7 +129,7 @@ func (a *addresses) rereadIfOutranked(ctx context.Context, outranked []tunnel.Ho
 
 // releaseSurplus releases the tunnel addresses that the node has not chosen, unless a link may
 // still have them.
-func (a *addresses) releaseSurplus(ctx context.Context, needs tunnel.Needs, node tunnel.Node, mayUse func(netip.Addr) bool) error {
+func (a *addresses) releaseSurplus(ctx context.Context, needs tunnel.Needs, node tunnel.NodeFacts, mayUse func(netip.Addr) bool) error {
 	var rs []ipam.Release
 	for _, h := range node.Held {
 		if !h.IsTunnelAddress() || mayUse(h.Addr) {

@@ -18,7 +18,7 @@ type blockEntry = datastore.Entry[netip.Prefix, block.Block]
 
 // allocationsIn returns the allocations of a node in one block.
 func allocationsIn(e blockEntry, node string) (all []tunnel.Allocation) {
-	for _, h := range ipam.HoldingsIn(e, node) {
+	for _, h := range ipam.AllocationsIn(e, node) {
 		all = append(all, tunnel.Allocation{Addr: h.Addr, Block: h.Block, BlockUID: h.BlockUID, Slot: h.Slot})
 	}
 	return all

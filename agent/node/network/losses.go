@@ -46,7 +46,7 @@ func (n *Network) NoteLostAffinity() { n.losses.hasLostAffinity.Store(true) }
 // awaitFurtherLosses reports whether the pass must begin again, because objects are being deleted and its input
 // may be incomplete. That is so if the cluster has lost objects, in which case it first waits for lossPause, or if the agent
 // is comparing the node's addresses with the store.
-func (n *Network) awaitFurtherLosses(ctx context.Context, c tunnel.Cluster) bool {
+func (n *Network) awaitFurtherLosses(ctx context.Context, c tunnel.ClusterFacts) bool {
 	endpoints, affinities := n.sources.tracker.Count()
 	if n.losses.needsPause(objectCounts{len(c.Pools), endpoints, affinities}) {
 		select {
@@ -83,7 +83,7 @@ func (l *losses) needsPause(c objectCounts) bool {
 // addLostPools returns the pools of c, plus the pools of the last plan that were removed by force while pods may
 // run in them. Such a pool is marked as being deleted, so its pods keep routes and NAT. The result is remembered
 // for the next call.
-func (l *losses) addLostPools(c tunnel.Cluster, tracker *tunnel.Tracker, held []tunnel.Allocation) []pool.Pool {
+func (l *losses) addLostPools(c tunnel.ClusterFacts, tracker *tunnel.Tracker, held []tunnel.Allocation) []pool.Pool {
 	all := slices.Clone(c.Pools)
 	for _, lost := range l.planned {
 		isReplaced := slices.ContainsFunc(c.Pools, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(lost.Spec.CIDR) })
@@ -101,7 +101,7 @@ func (l *losses) addLostPools(c tunnel.Cluster, tracker *tunnel.Tracker, held []
 // other nodes an affinity is not enough, because an empty block can stay for long. Some node must also have a
 // tunnel address of the pool's family: a node gives that up when its last pod has ended, unless another pool
 // serves it.
-func mayHavePods(p pool.Pool, c tunnel.Cluster, held []tunnel.Allocation) bool {
+func mayHavePods(p pool.Pool, c tunnel.ClusterFacts, held []tunnel.Allocation) bool {
 	if slices.ContainsFunc(held, func(a tunnel.Allocation) bool { return p.Spec.CIDR.Contains(a.Addr) }) {
 		return true
 	}
@@ -119,7 +119,7 @@ var (
 
 // checkOwnRecords returns an error if the affinities, pools or blocks that this node's pods depend on are lost, so
 // that a plan would remove routes in use. If the node's TunnelEndpoint is lost, it publishes the last one again.
-func (n *Network) checkOwnRecords(ctx context.Context, node tunnel.Node, needs tunnel.Needs) error {
+func (n *Network) checkOwnRecords(ctx context.Context, node tunnel.NodeFacts, needs tunnel.Needs) error {
 	if n.losses.lacksAffinities && len(node.Held) > 0 {
 		return errNoAffinity
 	}

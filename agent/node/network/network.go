@@ -94,10 +94,10 @@ type Network struct {
 	history      tunnel.History
 	arrivals     tunnel.Arrivals
 	departures   tunnel.Departures
-	host         tunnel.Host // as of the last resync
+	host         tunnel.HostFacts // as of the last resync
 	underlay     underlay
-	flannel      flannelnode.Node // as of the last pass that saw the Node
-	mode         mode             // of the last pass
+	flannel      flannelnode.Notes // as of the last pass that saw the Node
+	mode         mode              // of the last pass
 	blocks       seenBlocks
 	ownDeletions map[kernel.Event]bool // the agent's own deletions whose events have not arrived yet
 	sessionsRead bool                  // no link was written and no WireGuard peer removed since host.WireGuard was read

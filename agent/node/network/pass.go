@@ -181,7 +181,7 @@ func (n *Network) recoverFlows(ctx context.Context, tables []tunnel.Table, isTim
 
 // announceGateways announces the gateway to the VMs that have migrated to this node, and reports whether
 // further announcements need another pass.
-func (n *Network) announceGateways(ctx context.Context, node tunnel.Node) bool {
+func (n *Network) announceGateways(ctx context.Context, node tunnel.NodeFacts) bool {
 	due, more := n.arrivals.Due(node, time.Now())
 	for _, a := range due {
 		if err := n.kernel.AnnounceGateway(a); err != nil {
@@ -192,13 +192,13 @@ func (n *Network) announceGateways(ctx context.Context, node tunnel.Node) bool {
 }
 
 // gatherInput returns the input of the plan. The endpoints and affinities are not in c, but in the tracker.
-func (n *Network) gatherInput(ctx context.Context, config datastore.Config, kind passKind) (c tunnel.Cluster, node tunnel.Node, err error) {
+func (n *Network) gatherInput(ctx context.Context, config datastore.Config, kind passKind) (c tunnel.ClusterFacts, node tunnel.NodeFacts, err error) {
 	if err := errors.Join(n.openKernel(), n.sources.waitUntilComplete(ctx, kind >= timedPass)); err != nil {
 		return c, node, err
 	}
 	// Read the allocations before the affinities, so that an address in a new block does not look borrowed.
 	held := n.blocks.replaceAndListHeld(n.agent.Cache.LastSeen(), n.agent.Node)
-	node = tunnel.Node{Name: n.agent.Node, Held: held, Recent: n.history.Recent(time.Now()), Options: n.agent.Settings.Options}
+	node = tunnel.NodeFacts{Name: n.agent.Node, Held: held, Recent: n.history.Recent(time.Now()), Options: n.agent.Settings.Options}
 	if c, err = n.sources.readCluster(ctx, config); err != nil {
 		return c, node, err
 	}
@@ -241,7 +241,7 @@ func (n *Network) removeNetwork(ctx context.Context) error {
 		return err
 	}
 	n.mode = removed
-	n.host = tunnel.Host{}
+	n.host = tunnel.HostFacts{}
 	n.underlay = underlay{}
 	n.history = tunnel.History{}
 	return nil

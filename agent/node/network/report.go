@@ -17,16 +17,16 @@ import (
 
 // report is the result of a pass. It does not change after storeReport.
 type report struct {
-	plan             *tunnel.Desired // the last one that was carried out; nil: the node has no network
-	host             tunnel.Host     // for which it was made
-	topology         probe.Topology  // the part of its input that the probes need
-	unsettled        bool            // see tunnel.History.Record, tunnel.Arrivals.Due and tunnel.Departures.Update
-	err              error           // why the pass has to be repeated
-	published        bool            // the plan's endpoint is stored
-	hasMigration     bool            // a migration from Flannel has labelled the Node
-	usesFlannel      bool            // Flannel routes the node's pods
-	awaitsComparison bool            // err is that of Agent.WaitCompared
-	outdated         chan struct{}   // closed when the next pass has ended
+	plan             *tunnel.Desired  // the last one that was carried out; nil: the node has no network
+	host             tunnel.HostFacts // for which it was made
+	topology         probe.Topology   // the part of its input that the probes need
+	unsettled        bool             // see tunnel.History.Record, tunnel.Arrivals.Due and tunnel.Departures.Update
+	err              error            // why the pass has to be repeated
+	published        bool             // the plan's endpoint is stored
+	hasMigration     bool             // a migration from Flannel has labelled the Node
+	usesFlannel      bool             // Flannel routes the node's pods
+	awaitsComparison bool             // err is that of Agent.WaitCompared
+	outdated         chan struct{}    // closed when the next pass has ended
 }
 
 // withError returns the report of a pass that ended with err before it had a plan.

@@ -106,8 +106,8 @@ func (s *sources) readConfig(ctx context.Context) (datastore.Config, error) {
 
 // readCluster gives the tracker the endpoints and affinities that have changed, and returns the other cached objects
 // from which a plan is made. It returns an error if a network setting of the configuration is faulty.
-func (s *sources) readCluster(ctx context.Context, config datastore.Config) (tunnel.Cluster, error) {
-	c := tunnel.Cluster{Config: config}
+func (s *sources) readCluster(ctx context.Context, config datastore.Config) (tunnel.ClusterFacts, error) {
+	c := tunnel.ClusterFacts{Config: config}
 	s.trackEndpoints()
 	if f := config.Faults; cmp.Or(f.VXLANVNI, f.VXLANPort, f.WireGuard, f.WireGuardPort, f.NATExcept) != "" {
 		return c, fmt.Errorf("correct the IPAMConfiguration: %w", config.Validate())

@@ -50,7 +50,7 @@ func run(ctx context.Context, settings config.NetworkPolicy, version, callLog st
 	agent := "allod-agent/" + version + " (network-policy)"
 	cfg, err := auth.InCluster(agent) // a kubeconfig replaces both results
 	if settings.Kubeconfig != "" {
-		cfg, err = auth.Config(settings.Kubeconfig, agent)
+		cfg, err = auth.ReadKubeconfig(settings.Kubeconfig, agent)
 	}
 	if err != nil {
 		return err

@@ -31,10 +31,10 @@ const idleDelay = 20 * time.Second
 type demand struct {
 	policies *watch[struct{}]
 	configs  *watch[datastore.Config]
-	reports  *watch[enforcement.Node] // only that of this node
+	reports  *watch[enforcement.NodeFacts] // only that of this node
 
 	// node outlasts a deleted NodeReport, because the node's pods keep their network.
-	node enforcement.Node
+	node enforcement.NodeFacts
 }
 
 func newDemand(cfg *rest.Config, api metadata.Interface, node string, changed func(), log *slog.Logger) (*demand, error) {
@@ -58,7 +58,7 @@ func newDemand(cfg *rest.Config, api metadata.Interface, node string, changed fu
 		return config
 	})
 
-	reports := kubewatch.Source[string, enforcement.Node]{Group: v1alpha1.Group, Otherwise: otherwise, Log: log, Changed: changed}
+	reports := kubewatch.Source[string, enforcement.NodeFacts]{Group: v1alpha1.Group, Otherwise: otherwise, Log: log, Changed: changed}
 	reports.Resource, reports.Server = selectByName(v1alpha1.KindNodeReport, node)
 	reports.Trim = kube.TrimByName(enforcement.NodeOf)
 

@@ -24,8 +24,8 @@ const restartGrace = 30 * time.Second
 // Observer is the node agent's view of the enforcer. It also removes the rules that an enforcer could not remove
 // itself, because it was killed.
 type Observer struct {
-	// Facts has the pods of the node.
-	Facts *kube.Facts
+	// Cache has the pods of the node.
+	Cache *kube.Cache
 	// Changed is called after State has changed. It must not block.
 	Changed func()
 	Log     *slog.Logger
@@ -50,7 +50,7 @@ func (o *Observer) State() State {
 func (o *Observer) Run(ctx context.Context) error {
 	o.lastAnswer, o.lastSign = time.Now(), time.Now()
 	go func() {
-		if o.Facts.WaitSynced(ctx) == nil {
+		if o.Cache.WaitSynced(ctx) == nil {
 			o.knowsPods.Store(true)
 		}
 	}()
@@ -72,7 +72,7 @@ func (o *Observer) observe(ctx context.Context, now time.Time) State {
 	queues, _ := kernel.ReadPacketQueues() // without them, the socket alone decides
 	_, isJudging := queues[queueNumber]
 	isRunning := isJudging || !errors.Is(err, errNotRunning)
-	hasPod := len(o.Facts.SelectPods(isEnforcerPod)) > 0
+	hasPod := len(o.Cache.SelectPods(isEnforcerPod)) > 0
 	if isRunning || hasPod {
 		o.isClean = false
 	}

@@ -73,14 +73,14 @@ func (a Attacher) attachVM(ctx context.Context, p podrequest.Request, r ipam.Att
 
 // knownInstance answers with the instance that this ADD has read already, if there is one.
 type knownInstance struct {
-	vmipam.Cluster
+	vmipam.LiveReader
 	vmi vmipam.Instance
 }
 
-// Instance implements vmipam.Cluster.
+// Instance implements vmipam.LiveReader.
 func (k knownInstance) Instance(ctx context.Context, namespace, name string) (vmipam.Instance, error) {
 	if k.vmi.UID != "" && k.vmi.Name == name {
 		return k.vmi, nil
 	}
-	return k.Cluster.Instance(ctx, namespace, name)
+	return k.LiveReader.Instance(ctx, namespace, name)
 }

@@ -59,7 +59,7 @@ func (c *oneCluster) InstanceWithTaps(ctx context.Context, namespace, name strin
 }
 
 // newAttacher returns the Attacher of node n1, on a store with some pools and these MAC reservations.
-func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.Host) Attacher {
+func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.MACReservation) Attacher {
 	store := memstore.New(memstore.Options{}).Store()
 	for name, spec := range map[string]pool.Spec{
 		"pods": {CIDR: netip.MustParsePrefix("10.0.0.8/32"), BlockSize: 32},
@@ -83,7 +83,7 @@ func newAttacher(t *testing.T, pod kube.Meta, reserved ...pool.Host) Attacher {
 	}
 	c, lib, log := &oneCluster{pod: pod}, ipam.New(store, ipam.Options{}), slog.New(slog.DiscardHandler)
 	return Attacher{
-		Pods: podrequest.Reader{Node: "n1", Facts: c, Live: c, Sandboxes: lib, ListPools: store.Pools.List, Reservations: store.Reservations, Log: log},
+		Pods: podrequest.Reader{Node: "n1", Objects: c, Live: c, Sandboxes: lib, ListPools: store.Pools.List, Reservations: store.Reservations, Log: log},
 		IPAM: lib, VMs: vmipam.New(lib, store, nil), Log: log,
 	}
 }

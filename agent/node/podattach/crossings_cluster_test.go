@@ -89,7 +89,7 @@ type crossingCluster struct {
 	pods        []*crossingPod
 	vmi         vmipam.Instance
 	guest       map[string][]netip.Addr // the IPs in the earlier pod that still runs, by the name of the nic
-	reservation []pool.Host
+	reservation []pool.MACReservation
 	isDisabled  bool
 }
 
@@ -184,9 +184,9 @@ func (w *crossingCluster) reserve(mac string, addrs ...netip.Addr) {
 	if len(addrs) == 0 {
 		return
 	}
-	host := pool.Host{MAC: mac, Addrs: addrs}
+	host := pool.MACReservation{MAC: mac, Addrs: addrs}
 	w.reservation = append(w.reservation, host)
-	_, err := w.store.Reservations.Create(w.t.Context(), fmt.Sprint("r", len(w.reservation)), pool.Reservation{Hosts: []pool.Host{host}})
+	_, err := w.store.Reservations.Create(w.t.Context(), fmt.Sprint("r", len(w.reservation)), pool.Reservation{Hosts: []pool.MACReservation{host}})
 	w.must(err)
 }
 
@@ -402,7 +402,7 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 		r.Probe = &agentapi.ProbeReport{}
 	}
 	a := Attacher{
-		Pods: podrequest.Reader{Node: p.Node, Facts: w, Live: w, Sandboxes: w.lib, ListPools: w.store.Pools.List, Reservations: w.store.Reservations, Log: log},
+		Pods: podrequest.Reader{Node: p.Node, Objects: w, Live: w, Sandboxes: w.lib, ListPools: w.store.Pools.List, Reservations: w.store.Reservations, Log: log},
 		IPAM: w.lib, VMs: vmipam.New(w.lib, w.store, log), Claims: storedClaim{network: "net"}, Log: log,
 	}
 
@@ -523,7 +523,7 @@ func (*crossingCluster) Outside(context.Context, string, string, string) (string
 	return "", nil
 }
 
-func (*crossingCluster) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+func (*crossingCluster) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
 	return vmipam.Alive, nil
 }
 

@@ -38,7 +38,7 @@ func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr ne
 	if record.State != block.Allocated || record.IsForeign() || isOwn {
 		return contest{}, false
 	}
-	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, isReserved: p.AddrsOfHost, pod: pod}
+	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, isReserved: p.IsReservedForMAC, pod: pod}
 	err := a.readHolder(ctx, &c)
 	return c, err == nil
 }
@@ -47,11 +47,11 @@ func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr ne
 type contest struct {
 	addr          netip.Addr
 	record        block.Slot
-	pod, holder   kube.PodState // holder is zero unless a pod has the address, and exists
-	fate          vmipam.Fate   // of the holder
-	keeper        block.Keeper  // of the address that the pod asks for, or ""
-	hasReplicaIPs bool          // for this network
-	isReserved    bool          // the pod asks for no address, and gets this one by its MAC address
+	pod, holder   kube.PodState      // holder is zero unless a pod has the address, and exists
+	holderState   vmipam.HolderState // of the holder
+	keeper        block.Keeper       // of the address that the pod asks for, or ""
+	hasReplicaIPs bool               // for this network
+	isReserved    bool               // the pod asks for no address, and gets this one by its MAC address
 }
 
 // canFollowHolder reports whether the pod can get the address once its holder has ended. An address that outlives its
@@ -80,7 +80,7 @@ func (a Attacher) readHolder(ctx context.Context, c *contest) error {
 		c.holder = holder
 	}
 	if c.holder.UID == "" || c.holder.Terminal {
-		c.fate, err = a.Pods.Live.Fate(ctx, o)
+		c.holderState, err = a.Pods.Live.HolderState(ctx, o)
 	}
 	return err
 }
@@ -110,10 +110,10 @@ func (c contest) explain(err error) error {
 		return advise(problem.AddressInUse, addr, "it stays with its owner when that pod ends; "+giveWay)
 	case !c.canFollowHolder():
 		return advise(problem.ReplicasShareIP, addr, ofAnotherReplica)
-	case c.fate == vmipam.Ended:
+	case c.holderState == vmipam.Ended:
 		return advise(problem.OwnerEnding, o.Node, "that pod's node is gone or out of service, so the collector is about to release it")
-	case c.fate != vmipam.Alive:
-		return withFate(err, c.fate, o)
+	case c.holderState != vmipam.Alive:
+		return withHolderState(err, c.holderState, o)
 	case c.holder.Deleting:
 		return advise(problem.OwnerEnding, o.Node, "that pod is being deleted")
 	case isReplica && c.pod.Launcher != nil: // the launchers of one instance
@@ -126,10 +126,10 @@ func (c contest) explain(err error) error {
 	return advise(problem.AddressInUse, addr, giveWay)
 }
 
-// withFate adds to err what keeps the address with the pod o.
-func withFate(err error, fate vmipam.Fate, o block.Owner) error {
-	err = fmt.Errorf("%w: %s", err, fate.Obstacle(o))
-	if code, ok := map[vmipam.Fate]problem.Code{vmipam.Ending: problem.OwnerEnding, vmipam.Silent: problem.OwnerUnreachable}[fate]; ok {
+// withHolderState adds to err what keeps the address with the pod o.
+func withHolderState(err error, state vmipam.HolderState, o block.Owner) error {
+	err = fmt.Errorf("%w: %s", err, state.Obstacle(o))
+	if code, ok := map[vmipam.HolderState]problem.Code{vmipam.Ending: problem.OwnerEnding, vmipam.Silent: problem.OwnerUnreachable}[state]; ok {
 		return problem.Wrap(err, code, o.Node)
 	}
 	return err

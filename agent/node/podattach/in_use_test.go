@@ -55,9 +55,9 @@ func TestWhatEndsTheWaitForAnAddress(t *testing.T) {
 			c.holder = c.pod
 			c.holder.Deleting = true
 		}, problem.ReplicasShareIP, "10.0.0.1"},
-		{func(c *contest) { c.fate = vmipam.Ended }, problem.OwnerEnding, "n1"},
-		{func(c *contest) { c.fate = vmipam.Silent }, problem.OwnerUnreachable, "n1"},
-		{func(c *contest) { c.fate = vmipam.Ending }, problem.OwnerEnding, "n1"},
+		{func(c *contest) { c.holderState = vmipam.Ended }, problem.OwnerEnding, "n1"},
+		{func(c *contest) { c.holderState = vmipam.Silent }, problem.OwnerUnreachable, "n1"},
+		{func(c *contest) { c.holderState = vmipam.Ending }, problem.OwnerEnding, "n1"},
 		{func(c *contest) { c.record.Type, c.record.Active = block.Sticky, block.Owner{Keeper: c.pod.Controller} }, problem.AddressKept, "10.0.0.1"},
 	} {
 		c := contest{addr: netip.MustParseAddr("10.0.0.1"), pod: podOf("dns", "new"), holder: podOf("dns", "old")}
@@ -119,8 +119,8 @@ func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
 type takenAddress struct {
 	podrequest.LiveReader
 	block.Slot
-	holder          kube.PodState
-	errPod, errFate error
+	holder                 kube.PodState
+	errPod, errHolderState error
 }
 
 // refuse returns the error for a pod that asks for the address.
@@ -136,8 +136,8 @@ func (a takenAddress) ReadPod(context.Context, string, string) (kube.PodState, e
 	return a.holder, a.errPod
 }
 
-func (a takenAddress) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
-	return vmipam.Silent, a.errFate
+func (a takenAddress) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
+	return vmipam.Silent, a.errHolderState
 }
 
 // Nobody is told to release the pod's own address, or to remove an owner that is unknown.
@@ -159,7 +159,7 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		"free":             {func(a *takenAddress) { a.Slot = block.Slot{} }, ""},
 		"another machine":  {func(a *takenAddress) { a.Type = block.Foreign }, ""},
 		"an unread pod":    {func(a *takenAddress) { a.errPod = context.Canceled }, ""},
-		"an unread node":   {func(a *takenAddress) { a.holder.Terminal, a.errFate = true, context.Canceled }, ""},
+		"an unread node":   {func(a *takenAddress) { a.holder.Terminal, a.errHolderState = true, context.Canceled }, ""},
 	} {
 		a := takenAddress{holder: kube.PodState{Meta: kube.Meta{UID: "old"}}}
 		a.Slot = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "db-1", PodUID: "old", Node: "n1"}}

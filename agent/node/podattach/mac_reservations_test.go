@@ -16,16 +16,16 @@ import (
 
 const reservedMAC = "00:50:56:aa:bb:01"
 
-func hostWith(mac string, addrs ...string) (h pool.Host) {
+func hostWith(mac string, addrs ...string) (m pool.MACReservation) {
 	for _, addr := range addrs {
-		h.Addrs = append(h.Addrs, netip.MustParseAddr(addr))
+		m.Addrs = append(m.Addrs, netip.MustParseAddr(addr))
 	}
-	h.MAC = mac
-	return h
+	m.MAC = mac
+	return m
 }
 
 // addBesideReservations serves r for a pod. It returns the addresses or the error, and the number of reads of the instance.
-func addBesideReservations(t *testing.T, r agentapi.AddRequest, pod kube.Meta, listed ...pool.Host) (result string, reads int) {
+func addBesideReservations(t *testing.T, r agentapi.AddRequest, pod kube.Meta, listed ...pool.MACReservation) (result string, reads int) {
 	a := newAttacher(t, pod, listed...)
 	r.Network, r.ContainerID, r.Pod, r.HostMask = "net", "c1", agentapi.Pod{Namespace: "shop", Name: "p", UID: pod.UID}, true
 	reply, err := attach(t, a, r)
@@ -43,9 +43,11 @@ func addBesideReservations(t *testing.T, r agentapi.AddRequest, pod kube.Meta, l
 }
 
 func TestInterfaceAsksForTheAddressesOfItsHost(t *testing.T) {
-	own := func(addrs ...string) []pool.Host { return []pool.Host{hostWith(reservedMAC, addrs...)} }
+	own := func(addrs ...string) []pool.MACReservation {
+		return []pool.MACReservation{hostWith(reservedMAC, addrs...)}
+	}
 	for name, tt := range map[string]struct {
-		listed            []pool.Host
+		listed            []pool.MACReservation
 		mac, pool, static string
 		num6              int
 		want              string

@@ -68,12 +68,12 @@ func (a Attacher) checkRecordsRestored(ctx context.Context, o block.Owner, pod k
 // mayDisplace implements ipam.Sticky.MayDisplace. A pod that was deleted by force may run on, so its
 // address moves only when the collector would release an ordinary pod's (INV-1; cases K8, K11).
 func (a Attacher) mayDisplace(ctx context.Context, other block.Owner) error {
-	fate, err := a.Pods.Live.Fate(ctx, other)
+	state, err := a.Pods.Live.HolderState(ctx, other)
 	if err != nil {
 		return err
 	}
-	if fate.Obstacle(other) != "" {
-		return withFate(ErrStillUsed, fate, other)
+	if state.Obstacle(other) != "" {
+		return withHolderState(ErrStillUsed, state, other)
 	}
 	return nil
 }

@@ -25,8 +25,8 @@ type earlierPod struct {
 	pod, node owner.Presence
 }
 
-func (p earlierPod) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
-	return gc.FateOf(p.node, p.pod), nil
+func (p earlierPod) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
+	return gc.HolderStateOf(p.node, p.pod), nil
 }
 
 func TestWhoMayBeDisplaced(t *testing.T) {

@@ -41,7 +41,7 @@ func (rd Reader) readInstance(ctx context.Context, r Request, isRequired bool) (
 // ListGuestAddrs is the ipam.AttachRequest.ListGuestAddrs of a migration's target. A pod can forge its report. So it returns
 // only addresses in the network's pools, which the library then judges as if the pod had named them.
 func (rd Reader) ListGuestAddrs(ctx context.Context, r Request) (addrs []netip.Addr, _ error) {
-	if rd.ListLaunchers == nil || !r.Segment || (len(r.Addrs) > 0 && !r.AddrsOfHost) {
+	if rd.ListLaunchers == nil || !r.Segment || (len(r.Addrs) > 0 && !r.IsReservedForMAC) {
 		return nil, nil
 	}
 	launchers, err := rd.ListLaunchers(ctx, r.Pod.Namespace, r.Meta.Launcher.VMIUID)

@@ -52,7 +52,7 @@ func TestWhichInterfacesAreNotFirst(t *testing.T) {
 		"an unreadable instance of a target": {target, "net1", true, down, false, 1},
 	} {
 		live := &oneInstance{err: tt.err}
-		rd := Reader{Node: "target", Facts: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
+		rd := Reader{Node: "target", Objects: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
 		r := requestOn(tt.link)
 		r.ImpliesRoutes, r.Segment = tt.impliesRoutes, tt.launcher == target
 		if got, err := rd.Read(t.Context(), r); !errors.Is(err, tt.err) || got.IsNotFirst != tt.want || live.reads != tt.wantReads {
@@ -77,7 +77,7 @@ func TestOnlyATargetOnASegmentAsksForItsGuest(t *testing.T) {
 		"an ordinary pod":   {nil, true, nil, false, 0},
 	} {
 		live := &oneInstance{err: tt.err}
-		rd := Reader{Node: "target", Facts: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
+		rd := Reader{Node: "target", Objects: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
 		r := requestOn("net1")
 		r.Segment = tt.isSegment
 		if got, err := rd.Read(t.Context(), r); err != nil || got.AwaitsGuest != tt.want || live.reads != tt.wantReads {
@@ -101,7 +101,7 @@ func TestOnlyTheInterfacesOfARunningGuestSkipTheProbe(t *testing.T) {
 		"an ordinary pod":       {nil, "net1", false, 0},
 	} {
 		live := &oneInstance{}
-		rd := Reader{Node: "target", Facts: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
+		rd := Reader{Node: "target", Objects: besideCluster{pod: kube.Meta{Launcher: tt.launcher}}, Live: live, Log: slog.New(slog.DiscardHandler)}
 		r := requestOn(tt.link)
 		r.Probe = &agentapi.ProbeReport{}
 		if got, err := rd.Read(t.Context(), r); err != nil || got.SkipsProbe != tt.want || got.AwaitsGuest || live.reads != tt.wantReads {

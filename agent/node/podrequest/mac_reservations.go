@@ -53,7 +53,7 @@ func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Res
 	return nil, nil
 }
 
-// DescribeReserved returns choice.Facts.Reserved for the entries of a MAC address in the pools of one network.
+// DescribeReserved returns choice.InterfaceLookup.Reserved for the entries of a MAC address in the pools of one network.
 func DescribeReserved(reservations []pool.Reservation, entries []pool.MACEntry) (reserved []choice.Reservation) {
 	for _, e := range entries {
 		other, _ := pool.FindOtherMAC(reservations, e.Addr, e.MAC)

@@ -39,9 +39,9 @@ func readWithReservations(t *testing.T, p pool.Pool, reserved ...string) (_ Requ
 func readRequestAmong(t *testing.T, r agentapi.AddRequest, pools []pool.Pool, reserved ...string) (_ Request, log string) {
 	store := memstore.New(memstore.Options{}).Store()
 	for i, addr := range reserved {
-		host := pool.Host{MAC: fmt.Sprint("02:00:00:00:00:0", i+1), Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
+		host := pool.MACReservation{MAC: fmt.Sprint("02:00:00:00:00:0", i+1), Addrs: []netip.Addr{netip.MustParseAddr(addr)}}
 		name := fmt.Sprint("of-net", i+1)
-		if _, err := store.Reservations.Create(t.Context(), name, pool.Reservation{Name: name, Hosts: []pool.Host{host}}); err != nil {
+		if _, err := store.Reservations.Create(t.Context(), name, pool.Reservation{Name: name, Hosts: []pool.MACReservation{host}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,7 +51,7 @@ func readRequestAmong(t *testing.T, r agentapi.AddRequest, pools []pool.Pool, re
 	c := besideCluster{pod: kube.Meta{Networks: multus.ParseNetworks(networks, "shop"), Controller: block.StatefulSetKind + "/db", Annotations: kv{annotation.StickyKey: "Retain"}}}
 	c.pod.FirstNetwork = multus.ParseNetworks(`[{"name": "any", "mac": "02:00:00:00:00:09"}]`, "shop")
 	rd := Reader{
-		Node: "n1", Facts: c, Live: c, Reservations: store.Reservations,
+		Node: "n1", Objects: c, Live: c, Reservations: store.Reservations,
 		ListPools: func(context.Context, datastore.Query) (entries []datastore.Entry[string, pool.Pool], _ error) {
 			for _, p := range pools {
 				entries = append(entries, datastore.Entry[string, pool.Pool]{Key: p.Name, Value: p})
@@ -119,7 +119,7 @@ func TestInterfaceAsksForItsReservedIPInAnyRangeAndStateOfThePool(t *testing.T) 
 		p := lanPool()
 		tt.change(&p)
 		got, log := readWithReservations(t, p, tt.reserved)
-		if fmt.Sprint(got.Addrs, got.Pools4) != "["+tt.reserved+"] [lan]" || !got.AddrsOfHost || log != "" {
+		if fmt.Sprint(got.Addrs, got.Pools4) != "["+tt.reserved+"] [lan]" || !got.IsReservedForMAC || log != "" {
 			t.Errorf("%s: asks for %v of %v, and logs %q", name, got.Addrs, got.Pools4, log)
 		}
 	}

@@ -26,8 +26,8 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// Facts reads pods, namespaces and nodes; kube.Facts and kube.Reader implement it.
-type Facts interface {
+// ObjectReader reads pods, namespaces and nodes; kube.Cache and kube.Reader implement it.
+type ObjectReader interface {
 	// Pod returns the pod with this name. uid is the UID that the runtime knows. A cached pod is
 	// returned only if it has this UID.
 	Pod(ctx context.Context, namespace, name, uid string) (kube.Meta, error)
@@ -37,7 +37,7 @@ type Facts interface {
 
 // LiveReader reads objects that no cache may answer for; kube.Reader implements it.
 type LiveReader interface {
-	vmipam.Cluster
+	vmipam.LiveReader
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
 	Outside(ctx context.Context, namespace, pod, nodeSelector string) (node string, err error)
 	InstanceWithTaps(ctx context.Context, namespace, name string) (vmipam.Instance, error)
@@ -51,8 +51,8 @@ type Sandboxes interface {
 
 // Reader reads the requests of the pods of one node, in one address space. It changes nothing.
 type Reader struct {
-	Node  string
-	Facts Facts
+	Node    string
+	Objects ObjectReader
 	// Sandboxes covers all address spaces. Only a secondary interface needs it.
 	Sandboxes Sandboxes
 	// ListPools lists those of all address spaces.
@@ -94,7 +94,7 @@ func (r Request) withoutAddrs() agentapi.AddRequest {
 
 // NodeLabels returns the labels of the node.
 func (rd Reader) NodeLabels(ctx context.Context) (map[string]string, error) {
-	m, err := rd.Facts.Node(ctx, rd.Node)
+	m, err := rd.Objects.Node(ctx, rd.Node)
 	return m.Labels, err
 }
 
@@ -150,7 +150,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 
-	decision, err := choice.Decide(choice.Facts{
+	decision, err := choice.Decide(choice.InterfaceFacts{
 		Num4: r.Num4, Num6: r.Num6, Named: r.Addrs, Reserved: DescribeReserved(reservations, reserved),
 		GuestHasInterface: i.pod.Launcher != nil && i.pod.Launcher.GuestHasLink(r.IfName, r.VMI, rd.Node),
 	})
@@ -169,9 +169,9 @@ func (r *Request) askFor(d choice.Decision, reserved []pool.MACEntry) {
 		if ip.Source != choice.Reserved {
 			continue
 		}
-		if !r.AddrsOfHost {
+		if !r.IsReservedForMAC {
 			entry := reserved[slices.IndexFunc(reserved, func(e pool.MACEntry) bool { return e.Addr == ip.Addr })]
-			r.AddrsOfHost, r.By = true, entry.String()
+			r.IsReservedForMAC, r.By = true, entry.String()
 		}
 		r.Addrs = append(r.Addrs, ip.Addr)
 		if ip.Family == pool.V4 {
@@ -207,7 +207,7 @@ func (rd Reader) readPod(ctx context.Context, r agentapi.AddRequest) (i podInter
 			Details: "with the Kubernetes datastore every address belongs to a pod of the cluster, which the runtime names",
 		}
 	}
-	pod, err := rd.Facts.Pod(ctx, r.Pod.Namespace, r.Pod.Name, r.Pod.UID)
+	pod, err := rd.Objects.Pod(ctx, r.Pod.Namespace, r.Pod.Name, r.Pod.UID)
 	if err != nil {
 		return i, err
 	}
@@ -217,7 +217,7 @@ func (rd Reader) readPod(ctx context.Context, r agentapi.AddRequest) (i podInter
 	if err := checkSameNode(r.Pod, pod, rd.Node); err != nil {
 		return i, err
 	}
-	ns, err := rd.Facts.Namespace(ctx, r.Pod.Namespace)
+	ns, err := rd.Objects.Namespace(ctx, r.Pod.Namespace)
 	if err != nil {
 		return i, err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // plainFacts have pods and namespaces that ask for nothing.
-type plainFacts struct{ Facts }
+type plainFacts struct{ ObjectReader }
 
 func (plainFacts) Pod(context.Context, string, string, string) (kube.Meta, error) {
 	return kube.Meta{UID: "u1"}, nil

@@ -73,7 +73,7 @@ func newReader(t *testing.T, pod kube.Meta) Reader {
 			t.Fatal(err)
 		}
 	}
-	return Reader{Facts: c, Live: c, Node: "n1", Sandboxes: ipam.New(store, ipam.Options{}), ListPools: store.Spaces.Pools.List, Log: slog.New(slog.DiscardHandler)}
+	return Reader{Objects: c, Live: c, Node: "n1", Sandboxes: ipam.New(store, ipam.Options{}), ListPools: store.Spaces.Pools.List, Log: slog.New(slog.DiscardHandler)}
 }
 
 // describeStatic returns the static addresses of each interface that is Allod's, or "refused".

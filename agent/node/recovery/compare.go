@@ -79,7 +79,7 @@ type finding struct {
 
 // library has the methods of ipam.Client that an adopter calls.
 type library interface {
-	HostHoldings(ctx context.Context, node string) ([]ipam.Holding, error)
+	HostAllocations(ctx context.Context, node string) ([]ipam.Allocation, error)
 	AssignIP(ctx context.Context, r ipam.AssignIPRequest) (ipam.Assignment, error)
 	AssignmentAttributes(ctx context.Context, addr netip.Addr) (ipam.Attributes, error)
 	ReleaseIPs(ctx context.Context, releases []ipam.Release) (ipam.Released, error)
@@ -92,7 +92,7 @@ type spaceView interface {
 	listPools(context.Context, datastore.Query) ([]pool.Pool, error)
 	listCachedBlocks(netip.Prefix) []netip.Addr
 	listOwnUses(context.Context, []kube.PodState) ([]usage.Use, error)
-	ListCached() []ipam.Holding
+	ListCached() []ipam.Allocation
 	repairAffinities(context.Context) error
 	readConfig(context.Context) (datastore.Config, error)
 }
@@ -112,7 +112,7 @@ func (a *adopter) suspectLoss() { a.suspicions.Add(1) }
 func (a *adopter) hasNewSuspicion() bool { return a.suspicions.Load() != a.comparedSuspicions.Load() }
 
 // noteLoss notes allocations that the store has lost, shuts the gate, and starts a comparison.
-func (a *adopter) noteLoss(lost []ipam.Holding) {
+func (a *adopter) noteLoss(lost []ipam.Allocation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, h := range lost {
@@ -254,7 +254,7 @@ func (a *adopter) findUnrecorded(ctx context.Context) (s survey, err error) {
 	}
 	defer leave()
 	s.suspicions = a.suspicions.Load()
-	held, err := a.ipam.HostHoldings(ctx, a.Node)
+	held, err := a.ipam.HostAllocations(ctx, a.Node)
 	if err != nil {
 		return s, err
 	}
@@ -346,7 +346,7 @@ func (a *adopter) listSandboxes(ctx context.Context) map[string]sweep.Sandbox {
 
 // listOtherUses returns the addresses of devices and tunnels that held lacks: the lost ones of pods that may still have
 // them, and those that the sources of package inuse show. It remembers the latter for pools that appear later.
-func (a *adopter) listOtherUses(ctx context.Context, lost []usage.Use, held []ipam.Holding, sandboxes map[string]sweep.Sandbox) (found []finding, _ error) {
+func (a *adopter) listOtherUses(ctx context.Context, lost []usage.Use, held []ipam.Allocation, sandboxes map[string]sweep.Sandbox) (found []finding, _ error) {
 	pods := a.Host.Pods()
 	shown, err := a.space.listOwnUses(ctx, slices.DeleteFunc(slices.Clone(pods), func(p kube.PodState) bool { return !mayUseDevices(p.UID, pods, sandboxes) }))
 	if err != nil {
@@ -354,7 +354,7 @@ func (a *adopter) listOtherUses(ctx context.Context, lost []usage.Use, held []ip
 	}
 	lost = slices.DeleteFunc(slices.Clone(lost), func(u usage.Use) bool { return !mayUseDevices(u.Owner.PodUID, pods, sandboxes) })
 	for _, u := range append(lost, shown...) {
-		isRecorded := slices.ContainsFunc(held, func(h ipam.Holding) bool { return h.Addr == u.Addr && u.Compare(h.Slot) == usage.Recorded })
+		isRecorded := slices.ContainsFunc(held, func(h ipam.Allocation) bool { return h.Addr == u.Addr && u.Compare(h.Slot) == usage.Recorded })
 		isRepeat := slices.ContainsFunc(found, func(f finding) bool { return f.Addr == u.Addr && u.IsUser(f.Owner) })
 		if !isRecorded && !isRepeat {
 			found = append(found, finding{Use: u})

@@ -25,16 +25,16 @@ import (
 // adoptLibrary answers AssignIP with planned errors.
 type adoptLibrary struct {
 	library
-	held    []ipam.Holding
+	held    []ipam.Allocation
 	answers map[string]error // by address
-	faults  int              // HostHoldings fails so often
+	faults  int              // HostAllocations fails so often
 
 	mu       sync.Mutex // guards the fields below
 	assigned []string
 	reported []monitoring.Adoption
 }
 
-func (l *adoptLibrary) HostHoldings(context.Context, string) ([]ipam.Holding, error) {
+func (l *adoptLibrary) HostAllocations(context.Context, string) ([]ipam.Allocation, error) {
 	if l.faults > 0 {
 		l.faults--
 		return nil, errors.New("connection refused")
@@ -68,7 +68,7 @@ func onNodeB(uid string) block.Owner {
 // TestAdopt has every result of a comparison. An ADD waits for the comparison (cases D7, D11).
 func TestAdopt(t *testing.T) {
 	l := &adoptLibrary{
-		held:    []ipam.Holding{heldBy("u1", "10.0.0.1")},
+		held:    []ipam.Allocation{heldBy("u1", "10.0.0.1")},
 		answers: map[string]error{"10.0.0.3": ipam.ErrAddressInUse, "10.0.0.4": ipam.ErrNotInPool},
 	}
 	a := adopterOn(t, l, entryOf("u1", "10.0.0.1"), entryOf("u2", "10.0.0.2"), entryOf("u3", "10.0.0.3"), entryOf("u4", "10.0.0.4"),
@@ -107,7 +107,7 @@ func TestLostDevicesInUse(t *testing.T) {
 		l := &adoptLibrary{}
 		a := adopterOn(t, l)
 		a.pods, a.sandboxes = []kube.PodState{{Meta: kube.Meta{UID: "u1"}}, {Meta: kube.Meta{UID: "u2"}, Terminal: true}}, tt.sandboxes
-		a.noteLoss([]ipam.Holding{deviceOf("u1", "10.8.0.1"), deviceOf("u2", "10.8.0.2"), deviceOf("u3", "10.8.0.3"), heldBy("u1", "10.8.0.4")})
+		a.noteLoss([]ipam.Allocation{deviceOf("u1", "10.8.0.1"), deviceOf("u2", "10.8.0.2"), deviceOf("u3", "10.8.0.3"), heldBy("u1", "10.8.0.4")})
 		must(t, a.compareWithStore(t.Context()))
 		if slices.Sort(l.assigned); !slices.Equal(l.assigned, tt.want) {
 			t.Errorf("%s: assigned %v", name, l.assigned)
@@ -147,7 +147,7 @@ func TestAdoptGate(t *testing.T) {
 			t.Errorf("still shut: %v", err)
 		}
 		synctest.Wait()
-		a.noteLoss([]ipam.Holding{deviceOf("u1", "10.9.0.1")})
+		a.noteLoss([]ipam.Allocation{deviceOf("u1", "10.9.0.1")})
 		if err := a.gate.Wait(ctx, time.Minute); err != nil {
 			t.Errorf("still shut: %v", err)
 		}

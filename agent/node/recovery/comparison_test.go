@@ -58,7 +58,7 @@ func TestFailedComparisonOpensNoPool(t *testing.T) {
 			l := &adoptLibrary{}
 			a, p := runningAdopter(t, l), activePool("a", "10.0.0.0/24")
 			a.pools.seePool(p)
-			a.noteLoss([]ipam.Holding{deviceOf("u1", "10.8.0.1")})
+			a.noteLoss([]ipam.Allocation{deviceOf("u1", "10.8.0.1")})
 			fail(a, l)
 			if err := a.compareWithStore(t.Context()); err == nil || a.pools.isCompared(p) || len(a.lostDevices) != 1 {
 				t.Errorf("got %v; the pool is open: %t, and the losses are %v", err, a.pools.isCompared(p), a.lostDevices)
@@ -77,9 +77,9 @@ func (unreadableRecords) AssignmentAttributes(context.Context, netip.Addr) (ipam
 func TestLossDuringAComparisonNeedsAnother(t *testing.T) {
 	l := &adoptLibrary{}
 	a := runningAdopter(t, l)
-	a.noteLoss([]ipam.Holding{deviceOf("u1", "10.8.0.1")})
+	a.noteLoss([]ipam.Allocation{deviceOf("u1", "10.8.0.1")})
 	a.lockHost = sync.OnceValue(func() error {
-		a.noteLoss([]ipam.Holding{deviceOf("u1", "10.0.0.2")})
+		a.noteLoss([]ipam.Allocation{deviceOf("u1", "10.0.0.2")})
 		return nil
 	})
 	for _, isDone := range []bool{false, true} {
@@ -126,10 +126,10 @@ func TestLostRecordIsRememberedWhileItIsInUse(t *testing.T) {
 		want  bool
 	}{
 		"its sandbox runs":                         {func(testAdopter) {}, true},
-		"the API server has lost its pod":          {func(a testAdopter) { a.pods, a.fate = nil, vmipam.Ended }, true},
+		"the API server has lost its pod":          {func(a testAdopter) { a.pods, a.holderState = nil, vmipam.Ended }, true},
 		"its sandbox has ended":                    {func(a testAdopter) { a.sandboxes = ready() }, false},
 		"no runtime can tell, and its pod runs":    {func(a testAdopter) { a.sandboxes = nil }, true},
-		"no runtime can tell, and its pod is gone": {func(a testAdopter) { a.sandboxes, a.pods, a.fate = nil, nil, vmipam.Ended }, false},
+		"no runtime can tell, and its pod is gone": {func(a testAdopter) { a.sandboxes, a.pods, a.holderState = nil, nil, vmipam.Ended }, false},
 		"it had a DEL":                             {func(a testAdopter) { must(t, a.Ledger.End(isAny)) }, false},
 	} {
 		l := &adoptLibrary{answers: map[string]error{"10.0.0.1": ipam.ErrNoPool}}
@@ -150,7 +150,7 @@ func TestConflictOfAMissingPodEndsAfterAnUnbrokenGracePeriod(t *testing.T) {
 		a := adopterOn(t, l, entryOf("u1", "10.0.0.1"))
 		a.pods = nil
 		for i, step := range []struct {
-			fate            vmipam.Fate
+			holderState     vmipam.HolderState
 			faults, entries int
 		}{
 			{vmipam.Ending, 0, 1},
@@ -161,7 +161,7 @@ func TestConflictOfAMissingPodEndsAfterAnUnbrokenGracePeriod(t *testing.T) {
 			{vmipam.Ending, 0, 1},
 			{vmipam.Ending, 0, 0},
 		} {
-			a.fate, l.faults = step.fate, step.faults
+			a.holderState, l.faults = step.holderState, step.faults
 			if err := a.compareWithStore(t.Context()); len(a.Ledger.Select(isAny)) != step.entries {
 				t.Fatalf("step %d: want %d entries: %v", i, step.entries, err)
 			}

@@ -39,7 +39,7 @@ func (rec *Recorder) FinishDel(r agentapi.DelRequest) {
 
 // IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the
 // next one runs, and a record from a pod's report names neither.
-func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool {
+func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
 	a := block.Attachment(r.Attachment)
 	// BeginDel has left only the entries of other networks. In their address spaces no record has the name in r.
 	if rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && e.IsOfInterface(a) }) {
@@ -50,7 +50,7 @@ func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h i
 }
 
 // hidesEntry reports whether a sandbox has the address of h, and h does not name it.
-func (rec *Recorder) hidesEntry(h ipam.Holding) bool {
+func (rec *Recorder) hidesEntry(h ipam.Allocation) bool {
 	return rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && !h.Holds(e.Attachment()) })
 }
 
@@ -66,7 +66,7 @@ func (rec *Recorder) BeginGC(ctx context.Context, r agentapi.GCRequest) (kept []
 	if err := rec.Ledger.EndForGood(isStale); err != nil {
 		return nil, err
 	}
-	held, err := rec.IPAM.HostHoldings(ctx, rec.Node)
+	held, err := rec.IPAM.HostAllocations(ctx, rec.Node)
 	for _, h := range held {
 		for _, o := range h.Sandboxes() {
 			if rec.hidesEntry(h) {

@@ -54,12 +54,12 @@ func slotOf(o block.Owner) block.Slot {
 	return block.Slot{State: block.Allocated, Type: block.Workload, Handle: ipam.SandboxHandle(o.Network, o.ContainerID), Active: o}
 }
 
-func heldBy(uid, addr string) ipam.Holding {
-	return ipam.Holding{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: slotOf(sandboxOwner(uid))}}
+func heldBy(uid, addr string) ipam.Allocation {
+	return ipam.Allocation{Addr: netip.MustParseAddr(addr), Attributes: ipam.Attributes{Slot: slotOf(sandboxOwner(uid))}}
 }
 
-func deviceOf(uid, addr string) ipam.Holding {
-	return with(heldBy(uid, addr), func(h *ipam.Holding) { h.Type, h.Handle, h.Active.ContainerID = block.DRA, "dra.claim", "" })
+func deviceOf(uid, addr string) ipam.Allocation {
+	return with(heldBy(uid, addr), func(h *ipam.Allocation) { h.Type, h.Handle, h.Active.ContainerID = block.DRA, "dra.claim", "" })
 }
 
 func entryOf(uid, addr string) ledger.Entry {
@@ -101,7 +101,7 @@ type answers struct {
 	pods, otherPods []kube.PodState
 	livePods        []kube.PodState          // newer than pods
 	sandboxes       map[string]sweep.Sandbox // nil: no runtime can tell
-	fate            vmipam.Fate
+	holderState     vmipam.HolderState
 	vmi             vmipam.Instance
 	inFlight        string // a container ID
 	devices         []usage.Use
@@ -149,11 +149,11 @@ func (f fake) OpenUsed(context.Context) error           { return f.to.errs["Open
 
 func (f fake) ReadNode(context.Context, string) owner.Presence { return f.to.otherNode }
 
-func (f fake) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
-	return f.to.fate, f.to.errs["Fate"]
+func (f fake) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
+	return f.to.holderState, f.to.errs["Fate"]
 }
 
-func (f fake) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool {
+func (f fake) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Allocation) bool {
 	return f.to.hasOtherSandbox
 }
 
@@ -216,7 +216,7 @@ func (f fake) listCachedBlocks(cidr netip.Prefix) []netip.Addr {
 }
 
 func (f fake) waitSynced(context.Context) error     { return f.to.errs["waitSynced"] }
-func (fake) ListCached() []ipam.Holding             { return nil }
+func (fake) ListCached() []ipam.Allocation          { return nil }
 func (fake) repairAffinities(context.Context) error { return nil }
 func (f fake) readConfig(context.Context) (datastore.Config, error) {
 	return f.to.config, f.to.errs["readConfig"]
@@ -227,7 +227,7 @@ var discard = slog.New(slog.DiscardHandler)
 // newAgent returns the agent of node-a, which has no container runtime.
 func newAgent(t *testing.T) (Agent, *answers) {
 	f := fake{to: &answers{
-		otherNode: owner.Present, fate: vmipam.Alive, inFlight: "none", lockHost: func() error { return nil }, errs: map[string]error{},
+		otherNode: owner.Present, holderState: vmipam.Alive, inFlight: "none", lockHost: func() error { return nil }, errs: map[string]error{},
 		allPools: []pool.Pool{activePool("a", "10.0.0.0/8")}, config: datastore.Config{LeakGracePeriod: time.Hour},
 	}}
 	return Agent{
@@ -345,12 +345,12 @@ func (s testSpace) book(addr netip.Addr, slot block.Slot) error {
 	return s.operator.Book(s.t.Context(), pool.Node{Name: slot.Active.Node}, []ipam.Booking{b})[0]
 }
 
-func (s testSpace) readRecord(addr netip.Addr) ipam.Holding {
+func (s testSpace) readRecord(addr netip.Addr) ipam.Allocation {
 	record, err := s.operator.AssignmentAttributes(s.t.Context(), addr)
 	if !errors.Is(err, ipam.ErrNotAllocated) {
 		must(s.t, err)
 	}
-	return ipam.Holding{Addr: addr, Attributes: record}
+	return ipam.Allocation{Addr: addr, Attributes: record}
 }
 
 func (s testSpace) release(addr netip.Addr) error {

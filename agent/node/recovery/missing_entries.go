@@ -28,8 +28,8 @@ import (
 // earlier boot, a lost ledger, a migration, a pool's activation, or a backup.
 
 // groupWithoutEntry returns, by their sandbox, the records of this node's pods that have no entry.
-func (a *adopter) groupWithoutEntry(held []ipam.Holding) map[block.Owner][]ipam.Holding {
-	groups := map[block.Owner][]ipam.Holding{}
+func (a *adopter) groupWithoutEntry(held []ipam.Allocation) map[block.Owner][]ipam.Allocation {
+	groups := map[block.Owner][]ipam.Allocation{}
 	for _, h := range held {
 		for _, o := range h.Sandboxes() {
 			isItsEntry := func(e ledger.Entry) bool { return e.Space == a.name && e.PodUID == o.PodUID && isRecorded(e, h.Slot) }
@@ -51,8 +51,8 @@ func (a *adopter) makeMissingEntries(ctx context.Context, sandboxes map[string]s
 	for o, held := range a.groupWithoutEntry(a.space.ListCached()) {
 		pod := findPod(pods, func(p kube.PodState) bool { return p.Is(o.PodUID) && p.Namespace == o.Namespace })
 		g.Go(func() error {
-			disproved := slices.DeleteFunc(slices.Clone(held), func(h ipam.Holding) bool { return !a.isDisproved(o, h, pod, sandboxes) })
-			seemsToRun := sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Holding) bool { return isReported(pod, h.Addr) })
+			disproved := slices.DeleteFunc(slices.Clone(held), func(h ipam.Allocation) bool { return !a.isDisproved(o, h, pod, sandboxes) })
+			seemsToRun := sandboxes == nil && slices.ContainsFunc(held, func(h ipam.Allocation) bool { return isReported(pod, h.Addr) })
 			switch {
 			case len(disproved) > 0 && seemsToRun && !block.IsRebuilt(held[0].Slot) && !a.Ledger.HasEnded(o.Attachment()):
 				return nil // the entry may come from an outdated report, and only look later by a wrong clock
@@ -74,7 +74,7 @@ func isReported(pod kube.PodState, addr netip.Addr) bool {
 }
 
 // isDisproved reports whether the interface of o has an entry with other addresses than h, and that entry is the later one.
-func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
+func (a *adopter) isDisproved(o block.Owner, h ipam.Allocation, pod kube.PodState, sandboxes map[string]sweep.Sandbox) bool {
 	mayBeOnAnyInterface := slices.ContainsFunc(pod.Secondary, func(r kube.ReportedAddress) bool { return r.Addr == h.Addr && r.Interface == "" })
 	if pod.LacksNetwork && block.MayBeOfAnyNetwork(o) && !slices.Contains(pod.IPs, h.Addr) {
 		return false
@@ -93,7 +93,7 @@ func (a *adopter) isDisproved(o block.Owner, h ipam.Holding, pod kube.PodState, 
 
 // isLaterEntry reports whether e is of a later sandbox than the record h, which has no entry. A later ADD would have
 // replaced the entry of an ADD. An entry from records has only its sequence numbers, which need a clock across blocks.
-func isLaterEntry(e ledger.Entry, h ipam.Holding) bool {
+func isLaterEntry(e ledger.Entry, h ipam.Allocation) bool {
 	if isOfADD := e.Wiring != (ledger.Wiring{}); isOfADD {
 		return true
 	}
@@ -106,12 +106,12 @@ const settleTime = 5 * time.Minute
 
 // isOnlyEntryReported reports whether the pod runs with the addresses of e, and not with that of h. If h is of a later
 // sandbox, its entry was lost before the agent's start. So the report decides without a clock, once it cannot be that old.
-func (a *adopter) isOnlyEntryReported(e ledger.Entry, h ipam.Holding, pod kube.PodState) bool {
+func (a *adopter) isOnlyEntryReported(e ledger.Entry, h ipam.Allocation, pod kube.PodState) bool {
 	return time.Since(a.started) > settleTime && pod.HasSandbox && slices.ContainsFunc(pod.ListReported(), e.Has) && !isReported(pod, h.Addr)
 }
 
 // endRecords ends the records of o, unless another sandbox has their addresses.
-func (a *adopter) endRecords(ctx context.Context, o block.Owner, held []ipam.Holding) error {
+func (a *adopter) endRecords(ctx context.Context, o block.Owner, held []ipam.Allocation) error {
 	var releases []ipam.Release
 	for _, h := range held {
 		if a.Requests.IsInFlight(o.Attachment()) || a.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == a.name }) {
@@ -131,8 +131,8 @@ func (a *adopter) endRecords(ctx context.Context, o block.Owner, held []ipam.Hol
 }
 
 // completeRecords is for records that name only a pod. It adds the network and the sandbox, as far as the node knows them.
-func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipam.Holding, pod kube.PodState, sandboxes map[string]sweep.Sandbox) error {
-	held = slices.DeleteFunc(held, func(h ipam.Holding) bool { return !slices.Contains(pod.ListReported(), h.Addr) })
+func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipam.Allocation, pod kube.PodState, sandboxes map[string]sweep.Sandbox) error {
+	held = slices.DeleteFunc(held, func(h ipam.Allocation) bool { return !slices.Contains(pod.ListReported(), h.Addr) })
 	sandbox, _ := sweep.FindNewest(sandboxes, pod.Is)
 	if len(held) == 0 || (sandboxes != nil && !sandbox.Ready) {
 		return nil
@@ -169,7 +169,7 @@ func (a *adopter) completeRecords(ctx context.Context, o block.Owner, held []ipa
 }
 
 // makeEntry writes the entry for the records of the sandbox o, unless that has had its DEL.
-func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Holding, pod kube.PodState, listed sweep.Sandbox, isGuess bool) error {
+func (a *adopter) makeEntry(ctx context.Context, o block.Owner, held []ipam.Allocation, pod kube.PodState, listed sweep.Sandbox, isGuess bool) error {
 	keeper := o.Keeper
 	if claim, _ := ipamclaim.Reference(pod.Annotations, o.IfName); claim != "" {
 		keeper = block.NewKeeper(block.ClaimKind, claim)

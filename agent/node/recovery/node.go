@@ -43,7 +43,7 @@ var ErrRestored = errors.New("the store has lost addresses of this node: the age
 type Agent struct {
 	Node     string
 	Store    *datastore.Spaces
-	Host     Host
+	Host     HostInspector
 	Cluster  Reader
 	Requests Requests
 	Spaces   Spaces
@@ -51,12 +51,12 @@ type Agent struct {
 	Networks *inuse.Networks
 	Ledger   *ledger.Ledger
 	Report   func(monitoring.Adoption) // counts a result
-	// MayHaveLink is sweep.Holding.MayHaveLink for an entry.
+	// MayHaveLink is sweep.Allocation.MayHaveLink for an entry.
 	MayHaveLink func(ledger.Entry) bool
 }
 
-// Host tells what runs on the node.
-type Host interface {
+// HostInspector tells what runs on the node.
+type HostInspector interface {
 	// WaitSynced waits until the cache and the node's pods are complete, and checks that the Node exists.
 	WaitSynced(context.Context, *storecache.Store) error
 	Pods() []kube.PodState
@@ -68,12 +68,12 @@ type Host interface {
 	// ListSandboxes returns all sandboxes by container ID, or an error if no runtime can tell.
 	ListSandboxes(context.Context) (map[string]sweep.Sandbox, error)
 	// HasOtherSandbox is Recorder.HasOtherSandbox.
-	HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Holding) bool
+	HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Allocation) bool
 }
 
 // Reader reads from the API server; kube.Reader implements it.
 type Reader interface {
-	vmipam.Cluster
+	vmipam.LiveReader
 	// PodsOfSmallCluster returns all pods of the cluster. If there are more than limit it returns none, and false.
 	PodsOfSmallCluster(ctx context.Context, limit int) ([]kube.PodState, bool, error)
 	ReadPod(ctx context.Context, namespace, name string) (kube.PodState, error)
@@ -105,14 +105,14 @@ type Spaces interface {
 	OpenUsed(context.Context) error
 }
 
-// Sources lists the addresses in use that no pod reports; inuse.Node implements it.
+// Sources lists the addresses in use that no pod reports; inuse.NodeSources implements it.
 type Sources interface {
 	ListOwn(ctx context.Context, space string, pods []kube.PodState) ([]usage.Use, error)
 	ListOthers(ctx context.Context, space string, pods []kube.PodState) ([]usage.Use, error)
 }
 
-// Node is the recovery of one node, in all its address spaces. Its methods are safe for concurrent use.
-type Node struct {
+// Coordinator is the recovery of one node, in all its address spaces. Its methods are safe for concurrent use.
+type Coordinator struct {
 	agent Agent
 
 	mu     sync.Mutex
@@ -120,17 +120,17 @@ type Node struct {
 }
 
 // New returns a Node without address spaces.
-func New(a Agent) *Node { return &Node{agent: a} }
+func New(a Agent) *Coordinator { return &Coordinator{agent: a} }
 
-func (n *Node) listSpaces() []*Space {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return slices.Clone(n.spaces)
+func (c *Coordinator) listSpaces() []*Space {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.spaces)
 }
 
 // ListConflicts returns the addresses that are in use on the node and belong to another owner, the lowest first.
-func (n *Node) ListConflicts() (uses []usage.Use) {
-	for _, s := range n.listSpaces() {
+func (c *Coordinator) ListConflicts() (uses []usage.Use) {
+	for _, s := range c.listSpaces() {
 		uses = append(uses, s.adopter.listConflicts()...)
 	}
 	slices.SortFunc(uses, func(x, y usage.Use) int { return x.Addr.Compare(y.Addr) })
@@ -138,4 +138,4 @@ func (n *Node) ListConflicts() (uses []usage.Use) {
 }
 
 // CountConflicts returns the length of ListConflicts.
-func (n *Node) CountConflicts() int { return len(n.ListConflicts()) }
+func (c *Coordinator) CountConflicts() int { return len(c.ListConflicts()) }

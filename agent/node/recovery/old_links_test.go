@@ -103,7 +103,7 @@ func TestComparisonLeavesAnEntryWithALinkToTheSweep(t *testing.T) {
 		if mayBeLost {
 			s.adopter.suspectLoss()
 		}
-		s.sandboxes, s.fate = ready(), vmipam.Ended
+		s.sandboxes, s.holderState = ready(), vmipam.Ended
 		must(t, s.compare())
 		s.wantHolders(addr2, map[bool]string{true: "u1"}[mayBeLost], "u1")
 	}

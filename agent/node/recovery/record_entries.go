@@ -27,7 +27,7 @@ import (
 var errPostponed = errors.New("the record is about to change")
 
 // listUnrecordedEntries returns the addresses of the ledger that held lacks for their sandboxes.
-func (a *adopter) listUnrecordedEntries(held []ipam.Holding) (found []finding) {
+func (a *adopter) listUnrecordedEntries(held []ipam.Allocation) (found []finding) {
 	slots := make(map[netip.Addr]block.Slot, len(held))
 	for _, h := range held {
 		slots[h.Addr] = h.Slot
@@ -132,14 +132,14 @@ func reportsOthers(pod kube.PodState, e ledger.Entry) bool {
 // hasExpired reports whether the pod of e has been gone from a Ready node for the grace period, or from a node that an
 // operator has declared dead. The collector measures that for a recorded address, and its release ends the entry.
 func (a *adopter) hasExpired(ctx context.Context, e ledger.Entry) bool {
-	fate, errFate := a.Cluster.Fate(ctx, e.Owner(a.Node))
+	state, errState := a.Cluster.HolderState(ctx, e.Owner(a.Node))
 	config, errGrace := a.space.readConfig(ctx)
 	grace := config.LeakGracePeriod
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if errFate != nil || errGrace != nil || fate != vmipam.Ending {
+	if errState != nil || errGrace != nil || state != vmipam.Ending {
 		delete(a.goneSince, e.Key)
-		return errFate == nil && fate == vmipam.Ended
+		return errState == nil && state == vmipam.Ended
 	}
 	a.goneSince[e.Key] = cmp.Or(a.goneSince[e.Key], time.Now())
 	return grace > 0 && time.Since(a.goneSince[e.Key]) >= grace

@@ -72,10 +72,10 @@ func TestLauncherJoinsItsVMOnceTheInstanceIsRead(t *testing.T) {
 
 func TestDeviceReplacesOnlyAnEndedPodOfItsNode(t *testing.T) {
 	for name, tt := range map[string]struct {
-		owner     block.Owner
-		fate      vmipam.Fate
-		hasEntry  bool
-		conflicts int
+		owner       block.Owner
+		holderState vmipam.HolderState
+		hasEntry    bool
+		conflicts   int
 	}{
 		"ended":           {sandboxOwner("u1"), vmipam.Ended, false, 0},
 		"alive":           {sandboxOwner("u1"), vmipam.Alive, false, 1},
@@ -84,10 +84,10 @@ func TestDeviceReplacesOnlyAnEndedPodOfItsNode(t *testing.T) {
 		"on another node": {onNodeB("u1"), vmipam.Ended, false, 1},
 	} {
 		s := newSpace(t)
-		if s.fate = tt.fate; tt.hasEntry {
+		if s.holderState = tt.holderState; tt.hasEntry {
 			must(t, s.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")))
 		}
-		s.adopter.noteLoss([]ipam.Holding{deviceOf("u2", "10.0.0.2")})
+		s.adopter.noteLoss([]ipam.Allocation{deviceOf("u2", "10.0.0.2")})
 		must(t, s.book(addr2, slotOf(tt.owner)), s.compare())
 		got, err := s.listWithheld(t.Context(), Applicant{}, testBlock, "")
 		if h := s.readRecord(addr2); err != nil || len(got) != tt.conflicts || (h.Type == block.DRA) != (tt.conflicts == 0) {
@@ -110,8 +110,8 @@ func TestSandboxThatStartsDuringAComparisonIsRecorded(t *testing.T) {
 func TestDeviceTakesAStickyAddressOnlyIfItsPodIsKnownToHaveEnded(t *testing.T) {
 	for _, fault := range []error{nil, memstore.ErrUnreachable} {
 		s := newSpace(t)
-		s.fate, s.errs["Fate"] = vmipam.Ended, fault
-		s.adopter.noteLoss([]ipam.Holding{deviceOf("u2", "10.0.0.2")})
+		s.holderState, s.errs["Fate"] = vmipam.Ended, fault
+		s.adopter.noteLoss([]ipam.Allocation{deviceOf("u2", "10.0.0.2")})
 		must(t, s.book(addr2, stickySlot(slotOf(onNodeB("u1")), statefulSet)))
 		if err := s.compare(); !errors.Is(err, fault) || s.readRecord(addr2).IsSticky() != (fault != nil) {
 			t.Errorf("after the fault %v: %v, %+v", fault, err, s.readRecord(addr2))
@@ -120,9 +120,9 @@ func TestDeviceTakesAStickyAddressOnlyIfItsPodIsKnownToHaveEnded(t *testing.T) {
 }
 
 func TestEachAddressOfADeviceIsRecorded(t *testing.T) {
-	l := &adoptLibrary{held: []ipam.Holding{deviceOf("u1", "10.8.0.1")}}
+	l := &adoptLibrary{held: []ipam.Allocation{deviceOf("u1", "10.8.0.1")}}
 	a := adopterOn(t, l)
-	a.noteLoss([]ipam.Holding{l.held[0], deviceOf("u1", "10.8.0.2"), deviceOf("u1", "10.8.0.3")})
+	a.noteLoss([]ipam.Allocation{l.held[0], deviceOf("u1", "10.8.0.2"), deviceOf("u1", "10.8.0.3")})
 	if err := a.compareWithStore(t.Context()); err != nil || len(l.assigned) != 2 {
 		t.Errorf("assigned %v, %v", l.assigned, err)
 	}
@@ -161,12 +161,12 @@ func TestEntryDoesNotExpireInDoubt(t *testing.T) {
 		"the grace period is off":     func(a testAdopter) { a.config.LeakGracePeriod = 0 },
 		"the grace period is unknown": func(a testAdopter) { a.errs["readConfig"] = memstore.ErrUnreachable },
 		"the pod may be ending":       func(a testAdopter) { a.errs["Fate"] = memstore.ErrUnreachable },
-		"the pod may have ended":      func(a testAdopter) { a.fate, a.errs["Fate"] = vmipam.Ended, memstore.ErrUnreachable },
+		"the pod may have ended":      func(a testAdopter) { a.holderState, a.errs["Fate"] = vmipam.Ended, memstore.ErrUnreachable },
 		"the node still has the pod":  func(a testAdopter) { a.pods = []kube.PodState{adoptPod("u1", "10.0.0.1", nil)} },
 	} {
 		e := entryOf("u1", "10.0.0.1")
 		a := adopterOn(t, &adoptLibrary{}, e)
-		a.pods, a.fate, a.goneSince[e.Key] = nil, vmipam.Ending, time.Unix(1, 0)
+		a.pods, a.holderState, a.goneSince[e.Key] = nil, vmipam.Ending, time.Unix(1, 0)
 		doubt(a)
 		if err := a.compareWithStore(t.Context()); err != nil || len(a.Ledger.Select(isAny)) != 1 {
 			t.Errorf("%s: the entry has ended, or: %v", name, err)
@@ -216,7 +216,7 @@ func TestPostponedRecordDoesNotStopItsPool(t *testing.T) {
 
 func TestTunnelDisplacesNobody(t *testing.T) {
 	s := newSpace(t)
-	s.fate = vmipam.Ended
+	s.holderState = vmipam.Ended
 	s.devices = []usage.Use{{Addr: addr2, Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a"), Owner: block.Owner{Node: "node-a"}}}
 	must(t, s.book(addr2, stickySlot(slotOf(sandboxOwner("u1")), statefulSet)), s.compare())
 	s.wantHolders(addr2, "u1", "")
@@ -224,7 +224,7 @@ func TestTunnelDisplacesNobody(t *testing.T) {
 
 func TestDeviceDoesNotDisplaceATunnel(t *testing.T) {
 	s := newSpace(t)
-	s.adopter.noteLoss([]ipam.Holding{deviceOf("u2", "10.0.0.2")})
+	s.adopter.noteLoss([]ipam.Allocation{deviceOf("u2", "10.0.0.2")})
 	must(t, s.book(addr2, block.Slot{Type: block.VXLANTunnel, Handle: ipam.TunnelHandle(block.VXLANTunnel, "node-a"), Active: block.Owner{Node: "node-a"}}), s.compare())
 	if h := s.readRecord(addr2); h.Type != block.VXLANTunnel {
 		t.Errorf("the record is %+v", h)

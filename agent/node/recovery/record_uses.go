@@ -150,7 +150,7 @@ func (a *adopter) recordUse(ctx context.Context, u usage.Use) error {
 		return errTaken
 	}
 	for _, o := range record.Sandboxes() {
-		if fate, err := a.Cluster.Fate(ctx, o); err != nil || (fate != vmipam.Ended && fate != vmipam.Ending) {
+		if state, err := a.Cluster.HolderState(ctx, o); err != nil || (state != vmipam.Ended && state != vmipam.Ending) {
 			return cmp.Or(err, errTaken)
 		}
 	}

@@ -48,7 +48,7 @@ type Recorder struct {
 	// IsCurrent reports whether the node shows that the pod of an ADD runs in the sandbox of other, and not in that of the ADD.
 	IsCurrent func(ctx context.Context, other ledger.Entry) bool
 	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
-	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Holding) bool
+	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool
 	GuestIPs        GuestIPFinder
 }
 
@@ -102,7 +102,7 @@ func (rec *Recorder) BeginAdd(r agentapi.AddRequest) error {
 			return err
 		}
 	}
-	if len(r.Probe.NewStrangers()) > 0 { // the sandbox will never have the addresses of the last answer
+	if len(r.Probe.NewOtherMachines()) > 0 { // the sandbox will never have the addresses of the last answer
 		return rec.Ledger.Retract(block.Attachment(r.Attachment))
 	}
 	return nil
@@ -240,7 +240,7 @@ func (rec *Recorder) ListWithheld(ctx context.Context, who Applicant, cidr netip
 
 // IsKeptFrom is the ipam.Guard.IsDisputed of an applicant. With the answer true the library releases the record, so that the
 // agent of the pod that reports the address can write its own.
-func (rec *Recorder) IsKeptFrom(ctx context.Context, who Applicant, h ipam.Holding, isNeeded bool) (bool, error) {
+func (rec *Recorder) IsKeptFrom(ctx context.Context, who Applicant, h ipam.Allocation, isNeeded bool) (bool, error) {
 	e := who.entry
 	holder := ledger.EntryOf(rec.Space, h.Active) // its sandbox may have no entry, or none yet
 	holder.Addresses = []ledger.Address{{Addr: h.Addr, BlockUID: h.BlockUID, Seq: h.Seq}}

@@ -161,7 +161,7 @@ func TestKeptAddressThatAnotherPodHas(t *testing.T) {
 	} {
 		s := newSpace(t)
 		tt.use(s)
-		h := with(heldBy("u1", "10.0.0.2"), func(h *ipam.Holding) { h.Block = testBlock })
+		h := with(heldBy("u1", "10.0.0.2"), func(h *ipam.Allocation) { h.Block = testBlock })
 		ctx, who := t.Context(), Applicant{entry: ledger.EntryOf("", nextSandbox())}
 		if isKept, err := s.Recorder.IsKeptFrom(ctx, who, h, true); isKept || !errors.Is(err, tt.want) {
 			t.Errorf("%s, the pod needs the address: %t, %v", tt.name, isKept, err)
@@ -221,7 +221,7 @@ func TestUnreadableLedgerFailsEachRequest(t *testing.T) {
 }
 
 func TestAnsweredProbeEndsTheEntry(t *testing.T) {
-	for want, probe := range map[string]*agentapi.ProbeReport{"u1": {}, "": {Found: []agentapi.Stranger{{Addr: addr2}}}} {
+	for want, probe := range map[string]*agentapi.ProbeReport{"u1": {}, "": {Found: []agentapi.OtherMachine{{Addr: addr2}}}} {
 		s := newSpace(t)
 		must(t, s.add(sandboxOwner("u1"), addr2))
 		r := agentapi.AddRequest{Attachment: delOf("u1").Attachment, Probe: probe}
@@ -235,7 +235,7 @@ func TestAnsweredIPIsNoGuestIP(t *testing.T) {
 	s := newSpace(t)
 	e := with(entryOf("u1", "10.0.0.2"), func(e *ledger.Entry) { e.VM, e.Role = "db", ledger.OnSecondaryNetwork })
 	must(t, s.Recorder.Load(), s.Recorder.Ledger.Put(e))
-	probe := &agentapi.ProbeReport{Found: []agentapi.Stranger{{Addr: addr2}}}
+	probe := &agentapi.ProbeReport{Found: []agentapi.OtherMachine{{Addr: addr2}}}
 	must(t, s.Recorder.BeginAdd(agentapi.AddRequest{Attachment: agentapi.Attachment(e.Attachment()), Probe: probe}))
 	if left := s.Recorder.Ledger.ListWithGuestIPs(e.Space); len(left) > 0 {
 		t.Errorf("got %+v", left)

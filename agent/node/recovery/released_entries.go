@@ -51,7 +51,7 @@ func (s *Space) hasOrphan() bool {
 // EndReleasedEntries is direct mode's part, because on some nodes no agent ever runs. It ends such entries,
 // and reports whether there were any. look returns the addresses in the node's containers, and whether these are all.
 func (rec *Recorder) EndReleasedEntries(ctx context.Context, look func(context.Context) ([]netip.Addr, bool)) (hasEnded bool, _ error) {
-	held, err := rec.IPAM.HostHoldings(ctx, rec.Node)
+	held, err := rec.IPAM.HostAllocations(ctx, rec.Node)
 	unrecorded := rec.Ledger.Select(func(e ledger.Entry) bool { return e.Space == rec.Space && lacksAllRecords(e, held) })
 	if err != nil || len(unrecorded) == 0 {
 		return false, err
@@ -70,8 +70,8 @@ func (rec *Recorder) EndReleasedEntries(ctx context.Context, look func(context.C
 }
 
 // lacksAllRecords reports whether held has no address of e for its sandbox.
-func lacksAllRecords(e ledger.Entry, held []ipam.Holding) bool {
-	return !slices.ContainsFunc(held, func(h ipam.Holding) bool { return e.Has(h.Addr) && isRecorded(e, h.Slot) })
+func lacksAllRecords(e ledger.Entry, held []ipam.Allocation) bool {
+	return !slices.ContainsFunc(held, func(h ipam.Allocation) bool { return e.Has(h.Addr) && isRecorded(e, h.Slot) })
 }
 
 // hasEnded reports whether no network namespace has an address of e, and its pod is gone or has ended.

@@ -147,7 +147,7 @@ func (s *Space) findWithheld(ctx context.Context, pods []kube.PodState, slots ma
 // MayOutlive reports whether the ordinary record h of a pod may become sticky or a VM's. That must not happen if
 // another sandbox has the address. And a report must not get its pod's successors an address that they could not ask for,
 // or that belongs to another network. The caller asks again, so after a failed read the answer is false.
-func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Holding) bool {
+func (s *Space) MayOutlive(ctx context.Context, pod kube.PodState, h ipam.Allocation) bool {
 	if s.Recorder.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == s.name && !isRecorded(e, h.Slot) && !isLauncherOf(e, pod) }) {
 		return false
 	}

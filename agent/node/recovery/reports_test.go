@@ -89,11 +89,11 @@ func TestMayOutlive(t *testing.T) {
 	must(t, own.Recorder.Ledger.Put(entryOf("u1", "10.0.0.2")), own.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), inBlue)))
 	narrow := newSpace(t, func(s *pool.Spec) { s.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.3"}}} })
 	added := heldBy("u1", "10.0.0.2")
-	reported := with(added, func(h *ipam.Holding) { h.Slot = reportedSlot() })
+	reported := with(added, func(h *ipam.Allocation) { h.Slot = reportedSlot() })
 	for _, tt := range []struct {
 		name string
 		s    testSpace
-		h    ipam.Holding
+		h    ipam.Allocation
 		want bool
 	}{
 		{"from an ADD", closed, added, true},

@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Space is the recovery of one address space, with the cache and the client that it guards.
+// Space is the recovery of one address space, with the cache and the client that it protects.
 type Space struct {
 	Cache    *storecache.Store
 	IPAM     *ipam.Client
@@ -34,7 +34,7 @@ type Space struct {
 	// Compared is shut until a comparison has tried to record every address.
 	Compared *Gate
 
-	node    *Node
+	node    *Coordinator
 	name    string
 	log     *slog.Logger
 	adopter *adopter
@@ -54,27 +54,27 @@ type Options struct {
 }
 
 // OpenSpace returns the recovery of the address space of store. It makes no call.
-func (n *Node) OpenSpace(store datastore.Store, o Options) *Space {
-	s := &Space{node: n, name: store.Spaces.Name, log: o.Log, watched: loop.NewSignal()}
-	s.Cache = storecache.New(store, n.agent.Node, s.watchForLosses(o.Cache))
+func (c *Coordinator) OpenSpace(store datastore.Store, o Options) *Space {
+	s := &Space{node: c, name: store.Spaces.Name, log: o.Log, watched: loop.NewSignal()}
+	s.Cache = storecache.New(store, c.agent.Node, s.watchForLosses(o.Cache))
 	s.others = newOtherNodes(s.Cache.Store(), s, s.log)
 	o.Warm.Known = s.Cache.Known
 	s.Recorder = &Recorder{
-		Node: n.agent.Node, Space: s.name, Ledger: n.agent.Ledger, GuestIPs: n.agent.guestIPFinder(),
+		Node: c.agent.Node, Space: s.name, Ledger: c.agent.Ledger, GuestIPs: c.agent.guestIPFinder(),
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
-		ReadPod: n.agent.Cluster.ReadPod, ListLaunchers: n.agent.Cluster.ListLaunchers,
-		ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: n.agent.Host.HasOtherSandbox,
+		ReadPod: c.agent.Cluster.ReadPod, ListLaunchers: c.agent.Cluster.ListLaunchers,
+		ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: c.agent.Host.HasOtherSandbox,
 		Store: s.Cache.Store(), Recheck: s.others.recheck, NewGuard: func(who Applicant) *ipam.Guard { return s.newGuard(who, o.IsUsedByPeer) },
 	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.Recorder.NewGuard(Applicant{})
 	s.IPAM = ipam.New(s.Cache.Store(), o.Client)
 	s.Recorder.IPAM = s.IPAM
-	s.adopter = newAdopter(n.agent, s.name, s.IPAM, s, s.log)
+	s.adopter = newAdopter(c.agent, s.name, s.IPAM, s, s.log)
 	s.Ready, s.Compared = s.adopter.gate, s.adopter.compared
 
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.spaces = append(n.spaces, s)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.spaces = append(c.spaces, s)
 	return s
 }
 
@@ -171,7 +171,7 @@ func (s *Space) newGuard(who Applicant, isUsedByPeer func(netip.Prefix) bool) *i
 		Withheld: func(ctx context.Context, cidr netip.Prefix, uid string) ([]netip.Addr, error) {
 			return s.listWithheld(ctx, who, cidr, uid)
 		},
-		IsDisputed: func(ctx context.Context, h ipam.Holding, isNeeded bool) (bool, error) {
+		IsDisputed: func(ctx context.Context, h ipam.Allocation, isNeeded bool) (bool, error) {
 			return s.Recorder.IsKeptFrom(ctx, who, h, isNeeded)
 		},
 	}
@@ -208,7 +208,7 @@ func (s *Space) isCurrent(ctx context.Context, e ledger.Entry) bool {
 		return true
 	}
 	hasEntry := agent.Ledger.HasHolder(first.Addr, func(holder ledger.Entry) bool { return holder.Key == e.Key })
-	return !hasEntry && slices.ContainsFunc(s.ListCached(), func(h ipam.Holding) bool {
+	return !hasEntry && slices.ContainsFunc(s.ListCached(), func(h ipam.Allocation) bool {
 		return h.Addr == first.Addr && time.Since(h.Since).Abs() < reportDelay
 	})
 }
@@ -230,7 +230,7 @@ func (s *Space) noteLostBlock(was datastore.Entry[netip.Prefix, block.Block]) {
 	s.log.Warn("the store has lost a block or its latest changes: was it restored from a backup? The agent compares this node's addresses", "block", was.Key)
 	s.node.agent.Requests.DoubtDels()
 	s.others.suspectLoss()
-	s.adopter.noteLoss(ipam.HoldingsIn(was, s.node.agent.Node))
+	s.adopter.noteLoss(ipam.AllocationsIn(was, s.node.agent.Node))
 }
 
 // NoteOtherWriter says that direct mode has written, so that the cache may miss a loss.
@@ -292,9 +292,9 @@ func (s *Space) SettleEntries(ctx context.Context) bool {
 }
 
 // ListCached returns the node's allocations as they were last read or written. It makes no call.
-func (s *Space) ListCached() (held []ipam.Holding) {
+func (s *Space) ListCached() (held []ipam.Allocation) {
 	for _, e := range s.Cache.LastSeen() {
-		held = append(held, ipam.HoldingsIn(e, s.node.agent.Node)...)
+		held = append(held, ipam.AllocationsIn(e, s.node.agent.Node)...)
 	}
 	return held
 }

@@ -25,7 +25,7 @@ func TestWhatANodeSeesBesideAnotherPlugin(t *testing.T) {
 		{func(f *cniFacts) { f.runtime, f.conf = &sweep.Network{}, install.PodConf{} }, "", nodecheck.PluginNotSearched},
 	} {
 		f := cniFacts{
-			host: install.Host{BinDir: "/opt/cni/bin", ConfDir: "/etc/cni/net.d"}, isSecondary: true,
+			host: install.Dirs{BinDir: "/opt/cni/bin", ConfDir: "/etc/cni/net.d"}, isSecondary: true,
 			conf: install.PodConf{Path: "05-cilium.conflist", Text: []byte(`{"type": "cilium-cni"}`)},
 		}
 		tt.change(&f)

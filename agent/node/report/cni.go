@@ -29,7 +29,7 @@ const runtimeTimeout = 2 * time.Second
 // CNI has the sources of the condition CNIConfigured.
 type CNI struct {
 	// Host has the directories into which Allod is installed.
-	Host install.Host
+	Host install.Dirs
 	// IsSecondary is true if the operator has turned off the installation of a network configuration. That is
 	// so if Allod serves only secondary networks or Services, and before a migration.
 	IsSecondary bool
@@ -41,7 +41,7 @@ type CNI struct {
 
 // cniFacts is what the agent can see of the node's CNI setup. Its methods are the judgement.
 type cniFacts struct {
-	host        install.Host
+	host        install.Dirs
 	isSecondary bool
 	lacksPool   bool // Allod's network configuration waits for a pool of the pod network
 	hasPods     bool

@@ -124,7 +124,7 @@ func TestCNIConfigured(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			root := t.TempDir()
-			host := install.Host{ConfDir: filepath.Join(root, "net.d"), BinDir: filepath.Join(root, "bin")}
+			host := install.Dirs{ConfDir: filepath.Join(root, "net.d"), BinDir: filepath.Join(root, "bin")}
 			if tt.confs != nil {
 				writeFiles(t, host.ConfDir, tt.confs)
 			}

@@ -143,7 +143,7 @@ func runScene(t *testing.T, test func(*testing.T, *scene)) {
 				defer s.mu.Unlock()
 				return s.stuck
 			},
-			CNI: CNI{Host: install.Host{ConfDir: confDir}, HasRunningPods: func() bool { return false }},
+			CNI: CNI{Host: install.Dirs{ConfDir: confDir}, HasRunningPods: func() bool { return false }},
 			API: &rest.Config{}, Registry: prometheus.NewRegistry(), Log: slog.New(slog.NewTextHandler(s, nil)),
 		})
 		if err != nil {

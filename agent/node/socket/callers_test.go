@@ -33,7 +33,7 @@ func (l lines) Write(p []byte) (int, error) { l <- string(p); return len(p), nil
 
 func (l lines) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
-// Only root and the agent's own user may call, even if the modes of the socket and its folders
+// Only root and the agent's own user may call, even if the modes of the socket and its directories
 // admit other users.
 func TestOtherUsersAreRefused(t *testing.T) {
 	dir := t.TempDir()

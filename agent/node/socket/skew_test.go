@@ -31,7 +31,7 @@ type exchange struct {
 
 // exchanges are the Go values of the files in testdata/v0, by name. Each file is an exchange
 // between plugin and agent of the first version. Never change these files: the messages of a
-// later version get a folder of their own.
+// later version get a directory of their own.
 var exchanges = map[string]struct {
 	ask   func(context.Context, agentapi.Backend) (agentapi.AddReply, error)
 	reply agentapi.AddReply

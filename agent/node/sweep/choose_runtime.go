@@ -29,7 +29,7 @@ func (s *Sweeper) listSandboxes(ctx context.Context) ([]answer, error) {
 		all.Go(func() {
 			sandboxes, err := r.List(ctx)
 			answers[i], errs[i] = answer{r, sandboxes}, err
-			// Inside a pod the proof needs no holdings.
+			// Inside a pod the proof needs no allocations.
 			if s.OwnPod != "" && provesRuntime(sandboxes, nil, s.OwnPod, s.Node) {
 				cancel()
 			}
@@ -58,8 +58,8 @@ func (s *Sweeper) listSandboxes(ctx context.Context) ([]answer, error) {
 // chooseAnswer returns the answer of the runtime that runs this node's pods. A machine can have several
 // runtimes, such as Docker's own containerd beside the containerd of k3s. If no answer proves to be from the
 // right runtime, it returns the first.
-func (s *Sweeper) chooseAnswer(answered []answer, holdings []Holding) answer {
-	i := slices.IndexFunc(answered, func(a answer) bool { return provesRuntime(a.sandboxes, holdings, s.OwnPod, s.Node) })
+func (s *Sweeper) chooseAnswer(answered []answer, allocations []Allocation) answer {
+	i := slices.IndexFunc(answered, func(a answer) bool { return provesRuntime(a.sandboxes, allocations, s.OwnPod, s.Node) })
 	if i < 0 {
 		return answered[0]
 	}

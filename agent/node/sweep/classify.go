@@ -18,8 +18,8 @@ const startTimeout = 4 * time.Minute
 // podsKnownAfter is the time after which a new agent's watch shows whether a pod waits for a sandbox.
 const podsKnownAfter = 2 * urgentPeriod
 
-// Holding is an address that a record or an entry of the ledger gives to somebody on this node.
-type Holding struct {
+// Allocation is an address that a record or an entry of the ledger gives to somebody on this node.
+type Allocation struct {
 	Space string
 	Addr  netip.Addr
 	Owner block.Owner // if it comes from a pod's report, it may name no sandbox
@@ -55,7 +55,7 @@ const (
 	gone    Result = "gone"    // the sandbox has ended
 )
 
-// allocationKey identifies a Holding. If an address is assigned again, or taken over by another
+// allocationKey identifies an Allocation. If an address is assigned again, or taken over by another
 // sandbox, it is another allocation (INV-15).
 type allocationKey struct {
 	space string
@@ -63,16 +63,16 @@ type allocationKey struct {
 	seq   uint64
 }
 
-func (h Holding) allocationID() allocationKey { return allocationKey{h.Space, h.Addr, h.Seq} }
+func (h Allocation) allocationID() allocationKey { return allocationKey{h.Space, h.Addr, h.Seq} }
 
 // firstSeen has the time when this process first saw an allocation, by its monotonic clock.
 type firstSeen map[allocationKey]time.Time
 
-// updated returns the times for the present holdings. A new allocation gets now, and released ones are
+// updated returns the times for the present allocations. A new allocation gets now, and released ones are
 // forgotten.
-func (s firstSeen) updated(holdings []Holding, now time.Time) firstSeen {
-	out := make(firstSeen, len(holdings))
-	for _, h := range holdings {
+func (s firstSeen) updated(allocations []Allocation, now time.Time) firstSeen {
+	out := make(firstSeen, len(allocations))
+	for _, h := range allocations {
 		out[h.allocationID()] = now
 		if first, ok := s[h.allocationID()]; ok {
 			out[h.allocationID()] = first
@@ -81,29 +81,31 @@ func (s firstSeen) updated(holdings []Holding, now time.Time) firstSeen {
 	return out
 }
 
-func (s firstSeen) ageOf(h Holding, now time.Time) time.Duration { return now.Sub(s[h.allocationID()]) }
+func (s firstSeen) ageOf(h Allocation, now time.Time) time.Duration {
+	return now.Sub(s[h.allocationID()])
+}
 
 // passInput is the input for the decisions of a pass.
 type passInput struct {
-	node      string
-	ownPod    string
-	now       time.Time
-	uptime    time.Duration // of the machine
-	holdings  []Holding
-	first     firstSeen
-	sandboxes []Sandbox
-	isAlive   map[string]bool // by the UID of a pod
-	inFlight  func(block.Attachment) bool
+	node        string
+	ownPod      string
+	now         time.Time
+	uptime      time.Duration // of the machine
+	allocations []Allocation
+	first       firstSeen
+	sandboxes   []Sandbox
+	isAlive     map[string]bool // by the UID of a pod
+	inFlight    func(block.Attachment) bool
 
 	isUnfinished map[string]bool // by the UID of a pod
 	arePodsKnown bool
 }
 
-// classifyHoldings returns the result for each holding: missing, stopped, gone, or the reason to keep the address.
+// classifyAllocations returns the result for each allocation: missing, stopped, gone, or the reason to keep the address.
 // A reason to keep one address of a sandbox keeps all of them (INV-9).
-func (v passInput) classifyHoldings() []Result {
+func (v passInput) classifyAllocations() []Result {
 	kept, wasListed := map[string]Result{}, map[string]bool{} // by container ID
-	for _, h := range v.holdings {
+	for _, h := range v.allocations {
 		id := h.Owner.ContainerID
 		wasListed[id] = wasListed[id] || h.WasListed
 		switch {
@@ -113,9 +115,9 @@ func (v passInput) classifyHoldings() []Result {
 			kept[id] = Young
 		}
 	}
-	isProven := provesRuntime(v.sandboxes, v.holdings, v.ownPod, v.node)
-	out := make([]Result, len(v.holdings))
-	for i, h := range v.holdings {
+	isProven := provesRuntime(v.sandboxes, v.allocations, v.ownPod, v.node)
+	out := make([]Result, len(v.allocations))
+	for i, h := range v.allocations {
 		id := h.Owner.ContainerID
 		listed := slices.IndexFunc(v.sandboxes, h.mayBeIn)
 		hasEnded := listed >= 0 && v.hasEnded(v.sandboxes[listed], h)
@@ -145,7 +147,7 @@ func (v passInput) classifyHoldings() []Result {
 // listStuckPods returns the sorted UIDs of the pods that are gone or finished, but have an address in a READY sandbox or
 // in a forgotten one.
 func (v passInput) listStuckPods() (uids []string) {
-	for _, h := range v.holdings {
+	for _, h := range v.allocations {
 		if h.MayHaveLink && h.isOfPodOn(v.node) && !v.isUnfinished[h.Owner.PodUID] {
 			uids = append(uids, h.Owner.PodUID)
 		}
@@ -154,7 +156,7 @@ func (v passInput) listStuckPods() (uids []string) {
 		if !s.Ready || v.isUnfinished[s.PodUID] {
 			continue
 		}
-		for _, h := range v.holdings {
+		for _, h := range v.allocations {
 			if h.Owner.PodUID != "" && (h.Owner.PodUID == s.PodUID || h.Owner.ContainerID == s.ID) {
 				uids = append(uids, h.Owner.PodUID)
 			}
@@ -167,7 +169,7 @@ func (v passInput) listStuckPods() (uids []string) {
 // mayBeStarting reports whether the runtime may not list the sandbox of h yet. An operator can raise the kubelet's timeout,
 // so the last ADD of a pod that still waits for a sandbox has no limit. The age of a record may come from a wrong clock,
 // so it does not count for such a pod, even if that is being deleted.
-func (v passInput) mayBeStarting(h Holding) bool {
+func (v passInput) mayBeStarting(h Allocation) bool {
 	uid, watched := h.Owner.PodUID, v.first.ageOf(h, v.now)
 	isRunning := slices.ContainsFunc(v.sandboxes, func(s Sandbox) bool { return s.Ready && s.PodUID == uid })
 	isWaiting := v.isAlive[uid] && !isRunning
@@ -185,7 +187,7 @@ func (v passInput) mayBeStarting(h Holding) bool {
 
 // hasEnded reports whether a listed sandbox has lost its addresses. That it is not READY is no proof, because its network
 // namespace may still exist. An entry shows that the sandbox is of this boot, whatever the clock says.
-func (v passInput) hasEnded(s Sandbox, h Holding) bool {
+func (v passInput) hasEnded(s Sandbox, h Allocation) bool {
 	if s.Ready {
 		return false
 	}
@@ -196,7 +198,7 @@ func (v passInput) hasEnded(s Sandbox, h Holding) bool {
 }
 
 // mayBeIn reports whether s is the sandbox of h. If h names none, it may be in any sandbox of its pod.
-func (h Holding) mayBeIn(s Sandbox) bool {
+func (h Allocation) mayBeIn(s Sandbox) bool {
 	o := h.Owner
 	if o.ContainerID != "" {
 		return s.ID == o.ContainerID
@@ -206,7 +208,7 @@ func (h Holding) mayBeIn(s Sandbox) bool {
 }
 
 // isOfPodOn reports whether a DEL on node would end h. Anything unknown counts as another node's (INV-2).
-func (h Holding) isOfPodOn(node string) bool {
+func (h Allocation) isOfPodOn(node string) bool {
 	o := h.Owner
 	return ipam.RulesOf(h.Type).AtDEL != ipam.NoSandbox && o.PodUID != "" && o.IfName != "" && o.Node == node
 }
@@ -215,9 +217,9 @@ func (h Holding) isOfPodOn(node string) bool {
 // pods, and that this runtime has loaded them (case D7). The proof is the sandbox of our own pod.
 // Outside a pod it is a running sandbox that has had its ADD on this node, because no
 // other runtime has its container ID. An empty list proves nothing.
-func provesRuntime(sandboxes []Sandbox, holdings []Holding, ownPod, node string) bool {
+func provesRuntime(sandboxes []Sandbox, allocations []Allocation, ownPod, node string) bool {
 	added := map[string]string{} // pod UID by container ID
-	for _, h := range holdings {
+	for _, h := range allocations {
 		if h.isOfPodOn(node) {
 			added[h.Owner.ContainerID] = h.Owner.PodUID
 		}

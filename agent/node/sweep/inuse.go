@@ -20,10 +20,10 @@ func (s *Sweeper) InUse(ctx context.Context) (map[string]Sandbox, error) {
 
 // Sandboxes returns all sandboxes by ID, also the stopped ones. It fails in the same cases as InUse.
 func (s *Sweeper) Sandboxes(ctx context.Context) (map[string]Sandbox, error) {
-	var holdings []Holding
+	var allocations []Allocation
 	if s.OwnPod == "" { // before listSandboxes, which can use up the time if a runtime never answers
 		var err error
-		if holdings, err = s.Holdings(ctx); err != nil {
+		if allocations, err = s.Allocations(ctx); err != nil {
 			return nil, fmt.Errorf("addresses of node %s: %w", s.Node, err)
 		}
 	}
@@ -31,8 +31,8 @@ func (s *Sweeper) Sandboxes(ctx context.Context) (map[string]Sandbox, error) {
 	if len(answers) == 0 {
 		return nil, failed
 	}
-	sandboxes := s.chooseAnswer(answers, holdings).sandboxes
-	if !provesRuntime(sandboxes, holdings, s.OwnPod, s.Node) {
+	sandboxes := s.chooseAnswer(answers, allocations).sandboxes
+	if !provesRuntime(sandboxes, allocations, s.OwnPod, s.Node) {
 		return nil, s.unprovenError(answers, failed)
 	}
 	all := map[string]Sandbox{}

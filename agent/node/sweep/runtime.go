@@ -65,7 +65,7 @@ type Runtime struct {
 
 // NewRuntime returns a client for the runtime at a unix socket. socket is a path, with or without
 // unix:// before it, and need not exist yet. NewRuntime does not connect. In a pod, mount the
-// socket's folder: a restarted runtime makes a new socket.
+// socket's directory: a restarted runtime makes a new socket.
 func NewRuntime(socket string) (*Runtime, error) {
 	return newRuntime(strings.TrimPrefix(socket, "unix://"))
 }

@@ -127,9 +127,9 @@ func TestSandboxThatMayHaveALinkKeepsItsAddress(t *testing.T) {
 	bubble(t, func(w *testNode) {
 		w.add("c1", "u1")
 		marked := 0
-		w.sweeper.MarkForgotten = func(context.Context, Holding) error { marked++; return nil }
-		w.sweeper.Holdings = func(ctx context.Context) ([]Holding, error) {
-			all, err := w.holdings(ctx)
+		w.sweeper.MarkForgotten = func(context.Context, Allocation) error { marked++; return nil }
+		w.sweeper.Allocations = func(ctx context.Context) ([]Allocation, error) {
+			all, err := w.allocations(ctx)
 			all[0].MayHaveLink = true
 			return all, err
 		}

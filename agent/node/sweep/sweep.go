@@ -49,14 +49,14 @@ type Sweeper struct {
 	OwnPod string
 	// Reread compares the node's cached records with the store.
 	Reread func(context.Context) error
-	// Holdings returns the addresses that may belong to sandboxes of this node, from the cache and the ledger.
-	Holdings func(context.Context) ([]Holding, error)
+	// Allocations returns the addresses that may belong to sandboxes of this node, from the cache and the ledger.
+	Allocations func(context.Context) ([]Allocation, error)
 	// MarkListed notes in the ledger which sandboxes the runtime has listed.
 	MarkListed func(ctx context.Context, isListed func(containerID string) bool) error
-	// Detach serves the DEL that the sandbox of a holding never had.
-	Detach func(context.Context, Holding) error
-	// MarkForgotten is called instead of Detach while the holding may have a link.
-	MarkForgotten func(context.Context, Holding) error
+	// Detach serves the DEL that the sandbox of an allocation never had.
+	Detach func(context.Context, Allocation) error
+	// MarkForgotten is called instead of Detach while the allocation may have a link.
+	MarkForgotten func(context.Context, Allocation) error
 	// ListAlive returns the UIDs of the node's pods that have not ended, and are not being deleted.
 	ListAlive func() map[string]bool
 	// ListUnfinished returns the UIDs of the node's pods that have not ended, also of those that are being deleted.
@@ -158,9 +158,9 @@ func (s *Sweeper) Run(ctx context.Context) error {
 // isUrgent reports whether a pod has an address although it is ending, or a sandbox although it was never listed. A stuck
 // pod counts until a pass has taken it off the list.
 func (s *Sweeper) isUrgent(ctx context.Context) bool {
-	holdings, err := s.Holdings(ctx)
+	allocations, err := s.Allocations(ctx)
 	isAlive := s.ListAlive()
-	return err != nil || len(s.ListStuckPods()) > 0 || slices.ContainsFunc(holdings, func(h Holding) bool {
+	return err != nil || len(s.ListStuckPods()) > 0 || slices.ContainsFunc(allocations, func(h Allocation) bool {
 		return h.isOfPodOn(s.Node) && (!isAlive[h.Owner.PodUID] || (h.Owner.ContainerID != "" && !h.WasListed))
 	})
 }
@@ -202,27 +202,27 @@ func (s *Sweeper) pass(ctx context.Context, now time.Time, mustReread bool) (map
 			return nil, fmt.Errorf("addresses of node %s: %w", s.Node, err)
 		}
 	}
-	holdings, err := s.Holdings(ctx)
+	allocations, err := s.Allocations(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("addresses of node %s: %w", s.Node, err)
 	}
-	chosen := s.chooseAnswer(answers, holdings)
+	chosen := s.chooseAnswer(answers, allocations)
 	errMark := s.MarkListed(ctx, func(id string) bool {
 		return slices.ContainsFunc(chosen.sandboxes, func(sandbox Sandbox) bool { return sandbox.ID == id })
 	})
-	s.firstSeen = s.firstSeen.updated(holdings, now)
+	s.firstSeen = s.firstSeen.updated(allocations, now)
 	isUnfinished, arePodsKnown := s.ListUnfinished(ctx)
 	input := passInput{
 		node: s.Node, ownPod: s.OwnPod, now: now, uptime: s.Uptime(), isAlive: s.ListAlive(),
-		holdings: holdings, first: s.firstSeen, sandboxes: chosen.sandboxes, inFlight: s.InFlight,
+		allocations: allocations, first: s.firstSeen, sandboxes: chosen.sandboxes, inFlight: s.InFlight,
 		isUnfinished: isUnfinished, arePodsKnown: arePodsKnown,
 	}
-	if arePodsKnown && provesRuntime(chosen.sandboxes, holdings, s.OwnPod, s.Node) {
+	if arePodsKnown && provesRuntime(chosen.sandboxes, allocations, s.OwnPod, s.Node) {
 		s.setStuckPods(s.confirmStuck(input.listStuckPods(), now))
 	}
-	results := input.classifyHoldings()
-	errAsk := s.confirmEnded(ctx, chosen.runtime, holdings, results)
-	errRelease := s.detachGone(ctx, holdings, results)
+	results := input.classifyAllocations()
+	errAsk := s.confirmEnded(ctx, chosen.runtime, allocations, results)
+	errRelease := s.detachGone(ctx, allocations, results)
 	counts := map[Result]int{}
 	for _, r := range results {
 		counts[r]++
@@ -235,10 +235,10 @@ func (s *Sweeper) pass(ctx context.Context, now time.Time, mustReread bool) (map
 
 // confirmEnded asks the runtime about each sandbox that is missing or stopped. It replaces these results by
 // gone, Live or Failed, or by Postponed if the pass has reached its limit.
-func (s *Sweeper) confirmEnded(ctx context.Context, runtime Source, holdings []Holding, results []Result) error {
+func (s *Sweeper) confirmEnded(ctx context.Context, runtime Source, allocations []Allocation, results []Result) error {
 	start := time.Now()
 	questions := map[string]func(context.Context, string) (bool, error){} // by container ID
-	for i, h := range holdings {
+	for i, h := range allocations {
 		if results[i] == missing {
 			questions[h.Owner.ContainerID] = runtime.Gone
 		}
@@ -266,7 +266,7 @@ func (s *Sweeper) confirmEnded(ctx context.Context, runtime Source, holdings []H
 	}
 	for i, r := range results {
 		if r == missing || r == stopped {
-			results[i] = cmp.Or(answers[holdings[i].Owner.ContainerID], Postponed)
+			results[i] = cmp.Or(answers[allocations[i].Owner.ContainerID], Postponed)
 		}
 	}
 	if len(failed) == 0 {
@@ -290,14 +290,14 @@ func nextBatch(ids []string, last string) []string {
 
 // detachGone serves one DEL for each interface whose sandbox has ended. In results it replaces gone by Released,
 // Retained, VM, Forgotten or Failed.
-func (s *Sweeper) detachGone(ctx context.Context, holdings []Holding, results []Result) error {
+func (s *Sweeper) detachGone(ctx context.Context, allocations []Allocation, results []Result) error {
 	type interfaceIn struct {
 		space string
 		owner block.Owner
 	}
 	errs := map[interfaceIn]error{}
 	var failed error
-	for i, h := range holdings {
+	for i, h := range allocations {
 		if results[i] != gone {
 			continue
 		}

@@ -62,7 +62,7 @@ func newTestNode(t *testing.T) *testNode {
 	w.cri.add(sandbox("agent", "own"))
 	w.sweeper = &Sweeper{
 		Runtimes: []Source{inMemory(t, w.cri)}, Node: "node-a", OwnPod: "own",
-		Holdings: w.holdings, Detach: w.detach, Hurry: loop.NewSignal(),
+		Allocations: w.allocations, Detach: w.detach, Hurry: loop.NewSignal(),
 		Reread:         func(context.Context) error { return nil },
 		MarkListed:     func(context.Context, func(string) bool) error { return nil },
 		ListAlive:      func() map[string]bool { return nil },
@@ -85,20 +85,20 @@ func newTestNode(t *testing.T) *testNode {
 	return w
 }
 
-func (w *testNode) holdings(ctx context.Context) ([]Holding, error) {
+func (w *testNode) allocations(ctx context.Context) ([]Allocation, error) {
 	blocks, err := w.store.Blocks.List(ctx, datastore.Query{Node: "node-a"})
-	var out []Holding
+	var out []Allocation
 	for _, b := range blocks {
 		for a, s := range b.Value.All() {
 			if s.State == block.Allocated {
-				out = append(out, Holding{Addr: a, Owner: s.Active, Type: s.Type, Seq: s.Seq})
+				out = append(out, Allocation{Addr: a, Owner: s.Active, Type: s.Type, Seq: s.Seq})
 			}
 		}
 	}
 	return out, err
 }
 
-func (w *testNode) detach(ctx context.Context, h Holding) error {
+func (w *testNode) detach(ctx context.Context, h Allocation) error {
 	if h.Owner.ContainerID == "" {
 		h.Owner.Network, h.Owner.ContainerID = "unknown", "unknown"
 	}
@@ -131,12 +131,12 @@ func (w *testNode) run(ids ...string) {
 // held returns the container IDs that have an address.
 func (w *testNode) held() []string {
 	w.Helper()
-	holdings, err := w.holdings(w.Context())
+	allocations, err := w.allocations(w.Context())
 	if err != nil {
 		w.Fatal(err)
 	}
 	var ids []string
-	for _, h := range holdings {
+	for _, h := range allocations {
 		ids = append(ids, h.Owner.ContainerID)
 	}
 	slices.Sort(ids)
@@ -206,8 +206,8 @@ func TestRecordWithoutASandbox(t *testing.T) {
 			w.cri.add(sandbox("agent", "own"))
 			after(2 * period)
 		})
-		held, _ := w.holdings(w.Context())
-		if len(held) != 3 || slices.ContainsFunc(held, func(h Holding) bool { return h.Owner.PodUID == "ended" }) {
+		held, _ := w.allocations(w.Context())
+		if len(held) != 3 || slices.ContainsFunc(held, func(h Allocation) bool { return h.Owner.PodUID == "ended" }) {
 			w.Errorf("left: %v", held)
 		}
 	})
@@ -419,7 +419,7 @@ func TestRuntimeRestarts(t *testing.T) {
 func TestTakenOverMeanwhile(t *testing.T) {
 	bubble(t, func(w *testNode) {
 		w.add("old", "u")
-		w.sweeper.Detach = func(ctx context.Context, h Holding) error {
+		w.sweeper.Detach = func(ctx context.Context, h Allocation) error {
 			if slices.Contains(w.held(), "old") {
 				w.add("new", "u")
 				w.cri.add(sandbox("new", "u"))
@@ -443,7 +443,7 @@ func TestTakenOverMeanwhile(t *testing.T) {
 func TestStoreFails(t *testing.T) {
 	bubble(t, func(w *testNode) {
 		w.add("c1", "u")
-		w.sweeper.Detach = func(context.Context, Holding) error { return memstore.ErrUnreachable }
+		w.sweeper.Detach = func(context.Context, Allocation) error { return memstore.ErrUnreachable }
 		now := time.Now()
 		_, _ = w.sweeper.Pass(w.Context(), now)
 		got, err := w.sweeper.Pass(w.Context(), now.Add(startTimeout))
@@ -535,18 +535,18 @@ func TestInUse(t *testing.T) {
 
 // A sticky address that loses its sandbox may move to another pod, so only a sandbox that is gone is taken off (INV-1).
 func TestOnlyALostSandboxLeavesItsStickyAddress(t *testing.T) {
-	sticky := func(id string) Holding {
-		return held(func(h *Holding) { h.Type, h.Owner.ContainerID = block.Sticky, id })
+	sticky := func(id string) Allocation {
+		return held(func(h *Allocation) { h.Type, h.Owner.ContainerID = block.Sticky, id })
 	}
 	var detached []string
-	s := Sweeper{Detach: func(_ context.Context, h Holding) error {
+	s := Sweeper{Detach: func(_ context.Context, h Allocation) error {
 		if detached = append(detached, h.Owner.ContainerID); h.Owner.ContainerID == "fails" {
 			return memstore.ErrUnreachable
 		}
 		return nil
 	}}
 	results := []Result{Live, Young, Failed, gone, gone}
-	err := s.detachGone(t.Context(), []Holding{sticky("live"), sticky("young"), sticky("unknown"), sticky("fails"), sticky("gone")}, results)
+	err := s.detachGone(t.Context(), []Allocation{sticky("live"), sticky("young"), sticky("unknown"), sticky("fails"), sticky("gone")}, results)
 	if want := []Result{Live, Young, Failed, Failed, Retained}; err == nil || !slices.Equal(results, want) || !slices.Equal(detached, []string{"fails", "gone"}) {
 		t.Errorf("got %v and %v, want %v; detached: %v", err, results, want, detached)
 	}
@@ -558,8 +558,8 @@ func TestNothingIsDecidedOnAFailedRead(t *testing.T) {
 		w.run("alive")
 		w.add("crashed", "u")
 		w.sweeper.OwnPod = ""
-		w.sweeper.Holdings = func(ctx context.Context) ([]Holding, error) {
-			some, _ := w.holdings(ctx)
+		w.sweeper.Allocations = func(ctx context.Context) ([]Allocation, error) {
+			some, _ := w.allocations(ctx)
 			return some, memstore.ErrUnreachable
 		}
 		w.sweep(func() { after(startTimeout + 2*period) })
@@ -589,10 +589,10 @@ func TestNothingIsDecidedOnAFailedReread(t *testing.T) {
 
 func TestOneDelForEachInterfaceAndSpace(t *testing.T) {
 	dels := 0
-	s := Sweeper{Detach: func(context.Context, Holding) error { dels++; return nil }}
-	holdings := []Holding{held(nil), held(func(h *Holding) { h.Addr = h.Addr.Next() }), held(func(h *Holding) { h.Space, h.Type = "blue", block.VM })}
+	s := Sweeper{Detach: func(context.Context, Allocation) error { dels++; return nil }}
+	allocations := []Allocation{held(nil), held(func(h *Allocation) { h.Addr = h.Addr.Next() }), held(func(h *Allocation) { h.Space, h.Type = "blue", block.VM })}
 	results := []Result{gone, gone, gone}
-	if err := s.detachGone(t.Context(), holdings, results); err != nil || dels != 2 || !slices.Equal(results, []Result{Released, Released, VM}) {
+	if err := s.detachGone(t.Context(), allocations, results); err != nil || dels != 2 || !slices.Equal(results, []Result{Released, Released, VM}) {
 		t.Errorf("got %v after %d DELs: %v", results, dels, err)
 	}
 }
@@ -609,12 +609,12 @@ func TestLostDelIsServedPromptly(t *testing.T) {
 			wasListed.CompareAndSwap(false, isListed("c1"))
 			return errors.New("the disk is full") // which must not stop a DEL
 		}
-		w.sweeper.Holdings = func(ctx context.Context) ([]Holding, error) {
-			holdings, err := w.holdings(ctx)
-			for i := range holdings {
-				holdings[i].HasEntry, holdings[i].WasListed = true, wasListed.Load()
+		w.sweeper.Allocations = func(ctx context.Context) ([]Allocation, error) {
+			allocations, err := w.allocations(ctx)
+			for i := range allocations {
+				allocations[i].HasEntry, allocations[i].WasListed = true, wasListed.Load()
 			}
-			return holdings, err
+			return allocations, err
 		}
 		w.add("c1", "u")
 		w.sweep(func() {

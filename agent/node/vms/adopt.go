@@ -28,7 +28,7 @@ func (m *Monitor) runAdoptions(ctx context.Context) {
 // adoptablePodUID returns the UID of the pod that has h as an ordinary address, or "". It leaves out the
 // addresses of an ADD in flight, because the ADD hands them to the VM itself. It also leaves out the
 // collector's records, which lack the network until the agent has completed them.
-func (m *Monitor) adoptablePodUID(h ipam.Holding) string {
+func (m *Monitor) adoptablePodUID(h ipam.Allocation) string {
 	if !h.Type.EndsWithSandbox() || h.Active.Network == "" || m.agent.InFlight(h.Active.Attachment()) {
 		return ""
 	}

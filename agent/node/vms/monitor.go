@@ -36,7 +36,7 @@ const (
 type Agent struct {
 	Node     string
 	Pods     func() []kube.PodState // at least the launchers; a change of one must call [Monitor.Hurry]
-	Live     vmipam.Cluster
+	Live     vmipam.LiveReader
 	Spaces   func() []Space                                  // the address spaces in which the node has addresses
 	LockHost func(context.Context) (leave func(), err error) // takes the host lock, shared
 	InFlight func(block.Attachment) bool                     // reports whether a request is being served
@@ -51,7 +51,7 @@ type Space struct {
 	IPAM *ipam.Client
 	VMs  *vmipam.Client
 	// MayAdopt reports whether an ordinary address of a launcher may become that of its VM.
-	MayAdopt func(context.Context, kube.PodState, ipam.Holding) bool
+	MayAdopt func(context.Context, kube.PodState, ipam.Allocation) bool
 }
 
 // Arrivals is the watch of kube.WatchArrivals.
@@ -87,8 +87,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 // launcher is a pod of the node that runs a VM, or waits for one.
 type launcher struct {
 	kube.PodState
-	held  []ipam.Holding // those that the pass is about
-	space Space          // of these addresses
+	held  []ipam.Allocation // those that the pass is about
+	space Space             // of these addresses
 }
 
 // listLaunchers returns the launchers that have not finished, by UID.
@@ -104,7 +104,7 @@ func (m *Monitor) listLaunchers() map[string]*launcher {
 
 // forEachLauncher groups the node's addresses by address space and launcher, and calls serve for each group.
 // podOf returns the UID of the pod that an address counts for, or "".
-func (m *Monitor) forEachLauncher(ctx context.Context, podOf func(ipam.Holding) string, serve func(context.Context, launcher) error) error {
+func (m *Monitor) forEachLauncher(ctx context.Context, podOf func(ipam.Allocation) string, serve func(context.Context, launcher) error) error {
 	var g errgroup.Group
 	for _, s := range m.agent.Spaces() {
 		g.Go(func() error { return m.forEachLauncherIn(ctx, s, podOf, serve) })
@@ -112,14 +112,14 @@ func (m *Monitor) forEachLauncher(ctx context.Context, podOf func(ipam.Holding) 
 	return g.Wait()
 }
 
-func (m *Monitor) forEachLauncherIn(ctx context.Context, s Space, podOf func(ipam.Holding) string, serve func(context.Context, launcher) error) error {
+func (m *Monitor) forEachLauncherIn(ctx context.Context, s Space, podOf func(ipam.Allocation) string, serve func(context.Context, launcher) error) error {
 	launchers := m.listLaunchers()
 	if len(launchers) == 0 {
 		return nil
 	}
-	var held []ipam.Holding
+	var held []ipam.Allocation
 	err := m.withHostLock(ctx, func(ctx context.Context) (err error) {
-		held, err = s.IPAM.OwnHoldings(ctx, m.agent.Node)
+		held, err = s.IPAM.OwnAllocations(ctx, m.agent.Node)
 		return err
 	})
 	if err != nil {

@@ -31,7 +31,7 @@ type scene struct {
 
 	mu            sync.Mutex
 	pod           kube.PodState // on the monitor's node
-	fate          vmipam.Fate
+	holderState   vmipam.HolderState
 	live, watched vmipam.Instance
 	unreadable    error
 }
@@ -100,10 +100,10 @@ func (s *scene) Instance(context.Context, string, string) (vmipam.Instance, erro
 	return s.live, nil
 }
 
-func (s *scene) Fate(context.Context, block.Owner) (vmipam.Fate, error) {
+func (s *scene) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.fate, nil
+	return s.holderState, nil
 }
 
 type watch struct{ *scene }
@@ -189,7 +189,7 @@ func TestWhenTheAddressReturnsToTheSource(t *testing.T) {
 		{"the instance has moved to the target", func(s *scene) { s.live.Node = "b" }, never},
 		{"the source has finished", func(s *scene) { s.pod.Terminal = true }, never},
 		{"the source is being deleted", func(s *scene) { s.pod.Deleting = true }, never},
-		{"only the API server knows that the source has ended", func(s *scene) { s.fate = vmipam.Ended }, never},
+		{"only the API server knows that the source has ended", func(s *scene) { s.holderState = vmipam.Ended }, never},
 		{"the target is lost, and the source lives on", loseTarget, int(time.Minute / pollInterval)},
 		{"the target is lost, and the source exits slowly", func(s *scene) {
 			loseTarget(s)
@@ -225,8 +225,8 @@ func TestVMAdoptsOnlyWhatItMay(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.addr = got.V4[0].Addr
-			l.held = []ipam.Holding{{Addr: s.addr, Attributes: s.readOwners(t)}}
-			l.space.MayAdopt = func(context.Context, kube.PodState, ipam.Holding) bool { return may }
+			l.held = []ipam.Allocation{{Addr: s.addr, Attributes: s.readOwners(t)}}
+			l.space.MayAdopt = func(context.Context, kube.PodState, ipam.Allocation) bool { return may }
 			if err := s.adoptAddresses(t.Context(), l); err != nil || s.readOwners(t).OfVM() != may {
 				t.Errorf("may adopt: %t; got %+v, %v", may, s.readOwners(t), err)
 			}

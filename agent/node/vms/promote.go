@@ -40,7 +40,7 @@ func (m *Monitor) runPromotions(ctx context.Context, startWatch func()) {
 			startWatch()
 		}
 		warn(m.forEachLauncher(ctx,
-			func(h ipam.Holding) string { return h.Alternate.PodUID },
+			func(h ipam.Allocation) string { return h.Alternate.PodUID },
 			func(ctx context.Context, l launcher) error { return m.promoteDueAddresses(ctx, l, mustReadVMI) }))
 	}
 }
@@ -73,11 +73,11 @@ func (m *Monitor) isDue(ctx context.Context, l launcher, o block.Owner, vmi vmip
 	// The address is about to return to the source. The cache may not show yet that this pod has ended.
 	ctx, cancel := m.agent.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	fate, err := m.agent.Live.Fate(ctx, o)
+	state, err := m.agent.Live.HolderState(ctx, o)
 	if err != nil {
 		return false, err
 	}
-	return fate == vmipam.Alive, nil
+	return state == vmipam.Alive, nil
 }
 
 // findInstance returns the VMI of l. It takes the VMI from the watch only if the watch shows that the pod's own
@@ -100,7 +100,7 @@ func (m *Monitor) findInstance(ctx context.Context, l launcher, mustReadVMI bool
 }
 
 // promoteAlternate makes the alternate owner of h the active one, and counts and logs the result.
-func (m *Monitor) promoteAlternate(ctx context.Context, vms *vmipam.Client, h ipam.Holding) error {
+func (m *Monitor) promoteAlternate(ctx context.Context, vms *vmipam.Client, h ipam.Allocation) error {
 	o := h.Alternate
 	err := m.withHostLock(ctx, func(ctx context.Context) error { return vms.EnsureActiveVMOwnerAttrs(ctx, h.Addr, o) })
 	if errors.Is(err, vmipam.ErrNoAlternate) || errors.Is(err, vmipam.ErrOtherAlternate) {

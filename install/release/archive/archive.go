@@ -47,7 +47,7 @@ func Read(fsys fs.FS) ([]File, error) {
 	return files, err
 }
 
-// Below returns the files, moved into the folder dir.
+// Below returns the files, moved into the directory dir.
 func Below(dir string, files ...File) []File {
 	moved := slices.Clone(files)
 	for i := range moved {
@@ -61,7 +61,7 @@ func Sorted(files []File) []File {
 	return slices.SortedFunc(slices.Values(files), func(a, b File) int { return strings.Compare(a.Path, b.Path) })
 }
 
-// Folders returns the folders that contain the files, each before its subfolders.
+// Directories returns the directories that contain the files, each before its subfolders.
 func Folders(files []File) []string {
 	var dirs []string
 	for _, f := range files {
@@ -73,7 +73,7 @@ func Folders(files []File) []string {
 	return slices.Compact(dirs)
 }
 
-// Tar returns a tar archive with the files and their folders. All belong to root.
+// Tar returns a tar archive with the files and their directories. All belong to root.
 func Tar(files []File, modified time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)

@@ -81,7 +81,7 @@ func buildImage(e edition.Edition, p Platform, created time.Time) (v1.Image, err
 	return mutate.Append(base, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: created}, CreatedBy: "make release"}})
 }
 
-// buildLayout returns the files of the layout. The library writes a layout only to a folder.
+// buildLayout returns the files of the layout. The library writes a layout only to a directory.
 func buildLayout(e edition.Edition, index v1.ImageIndex) ([]archive.File, error) {
 	dir, err := os.MkdirTemp("", "allod-image-")
 	if err != nil {

@@ -28,13 +28,13 @@ const Standard = "std"
 // Module is a dependency.
 type Module struct {
 	Path, Version string
-	// Files are the licences and notices in the folders of the used packages, and in the folders above them.
+	// Files are the licences and notices in the directories of the used packages, and in the directories above them.
 	Files []archive.File
 }
 
 // Query selects packages.
 type Query struct {
-	Dir      string   // the folder of a go.mod
+	Dir      string   // the directory of a go.mod
 	OS       string   // as GOOS; "": linux
 	Arch     string   // as GOARCH
 	Patterns []string // arguments of go list, also -test
@@ -77,7 +77,7 @@ func List(ctx context.Context, q Query) ([]Module, error) {
 		Path, Version, Dir string
 		Main               bool
 	}
-	folders := map[origin][]string{} // by module: the folders of its used packages, and those above them
+	folders := map[origin][]string{} // by module: the directories of its used packages, and those above them
 	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
 		var p struct {
 			Dir    string
@@ -124,7 +124,7 @@ func (q Query) runGo(ctx context.Context, args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// readLegalFiles reads the licences and notices in the folders. Their paths are relative to root.
+// readLegalFiles reads the licences and notices in the directories. Their paths are relative to root.
 func readLegalFiles(root string, folders []string) ([]archive.File, error) {
 	var files []archive.File
 	for _, dir := range slices.Compact(slices.Sorted(slices.Values(folders))) {

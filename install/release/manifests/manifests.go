@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package manifests renders the folder manifests as `kubectl kustomize` does. It must not name
+// Package manifests renders the directory manifests as `kubectl kustomize` does. It must not name
 // individual objects: the kustomization decides what Allod consists of.
 package manifests
 
@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/install/release/edition"
 )
 
-// Folder has the files of the folder manifests.
+// Directory has the files of the directory manifests.
 type Folder []archive.File
 
 // Overlay has the changes that an operator would write into a kustomization.
@@ -52,7 +52,7 @@ func (f Folder) ListStandalone() (files []archive.File, _ error) {
 	return files, nil
 }
 
-// LinkRunbooks returns the folder with the alerts' runbooks, which are paths in the repository, as URLs below base.
+// LinkRunbooks returns the directory with the alerts' runbooks, which are paths in the repository, as URLs below base.
 func (f Folder) LinkRunbooks(base string) Folder {
 	const key = "runbook_url: "
 	linked := slices.Clone(f)

@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/install/release/archive"
 )
 
-// Format is a package format, with the folders that its distributions use. The folders are relative to /.
+// Format is a package format, with the directories that its distributions use. The directories are relative to /.
 type Format struct {
 	Name     string
 	plugins  string // not /opt/cni/bin, which belongs to `allod-agent install` and the DaemonSet
@@ -26,7 +26,7 @@ var (
 	RPM = Format{Name: "rpm", plugins: "usr/libexec/cni", licences: "usr/share/licenses/allod", zsh: "usr/share/zsh/site-functions"}
 )
 
-// CommandDir is the folder in which both formats have the command allod-agent.
+// CommandDir is the directory in which both formats have the command allod-agent.
 const CommandDir = "/usr/bin"
 
 // Content has the files of a package.
@@ -68,8 +68,8 @@ func (f Format) links(c Content) map[string]string {
 	}
 }
 
-// ownFolders returns the folders that only Allod uses: those named allod, and their subfolders. A
-// package must list them, because rpm removes only listed folders.
+// ownFolders returns the directories that only Allod uses: those named allod, and their subfolders. A
+// package must list them, because rpm removes only listed directories.
 func ownFolders(files []archive.File) []string {
 	return slices.DeleteFunc(archive.Folders(files), func(dir string) bool { return !slices.Contains(strings.Split(dir, "/"), "allod") })
 }

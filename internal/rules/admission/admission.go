@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// HoldsUp reports whether a record can stand in the way of an edit. A stranger does not: a probe finds the router too.
+// HoldsUp reports whether a record can stand in the way of an edit. Another machine does not: a probe finds the router too.
 func HoldsUp(s block.Slot) bool { return s.State == block.Allocated && !s.IsForeign() }
 
 // Block is the part of a block that admission needs. The whole blocks of a large pool take hundreds of megabytes.

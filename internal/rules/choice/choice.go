@@ -30,7 +30,7 @@ import (
 // limit rows 2 to 6. picker.keep has the conditions for every IP that the owner has already.
 //
 // The error is a *Refusal, or the Conflict of a Reservation.
-func Decide(f Facts) (Decision, error) {
+func Decide(f InterfaceFacts) (Decision, error) {
 	// A probe would find the running guest, and take it for another machine.
 	d := Decision{MayProbe: !f.GuestHasInterface}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
@@ -50,14 +50,14 @@ func Decide(f Facts) (Decision, error) {
 }
 
 // CouldKeep reports whether the interface would get h if its owner had no other IP.
-func (f Facts) CouldKeep(h Held) bool {
+func (f InterfaceFacts) CouldKeep(h Held) bool {
 	f.Held = []Held{h}
 	d, _ := Decide(f) // after a refusal it keeps nothing
 	return d.Keeps(h.Addr)
 }
 
 // decideFamily goes through the rows for one family.
-func (f Facts) decideFamily(family pool.Family) ([]IP, error) {
+func (f InterfaceFacts) decideFamily(family pool.Family) ([]IP, error) {
 	of := f.selectFamily(family)
 	p := picker{family: family, count: of.count, held: of.held, hasNamed: len(f.Named) > 0}
 

@@ -28,7 +28,7 @@ type IP struct {
 	Family pool.Family
 	Source Source
 	Addr   netip.Addr // not valid if the source is Automatic
-	// IsHeld says that it is one of Facts.Held. Any other IP must be allocated, and the ADD fails if that is impossible.
+	// IsHeld says that it is one of InterfaceLookup.Held. Any other IP must be allocated, and the ADD fails if that is impossible.
 	IsHeld bool
 }
 

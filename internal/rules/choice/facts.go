@@ -10,8 +10,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Facts describe one interface of a pod.
-type Facts struct {
+// InterfaceLookup describe one interface of a pod.
+type InterfaceFacts struct {
 	// Num4 and Num6 say how many IPs of each family its network gives to an interface.
 	Num4, Num6 int
 	// Named are the IPs that it asks for, by ipAddrs, replicaIPs or the ips of Multus.
@@ -67,12 +67,12 @@ type Held struct {
 
 // isGuestsOwn reports whether the running guest of a migration has h on this interface. It may have arrived since the
 // target's earlier ADD.
-func (f Facts) isGuestsOwn(h Held) bool {
+func (f InterfaceFacts) isGuestsOwn(h Held) bool {
 	return (h.IsInSandbox && f.GuestHasInterface) || (h.IsInGuest && h.IsOfInterface)
 }
 
 // WithRequest returns f with the IPs in a request to the library, which has either named IPs or reserved ones.
-func (f Facts) WithRequest(addrs []netip.Addr, areReserved bool) Facts {
+func (f InterfaceFacts) WithRequest(addrs []netip.Addr, areReserved bool) InterfaceFacts {
 	if !areReserved {
 		f.Named = addrs
 		return f
@@ -97,7 +97,7 @@ type ofFamily struct {
 }
 
 // selectFamily returns the facts about one family. Named IPs decide the count of both families.
-func (f Facts) selectFamily(family pool.Family) (of ofFamily) {
+func (f InterfaceFacts) selectFamily(family pool.Family) (of ofFamily) {
 	isOfOther := func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family }
 	of.named, of.reported = slices.DeleteFunc(slices.Clone(f.Named), isOfOther), slices.DeleteFunc(slices.Clone(f.Reported), isOfOther)
 	for _, r := range f.Reserved {

@@ -52,7 +52,7 @@ func TestJudge(t *testing.T) {
 	withHosts := func(mac string) func(*Request) {
 		return func(r *Request) {
 			addrs := []netip.Addr{netip.MustParseAddr("10.0.0.2")}
-			r.MAC, r.Reservations = mac, []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{MAC: "own", Addrs: addrs}}}}
+			r.MAC, r.Reservations = mac, []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "own", Addrs: addrs}}}}
 		}
 	}
 	for name, tt := range map[string]struct {
@@ -111,7 +111,7 @@ func TestMACReservationIsExemptFromTheRanges(t *testing.T) {
 		if got := IsLeftToOthers(p, addr, r.Reservations); got != (want == Refused) {
 			t.Errorf("with %v it is left to others: %t", r.Reservations, got)
 		}
-		r.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.Host{{MAC: "own", Addrs: []netip.Addr{addr}}}}}
+		r.Reservations = []pool.Reservation{{Name: "vms", Hosts: []pool.MACReservation{{MAC: "own", Addrs: []netip.Addr{addr}}}}}
 	}
 	p.Spec.AllowedUses = []pool.Use{pool.UseLoadBalancer}
 	if !IsLeftToOthers(p, addr, r.Reservations) {

@@ -35,14 +35,14 @@ func TestWhichHostsCannotGetTheirIPs(t *testing.T) {
 		"an IP in no pool":      {"b", "fe80::1 169.254.0.1 10.3.0.1", "10.3.0.1", false},
 		"a multicast address":   {"m", "10.1.0.2", "multicast", true},
 	} {
-		host := pool.Host{MAC: macs[tt.mac]}
+		host := pool.MACReservation{MAC: macs[tt.mac]}
 		for addr := range strings.FieldsSeq(tt.addrs) {
 			host.Addrs = append(host.Addrs, netip.MustParseAddr(addr))
 		}
 		faults := FindReservationFaults([]pool.Reservation{
 			{Name: pool.ClusterReservation, CIDRs: []netip.Prefix{netip.MustParsePrefix("10.1.0.9/32")}},
-			{Name: "first", Hosts: []pool.Host{{MAC: macs["a"], Addrs: []netip.Addr{netip.MustParseAddr("10.1.0.1")}}}},
-			{Name: "second", Hosts: []pool.Host{host}},
+			{Name: "first", Hosts: []pool.MACReservation{{MAC: macs["a"], Addrs: []netip.Addr{netip.MustParseAddr("10.1.0.1")}}}},
+			{Name: "second", Hosts: []pool.MACReservation{host}},
 		}, pools)
 		if len(faults) != min(len(tt.want), 1) || !strings.Contains(fmt.Sprint(faults), tt.want) || (len(faults) > 0 && faults[0].IsConflict != tt.isConflict) {
 			t.Errorf("%s: got the faults %+v", name, faults)
@@ -51,8 +51,8 @@ func TestWhichHostsCannotGetTheirIPs(t *testing.T) {
 }
 
 func TestEachIPOutsideThePoolsIsNamed(t *testing.T) {
-	host := pool.Host{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{netip.MustParseAddr("10.3.0.1"), netip.MustParseAddr("10.3.0.2")}}
-	faults := FindReservationFaults([]pool.Reservation{{Name: "r", Hosts: []pool.Host{host}}}, nil)
+	host := pool.MACReservation{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{netip.MustParseAddr("10.3.0.1"), netip.MustParseAddr("10.3.0.2")}}
+	faults := FindReservationFaults([]pool.Reservation{{Name: "r", Hosts: []pool.MACReservation{host}}}, nil)
 	if len(faults) != 2 || !strings.Contains(faults[1].What, "10.3.0.2") {
 		t.Errorf("got %+v", faults)
 	}

@@ -9,7 +9,7 @@ type Relation uint8
 
 // The relations.
 const (
-	// Unrecorded: the address is free, cools down, or is a stranger's. A pod whose record was lost answers probes too.
+	// Unrecorded: the address is free, cools down, or is another machine's. A pod whose record was lost answers probes too.
 	Unrecorded Relation = iota
 	// Recorded: the record names the user.
 	Recorded

@@ -58,7 +58,7 @@ func fillUp(ctx context.Context, path string, makeRoom func() error) error {
 	return nil
 }
 
-// childFull runs in its own mount namespace, where a small file system is mounted on a folder
+// childFull runs in its own mount namespace, where a small file system is mounted on a directory
 // that no other process sees.
 func childFull(ctx context.Context, dir string) error {
 	if err := unix.Mount("small", dir, "tmpfs", 0, "size=1m"); err != nil {

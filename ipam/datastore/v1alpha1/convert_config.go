@@ -99,7 +99,7 @@ func FromReservation(r pool.Reservation) *IPReservation {
 	o := record.FromReservation(r)
 	spec := IPReservationSpec{ReservedCIDRs: o.Spec.ReservedCIDRs, AddressSpace: o.Spec.AddressSpace}
 	for _, h := range o.Spec.Hosts {
-		spec.Hosts = append(spec.Hosts, Host(h))
+		spec.Hosts = append(spec.Hosts, MACReservation(h))
 	}
 	return &IPReservation{TypeMeta: typeMetaOf(KindReservation), ObjectMeta: objectMeta(o.Meta), Spec: spec}
 }
@@ -108,7 +108,7 @@ func FromReservation(r pool.Reservation) *IPReservation {
 func (o *IPReservation) Reservation() (pool.Reservation, error) {
 	spec := record.ReservationSpec{ReservedCIDRs: o.Spec.ReservedCIDRs, AddressSpace: o.Spec.AddressSpace}
 	for _, h := range o.Spec.Hosts {
-		spec.Hosts = append(spec.Hosts, record.Host(h))
+		spec.Hosts = append(spec.Hosts, record.MACReservation(h))
 	}
 	return (&record.Reservation{Meta: recordMeta(o.ObjectMeta), Spec: spec}).Reservation()
 }
@@ -121,7 +121,7 @@ func (o *IPReservation) Validate() error {
 	} else {
 		err = r.Validate()
 	}
-	return errors.Join(err, checkCount("reservedCIDRs", len(o.Spec.ReservedCIDRs), maxReserved), checkHostLimits(o.Spec.Hosts))
+	return errors.Join(err, checkCount("reservedCIDRs", len(o.Spec.ReservedCIDRs), maxReserved), checkMACReservationLimits(o.Spec.Hosts))
 }
 
 // FromConfig returns the stored form of c with every field written out.

@@ -43,7 +43,7 @@ func checkCount(field string, n, most int) error {
 	return nil
 }
 
-func checkHostLimits(hosts []Host) error {
+func checkMACReservationLimits(hosts []MACReservation) error {
 	errs := []error{checkCount("hosts", len(hosts), pool.MaxMACReservations)}
 	for i, h := range hosts {
 		field := fmt.Sprintf("hosts[%d].", i)

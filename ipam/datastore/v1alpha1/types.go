@@ -339,11 +339,11 @@ type IPReservationSpec struct {
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=4096
-	Hosts []Host `json:"hosts,omitempty"`
+	Hosts []MACReservation `json:"hosts,omitempty"`
 }
 
-// Host reserves IP addresses for the interface with one MAC address. No other interface or Service gets them.
-type Host struct {
+// MACReservation reserves IP addresses for the interface with one MAC address. No other interface or Service gets them.
+type MACReservation struct {
 	// Name is a note for people, of at most 253 characters.
 	//
 	// +optional

@@ -23,7 +23,7 @@ import (
 type Given struct {
 	take.Record
 	Addr netip.Addr
-	// WillProbe says that the caller probes the address before anybody uses it, so it may be a stranger's.
+	// WillProbe says that the caller probes the address before anybody uses it, so it may be another machine's.
 	WillProbe bool
 }
 
@@ -69,7 +69,7 @@ func (s *Searcher) tryGiven(ctx context.Context, t *take.Taker, g Given) error {
 	assign := func(b block.Block) (block.Block, []block.Allocation, error) {
 		r := g.Request(s.home.Store.Clock.Now())
 		slot, _ := b.Slot(g.Addr)
-		r.InUse = g.WillProbe && slot.Type == block.Foreign // the stranger is asked again
+		r.InUse = g.WillProbe && slot.Type == block.Foreign // the other machine is asked again
 		next, got, err := b.Assign(g.Addr, r)
 		if err != nil {
 			return b, nil, g.ExplainRefusal(s.home, b, g.Addr, err)

@@ -99,7 +99,7 @@ func (f *flannel) readCNI(n *node) (*libcni.NetworkConfigList, []string, error) 
 
 type allod struct {
 	label, bin string
-	copies     string // folder with the plugins, on the file system of the nodes' plugin folders
+	copies     string // directory with the plugins, on the file system of the nodes' plugin directories
 }
 
 func (a *allod) name() string              { return a.label }
@@ -142,7 +142,7 @@ var installedPrograms = []string{"allod", "allod-agent", "ptp", "portmap", "loop
 
 func (a *allod) pluginDirOf(n *node) string { return filepath.Join(a.copies, n.Name) }
 
-// prepare links the plugins into the node's folder, because a copy for each node would take gigabytes. The
+// prepare links the plugins into the node's directory, because a copy for each node would take gigabytes. The
 // installation then compares them instead of copying them.
 func (a *allod) prepare(n *node) error {
 	errs := []error{os.Mkdir(a.pluginDirOf(n), 0o700)}

@@ -46,7 +46,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return stage.CountAllocated(d.Operator.Holdings(ctx))
+	return stage.CountAllocated(d.Operator.Allocations(ctx))
 }
 
 func (d *demo) start(ctx context.Context) (err error) {
@@ -108,8 +108,8 @@ func (d *demo) add(ctx context.Context) error {
 			fmt.Printf("  %-7s %s on %s\n", name, stage.Columns(p.IPs), n.Name)
 		}
 	}
-	holdings, err := d.Operator.Holdings(ctx)
-	for _, h := range holdings {
+	allocations, err := d.Operator.Allocations(ctx)
+	for _, h := range allocations {
 		if owner := strings.TrimPrefix(h.Affinity, "host:"); owner != h.Node {
 			fmt.Printf("  %-7s %-12s is borrowed from %s\n", h.Pod, h.Address, owner)
 		}

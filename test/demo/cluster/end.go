@@ -47,8 +47,8 @@ func (d *demo) turnOff(ctx context.Context) error {
 
 // released returns an error as long as an expected release is missing.
 func (d *demo) released(ctx context.Context) error {
-	holdings, err := d.Operator.Holdings(ctx)
-	for _, h := range holdings {
+	allocations, err := d.Operator.Allocations(ctx)
+	for _, h := range allocations {
 		if h.State == fixture.Allocated && !stage.IsDELSkipped(h.Pod) {
 			return fmt.Errorf("%s has not released %s", h.Node, h.Address)
 		}

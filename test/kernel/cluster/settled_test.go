@@ -70,8 +70,8 @@ func (c *cluster) settle(ctx context.Context) {
 }
 
 func (c *cluster) tunnelAllocations(ctx context.Context) (all []string, err error) {
-	holdings, err := c.Operator.Holdings(ctx)
-	for _, h := range holdings {
+	allocations, err := c.Operator.Allocations(ctx)
+	for _, h := range allocations {
 		if h.State == fixture.Allocated && h.Pod == "" {
 			all = append(all, fmt.Sprintln(h.Node, h.Type, h.Address))
 		}

@@ -25,10 +25,10 @@ func newArchive(w io.Writer) *archive {
 	return &archive{w: bufio.NewWriter(w), names: map[string]bool{"/": true}}
 }
 
-// copy adds a file or a whole folder of the machine. Symbolic links are followed.
+// copy adds a file or a whole directory of the machine. Symbolic links are followed.
 func (a *archive) copy(name, source string) {
 	if entries, err := os.ReadDir(source); err == nil {
-		a.folder(name)
+		a.dir(name)
 		for _, e := range entries {
 			a.copy(filepath.Join(name, e.Name()), filepath.Join(source, e.Name()))
 		}
@@ -41,12 +41,12 @@ func (a *archive) copy(name, source string) {
 
 func (a *archive) file(name string, data []byte) { a.add(name, unix.S_IFREG, data) }
 
-func (a *archive) folder(name string) { a.add(name, unix.S_IFDIR, nil) }
+func (a *archive) dir(name string) { a.add(name, unix.S_IFDIR, nil) }
 
 func (a *archive) add(name string, kind int, data []byte) {
 	if name = filepath.Clean(name); !a.names[name] {
 		a.names[name] = true
-		a.folder(filepath.Dir(name))
+		a.dir(filepath.Dir(name))
 		a.entry(name, kind|0o755, data)
 	}
 }

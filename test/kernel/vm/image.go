@@ -70,7 +70,7 @@ func (m machine) writeImage(ctx context.Context, w io.Writer) error {
 		a.copy(path, path)
 	}
 	a.copy("/lib/modules", filepath.Join(m.kernel, "lib/modules"))
-	a.folder(dir)
+	a.dir(dir)
 	a.file("/init", []byte(initScript))
 	a.file("/command", []byte(m.script(root, dir)))
 	a.file(guest.Marker, nil)
@@ -78,8 +78,8 @@ func (m machine) writeImage(ctx context.Context, w io.Writer) error {
 }
 
 func findProgram(name string) (string, error) {
-	for _, folder := range []string{"", "/usr/sbin/", "/sbin/"} {
-		if path, err := exec.LookPath(folder + name); err == nil {
+	for _, dir := range []string{"", "/usr/sbin/", "/sbin/"} {
+		if path, err := exec.LookPath(dir + name); err == nil {
 			return path, nil
 		}
 	}

@@ -20,7 +20,7 @@ import (
 
 // machine is a virtual machine that runs one command.
 type machine struct {
-	kernel  string // folder with vmlinuz and lib/modules
+	kernel  string // directory with vmlinuz and lib/modules
 	cpus    int
 	files   []string // for the guest, besides the usual files
 	command []string

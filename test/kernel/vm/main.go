@@ -6,7 +6,7 @@
 //	go test -tags integration -exec vm ./test/kernel/...
 //	vm sh -c 'ip link add wg0 type wireguard'
 //
-// ALLOD_KERNEL names the folder that `make kernel` fills. The guest gets copies of some files under
+// ALLOD_KERNEL names the directory that `make kernel` fills. The guest gets copies of some files under
 // their usual paths (see image.go). The guest must not reach the machine's files or network.
 package main
 

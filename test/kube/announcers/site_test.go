@@ -82,7 +82,7 @@ func (s *site) setPoolsDisabled(ctx context.Context, disabled bool) {
 func (s *site) unused(ctx context.Context) (addrs []netip.Addr) {
 	GinkgoHelper()
 	taken := map[netip.Addr]bool{}
-	for _, h := range suite.Must(s.Operator.Holdings(ctx)) {
+	for _, h := range suite.Must(s.Operator.Allocations(ctx)) {
 		taken[h.Address] = true
 	}
 	for _, p := range s.pools {
@@ -106,8 +106,8 @@ func (s *site) inPools(a netip.Addr) bool {
 
 // allocated returns the addresses of the pools that Allod has allocated.
 func (s *site) allocated(ctx context.Context) (addrs []netip.Addr, err error) {
-	holdings, err := s.Operator.Holdings(ctx)
-	for _, h := range holdings {
+	allocations, err := s.Operator.Allocations(ctx)
+	for _, h := range allocations {
 		if h.State == fixture.Allocated && s.inPools(h.Address) {
 			addrs = append(addrs, h.Address)
 		}

@@ -21,8 +21,8 @@ import (
 // loadTimeout limits the start after Fill, in which the API server decodes every object.
 const loadTimeout = 15 * time.Minute
 
-// builtinFolders has the folder in etcd of each built-in kind that Fill can write.
-var builtinFolders = map[string]string{"Node": "minions", "Pod": "pods", "Service": "services/specs", "IPAddress": "ipaddresses"}
+// builtinDirs has the directory in etcd of each built-in kind that Fill can write.
+var builtinDirs = map[string]string{"Node": "minions", "Pod": "pods", "Service": "services/specs", "IPAddress": "ipaddresses"}
 
 // Object is an object with its apiVersion and kind.
 type Object interface {
@@ -65,17 +65,17 @@ func (s *Server) Fill(ctx context.Context, objects iter.Seq[Object]) error {
 // encodeForEtcd encodes a built-in kind as protobuf and a custom resource as JSON, as the API server does.
 func encodeForEtcd(o Object) (put etcdOperation, err error) {
 	kind := o.GetObjectKind().GroupVersionKind()
-	folder, isBuiltin := builtinFolders[kind.Kind]
+	dir, isBuiltin := builtinDirs[kind.Kind]
 	switch {
 	case isBuiltin:
 		put.Put.Value, err = runtime.Encode(protobuf.NewSerializer(scheme.Scheme, scheme.Scheme), o)
 	case strings.Contains(kind.Group, "."):
 		resource, _ := meta.UnsafeGuessKindToResource(kind)
-		folder = path.Join(kind.Group, resource.Resource)
+		dir = path.Join(kind.Group, resource.Resource)
 		put.Put.Value, err = json.Marshal(o)
 	default:
 		err = fmt.Errorf("the folder of the kind %q is unknown: add it to builtinFolders", kind.Kind)
 	}
-	put.Put.Key = []byte(path.Join("/registry", folder, o.GetNamespace(), o.GetName()))
+	put.Put.Key = []byte(path.Join("/registry", dir, o.GetNamespace(), o.GetName()))
 	return put, err
 }

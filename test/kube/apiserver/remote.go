@@ -16,7 +16,7 @@ func (s *Server) AccessAt(address string) Access {
 }
 
 // Remote returns a server that runs on another machine. Methods that need the server's processes
-// or files, such as Restart, must not be called. dir is the folder for the files of clients.
+// or files, such as Restart, must not be called. dir is the directory for the files of clients.
 func Remote(a Access, dir string) *Server {
 	return &Server{dir: dir, url: a.URL, ca: a.CA, adminToken: a.AdminToken}
 }

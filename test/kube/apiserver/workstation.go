@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 )
 
-// Workstation is the home folder of the cluster's administrator. Tests run the commands of the manual there.
+// Workstation is the home directory of the cluster's administrator. Tests run the commands of the manual there.
 type Workstation string
 
-// Workstation furnishes an empty folder with a kubeconfig, with kubectl, and with further programs by their names.
+// Workstation furnishes an empty directory with a kubeconfig, with kubectl, and with further programs by their names.
 func (s *Server) Workstation(dir string, programs map[string]string) (Workstation, error) {
 	kubectl, err := Program("KUBECTL", "kubectl")
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Server) Workstation(dir string, programs map[string]string) (Workstatio
 // Kubeconfig returns the path of the administrator's kubeconfig.
 func (w Workstation) Kubeconfig() string { return filepath.Join(string(w), "admin.conf") }
 
-// Command returns a shell that runs a script in the folder, and ends at the first error.
+// Command returns a shell that runs a script in the directory, and ends at the first error.
 func (w Workstation) Command(ctx context.Context, script string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir = string(w)

@@ -212,12 +212,12 @@ func (h *hammer) judge() fixture.Faults {
 	h.t.Helper()
 	blocks, err := h.store.Store().Blocks.List(h.t.Context(), datastore.Query{Pool: "hammer", Strict: true})
 	must(h.t, err)
-	var stored []fixture.Holding
+	var stored []fixture.Allocation
 	for _, e := range blocks {
 		for a, s := range e.Value.All() {
 			if s.State == block.Allocated {
 				o := sandbox(s.Active)
-				stored = append(stored, fixture.Holding{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName})
+				stored = append(stored, fixture.Allocation{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName})
 			}
 		}
 	}

@@ -45,7 +45,7 @@ func onlyForVMs(right string) bool {
 type guests struct {
 	*cluster
 	cfg   *rest.Config
-	facts *kubeowners.Facts
+	cache *kubeowners.Cache
 	virt  *virt.KubeVirt
 }
 
@@ -62,13 +62,13 @@ func TestKubeVirtCollector(t *testing.T) {
 	must(t, err)
 	var used map[string]bool
 	g.cfg, used = g.account(t)
-	g.facts, err = kubeowners.New(g.cfg, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	g.cache, err = kubeowners.New(g.cfg, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	must(t, err)
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	running.Go(func() { _ = g.facts.Run(ctx) })
+	running.Go(func() { _ = g.cache.Run(ctx) })
 
 	g.awaitUnknown(t)
 	g.virt, err = virt.Install(ctx, g.server)
@@ -115,7 +115,7 @@ func (g *guests) lives(t *testing.T) netip.Addr {
 	g.awaitVM(t, kept, owner.VM{Is: owner.Present})
 	g.awaitVM(t, second, owner.VM{Is: owner.Absent})
 	last := gc.HoldersOf(third, g.slot(t, third))[1]
-	g.await(t, "the cache has no running launcher", func() bool { return g.facts.Owners(last)[0] == owner.Absent }, g.fault)
+	g.await(t, "the cache has no running launcher", func() bool { return g.cache.Owners(last)[0] == owner.Absent }, g.fault)
 	g.collect(t, kept, third) // cases K43, K44
 	if g.slot(t, kept).Active.HasPod() || g.slot(t, third).Active.HasPod() {
 		t.Fatalf("dead owners are left (case D18): %v", g.held(t, "vms"))
@@ -148,7 +148,7 @@ func (g *guests) withoutRights(t *testing.T, kept netip.Addr) {
 	_, err = roles.Update(t.Context(), role, metav1.UpdateOptions{})
 	must(t, err)
 	g.await(t, "the role counts", func() bool {
-		_, err := g.facts.Live().VM(t.Context(), nobody)
+		_, err := g.cache.Live().VM(t.Context(), nobody)
 		return strings.Contains(fmt.Sprint(err), "needs the verb get on virtualmachines")
 	}, g.fault)
 	g.attach(t, "deleted-node", "gone", "95f1c2d4-0c1e-4f6d-8b2a-000000000001", "vms")
@@ -178,7 +178,7 @@ func (g *guests) launch(t *testing.T, name string) (*virt.VM, netip.Addr) {
 	_, err = g.library.SetOwner(t.Context(), got.Addr, u, block.OwnerPrecondition{Seq: got.Seq})
 	must(t, err)
 	h := owner.Holder{Type: block.Workload, Owner: o}
-	g.await(t, "the cache has the launcher", func() bool { return g.facts.Owners(h)[0] == owner.Present }, g.fault)
+	g.await(t, "the cache has the launcher", func() bool { return g.cache.Owners(h)[0] == owner.Present }, g.fault)
 	return vm, got.Addr
 }
 
@@ -189,12 +189,12 @@ func (g *guests) slot(t *testing.T, a netip.Addr) block.Slot {
 	return got.Slot
 }
 
-func (g *guests) fault() string { return fmt.Sprint(g.facts.VMFault()) }
+func (g *guests) fault() string { return fmt.Sprint(g.cache.VMFault()) }
 
 func (g *guests) awaitEarlyPass(t *testing.T) {
 	t.Helper()
 	select {
-	case <-g.facts.VMsChanged():
+	case <-g.cache.VMsChanged():
 	case <-time.After(fixture.Patience):
 		t.Fatal("no early pass was asked for: ", g.fault())
 	}
@@ -204,7 +204,7 @@ func (g *guests) awaitEarlyPass(t *testing.T) {
 func (g *guests) awaitVM(t *testing.T, a netip.Addr, want owner.VM) {
 	t.Helper()
 	s := g.slot(t, a)
-	g.await(t, fmt.Sprintf("%s is %+v", s.Active.VM, want), func() bool { return reflect.DeepEqual(g.facts.VM(s.Active), want) }, g.fault)
+	g.await(t, fmt.Sprintf("%s is %+v", s.Active.VM, want), func() bool { return reflect.DeepEqual(g.cache.VM(s.Active), want) }, g.fault)
 	some, err := kubeowners.Read(t.Context(), g.cfg, gc.HoldersOf(a, s))
 	must(t, err)
 	if got := some.VM(s.Active); !reflect.DeepEqual(got, want) {
@@ -216,7 +216,7 @@ func (g *guests) awaitVM(t *testing.T, a netip.Addr, want owner.VM) {
 func (g *guests) awaitUnknown(t *testing.T) {
 	t.Helper()
 	const advice = "check that the CRDs of kubevirt.io are installed"
-	g.await(t, "VMs are unknown", func() bool { return g.facts.VM(nobody).Is == owner.Unknown && strings.Contains(g.fault(), advice) }, g.fault)
+	g.await(t, "VMs are unknown", func() bool { return g.cache.VM(nobody).Is == owner.Unknown && strings.Contains(g.fault(), advice) }, g.fault)
 	some, err := kubeowners.Read(t.Context(), g.cfg, []owner.Holder{{Type: block.VM, Owner: nobody}})
 	must(t, err)
 	if got := some.VM(nobody); got.Is != owner.Unknown || !strings.Contains(fmt.Sprint(some.VMFault()), advice) {
@@ -233,7 +233,7 @@ func (g *guests) collect(t *testing.T, want ...netip.Addr) {
 	clock := clocktesting.NewFakeClock(time.Now())
 	must(t, gc.NewRunner(gc.Options{
 		Store: as.Store(), Client: ipam.New(as.Store(), ipam.Options{Clock: as}), Clock: clock,
-		Facts: g.facts, Live: g.facts.Live(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
+		Owners: g.cache, Live: g.cache.Live(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	}).Once(t.Context(), clock.Step))
 	intents, err := g.store.Store().Handles.List(t.Context(), datastore.Query{Strict: true})
 	must(t, err)

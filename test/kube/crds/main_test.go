@@ -17,7 +17,7 @@ import (
 // TestMain prepares these once for all tests.
 var (
 	server    *apiserver.Server
-	manifests string // path of the folder manifests
+	manifests string // path of the directory manifests
 )
 
 func TestMain(m *testing.M) {

@@ -66,7 +66,7 @@ func asApplied(t *testing.T, o *unstructured.Unstructured) *unstructured.Unstruc
 	if err != nil {
 		t.Fatal(err)
 	}
-	objects, _, err := manifest.ReadManifest(bytes.NewReader(text), nil)
+	objects, _, err := manifest.Read(bytes.NewReader(text), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

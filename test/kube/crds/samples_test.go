@@ -37,11 +37,11 @@ type sample struct {
 	library string // invalid: a part of the library's message, "" if the library accepts the object
 }
 
-func samples(t *testing.T, folder string) []sample {
+func samples(t *testing.T, dir string) []sample {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(manifests, "samples", folder, "*.yaml"))
+	files, err := filepath.Glob(filepath.Join(manifests, "samples", dir, "*.yaml"))
 	if err != nil || len(files) < 10 {
-		t.Fatalf("%d samples in %s, error %v", len(files), folder, err)
+		t.Fatalf("%d samples in %s, error %v", len(files), dir, err)
 	}
 	var all []sample
 	for _, file := range files {
@@ -53,7 +53,7 @@ func samples(t *testing.T, folder string) []sample {
 		if s.docs, err = apiserver.Decode(text); err != nil || len(s.docs) == 0 {
 			t.Fatalf("%s: %d documents, error %v", file, len(s.docs), err)
 		}
-		if folder == "invalid" {
+		if dir == "invalid" {
 			if s.server, s.library, err = header(string(text)); err != nil {
 				t.Fatalf("%s: %v", file, err)
 			}
@@ -156,7 +156,7 @@ func libraryRefuses(o *unstructured.Unstructured) error {
 		if err != nil {
 			return err
 		}
-		_, _, err = manifest.ReadManifest(bytes.NewReader(text), nil)
+		_, _, err = manifest.Read(bytes.NewReader(text), nil)
 		return err
 	case *v1alpha1.IPAMBlock:
 		b, err := obj.Block()

@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 	}
 	code := apiserver.Main(m, func(ctx context.Context, s *apiserver.Server) error { return prepare(ctx, s, dir) })
 	withoutCRDs.Close()
-	_ = os.RemoveAll(dir) // in the folder for temporary files
+	_ = os.RemoveAll(dir) // in the directory for temporary files
 	os.Exit(code)
 }
 

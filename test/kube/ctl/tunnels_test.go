@@ -42,7 +42,7 @@ func join(t testing.TB, name string, n byte) tunnel.Endpoint {
 	object.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: underlay.String()}}
 	object, err := server.CreateNode(t.Context(), object)
 	must(t, err)
-	self := tunnel.Node{Name: name, UID: string(object.UID)}
+	self := tunnel.NodeFacts{Name: name, UID: string(object.UID)}
 	e := tunnel.Endpoint{
 		Node: name, NodeUID: self.UID, Underlay: tunnel.PairOf(underlay), MAC: tunnel.MAC{0x66, 5: n}, MTU: 1450,
 		Active: tunnel.VXLAN.Types(), Networks: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")},
@@ -52,7 +52,7 @@ func join(t testing.TB, name string, n byte) tunnel.Endpoint {
 	return e
 }
 
-func takeTunnelAddress(t testing.TB, n tunnel.Node, of tunnel.Type) netip.Addr {
+func takeTunnelAddress(t testing.TB, n tunnel.NodeFacts, of tunnel.Type) netip.Addr {
 	t.Helper()
 	r := ipam.AutoAssignRequest{Num4: 1, Host: pool.Node{Name: n.Name}, Use: pool.UseTunnel, Segment: true, Type: of.AddressType(), Owner: n.AddressOwner(of)}
 	r.Handle = ipam.TunnelHandle(r.Type, n.Name)
@@ -174,8 +174,8 @@ var _ = Describe("A cluster with tunnels:", func() {
 		z, err := server.Core().CoreV1().Nodes().Get(t.Context(), "node-z", metav1.GetOptions{})
 		must(t, err)
 		c, _ := library(t)
-		self := tunnel.Node{Name: z.Name, UID: string(z.UID)}
-		Expect(c.HostHoldings(t.Context(), z.Name)).To(And(HaveLen(2), HaveEach(HaveField("Active", self.AddressOwner(vxlan4)))))
+		self := tunnel.NodeFacts{Name: z.Name, UID: string(z.UID)}
+		Expect(c.HostAllocations(t.Context(), z.Name)).To(And(HaveLen(2), HaveEach(HaveField("Active", self.AddressOwner(vxlan4)))))
 		Expect(tunnel.PairOf(takeTunnelAddress(t, self, vxlan4), takeTunnelAddress(t, self, vxlan6))).To(Equal(a.Addresses[tunnel.VXLAN]))
 		o.run("", "check").ends(0).lacks("LeakedAddress")
 	})
@@ -185,7 +185,7 @@ var _ = Describe("A cluster with tunnels:", func() {
 		pod, kind := start(t, "node-b", "web"), vxlan4.AddressType()
 		c, _ := library(t)
 		_, err := c.AssignIP(t.Context(), ipam.AssignIPRequest{Addr: netip.MustParseAddr("10.65.0.2"), AutoAssignRequest: ipam.AutoAssignRequest{
-			Host: pool.Node{Name: pod.Node}, Use: pool.UseTunnel, Type: kind, Handle: ipam.TunnelHandle(kind, pod.Node), Owner: tunnel.Node{Name: pod.Node}.AddressOwner(vxlan4),
+			Host: pool.Node{Name: pod.Node}, Use: pool.UseTunnel, Type: kind, Handle: ipam.TunnelHandle(kind, pod.Node), Owner: tunnel.NodeFacts{Name: pod.Node}.AddressOwner(vxlan4),
 		}})
 		must(t, err)
 		Expect(add(t, pod, 1)[0].Addr.String()).To(Equal("10.65.0.3"))

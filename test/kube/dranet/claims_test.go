@@ -133,8 +133,8 @@ func (c *churn) runPods(ctx context.Context, via *client, numbers <-chan int) er
 
 // judgeStore compares the addresses of devices in the store with the ledger.
 func (c *churn) judgeStore(ctx context.Context) (fixture.Faults, error) {
-	stored, err := c.Operator.Holdings(ctx)
-	stored = slices.DeleteFunc(stored, func(h fixture.Holding) bool { return !subnet.Contains(h.Address) })
+	stored, err := c.Operator.Allocations(ctx)
+	stored = slices.DeleteFunc(stored, func(h fixture.Allocation) bool { return !subnet.Contains(h.Address) })
 	for i, h := range stored {
 		if h.Type == string(block.DRA) {
 			stored[i].ContainerID = h.Pod // a device belongs to no sandbox

@@ -94,7 +94,7 @@ func TestCollectorRights(t *testing.T) {
 	if got := o.Owners(h)[0]; got != owner.Unknown {
 		t.Errorf("a pod that nobody may see is %v", got)
 	}
-	grant(t, "collector", kubeowners.Rights)
+	grant(t, "collector", kubeowners.Permissions)
 	o.synced().is(h, owner.Present)
 	c.deletePod("web")
 	o.is(h, owner.Absent)

@@ -28,22 +28,22 @@ func (c *cluster) add(name string, annotations map[string]string) owner.Holder {
 	}
 }
 
-// known has Facts that run until the test ends, and their logs.
+// known has a Cache that runs until the test ends, and its logs.
 type known struct {
-	*kubeowners.Facts
+	*kubeowners.Cache
 	live *kubeowners.Live
 	t    testing.TB
 	log  *fixture.Log
 	gets *fixture.Log // live reads
 }
 
-// know runs Facts.
+// know runs a Cache.
 func know(t testing.TB, cfg *rest.Config) *known {
 	t.Helper()
 	o := &known{t: t, log: &fixture.Log{}, gets: &fixture.Log{}}
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return &reads{next, o.gets} })
 	var err error
-	o.Facts, err = kubeowners.New(cfg, slog.New(slog.NewTextHandler(o.log, nil)))
+	o.Cache, err = kubeowners.New(cfg, slog.New(slog.NewTextHandler(o.log, nil)))
 	must(t, err)
 	o.live = o.Live()
 	keep(t, o.Run)
@@ -56,7 +56,7 @@ func (o *known) synced() *known {
 	return o
 }
 
-// is waits until Facts know this presence of a holder. The API server must say the same.
+// is waits until the Cache knows this presence of a holder. The API server must say the same.
 func (o *known) is(h owner.Holder, want owner.Presence) {
 	o.t.Helper()
 	o.isLive(h, want)

@@ -132,7 +132,7 @@ func TestList(t *testing.T) {
 	if len(told) < 2 || !slices.IsSorted(told) || told[len(told)-1] < all {
 		t.Errorf("progress: %v", told)
 	}
-	used := func(f *kubeowners.Facts) (pods []string) {
+	used := func(f *kubeowners.Cache) (pods []string) {
 		for p := range f.Used() {
 			if p.Namespace == c.namespace {
 				pods = append(pods, fmt.Sprint(p))
@@ -141,7 +141,7 @@ func TestList(t *testing.T) {
 		slices.Sort(pods)
 		return pods
 	}
-	if d := cmp.Diff(used(f), used(o.Facts)); d != "" || len(used(f)) != all {
+	if d := cmp.Diff(used(f), used(o.Cache)); d != "" || len(used(f)) != all {
 		t.Errorf("%d pods; -list +watch:\n%s", len(used(f)), d)
 	}
 	if f.Node(c.node) != owner.Present || f.Node("elsewhere") != owner.Absent {

@@ -105,7 +105,7 @@ func grant(t testing.TB, name string, rights map[string][]string) {
 	must(t, server.GrantRules(t.Context(), "kube-system", name, rules))
 }
 
-// keep runs Facts until the test ends. Then only the connection may remain, which client-go
+// keep runs a Cache until the test ends. Then only the connection may remain, which client-go
 // keeps for the next client.
 func keep(t testing.TB, run func(context.Context) error) {
 	t.Helper()

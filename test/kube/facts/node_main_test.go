@@ -18,21 +18,21 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-// observed has Facts that run until the test ends, and their log and calls.
+// observed has a Cache that runs until the test ends, and its log and calls.
 type observed struct {
-	*kube.Facts
+	*kube.Cache
 	t     testing.TB
 	calls string // path of the file with the calls
 	log   *fixture.Log
 }
 
-// observe runs the Facts of the cluster's node.
+// observe runs the Cache of the cluster's node.
 func observe(c *cluster, cfg *rest.Config) *observed {
 	c.t.Helper()
 	o := &observed{t: c.t, calls: filepath.Join(c.t.TempDir(), "calls"), log: &fixture.Log{}}
 	must(c.t, apiclient.LogCalls(cfg, o.calls))
 	var err error
-	o.Facts, err = kube.NewFacts(cfg, c.node, slog.New(slog.NewTextHandler(o.log, nil)))
+	o.Cache, err = kube.NewCache(cfg, c.node, slog.New(slog.NewTextHandler(o.log, nil)))
 	must(c.t, err)
 	keep(c.t, o.Run)
 	return o

@@ -22,7 +22,7 @@ import (
 // canIRow is a row of `kubectl auth can-i --list`: resource, URLs, names and verbs.
 var canIRow = regexp.MustCompile(`(?m)^(\S+) +\[\] +\[(.*?)\] +\[(.*)\]$`)
 
-// rights returns the verbs of an account by resource. A rule for one object has its name after the resource.
+// permissions returns the verbs of an account by resource. A rule for one object has its name after the resource.
 func rights(ctx context.Context, account string) map[string][]string {
 	GinkgoHelper()
 	out := must(c.Server.Kubectl(ctx, "auth", "can-i", "--list", "-n", "kube-system", "--as", "system:serviceaccount:kube-system:"+account))

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/test/fixture/suite"
 )
 
-// mapAndUnmapPort lets the portmap in the folder $1 add and delete a host port for both families, with the backend $2.
+// mapAndUnmapPort lets the portmap in the directory $1 add and delete a host port for both families, with the backend $2.
 const mapAndUnmapPort = `for verb in ADD DEL; do
 CNI_COMMAND=$verb CNI_CONTAINERID=pod CNI_NETNS=/none CNI_IFNAME=eth0 CNI_PATH=$1 "$1/portmap" <<EOT
 {"cniVersion": "1.0.0", "name": "pods", "type": "portmap", "backend": "$2",

@@ -28,7 +28,7 @@ const (
 	loopback = `{"cniVersion": "1.0.0", "name": "loopback", "plugins": [{"type": "loopback"}]}`
 )
 
-// installIn runs the init container with a folder of the host as the folder of the network
+// installIn runs the init container with a directory of the host as the directory of the network
 // configurations.
 func (n *node) installIn(dir string, env ...string) (stdout, stderr string, err error) {
 	n.t.Helper()

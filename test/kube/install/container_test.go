@@ -26,7 +26,7 @@ const containerVariable = "ALLOD_TEST_CONTAINER"
 
 // container is a process with its own root, as a runtime makes one.
 type container struct {
-	Root     string   // folder that is "/" for the process
+	Root     string   // directory that is "/" for the process
 	ReadOnly bool     // the root is read-only, the mounts are not
 	Mounts   []mount  // in order
 	Caps     []string // capabilities that it has; nil: all

@@ -61,7 +61,7 @@ func (n *node) client() *kubernetes.Clientset {
 	return c
 }
 
-// files returns the files and folders below paths of the host, with their modes.
+// files returns the files and directories below paths of the host, with their modes.
 func (n *node) files(paths ...string) map[string]string {
 	n.t.Helper()
 	out := map[string]string{}
@@ -85,9 +85,9 @@ func TestFromNodeToPod(t *testing.T) {
 	n := unpacked(t, "node-new")
 	n.waitsForPool = true
 	n.addPodPool("installed", "cidr: 10.77.0.0/24, gateway: 10.77.0.1")
-	n.folder("/etc/cni/net.d")
+	n.dir("/etc/cni/net.d")
 	before := n.files("/opt", "/etc")
-	n.folder("/etc/cni/net.d/allod.d") // with the mode that a kubelet gives it
+	n.dir("/etc/cni/net.d/allod.d") // with the mode that a kubelet gives it
 	want := []string{"wrote " + agent, "wrote " + plugin + ".paths", "wrote " + plugin, "wrote " + token, "wrote " + kubeconfig, "wrote " + conflist}
 	stdout, stderr, err := n.install()
 	if diff := cmp.Diff(want, lines(stdout)); diff != "" || err != nil || stderr != "" {
@@ -135,7 +135,7 @@ func TestManifestsWaitForAPoolOfThePodNetwork(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			n := unpacked(t, "node-waits-"+tt.name)
 			n.waitsForPool = true
-			n.folder(etcNetD)
+			n.dir(etcNetD)
 			before := n.files("/opt", "/etc")
 			const spec = "cidr: 10.76.0.0/24, gateway: 10.76.0.1, nodeSelector: no-node"
 			n.admin("kind: IPPool\nmetadata: {name: late}\nspec: {" + spec + "}\n")

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
-// node is a host of the cluster. Its root is a folder.
+// node is a host of the cluster. Its root is a directory.
 type node struct {
 	t    *testing.T
 	name string
@@ -44,21 +44,21 @@ func newNode(t *testing.T, name string) *node {
 		must(t, server.Core().CoreV1().Nodes().Delete(context.WithoutCancel(t.Context()), name, metav1.DeleteOptions{}))
 	})
 	n := &node{t: t, name: name, root: t.TempDir(), ds: daemonSet(t)}
-	n.folder("/run/allod")
+	n.dir("/run/allod")
 	return n
 }
 
 // path returns a path of the host as the test sees it.
 func (n *node) path(name string) string { return filepath.Join(n.root, name) }
 
-func (n *node) folder(name string) {
+func (n *node) dir(name string) {
 	n.t.Helper()
 	must(n.t, os.MkdirAll(n.path(name), 0o755))
 }
 
 func (n *node) write(name, text string) {
 	n.t.Helper()
-	n.folder(filepath.Dir(name))
+	n.dir(filepath.Dir(name))
 	must(n.t, os.WriteFile(n.path(name), []byte(text), 0o755))
 }
 
@@ -121,13 +121,13 @@ func (n *node) pod(c corev1.Container) container {
 		out.Env = append(out.Env, "ALLOD_POD_NETWORK=true")
 	}
 	inside := func(path string) { must(n.t, os.MkdirAll(filepath.Join(root, path), 0o755)) }
-	shortFirst := func(a, b corev1.VolumeMount) int { return len(a.MountPath) - len(b.MountPath) } // runtimes mount a folder before the folders in it
+	shortFirst := func(a, b corev1.VolumeMount) int { return len(a.MountPath) - len(b.MountPath) } // runtimes mount a directory before the directories in it
 	for _, m := range slices.SortedStableFunc(slices.Values(c.VolumeMounts), shortFirst) {
 		i := slices.IndexFunc(spec.Volumes, func(v corev1.Volume) bool { return v.Name == m.Name })
 		from := n.t.TempDir() // an optional volume that does not exist
 		if host := spec.Volumes[i].HostPath; host != nil {
 			from = n.path(filepath.Join(host.Path, m.SubPath))
-			n.folder(host.Path)
+			n.dir(host.Path)
 		}
 		inside(m.MountPath)
 		out.Mounts = append(out.Mounts, mount{from, m.MountPath, m.ReadOnly})

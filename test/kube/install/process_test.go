@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-// command returns allod-agent from a folder, with the paths of this node as seen from outside.
+// command returns allod-agent from a directory, with the paths of this node as seen from outside.
 func (n *node) command(from, verb string) *exec.Cmd {
 	n.t.Helper()
 	args := []string{verb, "--cni-bin-dir", n.path("/opt/cni/bin"), "--cni-conf-dir", n.path("/etc/cni/net.d")}
@@ -40,7 +40,7 @@ func (n *node) mustRun(from, verb string) {
 	}
 }
 
-// newer returns a folder with the same binaries, except for one byte that is never read.
+// newer returns a directory with the same binaries, except for one byte that is never read.
 func newer(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -55,7 +55,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: allod-o
 subjects: [{ kind: ServiceAccount, name: operator }]
 `
 
-// kustomize creates a folder with this kustomization. The text has BELOW for the path below.
+// kustomize creates a directory with this kustomization. The text has BELOW for the path below.
 func kustomize(t *testing.T, text, below string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()

@@ -59,7 +59,7 @@ func TestCRIOCollectsNoNetworkOfAllod(t *testing.T) {
 		network = `{"cniVersion": "1.0.0", "name": "cbr0", "plugins": [{"type": "ptp", "ipam": {"type": "allod"}}]}`
 	)
 	n := unpacked(t, "node-crio-gc")
-	n.folder(etcNetD)
+	n.dir(etcNetD)
 	n.write(moved, network)
 	n.write(etcNetD+"/own.txt", network)
 	for _, step := range []struct{ runtime, setting, file string }{
@@ -82,8 +82,8 @@ func TestCRIOCollectsNoNetworkOfAllod(t *testing.T) {
 // installation has put it, and takes neither an older credential nor an embedded store instead.
 func TestSecondaryNetworkFindsTheCredential(t *testing.T) {
 	n := unpacked(t, "node-directories")
-	n.folder(etcNetD)
-	n.folder(k3sNetD)
+	n.dir(etcNetD)
+	n.dir(k3sNetD)
 	before := n.files("/opt")
 	n.mustInstall()
 	n.admin("kind: IPPool\nmetadata: {name: storage}\nspec: {cidr: 10.79.0.0/24, gateway: 10.79.0.1, assignmentMode: Manual}\n")
@@ -130,7 +130,7 @@ func TestSecondaryNetworkFindsTheCredential(t *testing.T) {
 // uninstall finds the directories that it is not told, and says that Multus still calls the removed network.
 func TestUninstallFindsItsDirectories(t *testing.T) {
 	n := unpacked(t, "node-k3s-uninstall")
-	n.folder(k3sNetD)
+	n.dir(k3sNetD)
 	before := n.files("/opt")
 	for _, flags := range [][]string{nil, {"--cni-bin-dir", "/opt/cni/bin"}, {"--cni-conf-dir", k3sNetD}} {
 		if _, stderr, err := n.installIn(k3sNetD); err != nil {

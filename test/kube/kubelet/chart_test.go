@@ -215,7 +215,7 @@ var _ = It("An upgrade from the released chart with unchanged values changes no 
 	const version = "kubectl -n kube-system get daemonset/allod-agent -o jsonpath={.spec.template.spec.containers[0].image}"
 
 	admin.run(ctx, "helm install allod "+released.chart+" -n kube-system --wait --set image.tag=released --set agent.settings.ALLOD_LOG_LEVEL=debug",
-		"kubectl apply -f "+filepath.Join(released.folder, "default-pool.yaml"))
+		"kubectl apply -f "+filepath.Join(released.dir, "default-pool.yaml"))
 	a.scheduleWeb(ctx)
 	b.scheduleWeb(ctx)
 	echo(a.web)

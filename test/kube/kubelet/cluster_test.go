@@ -72,7 +72,7 @@ func newCluster(t testing.TB) *cluster {
 	return newClusterOn(t, "/run/containerd")
 }
 
-// newClusterOn is newCluster with the socket of the runtime in another folder.
+// newClusterOn is newCluster with the socket of the runtime in another directory.
 func newClusterOn(t testing.TB, run string) *cluster {
 	t.Helper()
 	c := newControlPlane(t)

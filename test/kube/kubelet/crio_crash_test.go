@@ -29,14 +29,14 @@ echo "$result"
 // addPoint is a point of an ADD: before or after a plugin does its work for an interface.
 type addPoint struct{ when, plugin, ifName string }
 
-// pluginFate is what becomes of the plugins of an ADD when CRI-O is killed.
-type pluginFate string
+// pluginState is what becomes of the plugins of an ADD when CRI-O is killed.
+type pluginState string
 
 const (
 	// systemd kills the plugins with CRI-O, but not those that the daemon of thick Multus has started.
-	pluginsDie      pluginFate = "die with it"
-	pluginsGoOn     pluginFate = "go on"
-	pluginsGoOnLate pluginFate = "go on after the next sandbox has started"
+	pluginsDie      pluginState = "die with it"
+	pluginsGoOn     pluginState = "go on"
+	pluginsGoOnLate pluginState = "go on after the next sandbox has started"
 )
 
 // listProcesses returns a command that prints the PIDs of a host's processes with this text in their environment.
@@ -64,15 +64,15 @@ func (c *crioCluster) createPausedPod(ctx context.Context, node kubeadmHost, pod
 }
 
 // killCRIO kills CRI-O during the paused ADD of a pod, and returns when that ADD has ended.
-func (c *crioCluster) killCRIO(ctx context.Context, node kubeadmHost, pod string, fate pluginFate) {
+func (c *crioCluster) killCRIO(ctx context.Context, node kubeadmHost, pod string, state pluginState) {
 	GinkgoHelper()
 	plugins := node.run(ctx, listPlugins(pod))
 	Expect(node.runtime.Restart(ctx)).To(Succeed())
-	if fate == pluginsDie {
+	if state == pluginsDie {
 		node.run(ctx, "kill -9 "+plugins)
 		return
 	}
-	if fate == pluginsGoOnLate {
+	if state == pluginsGoOnLate {
 		c.awaitReady(ctx, pod)
 	}
 	node.run(ctx, "timeout 60 sh -c 'echo >/run/pause.reached'")

@@ -83,15 +83,15 @@ var _ = Describe("CRI-O with Allod as the pod network", Ordered, ContinueOnFailu
 	})
 
 	// CRI-O forgets the half-made sandbox. It sends no DEL, and leaves the namespace pinned.
-	survivesKill := func(ctx SpecContext, at addPoint, fate pluginFate) {
+	survivesKill := func(ctx SpecContext, at addPoint, state pluginState) {
 		pod, ip := nextPod()
 		c.createPausedPod(ctx, c.worker, pod, ip, at)
-		c.killCRIO(ctx, c.worker, pod, fate)
+		c.killCRIO(ctx, c.worker, pod, state)
 		c.awaitReady(ctx, pod)
 		c.expectSound(ctx)
 	}
-	describeKill := func(at addPoint, fate pluginFate) string {
-		return fmt.Sprintf("%s %s for %s, and the plugins %s", at.when, at.plugin, at.ifName, fate)
+	describeKill := func(at addPoint, state pluginState) string {
+		return fmt.Sprintf("%s %s for %s, and the plugins %s", at.when, at.plugin, at.ifName, state)
 	}
 	survivesKillInWait := func(ctx SpecContext) {
 		pod, ip := nextPod()

@@ -105,10 +105,10 @@ var _ = Describe("DRANET with the manual's example", Ordered, func() {
 		pod       *corev1.Pod
 		address   netip.Addr
 	)
-	listDeviceAddresses := func(ctx context.Context) ([]fixture.Holding, error) {
+	listDeviceAddresses := func(ctx context.Context) ([]fixture.Allocation, error) {
 		operator := fixture.Agent{Binary: filepath.Join(programs.Bin, "allod-agent"), Kubeconfig: admin.home.Kubeconfig()}
-		all, err := operator.Holdings(ctx)
-		return slices.DeleteFunc(all, func(h fixture.Holding) bool { return h.State != fixture.Allocated || h.Type != string(block.DRA) }), err
+		all, err := operator.Allocations(ctx)
+		return slices.DeleteFunc(all, func(h fixture.Allocation) bool { return h.State != fixture.Allocated || h.Type != string(block.DRA) }), err
 	}
 	startPod := func(ctx context.Context) {
 		GinkgoHelper()

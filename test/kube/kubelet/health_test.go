@@ -29,7 +29,7 @@ const (
 func (c *cluster) releasedPluginAs(ctx context.Context, user string) workstation {
 	GinkgoHelper()
 	dir := GinkgoT().TempDir()
-	archives := suite.Must(filepath.Glob(filepath.Join(release.folder, "kubectl-allod_*_linux_*.tar.gz")))
+	archives := suite.Must(filepath.Glob(filepath.Join(release.dir, "kubectl-allod_*_linux_*.tar.gz")))
 	Expect(archives).To(HaveLen(1))
 	Expect(exec.CommandContext(ctx, "tar", "-xzf", archives[0], "-C", dir).Run()).To(Succeed())
 	w := workstation{suite.Must(c.server.Workstation(GinkgoT().TempDir(), map[string]string{"kubectl-allod": filepath.Join(dir, "kubectl-allod")}))}

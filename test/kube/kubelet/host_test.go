@@ -64,7 +64,7 @@ func alone(t testing.TB) fixture.Station {
 }
 
 // newHost starts a machine whose kubelet joins the cluster, and removes it after the test. run
-// is the folder of the runtime's socket, and bin and nri are those of [containerd.Config].
+// is the directory of the runtime's socket, and bin and nri are those of [containerd.Config].
 func newHost(t testing.TB, s *apiserver.Server, e *egress, net fixture.Station, run, bin string, nri bool) *host {
 	t.Helper()
 	runtime, err := containerd.StartHost(t.Context(), workspace, containerd.Config{Node: net.Netns, Shared: []string{programs.Root}, Bin: bin, Run: run, NRI: nri})

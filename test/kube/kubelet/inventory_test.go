@@ -28,7 +28,7 @@ import (
 // the kind of the thing: "cluster configmaps …", "node-a link …".
 type inventory = sets.Set[string]
 
-// listHost prints the lines of a host, whose own folders are the arguments. It leaves out the folders of
+// listHost prints the lines of a host, whose own directories are the arguments. It leaves out the directories of
 // kubelet and containerd, and of the test itself.
 const listHost = `as() { sed "s/^/$1 /"; }
 ip -br link | as link
@@ -50,7 +50,7 @@ func takeInventory(ctx context.Context, nodes []*member) (inventory, error) {
 		return nil, err
 	}
 	for _, n := range nodes {
-		out, err := n.runtime.Command(ctx, append([]string{"sh", "-ec", listHost, "sh"}, containerd.HostFolders...)...).CombinedOutput()
+		out, err := n.runtime.Command(ctx, append([]string{"sh", "-ec", listHost, "sh"}, containerd.HostDirs...)...).CombinedOutput()
 		if err != nil {
 			return nil, fmt.Errorf("inventory of %s: %w\n%s", n.net.Name, err, out)
 		}

@@ -56,7 +56,7 @@ func (h kubeadmHost) write(path, text string) {
 	Expect(h.machine.Write(path, text)).To(Succeed())
 }
 
-// try runs a command line in the folder of the release. On the control plane it has the administrator's credential.
+// try runs a command line in the directory of the release. On the control plane it has the administrator's credential.
 func (h kubeadmHost) try(ctx context.Context, line string) (string, error) {
 	return h.machine.Try(ctx, line)
 }

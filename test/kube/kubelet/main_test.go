@@ -20,23 +20,23 @@ import (
 var (
 	programs      fixture.Programs
 	kubeletBinary string
-	containerdBin string // folder of containerd 2, which calls STATUS
+	containerdBin string // directory of containerd 2, which calls STATUS
 	workspace     *fixture.Workspace
 	release       releaseFiles
 )
 
 // releaseFiles are the files that "make release-native" has built, and the program for the chart.
 type releaseFiles struct {
-	folder, archive, chart, helm string
-	image                        string // name of the image in archive
+	dir, archive, chart, helm string
+	image                     string // name of the image in archive
 }
 
-func findRelease(folder string) (releaseFiles, error) {
-	r := releaseFiles{folder: folder, image: os.Getenv("ALLOD_RELEASE_IMAGE"), helm: os.Getenv("HELM")}
-	archives, _ := filepath.Glob(filepath.Join(r.folder, "allod_*_image.tar")) // a bad pattern matches nothing
-	charts, _ := filepath.Glob(filepath.Join(r.folder, "allod-*.tgz"))
+func findRelease(dir string) (releaseFiles, error) {
+	r := releaseFiles{dir: dir, image: os.Getenv("ALLOD_RELEASE_IMAGE"), helm: os.Getenv("HELM")}
+	archives, _ := filepath.Glob(filepath.Join(r.dir, "allod_*_image.tar")) // a bad pattern matches nothing
+	charts, _ := filepath.Glob(filepath.Join(r.dir, "allod-*.tgz"))
 	if len(archives) != 1 || len(charts) != 1 || r.image == "" {
-		return r, fmt.Errorf("%q is no release with one image and one chart, or ALLOD_RELEASE_IMAGE is not set: run `make test-kubelet`", folder)
+		return r, fmt.Errorf("%q is no release with one image and one chart, or ALLOD_RELEASE_IMAGE is not set: run `make test-kubelet`", dir)
 	}
 	r.archive, r.chart = archives[0], charts[0]
 	if _, err := os.Stat(r.helm); err != nil {

@@ -51,7 +51,7 @@ func uninstallSteps(tool string) (commands []string) {
 }
 
 // workstation is an administrator's shell. It has kubectl, kubectl-allod and helm, and runs in the
-// folder of the release.
+// directory of the release.
 type workstation struct{ home apiserver.Workstation }
 
 func (c *cluster) workstation() workstation {
@@ -63,7 +63,7 @@ func (c *cluster) workstation() workstation {
 // command replaces the shell by the program, so that a kill reaches the program.
 func (w workstation) command(ctx context.Context, line string) *exec.Cmd {
 	cmd := w.home.Command(ctx, "exec "+line)
-	cmd.Dir = release.folder
+	cmd.Dir = release.dir
 	return cmd
 }
 

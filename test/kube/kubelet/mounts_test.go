@@ -85,7 +85,7 @@ func (c *cluster) mounted(processes string, containers []string) error {
 
 // unmounted fails if a process still has a file system of the containers after the host has
 // unmounted it. It does not wait, because the kernel would remove the copy as soon as the runtime
-// removes the folder.
+// removes the directory.
 func (c *cluster) unmounted(containers []string) {
 	c.t.Helper()
 	if len(containers) == 0 {

@@ -34,7 +34,7 @@ const (
 
 func (m *member) flannelPod() string { return "kube-flannel-" + m.net.Name }
 
-// applyFlannel applies Flannel's manifest, and returns the folder of its programs.
+// applyFlannel applies Flannel's manifest, and returns the directory of its programs.
 func (c *cluster) applyFlannel() (bin string) {
 	GinkgoHelper()
 	bin = suite.Must(apiserver.Program("FLANNEL_BIN", "flannel"))
@@ -62,9 +62,9 @@ for name in iptables iptables-save iptables-restore; do ln -s /usr/sbin/xtables-
 	pod.Spec.InitContainers = nil
 	c := &pod.Spec.Containers[0]
 	c.Image, c.Env = flannelImage, append(c.Env, corev1.EnvVar{Name: "PATH", Value: flannelRun + "/bin"})
-	for _, folder := range append(suite.Must(filepath.Glob("/lib*")), "/usr") {
-		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: folder[1:], VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: folder}}})
-		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: folder[1:], MountPath: folder, ReadOnly: true})
+	for _, dir := range append(suite.Must(filepath.Glob("/lib*")), "/usr") {
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: dir[1:], VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir}}})
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: dir[1:], MountPath: dir, ReadOnly: true})
 	}
 	m.create(m.flannelPod(), flannelNamespace, pod)
 }

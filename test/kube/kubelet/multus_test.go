@@ -154,7 +154,7 @@ func (m multusCluster) compareWithStore() error {
 	if err != nil {
 		return err
 	}
-	stored = slices.DeleteFunc(stored, func(h fixture.Holding) bool { return h.ContainerID == "" })
+	stored = slices.DeleteFunc(stored, func(h fixture.Allocation) bool { return h.ContainerID == "" })
 	return m.a.ledger.Judge(stored).Err()
 }
 

@@ -80,15 +80,15 @@ func expectPath(ctx SpecContext, from, to, seenAs fixture.Station) {
 	}
 }
 
-// overlay returns a folder whose kustomization gives the manifests the release's image. The pods of an
+// overlay returns a directory whose kustomization gives the manifests the release's image. The pods of an
 // uninstallation take their image from the DaemonSet.
 func overlay(manifests string) string {
 	GinkgoHelper()
-	folder := GinkgoT().TempDir()
+	dir := GinkgoT().TempDir()
 	name, tag, _ := strings.Cut(release.image, ":")
-	text := fmt.Appendf(nil, "resources: [%q]\nimages: [{name: allod, newName: %s, newTag: %s}]\n", suite.Must(filepath.Rel(folder, manifests)), name, tag)
-	Expect(os.WriteFile(filepath.Join(folder, "kustomization.yaml"), text, 0o600)).To(Succeed())
-	return folder
+	text := fmt.Appendf(nil, "resources: [%q]\nimages: [{name: allod, newName: %s, newTag: %s}]\n", suite.Must(filepath.Rel(dir, manifests)), name, tag)
+	Expect(os.WriteFile(filepath.Join(dir, "kustomization.yaml"), text, 0o600)).To(Succeed())
+	return dir
 }
 
 // The specs follow docs/install.md and docs/upgrade.md#uninstall from the first command to the last.
@@ -98,7 +98,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		nodes     []*member
 		outside   fixture.Station
 		manifests string
-		folder    string // the operator's kustomization
+		dir       string // the operator's kustomization
 		admin     workstation
 		before    inventory
 	)
@@ -112,8 +112,8 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 		nodes, outside, manifests = []*member{a, b}, u.Outside, filepath.Join(programs.Root, "manifests")
 		admin, before = c.workstation(), firstInventory(ctx, nodes)
 
-		folder = overlay(manifests)
-		c.kubectl("apply", "-k", folder)
+		dir = overlay(manifests)
+		c.kubectl("apply", "-k", dir)
 		b.startAgent()
 		a.startAgent()
 		a.startCollector()
@@ -228,7 +228,7 @@ var _ = Describe("The default installation on two nodes", Ordered, func() {
 			admin.killAt(ctx, "kubectl allod uninstall-cluster", line)
 		}
 		for _, step := range uninstallSteps("kustomize") {
-			admin.run(ctx, strings.ReplaceAll(step, "DIRECTORY", folder))
+			admin.run(ctx, strings.ReplaceAll(step, "DIRECTORY", dir))
 		}
 		Eventually(changesSince(ctx, before, nodes), patience, time.Second).Should(BeEmpty())
 	})

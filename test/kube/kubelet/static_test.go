@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// runStatic writes a pod's manifest into the kubelet's folder. The kubelet appends the node's
+// runStatic writes a pod's manifest into the kubelet's directory. The kubelet appends the node's
 // name to the pod's name.
 func (c *cluster) runStatic(name string) {
 	c.t.Helper()
@@ -81,16 +81,16 @@ func (c *cluster) sweeps() {
 		Reread:         func(context.Context) error { return nil },
 		MarkListed:     func(context.Context, func(string) bool) error { return nil },
 		Uptime:         func() time.Duration { return 24 * time.Hour },
-		Detach: func(ctx context.Context, h sweep.Holding) error {
+		Detach: func(ctx context.Context, h sweep.Allocation) error {
 			o := h.Owner
 			_, err := lib.Detach(ctx, ipam.DetachRequest{Attachment: o.Attachment(), Namespace: o.Namespace, Pod: o.Pod, PodUID: o.PodUID, Node: o.Node})
 			return err
 		},
-		Holdings: func(ctx context.Context) ([]sweep.Holding, error) {
-			held, err := lib.HostHoldings(ctx, nodeName)
-			var out []sweep.Holding
+		Allocations: func(ctx context.Context) ([]sweep.Allocation, error) {
+			held, err := lib.HostAllocations(ctx, nodeName)
+			var out []sweep.Allocation
 			for _, h := range held {
-				out = append(out, sweep.Holding{Addr: h.Addr, Owner: h.Active, Type: h.Type, Seq: h.Seq})
+				out = append(out, sweep.Allocation{Addr: h.Addr, Owner: h.Active, Type: h.Type, Seq: h.Seq})
 			}
 			return out, err
 		},

@@ -22,7 +22,7 @@ func TestKubelet(t *testing.T) {
 }
 
 // specTB is the test for a cluster that several specs share. Ginkgo's own context ends with one
-// spec, and its folders for artifacts ignore `go test -artifacts`.
+// spec, and its directories for artifacts ignore `go test -artifacts`.
 type specTB struct{ testing.TB }
 
 func newSpecTB() specTB { return specTB{ginkgo.GinkgoTB()} }

@@ -116,20 +116,20 @@ func netnsOf(info string) (string, error) {
 
 // slots returns the addresses of this node's pods that are not free. Every block must be valid
 // (INV-4).
-func (c *cluster) slots() ([]fixture.Holding, error) {
+func (c *cluster) slots() ([]fixture.Allocation, error) {
 	blocks, err := c.store.Store().Blocks.List(c.t.Context(), datastore.Query{})
 	if err != nil {
 		return nil, err
 	}
-	var out []fixture.Holding
+	var out []fixture.Allocation
 	for _, b := range blocks {
 		if err := b.Value.Check(); err != nil {
 			return nil, fmt.Errorf("block %s: %w", b.Key, err)
 		}
 		for a, slot := range b.Value.All() {
-			h := fixture.Holding{Address: a, State: "cooling"}
+			h := fixture.Allocation{Address: a, State: "cooling"}
 			if o := slot.Active; slot.State == block.Allocated {
-				h = fixture.Holding{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName, Node: o.Node}
+				h = fixture.Allocation{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName, Node: o.Node}
 			}
 			out = append(out, h)
 		}

@@ -79,9 +79,9 @@ func (c *cluster) node(name string) *lab.Node {
 
 // collect runs a collector for which every grace period is over.
 func (c *cluster) collect(ctx context.Context) {
-	facts := suite.Must(kubeowners.List(ctx, c.Server.Config(), func(int) {}))
-	Expect(facts.ListVMs(ctx)).To(Succeed())
+	cache := suite.Must(kubeowners.List(ctx, c.Server.Config(), func(int) {}))
+	Expect(cache.ListVMs(ctx)).To(Succeed())
 	clock := clocktesting.NewFakeClock(time.Now())
-	runner := gc.NewRunner(gc.Options{Store: c.store, Client: c.ipam, Clock: clock, Facts: facts, Live: facts.Live()})
+	runner := gc.NewRunner(gc.Options{Store: c.store, Client: c.ipam, Clock: clock, Owners: cache, Live: cache.Live()})
 	Expect(runner.Once(ctx, clock.Step)).To(Succeed())
 }

@@ -18,12 +18,12 @@ import (
 	"github.com/allod/allod/test/kube/apiserver"
 )
 
-// The files in the folder of a node.
+// The files in the directory of a node.
 const (
 	agentAccount  = "allod-agent" // a kubeconfig
 	directAccount = "allod-node"  // a kubeconfig
 	socketFile    = "agent.sock"
-	// The logs and the lock are apart, because a write in the folder itself ends the waits of ADDs.
+	// The logs and the lock are apart, because a write in the directory itself ends the waits of ADDs.
 	logDir    = "logs"
 	lockDir   = "lock"
 	lockFile  = lockDir + "/host.lock"
@@ -93,7 +93,7 @@ func (l *Lab) AddNodeBy(ctx context.Context, name string, join func(*fixture.Net
 
 func (n *Node) path(file string) string { return filepath.Join(n.lab.work.Dir, n.Name, file) }
 
-// Dir returns the node's folder. It is the agent's --cni-conf-dir.
+// Dir returns the node's directory. It is the agent's --cni-conf-dir.
 func (n *Node) Dir() string { return n.path("") }
 
 // DirectKubeconfig returns the kubeconfig of the node's plugin.

@@ -30,7 +30,7 @@ type call struct {
 
 func (c call) String() string { return c.Verb + " " + c.Resource }
 
-// isWork is false for the calls about the Lease and the replica's own rights.
+// isWork is false for the calls about the Lease and the replica's own permissions.
 func (c call) isWork() bool { return c.Resource != "leases" && c.Group != "authorization.k8s.io" }
 
 // isWrite reports whether the call is a write for the Services of a spec. Pools, their Events in the

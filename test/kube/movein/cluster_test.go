@@ -102,7 +102,7 @@ func (c *cluster) addNode() *node {
 	}
 	n.describe()
 	Expect(n.SkipDAD(c.ctx)).To(Succeed())
-	// Flannel's folder comes first, for its bridge plugin: see test/tools/flannelcni.
+	// Flannel's directory comes first, for its bridge plugin: see test/tools/flannelcni.
 	n.runtime = fixture.NewRuntime(n.Netns, []string{c.Bin, flannelBin, c.Plugins}, n.path("results"), GinkgoWriter)
 	n.cri = n.serveCRI()
 	n.addAgentPod("allod")

@@ -95,9 +95,9 @@ func (h *oneHost) start(ctx context.Context) (addr string, end func()) {
 
 func (h *oneHost) isClean(ctx context.Context) {
 	GinkgoHelper()
-	var held []fixture.Holding
+	var held []fixture.Allocation
 	Expect(h.Do(func() (err error) {
-		held, err = fixture.Agent{Binary: "/opt/cni/bin/allod-agent", Store: "/var/lib/allod/ipam.db"}.Holdings(ctx)
+		held, err = fixture.Agent{Binary: "/opt/cni/bin/allod-agent", Store: "/var/lib/allod/ipam.db"}.Allocations(ctx)
 		return err
 	})).To(Succeed())
 	Expect(h.ledger.Judge(held).Err()).To(Succeed())

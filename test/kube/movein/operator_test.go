@@ -157,14 +157,14 @@ func (c *cluster) changesOf(args ...string) (writes []string) {
 	return writes
 }
 
-// leases returns host-local's files of a node as holdings.
-func (n *node) leases(network string) (held []fixture.Holding) {
+// leases returns host-local's files of a node as allocations.
+func (n *node) leases(network string) (held []fixture.Allocation) {
 	entries, _ := os.ReadDir(n.path("networks", network))
 	for _, e := range entries {
 		if a, err := netip.ParseAddr(e.Name()); err == nil {
 			text, _ := os.ReadFile(n.path("networks", network, e.Name())) // a task may just have removed it
 			id, ifName, _ := strings.Cut(strings.TrimSpace(string(text)), "\r\n")
-			held = append(held, fixture.Holding{Address: a, State: fixture.Allocated, ContainerID: id, IfName: ifName})
+			held = append(held, fixture.Allocation{Address: a, State: fixture.Allocated, ContainerID: id, IfName: ifName})
 		}
 	}
 	return held
@@ -179,8 +179,8 @@ func (c *cluster) faults(network string) fixture.Faults {
 	}).Should(BeZero())
 	c.quiet.Lock()
 	defer c.quiet.Unlock()
-	var held []fixture.Holding
-	stored := must(c.Operator.Holdings(c.ctx))
+	var held []fixture.Allocation
+	stored := must(c.Operator.Allocations(c.ctx))
 	for _, n := range c.nodes {
 		last, err := os.Stat(n.path("networks", network, "last_reserved_ip.0"))
 		if err != nil || !last.IsDir() {

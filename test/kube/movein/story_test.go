@@ -196,7 +196,7 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 		interrupted("--node", "node-b")
 		Expect(c.states("flannel")[:3]).To(Equal([]string{"waiting", "moved", "waiting"}))
 		for _, n := range c.nodes {
-			Expect(must(c.Operator.Holdings(c.ctx))).To(ContainElement(And(
+			Expect(must(c.Operator.Allocations(c.ctx))).To(ContainElement(And(
 				HaveField("Address", n.subnets[0].Addr()), HaveField("Node", n.Name), HaveField("Affinity", "host:"+n.Name),
 			)))
 			n.addPod().reachesAll(old)
@@ -206,7 +206,7 @@ var _ = Describe("A cluster with Flannel", Ordered, func() {
 	It("lets neither the agent nor check take a waiting node's pods for Allod's", func() {
 		waiting := c.nodes[0]
 		waiting.restartAgent()
-		Expect(must(c.Operator.Holdings(c.ctx))).NotTo(ContainElement(And(HaveField("Node", waiting.Name), HaveField("Type", "workload"))))
+		Expect(must(c.Operator.Allocations(c.ctx))).NotTo(ContainElement(And(HaveField("Node", waiting.Name), HaveField("Type", "workload"))))
 		Expect(must(c.admin().Must(c.ctx, "", "check"))).To(ContainSubstring("migration state unknown: node-a, node-c"))
 		Expect(must(c.Operator.Must(c.ctx, "", "check"))).To(ContainSubstring("the side of flannel was not compared"))
 	})

@@ -70,7 +70,7 @@ var _ = Describe("after records were lost under running pods (INV-1)", Ordered, 
 		p.kubectl(ctx, "patch", "--type=merge", "-p", `{"metadata":{"finalizers":null}}`, "ippool.ipam.allod.io/v4")
 	}
 	recorded := func(ctx context.Context) (addrs []netip.Addr, err error) {
-		held, err := p.Operator.Holdings(ctx)
+		held, err := p.Operator.Allocations(ctx)
 		for _, h := range held {
 			addrs = append(addrs, h.Address)
 		}

@@ -62,7 +62,7 @@ func (c cluster) setInternalIPs(ctx context.Context, n *lab.Node, ips ...netip.A
 // recordedTunnelIPs returns a function that reads the tunnel addresses of a node from the store.
 func (c cluster) recordedTunnelIPs(n *lab.Node) func(context.Context) (fixture.IPs, error) {
 	return func(ctx context.Context) (ips fixture.IPs, err error) {
-		all, err := c.Operator.Holdings(ctx)
+		all, err := c.Operator.Allocations(ctx)
 		for _, h := range all {
 			if h.State == fixture.Allocated && h.Node == n.Name && h.Pod == "" {
 				ips = append(ips, h.Address)

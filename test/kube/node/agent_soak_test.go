@@ -152,7 +152,7 @@ func (k *soak) settle() {
 	}
 	k.drained()
 	k.c.agrees(&k.told)
-	t.Attr("figures", fmt.Sprintf("at the end %d addresses are in use; %s", len(k.told.Held()), k.told.Judge(k.c.holdings())))
+	t.Attr("figures", fmt.Sprintf("at the end %d addresses are in use; %s", len(k.told.Held()), k.told.Judge(k.c.allocations())))
 	for _, w := range k.workers {
 		w.Quit(t.Context())
 	}

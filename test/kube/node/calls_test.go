@@ -185,7 +185,7 @@ func reads(calls []call) int {
 
 func writes(calls []call) int { return len(calls) - reads(calls) }
 
-// rights returns the permissions that the calls needed, each once.
+// permissions returns the permissions that the calls needed, each once.
 func rights(calls []call) []right {
 	var out []right
 	for _, c := range calls {

@@ -233,14 +233,14 @@ func (c *cluster) blocks() []datastore.Entry[netip.Prefix, block.Block] {
 	return list
 }
 
-// holdings returns the addresses in the blocks, with their owners.
-func (c *cluster) holdings() []fixture.Holding {
+// allocations returns the addresses in the blocks, with their owners.
+func (c *cluster) allocations() []fixture.Allocation {
 	c.t.Helper()
-	var out []fixture.Holding
+	var out []fixture.Allocation
 	for _, e := range c.blocks() {
 		for a, slot := range e.Value.All() {
 			if o := slot.Active; slot.State == block.Allocated {
-				out = append(out, fixture.Holding{
+				out = append(out, fixture.Allocation{
 					Address: a, State: fixture.Allocated, Network: o.Network, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName, Node: o.Node,
 				})
 			}
@@ -252,16 +252,16 @@ func (c *cluster) holdings() []fixture.Holding {
 // agrees compares a ledger with the blocks.
 func (c *cluster) agrees(l *fixture.Ledger) {
 	c.t.Helper()
-	if err := l.Judge(c.holdings()).Err(); err != nil {
+	if err := l.Judge(c.allocations()).Err(); err != nil {
 		c.t.Error(err)
 	}
 }
 
-// held returns holdings in short: addresses and container IDs.
+// held returns allocations in short: addresses and container IDs.
 func (c *cluster) held() map[netip.Addr]string {
 	c.t.Helper()
 	held := map[netip.Addr]string{}
-	for _, h := range c.holdings() {
+	for _, h := range c.allocations() {
 		held[h.Address] = h.ContainerID
 	}
 	return held

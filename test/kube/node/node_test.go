@@ -109,7 +109,7 @@ func (n *node) once(verb string, conf []byte, s fixture.Sandbox) (fixture.Answer
 	return n.plugin.Run(n.t.Context(), fixture.Call{Verb: verb, Sandbox: s, Config: conf})
 }
 
-// state returns the node's state folder.
+// state returns the node's state directory.
 func (n *node) state() string { return filepath.Join(n.dir, "state") }
 
 // call is run for the goroutine of the test.

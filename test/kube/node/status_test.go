@@ -15,7 +15,7 @@ import (
 
 // If STATUS fails, the runtime makes the node NotReady. STATUS does not fail for a pool that is
 // full, missing, of another family or being retired: the ADD reports that, and /readyz?verbose
-// says that no pool serves. STATUS fails if the state folder cannot store a DEL.
+// says that no pool serves. STATUS fails if the state directory cannot store a DEL.
 func TestStatus(t *testing.T) {
 	c := newCluster(t)
 	with, without := c.node("with", nil).startAgent(), c.node("without", nil)

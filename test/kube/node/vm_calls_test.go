@@ -17,7 +17,7 @@ import (
 // forVMs reports whether only the requests of launchers need r.
 func (r right) forVMs() bool { return r.group == "kubevirt.io" || r.resource == "ipamhandles" }
 
-// optional reports whether ordinary pods do without r. test/kube/sticky uses the rights for claims.
+// optional reports whether ordinary pods do without r. test/kube/sticky uses the permissions for claims.
 func (r right) optional() bool { return r.forVMs() || r.isForSpaces() || r.group == "k8s.cni.cncf.io" }
 
 // Each right for VMs is needed, the ADD names it if it is missing, and nothing leaks (case C6).

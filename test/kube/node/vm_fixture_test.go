@@ -83,7 +83,7 @@ func (h *hosts) guest(t *testing.T) guest {
 // delLaunchers sends the DELs of the VM's launchers on a node.
 func (g guest) delLaunchers(n *node) {
 	g.t.Helper()
-	held, err := g.library().HostHoldings(g.t.Context(), n.name)
+	held, err := g.library().HostAllocations(g.t.Context(), n.name)
 	must(g.t, err)
 	for _, h := range held {
 		for _, o := range []block.Owner{h.Active, h.Alternate} {

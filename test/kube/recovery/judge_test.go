@@ -95,7 +95,7 @@ func (c *cluster) compareWithStore(ctx context.Context) error {
 		}
 		inUse.Added(ledgerName(tunnelOwner(n.Name)), addrs...)
 	}
-	stored, err := c.Operator.Holdings(ctx)
+	stored, err := c.Operator.Allocations(ctx)
 	if err != nil {
 		return err
 	}

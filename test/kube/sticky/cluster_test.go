@@ -156,7 +156,7 @@ func (c *cluster) metric(ctx context.Context, name string) (sum float64) {
 
 // row is an address in the output of show.
 type row struct {
-	fixture.Holding
+	fixture.Allocation
 	Sticky, Keeper string
 }
 

@@ -190,7 +190,7 @@ func (s *set) judge(ctx context.Context) {
 }
 
 func (s *set) judgeOnce(ctx context.Context, g Gomega) {
-	var inUse []fixture.Holding
+	var inUse []fixture.Allocation
 	retained, want := map[netip.Addr]string{}, map[netip.Addr]string{}
 	for _, r := range c.stored(ctx) {
 		switch {
@@ -198,7 +198,7 @@ func (s *set) judgeOnce(ctx context.Context, g Gomega) {
 		case r.ContainerID == "":
 			retained[r.Address] = r.Pod
 		default:
-			inUse = append(inUse, r.Holding)
+			inUse = append(inUse, r.Allocation)
 		}
 	}
 	for ordinal, ips := range s.first {

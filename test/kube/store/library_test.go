@@ -194,26 +194,26 @@ func TestManyClientsFillOnePool(t *testing.T) {
 	if n := len(given.Held()); n != addresses {
 		t.Errorf("%d addresses were given; want %d", n, addresses)
 	}
-	if err := given.Judge(holdings(t, s)).Err(); err != nil {
+	if err := given.Judge(allocations(t, s)).Err(); err != nil {
 		t.Error(err)
 	}
 }
 
-// holdings returns the addresses in the blocks, with their owners. The blocks must be valid.
-func holdings(t *testing.T, s *kubestore.Store) []fixture.Holding {
+// allocations returns the addresses in the blocks, with their owners. The blocks must be valid.
+func allocations(t *testing.T, s *kubestore.Store) []fixture.Allocation {
 	t.Helper()
 	es, err := s.Store().Blocks.List(t.Context(), datastore.Query{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out []fixture.Holding
+	var out []fixture.Allocation
 	for _, e := range es {
 		if err := e.Value.Check(); err != nil {
 			t.Error(err)
 		}
 		for a, slot := range e.Value.All() {
 			if o := slot.Active; slot.State == block.Allocated {
-				out = append(out, fixture.Holding{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName})
+				out = append(out, fixture.Allocation{Address: a, State: fixture.Allocated, Pod: o.Pod, ContainerID: o.ContainerID, IfName: o.IfName})
 			}
 		}
 	}

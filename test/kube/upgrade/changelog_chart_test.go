@@ -21,7 +21,7 @@ import (
 )
 
 // newHelmWorkstation returns the administrator of a cluster without nodes, so Helm must skip the chart's hooks.
-// The folder has today's chart under its own name, and the released chart as released.tgz.
+// The directory has today's chart under its own name, and the released chart as released.tgz.
 func newHelmWorkstation(ctx context.Context, serverFlags ...string) workstation {
 	GinkgoHelper()
 	work := must(fixture.OpenWorkspace())

@@ -45,9 +45,9 @@ func (c *cluster) drop(kind block.Type, ips ...netip.Addr) {
 // faults compares the ledger with the store. The load must be paused.
 func (c *cluster) faults(ctx context.Context) fixture.Faults {
 	GinkgoHelper()
-	stored := must(fixture.Agent{Binary: today.agent(), Kubeconfig: c.home.Kubeconfig()}.Holdings(ctx))
+	stored := must(fixture.Agent{Binary: today.agent(), Kubeconfig: c.home.Kubeconfig()}.Allocations(ctx))
 	// The ledger knows no address spaces, so it would take their addresses for duplicates.
-	stored = slices.DeleteFunc(stored, func(h fixture.Holding) bool { return cidrOfSpaces.Contains(h.Address) })
+	stored = slices.DeleteFunc(stored, func(h fixture.Allocation) bool { return cidrOfSpaces.Contains(h.Address) })
 	for i, h := range stored {
 		if kind := block.Type(h.Type); kind != block.Workload {
 			stored[i].ContainerID, stored[i].IfName = keeper(kind, h.Address).ContainerID, "eth0"

@@ -34,7 +34,7 @@ func commandsIn(name, words string) (script string) {
 	return script
 }
 
-// workstation is the folder in which the cluster's administrator types commands.
+// workstation is the directory in which the cluster's administrator types commands.
 type workstation struct{ home apiserver.Workstation }
 
 // run runs a script that must succeed, with further variables, and returns its standard output.
@@ -49,7 +49,7 @@ func (w workstation) run(ctx context.Context, script string, env ...string) stri
 	return string(out)
 }
 
-// download puts the install.yaml of a version into the folder: all objects of its kustomization.
+// download puts the install.yaml of a version into the directory: all objects of its kustomization.
 func (w workstation) download(ctx context.Context, v *version) {
 	GinkgoHelper()
 	w.run(ctx, `kubectl kustomize "$ROOT/manifests" >install.yaml`, "ROOT="+v.Root)

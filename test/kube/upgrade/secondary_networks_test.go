@@ -178,5 +178,5 @@ func (s *secondaryNetworks) findAndRelease(ctx context.Context) {
 	}
 	Expect(s.vm.Stop(ctx)).To(Succeed())
 	Expect(launchVM(ctx, c.Nodes[0], s.vm, inBlue, "eth0").IPs).To(Equal(s.launcher.IPs), "address of the VM in an address space, on another node")
-	Eventually(ctx, c.Operator.Holdings).ShouldNot(ContainElement(And(HaveField("Address", s.blue.IPs[0]), HaveField("State", fixture.Allocated))))
+	Eventually(ctx, c.Operator.Allocations).ShouldNot(ContainElement(And(HaveField("Address", s.blue.IPs[0]), HaveField("State", fixture.Allocated))))
 }

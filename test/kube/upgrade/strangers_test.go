@@ -26,8 +26,8 @@ var _ = It("the released version keeps the record of a stranger", func(ctx SpecC
 	library := ipam.New(must(boltstore.OpenStore(ctx, agent.Store, boltstore.Options{}, kv.Options{})), ipam.Options{SoleHost: true})
 	addr, owner := netip.MustParseAddr("10.144.0.1"), block.Owner{Network: "lan", ContainerID: "first", IfName: "eth0"}
 	must(library.Attach(ctx, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Owner: owner, Host: pool.Node{Name: "node-a"}}, Addrs: []netip.Addr{addr}}))
-	report := ipam.StrangerReport{Attachment: owner.Attachment(), Node: "node-a", MACs: map[netip.Addr]string{addr: "02:00:00:00:00:01"}}
-	Expect(library.RecordStrangers(ctx, report)).To(Succeed())
+	report := ipam.OtherMachineReport{Attachment: owner.Attachment(), Node: "node-a", MACs: map[netip.Addr]string{addr: "02:00:00:00:00:01"}}
+	Expect(library.RecordOtherMachines(ctx, report)).To(Succeed())
 	before := must(library.AssignmentAttributes(ctx, addr))
 	Expect(before.IsForeign()).To(BeTrue())
 

@@ -20,7 +20,7 @@ import (
 )
 
 // openIPPools returns the ranges from which whereabouts can allocate, and their entries.
-func (c *cluster) openIPPools() (ranges []netip.Prefix, entries []fixture.Holding) {
+func (c *cluster) openIPPools() (ranges []netip.Prefix, entries []fixture.Allocation) {
 	for _, o := range c.list(theirs, "ippools") {
 		spec := o.Object["spec"].(object)
 		cidr, err := netip.ParsePrefix(spec["range"].(string))
@@ -33,7 +33,7 @@ func (c *cluster) openIPPools() (ranges []netip.Prefix, entries []fixture.Holdin
 			Expect(offset.IsInt64()).To(BeTrue(), "whereabouts cannot read the offset %s: breaks INV-2", key)
 			base, e := cidr.Addr().AsSlice(), value.(object)
 			a, _ := netip.AddrFromSlice(offset.Add(offset, new(big.Int).SetBytes(base)).FillBytes(base))
-			entries = append(entries, fixture.Holding{
+			entries = append(entries, fixture.Allocation{
 				Address: a, State: fixture.Allocated, Pod: e["podref"].(string), ContainerID: e["id"].(string), IfName: e["ifname"].(string),
 			})
 		}
@@ -55,7 +55,7 @@ func (c *cluster) judgeOpenSide() {
 		}
 	}
 	if len(enabled) > 0 {
-		known = append(known, suite.Must(c.operator.Holdings(c.ctx))...)
+		known = append(known, suite.Must(c.operator.Allocations(c.ctx))...)
 	}
 	for _, h := range c.ledger.Held() {
 		if !slices.ContainsFunc(slices.Concat(open, enabled), func(p netip.Prefix) bool { return p.Contains(h.Address) }) {
@@ -103,7 +103,7 @@ func (c *cluster) judgeAllod() {
 	Expect(c.list(ours, "ippools")).To(HaveLen(len(networks)))
 	open, _ := c.openIPPools()
 	Expect(open).To(BeEmpty(), "breaks INV-1")
-	faults := c.ledger.Judge(suite.Must(c.operator.Holdings(c.ctx)))
+	faults := c.ledger.Judge(suite.Must(c.operator.Allocations(c.ctx)))
 	faults.Leaks = nil
 	Expect(faults.Err()).To(Succeed())
 	for _, n := range networks {

@@ -182,7 +182,7 @@ func moveSpecs(c *cluster) {
 		}))
 		Expect(finish()).NotTo(Succeed(), "breaks INV-1")
 		c.judgeAllod()
-		Expect(c.operator.Holdings(c.ctx)).NotTo(ContainElement(And(HaveField("ContainerID", ended.ContainerID), HaveField("State", fixture.Allocated))), "breaks INV-3")
+		Expect(c.operator.Allocations(c.ctx)).NotTo(ContainElement(And(HaveField("ContainerID", ended.ContainerID), HaveField("State", fixture.Allocated))), "breaks INV-3")
 	})
 
 	It("fails an ADD of Allod that writes after the rollback", func() {
@@ -221,7 +221,7 @@ func moveSpecs(c *cluster) {
 		}
 		var faults fixture.Faults
 		Eventually(func() error {
-			faults = c.ledger.Judge(suite.Must(c.operator.Holdings(c.ctx)))
+			faults = c.ledger.Judge(suite.Must(c.operator.Allocations(c.ctx)))
 			return faults.Err()
 		}).WithPolling(time.Second).Should(Succeed())
 		restarted := c.restarted()

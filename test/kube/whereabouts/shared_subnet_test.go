@@ -79,7 +79,7 @@ func sharedSubnetSpecs(c *cluster) {
 		Expect(c.configOf(low)).To(And(ContainSubstring(`"whereabouts-10.60.0.0-24/low"`), ContainSubstring(`"whereabouts-10.60.0.0-24/shared"`)))
 		Expect(c.configOf(red)).To(And(ContainSubstring(`"whereabouts-red-10.60.0.0-24/red"`), ContainSubstring(`"addressSpace": "red"`)))
 		Expect(c.operator.Must(c.ctx, "", "migrate", "status")).To(MatchRegexp(`10.60.0.0/24 \(blue\) +moved +10.60.0.0/24 +1 +1`))
-		Expect(c.operator.Holdings(c.ctx)).To(ContainElement(HaveField("ContainerID", outside.ContainerID)), "breaks INV-2")
+		Expect(c.operator.Allocations(c.ctx)).To(ContainElement(HaveField("ContainerID", outside.ContainerID)), "breaks INV-2")
 
 		fill(low, 63)
 		c.end(fill(high, 65, 66)[66])
@@ -130,7 +130,7 @@ func sharedSubnetSpecs(c *cluster) {
 			Expect(ofServices).NotTo(ContainElement(ip))
 			ofServices = append(ofServices, ip)
 			for _, ip := range ofServices {
-				Expect(c.operator.Holdings(c.ctx)).To(ContainElement(HaveField("Address", netip.MustParseAddr(ip))), "breaks INV-2")
+				Expect(c.operator.Allocations(c.ctx)).To(ContainElement(HaveField("Address", netip.MustParseAddr(ip))), "breaks INV-2")
 			}
 		}
 		addService()

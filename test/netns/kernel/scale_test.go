@@ -40,7 +40,7 @@ var _ = Describe("at scale", func() {
 			Expect(m.Sh("ip route show proto 108 | grep -vc 'nhid\\|blackhole'")).To(Equal(fmt.Sprintln(machine.PlainGateways)))
 			want := m.Plan().State
 			return testing.AllocsPerRun(1, func() {
-				machine.Inside(m, func() (tunnel.Host, error) { return m.Kernel.Host(m.Node.Host.Addrs) })
+				machine.Inside(m, func() (tunnel.HostFacts, error) { return m.Kernel.Host(m.Node.Host.Addrs) })
 				machine.Inside(m, func() (tunnel.State, error) { return m.Kernel.Read(want) })
 			})
 		}

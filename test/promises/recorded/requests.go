@@ -134,7 +134,7 @@ func (c client) requestAndRelease(ctx context.Context, o owner) error {
 		r.Type, r.Use, r.Handle = block.LoadBalancer, pool.UseLoadBalancer, ipam.ServiceHandle(r.Owner)
 		return c.assignAndRelease(ctx, o, r)
 	case Tunnel:
-		node := tunnel.Node{Name: o.slot.Active.Node, UID: o.slot.Active.NodeUID}
+		node := tunnel.NodeFacts{Name: o.slot.Active.Node, UID: o.slot.Active.NodeUID}
 		kind := tunnel.Allocation{Addr: o.addrs[0], Slot: o.slot}.TunnelType()
 		r := ipam.AssignRequest{AutoAssignRequest: o.buildRequest(node.AddressOwner(kind), node.Name)}
 		r.Type, r.Use, r.Handle = kind.AddressType(), pool.UseTunnel, ipam.TunnelHandle(kind.AddressType(), node.Name)
@@ -232,7 +232,9 @@ func (k restartedVM) Instance(context.Context, string, string) (vmipam.Instance,
 	return k.instance, nil
 }
 
-func (restartedVM) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return vmipam.Ended, nil }
+func (restartedVM) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
+	return vmipam.Ended, nil
+}
 
 func (c client) restartVMAndRelease(ctx context.Context, o owner) error {
 	vm := o.slot.Active
@@ -295,7 +297,7 @@ func (c client) prepareAndReleaseDevice(ctx context.Context, o owner) error {
 	if err := o.checkAssigned(got.Assigned); err != nil {
 		return err
 	}
-	held, err := c.lib.HostHoldings(ctx, device.Node)
+	held, err := c.lib.HostAllocations(ctx, device.Node)
 	if err != nil {
 		return err
 	}
@@ -323,6 +325,6 @@ func (c client) avoidAndReleaseStranger(ctx context.Context, o owner) error {
 	if !found.IsForeign() || found.Active.MAC == "" {
 		return fmt.Errorf("its record is %+v, want a stranger with a MAC address", found.Slot)
 	}
-	_, err = c.lib.ReleaseIPs(ctx, []ipam.Release{ipam.Holding{Addr: o.addrs[0], Attributes: found}.Release()})
+	_, err = c.lib.ReleaseIPs(ctx, []ipam.Release{ipam.Allocation{Addr: o.addrs[0], Attributes: found}.Release()})
 	return err
 }

@@ -23,9 +23,9 @@ import (
 // fieldManager is our name in the managedFields of a Service.
 const fieldManager = "allod"
 
-// WriteStatus implements loadbalancer.Cluster by server-side apply. It writes nothing but the status
+// WriteStatus implements loadbalancer.ServiceClient by server-side apply. It writes nothing but the status
 // (case L25).
-func (c *Cluster) WriteStatus(ctx context.Context, s plan.Status) error {
+func (c *Client) WriteStatus(ctx context.Context, s plan.Status) error {
 	read, _ := s.Service.Origin.(origin)
 	status := read.fieldsToApply(s)
 	patchType := types.ApplyPatchType

@@ -23,7 +23,7 @@ type Step struct {
 	Bookings []ipam.Booking
 	Statuses []Status
 	// Releases are addresses that no Service showed when the Services were read.
-	Releases []ipam.Holding
+	Releases []ipam.Allocation
 }
 
 // MovedWithoutBooking returns the addresses in the old and new statuses of the Services whose addresses change,
@@ -69,7 +69,7 @@ func (d *decision) stepOf(o *owner, statuses []Status) Step {
 	held := d.byHandle[o.handle]
 	for _, a := range held {
 		if d.assignedTo[a] == nil && d.shownBy[a] == nil {
-			step.Releases = append(step.Releases, d.holdingOf(a))
+			step.Releases = append(step.Releases, d.allocationOf(a))
 		}
 	}
 	if len(step.Releases) > 0 {
@@ -105,9 +105,9 @@ func (d *decision) addFences(step *Step) {
 	}
 }
 
-// holdingOf returns the allocation of a with its identity (INV-8).
-func (d *decision) holdingOf(a netip.Addr) ipam.Holding {
-	h := ipam.Holding{Addr: a, Attributes: ipam.Attributes{Slot: d.slots[a]}}
+// allocationOf returns the allocation of a with its identity (INV-8).
+func (d *decision) allocationOf(a netip.Addr) ipam.Allocation {
+	h := ipam.Allocation{Addr: a, Attributes: ipam.Attributes{Slot: d.slots[a]}}
 	if e := d.blockOf(a); e != nil {
 		h.Block, h.BlockUID = e.Key, e.UID
 	}

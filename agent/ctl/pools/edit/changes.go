@@ -34,7 +34,7 @@ func formatField(v reflect.Value) (items []string) {
 		return nil
 	}
 	switch v.Interface().(type) {
-	case v1alpha1.IPRange, v1alpha1.Host:
+	case v1alpha1.IPRange, v1alpha1.MACReservation:
 		return []string{formatStruct(v)}
 	}
 	if v.Kind() != reflect.Slice {

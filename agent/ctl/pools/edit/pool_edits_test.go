@@ -11,7 +11,7 @@ import (
 
 func TestOnlyAnUnrelatedListOfTheSameNameIsRefused(t *testing.T) {
 	list := func(name, mac, addr string) []pool.Reservation {
-		return []pool.Reservation{{Name: name, Hosts: []pool.Host{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}}
+		return []pool.Reservation{{Name: name, Hosts: []pool.MACReservation{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}}
 	}
 	lan, other := list("lan", "02:00:00:00:00:01", "10.0.0.1"), list("lan", "02:00:00:00:00:02", "10.0.0.2")
 	for name, c := range map[string]struct {

@@ -127,7 +127,7 @@ func TestWarnOfOtherSpaces(t *testing.T) {
 
 func TestWarnOfMACReservations(t *testing.T) {
 	with := func(name, mac, addr string) pool.Reservation {
-		return pool.Reservation{Name: name, Hosts: []pool.Host{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}
+		return pool.Reservation{Name: name, Hosts: []pool.MACReservation{{MAC: mac, Addrs: []netip.Addr{netip.MustParseAddr(addr)}}}}
 	}
 	for addr, wantRisks := range map[string]int{"10.64.0.8": 0, "10.64.0.9": 1, "192.0.2.1": 1} {
 		done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "applied"}}}
@@ -139,7 +139,7 @@ func TestWarnOfMACReservations(t *testing.T) {
 }
 
 func TestEmbeddedStoreRefusesHosts(t *testing.T) {
-	r := &v1alpha1.IPReservation{Spec: v1alpha1.IPReservationSpec{Hosts: []v1alpha1.Host{{MAC: "00:50:56:aa:bb:01", Addresses: []string{"10.64.0.9"}}}}}
+	r := &v1alpha1.IPReservation{Spec: v1alpha1.IPReservationSpec{Hosts: []v1alpha1.MACReservation{{MAC: "00:50:56:aa:bb:01", Addresses: []string{"10.64.0.9"}}}}}
 	r.Name = "vms"
 	err := memstore.New(memstore.Options{}).Update(t.Context(), func(tx kv.Tx) error {
 		_, err := ApplyInTransaction(t.Context(), tx, []v1alpha1.Object{r})
@@ -152,11 +152,11 @@ func TestEmbeddedStoreRefusesHosts(t *testing.T) {
 
 func TestWarnOfDroppedIPs(t *testing.T) {
 	with := func(name string, addrs ...string) pool.Reservation {
-		h := pool.Host{MAC: "02:00:00:00:00:0a"}
+		m := pool.MACReservation{MAC: "02:00:00:00:00:0a"}
 		for _, addr := range addrs {
-			h.Addrs = append(h.Addrs, netip.MustParseAddr(addr))
+			m.Addrs = append(m.Addrs, netip.MustParseAddr(addr))
 		}
-		return pool.Reservation{Name: name, Hosts: []pool.Host{h}}
+		return pool.Reservation{Name: name, Hosts: []pool.MACReservation{m}}
 	}
 	done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "applied"}}}
 	before := []pool.Reservation{with("applied", "10.0.0.1", "10.0.0.2", "10.0.0.3", "fe80::1")}
@@ -176,7 +176,7 @@ func TestWarnOfOtherHolders(t *testing.T) {
 		t.Fatal(err)
 	}
 	done := []Applied{{Ref: store.Ref{Kind: store.KindReservation, Name: "vms"}}}
-	r := v1alpha1.FromReservation(pool.Reservation{Name: "vms", Hosts: []pool.Host{{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{addr}}}})
+	r := v1alpha1.FromReservation(pool.Reservation{Name: "vms", Hosts: []pool.MACReservation{{MAC: "02:00:00:00:00:0a", Addrs: []netip.Addr{addr}}}})
 	Cluster{new(store.Cluster)}.warnOfOtherHolders(t.Context(), done, snapshot.Snapshot{Blocks: []snapshot.Block{{Block: b}}}, []v1alpha1.Object{r})
 	if got := done[0].Risks; len(got) != 1 || !strings.Contains(got[0], "shop/web") {
 		t.Errorf("got %q", got)

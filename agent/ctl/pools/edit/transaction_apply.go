@@ -52,7 +52,7 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 	warnOfSelectors(done, pools)
 	warnOfInactivePools(done, pools)
 	noteChangedGateways(done, was, pools)
-	return done, errors.Join(checkBlockSizeChanges(pools, was), checkSharedSubnetsStay(pools, was), checkNoHosts(objects))
+	return done, errors.Join(checkBlockSizeChanges(pools, was), checkSharedSubnetsStay(pools, was), checkNoMACReservations(objects))
 }
 
 // checkSharedSubnetsStay refuses a new CIDR for a pool that shares its subnet with a network of host-local. Their
@@ -109,8 +109,8 @@ func forgetUnusedNetworks(ctx context.Context, s datastore.Store, pools map[stri
 	return nil
 }
 
-// checkNoHosts refuses hosts in the embedded store, because no container would ever get their addresses.
-func checkNoHosts(objects []v1alpha1.Object) error {
+// checkNoMACReservations refuses hosts in the embedded store, because no container would ever get their addresses.
+func checkNoMACReservations(objects []v1alpha1.Object) error {
 	for _, o := range objects {
 		if r, ok := o.(*v1alpha1.IPReservation); ok && len(r.Spec.Hosts) > 0 {
 			return fmt.Errorf("%s: spec.hosts works only on a cluster; on one host, list the IPs in spec.reservedCIDRs, and give each container a static IP", r.Ref())

@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Node has the objects of one node. A test changes them, or sets some to nil, before it puts them.
-type Node struct {
+// NodeObjects has the objects of one node. A test changes them, or sets some to nil, before it puts them.
+type NodeObjects struct {
 	Node         *corev1.Node
 	Agent, Proxy *corev1.Pod
 	Report       *v1alpha1.NodeReport
@@ -36,7 +36,7 @@ const PodNetwork = `{"name":"net","cniVersion":"1.0.0","plugins":[{"type":"ptp",
 
 // NewHealthyCluster returns a server with the pools v4 and tiny, and a collector. Each of the nodes n0, n1 and so on
 // probes all others, and has a block with the address of its pod web-0, web-1 and so on. The test must put the nodes.
-func NewHealthyCluster(t testing.TB, count int) (s *Server, nodes []*Node) {
+func NewHealthyCluster(t testing.TB, count int) (s *Server, nodes []*NodeObjects) {
 	s = NewServer(t)
 	s.Put(&corev1.Namespace{TypeMeta: coreType("Namespace"), ObjectMeta: metav1.ObjectMeta{Name: "shop"}})
 	settings := datastore.ConfigDefaults()
@@ -47,7 +47,7 @@ func NewHealthyCluster(t testing.TB, count int) (s *Server, nodes []*Node) {
 	s.PutCollector(time.Now())
 	for i := range count {
 		name := fmt.Sprint("n", i)
-		n := &Node{Agent: newAgent(name), Proxy: newAgent(name)}
+		n := &NodeObjects{Agent: newAgent(name), Proxy: newAgent(name)}
 		n.Node, n.Endpoint = newNode(name, i)
 		n.Proxy.ObjectMeta = metaOf(metav1.NamespaceSystem, "proxy-"+name)
 		n.Proxy.Labels = map[string]string{"k8s-app": "kube-proxy"}
@@ -72,7 +72,7 @@ func NewHealthyCluster(t testing.TB, count int) (s *Server, nodes []*Node) {
 }
 
 // PutNodes stores the objects of the nodes.
-func (s *Server) PutNodes(nodes []*Node) {
+func (s *Server) PutNodes(nodes []*NodeObjects) {
 	for _, n := range nodes {
 		for _, o := range []metav1.Object{n.Node, n.Agent, n.Proxy, n.Report, n.Endpoint} {
 			if !reflect.ValueOf(o).IsNil() {

@@ -27,15 +27,15 @@ import (
 // Tenant is the namespace of an ordinary user. The service accounts of all other namespaces have every permission.
 const Tenant = "a-shop" // It is first in every list.
 
-// Cluster has the clients of the fake API server. They ignore field selectors.
-type Cluster struct {
+// Clients has the clients of the fake API server. They ignore field selectors.
+type Clients struct {
 	Core     *fakecore.FakeCoreV1
 	Apps     *fakeapps.FakeAppsV1
 	Accounts trust.Accounts
 }
 
 // NewCluster returns a cluster with these objects.
-func NewCluster(t testing.TB, objects ...runtime.Object) Cluster {
+func NewCluster(t testing.TB, objects ...runtime.Object) Clients {
 	t.Helper()
 	tracker := clienttesting.NewObjectTracker(scheme.Scheme, scheme.Codecs.UniversalDecoder())
 	for _, o := range objects {
@@ -51,7 +51,7 @@ func NewCluster(t testing.TB, objects ...runtime.Object) Cluster {
 		return true, review, nil
 	})
 	fake.AddReactor("*", "*", clienttesting.ObjectReaction(tracker))
-	return Cluster{&fakecore.FakeCoreV1{Fake: fake}, &fakeapps.FakeAppsV1{Fake: fake}, trust.Accounts{API: &fakeauthorization.FakeAuthorizationV1{Fake: fake}}}
+	return Clients{&fakecore.FakeCoreV1{Fake: fake}, &fakeapps.FakeAppsV1{Fake: fake}, trust.Accounts{API: &fakeauthorization.FakeAuthorizationV1{Fake: fake}}}
 }
 
 // Meta returns the metadata of an object with the labels of a component.

@@ -25,13 +25,13 @@ type Reservation struct {
 
 // ReservationSpec is described at v1alpha1.IPReservationSpec.
 type ReservationSpec struct {
-	ReservedCIDRs []string `json:"reservedCIDRs,omitempty"`
-	AddressSpace  string   `json:"addressSpace,omitempty"`
-	Hosts         []Host   `json:"hosts,omitempty"`
+	ReservedCIDRs []string         `json:"reservedCIDRs,omitempty"`
+	AddressSpace  string           `json:"addressSpace,omitempty"`
+	Hosts         []MACReservation `json:"hosts,omitempty"`
 }
 
-// Host is described at v1alpha1.Host.
-type Host struct {
+// MACReservation is described at v1alpha1.MACReservation.
+type MACReservation struct {
 	Name      string   `json:"name,omitempty"`
 	MAC       string   `json:"mac"`
 	Addresses []string `json:"addresses"`
@@ -43,9 +43,9 @@ func FromReservation(r pool.Reservation) *Reservation {
 	for _, c := range r.CIDRs {
 		o.Spec.ReservedCIDRs = append(o.Spec.ReservedCIDRs, c.String())
 	}
-	for _, h := range r.Hosts {
-		stored := Host{Name: h.Name, MAC: h.MAC}
-		for _, addr := range h.Addrs {
+	for _, m := range r.Hosts {
+		stored := MACReservation{Name: m.Name, MAC: m.MAC}
+		for _, addr := range m.Addrs {
 			stored.Addresses = append(stored.Addresses, addr.String())
 		}
 		o.Spec.Hosts = append(o.Spec.Hosts, stored)
@@ -66,11 +66,11 @@ func (o *Reservation) Reservation() (pool.Reservation, error) {
 		r.CIDRs = append(r.CIDRs, c)
 	}
 	for i, stored := range o.Spec.Hosts {
-		h, err := stored.parse()
+		m, err := stored.parse()
 		if err != nil {
 			errs = append(errs, fmt.Errorf("spec.hosts[%d].%w", i, pool.NameMACReservation(err, stored.Name)))
 		}
-		r.Hosts = append(r.Hosts, h)
+		r.Hosts = append(r.Hosts, m)
 	}
 	if errs != nil {
 		return pool.Reservation{}, errors.Join(errs...)
@@ -79,18 +79,18 @@ func (o *Reservation) Reservation() (pool.Reservation, error) {
 }
 
 // parse returns the value of h, or its first fault, beginning with the name of its field.
-func (h Host) parse() (pool.Host, error) {
-	mac, err := pool.ParseMAC(h.MAC)
+func (m MACReservation) parse() (pool.MACReservation, error) {
+	mac, err := pool.ParseMAC(m.MAC)
 	if err != nil {
-		return pool.Host{}, fmt.Errorf("mac: %w", err)
+		return pool.MACReservation{}, fmt.Errorf("mac: %w", err)
 	}
-	addrs := make([]netip.Addr, len(h.Addresses))
-	for i, text := range h.Addresses {
+	addrs := make([]netip.Addr, len(m.Addresses))
+	for i, text := range m.Addresses {
 		if addrs[i], err = netip.ParseAddr(text); err != nil {
-			return pool.Host{}, fmt.Errorf("addresses[%d]: %.50q is no IP address; write it like 192.168.10.21, without a prefix length", i, text)
+			return pool.MACReservation{}, fmt.Errorf("addresses[%d]: %.50q is no IP address; write it like 192.168.10.21, without a prefix length", i, text)
 		}
 	}
-	return pool.Host{Name: h.Name, MAC: mac, Addrs: addrs}, nil
+	return pool.MACReservation{Name: m.Name, MAC: mac, Addrs: addrs}, nil
 }
 
 // Config is an IPAMConfiguration.

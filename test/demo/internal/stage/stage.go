@@ -93,12 +93,12 @@ func IsDELSkipped(pod string) bool { return os.Getenv("PLANT") == "1" && pod == 
 
 // CountAllocated prints the number of allocated addresses as the last line. If any is left, the error
 // names the owners.
-func CountAllocated(holdings []fixture.Holding, err error) error {
+func CountAllocated(allocations []fixture.Allocation, err error) error {
 	if err != nil {
 		return err
 	}
 	var left []error
-	for _, h := range holdings {
+	for _, h := range allocations {
 		if h.State == fixture.Allocated {
 			left = append(left, fmt.Errorf("  %s belongs to %s (container %s)", h.Address, h.Pod, h.ContainerID))
 		}

@@ -42,7 +42,7 @@ func TestWhichReportsOfALauncherCount(t *testing.T) {
 	} {
 		s := newScene()
 		s.config, s.podNetwork = tt.config, AssumePodNetwork(false)
-		f := LiveFacts{LiveReader: runningVM{}, Space: "blue", Networks: s.judge().Networks}
+		f := LivePodLookup{LiveReader: runningVM{}, Space: "blue", Networks: s.judge().Networks}
 		f.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) { return tt.launchers, nil }
 		if vm, err := f.VM(t.Context(), block.Owner{}); err != nil || (len(vm.Reported) > 0) != tt.counts {
 			t.Errorf("%s: got %+v, %v", name, vm, err)
@@ -59,7 +59,7 @@ func TestStatusKeepsNoAddressOfASecondaryInterfaceInAnotherSpace(t *testing.T) {
 		s := newScene()
 		inStatus(s)
 		s.podNetwork = AssumePodNetwork(false)
-		f := LiveFacts{LiveReader: runningVM{}, Space: tt.space, Networks: s.judge().Networks}
+		f := LivePodLookup{LiveReader: runningVM{}, Space: tt.space, Networks: s.judge().Networks}
 		f.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) { return []kube.PodState{s.pod}, nil }
 		if vm, err := f.VM(t.Context(), block.Owner{IfName: tt.ifName}); err != nil || (len(vm.Reported) > 0) != tt.counts {
 			t.Errorf("%s in %q: got %+v, %v", tt.ifName, tt.space, vm, err)
@@ -68,7 +68,7 @@ func TestStatusKeepsNoAddressOfASecondaryInterfaceInAnotherSpace(t *testing.T) {
 }
 
 func TestVMIsUnknownWithoutItsLaunchers(t *testing.T) {
-	f := LiveFacts{LiveReader: runningVM{}}
+	f := LivePodLookup{LiveReader: runningVM{}}
 	f.ListLaunchers = func(context.Context, string, string) ([]kube.PodState, error) { return nil, context.Canceled }
 	if vm, err := f.VM(t.Context(), block.Owner{}); err == nil || vm.Is != owner.Unknown {
 		t.Errorf("got %+v, %v", vm, err)

@@ -194,7 +194,7 @@ func TestSweepSeesEachSandboxOfTheNodeOnce(t *testing.T) {
 		n.book("10.0.0.4", block.Workload, "own", with(sandboxOwner("u4"), func(o *block.Owner) { o.ContainerID = "" }))
 		n.start()
 		addr := n.runPod(newPod("u1"))
-		if got, err := n.listHoldings(n.t.Context()); len(got) != 1 || got[0].Addr != addr || !got[0].HasEntry {
+		if got, err := n.listAllocations(n.t.Context()); len(got) != 1 || got[0].Addr != addr || !got[0].HasEntry {
 			t.Errorf("got %+v, %v", got, err)
 		}
 	})

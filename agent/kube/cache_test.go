@@ -29,7 +29,7 @@ func (s *slowNamespace) RoundTrip(*http.Request) (*http.Response, error) {
 func TestPodsShareTheReadOfANamespaceWhileItsWatchIsLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &slowNamespace{}
-		f, err := NewFacts(&rest.Config{Host: "http://127.0.0.1", Transport: server, QPS: -1}, "node-a", slog.New(slog.DiscardHandler))
+		f, err := NewCache(&rest.Config{Host: "http://127.0.0.1", Transport: server, QPS: -1}, "node-a", slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,7 +51,7 @@ func TestPodsShareTheReadOfANamespaceWhileItsWatchIsLate(t *testing.T) {
 
 // A namespace without its labels and annotations would get addresses of other pools.
 func TestUnreadableNamespaceIsNotEmpty(t *testing.T) {
-	f, err := NewFacts(readerOf(t, http.StatusForbidden, "").cfg, "node-a", slog.New(slog.DiscardHandler))
+	f, err := NewCache(readerOf(t, http.StatusForbidden, "").cfg, "node-a", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,20 +20,20 @@ func HolderOf(a netip.Addr, s block.Slot) owner.Holder {
 	return owner.Holder{Type: s.Type, Owner: s.Active, Addr: a}
 }
 
-// Facts tells from memory which nodes and owners exist. A pass asks about every allocation, from
-// one goroutine, so Facts must not do I/O.
+// OwnerLookup tells from memory which nodes and owners exist. A pass asks about every allocation, from
+// one goroutine, so they must not do I/O.
 //
 // The UID identifies a pod: if another pod has its name, the pod is Absent (case D2). If the record
 // has no UID, the name decides. A finished pod is Absent (case R10). The API server does not know
 // the UID of a static pod; while no mirror pod carries this UID, the pod is NodeBound (case S6).
-type Facts interface {
+type OwnerLookup interface {
 	Node(name string) owner.Presence
 	// Owners returns the presence of each holder. A pass asks about a whole block at once, because
 	// most of the time is spent waiting for memory, and the lookups of one call wait together.
 	Owners(of ...owner.Holder) []owner.Presence
 }
 
-// Each implements Facts.Owners with a function that answers for one holder.
+// Each implements OwnerLookup.Owners with a function that answers for one holder.
 func Each(of []owner.Holder, presenceOf func(owner.Holder) owner.Presence) []owner.Presence {
 	is := make([]owner.Presence, len(of))
 	for i, h := range of {
@@ -42,21 +42,21 @@ func Each(of []owner.Holder, presenceOf func(owner.Holder) owner.Presence) []own
 	return is
 }
 
-// LiveFacts asks the API server, right before an address is released. With an error, which says
+// LiveLookup asks the API server, right before an address is released. With an error, which says
 // why there is no answer, the Presence is Unknown. Methods are safe for concurrent use.
-type LiveFacts interface {
+type LiveLookup interface {
 	Node(ctx context.Context, name string) (owner.Presence, error)
 	Owner(ctx context.Context, h owner.Holder) (owner.Presence, error)
 }
 
-// SandboxFacts are [Facts] that know which sandboxes outlast their pods. With other Facts no pod is Stuck.
-type SandboxFacts interface {
+// SandboxLookup is an [OwnerLookup] that knows which sandboxes outlast their pods. With another one no pod is Stuck.
+type SandboxLookup interface {
 	// StuckPods must not do I/O.
 	StuckPods(node string) StuckPods
 }
 
-// LiveSandboxFacts are [LiveFacts] that know which sandboxes outlast their pods.
-type LiveSandboxFacts interface {
+// LiveSandboxLookup is a [LiveLookup] that knows which sandboxes outlast their pods.
+type LiveSandboxLookup interface {
 	StuckPods(ctx context.Context, node string) (StuckPods, error)
 }
 
@@ -67,27 +67,27 @@ type StuckPods struct {
 	AreUnknown bool // the report or its agent could not be read
 }
 
-// InterfaceFacts are [Facts] that know for which interface a pod reports an address.
-type InterfaceFacts interface {
+// InterfaceLookup is an [OwnerLookup] that knows for which interface a pod reports an address.
+type InterfaceLookup interface {
 	// IsOnOtherInterface reports whether the pod of h reports the address of h, but only for other interfaces
 	// than that of h. It must not do I/O.
 	IsOnOtherInterface(h owner.Holder) bool
 }
 
-// labelFacts are [Facts] that know the labels of nodes.
-type labelFacts interface {
+// labelLookup is an [OwnerLookup] that knows the labels of nodes.
+type labelLookup interface {
 	// NodeLabels returns nil if the labels are unknown. It must not do I/O.
 	NodeLabels(name string) map[string]string
 }
 
-// VMFacts are [Facts] that know virtual machines. With other Facts every VM is Unknown.
-type VMFacts interface {
+// VMLookup is an [OwnerLookup] that knows virtual machines. With another one every VM is Unknown.
+type VMLookup interface {
 	// VM returns the state of the VM that o names. It must not do I/O.
 	VM(o block.Owner) owner.VM
 }
 
-// LiveVMFacts are [LiveFacts] that know virtual machines.
-type LiveVMFacts interface {
+// LiveVMLookup is a [LiveLookup] that knows virtual machines.
+type LiveVMLookup interface {
 	// VM reads the state of the VM that o names.
 	VM(ctx context.Context, o block.Owner) (owner.VM, error)
 }
@@ -122,14 +122,14 @@ func VMOf(o block.Owner, vmUID string, vmi VMI) owner.VM {
 	return vm
 }
 
-// KeeperFacts are [Facts] that know keepers. With other Facts every keeper is Unknown.
-type KeeperFacts interface {
+// KeeperLookup is an [OwnerLookup] that knows keepers. With another one every keeper is Unknown.
+type KeeperLookup interface {
 	// Keeping returns the state of the keeper that h names. It must not do I/O.
 	Keeping(h owner.Holder) owner.Keeping
 }
 
-// LiveKeeperFacts are [LiveFacts] that know keepers.
-type LiveKeeperFacts interface {
+// LiveKeeperLookup is a [LiveLookup] that knows keepers.
+type LiveKeeperLookup interface {
 	// Keeping reads the state of the keeper that h names.
 	Keeping(ctx context.Context, h owner.Holder) (owner.Keeping, error)
 }

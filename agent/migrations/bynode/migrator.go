@@ -23,25 +23,25 @@ type Options struct {
 	Count func(format string, args ...any)
 }
 
-// Mover implements migrations.Source, for a cluster or for one host.
-type Mover struct {
+// Migrator implements migrations.Source, for a cluster or for one host.
+type Migrator struct {
 	Options
 	source  string
 	store   migrations.Store
-	cluster *cluster // nil on one host
+	cluster *clusterClient // nil on one host
 	// host and hostName are empty on a cluster.
 	host     hostRunner
 	hostName string
 }
 
-// hostRunner runs tasks on this machine. onnode.Host implements it, and exists only on Linux.
+// hostRunner runs tasks on this machine. onnode.Runner implements it, and exists only on Linux.
 type hostRunner interface {
 	Run(ctx context.Context, t onnode.Task) (onnode.Report, error)
 	Networks() []string
 }
 
 // moveName names the move in messages.
-func (m *Mover) moveName() string {
+func (m *Migrator) moveName() string {
 	if m.Network == "" {
 		return "migration from " + m.source
 	}
@@ -49,7 +49,7 @@ func (m *Mover) moveName() string {
 }
 
 // commandLine returns the command that continues the move in direction d, with the operator's --network.
-func (m *Mover) commandLine(d migration.Direction) string {
+func (m *Migrator) commandLine(d migration.Direction) string {
 	if m.Network == "" {
 		return d.Command(m.source)
 	}
@@ -64,7 +64,7 @@ const (
 
 // planner makes the plan of one command.
 type planner struct {
-	*Mover
+	*Migrator
 	*survey
 	migrations.Plan
 	direction     migration.Direction
@@ -72,12 +72,12 @@ type planner struct {
 }
 
 // Plan implements migrations.Source.
-func (m *Mover) Plan(ctx context.Context, r migrations.Request) (migrations.Plan, error) {
+func (m *Migrator) Plan(ctx context.Context, r migrations.Request) (migrations.Plan, error) {
 	s, err := m.takeSurvey(ctx, r)
 	if err != nil {
 		return migrations.Plan{}, err
 	}
-	p := &planner{Mover: m, survey: s, direction: r.Direction, isForAllNodes: r.Nodes == nil}
+	p := &planner{Migrator: m, survey: s, direction: r.Direction, isForAllNodes: r.Nodes == nil}
 	switch {
 	case s.isOver(r.Direction) && r.Direction == migration.Rollback:
 		p.Refuse(m.moveName(), "it is finished, and cannot be rolled back", "end the pods or containers, and set "+m.source+" up again")
@@ -130,11 +130,11 @@ func (p *planner) addEndStep(text string, settings map[string]any) {
 }
 
 // addNodeStep adds a step for an action on a node.
-func (p *planner) addNodeStep(n *node, action onnode.Action, text string) {
-	p.addStep(p.describeNodes([]*node{n})+": "+text, func(ctx context.Context) error { return p.runAction(ctx, n, action) })
+func (p *planner) addNodeStep(n *inspectedNode, action onnode.Action, text string) {
+	p.addStep(p.describeNodes([]*inspectedNode{n})+": "+text, func(ctx context.Context) error { return p.runAction(ctx, n, action) })
 }
 
-func (p *planner) runAction(ctx context.Context, n *node, action onnode.Action) error {
+func (p *planner) runAction(ctx context.Context, n *inspectedNode, action onnode.Action) error {
 	t := p.lookTask(n, p.Network)
 	t.Action, t.Direction, t.References = action, p.direction, p.listReferences(n)
 	_, err := p.runTask(ctx, n, t)
@@ -142,7 +142,7 @@ func (p *planner) runAction(ctx context.Context, n *node, action onnode.Action) 
 }
 
 // runTask carries out a task on a node.
-func (m *Mover) runTask(ctx context.Context, n *node, t onnode.Task) (onnode.Report, error) {
+func (m *Migrator) runTask(ctx context.Context, n *inspectedNode, t onnode.Task) (onnode.Report, error) {
 	if m.cluster == nil {
 		return m.host.Run(ctx, t)
 	}
@@ -150,7 +150,7 @@ func (m *Mover) runTask(ctx context.Context, n *node, t onnode.Task) (onnode.Rep
 }
 
 // Status implements migrations.Source. On one host its parts are the networks.
-func (m *Mover) Status(ctx context.Context) (migrations.Status, error) {
+func (m *Migrator) Status(ctx context.Context) (migrations.Status, error) {
 	status := migrations.Status{Source: m.source}
 	networks := []string{m.Network}
 	if m.cluster == nil && m.Network == "" {
@@ -169,7 +169,7 @@ func (m *Mover) Status(ctx context.Context) (migrations.Status, error) {
 }
 
 // addStatus surveys the nodes, and appends a part for each, with its differences, to status.
-func (m *Mover) addStatus(ctx context.Context, status *migrations.Status) error {
+func (m *Migrator) addStatus(ctx context.Context, status *migrations.Status) error {
 	s, err := m.takeSurvey(ctx, migrations.Request{})
 	switch {
 	case err != nil:

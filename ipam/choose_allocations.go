@@ -10,10 +10,10 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// chooseAmong asks [choice.Decide] which of the holdings the request keeps.
-func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.Decision, error) {
-	facts := choice.Facts{Num4: a.req.Num4, Num6: a.req.Num6}.WithRequest(a.req.Addrs, a.req.AddrsOfHost)
-	for _, h := range holdings {
+// chooseAmong asks [choice.Decide] which of the allocations the request keeps.
+func (a *assigner) chooseAmong(ctx context.Context, allocations []allocation) (choice.Decision, error) {
+	facts := choice.InterfaceFacts{Num4: a.req.Num4, Num6: a.req.Num6}.WithRequest(a.req.Addrs, a.req.IsReservedForMAC)
+	for _, h := range allocations {
 		held := a.describe(h)
 		// isReusableLive can acquire a block or fail the request. So it is asked only about an address that can be chosen.
 		if facts.CouldKeep(held) {
@@ -31,7 +31,7 @@ func (a *assigner) chooseAmong(ctx context.Context, holdings []holding) (choice.
 }
 
 // describe returns the facts about h that cost no call.
-func (a *assigner) describe(h holding) choice.Held {
+func (a *assigner) describe(h allocation) choice.Held {
 	_, isReservedForOther := pool.FindOtherMAC(a.home.View.Reservations, h.Addr, a.req.MAC)
 	isOfContainer := h.slot.Active.ContainerID == a.req.Owner.ContainerID
 	isFromEarlierSandbox := h.slot.IsSticky() && !isOfContainer

@@ -25,10 +25,10 @@ import (
 	"github.com/allod/allod/ipam"
 )
 
-// Some holds facts about a few owners only, which were read one by one. It avoids listing every pod to answer a
+// Partial holds facts about a few owners only, which were read one by one. It avoids listing every pod to answer a
 // question about one address. Any other owner or node is Unknown. The facts do not change.
-type Some struct {
-	facts *Facts
+type Partial struct {
+	cache *Cache
 	pods  map[podName]*corev1.Pod // nil: there is none
 	nodes map[string]bool         // that were read
 
@@ -41,19 +41,19 @@ type Some struct {
 
 type podName struct{ namespace, name string }
 
-var _ gc.Facts = (*Some)(nil)
+var _ gc.OwnerLookup = (*Partial)(nil)
 
 // parallelReads is how many objects are read at the same time.
 const parallelReads = 20
 
 // Read reads the pods, nodes, VMs and keepers that the holders name, see gc.HoldersOf. A VM or keeper
-// that cannot be read is no error, see [Some.VMFault] and [Some.KeeperFault].
-func Read(ctx context.Context, cfg *rest.Config, holders []owner.Holder) (*Some, error) {
+// that cannot be read is no error, see [Partial.VMFault] and [Partial.KeeperFault].
+func Read(ctx context.Context, cfg *rest.Config, holders []owner.Holder) (*Partial, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}
-	s := &Some{facts: f, pods: map[podName]*corev1.Pod{}, nodes: map[string]bool{}}
+	s := &Partial{cache: f, pods: map[podName]*corev1.Pod{}, nodes: map[string]bool{}}
 	for _, h := range holders {
 		if owner.IsPod(h.Type) && h.Namespace != "" && h.Pod != "" {
 			s.pods[podName{h.Namespace, h.Pod}] = nil
@@ -125,44 +125,44 @@ func readEach[K comparable, V any](ctx context.Context, keys map[K]bool, read fu
 	return objects, fault
 }
 
-// Node implements gc.Facts.
-func (s *Some) Node(name string) owner.Presence {
+// Node implements gc.OwnerLookup.
+func (s *Partial) Node(name string) owner.Presence {
 	if !s.nodes[name] {
 		return owner.Unknown
 	}
-	return s.facts.Node(name)
+	return s.cache.Node(name)
 }
 
 // Nodes returns those of the nodes that were read that exist, in no order.
-func (s *Some) Nodes() []Node { return s.facts.Nodes() }
+func (s *Partial) Nodes() []NodeSummary { return s.cache.Nodes() }
 
-// Owners implements gc.Facts.
-func (s *Some) Owners(of ...owner.Holder) []owner.Presence { return gc.Each(of, s.ownerPresence) }
+// Owners implements gc.OwnerLookup.
+func (s *Partial) Owners(of ...owner.Holder) []owner.Presence { return gc.Each(of, s.ownerPresence) }
 
-func (s *Some) ownerPresence(h owner.Holder) owner.Presence {
+func (s *Partial) ownerPresence(h owner.Holder) owner.Presence {
 	if !owner.IsPod(h.Type) {
-		return s.facts.Owners(h)[0]
+		return s.cache.Owners(h)[0]
 	}
 	_, read := s.pods[podName{h.Namespace, h.Pod}]
 	lacksNode := h.Node != "" && !s.nodes[h.Node] // the node decides about a static pod
 	if !read || lacksNode {
 		return owner.Unknown
 	}
-	return s.facts.Owners(h)[0]
+	return s.cache.Owners(h)[0]
 }
 
-// SetKinds sets [Facts.Kinds].
-func (s *Some) SetKinds(kinds map[ipam.OwnerKind]Kind) { s.facts.Kinds = kinds }
+// SetKinds sets [Cache.Kinds].
+func (s *Partial) SetKinds(kinds map[ipam.OwnerKind]Kind) { s.cache.Kinds = kinds }
 
 // Live returns the live side of s. What only a pod's status tells is remembered from s.
-func (s *Some) Live() *Live { return s.facts.Live() }
+func (s *Partial) Live() *Live { return s.cache.Live() }
 
 // Pod returns a pod as it was read; nil if there is none, or nobody asked for it. It must
 // not be changed.
-func (s *Some) Pod(namespace, name string) *corev1.Pod { return s.pods[podName{namespace, name}] }
+func (s *Partial) Pod(namespace, name string) *corev1.Pod { return s.pods[podName{namespace, name}] }
 
 // Ended returns when the pod of h ended; the zero time if it has not, or that is not known.
-func (s *Some) Ended(h owner.Holder) time.Time {
+func (s *Partial) Ended(h owner.Holder) time.Time {
 	p := s.Pod(h.Namespace, h.Pod)
 	if p == nil || string(p.UID) != h.PodUID || !podOf(p).finished {
 		return time.Time{}
@@ -181,8 +181,8 @@ func (s *Some) Ended(h owner.Holder) time.Time {
 	return last
 }
 
-// Used is like [Facts.Used], but yields only the pods that were read.
-func (s *Some) Used() iter.Seq[Pod] { return s.facts.Used() }
+// Used is like [Cache.Used], but yields only the pods that were read.
+func (s *Partial) Used() iter.Seq[Pod] { return s.cache.Used() }
 
 // Users returns the pods that report a as their first address. It leaves out finished pods.
 func Users(ctx context.Context, cfg *rest.Config, a netip.Addr) ([]Pod, error) {
@@ -190,7 +190,7 @@ func Users(ctx context.Context, cfg *rest.Config, a netip.Addr) ([]Pod, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := newFacts(s, s.podListWatch(fields.OneTermEqualSelector("status.podIP", a.String())), slog.New(slog.DiscardHandler))
+	f := newCache(s, s.podListWatch(fields.OneTermEqualSelector("status.podIP", a.String())), slog.New(slog.DiscardHandler))
 	if err := f.pods.Fill(ctx, func(int) {}); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // What is not known to have stopped stays (INV-2), and a container keeps all it has or nothing (INV-9).
-func TestFates(t *testing.T) {
+func TestDecisions(t *testing.T) {
 	s := snapshottest.Sound(t)
 	s.Blocks[0] = snapshottest.Stored(t, snapshottest.Wire(func(w *block.Wire) {
 		w.Queue, w.Slots = "0", []string{
@@ -36,23 +36,23 @@ func TestFates(t *testing.T) {
 		return map[netip.Addr]string{netip.MustParseAddr(addr): "network namespace /run/netns/x"}
 	}
 	for name, tc := range map[string]struct {
-		signs containers.Signs
-		want  string // of 1, 2, 3, 5, 6, 7
+		evidence containers.Evidence
+		want     string // of 1, 2, 3, 5, 6, 7
 	}{
-		"nothing runs":                        {containers.Signs{}, "released released released kept kept kept"},
-		"a process names one":                 {containers.Signs{Containers: beef}, "released released in-use kept kept kept"},
-		"an interface has one of its two":     {containers.Signs{Addresses: on("10.64.0.66")}, "in-use in-use released kept kept kept"},
-		"both":                                {containers.Signs{Containers: beef, Addresses: on("10.64.0.65")}, "in-use in-use in-use kept kept kept"},
-		"an interface has what is no sandbox": {containers.Signs{Addresses: on("10.64.0.70")}, "released released released kept kept kept"},
+		"nothing runs":                        {containers.Evidence{}, "released released released kept kept kept"},
+		"a process names one":                 {containers.Evidence{Containers: beef}, "released released in-use kept kept kept"},
+		"an interface has one of its two":     {containers.Evidence{Addresses: on("10.64.0.66")}, "in-use in-use released kept kept kept"},
+		"both":                                {containers.Evidence{Containers: beef, Addresses: on("10.64.0.65")}, "in-use in-use in-use kept kept kept"},
+		"an interface has what is no sandbox": {containers.Evidence{Addresses: on("10.64.0.70")}, "released released released kept kept kept"},
 	} {
 		var got []string
 		shown := slices.DeleteFunc(slices.Collect(view.AddressRows(s)), func(r view.AddressRow) bool { return r.State != snapshot.StateAllocated })
-		for i, f := range decideFates(s, tc.signs) {
+		for i, f := range decideReleases(s, tc.evidence) {
 			if diff := cmp.Diff(shown[i], f.row); diff != "" {
 				t.Errorf("%s: %s (-show +release):\n%s", name, f.Addr, diff)
 			}
 			got = append(got, strings.ReplaceAll(f.result, " ", "-"))
-			if (f.why == "") != (f.result == fateRelease) {
+			if (f.why == "") != (f.result == decisionRelease) {
 				t.Errorf("%s: %s is %s, because %q", name, f.Addr, f.result, f.why)
 			}
 		}

@@ -23,8 +23,8 @@ func (s *backend) rereadBlocks(ctx context.Context) error {
 	return s.Router.ForEach(ctx, func(of serve.Space) error { return s.findSpace(of.AddressSpace).recovery.Reread(ctx) })
 }
 
-// listHoldings returns what the ledger and the caches of all address spaces give to this node, for the sweep.
-func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err error) {
+// listAllocations returns what the ledger and the caches of all address spaces give to this node, for the sweep.
+func (a *Agent) listAllocations(ctx context.Context) (all []sweep.Allocation, err error) {
 	leave, err := a.lockHost(ctx)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err erro
 		mayHaveLink := a.mayHaveForgottenLink(e)
 		for _, address := range e.Addresses {
 			index[place{e.Key, address.Addr}] = len(all)
-			all = append(all, sweep.Holding{
+			all = append(all, sweep.Allocation{
 				Space: e.Space, Addr: address.Addr, Owner: e.Owner(a.settings.Name), Type: block.Workload, Seq: address.Seq, HasEntry: true, WasListed: e.WasListed,
 				MayHaveLink: mayHaveLink,
 			})
@@ -58,14 +58,14 @@ func (a *Agent) listHoldings(ctx context.Context) (all []sweep.Holding, err erro
 					continue
 				}
 				changedAt := time.Unix(0, int64(h.Seq)) // a sequence number is never earlier than its write (INV-15)
-				all = append(all, sweep.Holding{Space: space.AddressSpace, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(changedAt)})
+				all = append(all, sweep.Allocation{Space: space.AddressSpace, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(changedAt)})
 			}
 		}
 	}
 	return all, nil
 }
 
-// mayHaveForgottenLink is sweep.Holding.MayHaveLink. A namespace that the agent cannot see counts as gone.
+// mayHaveForgottenLink is sweep.Allocation.MayHaveLink. A namespace that the agent cannot see counts as gone.
 func (a *Agent) mayHaveForgottenLink(e ledger.Entry) bool {
 	if e.WasListed || !e.Netns.IsKnown() {
 		return false
@@ -75,7 +75,7 @@ func (a *Agent) mayHaveForgottenLink(e ledger.Entry) bool {
 }
 
 // markForgotten leaves the interface of h to the node's next ADD, because only the plugin may enter its namespace.
-func (s *backend) markForgotten(ctx context.Context, h sweep.Holding) error {
+func (s *backend) markForgotten(ctx context.Context, h sweep.Allocation) error {
 	leave, err := s.lockHost(ctx)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (s *backend) markListed(ctx context.Context, isListed func(containerID stri
 const unnamed = "unknown"
 
 // detachLost serves the DEL that a sandbox never had.
-func (s *backend) detachLost(ctx context.Context, h sweep.Holding) error {
+func (s *backend) detachLost(ctx context.Context, h sweep.Allocation) error {
 	o := h.Owner
 	r := agentapi.DelRequest{
 		Attachment: agentapi.Attachment{Network: cmp.Or(o.Network, unnamed), ContainerID: cmp.Or(o.ContainerID, unnamed), IfName: o.IfName},

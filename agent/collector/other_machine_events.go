@@ -14,17 +14,17 @@ import (
 	"github.com/allod/allod/gc"
 )
 
-// reportStrangers writes one Event about the addresses of a pool that probes have found in use since the last one.
-func (r *reporter) reportStrangers(ctx context.Context, last *poolReport, p gc.PoolUse) {
-	current := make(map[netip.Addr]uint64, len(p.Strangers))
+// reportOtherMachines writes one Event about the addresses of a pool that probes have found in use since the last one.
+func (r *reporter) reportOtherMachines(ctx context.Context, last *poolReport, p gc.PoolUse) {
+	current := make(map[netip.Addr]uint64, len(p.OtherMachines))
 	var news []string
-	for _, h := range p.Strangers {
+	for _, h := range p.OtherMachines {
 		current[h.Addr] = h.Seq
-		if last.strangers[h.Addr] != h.Seq {
+		if last.otherMachines[h.Addr] != h.Seq {
 			news = append(news, fmt.Sprintf("%s (MAC %s)", h.Addr, h.Active.MAC))
 		}
 	}
-	last.strangers = current
+	last.otherMachines = current
 	if len(news) == 0 {
 		return
 	}

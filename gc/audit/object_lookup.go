@@ -12,10 +12,10 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// Facts answer questions about pods, nodes and VMs.
-type Facts interface {
-	gc.Facts
-	gc.VMFacts
+// ObjectLookup answer questions about pods, nodes and VMs.
+type ObjectLookup interface {
+	gc.OwnerLookup
+	gc.VMLookup
 	// Instance returns the instance with the name of the VM that o names. It returns the zero value if
 	// there is none, or if it was not read. Instances must be read after the store.
 	Instance(o block.Owner) vmipam.Instance

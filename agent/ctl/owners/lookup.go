@@ -22,12 +22,12 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-// existenceFacts tells which pods, nodes, VMs and keepers exist.
-type existenceFacts interface {
-	gc.Facts
-	gc.VMFacts
-	gc.KeeperFacts
-	gc.SandboxFacts
+// existenceLookup tells which pods, nodes, VMs and keepers exist.
+type existenceLookup interface {
+	gc.OwnerLookup
+	gc.VMLookup
+	gc.KeeperLookup
+	gc.SandboxLookup
 	// Used yields the pods that use addresses.
 	Used() iter.Seq[kubeowners.Pod]
 	// Live asks the API server again. It is nil if nothing is known of any owner: then no
@@ -35,9 +35,9 @@ type existenceFacts interface {
 	Live() *kubeowners.Live
 }
 
-// Facts tells whether the owners of addresses exist. It implements audit.Facts.
-type Facts struct {
-	existenceFacts
+// Lookup tells whether the owners of addresses exist. It implements audit.ObjectLookup.
+type Lookup struct {
+	existenceLookup
 	// Unknown says why no owner is known; "" if owners are known.
 	Unknown string
 	// Refusal is the error behind Unknown, if a permission is missing.
@@ -48,20 +48,20 @@ type Facts struct {
 	LoadBalancers                      LoadBalancers
 }
 
-// VMFault implements audit.Facts.
-func (o Facts) VMFault() error { return o.vmFault }
+// VMFault implements audit.ObjectLookup.
+func (l Lookup) VMFault() error { return l.vmFault }
 
 // KeeperFault says why keepers are not known although pods are.
-func (o Facts) KeeperFault() error { return o.keeperFault }
+func (l Lookup) KeeperFault() error { return l.keeperFault }
 
-// Instance implements audit.Facts.
-func (o Facts) Instance(of block.Owner) vmipam.Instance {
-	return o.instances[VMName{of.Namespace, of.VM}]
+// Instance implements audit.ObjectLookup.
+func (l Lookup) Instance(of block.Owner) vmipam.Instance {
+	return l.instances[VMName{of.Namespace, of.VM}]
 }
 
 // Ended returns when a pod ended. Only the results of Read know that; otherwise it returns the zero time.
-func (o Facts) Ended(h owner.Holder) time.Time {
-	if some, ok := o.Partial(); ok {
+func (l Lookup) Ended(h owner.Holder) time.Time {
+	if some, ok := l.Partial(); ok {
 		return some.Ended(h)
 	}
 	return time.Time{}
@@ -69,31 +69,31 @@ func (o Facts) Ended(h owner.Holder) time.Time {
 
 // Partial returns the pods that Read has looked up one by one. It returns false if o is not a result of Read,
 // or if the pods are not known.
-func (o Facts) Partial() (*kubeowners.Some, bool) {
-	some, ok := o.existenceFacts.(*kubeowners.Some)
+func (l Lookup) Partial() (*kubeowners.Partial, bool) {
+	some, ok := l.existenceLookup.(*kubeowners.Partial)
 	return some, ok
 }
 
 // ListedNodes returns the nodes that ReadAll has listed. It returns nil if the account may not list them.
-func (o Facts) ListedNodes() []kubeowners.Node {
-	if all, ok := o.existenceFacts.(*kubeowners.Facts); ok {
+func (l Lookup) ListedNodes() []kubeowners.NodeSummary {
+	if all, ok := l.existenceLookup.(*kubeowners.Cache); ok {
 		return all.Nodes()
 	}
 	return nil
 }
 
 // WhyIncomplete says why pods, their sandboxes, VMs, keepers or Services are not known; "" if all are.
-func (o Facts) WhyIncomplete() string {
-	if err := errors.Join(o.vmFault, o.keeperFault, o.sandboxFault, o.LoadBalancers.fault); err != nil {
+func (l Lookup) WhyIncomplete() string {
+	if err := errors.Join(l.vmFault, l.keeperFault, l.sandboxFault, l.LoadBalancers.fault); err != nil {
 		return output.OneLine(err)
 	}
-	return o.Unknown
+	return l.Unknown
 }
 
-// Unknown returns facts that know no owner, for the reason why.
-func Unknown(why string) Facts { return Facts{existenceFacts: noFacts{}, Unknown: why} }
+// Unknown returns a Lookup that knows no owner, for the reason why.
+func Unknown(why string) Lookup { return Lookup{existenceLookup: noLookup{}, Unknown: why} }
 
-// EmbeddedKnowsNoPods is the value of Facts.Unknown for an embedded store.
+// EmbeddedKnowsNoPods is the value of Lookup.Unknown for an embedded store.
 const EmbeddedKnowsNoPods = `an embedded store knows no pods; "allod-agent release --stopped --dry-run" says which containers have stopped`
 
 // Read looks up the owners of some addresses, one by one. s must have been read from st before, so that an
@@ -101,7 +101,7 @@ const EmbeddedKnowsNoPods = `an embedded store knows no pods; "allod-agent relea
 //
 // A tunnel address is kept as long as other addresses are in use on its node. So for a tunnel address Read
 // also looks up the owners of all addresses on that node.
-func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []owner.Holder) (Facts, error) {
+func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []owner.Holder) (Lookup, error) {
 	if len(holders) == 0 {
 		return Unknown(""), nil
 	}
@@ -123,7 +123,7 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
-	o := Facts{existenceFacts: existence, vmFault: existence.VMFault(), keeperFault: existence.KeeperFault()}
+	o := Lookup{existenceLookup: existence, vmFault: existence.VMFault(), keeperFault: existence.KeeperFault()}
 	o.sandboxFault = existence.ReadStuckPods(ctx, holders)
 	o, err = WithServices(ctx, c, o, slices.ContainsFunc(holders, isService))
 	if err != nil {
@@ -134,7 +134,7 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 
 // ReadAll lists all pods and nodes. It lists the VMs, and the keepers of a kind, only if one of them has an
 // address in any address space of s. visit may be nil; see kubeowners.ListAndVisit.
-func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress, visit func(metav1.Object)) (Facts, error) {
+func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress, visit func(metav1.Object)) (Lookup, error) {
 	c, ok := st.Cluster()
 	if !ok {
 		return Unknown(EmbeddedKnowsNoPods), nil
@@ -143,7 +143,7 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
-	o := Facts{existenceFacts: k}
+	o := Lookup{existenceLookup: k}
 	vms := s.WhereInAllSpaces(block.Slot.OfVM)
 	if len(vms) > 0 {
 		o.vmFault = k.ListVMs(ctx)
@@ -162,34 +162,34 @@ func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output
 
 // unknownIfForbidden returns the result of a failed read. If the account lacks the permission to read the
 // owners, they are unknown, which is no error.
-func unknownIfForbidden(c *store.Cluster, err error) (Facts, error) {
+func unknownIfForbidden(c *store.Cluster, err error) (Lookup, error) {
 	if store.IsForbidden(err) {
 		o := Unknown(err.Error())
 		o.Refusal = err
 		return o, nil
 	}
-	return Facts{}, c.Diagnose(err)
+	return Lookup{}, c.Diagnose(err)
 }
 
-// noFacts knows no pod, node or VM.
-type noFacts struct{}
+// noLookup knows no pod, node or VM.
+type noLookup struct{}
 
-func (noFacts) Node(string) owner.Presence { return owner.Unknown }
+func (noLookup) Node(string) owner.Presence { return owner.Unknown }
 
-func (noFacts) Owners(of ...owner.Holder) []owner.Presence { return make([]owner.Presence, len(of)) }
+func (noLookup) Owners(of ...owner.Holder) []owner.Presence { return make([]owner.Presence, len(of)) }
 
-func (noFacts) VM(block.Owner) owner.VM { return owner.VM{} }
+func (noLookup) VM(block.Owner) owner.VM { return owner.VM{} }
 
-func (noFacts) Keeping(owner.Holder) owner.Keeping { return owner.Keeping{} }
+func (noLookup) Keeping(owner.Holder) owner.Keeping { return owner.Keeping{} }
 
-func (noFacts) StuckPods(string) gc.StuckPods { return gc.StuckPods{} }
+func (noLookup) StuckPods(string) gc.StuckPods { return gc.StuckPods{} }
 
-func (noFacts) Live() *kubeowners.Live { return nil }
+func (noLookup) Live() *kubeowners.Live { return nil }
 
-func (noFacts) Used() iter.Seq[kubeowners.Pod] { return func(func(kubeowners.Pod) bool) {} }
+func (noLookup) Used() iter.Seq[kubeowners.Pod] { return func(func(kubeowners.Pod) bool) {} }
 
 // ReadWithUsers looks up the owners of places, and also the pods whose primary IP is one of these addresses.
-func ReadWithUsers(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (Facts, error) {
+func ReadWithUsers(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (Lookup, error) {
 	of := HoldersAt(places)
 	for _, at := range places {
 		users, err := kubeowners.Users(ctx, c.Config, at.Addr)

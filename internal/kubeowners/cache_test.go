@@ -24,8 +24,8 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// still returns Facts that are in sync with these pods and nodes, and watch nothing.
-func still(t testing.TB, pods []*corev1.Pod, nodes ...string) *Facts {
+// still returns a Cache that is in sync with these pods and nodes, and watches nothing.
+func still(t testing.TB, pods []*corev1.Pod, nodes ...string) *Cache {
 	t.Helper()
 	f, err := New(&rest.Config{}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -48,7 +48,7 @@ func still(t testing.TB, pods []*corev1.Pod, nodes ...string) *Facts {
 }
 
 // breaks ends the watches of f. From then on f misses all changes.
-func breaks(t *testing.T, f *Facts) {
+func breaks(t *testing.T, f *Cache) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -17,15 +17,15 @@ import (
 
 // LiveReader has the methods of kubeowners.Live that the collector calls.
 type LiveReader interface {
-	gc.LiveFacts
-	gc.LiveSandboxFacts
-	gc.LiveVMFacts
-	gc.LiveKeeperFacts
+	gc.LiveLookup
+	gc.LiveSandboxLookup
+	gc.LiveVMLookup
+	gc.LiveKeeperLookup
 }
 
-// LiveFacts are the live facts for the collector of one address space. The collector keeps a VM's address while a launcher
-// reports it. LiveFacts hide the reports on other networks, where the address only looks like one of this space.
-type LiveFacts struct {
+// LivePodLookup is the live lookup for the collector of one address space. The collector keeps a VM's address while a launcher
+// reports it. LivePodLookup hide the reports on other networks, where the address only looks like one of this space.
+type LivePodLookup struct {
 	LiveReader
 	Space    string
 	Networks *Networks
@@ -33,8 +33,8 @@ type LiveFacts struct {
 	ListLaunchers func(ctx context.Context, namespace, vmiUID string) ([]kube.PodState, error)
 }
 
-// VM implements gc.LiveVMFacts.
-func (f LiveFacts) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
+// VM implements gc.LiveVMLookup.
+func (f LivePodLookup) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 	vm, err := f.LiveReader.VM(ctx, o)
 	if err != nil || len(vm.Reported) == 0 {
 		return vm, err
@@ -50,7 +50,7 @@ func (f LiveFacts) VM(ctx context.Context, o block.Owner) (owner.VM, error) {
 // isApartInAll reports whether some of the pods report addr, and all of those on networks that Allod does not serve in
 // this space. An address in a pod's status counts unless o names a secondary interface, because the collector cannot read
 // the configuration of the pod network (INV-2).
-func (f LiveFacts) isApartInAll(ctx context.Context, pods []kube.PodState, o block.Owner, addr netip.Addr) (isApart bool) {
+func (f LivePodLookup) isApartInAll(ctx context.Context, pods []kube.PodState, o block.Owner, addr netip.Addr) (isApart bool) {
 	mayBeOfPodNetwork := cmp.Or(o.IfName, kubeobjects.FirstInterface) == kubeobjects.FirstInterface
 	for _, p := range pods {
 		if !slices.Contains(p.ListReported(), addr) {

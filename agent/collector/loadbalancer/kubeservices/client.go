@@ -29,12 +29,12 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Cluster implements loadbalancer.Cluster.
-type Cluster struct {
+// Client implements loadbalancer.ServiceClient.
+type Client struct {
 	// ServicesChanged and NamespacesChanged are notified after a change that may concern addresses.
 	ServicesChanged, NamespacesChanged loop.Signal
 
-	// OnAddresses, unless nil, is called after a change of the result of [Cluster.Addresses]. It gets the
+	// OnAddresses, unless nil, is called after a change of the result of [Client.Addresses]. It gets the
 	// addresses that the changed Service had and has, or nil after a new list of all Services. Set it before Run.
 	OnAddresses func(addrs []netip.Addr)
 
@@ -46,7 +46,7 @@ type Cluster struct {
 }
 
 // New returns a Cluster. It makes no call.
-func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
+func New(cfg *rest.Config, log *slog.Logger) (*Client, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.AcceptContentTypes, cfg.ContentType = runtime.ContentTypeProtobuf, runtime.ContentTypeProtobuf
 	client, err := apiclient.Core(cfg)
@@ -54,7 +54,7 @@ func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
 		return nil, err
 	}
 	const otherwise = "until they are, LoadBalancer Services may lack addresses"
-	c := &Cluster{client: client, ServicesChanged: loop.NewSignal(), NamespacesChanged: loop.NewSignal()}
+	c := &Client{client: client, ServicesChanged: loop.NewSignal(), NamespacesChanged: loop.NewSignal()}
 	c.services = kubewatch.New(kubewatch.Source[string, *plan.Service]{
 		Resource: "services", Server: c.listWatch("services"), Trim: trimService,
 		Observe: c.noteService, Otherwise: otherwise, Log: log,
@@ -66,7 +66,7 @@ func New(cfg *rest.Config, log *slog.Logger) (*Cluster, error) {
 	return c, nil
 }
 
-func (c *Cluster) noteService(e kubewatch.Event[string, *plan.Service]) {
+func (c *Client) noteService(e kubewatch.Event[string, *plan.Service]) {
 	if !e.IsList && e.Before == nil && e.After == nil {
 		return
 	}
@@ -78,20 +78,20 @@ func (c *Cluster) noteService(e kubewatch.Event[string, *plan.Service]) {
 	}
 }
 
-func (c *Cluster) noteNamespace() {
+func (c *Client) noteNamespace() {
 	c.changes.addNamespace()
 	c.NamespacesChanged.Notify()
 }
 
-// TakeChanges implements loadbalancer.Cluster.
-func (c *Cluster) TakeChanges() plan.ServiceChanges {
+// TakeChanges implements loadbalancer.ServiceClient.
+func (c *Client) TakeChanges() plan.ServiceChanges {
 	changes := c.changes.take()
 	_, _, isCurrent := c.services.Get("") // any key tells whether the watch is current
 	changes.IsIncomplete = changes.IsIncomplete || !isCurrent
 	return changes
 }
 
-func (c *Cluster) listWatch(resource string) *cache.ListWatch {
+func (c *Client) listWatch(resource string) *cache.ListWatch {
 	return cache.NewListWatchFromClient(c.client.RESTClient(), resource, metav1.NamespaceAll, fields.Everything())
 }
 
@@ -113,7 +113,7 @@ func trimNamespace(o metav1.Object) (string, pool.Namespace, bool) {
 }
 
 // Run watches Services and namespaces until ctx ends, and returns the cause.
-func (c *Cluster) Run(ctx context.Context) error {
+func (c *Client) Run(ctx context.Context) error {
 	var g errgroup.Group
 	for _, watch := range []func(context.Context){c.services.Run, c.namespaces.Run} {
 		g.Go(func() error {
@@ -125,16 +125,16 @@ func (c *Cluster) Run(ctx context.Context) error {
 }
 
 // Fault returns why Services or namespaces are not watched. The fault has been logged.
-func (c *Cluster) Fault() error { return errors.Join(c.services.Fault(), c.namespaces.Fault()) }
+func (c *Client) Fault() error { return errors.Join(c.services.Fault(), c.namespaces.Fault()) }
 
 // WaitSynced returns when both watches have their first list, or with an error when ctx ends.
-func (c *Cluster) WaitSynced(ctx context.Context) error {
+func (c *Client) WaitSynced(ctx context.Context) error {
 	return errors.Join(c.services.Wait(ctx), c.namespaces.Wait(ctx))
 }
 
-// Services implements loadbalancer.Cluster. It lists the Services of type LoadBalancer from the API server.
+// Services implements loadbalancer.ServiceClient. It lists the Services of type LoadBalancer from the API server.
 // Services of other types come from the watch, because they can be many and get no address.
-func (c *Cluster) Services(ctx context.Context) ([]*plan.Service, error) {
+func (c *Client) Services(ctx context.Context) ([]*plan.Service, error) {
 	c.changes.take() // the list includes them
 	all, version, err := c.listLoadBalancers(ctx, metav1.NamespaceAll, "")
 	if err != nil {
@@ -156,16 +156,16 @@ func (c *Cluster) Services(ctx context.Context) ([]*plan.Service, error) {
 	return all, nil
 }
 
-// ServicesIn implements loadbalancer.Cluster. It uses a list even for one name, so that it needs no further
+// ServicesIn implements loadbalancer.ServiceClient. It uses a list even for one name, so that it needs no further
 // permission.
-func (c *Cluster) ServicesIn(ctx context.Context, namespace, name string) ([]*plan.Service, error) {
+func (c *Client) ServicesIn(ctx context.Context, namespace, name string) ([]*plan.Service, error) {
 	found, _, err := c.listLoadBalancers(ctx, namespace, name)
 	return found, err
 }
 
 // listLoadBalancers lists Services of type LoadBalancer consistently, and returns the resource version of the list.
 // An empty namespace or name selects all.
-func (c *Cluster) listLoadBalancers(ctx context.Context, namespace, name string) (found []*plan.Service, version string, err error) {
+func (c *Client) listLoadBalancers(ctx context.Context, namespace, name string) (found []*plan.Service, version string, err error) {
 	which := fields.Set{"spec.type": string(corev1.ServiceTypeLoadBalancer)}
 	if name != "" {
 		which[metav1.ObjectNameField] = name
@@ -190,7 +190,7 @@ func (c *Cluster) listLoadBalancers(ctx context.Context, namespace, name string)
 
 // Addresses returns the external IPs and the load balancer addresses of all Services. If isCurrent is false, some
 // may be missing.
-func (c *Cluster) Addresses() (addrs []netip.Addr, isCurrent bool) {
+func (c *Client) Addresses() (addrs []netip.Addr, isCurrent bool) {
 	_, _, isCurrent = c.services.Get("") // any key tells whether the watch is current
 	for _, s := range c.services.All() {
 		addrs = append(addrs, addressesOf(s)...)
@@ -205,8 +205,8 @@ func addressesOf(s *plan.Service) []netip.Addr {
 	return slices.Concat(s.ExternalIPs, s.Shown)
 }
 
-// NamespaceLabels implements loadbalancer.Cluster.
-func (c *Cluster) NamespaceLabels(name string) map[string]string {
+// NamespaceLabels implements loadbalancer.ServiceClient.
+func (c *Client) NamespaceLabels(name string) map[string]string {
 	n, _, _ := c.namespaces.Get(name)
 	return n.Labels
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/allod/allod/ipam/datastore/kv"
 )
 
-// GuardedDB is an embedded store that notices when its file was replaced, for example by a backup.
+// RecoveringDB is an embedded store that notices when its file was replaced, for example by a backup.
 // Its next transaction then first records the addresses that containers have.
 //
 // It notices this by a marker: a small file with the store's state after the last write. The marker
 // lies beside the host lock, in /run, and a boot removes it together with all containers.
-type GuardedDB struct {
+type RecoveringDB struct {
 	kv.DB
 	path, markerPath string
 	// isPlugin is true in the CNI plugin, which always sees the containers. Any other program may run in
@@ -33,14 +33,14 @@ type GuardedDB struct {
 // MarkerPattern matches the names of the markers, which lie in the directory of the host lock.
 const MarkerPattern = "store-*.revision"
 
-// Guard returns the embedded store at path. lockFile is the host lock of the networks that use it.
-func Guard(path, lockFile string) *GuardedDB {
+// NewRecoveringDB returns the embedded store at path. lockFile is the host lock of the networks that use it.
+func NewRecoveringDB(path, lockFile string) *RecoveringDB {
 	name := path
 	if absolute, err := filepath.Abs(name); err == nil {
 		name = absolute
 	}
 	sum := sha256.Sum256([]byte(name))
-	return &GuardedDB{
+	return &RecoveringDB{
 		DB:         boltstore.New(path, boltstore.Options{}),
 		path:       path,
 		markerPath: filepath.Join(filepath.Dir(lockFile), strings.Replace(MarkerPattern, "*", fmt.Sprintf("%x", sum[:8]), 1)),
@@ -55,16 +55,16 @@ var errMustCompare = errors.New("the store must be compared with the containers"
 // Every program acts on a store that was rolled back. Only the plugin acts on a doubt that another
 // program has left in the marker, or on a store with pools whose file has changed since the plugin's
 // last write. A missing marker counts as such a change.
-func (g *GuardedDB) findDoubt(tx kv.Tx) (own, ofPlugin doubt) {
-	m, ok := readMarker(g.markerPath)
+func (r *RecoveringDB) findDoubt(tx kv.Tx) (own, ofPlugin doubt) {
+	m, ok := readMarker(r.markerPath)
 	if ok && m.isAheadOf(tx) {
 		return rolledBack, rolledBack
 	}
 	ofPlugin = m.doubt
-	if m.changed != changeTime(g.path) && firstPoolUID(tx) != "" {
+	if m.changed != changeTime(r.path) && firstPoolUID(tx) != "" {
 		ofPlugin = max(ofPlugin, mayLackRecords)
 	}
-	if g.isPlugin {
+	if r.isPlugin {
 		return ofPlugin, ofPlugin
 	}
 	return noDoubt, ofPlugin
@@ -72,28 +72,28 @@ func (g *GuardedDB) findDoubt(tx kv.Tx) (own, ofPlugin doubt) {
 
 // View implements kv.DB. If the store is in doubt, fn runs in an Update, which first records the
 // missing addresses.
-func (g *GuardedDB) View(ctx context.Context, fn func(kv.Tx) error) error {
-	err := g.DB.View(ctx, func(tx kv.Tx) error {
-		if own, _ := g.findDoubt(tx); own != noDoubt {
+func (r *RecoveringDB) View(ctx context.Context, fn func(kv.Tx) error) error {
+	err := r.DB.View(ctx, func(tx kv.Tx) error {
+		if own, _ := r.findDoubt(tx); own != noDoubt {
 			return errMustCompare
 		}
 		return fn(tx)
 	})
 	if errors.Is(err, errMustCompare) {
-		return g.Update(ctx, fn)
+		return r.Update(ctx, fn)
 	}
 	return err
 }
 
 // Update implements kv.DB. If the store is in doubt, it records the missing addresses before fn runs,
 // in the same transaction. After the commit it writes the new state to the marker.
-func (g *GuardedDB) Update(ctx context.Context, fn func(kv.Tx) error) error {
+func (r *RecoveringDB) Update(ctx context.Context, fn func(kv.Tx) error) error {
 	var next marker
-	err := g.DB.Update(ctx, func(inner kv.Tx) error {
+	err := r.DB.Update(ctx, func(inner kv.Tx) error {
 		tx := &trackedTx{Tx: inner}
-		own, ofPlugin := g.findDoubt(tx)
+		own, ofPlugin := r.findDoubt(tx)
 		if own != noDoubt {
-			c, err := g.recordMissing(ctx, tx, own == rolledBack)
+			c, err := r.recordMissing(ctx, tx, own == rolledBack)
 			if err != nil {
 				return err
 			}
@@ -110,7 +110,7 @@ func (g *GuardedDB) Update(ctx context.Context, fn func(kv.Tx) error) error {
 		if tx.wrote {
 			next.rev++ // The commit will raise the revision.
 		}
-		if !g.isPlugin {
+		if !r.isPlugin {
 			next.doubt = ofPlugin
 		}
 		return nil
@@ -118,32 +118,32 @@ func (g *GuardedDB) Update(ctx context.Context, fn func(kv.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	if g.isPlugin {
-		next.changed = changeTime(g.path)
+	if r.isPlugin {
+		next.changed = changeTime(r.path)
 	}
-	mayCreate := g.isPlugin // Other programs only update a marker that exists.
-	next.write(g.markerPath, mayCreate)
+	mayCreate := r.isPlugin // Other programs only update a marker that exists.
+	next.write(r.markerPath, mayCreate)
 	return nil
 }
 
 // Recover runs change, and in the same transaction records the addresses that containers have in the
 // pools of the changed store.
-func (g *GuardedDB) Recover(ctx context.Context, change func(kv.Tx) error) (c Comparison, err error) {
-	err = g.Update(ctx, func(tx kv.Tx) error {
+func (r *RecoveringDB) Recover(ctx context.Context, change func(kv.Tx) error) (c Comparison, err error) {
+	err = r.Update(ctx, func(tx kv.Tx) error {
 		if err := change(tx); err != nil {
 			return err
 		}
 		const isOutdated = false // Update has already corrected a store that was rolled back.
-		c, err = g.recordMissing(ctx, tx, isOutdated)
+		c, err = r.recordMissing(ctx, tx, isOutdated)
 		return err
 	})
 	return c, err
 }
 
 // Compare compares the store with the interfaces of this host and its containers. It writes nothing.
-func (g *GuardedDB) Compare(ctx context.Context) (c Comparison, err error) {
-	err = g.DB.View(ctx, func(tx kv.Tx) error {
-		own, _ := g.findDoubt(tx)
+func (r *RecoveringDB) Compare(ctx context.Context) (c Comparison, err error) {
+	err = r.DB.View(ctx, func(tx kv.Tx) error {
+		own, _ := r.findDoubt(tx)
 		c, err = compareWithHost(ctx, tx, own == rolledBack)
 		return err
 	})
@@ -152,12 +152,12 @@ func (g *GuardedDB) Compare(ctx context.Context) (c Comparison, err error) {
 
 // recordMissing compares the store with the host's interfaces, and records the addresses that it lacks.
 // isOutdated says that the store is an older copy, so its records may name earlier owners.
-func (g *GuardedDB) recordMissing(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison, error) {
+func (r *RecoveringDB) recordMissing(ctx context.Context, tx kv.Tx, isOutdated bool) (Comparison, error) {
 	c, err := compareWithHost(ctx, tx, isOutdated)
 	if err != nil {
 		return c, err
 	}
-	node, err := resolveNodeName(g.node)
+	node, err := resolveNodeName(r.node)
 	if err != nil {
 		return c, err
 	}

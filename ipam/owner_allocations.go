@@ -13,8 +13,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// holding is an address that the attachment has, or that its pod had before.
-type holding struct {
+// allocation is an address that the attachment has, or that its pod had before.
+type allocation struct {
 	Assignment
 	slot        block.Slot
 	isOwn       bool // the owner has it, and not an older sandbox of its pod
@@ -22,21 +22,21 @@ type holding struct {
 	isReordered bool // that is this same interface, at another position
 }
 
-func (h holding) asHolding() Holding {
-	return Holding{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}
+func (h allocation) asAllocation() Allocation {
+	return Allocation{h.Addr, Attributes{h.slot, h.Block, h.BlockUID}}
 }
 
-func (h holding) asRelease() Release { return h.asHolding().Release() }
+func (h allocation) asRelease() Release { return h.asAllocation().Release() }
 
-// findHoldings returns the owner's addresses, and then those that its pod has under another container ID.
+// findAllocations returns the owner's addresses, and then those that its pod has under another container ID.
 // Among the owner's the newest come first, because the runtime was told of those. An older one can exist if
 // a plugin process died and its write arrived after the next ADD had read the block.
-func (r AssignRequest) findHoldings(host *home.Home) []holding {
+func (r AssignRequest) findAllocations(host *home.Home) []allocation {
 	handle := r.Handle
 	if r.isForSandbox() {
 		handle = "" // isSameOwner does not compare it
 	}
-	var ours, stale []holding
+	var ours, stale []allocation
 	for _, e := range host.Blocks {
 		if !e.Value.HasOwner(handle, r.Owner.ContainerID, r.Owner.PodUID) {
 			continue
@@ -45,7 +45,7 @@ func (r AssignRequest) findHoldings(host *home.Home) []holding {
 			if s.State != block.Allocated || s.Unknown() {
 				continue
 			}
-			h := holding{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
+			h := allocation{Assignment: Assignment{Addr: addr, Block: e.Key, BlockUID: e.UID, Seq: s.Seq}, slot: s}
 			switch {
 			case s.Type.EndsWithSandbox() && r.isSticky() && r.isSamePod(addr, s, host.Store.IsSoleHost): // the pod has become sticky
 				stale = append(stale, h)
@@ -59,7 +59,7 @@ func (r AssignRequest) findHoldings(host *home.Home) []holding {
 			}
 		}
 	}
-	slices.SortStableFunc(ours, func(x, y holding) int { return cmp.Compare(y.Seq, x.Seq) })
+	slices.SortStableFunc(ours, func(x, y allocation) int { return cmp.Compare(y.Seq, x.Seq) })
 	return append(ours, stale...)
 }
 
@@ -76,14 +76,14 @@ func (r AssignRequest) isSamePod(addr netip.Addr, s block.Slot, isSoleHost bool)
 	if block.IsRebuilt(s) && me.ContainerID != "" {
 		return o.Node == me.Node && block.IsOfInterface(o, me.PodUID, me.Attachment())
 	}
-	return o.SamePod(me)
+	return o.IsSamePodInterface(me)
 }
 
-// hasEnoughHoldings reports whether the owner, or its pod in an older sandbox, has enough addresses of the
+// hasEnoughAllocations reports whether the owner, or its pod in an older sandbox, has enough addresses of the
 // family.
-func (r AssignRequest) hasEnoughHoldings(host *home.Home, f pool.Family) bool {
+func (r AssignRequest) hasEnoughAllocations(host *home.Home, f pool.Family) bool {
 	n := 0
-	for _, h := range r.findHoldings(host) {
+	for _, h := range r.findAllocations(host) {
 		if pool.FamilyOf(h.Addr) == f {
 			n++
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// fate says what "release --stopped" does with an allocated address.
-type fate struct {
+// decision says what "release --stopped" does with an allocated address.
+type decision struct {
 	gc.Leak
 	row    view.AddressRow // as "show addresses" has it
 	result string          // one of the three below
@@ -26,28 +26,28 @@ type fate struct {
 }
 
 const (
-	fateRelease = "released" // its container does not run
-	fateInUse   = "in use"   // its container runs
-	fateKeep    = "kept"     // whether it is used cannot be told
+	decisionRelease = "released" // its container does not run
+	decisionInUse   = "in use"   // its container runs
+	decisionKeep    = "kept"     // whether it is used cannot be told
 )
 
-// decideFates decides on each allocated address, in the order of the addresses. The addresses of a container
+// decideReleases decides on each allocated address, in the order of the addresses. The addresses of a container
 // on all its networks are released together, or none is (INV-9). An address is kept if it does not
 // belong to a container, or if its record cannot be read (INV-2).
-func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
+func decideReleases(s snapshot.Snapshot, evidence containers.Evidence) []decision {
 	whyRunning := map[string]string{} // for the ID of each running container, the sign that it runs
-	for id, by := range signs.Containers {
+	for id, by := range evidence.Containers {
 		whyRunning[id] = "named by " + by
 	}
 	// First list the allocations. An address on an interface also shows that its container runs. An interface
 	// does not show its address space, so that counts for the owners in all spaces, unless the interface is known to
 	// be another owner's.
-	var out []fate
+	var out []decision
 	owners := ownersByAddress(s)
 	for _, at := range s.WhereInAllSpaces(isAllocated) {
-		out = append(out, fate{Leak: gc.Leak{Addr: at.Addr, Block: at.Block.CIDR, BlockUID: at.Block.UID, Slot: at.Slot}, row: view.PlaceRow(s, at)})
-		where, isOnInterface := signs.Addresses[at.Addr]
-		if isOnInterface && ipam.SandboxOwns(at.Slot) && !isOnlyOnInterfacesOfOthers(at, owners[at.Addr], signs) {
+		out = append(out, decision{Leak: gc.Leak{Addr: at.Addr, Block: at.Block.CIDR, BlockUID: at.Block.UID, Slot: at.Slot}, row: view.PlaceRow(s, at)})
+		where, isOnInterface := evidence.Addresses[at.Addr]
+		if isOnInterface && ipam.SandboxOwns(at.Slot) && !isOnlyOnInterfacesOfOthers(at, owners[at.Addr], evidence) {
 			whyRunning[at.Slot.Active.ContainerID] = at.Addr.String() + " is on an interface in " + where
 		}
 	}
@@ -61,7 +61,7 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 		case inUse:
 			ownerIs = owner.Present
 		}
-		out[i].result, out[i].why = fateKeep, "it was not given to a container; release it by name"
+		out[i].result, out[i].why = decisionKeep, "it was not given to a container; release it by name"
 		if f.Slot.IsForeign() {
 			out[i].why = "that machine has answered a probe; the record expires by itself"
 		}
@@ -73,9 +73,9 @@ func decideFates(s snapshot.Snapshot, signs containers.Signs) []fate {
 		case owner.Unreadable:
 			out[i].why = "its record cannot be read (see \"allod-agent check\")"
 		case owner.OwnerExists:
-			out[i].result, out[i].why = fateInUse, by
+			out[i].result, out[i].why = decisionInUse, by
 		case owner.OwnerGone:
-			out[i].result, out[i].why = fateRelease, ""
+			out[i].result, out[i].why = decisionRelease, ""
 		}
 	}
 	return out
@@ -94,12 +94,12 @@ func ownersByAddress(s snapshot.Snapshot) map[netip.Addr][]block.Owner {
 
 // isOnlyOnInterfacesOfOthers reports whether every interface with the address of an allocation is recorded for another
 // of the address's owners.
-func isOnlyOnInterfacesOfOthers(at snapshot.Place, owners []block.Owner, signs containers.Signs) bool {
+func isOnlyOnInterfacesOfOthers(at snapshot.Place, owners []block.Owner, evidence containers.Evidence) bool {
 	if len(owners) < 2 {
 		return false
 	}
-	isPlaceExplained := false // signs.Addresses also covers namespaces that signs.Interfaces leaves out
-	for _, i := range signs.Interfaces {
+	isPlaceExplained := false // evidence.Addresses also covers namespaces that evidence.Interfaces leaves out
+	for _, i := range evidence.Interfaces {
 		if i.Addr != at.Addr {
 			continue
 		}
@@ -107,7 +107,7 @@ func isOnlyOnInterfacesOfOthers(at snapshot.Place, owners []block.Owner, signs c
 		if isOwner(at.Slot.Active) || !slices.ContainsFunc(owners, isOwner) {
 			return false
 		}
-		isPlaceExplained = isPlaceExplained || i.Place == signs.Addresses[at.Addr]
+		isPlaceExplained = isPlaceExplained || i.Place == evidence.Addresses[at.Addr]
 	}
 	return isPlaceExplained
 }

@@ -30,11 +30,11 @@ func ListHost() ([]netip.Addr, error) {
 	return slices.Compact(ips), err
 }
 
-// Host knows the IPs of all links without listing them again and again. The kernel queues each change on a
+// Tracker knows the IPs of all links without listing them again and again. The kernel queues each change on a
 // socket, and List applies the queue before it answers. So no goroutine has to keep up for an answer to be current.
 //
 // The zero value is ready, and methods are safe for concurrent use.
-type Host struct {
+type Tracker struct {
 	mu       sync.Mutex
 	events   *rtnl.Conn // nil: the next List starts again with a dump
 	assigned map[rtnl.Address]bool
@@ -42,57 +42,57 @@ type Host struct {
 }
 
 // List is [ListHost] without IPv6 link-local addresses. Each pod's link has one, and no pool may contain them.
-func (h *Host) List() ([]netip.Addr, error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.events != nil && h.applyEvents() != nil { // The queue has overflowed.
-		h.closeSocket()
+func (t *Tracker) List() ([]netip.Addr, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.events != nil && t.applyEvents() != nil { // The queue has overflowed.
+		t.closeSocket()
 	}
-	if h.events == nil {
-		if err := h.subscribeAndDump(); err != nil {
+	if t.events == nil {
+		if err := t.subscribeAndDump(); err != nil {
 			return nil, err
 		}
 	}
-	return slices.SortedFunc(maps.Keys(h.users), netip.Addr.Compare), nil
+	return slices.SortedFunc(maps.Keys(t.users), netip.Addr.Compare), nil
 }
 
 // Close releases the socket. A later List opens another.
-func (h *Host) Close() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.closeSocket()
+func (t *Tracker) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closeSocket()
 }
 
-func (h *Host) closeSocket() {
-	if h.events != nil {
-		_ = h.events.Close()
-		h.events = nil
+func (t *Tracker) closeSocket() {
+	if t.events != nil {
+		_ = t.events.Close()
+		t.events = nil
 	}
 }
 
 // subscribeAndDump subscribes first, so that no change is missed. An event that the dump includes does no harm,
 // because the last event of each address decides.
-func (h *Host) subscribeAndDump() (err error) {
-	if h.events, err = rtnl.Dial(unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR); err != nil {
+func (t *Tracker) subscribeAndDump() (err error) {
+	if t.events, err = rtnl.Dial(unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR); err != nil {
 		return err
 	}
 	messages, isComplete, err := dumpAddresses()
 	if !isComplete {
-		h.closeSocket() // This dump is good for one answer at most.
+		t.closeSocket() // This dump is good for one answer at most.
 	}
-	h.assigned, h.users = map[rtnl.Address]bool{}, map[netip.Addr]int{}
-	h.applyMessages(messages)
+	t.assigned, t.users = map[rtnl.Address]bool{}, map[netip.Addr]int{}
+	t.applyMessages(messages)
 	return err
 }
 
 // applyEvents applies the queued changes. It does not wait for more.
-func (h *Host) applyEvents() error {
-	events, err := h.events.ReadQueued()
-	h.applyMessages(events)
+func (t *Tracker) applyEvents() error {
+	events, err := t.events.ReadQueued()
+	t.applyMessages(events)
 	return err
 }
 
-func (h *Host) applyMessages(messages []netlink.Message) {
+func (t *Tracker) applyMessages(messages []netlink.Message) {
 	for _, m := range messages {
 		a, ok := rtnl.DecodeAddress(m)
 		if !ok || (a.Local.Is6() && a.Local.IsLinkLocalUnicast()) {
@@ -100,14 +100,14 @@ func (h *Host) applyMessages(messages []netlink.Message) {
 		}
 		isAdded := m.Header.Type == unix.RTM_NEWADDR
 		switch {
-		case isAdded && !h.assigned[a]:
-			h.assigned[a] = true
-			h.users[a.Local]++
-		case !isAdded && h.assigned[a]:
-			delete(h.assigned, a)
-			h.users[a.Local]--
-			if h.users[a.Local] == 0 {
-				delete(h.users, a.Local)
+		case isAdded && !t.assigned[a]:
+			t.assigned[a] = true
+			t.users[a.Local]++
+		case !isAdded && t.assigned[a]:
+			delete(t.assigned, a)
+			t.users[a.Local]--
+			if t.users[a.Local] == 0 {
+				delete(t.users, a.Local)
 			}
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// StrangerLifetime is the time after which the record of a stranger is released.
-const StrangerLifetime = time.Hour
+// OtherMachineLifetime is the time after which the record of another machine is released.
+const OtherMachineLifetime = time.Hour
 
 // A machine that has answered for proxyAddresses addresses of one family within proxyWindow counts as a proxy. If no
 // further address is left to try, proxyLastAddresses are enough.
@@ -32,8 +32,8 @@ const (
 // ErrProxyARP says that one machine answers for so many addresses that it probably answers for all.
 var ErrProxyARP = errors.New("proxy ARP or proxy NDP")
 
-// StrangerReport is the result of probing the addresses that one ADD has newly allocated.
-type StrangerReport struct {
+// OtherMachineReport is the result of probing the addresses that one ADD has newly allocated.
+type OtherMachineReport struct {
 	Attachment block.Attachment
 	Node       string
 	// MACs has the MAC address that has answered for each address. It includes the earlier reports of the ADD.
@@ -44,21 +44,21 @@ type StrangerReport struct {
 	Exhausted pool.Family
 }
 
-// RecordStrangers changes the owner of each address that has answered a probe, from the attachment to the
-// stranger. The next Attach then allocates other addresses. An address that the attachment does not have stays
+// RecordOtherMachines changes the owner of each address that has answered a probe, from the attachment to the
+// other machine. The next Attach then allocates other addresses. An address that the attachment does not have stays
 // as it is, so the call may be repeated.
 //
 // A proxy would turn the whole pool into such records. So if one MAC address has answered for three addresses, or for
-// the last two, RecordStrangers frees all its records and the report's addresses, and returns ErrProxyARP. It counts
+// the last two, RecordOtherMachines frees all its records and the report's addresses, and returns ErrProxyARP. It counts
 // the recent records of other ADDs too, because many ADDs at once would fill the pool before any had seen three.
-func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
+func (c *Client) RecordOtherMachines(ctx context.Context, r OtherMachineReport) error {
 	for _, mac := range r.MACs {
 		if err := records.ValidateOwnerNames(block.Owner{MAC: mac}, r.Node); err != nil {
 			return err
 		}
 	}
-	c.strangers.Lock()
-	defer c.strangers.Unlock()
+	c.otherMachines.Lock()
+	defer c.otherMachines.Unlock()
 	v, err := c.store.ReadCachedView(ctx)
 	if err != nil {
 		return err
@@ -79,9 +79,9 @@ func (c *Client) RecordStrangers(ctx context.Context, r StrangerReport) error {
 		"for this subnet, or reserve that machine's addresses", ErrProxyARP, proxy, answered), err)
 }
 
-// listBlocksOfReport returns the blocks of the node, and the others that have a stranger of r. A block from which the
-// node has borrowed is not listed for it any more once the address is a stranger's.
-func (c *Client) listBlocksOfReport(ctx context.Context, r StrangerReport) ([]blockEntry, error) {
+// listBlocksOfReport returns the blocks of the node, and the others that have another machine of r. A block from which the
+// node has borrowed is not listed for it any more once the address is another machine's.
+func (c *Client) listBlocksOfReport(ctx context.Context, r OtherMachineReport) ([]blockEntry, error) {
 	blocks, err := c.store.ListHostBlocks(ctx, r.Node, records.FromStore)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (c *Client) listBlocksOfReport(ctx context.Context, r StrangerReport) ([]bl
 }
 
 // findProxy returns a MAC address of r that counts as a proxy, with the addresses for which it has answered, or "".
-func (r StrangerReport) findProxy(blocks []blockEntry, now time.Time) (mac string, answered []netip.Addr) {
+func (r OtherMachineReport) findProxy(blocks []blockEntry, now time.Time) (mac string, answered []netip.Addr) {
 	recent := map[netip.Addr]string{}
 	for _, e := range blocks {
 		for addr, s := range e.Value.All() {
@@ -127,9 +127,9 @@ func (r StrangerReport) findProxy(blocks []blockEntry, now time.Time) (mac strin
 	return "", nil
 }
 
-// recordIn gives those addresses of r that the attachment has in b to their strangers. The record names no Node,
+// recordIn gives those addresses of r that the attachment has in b to their other machines. The record names no Node,
 // so no version routes the address, or compares it with the pods of a node.
-func (r StrangerReport) recordIn(b block.Block, now time.Time) (next block.Block, changed bool) {
+func (r OtherMachineReport) recordIn(b block.Block, now time.Time) (next block.Block, changed bool) {
 	for addr, mac := range r.MACs {
 		if s, _ := b.Slot(addr); !s.Holds(r.Attachment) {
 			continue
@@ -179,15 +179,15 @@ func (c *Client) changeEachBlock(ctx context.Context, v *records.View, blocks []
 	return errors.Join(errs...)
 }
 
-// expireStrangers frees the old records of strangers on a sole host, which has no collector. A record from the
+// expireOtherMachines frees the old records of other machines on a sole host, which has no collector. A record from the
 // future counts as old, because an early release only costs another probe.
-func (c *Client) expireStrangers(ctx context.Context, h *home.Home) error {
+func (c *Client) expireOtherMachines(ctx context.Context, h *home.Home) error {
 	if !c.store.IsSoleHost {
 		return nil
 	}
 	now := c.store.Clock.Now()
 	isExpired := func(_ netip.Addr, s block.Slot) bool {
-		return s.IsForeign() && (s.Since.After(now) || now.Sub(s.Since) >= StrangerLifetime)
+		return s.IsForeign() && (s.Since.After(now) || now.Sub(s.Since) >= OtherMachineLifetime)
 	}
 	var due []blockEntry
 	for _, e := range h.Blocks {

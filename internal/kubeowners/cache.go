@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/ipam"
 )
 
-// Facts implements gc.Facts with all pods and nodes of a cluster, from memory. Before the first
+// Cache implements gc.OwnerLookup with all pods and nodes of a cluster, from memory. Before the first
 // list is complete, every answer is Unknown (INV-14).
 //
 // While a watch is broken, pods and nodes seen earlier still count as existing. Every other owner
@@ -33,7 +33,7 @@ import (
 // silently. So the Runner asks [Live] before it releases anything.
 //
 // Methods are safe for concurrent use.
-type Facts struct {
+type Cache struct {
 	// Kinds answer for owners other than pods and VMs, such as services. Set them before the first
 	// question. An owner of any other kind is Unknown.
 	Kinds map[ipam.OwnerKind]Kind
@@ -43,7 +43,7 @@ type Facts struct {
 
 	server  *server
 	pods    *kubewatch.Objects[key, *namedPod]
-	nodes   *kubewatch.Objects[string, Node]
+	nodes   *kubewatch.Objects[string, NodeSummary]
 	virt    *kubeVirt
 	keepers *keepers
 	reports *nodeReports
@@ -51,29 +51,29 @@ type Facts struct {
 }
 
 // Kind answers for the owners of one kind, from memory and from the API server, as
-// gc.Facts and gc.LiveFacts do.
+// gc.OwnerLookup and gc.LiveLookup do.
 type Kind struct {
 	Owner func(h owner.Holder) owner.Presence
 	Live  func(ctx context.Context, h owner.Holder) (owner.Presence, error)
 }
 
-var _ gc.Facts = (*Facts)(nil)
+var _ gc.OwnerLookup = (*Cache)(nil)
 
-// New returns the Facts of a cluster. It makes no call; Run does. Faults of the watches
+// New returns the Cache of a cluster. It makes no call; Run does. Faults of the watches
 // go to log.
-func New(cfg *rest.Config, log *slog.Logger) (*Facts, error) {
+func New(cfg *rest.Config, log *slog.Logger) (*Cache, error) {
 	s, err := newServer(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return newFacts(s, s.podListWatch(fields.Everything()), log), nil
+	return newCache(s, s.podListWatch(fields.Everything()), log), nil
 }
 
 // otherwise is the consequence of a missing watch, for the log.
 const otherwise = "until they are, none is treated as deleted"
 
-func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
-	f := &Facts{
+func newCache(s *server, which *cache.ListWatch, log *slog.Logger) *Cache {
+	f := &Cache{
 		server:  s,
 		keepers: newKeepers(s, log),
 		reports: newNodeReports(s, log),
@@ -82,8 +82,8 @@ func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 	f.pods = kubewatch.New(kubewatch.Source[key, *namedPod]{
 		Resource: pods, Server: which, Trim: withVisit(f, f.trimPod), Latest: true, Otherwise: otherwise, Log: log,
 	})
-	f.nodes = kubewatch.New(kubewatch.Source[string, Node]{
-		Resource: nodes, Server: s.nodeListWatch(), Trim: withVisit(f, trimNode), Latest: true, Otherwise: otherwise, Log: log, Same: Node.equal,
+	f.nodes = kubewatch.New(kubewatch.Source[string, NodeSummary]{
+		Resource: nodes, Server: s.nodeListWatch(), Trim: withVisit(f, trimNode), Latest: true, Otherwise: otherwise, Log: log, Same: NodeSummary.equal,
 		Changed: func() {
 			if f.NodesChanged != nil {
 				f.NodesChanged()
@@ -94,7 +94,7 @@ func newFacts(s *server, which *cache.ListWatch, log *slog.Logger) *Facts {
 }
 
 // withVisit returns trim, which first shows the object to f.visit.
-func withVisit[K, V any](f *Facts, trim func(metav1.Object) (K, V, bool)) func(metav1.Object) (K, V, bool) {
+func withVisit[K, V any](f *Cache, trim func(metav1.Object) (K, V, bool)) func(metav1.Object) (K, V, bool) {
 	return func(o metav1.Object) (K, V, bool) {
 		if f.visit != nil {
 			f.visit(o)
@@ -103,18 +103,18 @@ func withVisit[K, V any](f *Facts, trim func(metav1.Object) (K, V, bool)) func(m
 	}
 }
 
-// List returns Facts that do not change, with the present pods and nodes. Run must not be called on
+// List returns a Cache that does not change, with the present pods and nodes. Run must not be called on
 // them. After each page progress gets the number of pods read so far.
 //
 // Read the allocations before the pods. Then every owner that is missing among the pods was deleted
 // in between, and no owner is missing because it was created later (case D1).
-func List(ctx context.Context, cfg *rest.Config, progress func(n int)) (*Facts, error) {
+func List(ctx context.Context, cfg *rest.Config, progress func(n int)) (*Cache, error) {
 	return ListAndVisit(ctx, cfg, progress, nil)
 }
 
 // ListAndVisit is like [List], and passes each whole Node and pod to visit, so that the caller need not list them
 // again. If a list has to start over, visit gets some objects twice.
-func ListAndVisit(ctx context.Context, cfg *rest.Config, progress func(n int), visit func(metav1.Object)) (*Facts, error) {
+func ListAndVisit(ctx context.Context, cfg *rest.Config, progress func(n int), visit func(metav1.Object)) (*Cache, error) {
 	f, err := New(cfg, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
@@ -131,33 +131,33 @@ func ListAndVisit(ctx context.Context, cfg *rest.Config, progress func(n int), v
 
 // Run watches until ctx ends. After a fault it tries again, with growing delays. It logs each fault
 // once.
-func (f *Facts) Run(ctx context.Context) error {
+func (c *Cache) Run(ctx context.Context) error {
 	var running sync.WaitGroup
-	running.Go(func() { f.pods.Run(ctx) })
-	running.Go(func() { f.nodes.Run(ctx) })
-	running.Go(func() { f.virt.run(ctx) })
-	running.Go(func() { f.keepers.run(ctx) })
-	running.Go(func() { f.reports.run(ctx, f.reports.byNode.Run) })
+	running.Go(func() { c.pods.Run(ctx) })
+	running.Go(func() { c.nodes.Run(ctx) })
+	running.Go(func() { c.virt.run(ctx) })
+	running.Go(func() { c.keepers.run(ctx) })
+	running.Go(func() { c.reports.run(ctx, c.reports.byNode.Run) })
 	running.Wait()
 	return nil
 }
 
 // WaitSynced returns when the pods and nodes of the cluster are known. If ctx ends before, the
 // error says why they are not.
-func (f *Facts) WaitSynced(ctx context.Context) error {
-	return errors.Join(f.nodes.Wait(ctx), f.pods.Wait(ctx))
+func (c *Cache) WaitSynced(ctx context.Context) error {
+	return errors.Join(c.nodes.Wait(ctx), c.pods.Wait(ctx))
 }
 
 // Fault returns why pods or nodes are not watched at the moment, or nil.
-func (f *Facts) Fault() error { return errors.Join(f.nodes.Fault(), f.pods.Fault()) }
+func (c *Cache) Fault() error { return errors.Join(c.nodes.Fault(), c.pods.Fault()) }
 
 // NodeGone receives a value after a node was deleted, so that the next pass can come early. The
 // channel has room for one value, however many nodes were deleted.
-func (f *Facts) NodeGone() <-chan struct{} { return f.nodes.Gone() }
+func (c *Cache) NodeGone() <-chan struct{} { return c.nodes.Gone() }
 
-// Node implements gc.Facts.
-func (f *Facts) Node(name string) owner.Presence {
-	n, exists, current := f.nodes.Get(name)
+// Node implements gc.OwnerLookup.
+func (c *Cache) Node(name string) owner.Presence {
+	n, exists, current := c.nodes.Get(name)
 	switch {
 	case exists:
 		return n.Is
@@ -167,14 +167,14 @@ func (f *Facts) Node(name string) owner.Presence {
 	return owner.Unknown
 }
 
-// Owners implements gc.Facts.
-func (f *Facts) Owners(of ...owner.Holder) []owner.Presence {
+// Owners implements gc.OwnerLookup.
+func (c *Cache) Owners(of ...owner.Holder) []owner.Presence {
 	keys := make([]key, len(of))
 	for i := range of {
 		keys[i] = keyOf(of[i].Namespace, of[i].Pod)
 	}
-	pods, current := f.pods.GetAll(keys)
-	_, _, nodesCurrent := f.nodes.Get("") // only asks whether the watch works
+	pods, current := c.pods.GetAll(keys)
+	_, _, nodesCurrent := c.nodes.Get("") // only asks whether the watch works
 	current = current && nodesCurrent     // a deleted pod may still run if its node has stopped answering since
 	// Each pod is somewhere else in memory. This loop makes the processor fetch all of them at
 	// once. Without the loop Owners takes nearly twice as long, because it waits for each pod in
@@ -187,16 +187,16 @@ func (f *Facts) Owners(of ...owner.Holder) []owner.Presence {
 	}
 	is := make([]owner.Presence, len(of))
 	for i := range of {
-		is[i] = f.ownerPresence(&of[i], pods[i], current)
+		is[i] = c.ownerPresence(&of[i], pods[i], current)
 	}
 	return is
 }
 
 // ownerPresence returns the presence of h. p is the cached pod with the name of h, or nil. If current is false, the
 // cache may miss changes, so a pod is Unknown unless it was last seen Present or Terminating.
-func (f *Facts) ownerPresence(h *owner.Holder, p *namedPod, current bool) owner.Presence {
+func (c *Cache) ownerPresence(h *owner.Holder, p *namedPod, current bool) owner.Presence {
 	if !owner.IsPod(h.Type) {
-		if k, ok := f.Kinds[owner.KindOf(h.Type).Noun]; ok {
+		if k, ok := c.Kinds[owner.KindOf(h.Type).Noun]; ok {
 			return k.Owner(*h)
 		}
 		return owner.Unknown
@@ -227,23 +227,23 @@ type Pod struct {
 	HostNetwork     bool         // the addresses belong to the node
 	Annotated       int          // so many of the last Addrs are only in the annotation network-status
 	// Apart has, by named address space, those Addrs that are on a network which Allod does not serve in that space.
-	// Facts leaves it empty, because only the definitions of the networks tell.
+	// Cache leaves it empty, because only the definitions of the networks tell.
 	Apart map[string][]netip.Addr
 }
 
 // MayLackSandbox reports whether a pod is being deleted, is gone or has no sandbox, so that it may have given up the
 // addresses that it has reported.
-func (f *Facts) MayLackSandbox(namespace, name string) bool {
-	p, exists, _ := f.pods.Get(keyOf(namespace, name))
+func (c *Cache) MayLackSandbox(namespace, name string) bool {
+	p, exists, _ := c.pods.Get(keyOf(namespace, name))
 	return !exists || p.deleting || p.lacksSandbox
 }
 
 // Used returns the cached pods, in no order. Finished pods are left out, because they use no
 // address, even if they report some. The annotation of a pod without a node or a sandbox is copied or outdated, and
 // is ignored.
-func (f *Facts) Used() iter.Seq[Pod] {
+func (c *Cache) Used() iter.Seq[Pod] {
 	return func(yield func(Pod) bool) {
-		for _, p := range f.pods.All() {
+		for _, p := range c.pods.All() {
 			if p.finished {
 				continue
 			}
@@ -257,7 +257,7 @@ func (f *Facts) Used() iter.Seq[Pod] {
 					addrs = append(addrs, a)
 				}
 			}
-			lacksSandbox := p.lacksSandbox && !p.deleting && f.Node(p.node.Value()) != owner.Silent
+			lacksSandbox := p.lacksSandbox && !p.deleting && c.Node(p.node.Value()) != owner.Silent
 			if p.node.Value() == "" || lacksSandbox {
 				addrs = addrs[:min(len(addrs), int(p.inStatus))]
 			}

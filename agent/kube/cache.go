@@ -24,7 +24,7 @@ import (
 	"github.com/allod/allod/internal/kubewatch"
 )
 
-// Facts answers the same questions as a Reader, from watches. It watches the pods of one node, the
+// Cache answers the same questions as a Reader, from watches. It watches the pods of one node, the
 // node itself, and all namespaces. An object that a watch does not know is read live, once, and so
 // is every object while the watch fails. So a gap in a watch never looks like a deleted object (INV-2).
 //
@@ -33,7 +33,7 @@ import (
 // namespace, or a changed label, may not yet apply to pods that start right after the change.
 //
 // The methods are safe for concurrent use.
-type Facts struct {
+type Cache struct {
 	// LaunchersChanged, unless nil, is called after each change of a pod of the node that runs a VM, and after
 	// each list of the pods. Set it before Run. It must not block.
 	LaunchersChanged func()
@@ -51,16 +51,16 @@ type Facts struct {
 	namespaceReads singleflight.Group
 }
 
-// NewFacts returns the Facts of a node. It makes no call; Run does. Errors of the watches go to
+// NewCache returns the Cache of a node. It makes no call; Run does. Errors of the watches go to
 // log.
-func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
+func NewCache(cfg *rest.Config, node string, log *slog.Logger) (*Cache, error) {
 	live, err := NewReader(cfg)
 	if err != nil {
 		return nil, err
 	}
 	self := metadataListWatch(live.client, corev1.SchemeGroupVersion.WithResource("nodes"), fields.OneTermEqualSelector("metadata.name", node))
 	namespaces := metadataListWatch(live.client, corev1.SchemeGroupVersion.WithResource("namespaces"), fields.Everything())
-	f := &Facts{
+	f := &Cache{
 		live:           live,
 		self:           kubewatch.New(watchSource("nodes", self, trimMetadata, log)),
 		namespaces:     kubewatch.New(watchSource("namespaces", namespaces, trimMetadata, log)),
@@ -81,9 +81,9 @@ func NewFacts(cfg *rest.Config, node string, log *slog.Logger) (*Facts, error) {
 	return f, nil
 }
 
-func (f *Facts) announcePods(kubewatch.Event[string, PodState]) {
-	if f.PodsChanged != nil {
-		f.PodsChanged()
+func (c *Cache) announcePods(kubewatch.Event[string, PodState]) {
+	if c.PodsChanged != nil {
+		c.PodsChanged()
 	}
 }
 
@@ -106,7 +106,7 @@ func PolicySource(client metadata.Interface, log *slog.Logger) kubewatch.Source[
 }
 
 // Live returns the Reader for questions that no watch may answer.
-func (f *Facts) Live() *Reader { return f.live }
+func (c *Cache) Live() *Reader { return c.live }
 
 func trimMetadata(m *metav1.PartialObjectMetadata) Meta { return metaOf(m) }
 
@@ -146,16 +146,16 @@ func metadataListWatch(client metadata.Interface, resource schema.GroupVersionRe
 
 // Run watches until ctx ends. An error does not end Run: the watch is tried again after growing
 // pauses, and the error is logged once.
-func (f *Facts) Run(ctx context.Context) error {
+func (c *Cache) Run(ctx context.Context) error {
 	var running sync.WaitGroup
-	running.Go(func() { f.pods.Run(ctx) })
-	running.Go(func() { f.self.Run(ctx) })
+	running.Go(func() { c.pods.Run(ctx) })
+	running.Go(func() { c.self.Run(ctx) })
 	running.Go(func() {
 		// A cluster can have thousands of namespaces. A node needs none of them while no pod asks
 		// for an address, so the watch starts with the first question.
 		select {
-		case <-f.namespaceAsked:
-			f.namespaces.Run(ctx)
+		case <-c.namespaceAsked:
+			c.namespaces.Run(ctx)
 		case <-ctx.Done():
 		}
 	})
@@ -165,63 +165,63 @@ func (f *Facts) Run(ctx context.Context) error {
 
 // WaitSynced returns nil when the pods of the node are known (INV-14, case D7). If ctx ends first,
 // the error says why they are not known. Pod, Node and Namespace may be called before.
-func (f *Facts) WaitSynced(ctx context.Context) error { return f.pods.Wait(ctx) }
+func (c *Cache) WaitSynced(ctx context.Context) error { return c.pods.Wait(ctx) }
 
 // Pods returns the pods of the node, as last seen, in no order. Before WaitSynced has returned, the
 // list is empty even if the node has pods.
-func (f *Facts) Pods() []PodState { return f.pods.All() }
+func (c *Cache) Pods() []PodState { return c.pods.All() }
 
-// SelectPods is Pods, but copies only the pods that match. matches must neither block nor use the Facts.
-func (f *Facts) SelectPods(matches func(PodState) bool) []PodState { return f.pods.Select(matches) }
+// SelectPods is Pods, but copies only the pods that match. matches must neither block nor use the Cache.
+func (c *Cache) SelectPods(matches func(PodState) bool) []PodState { return c.pods.Select(matches) }
 
 // Launchers returns the pods of the node that run a VM.
-func (f *Facts) Launchers() []PodState {
-	return f.SelectPods(func(p PodState) bool { return p.Launcher != nil })
+func (c *Cache) Launchers() []PodState {
+	return c.SelectPods(func(p PodState) bool { return p.Launcher != nil })
 }
 
 // Pod returns the pod with this name. The runtime knows the pod by uid. If the watch has a pod with
 // another UID, or uid is "", Pod returns the object that the API server has now. The caller
 // compares the UIDs (case D2).
-func (f *Facts) Pod(ctx context.Context, namespace, name, uid string) (Meta, error) {
-	if p, found, current := f.pods.Get(namespace + "/" + name); found && current && p.Is(uid) {
+func (c *Cache) Pod(ctx context.Context, namespace, name, uid string) (Meta, error) {
+	if p, found, current := c.pods.Get(namespace + "/" + name); found && current && p.Is(uid) {
 		return p.Meta, nil
 	}
-	return f.live.Pod(ctx, namespace, name, uid)
+	return c.live.Pod(ctx, namespace, name, uid)
 }
 
 // namespacesTimeout is how long the first pods wait for the watch of namespaces, which saves each of them a call.
 const namespacesTimeout = time.Second
 
 // Namespace returns a namespace.
-func (f *Facts) Namespace(ctx context.Context, name string) (Meta, error) {
-	f.askedOnce.Do(func() {
-		close(f.namespaceAsked)
+func (c *Cache) Namespace(ctx context.Context, name string) (Meta, error) {
+	c.askedOnce.Do(func() {
+		close(c.namespaceAsked)
 		ctx, cancel := context.WithTimeout(ctx, namespacesTimeout)
 		defer cancel()
-		_ = f.namespaces.Wait(ctx) // without the watch each caller asks the API server
+		_ = c.namespaces.Wait(ctx) // without the watch each caller asks the API server
 	})
-	if m, found, current := f.namespaces.Get(name); found && current {
+	if m, found, current := c.namespaces.Get(name); found && current {
 		return m, nil
 	}
 	// On a busy node the watch can be late for many pods. An error may be that of another caller's context.
-	shared, err, isShared := f.namespaceReads.Do(name, func() (any, error) { return f.live.Namespace(ctx, name) })
+	shared, err, isShared := c.namespaceReads.Do(name, func() (any, error) { return c.live.Namespace(ctx, name) })
 	if err != nil && isShared {
-		return f.live.Namespace(ctx, name)
+		return c.live.Namespace(ctx, name)
 	}
 	m, _ := shared.(Meta)
 	return m, err
 }
 
-// Node returns a node. The node of these Facts needs no call.
-func (f *Facts) Node(ctx context.Context, name string) (Meta, error) {
-	if m, found, current := f.self.Get(name); found && current {
+// Node returns a node. The node of this Cache needs no call.
+func (c *Cache) Node(ctx context.Context, name string) (Meta, error) {
+	if m, found, current := c.self.Get(name); found && current {
 		return m, nil
 	}
-	return f.live.Node(ctx, name)
+	return c.live.Node(ctx, name)
 }
 
-// SeenNodeUID returns the UID of a Node as the watch of these Facts has last seen it, or "". It makes no call.
-func (f *Facts) SeenNodeUID(name string) string {
-	m, _, _ := f.self.Get(name)
+// SeenNodeUID returns the UID of a Node as the watch of this Cache has last seen it, or "". It makes no call.
+func (c *Cache) SeenNodeUID(name string) string {
+	m, _, _ := c.self.Get(name)
 	return m.UID
 }
