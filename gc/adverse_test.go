@@ -160,7 +160,7 @@ func TestManyClaimsTakeTurns(t *testing.T) {
 // running is a Runner at work in a synctest bubble, on a store with one pool.
 func running(t *testing.T, live LiveLookup, hook func(context.Context, memstore.Op) error) (*memstore.Store, *told) {
 	t.Helper()
-	mem := memstore.New(memstore.Options{AdmitLater: true})
+	mem := memstore.New(memstore.Options{ActivateLater: true})
 	s, faults := mem.Client("collector")
 	faults.Hook(hook)
 	saw := &told{}
@@ -231,9 +231,9 @@ func TestPoolChangesPutNothingOff(t *testing.T) {
 	})
 }
 
-// An operator creates many pools while leaks are released. Only one admission runs beside the
-// release, because each admission reads every block.
-func TestAdmissionsDoNotPileUp(t *testing.T) {
+// An operator creates many pools while leaks are released. Only one activation runs beside the
+// release, because each activation reads every block.
+func TestActivationsDoNotPileUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lists, most atomic.Int64
 		mem, _ := running(t, slowPods{}, func(_ context.Context, o memstore.Op) error {

@@ -121,7 +121,7 @@ func (p *pass) isPoolDeleting(r *blockRecord) bool {
 }
 
 // mayGetAnotherPool reports whether a pool that is not being deleted contains a block. A pass can see the deletion of a
-// renamed pool before admission has made the new one its successor.
+// renamed pool before activation has made the new one its successor.
 func (p *pass) mayGetAnotherPool(r *blockRecord) bool {
 	return slices.ContainsFunc(p.pools, func(q pool.Pool) bool { return !q.Deleting && q.Spec.CIDR.Contains(r.cidr.Addr()) })
 }

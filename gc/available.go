@@ -17,7 +17,7 @@ func (p *pass) describePool(i int, isActive bool) PoolUse {
 	for _, r := range q.Spec.Ranges {
 		use.Ranges = append(use.Ranges, RangeUse{Range: r, Usage: p.tallies[i].UsageIn(r)})
 	}
-	// The admission of a new or changed pool follows this pass, and its figures are reported after that.
+	// The activation of a new or changed pool follows this pass, and its figures are reported after that.
 	isDecided := q.Status.Reason != "" && q.Status.ObservedGeneration == q.Generation
 	if !isActive && isDecided {
 		use.IsInactive, use.Usage = true, fullness.ReserveRest(use.Usage)

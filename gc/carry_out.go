@@ -22,7 +22,7 @@ const (
 	opRepair     = "repair block affinities"
 	opNode       = "give up the blocks of a node that is gone"
 	opRelabel    = "label blocks again"
-	opAdmit      = "admission of IP pools"
+	opActivate   = "admission of IP pools"
 )
 
 // carryOut carries out a Plan. A failed item does not stop the others (case D15). The returned
@@ -56,11 +56,11 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 		r.reportFailure(ctx, opRelabel, err)
 		relabelled = err == nil
 	}
-	admitted := false
-	if p.Admit {
+	active := false
+	if p.Activate {
 		_, err := r.Client.ReconcilePools(ctx)
-		r.reportFailure(ctx, opAdmit, err)
-		admitted = err == nil
+		r.reportFailure(ctx, opActivate, err)
+		active = err == nil
 	}
 	confirmed := r.confirmGraceStarts(ctx, p)
 	progressed = progressed || len(confirmed) > 0
@@ -78,7 +78,7 @@ func (r *Runner) carryOut(ctx context.Context, p Plan) (report func(*State) (mor
 		if relabelled {
 			s.Relabelled(p.Relabel)
 		}
-		if admitted {
+		if active {
 			s.hints.tried = p.hints
 		}
 		return progressed && p.Cut

@@ -84,7 +84,7 @@ func (l *losses) noteAffinity(e affinityEvent) {
 // notePool notes the range of a new pool for a comparison with the pods, once the pool has a status. Activating a
 // pool records the addresses that pods have in it, but not if the pool is disabled, and a stored pool may be active without
 // them. The new part of a widened pool is noted too, and a pool with a new gateway, for the pods that have started
-// since its admission looked.
+// since its activation looked.
 func (l *losses) notePool(before, after pool.Pool) {
 	isNew := before.UID != after.UID || before.Status.ObservedGeneration == 0
 	hasNewGateway := before.Spec.Gateway != after.Spec.Gateway

@@ -77,7 +77,7 @@ func NewMetrics(more ...string) *Metrics {
 		}),
 		reclaimed: map[nodeOfPool]reclaimed{},
 	}
-	for _, op := range append(more, opRelease, opCollect, opAffinities, opRepair, opNode, opRelabel, opAdmit, opRestore, opClear, opRebind, opIntent) {
+	for _, op := range append(more, opRelease, opCollect, opAffinities, opRepair, opNode, opRelabel, opActivate, opRestore, opClear, opRebind, opIntent) {
 		m.failed.WithLabelValues(op) // a series that begins with its first event hides it from rate()
 	}
 	return m
@@ -287,7 +287,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 // collectPool sends the series of a pool and of its ranges.
 func collectPool(out chan<- prometheus.Metric, p PoolUse) {
 	name := p.Pool.Name
-	isActive := p.Pool.Status.Allocatable && !p.IsInactive // The admission that a pass expects may keep failing.
+	isActive := p.Pool.Status.Allocatable && !p.IsInactive // The activation that a pass expects may keep failing.
 	poolUsage.collect(out, p.Usage, !isActive || p.OnlyBroadcastLeft, name)
 	seen := map[string]bool{} // An invalid pool can have a range twice, and a repeated series fails the whole scrape.
 	for _, r := range p.Ranges {

@@ -39,7 +39,7 @@ func compare(t *testing.T, m *Metrics, want string, names ...string) {
 	}
 }
 
-func TestPoolWithoutAdmissionHasNoAvailableAddresses(t *testing.T) {
+func TestPoolWithoutActivationHasNoAvailableAddresses(t *testing.T) {
 	m, s := NewMetrics(), useOf("v4", "10.0.0.0/24")
 	s.Pools[0].Pool.Status = pool.Status{}
 	m.Scanned(s, time.Second)
@@ -141,7 +141,7 @@ func TestOldestLeak(t *testing.T) {
 func TestMetricsOfAFollower(t *testing.T) {
 	m := NewMetrics()
 	m.Lead(false)
-	m.Failed(opAdmit)
+	m.Failed(opActivate)
 	const want = `
 # HELP ipam_gc_leader 1 for the replica that collects, 0 for those that stand by.
 # TYPE ipam_gc_leader gauge
@@ -150,7 +150,7 @@ ipam_gc_leader 0
 	compare(t, m, want, "ipam_gc_leader", "ipam_ippool_size", "ipam_allocations_in_use")
 	m.Lead(true)
 	compare(t, m, strings.Replace(want, "leader 0", "leader 1", 1), "ipam_gc_leader")
-	if n := testutil.ToFloat64(m.failed.WithLabelValues(opAdmit)); n != 1 {
+	if n := testutil.ToFloat64(m.failed.WithLabelValues(opActivate)); n != 1 {
 		t.Errorf("%v failures, want 1", n)
 	}
 }

@@ -21,7 +21,7 @@ func HolderOf(a netip.Addr, s block.Slot) owner.Holder {
 }
 
 // OwnerLookup tells from memory which nodes and owners exist. A pass asks about every allocation, from
-// one goroutine, so they must not do I/O.
+// one goroutine, so it must not do I/O.
 //
 // The UID identifies a pod: if another pod has its name, the pod is Absent (case D2). If the record
 // has no UID, the name decides. A finished pod is Absent (case R10). The API server does not know

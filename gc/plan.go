@@ -67,9 +67,9 @@ type Plan struct {
 	Relabel []netip.Prefix
 	// Cut reports that there is more to do than the lists have.
 	Cut bool
-	// Admit reports that the admission of pools has work to do; see [State.Unadmitted].
-	Admit bool
-	hints int // admissionHints.count at the pass
+	// Activate reports that the activation of pools has work to do; see [State.NeedsActivation].
+	Activate bool
+	hints    int // activationHints.count at the pass
 	// graceStarts are the grace periods to start, after a live read.
 	graceStarts []graceStart
 }
@@ -83,7 +83,7 @@ type GoneNode struct {
 
 // Empty reports whether there is nothing to do.
 func (p Plan) Empty() bool {
-	return len(p.Leaks)+len(p.Collect)+len(p.Claims)+len(p.Repair)+len(p.Nodes)+len(p.Relabel) == 0 && !p.Admit &&
+	return len(p.Leaks)+len(p.Collect)+len(p.Claims)+len(p.Repair)+len(p.Nodes)+len(p.Relabel) == 0 && !p.Activate &&
 		len(p.DeadOwners)+len(p.Rebind)+len(p.Intents)+len(p.graceStarts) == 0
 }
 

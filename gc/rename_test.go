@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// A tool creates a pool under a new name and deletes the old one. An admission is killed before or after any of its writes.
+// A tool creates a pool under a new name and deletes the old one. An activation is killed before or after any of its writes.
 func TestRenameIsCompleted(t *testing.T) {
 	for k, killed := 1, true; killed; k++ {
 		for _, fault := range []memstore.Fault{memstore.CrashBefore, memstore.Crash} {

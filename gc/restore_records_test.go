@@ -42,7 +42,7 @@ type reportingCluster struct {
 }
 
 func newReportingCluster(t *testing.T) *reportingCluster {
-	mem := memstore.New(memstore.Options{AdmitLater: true})
+	mem := memstore.New(memstore.Options{ActivateLater: true})
 	c := &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]owner.Holder{}}
 	c.startCollector()
 	t.Cleanup(func() { c.stop() })

@@ -161,17 +161,17 @@ func passInterval(grace time.Duration) time.Duration {
 
 // loop owns the State. Another goroutine carries out the Plans, one at a time, so that loop never
 // blocks the watches. A Plan may take minutes. Meanwhile the Plans of further passes are dropped,
-// except for the admission of pools: an operator who has changed a pool does not wait.
+// except for the activation of pools: an operator who has changed a pool does not wait.
 func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 	s := NewState()
 	s.hasRunner = true
 	next := newPassTimer()
 	defer next.Stop()
 	done := make(chan func(*State) bool, 1) // receives the result of carryOut
-	admitted := make(chan struct{}, 1)
+	active := make(chan struct{}, 1)
 	isWorking := false         // a Plan is being carried out
-	isAdmitting := false       // an admission runs beside that Plan
-	isOperatorWaiting := false // a pool has changed, and no admission has started since
+	isActivating := false      // an activation runs beside that Plan
+	isOperatorWaiting := false // a pool has changed, and no activation has started since
 	for {
 		// Wake restoreRecords if the store may have lost records.
 		if len(s.losses.ranges) > 0 && len(r.lost) == 0 && s.Synced() == nil {
@@ -219,17 +219,17 @@ func (r *Runner) loop(ctx context.Context, background *errgroup.Group) error {
 					done <- r.carryOut(ctx, plan)
 					return nil
 				})
-			case isOperatorWaiting && plan.Admit && !isAdmitting: // one at a time, because it reads every block
+			case isOperatorWaiting && plan.Activate && !isActivating: // one at a time, because it reads every block
 				isOperatorWaiting = false
-				isAdmitting = true
+				isActivating = true
 				background.Go(func() error {
-					r.carryOut(ctx, Plan{Admit: true})
-					admitted <- struct{}{}
+					r.carryOut(ctx, Plan{Activate: true})
+					active <- struct{}{}
 					return nil
 				})
 			}
-		case <-admitted:
-			isAdmitting = false
+		case <-active:
+			isActivating = false
 			if isOperatorWaiting { // another pool has changed meanwhile
 				next.fireWithin(changeDelay)
 			}
@@ -244,7 +244,7 @@ func (r *Runner) scan(s *State) Plan {
 	began := time.Now()
 	s.ahead = r.Clock.Now().Sub(began)
 	plan, snapshot := s.Scan(r.Owners, began)
-	plan.Admit = plan.Admit && r.Store.PoolStatus != nil // other stores decide admission with each write
+	plan.Activate = plan.Activate && r.Store.PoolStatus != nil // other stores decide activation with each write
 	s.usage.noteSnapshot(snapshot)
 	r.Observer.Scanned(snapshot, time.Since(began))
 	return plan

@@ -72,11 +72,11 @@ func (noLivePods) Owner(context.Context, owner.Holder) (owner.Presence, error) {
 	return owner.Absent, nil
 }
 
-// A Runner admits a new pool within seconds, and releases a leak within its grace period and two
+// A Runner activates a new pool within seconds, and releases a leak within its grace period and two
 // passes. It restarts a broken watch. After the end nothing is left running.
 func TestRunner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := memstore.New(memstore.Options{AdmitLater: true})
+		mem := memstore.New(memstore.Options{ActivateLater: true})
 		s, faults := mem.Client("collector")
 		saw := &told{}
 		hurry := make(chan struct{}, 1)
@@ -134,11 +134,11 @@ func (s slowPods) Owner(ctx context.Context, h owner.Holder) (owner.Presence, er
 	return s.noLivePods.Owner(ctx, h)
 }
 
-// A release of leaks may take long. Meanwhile new pools are admitted, and Snapshots show the
+// A release of leaks may take long. Meanwhile new pools are active, and Snapshots show the
 // present use (case E8).
 func TestRunnerAtWorkIsNotBlind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := memstore.New(memstore.Options{AdmitLater: true})
+		mem := memstore.New(memstore.Options{ActivateLater: true})
 		client := ipam.New(mem.Store(), ipam.Options{Clock: clock.RealClock{}})
 		saw := &told{}
 		r := NewRunner(Options{Store: mem.Store(), Client: client, Owners: noPods{}, Live: slowPods{}, Observer: saw})
@@ -194,7 +194,7 @@ func TestTick(t *testing.T) {
 // why.
 func TestUnknownGraceKeeps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mem := memstore.New(memstore.Options{AdmitLater: true})
+		mem := memstore.New(memstore.Options{ActivateLater: true})
 		s := mem.Store()
 		client := ipam.New(s, ipam.Options{Clock: clock.RealClock{}})
 		must := func(err error) {

@@ -38,7 +38,7 @@ func (s *State) Scan(f OwnerLookup, now time.Time) (Plan, Snapshot) {
 	p.planAffinities()
 	p.planGoneNodes()
 	p.planRelabel()
-	p.planAdmission()
+	p.planActivation()
 	p.plan.Policy = p.policy
 	s.gone, s.idle = p.gone, p.idle
 	return p.plan, p.buildSnapshot()

@@ -49,7 +49,7 @@ type State struct {
 	// poolChanged: an operator has changed a pool since the last pass and waits for the result, or a range copy
 	// was written.
 	poolChanged bool
-	hints       admissionHints
+	hints       activationHints
 	usage       usageChanges
 }
 
@@ -156,7 +156,7 @@ func (s *State) notePool(e poolEvent) {
 	if hasNewSpec || before.UID != after.UID || before.Deleting != after.Deleting {
 		s.poolChanged = true
 	}
-	// Admission records the active spec of a pool whose status lacks it.
+	// Activation records the active spec of a pool whose status lacks it.
 	hasNewStatus := before.Status != after.Status || before.IsSpecRecorded
 	lacksActiveSpec := after.Status.HasActiveSpec() && !after.IsSpecRecorded
 	if hasNewStatus && lacksActiveSpec {

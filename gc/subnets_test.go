@@ -114,8 +114,8 @@ func TestNodeSubnetsFollowTheEndOfTheSecondBlock(t *testing.T) {
 	c.attachTo(o, "10.1.0.2")
 	second := c.attachTo(o, "10.1.0.6")
 	p := c.editPool("rail", func(s *pool.Spec) { s.NodeSubnets = true })
-	if plan, _ := c.collect(); p.Edit == nil || !strings.Contains(p.Edit.Message, "10.1.0.0/30 and 10.1.0.4/30") || plan.Admit {
-		t.Fatalf("the pool is %+v, and another admission is planned: %t", p, plan.Admit)
+	if plan, _ := c.collect(); p.Edit == nil || !strings.Contains(p.Edit.Message, "10.1.0.0/30 and 10.1.0.4/30") || plan.Activate {
+		t.Fatalf("the pool is %+v, and another admission is planned: %t", p, plan.Activate)
 	}
 	c.del(second)
 	for range 3 {

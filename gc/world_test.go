@@ -52,7 +52,7 @@ func newCluster(t testing.TB) *cluster {
 	t.Helper()
 	clock := clocktesting.NewFakePassiveClock(epoch)
 	c := &cluster{
-		t: t, clock: clock, mem: memstore.New(memstore.Options{Clock: clock, AdmitLater: true}), state: NewState(),
+		t: t, clock: clock, mem: memstore.New(memstore.Options{Clock: clock, ActivateLater: true}), state: NewState(),
 		nodes: map[string]owner.Presence{}, pods: map[string]block.Owner{}, ghosts: map[string]ghost{}, ledger: map[string][]netip.Addr{},
 	}
 	c.sees()
@@ -71,7 +71,7 @@ func (c *cluster) pool(name, cidr string, size int, uses ...pool.Use) {
 	s := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: size, AllowedUses: uses, PodNetwork: true}
 	_, err := c.mem.Store().Pools.Create(c.t.Context(), name, pool.Pool{Name: name, Spec: s.WithDefaults()})
 	c.must(err)
-	c.collect() // admits it
+	c.collect() // activates it
 }
 
 func (c *cluster) config(set func(*datastore.Config)) {

@@ -202,7 +202,7 @@ func TestBlockThatIsBeingDeletedGetsNoRecord(t *testing.T) {
 // earlier pool, which names node-a and has no affinity.
 func resizedWorld(t *testing.T) *world {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/29", size(31))
 	w.reconcile()
 	w.putBlock("10.0.0.0/30", block.Host("node-a"))
@@ -258,7 +258,7 @@ func TestAddressInABlockOfAnotherSizeIsNotReused(t *testing.T) {
 	}
 }
 
-// An address in use is recorded even in a pool that is not admitted. Its new block must not overlap a block that
+// An address in use is recorded even in a pool that is not active. Its new block must not overlap a block that
 // exists, or one that another pool may create (INV-1).
 func TestBookingCreatesNoOverlappingBlock(t *testing.T) {
 	for name, tt := range map[string]struct {
@@ -281,7 +281,7 @@ func TestBookingCreatesNoOverlappingBlock(t *testing.T) {
 	} {
 		for _, mayAcquire := range []bool{true, false} {
 			w := newWorld(t)
-			w.admitLater()
+			w.activateLater()
 			w.pool("v4", "10.0.0.0/30", size(30))
 			w.config(func(c *datastore.Config) { c.StrictAffinity, c.AutoAllocateBlocks = true, mayAcquire })
 			tt.prepare(w)
@@ -385,11 +385,11 @@ func TestNewBookingNeedsAnActivePool(t *testing.T) {
 		"deleted": func(w *world) { w.deletePool("v4") },
 	} {
 		w := newWorld(t)
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/30", size(30))
 		w.reconcile()
 		w.mustAttach(pod("node-a", "u0", "c0"), 1, 0)
-		change(w) // admission has not seen it yet
+		change(w) // activation has not seen it yet
 		booking := inUse("10.0.0.1", pod("node-a", "u1", "c1"))
 		booking.New = true
 		if err := w.c.Book(t.Context(), pool.Node{Name: "node-a"}, []Booking{booking})[0]; !errors.Is(err, ErrNoPool) {

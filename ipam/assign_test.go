@@ -300,7 +300,7 @@ func TestAssignNoPoolSaysWhy(t *testing.T) {
 }
 
 // A pool that is closed between its selection and the creation of a block gives
-// nothing, and leaves no affinity behind (design, pool admission; INV-6).
+// nothing, and leaves no affinity behind (design, pool activation; INV-6).
 func TestClaimReadsThePoolLive(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/28", size(30))
@@ -395,7 +395,7 @@ func TestExhaustionIsNotConcludedFromOldLabels(t *testing.T) {
 	for name, strict := range map[string]bool{"borrowed": false, "without an owner, strict": true} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.admitLater() // labels are their writer's
+			w.activateLater() // labels are their writer's
 			w.pool("v4", "10.0.0.0/30", size(30))
 			w.reconcile()
 			w.config(func(c *datastore.Config) { c.StrictAffinity = strict })

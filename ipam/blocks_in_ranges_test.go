@@ -64,7 +64,7 @@ func (p *pagedBlocks) ListRanges(ctx context.Context) ([]pool.Range, error) {
 func newPagedWorld(t *testing.T, blocks int) (*world, *pagedBlocks, *Client) {
 	t.Helper()
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("large", "10.0.0.0/15", size(24))
 	w.reconcile()
 	s := w.mem.Store()
@@ -116,8 +116,8 @@ func TestPoolChangesReadOnlyTheirBlocks(t *testing.T) {
 	}
 }
 
-// INV-14: admission decides nothing without the blocks of a new pool.
-func TestAdmissionWithUnreadableBlocks(t *testing.T) {
+// INV-14: activation decides nothing without the blocks of a new pool.
+func TestActivationWithUnreadableBlocks(t *testing.T) {
 	w, paged, c := newPagedWorld(t, 2)
 	w.pool("new", "10.0.1.0/24", nil)
 	paged.unreadable = netip.MustParsePrefix("10.0.1.0/24")

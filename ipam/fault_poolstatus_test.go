@@ -12,9 +12,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// admitLater gives w a store that decides no admission by itself, as an API server.
-func (w *world) admitLater() {
-	w.mem = memstore.New(memstore.Options{Clock: w.clock, AdmitLater: true})
+// activateLater gives w a store that decides no activation by itself, as an API server.
+func (w *world) activateLater() {
+	w.mem = memstore.New(memstore.Options{Clock: w.clock, ActivateLater: true})
 	w.c = New(w.mem.Store(), Options{Clock: w.clock})
 }
 
@@ -72,14 +72,14 @@ func poolScenarios() []scenario {
 		return err
 	}
 	two := func(w *world) {
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/28", size(30))
 		w.pool("v6", "fd00::/123", size(125))
 		w.pass(1e9)
 		w.pool("late", "10.0.0.0/24", size(30))
 	}
 	labelled := func(w *world) {
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/28", size(30))
 		w.reconcile()
 		w.mustAttach(pod("node-a", "u1", "c1"), 5, 0) // two blocks

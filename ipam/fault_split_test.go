@@ -51,7 +51,7 @@ func splitScenarios() []scenario {
 		w.mustAttach(pod("node-b", "u2", "c2"), 1, 0)
 		w.mustAttach(pod("node-c", "u3", "c3"), 1, 0)
 	}
-	later := func(w *world) { w.admitLater(); inUse(w) }
+	later := func(w *world) { w.activateLater(); inUse(w) }
 	begun := func(w *world) { // a node died in the middle of a claim
 		later(w)
 		w.mustDetach(pod("node-c", "u3", "c3"))
@@ -72,6 +72,6 @@ func splitScenarios() []scenario {
 		{method: "SplitPool", name: "split already", setup: func(w *world) { later(w); w.create(nil, split(false)(w, w.c)) }, run: split(false), reads: true, after: (*world).handedOver},
 		{method: "SplitPool", name: "only planned", setup: later, run: split(true), reads: true},
 		{method: "SplitPool", name: "another pool overlaps", setup: func(w *world) { later(w); w.pool("x", "10.0.0.8/29", size(30)) }, run: split(false), want: ErrInvalid, reads: true},
-		{method: "SplitPool", name: "no such pool", setup: func(w *world) { w.admitLater() }, run: split(false), want: datastore.ErrNotFound, reads: true},
+		{method: "SplitPool", name: "no such pool", setup: func(w *world) { w.activateLater() }, run: split(false), want: datastore.ErrNotFound, reads: true},
 	}
 }

@@ -95,13 +95,13 @@ func (p *play) replace(c *Client, id string) error {
 		}
 	}
 	for i := range blocks {
-		_ = p.attachAs(c, fmt.Sprint(id, i), fmt.Sprint("node-", i), 2, 0) // it may not be admitted, or others have taken of it
+		_ = p.attachAs(c, fmt.Sprint(id, i), fmt.Sprint("node-", i), 2, 0) // it may not be activated, or others have taken of it
 	}
 	return nil
 }
 
-// editAndAdmit changes the spec of the pool, and has admission decide on the change.
-func (p *play) editAndAdmit(c *Client, change func(*pool.Spec)) error {
+// editAndActivate changes the spec of the pool, and has activation decide on the change.
+func (p *play) editAndActivate(c *Client, change func(*pool.Spec)) error {
 	if err := p.edit("v4", change); err != nil {
 		return fmt.Errorf("%w: %w", errRefused, err)
 	}
@@ -113,7 +113,7 @@ func (p *play) editAndAdmit(c *Client, change func(*pool.Spec)) error {
 // place of the first one, and somebody takes all of that. As in replace, it comes late.
 func (p *play) narrow(c *Client, id string) error {
 	p.pass(home.PendingLifetime + time.Second)
-	if err := p.editAndAdmit(c, toCIDR(keptBlock)); err != nil {
+	if err := p.editAndActivate(c, toCIDR(keptBlock)); err != nil {
 		return err
 	}
 	spec := pool.Spec{CIDR: netip.MustParsePrefix(cutBlock), BlockSize: 31}
@@ -126,7 +126,7 @@ func (p *play) narrow(c *Client, id string) error {
 	for i := range 2 {
 		r := request(pod(fmt.Sprint("node-", i), fmt.Sprint(id, i), fmt.Sprint(id, i)), 2, 0)
 		r.Pools4 = []string{"rest"}
-		_, _ = p.attach(c, r) // it is not admitted if the narrowing was refused
+		_, _ = p.attach(c, r) // it is not active if the narrowing was refused
 	}
 	return nil
 }
@@ -299,9 +299,9 @@ func operations() []operation {
 		}},
 		{"replace pool", (*play).replace},
 		{"edit ranges", func(p *play, c *Client, _ string) error {
-			return p.editAndAdmit(c, func(s *pool.Spec) { s.Ranges = []pool.AddressRange{rangeOf("", "10.0.0.1-10.0.0.2")} })
+			return p.editAndActivate(c, func(s *pool.Spec) { s.Ranges = []pool.AddressRange{rangeOf("", "10.0.0.1-10.0.0.2")} })
 		}},
-		{"widen", func(p *play, c *Client, _ string) error { return p.editAndAdmit(c, toCIDR("10.0.0.0/28")) }},
+		{"widen", func(p *play, c *Client, _ string) error { return p.editAndActivate(c, toCIDR("10.0.0.0/28")) }},
 		{"narrow", (*play).narrow},
 		{"split pool", func(p *play, c *Client, _ string) error {
 			_, err := c.SplitPool(p.t.Context(), SplitRequest{Pool: "v4", Into: 2})

@@ -76,17 +76,17 @@ func stages() []stage {
 		{name: "cooling, a clock behind", setup: all(one, cooling), skew: -time.Hour, ops: always},
 		{name: "three hosts, strict", setup: all(two, strict, used, func(p *play) { p.mustAttach(pod("node-b", "b0", "b0"), 1, 0) }), ops: append(always, "strict off", "strict on", "attach c")},
 		{name: "three hosts, loose", setup: all(two, used, func(p *play) { p.mustAttach(pod("node-b", "b0", "b0"), 2, 0) }), ops: append(always, "strict off", "strict on", "attach c")},
-		{name: "admitted later", setup: all((*play).admitLater, two, (*play).reconcile), ops: []string{
+		{name: "admitted later", setup: all((*play).activateLater, two, (*play).reconcile), ops: []string{
 			"attach a", "attach b", "given a", "ensure a", "auto b", "replace pool", "release pool", "delete pool", "disable pool", "claim b", "reconcile",
 		}},
-		{name: "admitted later, in use", setup: all((*play).admitLater, one, (*play).reconcile, used), ops: []string{
+		{name: "admitted later, in use", setup: all((*play).activateLater, one, (*play).reconcile, used), ops: []string{
 			"attach a", "attach b", "detach a", "given a", "replace pool", "release pool", "delete pool", "reconcile",
 		}},
 		{name: "edited", setup: two, ops: editing},
 		{name: "edited, left", setup: all(two, left), ops: editing},
-		{name: "edited, admitted later", setup: all((*play).admitLater, two, (*play).reconcile), ops: editing},
-		{name: "edited, admitted later, left", setup: all((*play).admitLater, two, (*play).reconcile, left), ops: editing},
-		{name: "edited, admitted later, in use", setup: all((*play).admitLater, two, (*play).reconcile, used), ops: editing},
+		{name: "edited, admitted later", setup: all((*play).activateLater, two, (*play).reconcile), ops: editing},
+		{name: "edited, admitted later, left", setup: all((*play).activateLater, two, (*play).reconcile, left), ops: editing},
+		{name: "edited, admitted later, in use", setup: all((*play).activateLater, two, (*play).reconcile, used), ops: editing},
 		{name: "restarted", setup: all(one, restarted), ops: []string{
 			"restart", "late DEL", "dual b", "gc a", "release a", "release b empty", "attach b", "edit pool", "reserve", "attach a'",
 		}},

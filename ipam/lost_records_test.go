@@ -287,7 +287,7 @@ func TestPoolServesOnlyAfterItsAddressesInUseAreRecorded(t *testing.T) {
 		for _, failure := range []string{"nothing", "the list of pods", "the record"} {
 			t.Run(kind+", "+failure+" fails", func(t *testing.T) {
 				w := newWorld(t)
-				w.admitLater()
+				w.activateLater()
 				prepare(w)
 				s, f := w.mem.Client("collector")
 				f.Hook(func(_ context.Context, op memstore.Op) error {
@@ -411,7 +411,7 @@ func TestActivationOpensNoLostBlockForAReport(t *testing.T) {
 		wantBlocks  int
 	}{{datastore.Confirmed, true, 0}, {datastore.Confirmed, false, 1}, {datastore.Pending, true, 1}} {
 		w := newWorld(t)
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/29", size(30))
 		w.putAffinity("node-b", "10.0.0.4/30", datastore.Affinity{State: tt.state, Pool: "v4", BlockSeq: 1})
 		report := inUse("10.0.0.5", pod("node-b", "u1", "c1"))

@@ -12,14 +12,14 @@ import (
 	"github.com/allod/allod/ipam/datastore/memstore"
 )
 
-// Case D10: a pool that overlaps an admitted one, has another block size and a name
+// Case D10: a pool that overlaps an active one, has another block size and a name
 // that sorts first changes nothing for the addresses that were given out.
 func TestOverlappingPoolIsNotAskedForBlocks(t *testing.T) {
 	w := newWorld(t)
 	w.pool("z", "10.0.0.0/24", size(28))
 	o := pod("node-a", "u1", "c1")
 	addr := w.mustAttach(o, 1, 0)[0]
-	w.pool("a", "10.0.0.0/23", size(30)) // not admitted
+	w.pool("a", "10.0.0.0/23", size(30)) // not active
 
 	got, err := w.c.AssignmentAttributes(t.Context(), addr)
 	if err != nil || got.Active != o {

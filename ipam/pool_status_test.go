@@ -16,11 +16,11 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// A claim that is only pending keeps a deleted pool (design, pool admission): whoever
+// A claim that is only pending keeps a deleted pool (design, pool activation): whoever
 // wrote it may be about to create the block.
 func TestReconcilePoolsWaitsForPendingClaims(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", size(30))
 	w.reconcile()
 	key := datastore.AffinityKey{Owner: block.Host("node-a"), CIDR: netip.MustParsePrefix("10.0.0.0/30")}
@@ -58,7 +58,7 @@ func TestReconcilePoolsAgainstRivals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.admitLater()
+			w.activateLater()
 			w.pool("v4", "10.0.0.0/28", size(30))
 			s := w.mem.Store()
 			store, acted := s.PoolStatus, false
@@ -96,7 +96,7 @@ func (w *world) editPool(name string, set func(*pool.Spec)) {
 // Case R14: one pool that cannot be written keeps no other.
 func TestReconcilePoolsTriesAll(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	for i, name := range []string{"a", "b", "c"} {
 		w.pool(name, netip.AddrFrom4([4]byte{10, byte(i), 0, 0}).String()+"/24", nil)
 	}
@@ -114,7 +114,7 @@ func TestReconcilePoolsTriesAll(t *testing.T) {
 	w.wantStatus(map[string]string{"a": pool.ReasonOK, "c": pool.ReasonOK})
 }
 
-// On a store that admits with each write there is nothing to do.
+// On a store that activates with each write there is nothing to do.
 func TestReconcilePoolsOfEmbeddedStore(t *testing.T) {
 	w := newWorld(t)
 	w.pool("v4", "10.0.0.0/28", size(30))
@@ -129,7 +129,7 @@ func TestReconcilePoolsOfEmbeddedStore(t *testing.T) {
 // the ranges are not touched.
 func TestRelabelBlocks(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", size(31))
 	w.reconcile()
 	w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
@@ -168,7 +168,7 @@ func TestRelabelBlocks(t *testing.T) {
 // they are what costs.
 func TestReconcilePoolsReads(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("a", "10.0.0.0/24", nil)
 	w.pool("b", "10.0.0.0/16", nil)
 	counted, blocks := w.mem.Store(), 0
@@ -217,7 +217,7 @@ func TestReconcilePoolsDecidesNothingOnPartialLists(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.admitLater()
+			w.activateLater()
 			w.pool("goes", "10.0.0.0/28", size(30))
 			w.reconcile()
 			w.deletePool("goes")
@@ -262,7 +262,7 @@ func TestUnusedBlockStaysWhileAClaimCannotBeRead(t *testing.T) {
 func TestBlockOfAPoolThatIsGone(t *testing.T) {
 	stranded := func(t *testing.T) (*world, string) {
 		w := newWorld(t)
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/29", size(30))
 		w.reconcile()
 		w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
@@ -296,7 +296,7 @@ func TestBlockOfAPoolThatIsGone(t *testing.T) {
 	})
 }
 
-// reconcileRefusing runs admission on a store that refuses the writes of one object.
+// reconcileRefusing runs activation on a store that refuses the writes of one object.
 func (w *world) reconcileRefusing(table string, o Options, isRefused func(key string) bool) error {
 	s, f := w.mem.Client("collector")
 	f.Hook(func(_ context.Context, op memstore.Op) error {
@@ -313,7 +313,7 @@ func (w *world) reconcileRefusing(table string, o Options, isRefused func(key st
 // is needed even if the pool's status stays the same (INV-1).
 func TestPoolIsActivatedOnlyAfterItsRivalIsWritten(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("first", "10.0.0.0/29", size(30))
 	w.pool("rival", "10.0.0.0/29", size(31))
 	for _, refused := range []string{"rival", "first", "rival"} { // the second round stores the rival's status
@@ -328,7 +328,7 @@ func TestPoolIsActivatedOnlyAfterItsRivalIsWritten(t *testing.T) {
 
 // widenTowardsNewPool edits the active pool "wide", and then creates the pool "new" in the part that the edit adds.
 func (w *world) widenTowardsNewPool() {
-	w.admitLater()
+	w.activateLater()
 	w.pool("wide", "10.0.0.0/29", size(30))
 	w.reconcile()
 	w.create(nil, w.edit("wide", toCIDR("10.0.0.0/28")))
@@ -351,7 +351,7 @@ func TestPoolIsActivatedOnlyAfterAWideningIsRefused(t *testing.T) {
 func TestNarrowingWaitsForItsBroadcastAddress(t *testing.T) {
 	for addr, wantBits := range map[string]int{"10.0.0.6": 29, "10.0.0.7": 28} {
 		w := newWorld(t)
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/28", size(30))
 		w.reconcile()
 		w.mustGet(w.c, with(request(pod("node-a", "u1", "c1"), 0, 0), "10.0.0.1", addr))
@@ -366,7 +366,7 @@ func TestNarrowingWaitsForItsBroadcastAddress(t *testing.T) {
 func TestNarrowingReleasesOnlyUnusedBlocksOutside(t *testing.T) {
 	for when, wantHomes := range map[string]int{"never": 1, "before": 3, "meanwhile": 2} {
 		w := newWorld(t)
-		w.admitLater()
+		w.activateLater()
 		w.pool("v4", "10.0.0.0/28", size(30))
 		w.reconcile()
 		w.left(with(request(pod("node-a", "u0", "c0"), 0, 0), "10.0.0.1", "10.0.0.9", "10.0.0.13"))

@@ -20,14 +20,14 @@ type (
 	GatewayInUse = pooladmin.GatewayInUse
 )
 
-// ReconcilePools decides the admission of every pool ([pool.Decide]) and stores each changed status. It
-// is for stores that do not decide admission with each write. A pool being deleted loses its finalizer, and
+// ReconcilePools decides the activation of every pool ([pool.Decide]) and stores each changed status. It
+// is for stores that do not decide activation with each write. A pool being deleted loses its finalizer, and
 // disappears, when it has no block and no affinity left, not even a pending one. With [Options].InUse a
 // pool becomes active only after the addresses in use are recorded in it. The same holds for the new part of
 // a widened pool. Before a pool is narrowed, the empty blocks outside are released.
 //
 // Everything is read consistently, pools first. A host writes its affinity before it reads the pool from
-// the store. So if these lists miss an affinity, its host finds the pool deleted or not admitted, and gives
+// the store. So if these lists miss an affinity, its host finds the pool deleted or not active, and gives
 // up. A pool's status is only written at the revision that was read. After the writes the pools are read
 // again, because new ones may exist.
 //
@@ -42,7 +42,7 @@ func (c *Client) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 //
 // The parts have the same blocks as the pool, and each address is recorded in its block. So it does no harm
 // if some nodes still use the pool while others use the parts. The split has three steps. First the parts
-// are created and admitted as successors of the pool ([pool.Pool.SuccessorOf]), and wait. Then one write
+// are created and activated as successors of the pool ([pool.Pool.SuccessorOf]), and wait. Then one write
 // marks the pool as deleted, and from then on the parts hand out addresses. Last, every block and affinity
 // that names the pool gets the name of its part, and the pool disappears when nothing names it. A store
 // without PoolStatus has no such mark, so there the whole call must be one transaction.

@@ -23,9 +23,9 @@ func (w *world) hasRangeCopy(poolName string) bool {
 	return !errors.Is(err, datastore.ErrNotFound)
 }
 
-func TestAdmissionDeletesRangeCopies(t *testing.T) {
+func TestActivationDeletesRangeCopies(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("lan", "10.0.0.0/28", withRanges(30, rangeOf("pods", "10.0.0.4/30")))
 	w.pool("lost", "10.1.0.0/28", size(30))
 	blue := w.mem.Store().Spaces.Open("blue")
@@ -58,7 +58,7 @@ func TestRangeCopyGoesBeforeTheRanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.admitLater()
+			w.activateLater()
 			hasRanges := func() bool {
 				e, _ := w.mem.Store().Pools.Get(t.Context(), "lan")
 				return len(e.Value.Spec.Ranges) > 0

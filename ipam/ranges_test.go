@@ -64,13 +64,13 @@ func (w *world) exhaust(want string, family pool.Family) ([]netip.Addr, error) {
 	}
 }
 
-// inBothStores runs a test on a store that decides admission with each write, and on one where it is a step
+// inBothStores runs a test on a store that decides activation with each write, and on one where it is a step
 // of its own, as on a cluster.
 func inBothStores(t *testing.T, test func(*testing.T, *world)) {
 	t.Run("embedded", func(t *testing.T) { test(t, newWorld(t)) })
 	t.Run("cluster", func(t *testing.T) {
 		w := newWorld(t)
-		w.admitLater()
+		w.activateLater()
 		test(t, w)
 	})
 }
@@ -185,7 +185,7 @@ func TestFullPoolIsWidened(t *testing.T) {
 		if err := w.edit("lan", toCIDR("10.0.0.0/27")); err != nil {
 			t.Fatal(err)
 		}
-		w.mustAttach(pod("node-b", "b", "b"), 1, 0) // on a cluster, admission has not run yet
+		w.mustAttach(pod("node-b", "b", "b"), 1, 0) // on a cluster, activation has not run yet
 		w.reconcile()
 
 		got, err := w.exhaust("10.0.0.8/29", pool.V4)

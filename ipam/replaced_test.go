@@ -53,7 +53,7 @@ func TestFaultBlockIsCreatedAfterItsPool(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.admitLater()
+			w.activateLater()
 			w.pool("v4", "10.0.0.0/29", size(30))
 			w.reconcile()
 			before := pod("node-a", "u0", "c0")
@@ -93,7 +93,7 @@ func TestFaultBlockOfAGonePoolIsNotUsed(t *testing.T) {
 		for _, again := range []string{"c1", "c2"} {
 			t.Run(fmt.Sprintf("%s, lists from %d writes ago", again, stale), func(t *testing.T) {
 				w := newWorld(t)
-				w.admitLater()
+				w.activateLater()
 				w.pool("v4", "10.0.0.0/29", size(30))
 				w.reconcile()
 				c, f := w.process("dies")
@@ -156,7 +156,7 @@ func TestReleaseLeavesClaimsInTheMaking(t *testing.T) {
 		} {
 			t.Run(name+", "+method, func(t *testing.T) {
 				w := newWorld(t)
-				w.admitLater()
+				w.activateLater()
 				w.pool("v4", "10.0.0.0/29", size(30))
 				w.reconcile()
 				w.create(w.mem.Store().Affinities.Create(t.Context(), key,
@@ -181,7 +181,7 @@ func TestReleaseLeavesClaimsInTheMaking(t *testing.T) {
 // is gone.
 func TestSlowClaimKeepsItsPool(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/29", size(30))
 	w.reconcile()
 	c, f := w.process("slow")
@@ -200,7 +200,7 @@ func TestSlowClaimKeepsItsPool(t *testing.T) {
 // else can have it: the pool hands out nothing until the block is gone.
 func TestRepeatedAddKeepsItsAddressInABlockOfTheOldSize(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/29", size(30))
 	w.reconcile()
 	o := pod("node-a", "u1", "c1")

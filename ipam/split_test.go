@@ -25,7 +25,7 @@ func (w *world) split(c *Client) error {
 // splittable is a pool with addresses in use on two nodes, on a store as an API server is.
 func splittable(t *testing.T) *world {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", size(31))
 	w.reconcile()
 	w.mustAttach(pod("node-a", "u1", "c1"), 1, 0)
@@ -182,7 +182,7 @@ func TestSplitRefusals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.admitLater()
+			w.activateLater()
 			tt.setup(w)
 			c, f := w.process("operator")
 			r := SplitRequest{Pool: "v4", Into: tt.into}
@@ -204,7 +204,7 @@ func TestSplitRefusals(t *testing.T) {
 // nodes know of it. From then on nobody is given it.
 func TestSplitFindsGateways(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/27", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 30, gatewayOf("10.0.0.1") })
 	w.reconcile()
 	take := func(a string) { w.create(w.attach(w.c, with(request(pod("node-a", a, a), 0, 0), a))) }
@@ -228,7 +228,7 @@ func TestSplitFindsGateways(t *testing.T) {
 // that, and how, and that helps.
 func TestSplitOfAFullPool(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 30, gatewayOf("10.0.0.1") })
 	w.reconcile()
 	for i := range 15 {
@@ -266,7 +266,7 @@ func TestSplitTakesAnotherMachineForTheGateway(t *testing.T) {
 // What will be a gateway is not handed out by the pool before it.
 func TestSplitKeepsGatewaysFree(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/29", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 30, gatewayOf("10.0.0.1") })
 	w.reconcile()
 	c, f := w.process("operator")
@@ -283,7 +283,7 @@ func TestSplitKeepsGatewaysFree(t *testing.T) {
 // A pod is given an address by name in the moment in which it becomes a gateway: that is told.
 func TestSplitGatewayTakenMeanwhile(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 30, gatewayOf("10.0.0.1") })
 	w.reconcile()
 	c, f := w.process("operator")
@@ -300,7 +300,7 @@ func TestSplitGatewayTakenMeanwhile(t *testing.T) {
 // Blocks of another size could not be the parts': a pool that is changed under way stays open.
 func TestSplitOfAPoolThatIsChanged(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", size(30))
 	w.reconcile()
 	c, f := w.process("operator")
@@ -342,7 +342,7 @@ func TestDisturbedSplitLeavesThePoolOpen(t *testing.T) {
 // The split deletes only the pool that it has planned for, and not a new one with that name.
 func TestSplitLeavesAReplacedPool(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	w.pool("v4", "10.0.0.0/28", size(30))
 	w.create(nil, w.split(w.interrupted(memstore.Delete, "pools", func() {
 		w.deletePool("v4")
@@ -375,7 +375,7 @@ func TestStoppedSplitIsCompleted(t *testing.T) {
 // The parts of a disabled pool are disabled, and no other pool gets the range.
 func TestSplitDisabled(t *testing.T) {
 	w := newWorld(t)
-	w.admitLater()
+	w.activateLater()
 	p := w.pool("v4", "10.0.0.0/28", func(s *pool.Spec) { s.BlockSize, s.Disabled = 30, true })
 	w.pass(time.Second)
 	var told []string

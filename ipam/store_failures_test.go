@@ -128,7 +128,7 @@ func guardedScenarios() []scenario {
 			return errorOf(c.AttachmentIPs(w.t.Context(), o.Attachment(), o.Node))
 		})},
 		{method: "Book", name: "in a pool that is not admitted", setup: func(w *world) {
-			w.admitLater()
+			w.activateLater()
 			small(w)
 		}, run: func(w *world, c *Client) error {
 			return c.Book(w.t.Context(), pool.Node{Name: "node-a"}, []Booking{inUse("10.0.0.1", o)})[0]

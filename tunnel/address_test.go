@@ -71,7 +71,7 @@ func TestChooseAddress(t *testing.T) {
 	}
 }
 
-func TestNewTunnelWaitsForAdmission(t *testing.T) {
+func TestNewTunnelWaitsForActivation(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change  func(*input)
 		offered bool

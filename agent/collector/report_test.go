@@ -157,7 +157,7 @@ func TestStatusIsChecked(t *testing.T) {
 	})
 }
 
-// A pool that admission is writing is tried again soon. After other errors the next pass writes the
+// A pool that activation is writing is tried again soon. After other errors the next pass writes the
 // status. No error stops the reports about other pools.
 func TestStatusCannotBeWritten(t *testing.T) {
 	testReporter(t, func(d *reporterTest) {

@@ -48,7 +48,7 @@ func TestCommandsAgreeOnAPoolWithOnlyItsEndsAndItsRouterLeft(t *testing.T) {
 		nodes[0].Report.Status.Networks = []v1alpha1.NetworkReport{{Name: "lan", Pools: []string{"lan"}, Segment: true, Routers: []string{router}}}
 		s.PutNodes(nodes)
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("192.168.10.0/30"), BlockSize: 30, AssignmentMode: pool.Manual}
-		lan := v1alpha1.FromPool(pool.Admit([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)[0])
+		lan := v1alpha1.FromPool(pool.DecideStatus([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)[0])
 		lan.UID = "u"
 		s.Put(lan)
 		middle := []netip.Prefix{netip.MustParsePrefix("192.168.10.2/32")}

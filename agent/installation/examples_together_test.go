@@ -71,7 +71,7 @@ func findContradictions(page string) (found []string, err error) {
 		for _, name := range slices.Sorted(maps.Keys(r)) {
 			pools = append(pools, pool.Pool{Name: name, UID: name, Generation: 1, Spec: r[name].WithDefaults()})
 		}
-		for _, p := range pool.Admit(pools, nil) {
+		for _, p := range pool.DecideStatus(pools, nil) {
 			if !p.Status.Allocatable {
 				found = append(found, fmt.Sprintf("pool %s: %s", p.Name, p.Status.Message))
 				delete(r, p.Name)

@@ -199,7 +199,7 @@ func TestAddWaitsForTheFirstComparison(t *testing.T) {
 func TestAddWaitsForItsPoolToBecomeActive(t *testing.T) {
 	for activeAfter, succeeds := range map[time.Duration]bool{3 * time.Second: true, time.Minute: false} {
 		synctest.Test(t, func(t *testing.T) {
-			store := memstore.New(memstore.Options{AdmitLater: true}).Store()
+			store := memstore.New(memstore.Options{ActivateLater: true}).Store()
 			spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults()
 			if _, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec}); err != nil {
 				t.Fatal(err)

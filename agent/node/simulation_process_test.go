@@ -222,7 +222,7 @@ func (p *process) pause(d time.Duration) {
 
 // store returns the store as p reaches it.
 func (p *process) store() datastore.Store {
-	return p.w.showReleases(kv.New(connection{p}, kv.Options{AdmitLater: true}))
+	return p.w.showReleases(kv.New(connection{p}, kv.Options{ActivateLater: true}))
 }
 
 // showReleases wraps the affinities of s and of its other spaces.

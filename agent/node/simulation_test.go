@@ -194,7 +194,7 @@ func run(t *testing.T, s script) (w *world) {
 // newWorld returns a cluster whose pools are active.
 func newWorld(ctx context.Context, s script, dir string) *world {
 	w := &world{
-		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{AdmitLater: true, History: 1}), ctx: ctx,
+		seed: s.seed, options: s.options, dir: dir, began: time.Now(), mem: memstore.New(memstore.Options{ActivateLater: true, History: 1}), ctx: ctx,
 		random: rand.New(rand.NewPCG(s.seed, 1)), changed: make(chan struct{}), counts: counts{runs: 1},
 		objects: objects{pods: map[string]pod{}, nodes: map[string]owner.Presence{libraryNode: owner.Present}, services: map[string]*plan.Service{}, hasKeepers: true},
 		nodes:   map[string]*simNode{}, collectors: map[string]*process{}, isReleased: map[string]bool{}, renames: map[*network]int{}, calm: newCalm(s.options),

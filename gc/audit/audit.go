@@ -158,17 +158,17 @@ func (a *audit) add(code Code, object problem.Subject, what string, args ...any)
 
 // checkPools looks at each pool.
 func (a *audit) checkPools(occupied []pool.Occupied) {
-	admitted := make(map[string]pool.Status, len(a.Pools)) // as pool.Admit decides now
-	for _, p := range pool.Admit(a.Pools, a.CIDRs()) {
-		admitted[p.Name] = p.Status
+	active := make(map[string]pool.Status, len(a.Pools)) // as pool.DecideStatus decides now
+	for _, p := range pool.DecideStatus(a.Pools, a.CIDRs()) {
+		active[p.Name] = p.Status
 	}
 	standings := snapshot.Standings(a.Pools)
 	for _, p := range a.Pools {
 		a.checkPoolValid(p)
 		if !a.isInSplit(p) { // checkPoolSplit says more
-			a.checkPoolStatus(p, admitted[p.Name])
-			a.checkPoolDeletion(p, admitted[p.Name])
-			a.checkPoolFinalizer(p, admitted[p.Name])
+			a.checkPoolStatus(p, active[p.Name])
+			a.checkPoolDeletion(p, active[p.Name])
+			a.checkPoolFinalizer(p, active[p.Name])
 			a.checkPoolAllocatable(p, standings[p.Name])
 		}
 		a.checkPoolSplit(p)

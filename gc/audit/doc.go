@@ -8,6 +8,6 @@
 // affinity.go decides the codes that begin with Affinity. The texts of all codes are in kinds.go.
 //
 // The package has no rule of its own for a valid object or a leaked address (INV-13). It asks
-// block.Check, pool.Admit and pool.Select, and gc.Classify through the collector's own State.
+// block.Check, pool.DecideStatus and pool.Select, and gc.Classify through the collector's own State.
 // It must not read a store or an API server, must not change anything (INV-12) and must not print.
 package audit

@@ -91,7 +91,7 @@ var objectCases = []struct {
 				w.Queue, w.Slots = "0,2-3", []string{snapshottest.LineOther}
 			}))
 			s.Blocks = append(s.Blocks, inner)
-			s.Pools = pool.Admit(s.Pools, []netip.Prefix{inner.CIDR})
+			s.Pools = pool.DecideStatus(s.Pools, []netip.Prefix{inner.CIDR})
 		},
 		want: []finding{
 			{PoolNotAllocatable, "pool default-v4", "BlockSizeConflict: block 10.64.0.64/30 has another size than spec.blockSize 29 (blocks of other sizes: 1); set spec.blockSize to 30, or release them"},
@@ -142,7 +142,7 @@ var objectCases = []struct {
 		name: "addresses of machines in a pool that hands out nothing",
 		plant: func(_ *testing.T, s *stage) {
 			s.Pools[0].Spec.Disabled = true
-			s.Pools = pool.Admit(s.Pools, nil)
+			s.Pools = pool.DecideStatus(s.Pools, nil)
 			s.Occupied = []pool.Occupied{{CIDR: netip.MustParsePrefix("10.64.2.9/32"), By: "this host"}}
 		},
 	},
@@ -206,7 +206,7 @@ var objectCases = []struct {
 		plant: func(_ *testing.T, s *stage) {
 			p := snapshottest.Pool()
 			p.Spec.CIDR = netip.MustParsePrefix("10.65.0.0/16")
-			s.Pools = pool.Admit([]pool.Pool{p}, nil)
+			s.Pools = pool.DecideStatus([]pool.Pool{p}, nil)
 		},
 		want: []finding{{BlockOutsidePool, blockA, "pool default-v4 is 10.65.0.0/16 in blocks of /29"}},
 	},
@@ -326,7 +326,7 @@ var objectCases = []struct {
 			late := snapshottest.Pool()
 			late.Name = "late"
 			late.Spec.CIDR = netip.MustParsePrefix("10.64.128.0/17")
-			s.Pools = pool.Admit(append(s.Pools, late), nil)
+			s.Pools = pool.DecideStatus(append(s.Pools, late), nil)
 		},
 		want: []finding{{
 			PoolNotAllocatable, "pool late",
@@ -336,16 +336,16 @@ var objectCases = []struct {
 	{
 		name: "a split that was cut short before the pool was closed",
 		plant: func(t *testing.T, s *stage) {
-			s.Pools = pool.Admit(append(s.Pools, parts(t, s.Pools[0])...), nil)
+			s.Pools = pool.DecideStatus(append(s.Pools, parts(t, s.Pools[0])...), nil)
 		},
 		want: []finding{{PoolSplit, "pool default-v4", "it is being split into default-v4-0, default-v4-1"}},
 	},
 	{
 		name: "a split that was cut short after the block, and before its claim, was named anew",
 		plant: func(t *testing.T, s *stage) {
-			s.Pools = pool.Admit(append(s.Pools, parts(t, s.Pools[0])...), nil)
+			s.Pools = pool.DecideStatus(append(s.Pools, parts(t, s.Pools[0])...), nil)
 			s.Pools[0].Deleting = true
-			s.Pools = pool.Admit(s.Pools, nil)
+			s.Pools = pool.DecideStatus(s.Pools, nil)
 			b := s.Blocks[0].Block
 			b.Pool = "default-v4-0"
 			s.Blocks[0] = snapshot.Block{Block: b, Labels: v1alpha1.FromBlock(b).Labels}
@@ -356,7 +356,7 @@ var objectCases = []struct {
 		name: "disabled pool is no problem",
 		plant: func(_ *testing.T, s *stage) {
 			s.Pools[0].Spec.Disabled = true
-			s.Pools = pool.Admit(s.Pools, nil)
+			s.Pools = pool.DecideStatus(s.Pools, nil)
 		},
 	},
 	{
@@ -386,7 +386,7 @@ var objectCases = []struct {
 		name: "pool in use without a finalizer, which its admission does not put back",
 		plant: func(_ *testing.T, s *stage) {
 			s.Pools[0].Spec.Disabled, s.Pools[0].Status = true, pool.Status{}
-			s.Pools = pool.Admit(s.Pools, nil)
+			s.Pools = pool.DecideStatus(s.Pools, nil)
 		},
 		want: []finding{{PoolUnprotected, "pool default-v4", "its finalizer ipam.allod.io/pool is missing and blocks of it exist"}},
 	},
@@ -399,7 +399,7 @@ var objectCases = []struct {
 		name: "deletion under way is no problem",
 		plant: func(_ *testing.T, s *stage) {
 			s.Pools[0].Deleting = true
-			s.Pools = pool.Admit(s.Pools, nil)
+			s.Pools = pool.DecideStatus(s.Pools, nil)
 		},
 		want:     []finding{{PoolTerminating, "pool default-v4", "it is being deleted, and allocates no new IP addresses"}},
 		severity: SeverityNotice,
@@ -408,7 +408,7 @@ var objectCases = []struct {
 		name: "invalid pool",
 		plant: func(_ *testing.T, s *stage) {
 			s.Pools[0].Spec.AssignmentMode = "Sometimes"
-			s.Pools = pool.Admit(s.Pools, nil)
+			s.Pools = pool.DecideStatus(s.Pools, nil)
 		},
 		want: []finding{
 			{PoolInvalid, "pool default-v4", `spec.assignmentMode: unknown mode "Sometimes"; use Automatic or Manual`},

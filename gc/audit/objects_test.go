@@ -131,14 +131,14 @@ func withTwin(t *testing.T) snapshot.Snapshot {
 	s := snapshottest.Sound(t)
 	twin := s.Pools[0]
 	twin.Name, twin.UID, twin.Status = "twin", "twin", pool.Status{}
-	s.Pools = pool.Admit(append(s.Pools, twin), nil)
+	s.Pools = pool.DecideStatus(append(s.Pools, twin), nil)
 	return s
 }
 
 func TestRenameIsNoSplit(t *testing.T) {
 	s := withTwin(t)
 	s.Pools[0].Deleting, s.Pools[1].Succeeds = true, s.Pools[0].UID
-	s.Pools = pool.Admit(s.Pools, nil)
+	s.Pools = pool.DecideStatus(s.Pools, nil)
 	if found := Objects(s, nil); len(found) > 0 {
 		t.Errorf("got %+v", found)
 	}

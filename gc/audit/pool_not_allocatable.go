@@ -12,7 +12,7 @@ import (
 
 // checkPoolAllocatable reports a pool that pool.Select skips although its operator wants it to serve.
 func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
-	if standing.Intended() || standing.Status == snapshot.NotAdmitted { // checkPoolStatus reports NotAdmitted
+	if standing.Intended() || standing.Status == snapshot.NotActivated { // checkPoolStatus reports NotActivated
 		return
 	}
 	cause, todo := problem.CutAdvice(standing.Message)

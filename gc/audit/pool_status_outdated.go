@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// checkPoolStatus reports a pool whose stored status is not want, which pool.Admit decides now.
+// checkPoolStatus reports a pool whose stored status is not want, which pool.DecideStatus decides now.
 func (a *audit) checkPoolStatus(p pool.Pool, want pool.Status) {
 	if what := describeOutdatedStatus(p, want); what != "" && !p.Deleting {
 		a.add(PoolStatusOutdated, problem.AboutPool(p.Name), "%s", what)

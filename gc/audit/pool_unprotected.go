@@ -11,7 +11,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// checkPoolFinalizer reports a pool that has blocks and no finalizer. If admission would put the finalizer back,
+// checkPoolFinalizer reports a pool that has blocks and no finalizer. If activation would put the finalizer back,
 // the status is outdated, and other checks report that. An embedded store needs no finalizer.
 func (a *audit) checkPoolFinalizer(p pool.Pool, want pool.Status) {
 	isStatusCurrent := describeOutdatedStatus(p, want) == ""

@@ -104,7 +104,7 @@ func withVisit[K, V any](f *Cache, trim func(metav1.Object) (K, V, bool)) func(m
 }
 
 // List returns a Cache that does not change, with the present pods and nodes. Run must not be called on
-// them. After each page progress gets the number of pods read so far.
+// it. After each page progress gets the number of pods read so far.
 //
 // Read the allocations before the pods. Then every owner that is missing among the pods was deleted
 // in between, and no owner is missing because it was created later (case D1).

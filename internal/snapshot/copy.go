@@ -21,7 +21,7 @@ import (
 // Copy returns a store in memory with the readable objects of all address spaces, opened at that of s.
 // Nothing written to the copy reaches the store that s was read from. now is the clock of the copy.
 func (s Snapshot) Copy(ctx context.Context, now clock.PassiveClock) (datastore.Store, error) {
-	mem := memstore.New(memstore.Options{Clock: now, AdmitLater: true})
+	mem := memstore.New(memstore.Options{Clock: now, ActivateLater: true})
 	err := mem.Update(ctx, func(tx kv.Tx) error {
 		var errs []error
 		putIn := func(space, table, uid string, o metav1.Object) {

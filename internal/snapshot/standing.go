@@ -9,8 +9,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// NotAdmitted is the status of a pool that has not been admitted since it was last changed.
-const NotAdmitted = "NotAdmitted"
+// NotActivated is the status of a pool that has not been activated since it was last changed.
+const NotActivated = "NotAdmitted"
 
 // UnknownFeature is the status of a pool that only a newer version can use.
 const UnknownFeature = "UnknownFeature"
@@ -24,7 +24,7 @@ var Statuses = []struct{ Status, Meaning string }{
 	{pool.ReasonInvalid, "its spec is invalid"},
 	{pool.ReasonBlockSizeConflict, "has blocks of another size"},
 	{UnknownFeature, "needs a newer version of Allod"},
-	{NotAdmitted, "new or changed, and not active yet"},
+	{NotActivated, "new or changed, and not active yet"},
 }
 
 // Standing says whether a pool hands out addresses, and why. Only a pool with the status OK does.
@@ -86,16 +86,16 @@ func standingOf(p pool.Pool, skipped string) Standing {
 	case p.Spec.Disabled:
 		return Standing{pool.ReasonDisabled, skipped}
 	case s.Reason == "":
-		return Standing{NotAdmitted, Undecided(s)}
-	case s.ObservedGeneration == p.Generation && s.Allocatable && s.Finalizer: // admitted, and skipped all the same
+		return Standing{NotActivated, Undecided(s)}
+	case s.ObservedGeneration == p.Generation && s.Allocatable && s.Finalizer: // active, and skipped all the same
 		return Standing{pool.ReasonCIDROverlap, skipped}
 	}
-	return Standing{NotAdmitted, skipped}
+	return Standing{NotActivated, skipped}
 }
 
-// isRefusal reports whether admission refuses pools for this reason.
+// isRefusal reports whether activation refuses pools for this reason.
 func isRefusal(reason string) bool {
-	return reason != pool.ReasonOK && reason != NotAdmitted &&
+	return reason != pool.ReasonOK && reason != NotActivated &&
 		slices.ContainsFunc(Statuses, func(k struct{ Status, Meaning string }) bool { return k.Status == reason })
 }
 

@@ -13,7 +13,7 @@ import (
 
 // The status in show agrees with pool.Select, even if the stored condition is outdated (INV-13).
 func TestStandings(t *testing.T) {
-	ok := pool.Admit([]pool.Pool{snapshottest.Pool()}, nil)[0]
+	ok := pool.DecideStatus([]pool.Pool{snapshottest.Pool()}, nil)[0]
 	const advice = `: the collector (allod-gc) activates new and changed pools; if this lasts, run "allod-agent status"`
 	for name, tc := range map[string]struct {
 		edit func(*pool.Pool)
@@ -24,10 +24,10 @@ func TestStandings(t *testing.T) {
 			p.Spec.NodeSelector, p.Spec.NamespaceSelector, p.Spec.AllowedUses = "zone=a", "team", []pool.Use{pool.UseTunnel}
 			p.Spec.AssignmentMode = pool.Manual
 		}, snapshot.Standing{Status: "OK", Message: "the pool hands out addresses"}},
-		"never looked at":         {func(p *pool.Pool) { p.Status = pool.Status{} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "the collector has not activated it yet"}},
-		"status removed":          {func(p *pool.Pool) { p.Status = pool.Status{Finalizer: true} }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "its status was removed, or its activation was interrupted"}},
-		"changed with kubectl":    {func(p *pool.Pool) { p.Generation++ }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet" + advice}},
-		"finalizer missing":       {func(p *pool.Pool) { p.Status.Finalizer = false }, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active yet (its finalizer is missing)" + advice}},
+		"never looked at":         {func(p *pool.Pool) { p.Status = pool.Status{} }, snapshot.Standing{Status: snapshot.NotActivated, Message: "the collector has not activated it yet"}},
+		"status removed":          {func(p *pool.Pool) { p.Status = pool.Status{Finalizer: true} }, snapshot.Standing{Status: snapshot.NotActivated, Message: "its status was removed, or its activation was interrupted"}},
+		"changed with kubectl":    {func(p *pool.Pool) { p.Generation++ }, snapshot.Standing{Status: snapshot.NotActivated, Message: "it is not active yet" + advice}},
+		"finalizer missing":       {func(p *pool.Pool) { p.Status.Finalizer = false }, snapshot.Standing{Status: snapshot.NotActivated, Message: "it is not active yet (its finalizer is missing)" + advice}},
 		"being deleted, admitted": {func(p *pool.Pool) { p.Deleting = true }, snapshot.Standing{Status: "Terminating", Message: "it is being deleted, and kubectl apply does not stop that; to keep it, see docs/troubleshooting.md#a-pool-was-deleted-by-mistake"}},
 		"disabled, admitted":      {func(p *pool.Pool) { p.Spec.Disabled = true }, snapshot.Standing{Status: "Disabled", Message: "it is disabled (spec.disabled)"}},
 		"disabled and changed":    {func(p *pool.Pool) { p.Spec.Disabled, p.Generation = true, 2 }, snapshot.Standing{Status: "Disabled", Message: "it is disabled (spec.disabled)"}},
@@ -36,7 +36,7 @@ func TestStandings(t *testing.T) {
 		}, snapshot.Standing{Status: "BlockSizeConflict", Message: "why"}},
 		"a reason that is none": {func(p *pool.Pool) {
 			p.Status.Allocatable, p.Status.Reason, p.Status.Message = false, "Because", "so"
-		}, snapshot.Standing{Status: snapshot.NotAdmitted, Message: "it is not active (Because: so)"}},
+		}, snapshot.Standing{Status: snapshot.NotActivated, Message: "it is not active (Because: so)"}},
 	} {
 		p := ok
 		tc.edit(&p)
@@ -51,11 +51,11 @@ func TestStandings(t *testing.T) {
 	}
 }
 
-// Of two pools that were both admitted, one goes first (case D10).
+// Of two pools that were both active, one goes first (case D10).
 func TestStandingsOfOverlap(t *testing.T) {
 	a, b := snapshottest.Pool(), snapshottest.Pool()
 	b.Name, b.Spec.CIDR = "late", netip.MustParsePrefix("10.64.128.0/17")
-	pools := append(pool.Admit([]pool.Pool{a}, nil), pool.Admit([]pool.Pool{b}, nil)...)
+	pools := append(pool.DecideStatus([]pool.Pool{a}, nil), pool.DecideStatus([]pool.Pool{b}, nil)...)
 	got := snapshot.Standings(pools)
 	want := snapshot.Standing{Status: "CIDROverlap", Message: "it overlaps pool default-v4 (10.64.0.0/16), which takes precedence"}
 	if !got["default-v4"].Serves() || got["late"] != want {

@@ -115,7 +115,7 @@ type Table[K comparable, V any] interface {
 	// can be applied any more (INV-7).
 	Update(ctx context.Context, e Entry[K, V]) (Entry[K, V], error)
 	// Delete removes the object, with the same preconditions and errors as Update. If it returns nil,
-	// the object is deleted, except that a pool can remain until admission removes its finalizer. If
+	// the object is deleted, except that a pool can remain until activation removes its finalizer. If
 	// another writer's finalizer holds the object, the object remains and the error names the
 	// finalizer.
 	Delete(ctx context.Context, e Entry[K, V]) error
@@ -256,7 +256,7 @@ func ConfigDefaults() Config {
 }
 
 // Store has all tables. Writes to Pools do not change the status of a pool. If PoolStatus is
-// nil, the store decides admission (pool.Admit) in the transaction of each write. Otherwise a
+// nil, the store decides activation (pool.DecideStatus) in the transaction of each write. Otherwise a
 // client has to call PoolStatus (ipam.Client.ReconcilePools).
 type Store struct {
 	Blocks       Table[netip.Prefix, block.Block]
@@ -268,7 +268,7 @@ type Store struct {
 	// Spaces is nil in a store that has only the default address space.
 	Spaces *Spaces
 
-	// PoolStatus stores what admission has decided for e.Value ([pool.Decide]), including Succeeds and FormerNames, but not its
+	// PoolStatus stores what activation has decided for e.Value ([pool.Decide]), including Succeeds and FormerNames, but not its
 	// spec, with the preconditions and errors of Update. If it removes the finalizer of a pool that is marked as deleted, the
 	// pool is deleted, unless another writer's finalizer holds it. The returned entry is then
 	// the last one.

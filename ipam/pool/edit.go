@@ -12,12 +12,12 @@ import (
 	"go4.org/netipx"
 )
 
-// Edit is a new spec with another CIDR, gateway, ranges or nodeSubnets that admission has not accepted yet. Until it does,
+// Edit is a new spec with another CIDR, gateway, ranges or nodeSubnets that activation has not accepted yet. Until it does,
 // and for ever if it refuses the edit, the pool serves with its last active spec.
 type Edit struct {
 	Spec       Spec
 	Generation int64
-	// Reason and Message say why the edit is not in effect. Both are empty until admission has seen it.
+	// Reason and Message say why the edit is not in effect. Both are empty until activation has seen it.
 	Reason, Message string
 }
 
@@ -26,11 +26,11 @@ const (
 	// ReasonAddressesInUse means that a narrower CIDR would cut off addresses or blocks, that a new gateway is in use, or
 	// that a node has addresses outside the one block that NodeSubnets would leave it.
 	ReasonAddressesInUse = "AddressesInUse"
-	// ReasonChecking means that the obstacle of an edit has gone, and admission is about to look again.
+	// ReasonChecking means that the obstacle of an edit has gone, and activation is about to look again.
 	ReasonChecking = "Checking"
 )
 
-// IsRefused reports whether admission has found an obstacle.
+// IsRefused reports whether activation has found an obstacle.
 func (e Edit) IsRefused() bool { return e.Reason != "" && e.Reason != ReasonChecking }
 
 // Explain says why the edit is not in effect.
@@ -46,7 +46,7 @@ func (s Spec) HasSameAddresses(other Spec) bool {
 	return s.CIDR == other.CIDR && reflect.DeepEqual(s.Ranges, other.Ranges)
 }
 
-// Written returns the spec as the operator wrote it, which stores keep. Disabled never waits for admission,
+// Written returns the spec as the operator wrote it, which stores keep. Disabled never waits for activation,
 // so it is always that of p.Spec.
 func (p Pool) Written() Spec {
 	if p.Edit == nil {
@@ -78,7 +78,7 @@ func (p Pool) changesBlocks() bool {
 }
 
 // AcceptsBlock reports whether a host may begin to use the block cidr as far as an edit is concerned. A
-// host asks this after it has written its affinity. So while an edit is open, either admission sees the
+// host asks this after it has written its affinity. So while an edit is open, either activation sees the
 // affinity, or the host gives up a block that the edited pool would not have.
 func (p Pool) AcceptsBlock(cidr netip.Prefix) bool {
 	switch {
@@ -226,7 +226,7 @@ func (p Pool) formerCIDRsWithoutPodsAfter(next netip.Prefix) (found []netip.Pref
 	return found
 }
 
-// Evidence is what admission knows apart from the pools.
+// Evidence is what activation knows apart from the pools.
 type Evidence struct {
 	Ranges []Range // all blocks and affinities
 	// IsAllocated may be nil. It is asked only about the addresses of pools that have an edit, or have never been active.
@@ -236,7 +236,7 @@ type Evidence struct {
 	ExplainSpread func(netip.Prefix) string
 }
 
-// Decide is the whole admission of a store in which it is a step of its own. It accepts or refuses each
+// Decide is the whole activation of a store in which it is a step of its own. It accepts or refuses each
 // [Edit], lets a waiting pool succeed a deleted one with the same CIDR, applies [Reconcile], and holds back new pools until
 // their gateway is free. It returns the pools in the order given, and does not change its arguments.
 func Decide(pools []Pool, ev Evidence) []Pool {
@@ -282,7 +282,7 @@ func (s Status) HasActiveSpec() bool {
 	return s.Finalizer && (s.Reason == ReasonOK || s.Reason == ReasonDisabled)
 }
 
-// HasSameDecision reports whether admission has nothing to store for a pool that it has read as p and
+// HasSameDecision reports whether activation has nothing to store for a pool that it has read as p and
 // decided as q. It ignores whether the spec is recorded.
 func (p Pool) HasSameDecision(q Pool) bool {
 	if p.Status != q.Status || p.Succeeds != q.Succeeds || (p.Edit == nil) != (q.Edit == nil) {

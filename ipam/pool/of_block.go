@@ -13,11 +13,11 @@ import (
 // does not matter. The pool is, in this order:
 //
 //  1. the pool of that name, if it contains the block;
-//  2. of the pools that contain the block, the first by [ByAdmission] (case D10).
+//  2. of the pools that contain the block, the first by [ByActivation] (case D10).
 //
 // A pool that is being deleted has given its blocks to its successors ([Pool.SuccessorOf]).
 //
-// No other code decides this, so that deletion, admission, labels and figures agree.
+// No other code decides this, so that deletion, activation, labels and figures agree.
 func OfBlock(pools []Pool, name string, block netip.Prefix) int {
 	i := beforeSuccession(pools, name, block)
 	if i < 0 || !pools[i].Deleting {
@@ -32,7 +32,7 @@ func OfBlock(pools []Pool, name string, block netip.Prefix) int {
 }
 
 // beforeSuccession returns the index of the pool with this name if it contains the block, else of the first
-// pool by [ByAdmission] that does, else -1. Unlike [OfBlock] it does not pass the block of a deleted pool on
+// pool by [ByActivation] that does, else -1. Unlike [OfBlock] it does not pass the block of a deleted pool on
 // to a successor.
 func beforeSuccession(pools []Pool, name string, block netip.Prefix) int {
 	first := -1
@@ -42,7 +42,7 @@ func beforeSuccession(pools []Pool, name string, block netip.Prefix) int {
 			continue
 		case p.Name == name:
 			return i
-		case first < 0 || ByAdmission(*p, pools[first]) < 0:
+		case first < 0 || ByActivation(*p, pools[first]) < 0:
 			first = i
 		}
 	}
@@ -54,16 +54,16 @@ func (p *Pool) contains(block netip.Prefix) bool {
 	return p.Spec.CIDR.Contains(block.Addr()) && p.Spec.CIDR.Bits() <= block.Bits()
 }
 
-// ByAdmission orders overlapping pools: first pools that hand out addresses, then pools that were
+// ByActivation orders overlapping pools: first pools that hand out addresses, then pools that were
 // granted their range before, then other pools. Of equals the larger pool goes first, so a pool
 // comes before its successors, and then the order is by name.
-func ByAdmission(x, y Pool) int {
+func ByActivation(x, y Pool) int {
 	return cmp.Or(
-		cmp.Compare(admissionRank(&x), admissionRank(&y)), cmp.Compare(x.Spec.CIDR.Bits(), y.Spec.CIDR.Bits()), strings.Compare(x.Name, y.Name))
+		cmp.Compare(activationRank(&x), activationRank(&y)), cmp.Compare(x.Spec.CIDR.Bits(), y.Spec.CIDR.Bits()), strings.Compare(x.Name, y.Name))
 }
 
-// admissionRank ranks a pool by its status; lower goes first.
-func admissionRank(p *Pool) int {
+// activationRank ranks a pool by its status; lower goes first.
+func activationRank(p *Pool) int {
 	switch {
 	case p.Status.Allocatable && !p.Deleting:
 		return 0

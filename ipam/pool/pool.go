@@ -107,7 +107,7 @@ type Pool struct {
 	Spec   Spec
 	Status Status
 
-	// The store gives the remaining fields, as admission has decided them.
+	// The store gives the remaining fields, as activation has decided them.
 	Edit *Edit
 	// FormerCIDRs are the CIDRs that the pool had before it was widened or narrowed. They still name it.
 	FormerCIDRs []netip.Prefix
@@ -116,7 +116,7 @@ type Pool struct {
 	// Features are those that a version must know to use the pool; see [Pool.CheckFeatures].
 	Features []Feature
 	// IsSpecRecorded reports whether the store has Spec as the last active spec, so that it could serve
-	// during an edit. It is false in stores that decide admission with each write.
+	// during an edit. It is false in stores that decide activation with each write.
 	IsSpecRecorded bool
 }
 
@@ -144,7 +144,7 @@ type Spec struct {
 	RangesOnly bool
 }
 
-// Reasons of a status, see [Admit]. Only ReasonOK goes with Allocatable.
+// Reasons of a status, see [DecideStatus]. Only ReasonOK goes with Allocatable.
 const (
 	ReasonOK                = "OK"
 	ReasonTerminating       = "Terminating"
@@ -154,7 +154,7 @@ const (
 	ReasonDisabled          = "Disabled"
 )
 
-// Status is the decision of admission, see [Admit].
+// Status is the decision of activation, see [DecideStatus].
 type Status struct {
 	Finalizer          bool // the pool cannot vanish while blocks of it exist
 	Allocatable        bool

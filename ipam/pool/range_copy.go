@@ -14,7 +14,7 @@ import (
 // but 04ad5e65 does, and backups have them.
 //
 // As an ordinary reservation, a copy would close each Manual range. So it counts only if its pool lacks those limits, as after
-// a rollback of the CRDs, when nothing else protects the rest of the subnet. Admission deletes every other copy, at the latest
+// a rollback of the CRDs, when nothing else protects the rest of the subnet. Activation deletes every other copy, at the latest
 // before the pool gives up its ranges.
 
 const rangeCopyPrefix = "allod-ranges-"

@@ -60,7 +60,7 @@ func TestValidateRanges(t *testing.T) {
 }
 
 func TestSelectRanges(t *testing.T) {
-	pools := admitted(valid("lan", "10.0.0.0/24", uses(UseWorkload), ranges(
+	pools := active(valid("lan", "10.0.0.0/24", uses(UseWorkload), ranges(
 		named("", "10.0.0.10-10.0.0.19"),
 		named("db", "10.0.0.20-10.0.0.29"),
 		AddressRange{Name: "team-y", Addresses: []Interval{"10.0.0.30"}, NamespaceSelector: "team=y", AssignmentMode: Automatic},

@@ -8,7 +8,7 @@ import (
 )
 
 // A pool is renamed by creating a pool with the same CIDR, and deleting the old one. Its VMs, sticky pods and Services would
-// keep the old pool for ever, so admission makes the new pool its successor, as if a split had only one part.
+// keep the old pool for ever, so activation makes the new pool its successor, as if a split had only one part.
 
 // rename is the decision about a waiting pool that has the CIDR of a deleted one.
 type rename struct {
@@ -76,7 +76,7 @@ func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
 // to its pods, or open a LAN pool to them.
 func (s Spec) LacksMarkOf(old Spec) bool { return old.PodNetwork && !s.IsMadeForPodNetwork() }
 
-// explain returns the status of the waiting pool p with the obstacle in it. The reason stays that of [Admit].
+// explain returns the status of the waiting pool p with the obstacle in it. The reason stays that of [DecideStatus].
 func (r rename) explain(p Pool) Status {
 	s := p.Status
 	s.Message = fmt.Sprintf("pool %s cannot take over from pool %s: %s", p.Name, r.of, r.obstacle.Message)

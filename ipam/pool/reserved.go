@@ -30,7 +30,7 @@ func NewUnassignable(p Pool, rs []Reservation) Unassignable {
 	}
 	u.hostBits = uint(cidr.Addr().BitLen() - p.Spec.BlockSize)
 	u.addGateway(p.Spec.Gateway)
-	if p.Edit != nil { // nobody may get it while admission looks, or once its last owner has gone
+	if p.Edit != nil { // nobody may get it while activation looks, or once its last owner has gone
 		u.addGateway(p.Edit.Spec.Gateway)
 	}
 	for _, r := range rs {
@@ -64,7 +64,7 @@ func CountReserved(cidr netip.Prefix, pools []Pool, reservations []Reservation) 
 	total := countListed(cidr)
 
 	var counted []netip.Prefix
-	for _, p := range slices.SortedStableFunc(slices.Values(pools), ByAdmission) {
+	for _, p := range slices.SortedStableFunc(slices.Values(pools), ByActivation) {
 		if slices.ContainsFunc(counted, p.Spec.CIDR.Overlaps) {
 			continue // a pool that overlaps an earlier one hands nothing out
 		}

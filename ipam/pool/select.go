@@ -76,7 +76,7 @@ type Selection struct {
 // other pool can serve it.
 //
 // The first of these checks that fails is the reason for skipping a pool: family; address space; known features; not being
-// deleted; not disabled; admitted for its generation; no overlap with a pool that goes first,
+// deleted; not disabled; active for its generation; no overlap with a pool that goes first,
 // decided again over the pools given, because a new pool may not have been judged yet (case D10);
 // assignmentMode; allowedUses; no LAN pool for a routed interface; no pool of the pod network for a LAN; gateway; no tunnels
 // below a segment that nodes share; room in a block beside the ordinals that the node reserves; nodeSelector; namespaceSelector;

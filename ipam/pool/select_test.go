@@ -12,12 +12,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// admitted returns the pools as admission leaves them.
-func admitted(pools ...Pool) []Pool {
+// active returns the pools as activation leaves them.
+func active(pools ...Pool) []Pool {
 	for i := range pools {
 		pools[i].Generation = 1
 	}
-	return Admit(pools, nil)
+	return DecideStatus(pools, nil)
 }
 
 func names(pools []Pool) []string {
@@ -69,8 +69,8 @@ func bridged(r *Request) { r.Segment, r.NodeNetwork = true, true }
 func succeeds(p *Pool) { p.Succeeds = "the UID of another" }
 
 func TestSelect(t *testing.T) {
-	onePool := func(edits ...func(*Pool)) []Pool { return admitted(valid("a", "10.0.0.0/16", edits...)) }
-	two := admitted(valid("b", "10.1.0.0/16"), valid("a", "10.0.0.0/16"), valid("six", "fd00::/64"))
+	onePool := func(edits ...func(*Pool)) []Pool { return active(valid("a", "10.0.0.0/16", edits...)) }
+	two := active(valid("b", "10.1.0.0/16"), valid("a", "10.0.0.0/16"), valid("six", "fd00::/64"))
 	for _, c := range []struct {
 		name    string
 		pools   []Pool
@@ -90,7 +90,7 @@ func TestSelect(t *testing.T) {
 			"x: there is no such pool", "10.1.0.0/17: there is no such pool", "10.0.0.0/99: neither the name of a pool nor a CIDR",
 		}},
 		{
-			"requested and split", admitted(valid("v4-1", "10.0.128.0/17", succeeds), valid("v4-0-0", "10.0.0.0/18", succeeds), valid("v4-2", "10.3.0.0/16"), valid("v4-b-0", "10.4.0.0/16", succeeds)),
+			"requested and split", active(valid("v4-1", "10.0.128.0/17", succeeds), valid("v4-0-0", "10.0.0.0/18", succeeds), valid("v4-2", "10.3.0.0/16"), valid("v4-b-0", "10.4.0.0/16", succeeds)),
 			request(requested("v4", "10.0.0.0/16", "v")), nil,
 			[]string{
 				"v4: there is no such pool; it was split, so name its parts: v4-0-0, v4-1",
@@ -114,7 +114,7 @@ func TestSelect(t *testing.T) {
 		{"admitted for an earlier generation", []Pool{valid("a", "10.0.0.0/16", was(ReasonOK), func(p *Pool) { p.Generation = 2 })}, request(), nil, []string{"a: it is not active yet: the collector"}},
 		{"no finalizer", []Pool{valid("a", "10.0.0.0/16", was(ReasonOK), func(p *Pool) { p.Status.Finalizer = false })}, request(), nil, []string{"a: it is not active yet (its finalizer"}},
 		{
-			"refused by admission", admitted(valid("a", "10.0.0.0/16"), valid("b", "10.0.0.0/24")), request(),
+			"refused by admission", active(valid("a", "10.0.0.0/16"), valid("b", "10.0.0.0/24")), request(),
 			[]string{"a"},
 			[]string{"b: it is not active (CIDROverlap: 10.0.0.0/24 overlaps pool a (10.0.0.0/16)"},
 		},
@@ -188,7 +188,7 @@ func TestSelect(t *testing.T) {
 
 		{
 			"case E2: every pool with its reason",
-			admitted(valid("a", "10.0.0.0/16", manual), valid("b", "10.1.0.0/16", disabled), valid("c", "10.2.0.0/16", selectors("zone=b", ""))), request(),
+			active(valid("a", "10.0.0.0/16", manual), valid("b", "10.1.0.0/16", disabled), valid("c", "10.2.0.0/16", selectors("zone=b", ""))), request(),
 			nil,
 			[]string{"a: it is used only", "b: it is disabled", "c: spec.nodeSelector"},
 		},
@@ -271,7 +271,7 @@ func TestSelectSaysWhatItNeeds(t *testing.T) {
 		"no namespace":                   {valid("a", "10.0.0.0/16", selectors("", "team=x")), request(func(r *Request) { r.Namespace = Namespace{} }), false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := Select(admitted(c.pool), c.r)
+			s := Select(active(c.pool), c.r)
 			if s.NeedNode != c.node || s.NeedNamespace != c.namespace {
 				t.Errorf("node %v, namespace %v; want %v, %v (%+v)", s.NeedNode, s.NeedNamespace, c.node, c.namespace, s.Skipped)
 			}
@@ -279,10 +279,10 @@ func TestSelectSaysWhatItNeeds(t *testing.T) {
 	}
 }
 
-// TestSelectAgreesWithAdmit (INV-13, case D10): right after admission the pools
-// selected are exactly those admitted; whatever the statuses say, no two pools
+// TestSelectAgreesWithStatus (INV-13, case D10): right after activation the pools
+// selected are exactly those active; whatever the statuses say, no two pools
 // selected overlap, and every pool of the family is selected or skipped once.
-func TestSelectAgreesWithAdmit(t *testing.T) {
+func TestSelectAgreesWithStatus(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pools := drawPools(t)
 		r := request(func(r *Request) { r.Family = rapid.SampledFrom([]Family{V4, V6}).Draw(t, "wanted") })
@@ -315,7 +315,7 @@ func TestSelectAgreesWithAdmit(t *testing.T) {
 		}
 
 		var want []string
-		decided := Admit(pools, nil)
+		decided := DecideStatus(pools, nil)
 		for _, p := range decided {
 			if p.Status.Allocatable && p.Family() == r.Family {
 				want = append(want, p.Name)
@@ -333,7 +333,7 @@ func FuzzRequested(f *testing.F) {
 	for _, s := range []string{"a", "10.0.0.0/16", "10.0.0.1/16", "", "/", "::/0", "fe80::%eth0/64", "10.0.0.0/-1", "a/b"} {
 		f.Add(s)
 	}
-	pools := admitted(valid("a", "10.0.0.0/16"), valid("b", "fd00::/64"))
+	pools := active(valid("a", "10.0.0.0/16"), valid("b", "fd00::/64"))
 	f.Fuzz(func(t *testing.T, want string) {
 		s := Select(pools, request(requested(want)))
 		if len(s.Pools)+len(s.Skipped) != 1 {
@@ -371,7 +371,7 @@ func TestSelectRoomBesideReserved(t *testing.T) {
 				tt.edit(&p)
 			}
 			r := request(func(r *Request) { r.ReservedStart, r.ReservedEnd = tt.start, tt.end })
-			s := Select(admitted(p), r)
+			s := Select(active(p), r)
 			switch {
 			case tt.says == "" && len(s.Pools) != 1:
 				t.Errorf("skipped: %v", s.Skipped)
@@ -406,7 +406,7 @@ func TestOfOneNode(t *testing.T) {
 }
 
 func TestMissingPoolIsNotToBeReplacedByAnInactiveOne(t *testing.T) {
-	pools := admitted(valid("serving", "10.0.0.0/24"), valid("off", "10.1.0.0/24", disabled), valid("ending", "10.2.0.0/24", was(ReasonOK), deleting))
+	pools := active(valid("serving", "10.0.0.0/24"), valid("off", "10.1.0.0/24", disabled), valid("ending", "10.2.0.0/24", was(ReasonOK), deleting))
 	got := explainMissingPool(pools, "gone", request())
 	if !strings.HasSuffix(got, ": serving") {
 		t.Errorf("got %q", got)

@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// MaxParts limits the parts of a split: every node knows every pool, and admission compares each
+// MaxParts limits the parts of a split: every node knows every pool, and activation compares each
 // pool with each other pool.
 const MaxParts = 256
 

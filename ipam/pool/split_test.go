@@ -105,7 +105,7 @@ func TestSuccessors(t *testing.T) {
 			t.Fatal(err)
 		}
 		rival := valid("a-rival", "10.9.8.64/26", born(rapid.IntRange(1, 4).Draw(t, "age of the rival")), blockSize(32))
-		pools := Admit([]Pool{p}, nil)
+		pools := DecideStatus([]Pool{p}, nil)
 		whole := spanOf(p.Spec.CIDR).size()
 		look := func(when string) {
 			offered, size := served(pools)
@@ -123,9 +123,9 @@ func TestSuccessors(t *testing.T) {
 				}
 			}
 		}
-		// admit stores the decision of some of the pools: an admission may be cut short.
-		admit := func(when string, all bool) {
-			for i, d := range Admit(pools, nil) {
+		// activate stores the decision of some of the pools: an activation may be cut short.
+		activate := func(when string, all bool) {
+			for i, d := range DecideStatus(pools, nil) {
 				if all || rapid.Bool().Draw(t, "stored") {
 					pools[i].Status = d.Status
 				}
@@ -141,9 +141,9 @@ func TestSuccessors(t *testing.T) {
 			part.UID, part.Generation = part.Name, 1
 			born(2 + i)(&part)
 			pools = append(pools, part)
-			admit("a part is created", false)
+			activate("a part is created", false)
 		}
-		admit("the parts are admitted", true)
+		activate("the parts are admitted", true)
 		if got, _ := served(pools); len(got) != 1 || got[0].Name != "p" {
 			t.Fatalf("%v hand out before p is deleted", names(got))
 		}
@@ -153,10 +153,10 @@ func TestSuccessors(t *testing.T) {
 			t.Fatalf("%v hand out when p is deleted", names(got))
 		}
 		was := slices.Clone(pools)
-		admit("admission has seen it", false)
-		admit("admission has seen it", true)
+		activate("admission has seen it", false)
+		activate("admission has seen it", true)
 		pools, was = pools[1:], was[1:]
-		admit("p is gone", true)
+		activate("p is gone", true)
 		if d := cmp.Diff(was, pools, comparers); d != "" && len(pools) == n {
 			t.Fatalf("the status of a part has changed, which disturbs claims (-before +after):\n%s", d)
 		}
@@ -177,7 +177,7 @@ func TestNoSuccessor(t *testing.T) {
 			if name == "other blocks" || name == "reaches beyond" {
 				q.Succeeds = p.UID
 			}
-			if got := Admit([]Pool{p, q}, nil)[1].Status; got.Reason != ReasonCIDROverlap {
+			if got := DecideStatus([]Pool{p, q}, nil)[1].Status; got.Reason != ReasonCIDROverlap {
 				t.Errorf("status is %+v", got)
 			}
 		})
@@ -193,7 +193,7 @@ func TestPartsOfADisabledPoolAreProtected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, got := range Admit(append(parts, p), nil) {
+		for _, got := range DecideStatus(append(parts, p), nil) {
 			if got.Status.Finalizer != wasActive || got.Status.Allocatable {
 				t.Errorf("the pool was active: %t; %s has the status %+v", wasActive, got.Name, got.Status)
 			}

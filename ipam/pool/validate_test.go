@@ -316,7 +316,7 @@ func FuzzPool(f *testing.F) {
 				}
 			}
 		}
-		if got := Admit([]Pool{p}, nil)[0].Status; got.Allocatable != (err == nil) {
+		if got := DecideStatus([]Pool{p}, nil)[0].Status; got.Allocatable != (err == nil) {
 			t.Fatalf("Validate: %v; admitted: %s", err, fmt.Sprint(got))
 		}
 	})

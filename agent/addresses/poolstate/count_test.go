@@ -61,7 +61,7 @@ func drawLAN(t *rapid.T) lan {
 	if rapid.Bool().Draw(t, "has a gateway") {
 		spec.Gateway.Addr, l.isFree[1] = addrOf(1), false
 	}
-	l.Pools = pool.Admit([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)
+	l.Pools = pool.DecideStatus([]pool.Pool{{Name: "lan", UID: "u", Generation: 1, Spec: spec.WithDefaults()}}, nil)
 	for i, n := range rapid.SliceOfN(rapid.IntRange(0, 15), 0, 2).Draw(t, "reserved") {
 		l.Reservations = append(l.Reservations, pool.Reservation{Name: fmt.Sprint("r", i), CIDRs: []netip.Prefix{netip.PrefixFrom(addrOf(n), 32)}})
 		l.isFree[n] = false
@@ -183,7 +183,7 @@ func TestCommandsAndCollectorCountTheFreeAddressesOfALAN(t *testing.T) {
 func TestInactivePoolHasNoFreeAddresses(t *testing.T) {
 	cidr := netip.PrefixFrom(addrOf(0), 30)
 	s := snapshot.Snapshot{
-		Pools: pool.Admit([]pool.Pool{
+		Pools: pool.DecideStatus([]pool.Pool{
 			{Name: "first", UID: "a", Generation: 1, Spec: pool.Spec{CIDR: cidr, BlockSize: 30}.WithDefaults()},
 			{Name: "inner", UID: "b", Generation: 1, Spec: pool.Spec{CIDR: cidr, BlockSize: 30, Gateway: pool.Gateway{First: true}}.WithDefaults()},
 		}, nil),
@@ -202,7 +202,7 @@ func TestBlockOfNoPoolTakesNoEndOfAPool(t *testing.T) {
 	}
 	b, _ = b.Allocate(block.Request{N: 8, Handle: "h", Type: block.Workload, Owner: block.Owner{Node: "a"}, Now: now})
 	s := snapshot.Snapshot{
-		Pools:  pool.Admit([]pool.Pool{{Name: "small", Spec: pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 30), BlockSize: 30}.WithDefaults()}}, nil),
+		Pools:  pool.DecideStatus([]pool.Pool{{Name: "small", Spec: pool.Spec{CIDR: netip.PrefixFrom(addrOf(0), 30), BlockSize: 30}.WithDefaults()}}, nil),
 		Blocks: []snapshot.Block{{Block: b.Relabel("small", nil)}},
 	}
 	if got := CountAddresses(s, func(string) fullness.Networks { return fullness.Networks{} }).Pools[0]; got.Available.Int64() != 2 {
@@ -213,7 +213,7 @@ func TestBlockOfNoPoolTakesNoEndOfAPool(t *testing.T) {
 func TestFreeAddressesOfAHugePoolAreFewRuns(t *testing.T) {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("fd00::1")}, PodNetwork: true}
 	s := snapshot.Snapshot{
-		Pools:        pool.Admit([]pool.Pool{{Name: "v6", Spec: spec.WithDefaults()}}, nil),
+		Pools:        pool.DecideStatus([]pool.Pool{{Name: "v6", Spec: spec.WithDefaults()}}, nil),
 		Reservations: []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{netip.MustParsePrefix("fd00::1:0/112")}}},
 	}
 	var got []string

@@ -95,7 +95,7 @@ func (f HealthFacts) collectorDownFinding() Finding {
 	}
 	standings := snapshot.Standings(f.snapshot.value.AllPools())
 	for _, p := range f.snapshot.value.AllPools() {
-		if standings[p.Name].Status == snapshot.NotAdmitted {
+		if standings[p.Name].Status == snapshot.NotActivated {
 			found.Pools = append(found.Pools, p.Name)
 		}
 	}
@@ -107,5 +107,5 @@ func (f HealthFacts) collectorDownFinding() Finding {
 
 // isAwaitingActivation reports whether no collector has looked at a pool since its last change.
 func (f HealthFacts) isAwaitingActivation(poolName string) bool {
-	return snapshot.Standings(f.snapshot.value.AllPools())[poolName].Status == snapshot.NotAdmitted
+	return snapshot.Standings(f.snapshot.value.AllPools())[poolName].Status == snapshot.NotActivated
 }

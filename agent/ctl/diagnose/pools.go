@@ -63,7 +63,7 @@ func judgePools(f HealthFacts, earlier causes) Part {
 		if !standing.Intended() {
 			inactive++
 		}
-		if standing.Status == snapshot.NotAdmitted {
+		if standing.Status == snapshot.NotActivated {
 			f.addInactivePool(&p, u.Name)
 		}
 	}

@@ -352,7 +352,7 @@ func (k podCase) awaitedPools() (names []string) {
 			r.NeedGateway = false // The missing collector is the first obstacle, even if another follows.
 			return isEligibleIfActive(p, r)
 		})
-		if isEligible && standings[p.Name].Status == snapshot.NotAdmitted {
+		if isEligible && standings[p.Name].Status == snapshot.NotActivated {
 			names = append(names, p.Name)
 		}
 	}

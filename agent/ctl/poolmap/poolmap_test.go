@@ -29,7 +29,7 @@ var now = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 
 func newSnapshot(cidr string, blockSize int) snapshot.Snapshot {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: blockSize}.WithDefaults()
-	return snapshot.Snapshot{At: now, Pools: pool.Admit([]pool.Pool{{Name: "p", UID: "u", Generation: 1, Spec: spec}}, nil)}
+	return snapshot.Snapshot{At: now, Pools: pool.DecideStatus([]pool.Pool{{Name: "p", UID: "u", Generation: 1, Spec: spec}}, nil)}
 }
 
 // addBlock adds a block of node, whose first addresses are allocated to pods of namespace.

@@ -29,7 +29,7 @@ var (
 // soundTunnels returns a cluster with the nodes a, b, c and so on. Each node has one block.
 func soundTunnels(nodes byte) TunnelFacts {
 	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16"), VXLANMode: pool.Always}.WithDefaults()
-	f := TunnelFacts{ClusterFacts: tunnel.ClusterFacts{Config: datastore.ConfigDefaults(), Pools: pool.Admit([]pool.Pool{{Name: "v4", Spec: spec}}, nil)}}
+	f := TunnelFacts{ClusterFacts: tunnel.ClusterFacts{Config: datastore.ConfigDefaults(), Pools: pool.DecideStatus([]pool.Pool{{Name: "v4", Spec: spec}}, nil)}}
 	f.Config.NodeNetwork = datastore.NetworkEnabled
 	for i := range nodes {
 		name, underlay, first := string(rune('a'+i)), netip.AddrFrom4([4]byte{192, 0, 2, i + 1}), netip.AddrFrom4([4]byte{10, 64, i, 0})

@@ -24,7 +24,7 @@ import (
 func large(b *testing.B, n int) (snapshot.Snapshot, snapshottest.Cast) {
 	b.Helper()
 	p := pool.Pool{Name: "v4", Generation: 1, Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/8")}.WithDefaults()}
-	s := snapshot.Snapshot{Pools: pool.Admit([]pool.Pool{p}, nil), At: time.Date(2026, 12, 2, 0, 0, 0, 0, time.UTC)}
+	s := snapshot.Snapshot{Pools: pool.DecideStatus([]pool.Pool{p}, nil), At: time.Date(2026, 12, 2, 0, 0, 0, 0, time.UTC)}
 	c := snapshottest.Cast{Live: map[string]bool{}}
 	for i := 0; i < n; i += 64 {
 		node := fmt.Sprint("node-", i/128)

@@ -215,7 +215,7 @@ func ColorOfState(cell string) output.Color {
 		return output.Green
 	case snapshot.StateFree, snapshot.StateReserved, snapshot.StateUnmanaged:
 		return ""
-	case pool.ReasonDisabled, pool.ReasonTerminating, poolstate.EditPending, snapshot.NotAdmitted, snapshot.StateCooling, StickyRetained:
+	case pool.ReasonDisabled, pool.ReasonTerminating, poolstate.EditPending, snapshot.NotActivated, snapshot.StateCooling, StickyRetained:
 		return output.Yellow
 	}
 	return output.Red

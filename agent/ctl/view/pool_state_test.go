@@ -46,7 +46,7 @@ func TestStateOfAFullPool(t *testing.T) {
 	} {
 		s, p := snapshottest.Sound(t), snapshottest.Pool()
 		p.Spec.CIDR = netip.MustParsePrefix("10.64.0.0/24")
-		s.Pools = pool.Admit([]pool.Pool{p}, nil)
+		s.Pools = pool.DecideStatus([]pool.Pool{p}, nil)
 		reserved := netipx.IPRangeFrom(p.Spec.CIDR.Addr(), netip.MustParseAddr(lastReserved))
 		s.Reservations = []pool.Reservation{{Name: "most", CIDRs: reserved.Prefixes()}}
 		if got := PoolRows(s, Surroundings{})[0].State; got != want {

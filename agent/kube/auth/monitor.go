@@ -30,7 +30,7 @@ const (
 )
 
 // Monitor checks whether the API server grants an account all permissions that a mode needs (case C6).
-// Without this check a missing right would show only when it is needed. The methods are safe for
+// Without this check a missing permission would show only when it is needed. The methods are safe for
 // concurrent use.
 type Monitor struct {
 	cfg     *rest.Config

@@ -152,7 +152,7 @@ func (s *scene) pools(disabled bool) {
 		p := r.wantedPool(disabled)
 		p.UID, p.Generation = p.Name, 1
 		s.inSpace(r.space, func() {
-			s.allod.Pools = pool.Admit(append(s.allod.Pools, p), nil)
+			s.allod.Pools = pool.DecideStatus(append(s.allod.Pools, p), nil)
 			if reservation := r.wantedReservation(beforeFinish); len(reservation.CIDRs) > 0 {
 				s.allod.Reservations = append(s.allod.Reservations, reservation)
 			}

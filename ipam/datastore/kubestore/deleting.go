@@ -16,7 +16,7 @@ import (
 )
 
 // checkDeleted reads the answer to a DELETE: a Status if the object was deleted, or the object
-// itself if finalizers hold it. Our own finalizer is no error: admission removes it, and then
+// itself if finalizers hold it. Our own finalizer is no error: activation removes it, and then
 // the pool is deleted. The error names the finalizers of other writers.
 func (t *table[K, V]) checkDeleted(name string, answer []byte) error {
 	var o struct {

@@ -2,7 +2,7 @@
 
 // Package kubestore is the store for production: the tables of datastore as custom resources of
 // group ipam.allod.io, and the API server's time. It has no logic of assignment and no cache.
-// It decides neither the admission of pools nor the labels of blocks after a change of pools:
+// It decides neither the activation of pools nor the labels of blocks after a change of pools:
 // the collector does.
 //
 // # Calls
@@ -33,7 +33,7 @@
 // If another writer's finalizer holds an object, Delete only marks the object as deleted, and
 // returns an error that names the finalizer. Until the finalizer is removed, the object can
 // still be read, its name is taken, and Delete returns the same error. If a pool has only our
-// finalizer, the pool is deleted as soon as admission removes the finalizer.
+// finalizer, the pool is deleted as soon as activation removes the finalizer.
 //
 // A block that is marked as deleted accepts only releases. A new allocation would disappear
 // with the block (INV-1), so an update with a higher sequence is refused.

@@ -20,7 +20,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// poolStatus writes the result of a pool's admission. Each write is a merge patch with UID and
+// poolStatus writes the result of a pool's activation. Each write is a merge patch with UID and
 // resourceVersion, and so a compare-and-swap. It changes only metadata and status;
 // the spec stays as the operator wrote it.
 type poolStatus struct {

@@ -13,12 +13,12 @@ import (
 )
 
 // ReportPool writes the figures and conditions of want into the status of a pool, and returns
-// the old status. The result of admission and the conditions of other writers stay. It makes
+// the old status. The result of activation and the conditions of other writers stay. It makes
 // one read, and one write if something differs, because every node watches pools.
 //
 // It returns ErrNotFound if the pool does not exist or has another UID. It returns ErrConflict if another
-// writer changes the pool at the same moment, or if admission has not yet decided about the present
-// spec. A write before that decision would make admission read everything again.
+// writer changes the pool at the same moment, or if activation has not yet decided about the present
+// spec. A write before that decision would make activation read everything again.
 func (s *Store) ReportPool(ctx context.Context, name, uid string, want v1alpha1.IPPoolStatus) (was v1alpha1.IPPoolStatus, err error) {
 	t := s.pools
 	e, err := t.Get(ctx, name)
@@ -30,9 +30,9 @@ func (s *Store) ReportPool(ctx context.Context, name, uid string, want v1alpha1.
 	}
 	p := e.Value
 	isTerminating := p.Status.Reason == pool.ReasonTerminating
-	hasSeenDeletionState := p.Deleting == isTerminating // admission says Terminating exactly for a deleted pool
-	isAdmissionCurrent := p.Status.ObservedGeneration == p.Generation && hasSeenDeletionState
-	if !isAdmissionCurrent {
+	hasSeenDeletionState := p.Deleting == isTerminating // activation says Terminating exactly for a deleted pool
+	isActivationCurrent := p.Status.ObservedGeneration == p.Generation && hasSeenDeletionState
+	if !isActivationCurrent {
 		return was, fmt.Errorf("%s %s: not activated or refused yet: %w", t.codec.Kind, name, datastore.ErrConflict)
 	}
 	from, _ := e.Origin.(*origin) // the table made it
@@ -50,7 +50,7 @@ func (s *Store) ReportPool(ctx context.Context, name, uid string, want v1alpha1.
 		status["conditions"] = conditions
 	}
 	if want.State != "" && !p.Status.Allocatable {
-		want.State = p.Status.Reason // The caller may have seen the pool before its admission.
+		want.State = p.Status.Reason // The caller may have seen the pool before its activation.
 	}
 	for _, f := range []struct{ name, have, want string }{
 		{"capacity", was.Capacity, want.Capacity},

@@ -17,7 +17,7 @@ import (
 )
 
 // ReportPool makes one patch of the fields that differ, by compare-and-swap, and no patch if
-// none does. The result of admission and the conditions of other writers stay.
+// none does. The result of activation and the conditions of other writers stay.
 func TestReportPool(t *testing.T) {
 	condition := func(status string) string {
 		return fmt.Sprintf(`{"type":"Exhausted","status":%q,"lastTransitionTime":"2026-01-01T00:00:00Z","reason":"R","message":"m"}`, status)

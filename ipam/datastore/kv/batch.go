@@ -35,7 +35,7 @@ func (d *openTx) Wait(ctx context.Context, _ uint64) error {
 	return ctx.Err()
 }
 
-// Batch calls write with the tables inside tx, for writing many pools and reservations. Admission
+// Batch calls write with the tables inside tx, for writing many pools and reservations. Activation
 // and the labelling of blocks read every pool, so Batch runs them once at the end instead of after
 // each write. The result is the same, but write must not rely on the status of a pool. After an
 // error the caller must discard the transaction.
@@ -69,11 +69,11 @@ func Batch(tx Tx, o Options, write func(datastore.Store) error) error {
 func (e *engine) finishBatch(tx Tx, b *batch) error {
 	if b.hasPoolChanges {
 		// Of overlapping new pools, the one that was written first gets the range.
-		if err := e.admitPoolsAgain(tx, b.rank); err != nil {
+		if err := e.activatePoolsAgain(tx, b.rank); err != nil {
 			return err
 		}
 		// The ranks are not stored, so a second decision without them settles the pools that got no range.
-		if err := e.admitPoolsAgain(tx, nil); err != nil {
+		if err := e.activatePoolsAgain(tx, nil); err != nil {
 			return err
 		}
 	}

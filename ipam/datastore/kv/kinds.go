@@ -14,9 +14,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// blockKind describes the table of blocks. A block of a newer format is never written. Unless admission
+// blockKind describes the table of blocks. A block of a newer format is never written. Unless activation
 // is deferred, a block is checked and labelled before a write, and creating or deleting one can change
-// the admission of pools.
+// the activation of pools.
 func blockKind(e *engine) kind[netip.Prefix, block.Block] {
 	return kind[netip.Prefix, block.Block]{
 		table: Blocks, Codec: record.Blocks(),
@@ -24,17 +24,17 @@ func blockKind(e *engine) kind[netip.Prefix, block.Block] {
 			if old != nil && old.Writable() != nil {
 				return old.Writable()
 			}
-			if changed == nil || e.admitLater {
+			if changed == nil || e.activateLater {
 				return nil
 			}
 			return e.checkAndLabelBlock(tx, o, old, *changed)
 		},
 		afterWrite: func(tx Tx, k netip.Prefix, old, changed *block.Block) error {
-			isUpdate := old != nil && changed != nil // The CIDR stays, so admission is not affected.
-			if isUpdate || e.admitLater {
+			isUpdate := old != nil && changed != nil // The CIDR stays, so activation is not affected.
+			if isUpdate || e.activateLater {
 				return nil
 			}
-			return e.admitAgainIfAffected(tx, k)
+			return e.activateAgainIfAffected(tx, k)
 		},
 	}
 }
@@ -43,11 +43,11 @@ func affinityKind(e *engine) kind[datastore.AffinityKey, datastore.Affinity] {
 	return kind[datastore.AffinityKey, datastore.Affinity]{
 		table: Affinities, Codec: record.Affinities(),
 		afterWrite: func(tx Tx, k datastore.AffinityKey, old, changed *datastore.Affinity) error {
-			isUpdate := old != nil && changed != nil // The CIDR stays, so admission is not affected.
-			if isUpdate || e.admitLater {
+			isUpdate := old != nil && changed != nil // The CIDR stays, so activation is not affected.
+			if isUpdate || e.activateLater {
 				return nil
 			}
-			return e.admitAgainIfAffected(tx, k.CIDR)
+			return e.activateAgainIfAffected(tx, k.CIDR)
 		},
 	}
 }
@@ -57,7 +57,7 @@ func handleKind() kind[block.HandleID, datastore.Handle] {
 }
 
 func poolKind(e *engine) kind[string, pool.Pool] {
-	if e.admitLater {
+	if e.activateLater {
 		return kind[string, pool.Pool]{table: Pools, Codec: record.Pools(), beforeWrite: e.beforeDeferredPoolWrite}
 	}
 	return kind[string, pool.Pool]{table: Pools, Codec: record.Pools(), beforeWrite: e.beforePoolWrite, afterWrite: e.afterPoolWrite}
@@ -75,7 +75,7 @@ func reservationKind(e *engine) kind[string, pool.Reservation] {
 			return changed.ValidateChange(*old)
 		},
 		afterWrite: func(tx Tx, _ string, old, changed *pool.Reservation) error {
-			if e.admitLater {
+			if e.activateLater {
 				return nil
 			}
 			var cidrs []netip.Prefix

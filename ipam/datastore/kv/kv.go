@@ -3,7 +3,7 @@
 // Package kv is the one engine behind every embedded store: it turns a small
 // transactional key-value database into the typed tables of datastore, with
 // compare-and-swap by revision, UIDs, label queries, watches by comparison, and
-// pool admission and re-labelling in the same transaction as the change that
+// pool activation and re-labelling in the same transaction as the change that
 // needs them.
 //
 // A value is stored as the JSON of its custom resource, so an embedded store has the same objects
@@ -79,10 +79,10 @@ type Options struct {
 	Clock clock.PassiveClock
 	// NewUID returns a UID that was never used before. nil means a random one.
 	NewUID func() string
-	// AdmitLater makes the tables behave like those of an API server, for simulations. A write then
-	// changes only its own object: admission is stored through PoolStatus, a pool with a finalizer
+	// ActivateLater makes the tables behave like those of an API server, for simulations. A write then
+	// changes only its own object: activation is stored through PoolStatus, a pool with a finalizer
 	// is deleted in two steps, and the store does not correct labels.
-	AdmitLater bool
+	ActivateLater bool
 }
 
 // ErrRestored ends a watch when the database is at an earlier revision than the
@@ -96,7 +96,7 @@ var ErrPoolInUse = errors.New("pool is in use")
 func New(db DB, o Options) datastore.Store { return newEngine(db, o).tablesOf("") }
 
 func newEngine(db DB, o Options) *engine {
-	e := &engine{db: db, clock: o.Clock, newUID: o.NewUID, admitLater: o.AdmitLater}
+	e := &engine{db: db, clock: o.Clock, newUID: o.NewUID, activateLater: o.ActivateLater}
 	if e.clock == nil {
 		e.clock = clock.RealClock{}
 	}
@@ -125,7 +125,7 @@ func (e *engine) plainTables() datastore.Store {
 		Reservations: &table[string, pool.Reservation]{engine: e, kind: reservationKind(e)},
 		Config:       &table[string, datastore.Config]{engine: e, kind: configKind()},
 	}
-	if e.admitLater {
+	if e.activateLater {
 		pools := deferredPools{&table[string, pool.Pool]{engine: e, kind: poolKind(e)}}
 		s.Pools, s.PoolStatus = pools, pools.storeStatus
 	}
@@ -133,11 +133,11 @@ func (e *engine) plainTables() datastore.Store {
 }
 
 type engine struct {
-	db         DB
-	clock      clock.PassiveClock
-	newUID     func() string
-	admitLater bool    // see Options.AdmitLater
-	batches    batches // nil outside of [Batch]
+	db            DB
+	clock         clock.PassiveClock
+	newUID        func() string
+	activateLater bool    // see Options.ActivateLater
+	batches       batches // nil outside of [Batch]
 }
 
 // now returns the time in whole seconds, which is the precision of stored objects.

@@ -152,7 +152,7 @@ func TestUnreadableObjects(t *testing.T) {
 }
 
 // What other writers put into metadata stays: through updates, new labels and
-// admission.
+// activation.
 func TestForeignMetadataSurvives(t *testing.T) {
 	db := memstore.New(memstore.Options{})
 	s := db.Store()

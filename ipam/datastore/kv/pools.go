@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/internal/record"
@@ -40,7 +40,7 @@ func loadPools(tx Tx) (poolSet, error) {
 
 // beforePoolWrite is kind.beforeWrite for pools. It refuses the deletion of a pool that is in use, a new
 // gateway that is allocated, and a change of the spec that is invalid or has an obstacle. It raises the generation if the spec has
-// changed. The stored status and finalizers stay until admission runs.
+// changed. The stored status and finalizers stay until activation runs.
 func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool) error {
 	tx = inSpace(tx, cmp.Or(old, changed).Spec.AddressSpace)
 	if changed == nil {
@@ -134,7 +134,7 @@ func isWithin(inner, outer netip.Prefix) bool {
 	return inner.Bits() >= outer.Bits() && outer.Contains(inner.Addr())
 }
 
-// afterPoolWrite runs admission over all pools. For a new pool or a changed gateway, CIDR or range it also
+// afterPoolWrite runs activation over all pools. For a new pool or a changed gateway, CIDR or range it also
 // computes the labels of the pool's blocks again. Inside a [Batch] it only notes this work for the end.
 func (e *engine) afterPoolWrite(tx Tx, name string, old, changed *pool.Pool) error {
 	space := cmp.Or(old, changed).Spec.AddressSpace
@@ -159,7 +159,7 @@ func (e *engine) afterPoolWrite(tx Tx, name string, old, changed *pool.Pool) err
 	if err := deleteRangeCopies(tx, replaced); err != nil {
 		return err
 	}
-	if err := e.admitPoolsAgain(tx, nil); err != nil {
+	if err := e.activatePoolsAgain(tx, nil); err != nil {
 		return err
 	}
 	if !needsLabels {
@@ -184,24 +184,24 @@ func deleteRangeCopies(tx Tx, pools []pool.Pool) error {
 	return nil
 }
 
-// admitAgainIfAffected runs admission if a new or deleted block or affinity can change a decision: a pool cannot
-// be admitted while blocks of another size are in its range.
-func (e *engine) admitAgainIfAffected(tx Tx, cidr netip.Prefix) error {
+// activateAgainIfAffected runs activation if a new or deleted block or affinity can change a decision: a pool cannot
+// be activated while blocks of another size are in its range.
+func (e *engine) activateAgainIfAffected(tx Tx, cidr netip.Prefix) error {
 	s, err := loadPools(tx)
 	if err != nil {
 		return err
 	}
 	for _, p := range s.pools {
 		if p.Spec.BlockSize != cidr.Bits() && p.Spec.CIDR.Overlaps(cidr) {
-			return e.admitPoolsAgain(tx, nil)
+			return e.activatePoolsAgain(tx, nil)
 		}
 	}
 	return nil
 }
 
-// admitPoolsAgain decides the status of every pool and stores each changed status. Of pools that were
+// activatePoolsAgain decides the status of every pool and stores each changed status. Of pools that were
 // created in the same second, those with a lower rank count as older.
-func (e *engine) admitPoolsAgain(tx Tx, rank map[string]int) error {
+func (e *engine) activatePoolsAgain(tx Tx, rank map[string]int) error {
 	s, err := loadPools(tx)
 	if err != nil {
 		return err
@@ -226,20 +226,20 @@ func (e *engine) admitPoolsAgain(tx Tx, rank map[string]int) error {
 		// Creation times have whole seconds, so a few nanoseconds only break ties. They are not stored.
 		s.pools[i].Created = p.Created.Add(time.Duration(rank[p.Name]))
 	}
-	for _, p := range pool.Admit(s.pools, slices.Compact(cidrs)) {
+	for _, p := range pool.DecideStatus(s.pools, slices.Compact(cidrs)) {
 		if p.Status == was[p.Name] {
 			continue
 		}
-		if err := putObject(tx, Pools, p.Name, e.applyAdmission(s.objects[p.Name], p)); err != nil {
+		if err := putObject(tx, Pools, p.Name, e.applyActivation(s.objects[p.Name], p)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// applyAdmission writes the finalizer and the condition for the status of p into o, and returns o.
+// applyActivation writes the finalizer and the condition for the status of p into o, and returns o.
 // The time of a condition changes only with its status.
-func (e *engine) applyAdmission(o *record.Pool, p pool.Pool) *record.Pool {
+func (e *engine) applyActivation(o *record.Pool, p pool.Pool) *record.Pool {
 	wanted := record.FromPool(p)
 	o.Finalizers = slices.DeleteFunc(slices.Clone(o.Finalizers), record.IsPoolFinalizer)
 	o.Finalizers = append(o.Finalizers, wanted.Finalizers...)
@@ -350,7 +350,7 @@ func checkGatewayFree(tx Tx, p pool.Pool) error {
 // checkNoSpread refuses nodeSubnets for a pool in which a node has a second block or a borrowed address.
 func checkNoSpread(tx Tx, cidr netip.Prefix) error {
 	blocks, err := loadBlocksWhere(tx, cidr.Overlaps)
-	if why := admission.SummarizeAll(blocks).ExplainSpread(cidr); why != "" {
+	if why := activation.SummarizeAll(blocks).ExplainSpread(cidr); why != "" {
 		return fmt.Errorf("spec.nodeSubnets: %s", why)
 	}
 	return err
@@ -358,10 +358,10 @@ func checkNoSpread(tx Tx, cidr netip.Prefix) error {
 
 // GatewayFree returns an error if a gateway of p is allocated in one of the blocks.
 func GatewayFree(p pool.Pool, blocks []block.Block) error {
-	summary := admission.SummarizeAll(blocks)
+	summary := activation.SummarizeAll(blocks)
 	gateway, isUsed := p.FindUsedGateway(slices.Collect(maps.Keys(summary)), summary.IsInUse)
 	for _, b := range blocks {
-		if s, _ := b.Slot(gateway); isUsed && admission.HoldsUp(s) {
+		if s, _ := b.Slot(gateway); isUsed && activation.HoldsUp(s) {
 			return gatewayInUseError(gateway, s)
 		}
 	}

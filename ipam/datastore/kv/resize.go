@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/datastore/internal/record"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -22,12 +22,12 @@ func (e *engine) resizePool(tx Tx, p pool.Pool, next pool.Spec) error {
 	if err != nil {
 		return err
 	}
-	edited, summary := p, admission.SummarizeAll(blocks)
+	edited, summary := p, activation.SummarizeAll(blocks)
 	edited.Edit = &pool.Edit{Spec: next}
 	var staying []netip.Prefix
 	var unused []string
 	for _, b := range blocks {
-		if admission.IsCutOff(edited, b.CIDR) && len(summary[b.CIDR].InUse) == 0 && b.Writable() == nil {
+		if activation.IsCutOff(edited, b.CIDR) && len(summary[b.CIDR].InUse) == 0 && b.Writable() == nil {
 			unused = append(unused, record.BlockName(b.CIDR))
 		} else {
 			staying = append(staying, b.CIDR)
@@ -43,7 +43,7 @@ func (e *engine) resizePool(tx Tx, p pool.Pool, next pool.Spec) error {
 		if err != nil {
 			return fmt.Errorf("%s %s: stored object: %w", record.KindAffinity, name, err)
 		}
-		if admission.IsCutOff(edited, cidr) {
+		if activation.IsCutOff(edited, cidr) {
 			affinities = append(affinities, name)
 		}
 	}

@@ -27,8 +27,8 @@ type Options struct {
 	NewUID func() string      // nil means random
 	// History is the number of old revisions kept for stale answers. 0 means 64.
 	History int
-	// AdmitLater makes the tables behave like an API server, see [kv.Options].
-	AdmitLater bool
+	// ActivateLater makes the tables behave like an API server, see [kv.Options].
+	ActivateLater bool
 }
 
 // Store is a database in memory. Safe for concurrent use.
@@ -68,7 +68,7 @@ func New(o Options) *Store {
 }
 
 func (s *Store) tablesOver(db kv.DB) datastore.Store {
-	return kv.New(db, kv.Options{Clock: s.options.Clock, NewUID: s.options.NewUID, AdmitLater: s.options.AdmitLater})
+	return kv.New(db, kv.Options{Clock: s.options.Clock, NewUID: s.options.NewUID, ActivateLater: s.options.ActivateLater})
 }
 
 // Store returns the tables without any faults.

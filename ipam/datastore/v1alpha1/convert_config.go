@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// FromPool returns the stored form of p, with its admission as finalizer and condition. It does
+// FromPool returns the stored form of p, with its activation as finalizer and condition. It does
 // not write Deleting: only a call of Delete marks a pool as deleted.
 func FromPool(p pool.Pool) *IPPool {
 	o := record.FromPool(p)

@@ -41,5 +41,5 @@ const PoolFinalizer = record.PoolFinalizer
 // PoolFinalizer.
 func FinalizerOf(space string) string { return record.FinalizerOf(space) }
 
-// IsPoolFinalizer reports whether admission sets and removes the finalizer.
+// IsPoolFinalizer reports whether activation sets and removes the finalizer.
 func IsPoolFinalizer(name string) bool { return record.IsPoolFinalizer(name) }

@@ -17,7 +17,7 @@ import (
 //
 // Some rules of IPPool read its status. One keeps the CIDR of a pool without an activeSpec, which could not go on
 // serving while its edit waits. Another keeps the block size while the CIDR changes. It does not apply while another
-// CIDR waits, so that the operator can take that back. Admission then compares the new spec with the active one.
+// CIDR waits, so that the operator can take that back. Activation then compares the new spec with the active one.
 //
 // Deleting a CRD deletes all its records. The annotations of each CRD keep Argo CD, Flux and Helm from that.
 
@@ -211,7 +211,7 @@ type Use string
 // +kubebuilder:validation:XValidation:rule=`!self.matches(r'[a-z0-9.-]{254}/')`,message=`not a label selector; the part of a key before / has at most 253 characters`
 type Selector string
 
-// IPPoolStatus has the result of admission and the use of the pool. The numbers are decimal
+// IPPoolStatus has the result of activation and the use of the pool. The numbers are decimal
 // text, because a pool may have more than 2^64 addresses.
 type IPPoolStatus struct {
 	// +optional
@@ -289,7 +289,7 @@ type IPPoolStatus struct {
 	RequiredFeatures []string `json:"requiredFeatures,omitempty"`
 }
 
-// The types of a pool's conditions. Admission decides Allocatable and EditPending; the
+// The types of a pool's conditions. Activation decides Allocatable and EditPending; the
 // collector reports the others.
 const (
 	ConditionAllocatable     = "Allocatable"

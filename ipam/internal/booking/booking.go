@@ -212,7 +212,7 @@ func (b Booking) apply(h *home.Home, p pool.Pool, in block.Block, do Action) (bl
 		in, _, err = in.SetOwner(b.Addr, block.OwnerUpdate{Handle: &b.Handle, Type: &b.Type, Active: &b.Owner}, block.OwnerPrecondition{}, now)
 	case slot.State == block.Allocated && slot.Handle == b.Handle && slot.Type == b.Type && slot.Active == b.Owner:
 		// An earlier call has recorded it.
-	case b.New && (!records.IsAdmitted(p) || p.Deleting || p.Spec.Disabled):
+	case b.New && (!records.IsActive(p) || p.Deleting || p.Spec.Disabled):
 		err = fmt.Errorf("%w: IP pool %s is not active; see its condition Allocatable", failure.ErrNoPool, p.Name)
 	default:
 		r := record.Request(now)

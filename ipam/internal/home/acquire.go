@@ -215,7 +215,7 @@ func (h *Home) prepareForWrite(b block.Block, p pool.Pool) block.Block {
 // home that has not searched for a block reads just the affinities of p, because those of the pods' pools
 // are far more numerous. The part of a split pool is an exception: its affinities may still name the whole.
 func (h *Home) readHighestSeq(ctx context.Context, p pool.Pool, cidr netip.Prefix) (uint64, error) {
-	needsOnlyPool := h.IsVirtual() && h.all == nil && records.IsAdmitted(p) && p.Succeeds == ""
+	needsOnlyPool := h.IsVirtual() && h.all == nil && records.IsActive(p) && p.Succeeds == ""
 	if !needsOnlyPool {
 		_, err := h.ListAllAffinities(ctx)
 		return h.highestSeq(cidr), err

@@ -13,7 +13,7 @@ import (
 )
 
 // checkNoOverlap returns an error if the block cidr of p would overlap another pool or block. That can only
-// happen in a pool that is not admitted, where a block is created to record an address in use.
+// happen in a pool that is not active, where a block is created to record an address in use.
 func (h *Home) checkNoOverlap(ctx context.Context, p pool.Pool, cidr netip.Prefix) error {
 	if h.View.HasEvenBlocks(p) {
 		return nil

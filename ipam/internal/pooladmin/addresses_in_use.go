@@ -10,7 +10,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/booking"
@@ -25,7 +25,7 @@ import (
 // records. A renamed pool is not, because the old one may have been deleted long ago. Of a widened pool only the new part counts. A new gateway counts as an activation, because the pod that
 // has the former one has no record. So do new ranges of a pool for Services, outside whose ranges pods have none. The
 // result maps the name of each pool that failed to its error.
-func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, grants []statusWrite) map[string]error {
+func (c Admin) recordBeforeActivation(ctx context.Context, r *activationState, grants []statusWrite) map[string]error {
 	var pools []pool.Pool
 	var serving []netip.Prefix // the old parts of widened pools
 	for _, w := range grants {
@@ -66,7 +66,7 @@ func (c Admin) recordBeforeActivation(ctx context.Context, r *admissionState, gr
 // be given to a new pod. It leaves out the ranges in except. blocks has the existing blocks of the pools. It
 // returns the bookings that it tried, and one error for each.
 func (c Admin) recordInPools(
-	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks admission.Blocks,
+	ctx context.Context, pools []pool.Pool, except []netip.Prefix, blocks activation.Blocks,
 ) ([]booking.Booking, []error, error) {
 	reported, err := c.InUse(ctx, pools)
 	if err != nil {
@@ -108,7 +108,7 @@ func (c Admin) recordInPools(
 
 // listLostBlocks returns the blocks of the pools that are missing or have no home, although a node has a confirmed
 // affinity. A record would open such a block, and only that node knows all its addresses in use. blocks may be late.
-func (c Admin) listLostBlocks(ctx context.Context, ofPools *records.View, blocks admission.Blocks) (map[netip.Prefix]bool, error) {
+func (c Admin) listLostBlocks(ctx context.Context, ofPools *records.View, blocks activation.Blocks) (map[netip.Prefix]bool, error) {
 	affinities, err := c.Store.Affinities.List(ctx, datastore.Query{})
 	if err != nil {
 		return nil, fmt.Errorf("list affinities: %w", err)

@@ -16,7 +16,7 @@ import (
 )
 
 // A router in a pod has the gateway without a record. No new pod may get that address when the gateway moves (INV-1).
-func TestAdmissionRecordsTheFormerGateway(t *testing.T) {
+func TestActivationRecordsTheFormerGateway(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -25,7 +25,7 @@ func TestAdmissionRecordsTheFormerGateway(t *testing.T) {
 	}
 	former := netip.MustParseAddr("10.0.0.0")
 	for _, cidr := range []string{"10.0.0.0/24", "10.0.0.0/23"} {
-		store := memstore.New(memstore.Options{AdmitLater: true}).Store()
+		store := memstore.New(memstore.Options{ActivateLater: true}).Store()
 		var reported []ipam.Booking
 		c := ipam.New(store, ipam.Options{InUse: func(context.Context, []pool.Pool) (iter.Seq[ipam.Booking], error) {
 			return slices.Values(reported), nil
@@ -54,7 +54,7 @@ func TestAdmissionRecordsTheFormerGateway(t *testing.T) {
 }
 
 func TestOvertakenActivationRecordsNothing(t *testing.T) {
-	store, addr := memstore.New(memstore.Options{AdmitLater: true}).Store(), netip.MustParseAddr("10.0.0.5")
+	store, addr := memstore.New(memstore.Options{ActivateLater: true}).Store(), netip.MustParseAddr("10.0.0.5")
 	slow := ipam.New(store, ipam.Options{InUse: func(ctx context.Context, _ []pool.Pool) (iter.Seq[ipam.Booking], error) {
 		_, err := ipam.New(store, ipam.Options{}).ReconcilePools(ctx)
 		owner := block.Owner{Namespace: "shop", Pod: "web", PodUID: "u1", Node: "node-a"}

@@ -15,7 +15,7 @@ import (
 // releaseCutOffBlocks releases the blocks that a narrower CIDR would leave outside their pool, if none of
 // them has an address in use. Nodes keep empty blocks, so the edit would otherwise wait for ever. It reports
 // whether it has tried to release any. A block that stays is an obstacle, which the pool's condition names.
-func (c Admin) releaseCutOffBlocks(ctx context.Context, r *admissionState) bool {
+func (c Admin) releaseCutOffBlocks(ctx context.Context, r *activationState) bool {
 	var cutOff []netip.Prefix
 	for _, p := range r.pools() {
 		cutOff = append(cutOff, r.blocks.FindUnusedCutOff(p)...)

@@ -15,7 +15,7 @@ import (
 // deleteRangeCopies deletes the range copies that pools supersede. The caller has read pools before, so a copy that was
 // written for an earlier spec is in the list.
 //
-// All copies are in the default address space, and only its collector sees them come. So the admission of that space also
+// All copies are in the default address space, and only its collector sees them come. So the activation of that space also
 // deletes those of the pools of other spaces.
 func (c Admin) deleteRangeCopies(ctx context.Context, pools []pool.Pool) error {
 	reservations := c.Store.Reservations

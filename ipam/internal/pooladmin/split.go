@@ -59,7 +59,7 @@ type poolSplit struct {
 	missing []pool.Pool // the parts that are still to be created
 }
 
-// carryOut does the remaining steps of the split: it creates the missing parts, has them admitted, marks the
+// carryOut does the remaining steps of the split: it creates the missing parts, has them activated, marks the
 // original pool as deleted, and gives its blocks to the parts.
 func (s *poolSplit) carryOut(ctx context.Context) error {
 	for _, part := range s.missing {
@@ -81,12 +81,12 @@ func (s *poolSplit) carryOut(ctx context.Context) error {
 	return s.handOver(ctx)
 }
 
-// prepareParts makes sure that every part is admitted, and has a gateway that is not in use. Once a part
+// prepareParts makes sure that every part is activated, and has a gateway that is not in use. Once a part
 // exists, nobody gets its gateway ([pool.SuccessorGateways]). If somebody got the address just before, the
 // part gets another gateway, which is checked in turn.
 func (s *poolSplit) prepareParts(ctx context.Context) error {
 	for range records.MaxRounds {
-		if err := s.admitParts(ctx); err != nil {
+		if err := s.activateParts(ctx); err != nil {
 			return err
 		}
 		if s.whole.Deleting { // the parts hand out addresses already, so their gateways are final
@@ -119,8 +119,8 @@ func (s *poolSplit) prepareParts(ctx context.Context) error {
 	return fmt.Errorf("the gateway addresses of its parts keep being allocated to pods: %w; the pool stays as it was", failure.ErrContention)
 }
 
-// admitParts runs admission, and returns an error unless every part can take over from the pool.
-func (s *poolSplit) admitParts(ctx context.Context) error {
+// activateParts runs activation, and returns an error unless every part can take over from the pool.
+func (s *poolSplit) activateParts(ctx context.Context) error {
 	pools, err := s.admin.ReconcilePools(ctx)
 	if err != nil {
 		return err

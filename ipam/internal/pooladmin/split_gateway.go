@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -109,7 +109,7 @@ func (s *poolSplit) gatewaysInUse(ctx context.Context, parts []pool.Pool) ([]Gat
 		if err != nil && !errors.Is(err, datastore.ErrNotFound) {
 			return out, fmt.Errorf("read block %s: %w", cidr, err)
 		}
-		if slot, _ := e.Value.Slot(gateway); admission.HoldsUp(slot) {
+		if slot, _ := e.Value.Slot(gateway); activation.HoldsUp(slot) {
 			out = append(out, GatewayInUse{p.Name, gateway, slot})
 		}
 	}

@@ -25,8 +25,8 @@ type BlockFinder struct {
 // NewBlockFinder returns a BlockFinder that goes by the pools of v.
 func (c *Store) NewBlockFinder(v *View) *BlockFinder { return &BlockFinder{store: c, View: v} }
 
-// BlockOf returns the block of addr, and its pool. In an admitted pool the block follows from blockSize. A
-// pool that is not admitted can have blocks from before a change of its blockSize. There an existing block
+// BlockOf returns the block of addr, and its pool. In an active pool the block follows from blockSize. A
+// pool that is not active can have blocks from before a change of its blockSize. There an existing block
 // goes first, so that no address is in two blocks (INV-1).
 func (f *BlockFinder) BlockOf(ctx context.Context, addr netip.Addr) (pool.Pool, netip.Prefix, error) {
 	if err := ValidateAddr(addr); err != nil {
@@ -56,9 +56,9 @@ func (f *BlockFinder) findInList(ctx context.Context, addr netip.Addr) (_ BlockE
 	return BlockEntry{}, nil
 }
 
-// IsAdmitted reports whether admission has accepted the present spec of p. Then all blocks in its range
+// IsActive reports whether activation has accepted the present spec of p. Then all blocks in its range
 // have its blockSize.
-func IsAdmitted(p pool.Pool) bool {
+func IsActive(p pool.Pool) bool {
 	return p.Status.Allocatable && p.Status.ObservedGeneration == p.Generation
 }
 

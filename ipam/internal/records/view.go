@@ -34,7 +34,7 @@ func (c *Store) ReadCachedView(ctx context.Context) (*View, error) {
 }
 
 // ReadView lists the configuration, the pools and the reservations with q. The pools are sorted by
-// [pool.ByAdmission], and the gateways of the parts of a split count as reserved.
+// [pool.ByActivation], and the gateways of the parts of a split count as reserved.
 func (c *Store) ReadView(ctx context.Context, q datastore.Query) (*View, error) {
 	v := &View{Config: datastore.ConfigDefaults()}
 	configs, err := c.Config.List(ctx, q)
@@ -51,7 +51,7 @@ func (c *Store) ReadView(ctx context.Context, q datastore.Query) (*View, error) 
 	for _, e := range pools {
 		v.Pools = append(v.Pools, e.Value)
 	}
-	slices.SortStableFunc(v.Pools, pool.ByAdmission)
+	slices.SortStableFunc(v.Pools, pool.ByActivation)
 	reservations, err := c.Reservations.List(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("list IP reservations: %w", err)
@@ -141,10 +141,10 @@ func (v *View) FindPools(wants []string) ([]pool.Pool, error) {
 	return out, nil
 }
 
-// Granted returns a copy of v with these pools, which admission has accepted although it has not stored that yet.
+// Granted returns a copy of v with these pools, which activation has accepted although it has not stored that yet.
 func (v *View) Granted(pools []pool.Pool) *View {
 	return &View{Config: v.Config, Pools: pools, Reservations: v.Reservations, granted: true, unassignable: map[string]pool.Unassignable{}}
 }
 
 // HasEvenBlocks reports whether all blocks in the range of p are known to have its blockSize.
-func (v *View) HasEvenBlocks(p pool.Pool) bool { return v.granted || IsAdmitted(p) }
+func (v *View) HasEvenBlocks(p pool.Pool) bool { return v.granted || IsActive(p) }

@@ -24,7 +24,7 @@ import (
 // have empty, missing and set fields of each kind. agent/ctl/host applies all samples.
 func TestApplySamples(t *testing.T) {
 	for sample, want := range map[string]string{
-		"pool-empty-fields": admitted, "pool-full": "False Disabled", "pool-ranges": admitted, "pool-space": "True OK " + v1alpha1.FinalizerOf("blue"),
+		"pool-empty-fields": active, "pool-full": "False Disabled", "pool-ranges": active, "pool-space": "True OK " + v1alpha1.FinalizerOf("blue"),
 		"configuration": "", "configuration-bounds": "", "configuration-defaults": "", "reservation": "",
 	} {
 		t.Run(sample, func(t *testing.T) {
@@ -73,17 +73,17 @@ func TestApplyOverlap(t *testing.T) {
 	o.apply(poolManifest("older", "cidr: 10.64.0.0/16")).ends(0, "ippool/older created")
 	o.apply(poolManifest("a-younger", "cidr: 10.64.128.0/17")).ends(0, "ippool/a-younger created",
 		"warning: ippool/a-younger is not active and assigns no IP addresses: CIDROverlap: 10.64.128.0/17 overlaps pool older (10.64.0.0/16)")
-	wantCondition(t, "older", admitted)
+	wantCondition(t, "older", active)
 	wantCondition(t, "a-younger", overlaps)
 	o.run("", "check").ends(3, "PoolNotAllocatable")
 	at := transition(t, "older")
 	o.apply(poolManifest("older", "cidr: 10.64.0.0/16, natOutgoing: true")).ends(0, "ippool/older configured")
-	wantCondition(t, "older", admitted) // also for the new generation
+	wantCondition(t, "older", active) // also for the new generation
 	if transition(t, "older") != at {
 		t.Error("the time of the condition has moved without its status")
 	}
 	o.run("", "delete", "ippool/older").ends(0, "ippool/older deleted")
-	wantCondition(t, "a-younger", admitted)
+	wantCondition(t, "a-younger", active)
 	o.run("", "check").ends(0)
 	o.apply(poolManifest("a-younger", "cidr: 10.64.128.0/17, disabled: true")).ends(0).lacks("warning")
 	wantCondition(t, "a-younger", "False Disabled "+v1alpha1.PoolFinalizer)
@@ -191,8 +191,8 @@ func TestApplyCutShort(t *testing.T) {
 	}
 	wantCondition(t, "one", "undecided")
 	o.apply(all).ends(0, "ippool/one admitted", "ippool/two created", "ipreservation/r created")
-	wantCondition(t, "one", admitted)
-	wantCondition(t, "two", admitted)
+	wantCondition(t, "one", active)
+	wantCondition(t, "two", active)
 }
 
 // A second apply of the same manifests writes nothing.

@@ -48,7 +48,7 @@ func TestDeletePool(t *testing.T) {
 		t.Errorf("it wrote %q", writes)
 	}
 	object(t, v1alpha1.KindReservation, "r")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	detach(t, "node-a", "web")
 	detach(t, "node-b", "db")
 	if left(t, v1alpha1.KindBlock) != 2 || left(t, v1alpha1.KindAffinity) != 2 {
@@ -80,7 +80,7 @@ func TestDeleteCompletes(t *testing.T) {
 	detach(t, "node-a", "web")
 	o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
 	wantGone(t, v1alpha1.KindPool, "v4")
-	wantCondition(t, "next", admitted)
+	wantCondition(t, "next", active)
 }
 
 // A pool with the same CIDR takes over the addresses, wherever the command is killed.
@@ -96,7 +96,7 @@ func TestDeleteRenamesAPool(t *testing.T) {
 			o.run("", "delete", "ippool/old").ends(0, "pool new takes over")
 		}
 		wantGone(t, v1alpha1.KindPool, "old")
-		wantCondition(t, "new", admitted)
+		wantCondition(t, "new", active)
 		o.run("", "who-has", web).ends(0, "shop/web", "new")
 		if t.Failed() {
 			t.Fatalf("killed before write %d", write)
@@ -184,7 +184,7 @@ func TestApplyRestoresAPool(t *testing.T) {
 		o.run("", "who-has", web.Addr.String()).ends(0, "shop/web")
 		o.run("", "apply", "-f", file).ends(0).lacks("warning")
 
-		wantCondition(t, "lan", admitted)
+		wantCondition(t, "lan", active)
 		stored, err := pools.Get(t.Context(), "lan", metav1.GetOptions{})
 		must(t, err)
 		if names := poolNames(t); names != "lan" || stored.GetLabels()["team"] != "blue" || stored.GetAnnotations()["note"] != "office" {

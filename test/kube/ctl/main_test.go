@@ -215,7 +215,7 @@ func detach(t *testing.T, node, pod string) {
 
 func poolManifest(name, spec string) string { return apiserver.Manifest(v1alpha1.KindPool, name, spec) }
 
-// condition returns the result of a pool's admission: status, reason, and whether the pool has
+// condition returns the result of a pool's activation: status, reason, and whether the pool has
 // its finalizer.
 func condition(t *testing.T, name string) string {
 	t.Helper()
@@ -238,7 +238,7 @@ func condition(t *testing.T, name string) string {
 }
 
 const (
-	admitted = "True OK " + v1alpha1.PoolFinalizer
+	active   = "True OK " + v1alpha1.PoolFinalizer
 	overlaps = "False CIDROverlap"
 )
 

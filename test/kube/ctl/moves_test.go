@@ -186,7 +186,7 @@ func TestSplitWhilePodsStart(t *testing.T) {
 		t.Errorf("pools are %s", names)
 	}
 	for _, name := range []string{"v4-0-0", "v4-0-1", "v4-1"} {
-		wantCondition(t, name, admitted)
+		wantCondition(t, name, active)
 	}
 	c, _ := library(t)
 	for _, a := range keep {
@@ -270,7 +270,7 @@ func TestSplitGivenUp(t *testing.T) {
 	o.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "it is being split", "first delete: v4-0, v4-1")
 	o.run("", "delete", "ippool/v4-0", "ippool/v4-1").ends(0)
 	o.run("", "check").ends(0).lacks("notice Pool", "notice Affinity")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	t.Logf("begun after %d tries", begun)
 }
 

@@ -35,7 +35,7 @@ func TestManyOperators(t *testing.T) {
 	hand := 0
 	for i, r := range results {
 		r.ends(0)
-		wantCondition(t, fmt.Sprintf("own%d", i), admitted)
+		wantCondition(t, fmt.Sprintf("own%d", i), active)
 		if strings.HasPrefix(condition(t, fmt.Sprintf("p%d", i)), "True") {
 			hand++
 		}
@@ -57,9 +57,9 @@ func TestManyOperators(t *testing.T) {
 	r.lacks("PoolStatusOutdated", "OverlappingBlocks")
 }
 
-// Admission was interrupted between the finalizer and the condition, or undone with kubectl.
-// Then the pool gives out nothing, and the same apply completes the admission.
-func TestAdmissionCutShort(t *testing.T) {
+// Activation was interrupted between the finalizer and the condition, or undone with kubectl.
+// Then the pool gives out nothing, and the same apply completes the activation.
+func TestActivationCutShort(t *testing.T) {
 	o := administrator(t)
 	v4 := poolManifest("v4", "cidr: 10.64.0.0/16")
 	broken, _ := o.through(func(call string, w http.ResponseWriter, _ *http.Request) bool {
@@ -73,12 +73,12 @@ func TestAdmissionCutShort(t *testing.T) {
 	wantCondition(t, "v4", "undecided "+v1alpha1.PoolFinalizer)
 	o.apply(v4).ends(0, "ippool/v4 admitted")
 	o.apply(v4).ends(0, "ippool/v4 unchanged")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	patch(t, v1alpha1.KindPool, "v4", `{"spec":{"natOutgoing":true}}`)
 	wantCondition(t, "v4", "True OK, of another generation "+v1alpha1.PoolFinalizer)
 	o.run("", "check").ends(3, "PoolStatusOutdated", `"allod-agent apply -f" with the manifest of ippool/v4`).lacks("bolt")
 	o.apply(v4).ends(0, "ippool/v4 configured")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	patch(t, v1alpha1.KindPool, "v4", `{"spec":{"disabled":true}}`)
 	o.apply(apiserver.Manifest(v1alpha1.KindConfiguration, "default", "strictAffinity: true")).ends(0)
 	wantCondition(t, "v4", "False Disabled "+v1alpha1.PoolFinalizer)

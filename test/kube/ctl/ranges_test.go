@@ -85,7 +85,7 @@ func TestResize(t *testing.T) {
 	o.apply(lan("10.9.0.0/24")).ends(1, "nothing was changed", "block 10.9.3.0/26 is in use, and does not lie inside 10.9.0.0/24")
 	o.apply(lan("10.9.3.0/24")).ends(0, "changes from 10.9.0.0/22 to 10.9.3.0/24").lacks("warning")
 	o.apply(lan("10.10.0.0/24")).ends(1, "nothing was changed", "cidr")
-	wantCondition(t, "lan", admitted)
+	wantCondition(t, "lan", active)
 }
 
 // INV-2: the same address in two spaces has two owners, and a command on one leaves the other alone.

@@ -221,7 +221,7 @@ func TestNoPermission(t *testing.T) {
 	}
 	some.apply(poolManifest("v4", "cidr: 10.64.0.0/24")).ends(0)
 	some.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "needs the verb delete on ippools")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 
 	rules = slices.DeleteFunc(granted(t), func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "ippools/status") })
 	empty(t)

@@ -101,7 +101,7 @@ func TestShowSaysWhoHandsOut(t *testing.T) {
 	}
 }
 
-// Admission does not restore a lost finalizer of a disabled pool. check reports this while the
+// Activation does not restore a lost finalizer of a disabled pool. check reports this while the
 // pool is in use, and its advice helps.
 func TestPoolUnprotected(t *testing.T) {
 	empty(t)
@@ -115,7 +115,7 @@ func TestPoolUnprotected(t *testing.T) {
 	o.run("", "delete", "ippool/v4").ends(1, "it is still in use: 1 IP is allocated").lacks("disabled: true")
 	o.run("", "check").ends(3, "PoolUnprotected: pool v4", "its finalizer ipam.allod.io/pool is missing and blocks of it exist")
 	o.apply(v4).ends(0, "configured")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	o.run("", "check").ends(0)
 }
 

@@ -217,7 +217,7 @@ func TestDeleteKnowsTheNextPoolOfTheName(t *testing.T) {
 	if !created {
 		t.Fatal("nobody came between")
 	}
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	if b, a := left(t, v1alpha1.KindBlock), left(t, v1alpha1.KindAffinity); b != 2 || a != 2 {
 		t.Errorf("%d blocks and %d claims of the new pool are left; want 2 and 2", b, a)
 	}
@@ -240,7 +240,7 @@ func TestDeleteOfAnotherThanJudged(t *testing.T) {
 		return false
 	})
 	slow.run("", "delete", "ippool/v4").ends(1, "nothing was changed", "another pool with this name was created meanwhile")
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 }
 
 // If a list leaves out an unreadable affinity, the command reports it and concludes nothing
@@ -256,7 +256,7 @@ func TestUnreadableClaimIsTold(t *testing.T) {
 	_, err := raw.Resource(v1alpha1.Resource(v1alpha1.KindAffinity)).Create(t.Context(), claim, metav1.CreateOptions{})
 	must(t, err)
 	o.run("", "delete", "ippool/v4").ends(1, "nothing was changed", claim.GetName())
-	wantCondition(t, "v4", admitted)
+	wantCondition(t, "v4", active)
 	if r := o.apply(poolManifest("v4", "cidr: 10.64.0.0/24, blockSize: 28, natOutgoing: true")); !strings.Contains(r.err, claim.GetName()) {
 		t.Errorf("apply does not tell about the claim: %s", r.err)
 	}

@@ -85,7 +85,7 @@ func TestCalls(t *testing.T) {
 	isLabelledList(t, n.budget("DEL of nothing", 1, 0))
 
 	c.patch(v1alpha1.KindPool, "v4", `{"spec":{"nodeSelector":"rack=r1"}}`)
-	c.admit()
+	c.activate()
 	n.add(one, c.pod("selected", nil))
 	if calls := n.budget("warm ADD, the pool has a nodeSelector", warmReads+1, 1); !needs(calls, "nodes", "get") {
 		t.Error("the Node was not read")

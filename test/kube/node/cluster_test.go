@@ -112,11 +112,11 @@ func (c *cluster) apply(manifest string) {
 func (c *cluster) pools(manifest string) {
 	c.t.Helper()
 	c.apply(manifest)
-	c.admit()
+	c.activate()
 }
 
-// admit decides about the present pools, as `allod-agent apply` does.
-func (c *cluster) admit() {
+// activate decides about the present pools, as `allod-agent apply` does.
+func (c *cluster) activate() {
 	c.t.Helper()
 	all, err := c.library().ReconcilePools(c.t.Context())
 	must(c.t, err)

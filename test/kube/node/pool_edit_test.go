@@ -67,7 +67,7 @@ func TestNoAddFailsDuringPoolEdits(t *testing.T) {
 		c.patch(v1alpha1.KindPool, "v4", `{"spec":`+edit.spec+`}`)
 		c.cached()
 		awaitAddsIn(inEffect)
-		c.admit()
+		c.activate()
 		inEffect = edit.gives
 		awaitAddsIn(inEffect)
 	}

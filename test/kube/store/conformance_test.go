@@ -45,7 +45,7 @@ func (a *cacheAwaiter) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestConformance(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) datastore.Store {
 		return openWithCurrentCaches(t)
-	}, storetest.WithoutAdmission(), storetest.Reencoding())
+	}, storetest.WithoutActivation(), storetest.Reencoding())
 }
 
 // The records of an address space are objects of other kinds, with other names. The suite's pools and
@@ -57,5 +57,5 @@ func TestConformanceInAddressSpace(t *testing.T) {
 		tables.Blocks, tables.Affinities, tables.Handles = blue.Blocks, blue.Affinities, blue.Handles
 		tables.Spaces = nil // TestConformance checks that spaces are separate.
 		return tables
-	}, storetest.WithoutAdmission(), storetest.Reencoding())
+	}, storetest.WithoutActivation(), storetest.Reencoding())
 }

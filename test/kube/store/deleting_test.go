@@ -102,11 +102,11 @@ func TestHeldObjectStays(t *testing.T) {
 	stays(t, st.Config, v1alpha1.KindConfiguration, "default", "default", datastore.ConfigDefaults())
 }
 
-// A pool that has only our finalizer is deleted after admission has removed the finalizer.
-func TestDeletedPoolWaitsForAdmission(t *testing.T) {
+// A pool that has only our finalizer is deleted after activation has removed the finalizer.
+func TestDeletedPoolWaitsForActivation(t *testing.T) {
 	s, _ := open(t)
 	create(t, s.Store().Pools, "v4", pool.Pool{Name: "v4", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16")}})
-	e := admit(t, s, "v4")
+	e := activate(t, s, "v4")
 	if err := s.Store().Pools.Delete(t.Context(), e); err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +161,7 @@ func TestDeletingBlockGivesNothingOut(t *testing.T) {
 // other. The addresses in the block can be released.
 func TestAddPassesADeletingBlockBy(t *testing.T) {
 	s, _ := open(t)
-	admittedPool(t, s, "10.0.0.0/29", 30)
+	activePool(t, s, "10.0.0.0/29", 30)
 	c := ipam.New(s.Store(), ipam.Options{Clock: s})
 	attach := func(id string) (netip.Prefix, error) {
 		got, err := c.Attach(t.Context(), request("node-a", id, 1))

@@ -63,7 +63,7 @@ func (s editedSpace) editPool(name, spec string) {
 	}
 }
 
-// reconcile runs admission. Then the pool must be active with this CIDR, and its edit must wait for this
+// reconcile runs activation. Then the pool must be active with this CIDR, and its edit must wait for this
 // reason. "" means that no edit waits.
 func (s editedSpace) reconcile(name, cidr, reason string) {
 	s.t.Helper()
@@ -180,7 +180,7 @@ func TestEditWaitsForTheUpgradedCollector(t *testing.T) {
 	store, _ := open(t)
 	s := newEditedSpace(t, store.Store())
 	s.createPool("lan", `"cidr":"10.0.0.0/24"`)
-	admit(t, store, "lan")
+	activate(t, store, "lan")
 	const edit = `"cidr":"10.0.0.0/23"`
 	if err := patchPool(t, "lan", `{"spec":{`+edit+`}}`); err == nil || !strings.Contains(err.Error(), "upgrade the collector") {
 		t.Errorf("got %v; want the advice to upgrade the collector", err)

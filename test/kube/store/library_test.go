@@ -28,8 +28,8 @@ import (
 	"github.com/allod/allod/test/fixture"
 )
 
-// admit admits a pool, as the collector does.
-func admit(t *testing.T, s *kubestore.Store, name string) datastore.Entry[string, pool.Pool] {
+// activate admits a pool, as the collector does.
+func activate(t *testing.T, s *kubestore.Store, name string) datastore.Entry[string, pool.Pool] {
 	t.Helper()
 	o := object(t, v1alpha1.KindPool, name)
 	o.SetFinalizers([]string{v1alpha1.PoolFinalizer})
@@ -73,10 +73,10 @@ func cached(t *testing.T) {
 	}
 }
 
-func admittedPool(t *testing.T, s *kubestore.Store, cidr string, size int) {
+func activePool(t *testing.T, s *kubestore.Store, cidr string, size int) {
 	t.Helper()
 	create(t, s.Store().Pools, "v4", pool.Pool{Name: "v4", Spec: pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: size}})
-	admit(t, s, "v4")
+	activate(t, s, "v4")
 }
 
 func request(node, id string, n int) ipam.AttachRequest {
@@ -97,7 +97,7 @@ func process(t *testing.T) (*ipam.Client, *calls) {
 // (TestAssignCalls of ipam).
 func TestCallsOfTheLibrary(t *testing.T) {
 	s, _ := open(t)
-	admittedPool(t, s, "10.0.0.0/24", 31) // 128 blocks of 2 addresses
+	activePool(t, s, "10.0.0.0/24", 31) // 128 blocks of 2 addresses
 	attach := func(node, id string, n int, want error) (reads, writes int) {
 		t.Helper()
 		cached(t)
@@ -143,7 +143,7 @@ func TestCallsOfTheLibrary(t *testing.T) {
 func TestManyClientsFillOnePool(t *testing.T) {
 	const clients, addresses = 20, 128
 	s, _ := open(t)
-	admittedPool(t, s, "10.0.0.0/25", 29)
+	activePool(t, s, "10.0.0.0/25", 29)
 	var (
 		wg        sync.WaitGroup
 		mu        sync.Mutex

@@ -173,7 +173,7 @@ func TestWhatOthersWroteSurvives(t *testing.T) {
 	})
 }
 
-// A write keeps the result of admission, and does not change it.
+// A write keeps the result of activation, and does not change it.
 func TestStatusOfAPoolIsNotTheWriters(t *testing.T) {
 	s, _ := open(t)
 	p := pool.Pool{Name: "v4", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.64.0.0/16")}}
@@ -181,10 +181,10 @@ func TestStatusOfAPoolIsNotTheWriters(t *testing.T) {
 	if e := create(t, s.Store().Pools, "v4", p); e.Value.Status != (pool.Status{}) {
 		t.Errorf("created with status %+v; want none", e.Value.Status)
 	}
-	admitted := admit(t, s, "v4")
-	admitted.Value.Spec.Disabled = true
-	admitted.Value.Status = pool.Status{Reason: "Mine"}
-	e, err := s.Store().Pools.Update(t.Context(), admitted)
+	active := activate(t, s, "v4")
+	active.Value.Spec.Disabled = true
+	active.Value.Status = pool.Status{Reason: "Mine"}
+	e, err := s.Store().Pools.Update(t.Context(), active)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,7 @@ var (
 func owned(t *testing.T, inUse bool) *kubestore.Store {
 	t.Helper()
 	s, _ := open(t)
-	admittedPool(t, s, "10.0.0.0/29", 30)
+	activePool(t, s, "10.0.0.0/29", 30)
 	c := ipam.New(s.Store(), ipam.Options{Clock: s})
 	r := request("node-a", "first", 1)
 	r.Addrs = []netip.Addr{netip.MustParseAddr("10.0.0.1")}

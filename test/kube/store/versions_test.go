@@ -62,7 +62,7 @@ func detachOf(ctx context.Context, lib *ipam.Client, id string) error {
 // version has raised the format, this version only reads the block.
 func TestTwoVersionsShareABlock(t *testing.T) {
 	s, _ := open(t)
-	admittedPool(t, s, "10.0.0.0/29", 29)
+	activePool(t, s, "10.0.0.0/29", 29)
 	lib, _ := process(t)
 	for _, id := range []string{"one", "two"} {
 		if err := attach(t, lib, id); err != nil {

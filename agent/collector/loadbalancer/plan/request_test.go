@@ -98,7 +98,7 @@ func FuzzRequest(f *testing.F) {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), AllowedUses: []pool.Use{pool.UseLoadBalancer}}
 		all = append(all, pool.Pool{Name: name, Spec: spec.WithDefaults()})
 	}
-	all = pool.Admit(all, nil)
+	all = pool.DecideStatus(all, nil)
 	f.Fuzz(func(t *testing.T, addrs, pools, key, field string) {
 		s := dualStack(map[string]string{annotation.AddrsKey: addrs, annotation.IPv4PoolsKey: pools, annotation.SharingKey: key})
 		s.LoadBalancerIP = field

@@ -20,7 +20,7 @@ const (
 	Configured = "configured"
 	Unchanged  = "unchanged"
 	Replaced   = "replaced" // the stored object was unreadable
-	Admitted   = "admitted" // the pool is unchanged, and is active from now on
+	Activated  = "admitted" // the pool is unchanged, and is active from now on
 	Restored   = "restored" // the pool was being deleted
 )
 

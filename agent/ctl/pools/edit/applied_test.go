@@ -10,10 +10,10 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// A pool that was stored and handed out nothing is told to be admitted, once.
-func TestNoteAdmitted(t *testing.T) {
-	now := pool.Admit([]pool.Pool{snapshottest.Pool()}, nil)
-	for verb, want := range map[string]string{Unchanged: Admitted, Configured: Configured} {
+// A pool that was stored and handed out nothing is told to be activated, once.
+func TestNoteActivated(t *testing.T) {
+	now := pool.DecideStatus([]pool.Pool{snapshottest.Pool()}, nil)
+	for verb, want := range map[string]string{Unchanged: Activated, Configured: Configured} {
 		done := []Applied{
 			{Ref: store.Ref{Kind: store.KindPool, Name: "default-v4"}, Result: verb},
 			{Ref: store.Ref{Kind: store.KindReservation, Name: "default-v4"}, Result: Unchanged},

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -97,10 +97,10 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 			}
 		}
 	}
-	if len(errs) > 0 { // Admission would repeat these errors.
+	if len(errs) > 0 { // Activation would repeat these errors.
 		return pools, errors.Join(errs...)
 	}
-	pools = predictAdmission(before, pools)
+	pools = predictActivation(before, pools)
 	for _, p := range pools {
 		ref := store.Ref{Kind: store.KindPool, Name: p.Name}
 		if p.Edit == nil || !slices.Contains(refsOf(objects), ref) {
@@ -120,9 +120,9 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 	return pools, errors.Join(errs...)
 }
 
-// withNewSpec returns the stored pool as admission finds it after its spec has been replaced.
+// withNewSpec returns the stored pool as activation finds it after its spec has been replaced.
 func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
-	if !stored.Status.Finalizer || !admission.IsEdit(stored.Spec, spec) {
+	if !stored.Status.Finalizer || !activation.IsEdit(stored.Spec, spec) {
 		return stored.WithSpec(spec)
 	}
 	stored.Edit = &pool.Edit{Spec: spec, Generation: stored.Generation + 1}
@@ -130,12 +130,12 @@ func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
 	return stored
 }
 
-// predictAdmission returns the pools of one address space as admission will decide them. before has its blocks.
-func predictAdmission(before snapshot.Snapshot, pools []pool.Pool) []pool.Pool {
-	blocks := admission.SummarizeAll(before.Values())
+// predictActivation returns the pools of one address space as activation will decide them. before has its blocks.
+func predictActivation(before snapshot.Snapshot, pools []pool.Pool) []pool.Pool {
+	blocks := activation.SummarizeAll(before.Values())
 	ev := pool.Evidence{IsAllocated: blocks.IsInUse, ExplainSpread: blocks.ExplainSpread}
 	for _, cidr := range before.CIDRs() {
-		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return admission.IsCutOff(p, cidr) })
+		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return activation.IsCutOff(p, cidr) })
 		if !isReleased {
 			ev.Ranges = append(ev.Ranges, pool.Range{CIDR: cidr})
 		}
@@ -270,7 +270,7 @@ func (c Cluster) activateAndRelabel(ctx context.Context, before snapshot.Snapsho
 	return c.warnOfGatewaysInUse(ctx, before, done, pools)
 }
 
-// noteActivatedPools changes the result from Unchanged to Admitted for each pool that has just become active,
+// noteActivatedPools changes the result from Unchanged to Activated for each pool that has just become active,
 // or whose waiting edit has just taken effect.
 func noteActivatedPools(done []Applied, before, now []pool.Pool) {
 	hasEdit := func(pools []pool.Pool, name string) bool {
@@ -281,7 +281,7 @@ func noteActivatedPools(done []Applied, before, now []pool.Pool) {
 		becameActive := standing.Serves() && !was[name].Serves()
 		tookEffect := becameActive || (hasEdit(before, name) && !hasEdit(now, name))
 		if a := resultOfPool(done, name); a != nil && a.Result == Unchanged && tookEffect {
-			a.Result = Admitted
+			a.Result = Activated
 		}
 	}
 }

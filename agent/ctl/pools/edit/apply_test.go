@@ -62,7 +62,7 @@ func TestWarningOfAGatewayThatAPodGotMeanwhile(t *testing.T) {
 	}
 }
 
-// apply refuses the edits that admission would refuse (INV-13).
+// apply refuses the edits that activation would refuse (INV-13).
 func TestPredictionOfAnEdit(t *testing.T) {
 	for cidr, isRefused := range map[string]bool{
 		"10.64.0.0/15":   false,

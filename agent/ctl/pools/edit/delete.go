@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/plaintext"
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -119,7 +119,7 @@ func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) err
 	return err
 }
 
-// predictHeir returns the pool that has the CIDR of p, as admission will decide it once p is deleted. isRenamed says that it
+// predictHeir returns the pool that has the CIDR of p, as activation will decide it once p is deleted. isRenamed says that it
 // takes over the addresses of p. Of several such pools, that one is returned.
 func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bool) {
 	isCandidate := func(q pool.Pool) bool { return q.Name != p.Name && q.Spec.CIDR == p.Spec.CIDR && !q.Deleting }
@@ -133,8 +133,8 @@ func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bo
 			pools[i].Spec.PodNetwork = true
 		}
 	}
-	for _, q := range predictAdmission(s, pools) {
-		if admission.IsRename(p, q) {
+	for _, q := range predictActivation(s, pools) {
+		if activation.IsRename(p, q) {
 			return q, true
 		}
 		if isCandidate(q) {

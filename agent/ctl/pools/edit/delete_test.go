@@ -84,7 +84,7 @@ func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 	}
 	b, got := b.Allocate(block.Request{N: 1, Handle: "h", Type: block.Workload, Now: now})
 	for gateway, isDeletable := range map[netip.Addr]bool{got[0].Addr: false, got[0].Addr.Next(): true} {
-		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.Admit([]pool.Pool{
+		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.DecideStatus([]pool.Pool{
 			{Name: "lan", UID: "1", Spec: pool.Spec{CIDR: cidr, PodNetwork: true}.WithDefaults()},
 			{Name: "office", UID: "2", Spec: pool.Spec{CIDR: cidr, Gateway: pool.Gateway{Addr: gateway}}.WithDefaults()},
 		}, nil)}
@@ -96,7 +96,7 @@ func TestPoolInUseCanBeDeletedIfAnotherTakesOver(t *testing.T) {
 		}
 	}
 	for _, useless := range []pool.Spec{{CIDR: cidr, Disabled: true}, {CIDR: cidr, AllowedUses: []pool.Use{pool.UseLoadBalancer}}} {
-		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.Admit([]pool.Pool{
+		s := snapshot.Snapshot{At: now, Blocks: []snapshot.Block{{Block: b}}, Pools: pool.DecideStatus([]pool.Pool{
 			{Name: "lan", UID: "1", Spec: pool.Spec{CIDR: cidr}.WithDefaults()}, {Name: "office", UID: "2", Spec: useless.WithDefaults()},
 		}, nil)}
 		if err := checkDeletable(s, store.Ref{Kind: store.KindPool, Name: "lan"}); err == nil {

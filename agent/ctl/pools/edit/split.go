@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -37,13 +37,13 @@ func (c Cluster) RehearseSplit(ctx context.Context, name string, parts []pool.Po
 // checkNotSplitting returns an error if p takes part in an unfinished split: as the pool that is being split, or
 // as a part of a pool that is marked as deleted already.
 func checkNotSplitting(s snapshot.Snapshot, p pool.Pool) error {
-	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return admission.IsRename(p, q) })
+	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return activation.IsRename(p, q) })
 	if parts := s.Successors(p); len(parts) > 0 && !isRenamed {
 		return fmt.Errorf(`it is being split: to complete the split, which deletes it, run "allod-agent split %s --into N" again with the same flags; to cancel the split, first delete: %s`,
 			store.Ref{Kind: store.KindPool, Name: p.Name}, strings.Join(parts, ", "))
 	}
 	for _, whole := range s.Pools {
-		if admission.IsRename(whole, p) {
+		if activation.IsRename(whole, p) {
 			return fmt.Errorf(`it takes over from pool %s: complete that rename first, with "allod-agent delete ippool/%[1]s"`, whole.Name)
 		}
 		if whole.Deleting && p.SuccessorOf(whole) {

@@ -131,7 +131,7 @@ func podLine(ordinal int, pod, node string) string {
 func (s *Server) putPool(name, cidr string, spec pool.Spec) {
 	spec.CIDR = netip.MustParsePrefix(cidr)
 	p := pool.Pool{Name: name, UID: string(uidOf(name)), Generation: 1, Spec: spec.WithDefaults()}
-	o := v1alpha1.FromPool(pool.Admit([]pool.Pool{p}, nil)[0])
+	o := v1alpha1.FromPool(pool.DecideStatus([]pool.Pool{p}, nil)[0])
 	o.UID = uidOf(name)
 	s.Put(o)
 }

@@ -38,5 +38,5 @@ func FinalizerOf(space string) string {
 	return SpacePoolFinalizer
 }
 
-// IsPoolFinalizer reports whether admission sets and removes the finalizer.
+// IsPoolFinalizer reports whether activation sets and removes the finalizer.
 func IsPoolFinalizer(name string) bool { return name == PoolFinalizer || name == SpacePoolFinalizer }

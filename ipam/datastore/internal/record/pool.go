@@ -76,7 +76,7 @@ type PoolStatus struct {
 	RequiredFeatures       []pool.Feature `json:"requiredFeatures,omitempty"`
 }
 
-// ConditionAllocatable is the condition for the result of admission.
+// ConditionAllocatable is the condition for the result of activation.
 const ConditionAllocatable = "Allocatable"
 
 // The values of a condition's status that this version writes.
@@ -116,7 +116,7 @@ func (m *Moment) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// FromPool returns the stored form of p, with its admission as finalizer and condition. It does
+// FromPool returns the stored form of p, with its activation as finalizer and condition. It does
 // not write Deleting: only a call of Delete marks a pool as deleted.
 func FromPool(p pool.Pool) *Pool {
 	o := &Pool{

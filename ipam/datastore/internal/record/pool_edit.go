@@ -8,11 +8,11 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// ConditionEditPending is present while admission refuses a [pool.Edit].
+// ConditionEditPending is present while activation refuses a [pool.Edit].
 const ConditionEditPending = "EditPending"
 
 // formatEdits adds to the status the last active spec of p, and why its edit is not in effect.
@@ -68,7 +68,7 @@ func parseEdits(p *pool.Pool, status PoolStatus) {
 	if status.ActiveGeneration != p.Status.ObservedGeneration { // The status may be for a new gateway that activeSpec lacks.
 		inEffect.Gateway = p.Spec.Gateway
 	}
-	if admission.IsEdit(inEffect, p.Spec) || replacesRefusedEdit {
+	if activation.IsEdit(inEffect, p.Spec) || replacesRefusedEdit {
 		p.Edit = &pool.Edit{Spec: p.Spec, Generation: p.Generation}
 		if i >= 0 && status.Conditions[i].ObservedGeneration == p.Generation {
 			p.Edit.Reason, p.Edit.Message = status.Conditions[i].Reason, status.Conditions[i].Message

@@ -15,13 +15,13 @@ import (
 func editInBothStores(t *testing.T, test func(w *world, user AttachRequest, edit func(func(*pool.Spec)) pool.Pool)) {
 	inBothStores(t, func(t *testing.T, w *world) {
 		isCluster := w.mem.Store().PoolStatus != nil
-		admit := func() pool.Pool {
+		activate := func() pool.Pool {
 			pools, err := w.c.ReconcilePools(t.Context())
 			w.create(pools, err)
 			return pools[0]
 		}
 		w.pool("lan", "10.0.0.0/24", func(s *pool.Spec) { s.BlockSize, s.Gateway.Addr = 29, addrOf("10.0.0.1") })
-		admit()
+		activate()
 		user := request(pod("node-a", "u1", "c1"), 0, 0)
 		user.Addrs = []netip.Addr{addrOf("10.0.0.200")}
 		w.mustGet(w.c, user)
@@ -34,7 +34,7 @@ func editInBothStores(t *testing.T, test func(w *world, user AttachRequest, edit
 			if _, err := w.mem.Store().Pools.Update(t.Context(), e); err != nil && isCluster {
 				t.Fatal(err)
 			}
-			return admit()
+			return activate()
 		})
 	})
 }

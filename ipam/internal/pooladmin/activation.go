@@ -12,7 +12,7 @@ import (
 
 	"go4.org/netipx"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -20,8 +20,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// maxAdmissionRounds limits how often ReconcilePools starts again because pools have changed.
-const maxAdmissionRounds = 16
+// maxActivationRounds limits how often ReconcilePools starts again because pools have changed.
+const maxActivationRounds = 16
 
 // statusTable is the table of pools with an Update that writes the status, so that commit.CompareAndSwap can do
 // that.
@@ -37,8 +37,8 @@ func (t statusTable) Update(ctx context.Context, e poolEntry) (poolEntry, error)
 
 // ReconcilePools is ipam.Client.ReconcilePools, which has the description.
 func (c Admin) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
-	for round := range maxAdmissionRounds {
-		r, err := c.readAdmission(ctx)
+	for round := range maxActivationRounds {
+		r, err := c.readActivation(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -46,11 +46,11 @@ func (c Admin) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 			return r.pools(), nil
 		}
 		if c.releaseCutOffBlocks(ctx, r) {
-			if r, err = c.readAdmission(ctx); err != nil {
+			if r, err = c.readActivation(ctx); err != nil {
 				return nil, err
 			}
 		}
-		wrote, outdated, err := c.storeAdmission(ctx, r)
+		wrote, outdated, err := c.storeActivation(ctx, r)
 		if err != nil {
 			return r.pools(), err
 		}
@@ -72,19 +72,19 @@ func (c Admin) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 			return r.pools(), err
 		}
 	}
-	return nil, fmt.Errorf("activate IP pools: they changed %d times meanwhile: %w", maxAdmissionRounds, failure.ErrContention)
+	return nil, fmt.Errorf("activate IP pools: they changed %d times meanwhile: %w", maxActivationRounds, failure.ErrContention)
 }
 
-// admissionState has the objects on which the decision about pools depends.
-type admissionState struct {
+// activationState has the objects on which the decision about pools depends.
+type activationState struct {
 	entries []poolEntry
 	ranges  []pool.Range // blocks and affinities
 	// blocks has the blocks in the ranges of pools that may become active or have an edit.
-	blocks     admission.Blocks
+	blocks     activation.Blocks
 	affinities []datastore.AffinityKey
 }
 
-func (r *admissionState) pools() []pool.Pool {
+func (r *activationState) pools() []pool.Pool {
 	out := make([]pool.Pool, len(r.entries))
 	for i, e := range r.entries {
 		out[i] = e.Value
@@ -95,24 +95,24 @@ func (r *admissionState) pools() []pool.Pool {
 // isDecisionStored reports whether the pools in current, which were read after the writes, are the same as
 // in r and have the decided statuses. Then the decision stands, and every host that acquires a block later
 // respects it.
-func (r *admissionState) isDecisionStored(current []poolEntry) bool {
+func (r *activationState) isDecisionStored(current []poolEntry) bool {
 	if len(current) != len(r.entries) {
 		return false
 	}
 	decided := r.decide()
 	for i, e := range current {
 		isChecking := e.Value.Edit != nil && e.Value.Edit.Reason == pool.ReasonChecking // the next round decides
-		if isChecking || !isSameForAdmission(e, r.entries[i]) || !e.Value.HasSameDecision(decided[i]) {
+		if isChecking || !isSameForActivation(e, r.entries[i]) || !e.Value.HasSameDecision(decided[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-// readAdmission lists pools, affinities and blocks, in this order. An unreadable object fails the list,
+// readActivation lists pools, affinities and blocks, in this order. An unreadable object fails the list,
 // because it may be the reason to refuse a pool. Of a block outside the changing pools, the CIDR and the pool are enough.
-func (c Admin) readAdmission(ctx context.Context) (*admissionState, error) {
-	r := &admissionState{}
+func (c Admin) readActivation(ctx context.Context) (*activationState, error) {
+	r := &activationState{}
 	var err error
 	if r.entries, err = c.Store.Pools.List(ctx, datastore.Query{Strict: true}); err != nil {
 		return nil, fmt.Errorf("list IP pools: %w", err)
@@ -127,19 +127,19 @@ func (c Admin) readAdmission(ctx context.Context) (*admissionState, error) {
 	}
 	changing := slices.DeleteFunc(r.pools(), func(p pool.Pool) bool { return p.Status.Allocatable && p.Edit == nil })
 	const strict = true
-	blocks, err := records.ReadBlocksIn(ctx, c.Store, findRangesToRead(changing), strict, func(e records.BlockEntry) (admission.Block, bool) { return admission.Summarize(e.Value), true })
+	blocks, err := records.ReadBlocksIn(ctx, c.Store, findRangesToRead(changing), strict, func(e records.BlockEntry) (activation.Block, bool) { return activation.Summarize(e.Value), true })
 	if err != nil {
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
 	r.ranges = append(r.ranges, blocks.All...)
-	r.blocks = make(admission.Blocks, len(blocks.Kept))
+	r.blocks = make(activation.Blocks, len(blocks.Kept))
 	for _, use := range blocks.Kept {
 		r.blocks[use.CIDR] = use
 	}
 	return r, nil
 }
 
-// findRangesToRead returns the ranges in which admission needs the contents of the blocks: where a pool may become
+// findRangesToRead returns the ranges in which activation needs the contents of the blocks: where a pool may become
 // active, and the pools with an edit. Of an active pool that gets wider only the new part counts.
 func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
 	for _, p := range changing {
@@ -149,7 +149,7 @@ func findRangesToRead(changing []pool.Pool) (ranges []netip.Prefix) {
 		widened := p.Spec
 		widened.CIDR, widened.Ranges = written, p.Written().Ranges
 		switch {
-		case isWidened && p.Status.Allocatable && !admission.IsEdit(widened, p.Written()):
+		case isWidened && p.Status.Allocatable && !activation.IsEdit(widened, p.Written()):
 			ranges = append(ranges, subtractPrefix(written, p.Spec.CIDR)...)
 		case mayBecomeActive || p.Edit != nil:
 			ranges = append(ranges, p.Footprint())
@@ -167,12 +167,12 @@ func subtractPrefix(wide, narrow netip.Prefix) []netip.Prefix {
 	return set.Prefixes()
 }
 
-// decide returns the pools of r as admission wants them.
-func (r *admissionState) decide() []pool.Pool {
+// decide returns the pools of r as activation wants them.
+func (r *activationState) decide() []pool.Pool {
 	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, ExplainSpread: r.blocks.ExplainSpread})
 }
 
-// storeAdmission writes each status that differs from the decision, at the revision of the pool that was
+// storeActivation writes each status that differs from the decision, at the revision of the pool that was
 // read. It reports outdated if a pool has changed since, which makes the decision void.
 //
 // Two callers could each grant one of two overlapping pools. But at least one of them has seen both pools.
@@ -180,7 +180,7 @@ func (r *admissionState) decide() []pool.Pool {
 // other caller's grant came first, this write fails. If that grant comes later, it finds a new revision and
 // fails. That is why refusals are written first, and why a grant is skipped if the write of an overlapping
 // pool has failed.
-func (c Admin) storeAdmission(ctx context.Context, r *admissionState) (wrote, outdated bool, err error) {
+func (c Admin) storeActivation(ctx context.Context, r *activationState) (wrote, outdated bool, err error) {
 	refuse, grant := r.planWrites()
 	unrecorded := c.recordBeforeActivation(ctx, r, grant)
 	failed := map[string]bool{}
@@ -218,16 +218,16 @@ func (c Admin) storeAdmission(ctx context.Context, r *admissionState) (wrote, ou
 
 // statusWrite is the status to store for one pool.
 type statusWrite struct {
-	index int // into admissionState.entries
+	index int // into activationState.entries
 	want  pool.Pool
 	after []string // the write is skipped if that of one of these pools has failed
 }
 
-// planWrites returns the status writes that admission needs. grant has the allocatable pools that need a
+// planWrites returns the status writes that activation needs. grant has the allocatable pools that need a
 // write, and the pools that get a wider CIDR. refuse has the other pools that need one, and also each refused
-// pool or edit that overlaps one in grant; storeAdmission explains why. An edited pool goes first in its
+// pool or edit that overlaps one in grant; storeActivation explains why. An edited pool goes first in its
 // list, because a narrower CIDR may make room for another pool.
-func (r *admissionState) planWrites() (refuse, grant []statusWrite) {
+func (r *activationState) planWrites() (refuse, grant []statusWrite) {
 	decided := r.decide()
 	overlapsGrant, isGranted := map[int]bool{}, map[int]bool{}
 	for i, want := range decided {
@@ -274,7 +274,7 @@ func (c Admin) storeStatus(ctx context.Context, seen poolEntry, want pool.Pool) 
 		switch {
 		case e.UID == seen.UID && e.Rev == seen.Rev:
 			return want, true, nil
-		case isSameForAdmission(e, seen) && gotWantedStatus:
+		case isSameForActivation(e, seen) && gotWantedStatus:
 			return e.Value, false, nil // a reply was lost, or somebody else decided the same
 		}
 		return e.Value, false, failure.ErrStale
@@ -282,9 +282,9 @@ func (c Admin) storeStatus(ctx context.Context, seen poolEntry, want pool.Pool) 
 	return err
 }
 
-// isSameForAdmission reports whether two versions of a pool are the same for admission, apart from the
+// isSameForActivation reports whether two versions of a pool are the same for activation, apart from the
 // status.
-func isSameForAdmission(a, b poolEntry) bool {
+func isSameForActivation(a, b poolEntry) bool {
 	return a.UID == b.UID && writtenGeneration(a.Value) == writtenGeneration(b.Value) && a.Value.Deleting == b.Value.Deleting
 }
 

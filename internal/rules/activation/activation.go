@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package admission says what blocks mean for the admission of pools. Both stores, the collector and the commands make
+// Package activation says what blocks mean for the activation of pools. Both stores, the collector and the commands make
 // their [pool.Evidence] with it, so that [pool.Decide] gives them the same answer (INV-13).
-package admission
+package activation
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ import (
 // HoldsUp reports whether a record can stand in the way of an edit. Another machine does not: a probe finds the router too.
 func HoldsUp(s block.Slot) bool { return s.State == block.Allocated && !s.IsForeign() }
 
-// Block is the part of a block that admission needs. The whole blocks of a large pool take hundreds of megabytes.
+// Block is the part of a block that activation needs. The whole blocks of a large pool take hundreds of megabytes.
 type Block struct {
 	CIDR     netip.Prefix
 	InUse    []netip.Addr
@@ -45,7 +45,7 @@ func (b *Block) Add(addr netip.Addr, s block.Slot) {
 	}
 }
 
-// Summarize returns the part of b that admission needs.
+// Summarize returns the part of b that activation needs.
 func Summarize(b block.Block) Block {
 	summary := Block{CIDR: b.CIDR, IsClosed: b.CanAllocate() != nil, Home: b.Affinity}
 	for addr, slot := range b.All() {
@@ -115,7 +115,7 @@ func IsCutOff(p pool.Pool, cidr netip.Prefix) bool {
 	return next.Bits() > p.Spec.CIDR.Bits() && isInside(p.Spec.CIDR) && !isInside(next)
 }
 
-// FindUnusedCutOff returns the blocks that admission releases before it narrows p. Nodes keep empty blocks, so the edit
+// FindUnusedCutOff returns the blocks that activation releases before it narrows p. Nodes keep empty blocks, so the edit
 // would otherwise wait for ever. There are none if one that is cut off is in use, or if the edit is invalid.
 func (bs Blocks) FindUnusedCutOff(p pool.Pool) (cutOff []netip.Prefix) {
 	if p.Edit == nil || p.WithSpec(p.Written()).Validate() != nil || p.CheckFeatures() != nil {

@@ -14,13 +14,13 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// deferredPools are the pools of an engine with Options.AdmitLater: their admission is a
+// deferredPools are the pools of an engine with Options.ActivateLater: their activation is a
 // write of its own, and one with a finalizer is deleted in two steps.
 type deferredPools struct {
 	*table[string, pool.Pool]
 }
 
-// beforeDeferredPoolWrite is kind.beforeWrite for pools with Options.AdmitLater. Like an API server, it
+// beforeDeferredPoolWrite is kind.beforeWrite for pools with Options.ActivateLater. Like an API server, it
 // refuses an invalid change, raises the generation if the spec has changed, and keeps the stored status,
 // finalizers and deletion mark.
 func (e *engine) beforeDeferredPoolWrite(tx Tx, o record.Object, old, changed *pool.Pool) error {
@@ -72,7 +72,7 @@ func (t deferredPools) Delete(ctx context.Context, e datastore.Entry[string, poo
 }
 
 // applyEdits writes the last active spec of p into the status. It removes the condition about an edit, which
-// applyAdmission adds again if p has one.
+// applyActivation adds again if p has one.
 func applyEdits(status *record.PoolStatus, p pool.Pool) {
 	wanted := record.FromPool(p).Status
 	status.FormerCIDRs, status.FormerCIDRsWithoutPods = wanted.FormerCIDRs, wanted.FormerCIDRsWithoutPods
@@ -94,7 +94,7 @@ func (t deferredPools) storeStatus(ctx context.Context, e datastore.Entry[string
 		}
 		toStore := o.(*record.Pool)
 		applyEdits(&toStore.Status, e.Value)
-		toStore = t.applyAdmission(toStore, e.Value)
+		toStore = t.applyActivation(toStore, e.Value)
 		if e.Value.Succeeds != "" {
 			annotations := map[string]string{}
 			maps.Copy(annotations, toStore.Annotations)

@@ -98,9 +98,9 @@ func (w *world) claimAll(round string) {
 	}
 }
 
-// Two admissions, each stopped at every call against the other, while pools come that
+// Two activations, each stopped at every call against the other, while pools come that
 // overlap and nodes take what is handed out: one pool gets the range and keeps it.
-func TestFaultTwoAdmissions(t *testing.T) {
+func TestFaultTwoActivations(t *testing.T) {
 	for name, tt := range map[string]struct {
 		before  func(w *world)
 		between func(w *world) // the two
@@ -137,7 +137,7 @@ func TestFaultTwoAdmissions(t *testing.T) {
 						continue
 					}
 					w := newWorld(t)
-					w.admitLater()
+					w.activateLater()
 					tt.before(w)
 					a := w.reconcileUntil("A", k)
 					w.claimAll("1")

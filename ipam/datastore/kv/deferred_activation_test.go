@@ -13,9 +13,9 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Admission decides that a renamed pool succeeds the old one, so the status carries that.
+// Activation decides that a renamed pool succeeds the old one, so the status carries that.
 func TestStatusStoresTheSuccession(t *testing.T) {
-	s := memstore.New(memstore.Options{AdmitLater: true}).Store()
+	s := memstore.New(memstore.Options{ActivateLater: true}).Store()
 	e, err := s.Pools.Create(t.Context(), "new", pool.Pool{Spec: pool.Spec{CIDR: cidr("10.0.0.0/24")}})
 	if err != nil {
 		t.Fatal(err)
@@ -29,10 +29,10 @@ func TestStatusStoresTheSuccession(t *testing.T) {
 	}
 }
 
-// With AdmitLater the tables decide as little as an API server's: nothing of a pool but
+// With ActivateLater the tables decide as little as an API server's: nothing of a pool but
 // its generation, no label, and a pool with a finalizer goes only without it.
-func TestAdmitLater(t *testing.T) {
-	s := memstore.New(memstore.Options{AdmitLater: true}).Store()
+func TestActivateLater(t *testing.T) {
+	s := memstore.New(memstore.Options{ActivateLater: true}).Store()
 	e, err := s.Pools.Create(t.Context(), "v4", pool.Pool{Spec: pool.Spec{CIDR: cidr("10.0.0.0/24"), BlockSize: 30}})
 	if err != nil || e.Value.Status != (pool.Status{}) || e.Value.Generation != 1 {
 		t.Fatalf("create: %+v, %v", e.Value, err)

@@ -18,14 +18,14 @@ import (
 
 // These tests stop a collector between its reads and its writes. The tests of package ipam cover whole calls.
 
-// world is a store that leaves admission to its Admin.
+// world is a store that leaves activation to its Admin.
 type world struct {
 	Admin
 	t *testing.T
 }
 
 func newWorld(t *testing.T) world {
-	s := memstore.New(memstore.Options{AdmitLater: true}).Store()
+	s := memstore.New(memstore.Options{ActivateLater: true}).Store()
 	return world{Admin{Homes: home.Homes{Store: &records.Store{Store: s, Backoff: commit.NewBackoff(nil, nil)}}}, t}
 }
 
@@ -68,14 +68,14 @@ func TestWideningRacesANewPool(t *testing.T) {
 		w.create("wide", "10.0.0.0/29", 30)
 		w.reconcile()
 		w.edit("wide", func(s *pool.Spec) { s.CIDR = netip.MustParsePrefix("10.0.0.0/28") })
-		early := must(w.readAdmission(t.Context()))
+		early := must(w.readActivation(t.Context()))
 		w.create("new", "10.0.0.8/29", 31)
-		order := []*admissionState{early, must(w.readAdmission(t.Context()))}
+		order := []*activationState{early, must(w.readActivation(t.Context()))}
 		if first == "new" {
 			slices.Reverse(order)
 		}
 		for _, r := range order {
-			if _, _, err := w.storeAdmission(t.Context(), r); err != nil {
+			if _, _, err := w.storeActivation(t.Context(), r); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -118,7 +118,7 @@ func TestStatusIsStoredOnlyForThePoolThatWasJudged(t *testing.T) {
 		if tt.isDecided {
 			w.reconcile()
 		}
-		r := must(w.readAdmission(t.Context()))
+		r := must(w.readActivation(t.Context()))
 		tt.rival(w)
 		if err := w.storeStatus(t.Context(), r.entries[0], r.decide()[0]); !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want %v", name, err, tt.want)
@@ -138,7 +138,7 @@ func TestSplitPoolOutlivesItsBlocks(t *testing.T) {
 	}
 }
 
-// Without its blocks, admission would not see that the gateway of a disabled successor is in use.
+// Without its blocks, activation would not see that the gateway of a disabled successor is in use.
 func TestBlocksOfANewDisabledPoolAreRead(t *testing.T) {
 	p := pool.Pool{Name: "new", Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Disabled: true}.WithDefaults()}
 	if got := findRangesToRead([]pool.Pool{p}); !slices.Equal(got, []netip.Prefix{p.Spec.CIDR}) {

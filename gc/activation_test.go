@@ -22,11 +22,11 @@ import (
 // editedCluster has a running collector and the active pool "v4", 10.0.0.0/28 with two blocks.
 type editedCluster struct {
 	*reportingCluster
-	hasOldCRD  atomic.Bool  // it drops the active spec
-	admissions atomic.Int64 // each lists all blocks
+	hasOldCRD   atomic.Bool  // it drops the active spec
+	activations atomic.Int64 // each lists all blocks
 }
 
-// countedPools counts the strict lists, with which admission begins.
+// countedPools counts the strict lists, with which activation begins.
 type countedPools struct {
 	datastore.Table[string, pool.Pool]
 	count *atomic.Int64
@@ -42,11 +42,11 @@ func (t countedPools) List(ctx context.Context, q datastore.Query) ([]datastore.
 func testEdits(t *testing.T, hasOldCRD bool, test func(c *editedCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		mem := memstore.New(memstore.Options{AdmitLater: true})
+		mem := memstore.New(memstore.Options{ActivateLater: true})
 		c := &editedCluster{reportingCluster: &reportingCluster{t: t, mem: mem, store: mem.Store(), pods: map[string]owner.Holder{}}}
 		c.hasOldCRD.Store(hasOldCRD)
 		store := c.store
-		store.Pools = countedPools{store.Pools, &c.admissions}
+		store.Pools = countedPools{store.Pools, &c.activations}
 		store.PoolStatus = func(ctx context.Context, e datastore.Entry[string, pool.Pool]) (datastore.Entry[string, pool.Pool], error) {
 			e.Value.IsSpecRecorded = e.Value.IsSpecRecorded && !c.hasOldCRD.Load()
 			return c.store.PoolStatus(ctx, e)
@@ -91,18 +91,18 @@ func (c *editedCluster) editTo(spec pool.Spec) pool.Pool {
 	return c.getPool()
 }
 
-// wantQuiet fails if there are more than so many admissions in an hour in which nothing changes.
+// wantQuiet fails if there are more than so many activations in an hour in which nothing changes.
 func (c *editedCluster) wantQuiet(limit int64) {
 	c.t.Helper()
 	after(2 * time.Minute)
-	before := c.admissions.Load()
+	before := c.activations.Load()
 	after(time.Hour)
-	if n := c.admissions.Load() - before; n > limit {
+	if n := c.activations.Load() - before; n > limit {
 		c.t.Errorf("%d admissions in an idle hour; want at most %d", n, limit)
 	}
 }
 
-const rechecksPerHour = int64(time.Hour / admissionRecheck)
+const rechecksPerHour = int64(time.Hour / activationRecheck)
 
 var firstAddresses = pool.AddressRange{Addresses: []pool.Interval{"10.0.0.1-10.0.0.3"}}
 
@@ -118,7 +118,7 @@ func TestWideningRecordsTheNewPart(t *testing.T) {
 	})
 }
 
-// A pod that has the gateway has no record. It needs one when the gateway moves, also if no admission sees that (INV-1).
+// A pod that has the gateway has no record. It needs one when the gateway moves, also if no activation sees that (INV-1).
 func TestFormerGatewayIsRecorded(t *testing.T) {
 	for _, hasOldCRD := range []bool{false, true} {
 		testEdits(t, hasOldCRD, func(c *editedCluster) {
@@ -149,7 +149,7 @@ func TestNarrowingFollowsTheLastPod(t *testing.T) {
 	})
 }
 
-// The State must see an obstacle go when admission would, or the collector never asks for that admission (INV-13).
+// The State must see an obstacle go when activation would, or the collector never asks for that activation (INV-13).
 func TestEditWaitsForNoCooldownAndNoOtherMachine(t *testing.T) {
 	asGateway := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), Gateway: pool.Gateway{Addr: netip.MustParseAddr("10.0.0.6")}}
 	asBroadcast := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/29")}
@@ -259,7 +259,7 @@ func TestActiveSpecIsRecordedOnceTheCRDHasIt(t *testing.T) {
 	testEdits(t, true, func(c *editedCluster) {
 		c.wantQuiet(rechecksPerHour)
 		c.hasOldCRD.Store(false)
-		after(admissionRecheck + maxPassInterval)
+		after(activationRecheck + maxPassInterval)
 		if !c.getPool().IsSpecRecorded {
 			c.t.Error("the active spec is not recorded")
 		}

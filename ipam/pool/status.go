@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Admit decides the status of every pool, and returns the pools in the order given. It does not change its
+// DecideStatus decides the status of every pool, and returns the pools in the order given. It does not change its
 // arguments. blocks has every CIDR with a block or an affinity. A pending affinity counts, because its block
 // is about to be created. The decision depends on nothing else. Deciding again on the result gives the same
 // reasons, though a message may name another of several pools that are in the way.
@@ -27,12 +27,12 @@ import (
 // Overlapping pools go in this order: pools with a granted range that are not being deleted, pools
 // being deleted, other pools. Of equals the older pool goes first, then the order is by name. A
 // pool keeps its range while it is disabled, or refused for another reason than the overlap. The
-// successor of a pool ([Pool.SuccessorOf]) is admitted beside it, and [Select] passes it over until
+// successor of a pool ([Pool.SuccessorOf]) is activated beside it, and [Select] passes it over until
 // the other is being deleted. So at every moment one of the two hands out addresses.
 //
-// Admit sets the finalizer with OK, and for the disabled successor of a pool that has it. It never removes it.
+// DecideStatus sets the finalizer with OK, and for the disabled successor of a pool that has it. It never removes it.
 // [Reconcile] removes it when a deleted pool has no block and no affinity left.
-func Admit(pools []Pool, blocks []netip.Prefix) []Pool {
+func DecideStatus(pools []Pool, blocks []netip.Prefix) []Pool {
 	winner := overlapWinners(pools, Pool.SuccessorOf)
 	out := slices.Clone(pools)
 	for i := range out {
@@ -41,7 +41,7 @@ func Admit(pools []Pool, blocks []netip.Prefix) []Pool {
 			continue // only a version that knows the feature can judge the pool
 		}
 		s := Status{Finalizer: p.Status.Finalizer, ObservedGeneration: p.Generation}
-		s.Reason, s.Message = admissionReason(*p, winner[i], blocks)
+		s.Reason, s.Message = activationReason(*p, winner[i], blocks)
 		s.Allocatable = s.Reason == ReasonOK
 		inheritsBlocks := func(whole Pool) bool { return whole.Status.Finalizer && p.SuccessorOf(whole) }
 		s.Finalizer = s.Finalizer || s.Allocatable || (s.Reason == ReasonDisabled && slices.ContainsFunc(pools, inheritsBlocks))
@@ -56,7 +56,7 @@ type Range struct {
 	CIDR netip.Prefix
 }
 
-// Reconcile is [Admit], and takes the finalizer off a pool that is being deleted once no block and no
+// Reconcile is [DecideStatus], and takes the finalizer off a pool that is being deleted once no block and no
 // affinity belongs to it ([OfBlock]). A pool with successors stays until no block or affinity names it, so
 // a split is complete when the pool is gone.
 func Reconcile(pools []Pool, ranges []Range) []Pool {
@@ -66,7 +66,7 @@ func Reconcile(pools []Pool, ranges []Range) []Pool {
 			used[i] = true
 		}
 	}
-	out := Admit(pools, distinctCIDRs(ranges))
+	out := DecideStatus(pools, distinctCIDRs(ranges))
 	for i := range out {
 		if out[i].Deleting && !used[i] && out[i].CheckFeatures() == nil {
 			out[i].Status.Finalizer = false
@@ -85,9 +85,9 @@ func distinctCIDRs(ranges []Range) []netip.Prefix {
 	return slices.Compact(cidrs)
 }
 
-// admissionReason returns the reason and the message of the status of p. winner is the overlapping pool that
+// activationReason returns the reason and the message of the status of p. winner is the overlapping pool that
 // goes first, or nil.
-func admissionReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, message string) {
+func activationReason(p Pool, winner *Pool, blocks []netip.Prefix) (reason, message string) {
 	if p.Deleting {
 		return ReasonTerminating, "the pool is being deleted"
 	}
@@ -149,7 +149,7 @@ func findOtherSize(p Pool, blocks []netip.Prefix) (first netip.Prefix, n int) {
 	return first, n
 }
 
-// overlapWinners returns for each pool the overlapping pool that goes first, or nil. [Admit] and [Select]
+// overlapWinners returns for each pool the overlapping pool that goes first, or nil. [DecideStatus] and [Select]
 // both use it. It visits the pools in the order of their precedence, and a pool gets its range unless an
 // earlier pool holds a part of it. mayShare, unless nil, reports whether two overlapping pools may both
 // have their range.
@@ -200,9 +200,9 @@ func precedence(p Pool) int {
 	return 3
 }
 
-// hasGrantedRange reports whether admission has given the pool its range, so that it goes before overlapping
+// hasGrantedRange reports whether activation has given the pool its range, so that it goes before overlapping
 // pools. The pool keeps the range while it is disabled, invalid or has blocks of another size. The
-// generation does not matter, because a new CIDR is an [Edit] until admission accepts it.
+// generation does not matter, because a new CIDR is an [Edit] until activation accepts it.
 func hasGrantedRange(s Status) bool {
 	if !s.Finalizer {
 		return false

@@ -20,7 +20,7 @@ func born(minute int) func(*Pool) {
 	return func(p *Pool) { p.Created = epoch.Add(time.Duration(minute) * time.Minute) }
 }
 
-// was gives a pool the status of an earlier admission.
+// was gives a pool the status of an earlier activation.
 func was(reason string) func(*Pool) {
 	return func(p *Pool) {
 		p.Generation = 1
@@ -34,7 +34,7 @@ func disabled(p *Pool) { p.Spec.Disabled = true }
 
 func blockSize(n int) func(*Pool) { return spec(func(s *Spec) { s.BlockSize = n }) }
 
-func TestAdmit(t *testing.T) {
+func TestDecideStatus(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		pools  []Pool
@@ -114,7 +114,7 @@ func TestAdmit(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []string
-			for i, p := range Admit(c.pools, c.blocks) {
+			for i, p := range DecideStatus(c.pools, c.blocks) {
 				got = append(got, p.Name+" "+p.Status.Reason)
 				if ok := p.Status.Reason == ReasonOK; p.Status.Allocatable != ok || ok && !p.Status.Finalizer ||
 					p.Status.ObservedGeneration != p.Generation || c.pools[i].Status.Finalizer && !p.Status.Finalizer || p.Status.Message == "" {
@@ -128,8 +128,8 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
-func TestAdmitMessages(t *testing.T) {
-	pools := Admit([]Pool{
+func TestStatusMessages(t *testing.T) {
+	pools := DecideStatus([]Pool{
 		valid("first", "10.0.0.0/24", born(1)),
 		valid("second", "10.0.0.0/16", born(2)),
 		valid("third", "10.1.0.0/16", born(3)),
@@ -165,7 +165,7 @@ func TestDeletionIsAdvisedOnlyForARename(t *testing.T) {
 		"for Services":       {func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} }, false},
 		"another block size": {func(s *Spec) { s.BlockSize = 28 }, false},
 	} {
-		pools := Admit([]Pool{valid("lan", "10.0.0.0/24", born(1)), valid("next", "10.0.0.0/24", born(2), spec(tt.change))}, nil)
+		pools := DecideStatus([]Pool{valid("lan", "10.0.0.0/24", born(1)), valid("next", "10.0.0.0/24", born(2), spec(tt.change))}, nil)
 		if m := pools[1].Status.Message; strings.Contains(m, "delete lan") != tt.isAdvised {
 			t.Errorf("%s: %s", name, m)
 		}
@@ -195,11 +195,11 @@ func drawPools(t *rapid.T) []Pool {
 	return out
 }
 
-// TestAdmitProperties: of overlapping pools at most one is allocatable, no block
+// TestStatusProperties: of overlapping pools at most one is allocatable, no block
 // of another size is in it (case C8), a refused range has a holder, and the
 // decision depends neither on the order of the pools nor on having been made
 // before.
-func TestAdmitProperties(t *testing.T) {
+func TestStatusProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pools := drawPools(t)
 		var blocks []netip.Prefix
@@ -207,7 +207,7 @@ func TestAdmitProperties(t *testing.T) {
 			blocks = append(blocks, drawPrefix(t, "10.9.8.0", 8))
 		}
 		before := slices.Clone(pools)
-		got := Admit(pools, blocks)
+		got := DecideStatus(pools, blocks)
 		if d := cmp.Diff(before, pools, comparers); d != "" {
 			t.Fatalf("the argument changed (-before +after):\n%s", d)
 		}
@@ -228,15 +228,15 @@ func TestAdmitProperties(t *testing.T) {
 				t.Fatalf("%s lost its range to nobody", p.Name)
 			}
 		}
-		second := Admit(got, blocks)
+		second := DecideStatus(got, blocks)
 		noMessage := cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Message" }, cmp.Ignore())
 		if d := cmp.Diff(got, second, comparers, noMessage); d != "" {
 			t.Fatalf("admitted again (-first +second):\n%s", d)
 		}
-		if d := cmp.Diff(second, Admit(second, blocks), comparers); d != "" {
+		if d := cmp.Diff(second, DecideStatus(second, blocks), comparers); d != "" {
 			t.Fatalf("admitted a third time (-second +third):\n%s", d)
 		}
-		shuffled := Admit(rapid.Permutation(pools).Draw(t, "order"), blocks)
+		shuffled := DecideStatus(rapid.Permutation(pools).Draw(t, "order"), blocks)
 		slices.SortFunc(shuffled, func(a, b Pool) int { return strings.Compare(a.Name, b.Name) })
 		if d := cmp.Diff(got, shuffled, comparers); d != "" {
 			t.Fatalf("in another order (-first +second):\n%s", d)

@@ -8,22 +8,22 @@ import (
 	"slices"
 	"time"
 
-	"github.com/allod/allod/internal/rules/admission"
+	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// admissionRecheck is the longest time between two admissions while a pool needs one whose result the State cannot
+// activationRecheck is the longest time between two activations while a pool needs one whose result the State cannot
 // predict.
-const admissionRecheck = 10 * time.Minute
+const activationRecheck = 10 * time.Minute
 
-// admissionHints limits the admissions that may change nothing, because each of them lists all blocks. The State
+// activationHints limits the activations that may change nothing, because each of them lists all blocks. The State
 // does not know whether the CRD can store the active spec of a pool, nor the pools of other address spaces. So a pool
-// without an active spec, or a range copy without a pool, causes one admission after each hint that the result may be another.
-type admissionHints struct {
+// without an active spec, or a range copy without a pool, causes one activation after each hint that the result may be another.
+type activationHints struct {
 	count int       // all hints so far
-	tried int       // the count at the pass before the last successful admission
-	timed time.Time // when admissionRecheck last gave a hint
+	tried int       // the count at the pass before the last successful activation
+	timed time.Time // when activationRecheck last gave a hint
 	// isUrgent says that an obstacle may have gone since the last pass.
 	isUrgent bool
 	// narrowing are the CIDRs of the pools whose edit waited for blocks at the last pass.
@@ -31,19 +31,19 @@ type admissionHints struct {
 }
 
 // noteUnused notes that a block has no address any more, or that a block or an affinity was deleted.
-func (h *admissionHints) noteUnused(cidr netip.Prefix) {
+func (h *activationHints) noteUnused(cidr netip.Prefix) {
 	h.isUrgent = h.isUrgent || slices.ContainsFunc(h.narrowing, cidr.Overlaps)
 }
 
-// planAdmission decides whether the Plan calls ipam.Client.ReconcilePools.
-func (p *pass) planAdmission() {
+// planActivation decides whether the Plan calls ipam.Client.ReconcilePools.
+func (p *pass) planActivation() {
 	hints := &p.state.hints
 	hints.isUrgent, hints.narrowing = false, nil
-	if p.now.Sub(hints.timed) >= admissionRecheck {
+	if p.now.Sub(hints.timed) >= activationRecheck {
 		hints.count++
 		hints.timed = p.now
 	}
-	p.plan.Admit, p.plan.hints = p.state.Unadmitted(), hints.count
+	p.plan.Activate, p.plan.hints = p.state.NeedsActivation(), hints.count
 	for _, q := range p.pools {
 		hints.isUrgent = hints.isUrgent || q.Deleting // Its last owner may go at any time, and its blocks then need several passes.
 		if q.Edit != nil && q.Edit.Reason == pool.ReasonAddressesInUse {
@@ -53,13 +53,13 @@ func (p *pass) planAdmission() {
 	}
 }
 
-// planNarrowing plans an admission if only empty blocks lie outside the narrower CIDR that q waits for, because
-// admission releases them.
+// planNarrowing plans an activation if only empty blocks lie outside the narrower CIDR that q waits for, because
+// activation releases them.
 func (p *pass) planNarrowing(q pool.Pool) {
 	hasFree, hasCooling := false, false
 	for cidr, r := range p.state.blocks.Items {
 		switch {
-		case !admission.IsCutOff(q, cidr):
+		case !activation.IsCutOff(q, cidr):
 		case slices.ContainsFunc(r.held, holdsUp):
 			return
 		case p.isFree(r):
@@ -71,17 +71,17 @@ func (p *pass) planNarrowing(q pool.Pool) {
 	if hasCooling {
 		p.state.hints.isUrgent = true // The end of a cooldown changes no block.
 	} else if hasFree {
-		p.plan.Admit = true
+		p.plan.Activate = true
 	}
 }
 
-func holdsUp(h packedSlot) bool { return admission.HoldsUp(h.slot()) }
+func holdsUp(h packedSlot) bool { return activation.HoldsUp(h.slot()) }
 
-// Unadmitted reports whether admission has something to do: to store another decision of [pool.Decide] or a pool's
+// NeedsActivation reports whether activation has something to do: to store another decision of [pool.Decide] or a pool's
 // active spec, or to delete a range copy. It is cheap enough to call after each change of a pool.
 //
-// What the State cannot predict counts only until the next admission has succeeded, and again after each hint.
-func (s *State) Unadmitted() bool {
+// What the State cannot predict counts only until the next activation has succeeded, and again after each hint.
+func (s *State) NeedsActivation() bool {
 	pools := slices.Collect(maps.Values(s.pools.Items))
 	hasNewHint := s.hints.count != s.hints.tried
 	for _, r := range s.reservations.Items {
@@ -116,12 +116,12 @@ func (s *State) Unadmitted() bool {
 
 // explainSpread is pool.Evidence.ExplainSpread.
 func (s *State) explainSpread(of netip.Prefix) string {
-	blocks := admission.Blocks{}
+	blocks := activation.Blocks{}
 	for cidr, r := range s.blocks.Items {
 		if !cidr.Overlaps(of) {
 			continue
 		}
-		summary := admission.Block{CIDR: cidr, Home: r.affinity}
+		summary := activation.Block{CIDR: cidr, Home: r.affinity}
 		for _, h := range r.held {
 			summary.Add(block.AddrAt(cidr, int(h.ordinal)), h.slot())
 		}
