@@ -40,9 +40,10 @@
 //
 // An owner is the object that has an address. The home of a block is the node, or the virtual name, that
 // the block's affinity names; "host" means the home of the present request. A host acquires a block by
-// creating an affinity for it. Exported names and messages that are older than this wording, such as
-// [Client.ClaimAffinity], say "claim" for that. Elsewhere a claim is an IPAMClaim. A fence is a write that
-// makes an earlier write of unknown outcome fail if it arrives late.
+// creating an affinity for it. [Client.ClaimAffinity] does that too; elsewhere a claim is an IPAMClaim.
+// To book an address is to record one that is in use already. The keeper of a sticky address is the StatefulSet or
+// IPAMClaim that has it between two pods. A fence is a write that makes an earlier write of unknown outcome fail if
+// it arrives late.
 //
 // # Where things are
 //

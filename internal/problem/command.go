@@ -83,7 +83,7 @@ var hostOnlyFlag = sync.OnceValue(func() *regexp.Regexp {
 })
 
 // Quote returns the text of a library or an agent with the commands in it named after p. Their authors cannot know how
-// the program is called, and released ones have no other way to advise a command.
+// the program is called.
 func (p Program) Quote(text string) string {
 	if !strings.Contains(text, agentProgram) {
 		return text
