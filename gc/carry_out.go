@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// The kinds of work in a Plan, for the log and for an Observer.
+// The kinds of work in a Plan, for the log and for an Observer. They are also the values of a label of the metrics.
 const (
 	opRelease    = "release leaked addresses"
 	opCollect    = "collect cooled addresses"

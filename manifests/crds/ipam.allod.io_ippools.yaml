@@ -645,7 +645,7 @@ spec:
               rule: '!self.?rangesOnly.orValue(false) || has(self.ranges)'
           status:
             description: |-
-              IPPoolStatus has the result of admission and the use of the pool. The numbers are decimal
+              IPPoolStatus has the result of activation and the use of the pool. The numbers are decimal
               text, because a pool may have more than 2^64 addresses.
             properties:
               activeCIDR:

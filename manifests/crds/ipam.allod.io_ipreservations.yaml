@@ -73,8 +73,8 @@ spec:
                 description: Hosts give static IPs to the interfaces of VMs and pods
                   by their MAC addresses. They need Kubernetes.
                 items:
-                  description: Host reserves IP addresses for the interface with one
-                    MAC address. No other interface or Service gets them.
+                  description: MACReservation reserves IP addresses for the interface
+                    with one MAC address. No other interface or Service gets them.
                   properties:
                     addresses:
                       description: Addresses are IPs without a prefix length. The

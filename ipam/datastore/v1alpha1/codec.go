@@ -17,6 +17,8 @@ import (
 
 // Codec converts one kind of record between key and value and the object that is stored, and refuses invalid values.
 // It has the names, defaults and refusals of package record, so that all stores agree.
+//
+// +kubebuilder:object:generate=false
 type Codec[K comparable, V any] struct {
 	Kind    string         // of the custom resource
 	Name    func(K) string // of the object
