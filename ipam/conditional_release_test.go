@@ -263,7 +263,7 @@ func TestLookupsReturnOnlyTheirOwnAddresses(t *testing.T) {
 			t.Errorf("SandboxHas(%s, %s): %t, %v", o.ContainerID, o.IfName, got, err)
 		}
 		if got, err := w.c.HasOwnAllocation(ctx, "node-a", func(s block.Slot) bool { return s.Holds(o.Attachment()) }); err != nil || got != want {
-			t.Errorf("HasOwnHolding(%s, %s): %t, %v", o.ContainerID, o.IfName, got, err)
+			t.Errorf("HasOwnAllocation(%s, %s): %t, %v", o.ContainerID, o.IfName, got, err)
 		}
 	}
 	if has, err := w.c.HasOwnAllocation(ctx, "node-a", func(s block.Slot) bool { return s.Active == borrower }); err != nil || has {

@@ -303,21 +303,21 @@ func otherScenarios() []scenario {
 			}
 			return nil
 		}},
-		{method: "HostHoldings", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
+		{method: "HostAllocations", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
 			got, err := c.HostAllocations(w.t.Context(), "node-a")
 			if err == nil && len(got) != 5 {
 				return fmt.Errorf("%d addresses", len(got))
 			}
 			return err
 		}},
-		{method: "HasOwnHolding", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
+		{method: "HasOwnAllocation", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
 			has, err := c.HasOwnAllocation(w.t.Context(), "node-a", func(block.Slot) bool { return true })
 			if err == nil && !has {
 				w.t.Error("node-a holds nothing")
 			}
 			return err
 		}},
-		{method: "OwnHoldings", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
+		{method: "OwnAllocations", name: "two blocks", setup: both, reads: true, run: func(w *world, c *Client) error {
 			got, err := c.OwnAllocations(w.t.Context(), "node-a")
 			if err == nil && len(got) != 5 {
 				return fmt.Errorf("%d addresses", len(got))

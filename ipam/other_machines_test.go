@@ -35,9 +35,9 @@ func otherMachineScenarios() []scenario {
 		return err
 	}
 	return []scenario{
-		{method: "RecordStrangers", name: "two addresses", setup: attach(2), run: recordAndRelease},
+		{method: "RecordOtherMachines", name: "two addresses", setup: attach(2), run: recordAndRelease},
 		{
-			method: "RecordStrangers", name: "a proxy", setup: attach(3), run: record, want: ErrProxyARP,
+			method: "RecordOtherMachines", name: "a proxy", setup: attach(3), run: record, want: ErrProxyARP,
 			refused: func(w *world, c *Client) error { return w.detach(c, a) },
 		},
 	}

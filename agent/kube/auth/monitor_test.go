@@ -49,12 +49,12 @@ func TestRefusedQuestionIsNoReasonToAsk(t *testing.T) {
 }
 
 // After an upgrade of the image alone, the older role lacks permissions that are new. A mode that works
-// without such a right stays ready, and its log names the right.
-func TestOptionalRight(t *testing.T) {
+// without such a permission stays ready, and its log names it.
+func TestOptionalPermission(t *testing.T) {
 	var log strings.Builder
 	r := NewMonitor(jsonAt("http://api"), nil, slog.New(slog.NewTextHandler(&log, nil)))
 	pods := Access{Resource: "pods", Verbs: []string{"get"}}
-	optional := Access{Resource: "servicecidrs", Verbs: []string{"list"}, Optional: true}
+	optional := Access{Group: "networking.k8s.io", Resource: "servicecidrs", Verbs: []string{"list"}, Optional: true}
 	for _, tt := range []struct {
 		missing []Access
 		want    string
