@@ -31,3 +31,26 @@ func TestOnlyAnActivePoolHasAvailableAddresses(t *testing.T) {
 		}
 	}
 }
+
+// A range is full when only the broadcast address is left in it, although its pool has free addresses.
+func TestUseOfRanges(t *testing.T) {
+	c := newCluster(t)
+	spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), BlockSize: 28, Ranges: []pool.AddressRange{
+		{Name: "shop", Addresses: []pool.Interval{"10.0.0.2-10.0.0.5"}},
+		{Addresses: []pool.Interval{"10.0.0.14-10.0.0.15"}},
+	}}
+	_, err := c.mem.Store().Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()})
+	c.must(err)
+	c.collect()
+	c.run("node-a", "web")
+	c.hear()
+	c.sees()
+	_, s := c.state.Scan(c.seen, epoch)
+	shop, last := s.Pools[0].Ranges[0], s.Pools[0].Ranges[1]
+	if shop.OnlyBroadcastLeft || shop.Usage.Allocated.Int64() != 0 || shop.Usage.Available.Int64() != 4 {
+		t.Errorf("the free range: %+v", shop)
+	}
+	if !last.OnlyBroadcastLeft || last.Usage.Allocated.Int64() != 1 {
+		t.Errorf("the full range: %+v", last)
+	}
+}

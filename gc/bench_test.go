@@ -78,7 +78,7 @@ func heap() uint64 {
 	return m.HeapAlloc
 }
 
-// pods stores pods as package kubeowners does: found by a hash of the name, with the UID in a
+// pods stores pods as package ownerlookup does: found by a hash of the name, with the UID in a
 // separate record. So a look-up spends most of its time waiting for memory, as in the real package.
 type pods struct {
 	known map[uint64]*podRecord

@@ -25,6 +25,11 @@ const (
 	opActivate   = "admission of IP pools"
 )
 
+// ListOperations returns the kinds of work whose failure an Observer can hear of.
+func ListOperations() []string {
+	return []string{opRelease, opCollect, opAffinities, opRepair, opNode, opRelabel, opActivate, opRestore, opClear, opRebind, opIntent}
+}
+
 // carryOut carries out a Plan. A failed item does not stop the others (case D15). The returned
 // function records the results in the State, and reports whether the next Plan should follow at
 // once: this Plan was cut, and some of it succeeded. It is nil if there was nothing to do.

@@ -17,5 +17,5 @@
 //
 // [Runner] keeps a State up to date and carries out its Plans.
 //
-// The package must not know Kubernetes. Package kubeowners does.
+// The package must not know Kubernetes. Package ownerlookup does.
 package gc

@@ -153,3 +153,13 @@ func (u NodeUse) Add(other NodeUse) NodeUse {
 	u.Candidates += other.Candidates
 	return u
 }
+
+// LongestOverdue returns how long the oldest leak has been past its grace period. That is seconds if
+// leaks are released as they should be.
+func (s Snapshot) LongestOverdue() (longest time.Duration) {
+	for i := range s.Suspects {
+		l := &s.Suspects[i]
+		longest = max(longest, l.GoneFor-s.Policy.GraceOf(l.Slot.Type))
+	}
+	return longest
+}

@@ -231,6 +231,9 @@ func countedNode(s *block.Slot) string {
 	return s.Active.Node
 }
 
+// CountedNode returns the node under which a Snapshot counts the leak.
+func (l Leak) CountedNode() string { return countedNode(&l.Slot) }
+
 // holdersOf returns the holders of a block's allocations. The next call overwrites them.
 func (p *pass) holdersOf(r *blockRecord) []owner.Holder {
 	p.holders = p.holders[:0]

@@ -32,7 +32,7 @@ func TestLeakIsReleasedAfterItsGrace(t *testing.T) {
 	if len(seen.Nodes) != 1 || seen.Nodes[0] != (NodeUse{Pool: "v4", Node: "node-a", Blocks: 1, InUse: 3, Candidates: 1}) {
 		t.Errorf("use: %+v", seen.Nodes)
 	}
-	if late := longestOverdue(seen); late != 0 {
+	if late := seen.LongestOverdue(); late != 0 {
 		t.Errorf("it is released in time, and counts as %v late", late)
 	}
 	c.must(c.verify())

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -52,11 +51,6 @@ func TestServicesAreKeptWithoutNode(t *testing.T) {
 	}
 	if d := cmp.Diff([]NodeUse{{Pool: "lb", Node: NoNode, Blocks: 1, InUse: 1}}, seen.Nodes); d != "" {
 		t.Errorf("use (-want +got):\n%s", d)
-	}
-	m := NewMetrics()
-	m.Scanned(seen, 0)
-	if n := testutil.CollectAndCount(m, "ipam_blocks"); n != 1 {
-		t.Errorf("%d series of blocks, want 1", n)
 	}
 }
 
@@ -123,20 +117,4 @@ func TestEmptyBlockOfServicesIsGivenBack(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestSeriesOfServicesEnd(t *testing.T) {
-	m := NewMetrics()
-	series := func(want int) {
-		t.Helper()
-		if n := testutil.CollectAndCount(m, "ipam_services"); n != want {
-			t.Errorf("%d series, want %d", n, want)
-		}
-	}
-	m.Services(map[string]int{"Assigned": 2, "NoPool": 1})
-	series(2)
-	m.Services(map[string]int{"Assigned": 3})
-	series(1)
-	m.Lead(false)
-	series(0)
 }

@@ -3,11 +3,11 @@
 package gc
 
 import (
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam/block"
@@ -149,28 +149,15 @@ func TestRefutedReleaseOfVMWaitsAnew(t *testing.T) {
 	g.has(g.addr)
 }
 
-func TestMetricsWithoutActivePod(t *testing.T) {
+func TestUseWithoutActivePod(t *testing.T) {
 	g := newGuest(t, vmGrace)
 	g.unplug(g.plug("net1"))
 	g.target()
 	g.stop()
 	_, seen := g.collect()
-	m := NewMetrics()
-	m.Scanned(seen, 0)
-	g.must(testutil.CollectAndCompare(m, strings.NewReader(`
-# HELP ipam_allocations_borrowed IPs that the node has borrowed from other nodes' blocks.
-# TYPE ipam_allocations_borrowed gauge
-ipam_allocations_borrowed{ippool="v4",node="no_node"} 0
-ipam_allocations_borrowed{ippool="v4",node="node-a"} 0
-ipam_allocations_borrowed{ippool="v4",node="node-b"} 1
-# HELP ipam_allocations_in_use Addresses in use, by the node that uses them.
-# TYPE ipam_allocations_in_use gauge
-ipam_allocations_in_use{ippool="v4",node="no_node"} 1
-ipam_allocations_in_use{ippool="v4",node="node-a"} 0
-ipam_allocations_in_use{ippool="v4",node="node-b"} 1
-# HELP ipam_blocks Blocks, by the node that has them.
-# TYPE ipam_blocks gauge
-ipam_blocks{ippool="v4",node="node-a"} 1
-ipam_blocks{ippool="v4",node="node-b"} 0
-`), "ipam_blocks", "ipam_allocations_in_use", "ipam_allocations_borrowed"))
+	want := []NodeUse{{Pool: "v4", Node: NoNode, InUse: 1}, {Pool: "v4", Node: "node-a", Blocks: 1}, {Pool: "v4", Node: "node-b", InUse: 1, Borrowed: 1}}
+	byNode := cmpopts.SortSlices(func(a, b NodeUse) bool { return a.Node < b.Node })
+	if d := cmp.Diff(want, seen.Nodes, byNode, cmpopts.IgnoreFields(NodeUse{}, "Candidates")); d != "" {
+		t.Errorf("use (-want +got):\n%s", d)
+	}
 }

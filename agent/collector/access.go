@@ -9,7 +9,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/dra"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -41,12 +41,12 @@ func requiredAccess(o config.GC) []auth.Access {
 		optional(v1alpha1.Resource(v1alpha1.KindSpaceHandle), "get", "list", "watch", "create", "update", "delete"),
 		optional(v1alpha1.Resource(v1alpha1.KindNodeReport), "watch"),
 		optional(policyResource, "list", "watch").ForPodNetwork(),
-		optional(kubeowners.VMResource, "get", "list", "watch"),
-		optional(kubeowners.VMIResource, "get", "list", "watch"),
-		optional(kubeowners.StatefulSetResource, "get", "list", "watch"),
-		optional(kubeowners.ClaimResource, "get", "list", "watch"),
-		optional(kubeowners.ClaimResource.GroupVersion().WithResource("ipamclaims/status"), "update"),
-		optional(kubeowners.ClaimResource.GroupVersion().WithResource("network-attachment-definitions"), "get"),
+		optional(ownerlookup.VMResource, "get", "list", "watch"),
+		optional(ownerlookup.VMIResource, "get", "list", "watch"),
+		optional(ownerlookup.StatefulSetResource, "get", "list", "watch"),
+		optional(ownerlookup.ClaimResource, "get", "list", "watch"),
+		optional(ownerlookup.ClaimResource.GroupVersion().WithResource("ipamclaims/status"), "update"),
+		optional(ownerlookup.ClaimResource.GroupVersion().WithResource("network-attachment-definitions"), "get"),
 		optional(dra.ClaimResource, "list"),
 		optional(v1alpha1.Resource(v1alpha1.KindBlock), "create"),
 		optional(schema.GroupVersionResource{Resource: "services"}, "list", "watch"),

@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/agent/collector/loadbalancer"
 	"github.com/allod/allod/agent/collector/loadbalancer/kubeservices"
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
@@ -34,7 +35,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -46,13 +47,13 @@ type Collector struct {
 	o           config.GC
 	log         *slog.Logger
 	registry    *prometheus.Registry
-	metrics     *gc.Metrics
+	metrics     *metrics.Metrics
 	process     *monitoring.Process
 	permissions *auth.Monitor
 	election    *election
 
 	// On a replica that stands by, the fields below are unused and cost nothing.
-	cache       *kubeowners.Cache
+	cache       *ownerlookup.Cache
 	followPools func(context.Context) error
 	spaces      *spaceRunners
 	report      *reporter
@@ -69,7 +70,7 @@ type Collector struct {
 // callLog, unless that is empty.
 func New(o config.GC, version, callLog string, log *slog.Logger) (*Collector, error) {
 	c := &Collector{o: o, log: log, registry: prometheus.NewRegistry()}
-	c.process, c.metrics = monitoring.NewProcess(c.registry, version), gc.NewMetrics(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace, opPolicies)
+	c.process, c.metrics = monitoring.NewProcess(c.registry, version), metrics.New(opStatus, opEvent, opOwners, opVMs, opServices, opKeepers, opClaims, opReserve, opEndpoints, opNodes, opSpaces, opReadSpace, opPolicies)
 	c.metrics.PerNode = o.PerNodeMetrics
 	c.registry.MustRegister(c.metrics)
 
@@ -136,7 +137,7 @@ func (c *Collector) buildLeaderParts(cfg *rest.Config) error {
 	if err != nil {
 		return err
 	}
-	if c.cache, err = kubeowners.New(cfg, c.log); err != nil {
+	if c.cache, err = ownerlookup.New(cfg, c.log); err != nil {
 		return err
 	}
 	if c.services, err = kubeservices.New(cfg, c.log); err != nil {

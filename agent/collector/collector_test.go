@@ -16,7 +16,7 @@ import (
 
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -75,7 +75,7 @@ func TestCollectorWithoutAPodNetworkAwaitsNoEndpoints(t *testing.T) {
 	}))
 	defer api.Close()
 	cfg := &rest.Config{Host: api.URL}
-	cache, errOfFacts := kubeowners.List(t.Context(), cfg, func(int) {})
+	cache, errOfFacts := ownerlookup.List(t.Context(), cfg, func(int) {})
 	endpoints, err := kube.NewEndpoints(cfg, func(string) {}, slog.New(slog.DiscardHandler))
 	if errOfFacts != nil || err != nil {
 		t.Fatal(errOfFacts, err)

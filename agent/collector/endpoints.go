@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -26,11 +26,11 @@ type endpointTable interface {
 type endpointJanitor struct {
 	task
 	endpoints endpointTable
-	nodes     func() []kubeowners.NodeSummary
+	nodes     func() []ownerlookup.NodeSummary
 	liveNode  func(ctx context.Context, name string) (owner.Presence, error)
 	failed    func(ctx context.Context, op string, err error)
 
-	markAvailable func(context.Context, kubeowners.NodeSummary) error
+	markAvailable func(context.Context, ownerlookup.NodeSummary) error
 
 	orphaned map[string]time.Time // when each endpoint was first seen without its Node
 }
@@ -45,7 +45,7 @@ const (
 // before nodes and endpoints have been listed.
 func (j *endpointJanitor) reconcile(ctx context.Context) (done bool) {
 	endpoints := j.endpoints.All()
-	nodes := map[string]kubeowners.NodeSummary{}
+	nodes := map[string]ownerlookup.NodeSummary{}
 	for _, n := range j.nodes() {
 		nodes[n.Name] = n
 	}
@@ -65,7 +65,7 @@ func (j *endpointJanitor) reconcile(ctx context.Context) (done bool) {
 
 // markNotReady sets NotReady on each endpoint that shares its underlay address with another and has no
 // Ready Node, and clears it on the rest. Only shared addresses matter, and every node receives each write.
-func (j *endpointJanitor) markNotReady(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]kubeowners.NodeSummary) (err error) {
+func (j *endpointJanitor) markNotReady(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]ownerlookup.NodeSummary) (err error) {
 	endpointsAt := map[netip.Addr]int{}
 	for _, e := range endpoints {
 		endpointsAt[e.Underlay.First()]++
@@ -83,7 +83,7 @@ func (j *endpointJanitor) markNotReady(ctx context.Context, endpoints []tunnel.E
 
 // deleteOrphans deletes the endpoints whose Node has been missing for orphanGrace. It does not rely on
 // the ownerReference, which a restored endpoint may lack.
-func (j *endpointJanitor) deleteOrphans(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]kubeowners.NodeSummary) (err error) {
+func (j *endpointJanitor) deleteOrphans(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]ownerlookup.NodeSummary) (err error) {
 	before := j.orphaned
 	j.orphaned = map[string]time.Time{}
 	for _, e := range endpoints {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -44,8 +44,8 @@ func TestOnlyRivalsThatAreNotReadyAreMarked(t *testing.T) {
 	endpoints.add("replaced", "192.0.2.1", false)
 	endpoints.add("deleted", "192.0.2.1", false)
 	endpoints.add("alone", "192.0.2.2", true)
-	j := &endpointJanitor{endpoints: endpoints, nodes: func() []kubeowners.NodeSummary {
-		return []kubeowners.NodeSummary{
+	j := &endpointJanitor{endpoints: endpoints, nodes: func() []ownerlookup.NodeSummary {
+		return []ownerlookup.NodeSummary{
 			{Name: "ready", UID: "uid", Is: owner.Present},
 			{Name: "dead", UID: "uid", Is: owner.Silent},
 			{Name: "replaced", UID: "another", Is: owner.Present},
@@ -66,7 +66,7 @@ func TestEndpointsWithoutANodeAreDeleted(t *testing.T) {
 		endpoints.add("deleted", "192.0.2.1", false)
 		endpoints.add("unseen", "192.0.2.2", false) // the watch has missed its Node
 		j := &endpointJanitor{
-			task: newTask(janitorPause), endpoints: endpoints, nodes: func() []kubeowners.NodeSummary { return nil },
+			task: newTask(janitorPause), endpoints: endpoints, nodes: func() []ownerlookup.NodeSummary { return nil },
 			liveNode: func(_ context.Context, name string) (owner.Presence, error) {
 				return map[string]owner.Presence{"deleted": owner.Absent, "unseen": owner.Present}[name], nil
 			},

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/agent/collector/metrics"
 )
 
 // onWrite is a writer that calls itself.
@@ -26,7 +26,7 @@ func (f onWrite) Write(p []byte) (int, error) {
 
 func TestSecondReplicaOnANodeWaitsForThePort(t *testing.T) {
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(gc.NewMetrics())
+	registry.MustRegister(metrics.New())
 	first := httptest.NewServer(promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	defer first.Close()
 	address := first.Listener.Addr().String()

@@ -15,8 +15,8 @@ import (
 	core "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/tunnel"
 )
 
@@ -25,7 +25,7 @@ const reasonNoRoute = "NoRouteCreated"
 
 // clearStaleConditions sets NetworkUnavailable to false on the nodes whose network is up. Kubernetes schedules
 // no pod on a node while that condition is true, and a CNI plugin that is removed may leave it so (case X23).
-func (j *endpointJanitor) clearStaleConditions(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]kubeowners.NodeSummary) (err error) {
+func (j *endpointJanitor) clearStaleConditions(ctx context.Context, endpoints []tunnel.Endpoint, nodes map[string]ownerlookup.NodeSummary) (err error) {
 	for _, e := range endpoints {
 		if n := nodes[e.Node]; n.NetworkUnavailable != "" && isNetworkUp(n, e) {
 			err = errors.Join(err, j.markAvailable(ctx, n))
@@ -36,7 +36,7 @@ func (j *endpointJanitor) clearStaleConditions(ctx context.Context, endpoints []
 
 // isNetworkUp reports whether the endpoint e shows that the pod network of n works, whatever the node's condition
 // NetworkUnavailable says.
-func isNetworkUp(n kubeowners.NodeSummary, e tunnel.Endpoint) bool {
+func isNetworkUp(n ownerlookup.NodeSummary, e tunnel.Endpoint) bool {
 	// An endpoint outlives its machine, so it proves nothing about a node that is down or was replaced.
 	if n.Is != owner.Present || n.UID != e.NodeUID {
 		return false
@@ -56,7 +56,7 @@ type nodeConditions struct {
 
 // markAvailable sets NetworkUnavailable to false and leaves the node's other conditions alone. The patch
 // carries the UID, so the API server refuses it for a new Node of the same name.
-func (c nodeConditions) markAvailable(ctx context.Context, n kubeowners.NodeSummary) error {
+func (c nodeConditions) markAvailable(ctx context.Context, n ownerlookup.NodeSummary) error {
 	now := metav1.Now()
 	patch, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": n.UID},

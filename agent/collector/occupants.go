@@ -11,14 +11,14 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // occupants lists the addresses of a cluster's nodes and Services. Its methods are safe for concurrent use.
 type occupants struct {
 	waitNodes func(context.Context) error
-	nodes     func() []kubeowners.NodeSummary
+	nodes     func() []ownerlookup.NodeSummary
 	services  func(context.Context) ([]pool.Occupied, error)
 
 	mu           sync.Mutex
@@ -124,6 +124,6 @@ func (c *Collector) awaitMachines(ctx context.Context) error {
 }
 
 // listMachines returns the nodes, each with the addresses from its TunnelEndpoint added.
-func (c *Collector) listMachines() []kubeowners.NodeSummary {
-	return kubeowners.AddEndpoints(c.cache.Nodes(), c.endpoints.All())
+func (c *Collector) listMachines() []ownerlookup.NodeSummary {
+	return ownerlookup.AddEndpoints(c.cache.Nodes(), c.endpoints.All())
 }

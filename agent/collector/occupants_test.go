@@ -13,7 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -22,7 +22,7 @@ import (
 // A list that lacks addresses would remove their reservation, so it is an error.
 func TestOccupants(t *testing.T) {
 	services := []pool.Occupied{{CIDR: netip.MustParsePrefix("10.96.0.0/12"), By: "the Services"}}
-	nodes := []kubeowners.NodeSummary{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}}
+	nodes := []ownerlookup.NodeSummary{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}}
 	timeout, forbidden := errors.New("timeout"), apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no"))
 	for name, tt := range map[string]struct {
 		services              []pool.Occupied
@@ -37,7 +37,7 @@ func TestOccupants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := &occupants{
 				waitNodes: func(context.Context) error { return tt.errNodes },
-				nodes:     func() []kubeowners.NodeSummary { return nodes },
+				nodes:     func() []ownerlookup.NodeSummary { return nodes },
 				services:  func(context.Context) ([]pool.Occupied, error) { return tt.services, tt.errServices },
 			}
 			if got := fmt.Sprint(o.list(t.Context())); got != tt.want {
@@ -48,10 +48,10 @@ func TestOccupants(t *testing.T) {
 }
 
 func TestNodeWithoutAddressesKeepsItsLastOnes(t *testing.T) {
-	nodes := []kubeowners.NodeSummary{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}}
-	o := &occupants{nodes: func() []kubeowners.NodeSummary { return nodes }}
+	nodes := []ownerlookup.NodeSummary{{Name: "a", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.5")}}}
+	o := &occupants{nodes: func() []ownerlookup.NodeSummary { return nodes }}
 	o.nodeAddresses()
-	nodes = []kubeowners.NodeSummary{{Name: "a"}}
+	nodes = []ownerlookup.NodeSummary{{Name: "a"}}
 	if got := fmt.Sprint(o.nodeAddresses(), o.nodeAddresses()); got != "[10.0.0.5 of node a] [10.0.0.5 of node a]" {
 		t.Errorf("while the Node shows no address: %s", got)
 	}
@@ -63,16 +63,16 @@ func TestNodeWithoutAddressesKeepsItsLastOnes(t *testing.T) {
 
 // The nodes are looked at once for each change of them, and not for each Service.
 func TestServicesAvoidAddressesThatAreNotReservedYet(t *testing.T) {
-	var nodes []kubeowners.NodeSummary
+	var nodes []ownerlookup.NodeSummary
 	looks := 0
 	o := &occupants{
 		waitNodes: func(context.Context) error { return nil },
-		nodes:     func() []kubeowners.NodeSummary { looks++; return nodes },
+		nodes:     func() []ownerlookup.NodeSummary { looks++; return nodes },
 		services:  func(context.Context) ([]pool.Occupied, error) { return nil, nil },
 	}
 	table := withOccupants{memstore.New(memstore.Options{}).Store().Reservations, o.listCIDRs}
 	for _, node := range []netip.Prefix{netip.MustParsePrefix("192.0.2.9/32"), netip.MustParsePrefix("192.0.2.10/32")} {
-		nodes = append(nodes, kubeowners.NodeSummary{Name: node.String(), Addrs: []netip.Addr{node.Addr()}})
+		nodes = append(nodes, ownerlookup.NodeSummary{Name: node.String(), Addrs: []netip.Addr{node.Addr()}})
 		o.forgetCIDRs()
 		for range 3 {
 			got, err := table.List(t.Context(), datastore.Query{})

@@ -17,12 +17,12 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -51,10 +51,10 @@ type policyChecker struct {
 	policies    *kubewatch.Objects[string, policy]
 	newReports  func() *kubewatch.Objects[string, enforcement.NodeFacts]
 	configTable datastore.Table[string, datastore.Config]
-	cache       *kubeowners.Cache
+	cache       *ownerlookup.Cache
 	events      *policyEvents
 	gauge       prometheus.Gauge
-	metrics     *gc.Metrics
+	metrics     *metrics.Metrics
 	log         *slog.Logger
 
 	config      mirror[datastore.Config]

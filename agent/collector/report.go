@@ -17,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/loop"
 	"github.com/allod/allod/internal/plaintext"
@@ -64,7 +65,7 @@ const (
 // reporter tells operators about the work of the gc.Runners of all address spaces. Metrics change at once. run
 // writes the status of pools and the Events, because these need calls.
 type reporter struct {
-	*gc.Metrics
+	*metrics.Metrics
 	// write is kubestore.Store's ReportPool.
 	write      func(ctx context.Context, name, uid string, want v1alpha1.IPPoolStatus) (was v1alpha1.IPPoolStatus, err error)
 	writeEvent func(ctx context.Context, p pool.Pool, kind, reason, message string) error
@@ -91,7 +92,7 @@ type releasedLeaks struct {
 	first []string
 }
 
-func newReporter(m *gc.Metrics, log *slog.Logger) *reporter {
+func newReporter(m *metrics.Metrics, log *slog.Logger) *reporter {
 	return &reporter{
 		Metrics: m, log: log, changed: loop.NewSignal(), findNetworks: func(string) fullness.Networks { return fullness.Networks{} },
 		bySpace: map[string]gc.Snapshot{}, awaited: map[string]bool{}, released: map[string]releasedLeaks{},

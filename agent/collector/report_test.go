@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/rules/fullness"
@@ -41,7 +42,7 @@ type reporterTest struct {
 func testReporter(t *testing.T, fn func(d *reporterTest)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &reporterTest{reporter: newReporter(gc.NewMetrics(opStatus, opEvent), slog.New(slog.DiscardHandler)), t: t, began: time.Now(), pools: map[string]v1alpha1.IPPoolStatus{}}
+		d := &reporterTest{reporter: newReporter(metrics.New(opStatus, opEvent), slog.New(slog.DiscardHandler)), t: t, began: time.Now(), pools: map[string]v1alpha1.IPPoolStatus{}}
 		d.write = func(_ context.Context, name, _ string, want v1alpha1.IPPoolStatus) (v1alpha1.IPPoolStatus, error) {
 			was := d.pools[name]
 			if len(d.errs) > 0 {

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/allod/allod/agent/collector/loadbalancer/plan"
-	"github.com/allod/allod/gc"
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -27,7 +27,7 @@ func (c *Collector) serveServices(ctx context.Context) error {
 
 // serviceReporter turns the results of the work for Services into metrics and Events.
 type serviceReporter struct {
-	metrics *gc.Metrics
+	metrics *metrics.Metrics
 	events  *eventWriter
 	log     *slog.Logger
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/ipam"
@@ -61,7 +62,7 @@ func TestRunnersFollowTheSpaces(t *testing.T) {
 		started := map[string]int{}
 		s := &spaceRunners{
 			task: newTask(spacesPause), pools: pools.list, withBlocks: spaces.WithBlocks,
-			report: newReporter(gc.NewMetrics(), log), running: map[string]spaceRunner{},
+			report: newReporter(metrics.New(), log), running: map[string]spaceRunner{},
 			newRunner: func(space string, o gc.Options) *gc.Runner {
 				started[space]++
 				o.Store, o.Owners, o.Live = spaces.Open(space), emptyCluster{}, emptyLiveCluster{}
@@ -94,7 +95,7 @@ func TestRunnersFollowTheSpaces(t *testing.T) {
 
 // Two spaces have blocks without a pool on one node, and both list a pool that has just changed its space.
 func TestJoinedSnapshotsRepeatNoSeries(t *testing.T) {
-	r := newReporter(gc.NewMetrics(), slog.New(slog.DiscardHandler))
+	r := newReporter(metrics.New(), slog.New(slog.DiscardHandler))
 	usage := pool.UsageOf(netip.MustParsePrefix("10.0.0.0/28"), pool.Unassignable{}, nil, nil)
 	s := gc.Snapshot{Pools: []gc.PoolUse{{Pool: pool.Pool{Name: "lan"}, Usage: usage}}, Nodes: []gc.NodeUse{{Node: "a", InUse: 2}}}
 	r.addSpace("", nil).Scanned(s, 0)
@@ -111,7 +112,7 @@ func TestJoinedSnapshotsRepeatNoSeries(t *testing.T) {
 
 // The status of an IPAMClaim would be cleared if the old Snapshot of its space counted twice.
 func TestClaimsWaitForEverySpace(t *testing.T) {
-	r := newReporter(gc.NewMetrics(), slog.New(slog.DiscardHandler))
+	r := newReporter(metrics.New(), slog.New(slog.DiscardHandler))
 	plain, blue := r.addSpace("", nil), r.addSpace("blue", nil)
 	for i, step := range []struct {
 		pass gc.Observer
@@ -130,7 +131,7 @@ func TestUnreadableSpaceDoesNotStopTheOthers(t *testing.T) {
 		var written []string
 		var uses []gc.ClaimUse
 		var logged strings.Builder
-		r := newReporter(gc.NewMetrics(), slog.New(slog.NewTextHandler(&logged, nil)))
+		r := newReporter(metrics.New(), slog.New(slog.NewTextHandler(&logged, nil)))
 		r.claims, uses = claimsToCorrect(&written)
 		r.occupied = func(context.Context) ([]pool.Occupied, error) { return nil, nil }
 		spaces := map[string]gc.Observer{"": r.addSpace("", nil), "blue": r.addSpace("blue", nil), "red": r.addSpace("red", nil)}

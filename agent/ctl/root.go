@@ -3,7 +3,7 @@
 // Package ctl lists and runs the commands for operators, for allod-agent and kubectl-allod. The packages below it are:
 //
 //   - the commands: pools, configure, show, explain, check, release, migrate and installation;
-//   - what they read and change: store, pools/edit, owners and tunnels;
+//   - what they read and change: store, owners and tunnels;
 //   - how they talk to the operator: cli, view and output;
 //   - host, with all that works only on the machine itself. Only allod-agent imports it.
 //

@@ -19,8 +19,8 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/ipamclaim"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -106,7 +106,7 @@ func (r *Reader) ReadPod(ctx context.Context, namespace, name string) (PodState,
 
 // ReadNode reads whether a node exists and works. It returns owner.Unknown if the read fails.
 func (r *Reader) ReadNode(ctx context.Context, name string) owner.Presence {
-	lookup, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{{Owner: block.Owner{Node: name}}})
+	lookup, err := ownerlookup.Read(ctx, r.cfg, []owner.Holder{{Owner: block.Owner{Node: name}}})
 	if err != nil {
 		return owner.Unknown
 	}

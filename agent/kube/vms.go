@@ -23,14 +23,14 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
 
-var vmiResource = kubeowners.VMIResource
+var vmiResource = ownerlookup.VMIResource
 
 var _ vmipam.LiveReader = (*Reader)(nil)
 
@@ -130,7 +130,7 @@ func (r *Reader) readInstance(ctx context.Context, namespace, name string) ([]by
 // HolderState implements vmipam.LiveReader. It reads the pod that o names, and its node.
 func (r *Reader) HolderState(ctx context.Context, o block.Owner) (vmipam.HolderState, error) {
 	holder := owner.Holder{Type: block.Workload, Owner: o}
-	lookup, err := kubeowners.Read(ctx, r.cfg, []owner.Holder{holder})
+	lookup, err := ownerlookup.Read(ctx, r.cfg, []owner.Holder{holder})
 	if err != nil {
 		return vmipam.Alive, err
 	}

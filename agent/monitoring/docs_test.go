@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/yaml"
 
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/node/network"
@@ -30,7 +31,7 @@ func modes(t *testing.T) map[string]*prometheus.Registry {
 	network.NewMetrics(node)
 	report.NewGauge(node)
 	probe.NewGauge(node)
-	collector, m := prometheus.NewRegistry(), gc.NewMetrics()
+	collector, m := prometheus.NewRegistry(), metrics.New()
 	p := NewProcess(collector, "v1")
 	p.calls.WithLabelValues("get", "pods")
 	m.PerNode = true

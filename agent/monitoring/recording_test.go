@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/allod/allod/agent/collector/metrics"
 	"github.com/allod/allod/agent/health/enforcement"
 	"github.com/allod/allod/agent/node/network"
 	"github.com/allod/allod/agent/node/report"
@@ -225,7 +226,7 @@ func (r *recording) agent(node, pod string, direct bool) *simAgent {
 
 // simCollector simulates the metrics of a replica of the collector.
 type simCollector struct {
-	*gc.Metrics
+	*metrics.Metrics
 	node   string
 	leads  bool
 	idle   bool // makes no pass
@@ -240,7 +241,7 @@ type simCollector struct {
 // collector starts a replica that stands by. It replaces the node's present one.
 func (r *recording) collector(node, pod string) *simCollector {
 	registry := prometheus.NewRegistry()
-	c := &simCollector{Metrics: gc.NewMetrics("watch"), node: node, unenforced: enforcement.NewGauge(registry)}
+	c := &simCollector{Metrics: metrics.New("watch"), node: node, unenforced: enforcement.NewGauge(registry)}
 	registry.MustRegister(c.Metrics)
 	r.targets[node+":12465"] = target{pod: pod, process: registry, each: func() {
 		c.Lead(c.leads)

@@ -8,7 +8,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/auth"
 	"github.com/allod/allod/agent/kube/dra"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"
 )
@@ -30,14 +30,14 @@ var agentAccess = []auth.Access{
 	{Group: vmipam.Group, Resource: "kubevirts", Verbs: []string{"list"}, Optional: true},
 	// Only pods that name a LAN pool, or fixed addresses on several networks, and reports without a record need the next one.
 	// Only the agents of the previous release list. Without that verb they would put a LAN's IP on eth0 during a rolling upgrade.
-	{Group: kubeowners.ClaimResource.Group, Resource: "network-attachment-definitions", Verbs: []string{"get", "list"}, Optional: true},
+	{Group: ownerlookup.ClaimResource.Group, Resource: "network-attachment-definitions", Verbs: []string{"get", "list"}, Optional: true},
 	// Only networks in an address space need the next three.
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceBlock).Resource, Verbs: []string{"get", "list", "create", "update"}, Optional: true},
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceAffinity).Resource, Verbs: []string{"get", "list", "watch", "create", "update", "delete"}, Optional: true},
 	{Group: v1alpha1.Group, Resource: v1alpha1.Resource(v1alpha1.KindSpaceHandle).Resource, Verbs: []string{"get", "create", "update"}, Optional: true},
 	// Only pods that name an IPAMClaim need the next two.
-	{Group: kubeowners.ClaimResource.Group, Resource: kubeowners.ClaimResource.Resource, Verbs: []string{"get"}, Optional: true},
-	{Group: kubeowners.ClaimResource.Group, Resource: kubeowners.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},
+	{Group: ownerlookup.ClaimResource.Group, Resource: ownerlookup.ClaimResource.Resource, Verbs: []string{"get"}, Optional: true},
+	{Group: ownerlookup.ClaimResource.Group, Resource: ownerlookup.ClaimResource.Resource + "/status", Verbs: []string{"update"}, Optional: true},
 	// Only the devices of DRANET need the next one.
 	{Group: dra.ClaimResource.Group, Resource: dra.ClaimResource.Resource, Verbs: []string{"get", "list"}, Optional: true},
 	// Only the error about a pool that Services fill needs the next one.

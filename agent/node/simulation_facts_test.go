@@ -4,7 +4,7 @@
 
 package node_test
 
-// This file tells Allod's processes about the objects of Kubernetes, as agent/kube and internal/kubeowners do.
+// This file tells Allod's processes about the objects of Kubernetes, as agent/kube and internal/ownerlookup do.
 
 import (
 	"cmp"
@@ -24,8 +24,8 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/kubeobjects"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -245,12 +245,12 @@ func (f collectorFacts) Reported(wanted func(netip.Addr) bool) (iter.Seq[owner.H
 	}, isCurrent
 }
 
-func (f collectorFacts) Used() iter.Seq[kubeowners.Pod] {
+func (f collectorFacts) Used() iter.Seq[ownerlookup.Pod] {
 	o, _ := f.read()
-	var pods []kubeowners.Pod
+	var pods []ownerlookup.Pod
 	for _, p := range o.pods {
 		report := kubeobjects.ReadPodReport(p.object())
-		used := kubeowners.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: report.IPs}
+		used := ownerlookup.Pod{Namespace: namespace, Name: p.name, UID: p.uid, Node: p.node, Addrs: report.IPs}
 		for _, r := range report.Annotated {
 			if !slices.Contains(used.Addrs, r.Addr) {
 				used.Addrs = append(used.Addrs, r.Addr)

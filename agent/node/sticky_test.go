@@ -18,8 +18,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -111,12 +111,12 @@ func TestRestoredStickyPodGetsNoNewAddress(t *testing.T) {
 	})
 }
 
-var ipamClaimPath = "/apis/" + kubeowners.ClaimResource.GroupVersion().String() + "/namespaces/shop/ipamclaims/db"
+var ipamClaimPath = "/apis/" + ownerlookup.ClaimResource.GroupVersion().String() + "/namespaces/shop/ipamclaims/db"
 
 // claimFor returns the IPAMClaim at ipamClaimPath.
 func claimFor(network string) any {
 	return map[string]any{
-		"apiVersion": kubeowners.ClaimResource.GroupVersion().String(), "kind": "IPAMClaim",
+		"apiVersion": ownerlookup.ClaimResource.GroupVersion().String(), "kind": "IPAMClaim",
 		"metadata": map[string]any{"namespace": "shop", "name": "db"}, "spec": map[string]any{"network": network},
 	}
 }

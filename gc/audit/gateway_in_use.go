@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -27,7 +27,7 @@ func (a *audit) checkGateway(b snapshot.Block, p pool.Pool) {
 
 // addReportedGateway reports that a pod has the gateway of a pool, without a record. A router may run in a pod, and
 // has the gateway on a further interface then.
-func (a *audit) addReportedGateway(p kubeowners.Pod, gateway netip.Addr, of pool.Pool) *Finding {
+func (a *audit) addReportedGateway(p ownerlookup.Pod, gateway netip.Addr, of pool.Pool) *Finding {
 	found := a.add(GatewayInUse, problem.AboutAddress(gateway), "it is the gateway of pool %s and used by pod %s/%s", of.Name, p.Namespace, p.Name)
 	if slices.Contains(p.Addrs[len(p.Addrs)-p.Annotated:], gateway) {
 		found.Severity, found.Action = SeverityNotice, "nothing if the pod is the router of that network; otherwise "+found.Action

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -22,7 +22,7 @@ type ObjectLookup interface {
 	// VMFault returns why VMs could not be read, or nil.
 	VMFault() error
 	// Used yields the pods that report addresses.
-	Used() iter.Seq[kubeowners.Pod]
+	Used() iter.Seq[ownerlookup.Pod]
 }
 
 // softenIfRecent makes a finding a notice if it may be younger than the grace period: the collector or

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/internal/fixtures/snapshottest"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -55,7 +55,7 @@ func TestSecondUserOutsideTheRangesNeedsAnOwnerOfAllod(t *testing.T) {
 	for handle, want := range map[string]bool{"net.c1": true, "shop.web-0": false} {
 		s, _ := snapshottest.WithVM(t, "1 allocated "+handle+" 5 type=workload pod=shop/web-0 uid=u1 if=eth0 node=node-a")
 		s.Pools[0].Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.64.0.66-10.64.0.255"}}}
-		c := snapshottest.Cast{Pods: []kubeowners.Pod{snapshottest.Running("web-1", "77", "10.64.0.65")}}
+		c := snapshottest.Cast{Pods: []ownerlookup.Pod{snapshottest.Running("web-1", "77", "10.64.0.65")}}
 		if got := slices.ContainsFunc(Owners(s, c), func(f Finding) bool { return f.Code == UsedByAnother }); got != want {
 			t.Errorf("a record with the handle %s is a conflict: %t", handle, got)
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -219,8 +219,8 @@ var ownerCases = []struct {
 
 const lineAgain = "2 allocated net.aa01 1030 type=workload since=2026-12-01T10:20:00Z net=net pod=shop/web-0 uid=ee01 cid=aa01 if=eth0 node=node-a"
 
-func uses(uid, addr string) []kubeowners.Pod {
-	return []kubeowners.Pod{snapshottest.Running("web-0", uid, addr)}
+func uses(uid, addr string) []ownerlookup.Pod {
+	return []ownerlookup.Pod{snapshottest.Running("web-0", uid, addr)}
 }
 
 func at(clock string) time.Time { t, _ := time.Parse(time.RFC3339, "2026-12-01T"+clock+"Z"); return t }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
@@ -27,7 +27,7 @@ import (
 func (a *audit) checkUsedAddresses(f ObjectLookup) {
 	finder := snapshot.NewFinder(a.Snapshot)
 	pods := a.findDoubtfulPods(f, finder)
-	slices.SortFunc(pods, func(x, y kubeowners.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
+	slices.SortFunc(pods, func(x, y ownerlookup.Pod) int { return strings.Compare(x.Namespace+"/"+x.Name, y.Namespace+"/"+y.Name) })
 	for _, p := range pods {
 		for _, addr := range p.Addrs {
 			if places := a.findOwnPlaces(finder, addr); len(places) > 0 {
@@ -54,7 +54,7 @@ func (a *audit) findOwnPlaces(finder snapshot.Finder, addr netip.Addr) []snapsho
 
 // findDoubtfulPods returns the pods with an address that is not allocated to them, or that another pod reports too.
 // The others cannot cause a finding, and are too many to keep.
-func (a *audit) findDoubtfulPods(f ObjectLookup, finder snapshot.Finder) (pods []kubeowners.Pod) {
+func (a *audit) findDoubtfulPods(f ObjectLookup, finder snapshot.Finder) (pods []ownerlookup.Pod) {
 	// Short hashes take a fifth of the memory of the addresses. A collision only makes two more pods doubtful.
 	seed, isShared := maphash.MakeSeed(), map[uint32]bool{}
 	hash := func(addr netip.Addr) uint32 { return uint32(maphash.Comparable(seed, addr)) }
@@ -87,14 +87,14 @@ func (a *audit) findDoubtfulPods(f ObjectLookup, finder snapshot.Finder) (pods [
 }
 
 // isRecordedFor reports whether one of the places of an address is allocated to the pod, or to an unknown owner.
-func isRecordedFor(f ObjectLookup, p kubeowners.Pod, places []snapshot.Place) bool {
+func isRecordedFor(f ObjectLookup, p ownerlookup.Pod, places []snapshot.Place) bool {
 	return slices.ContainsFunc(places, func(at snapshot.Place) bool {
 		return at.Slot.State == block.Allocated && (at.Slot.Unknown() || isAllocatedToPod(f, p, at.Addr, at.Slot))
 	})
 }
 
 // withAddressesOfSpace returns p with only those of its addresses that may be of this address space.
-func (a *audit) withAddressesOfSpace(p kubeowners.Pod, finder snapshot.Finder) kubeowners.Pod {
+func (a *audit) withAddressesOfSpace(p ownerlookup.Pod, finder snapshot.Finder) ownerlookup.Pod {
 	out := p
 	out.Addrs, out.Annotated = nil, 0
 	for i, addr := range p.Addrs {
@@ -111,7 +111,7 @@ func (a *audit) withAddressesOfSpace(p kubeowners.Pod, finder snapshot.Finder) k
 }
 
 // checkUsedAddress compares one address of a pod with the places that the store has for it.
-func (a *audit) checkUsedAddress(f ObjectLookup, p kubeowners.Pod, addr netip.Addr, places []snapshot.Place) {
+func (a *audit) checkUsedAddress(f ObjectLookup, p ownerlookup.Pod, addr netip.Addr, places []snapshot.Place) {
 	if isRecordedFor(f, p, places) {
 		return
 	}
@@ -167,7 +167,7 @@ func (a *audit) isBlockUnreadable(addr netip.Addr, p pool.Pool) bool {
 
 // isAllocatedToPod reports whether an allocation belongs to this pod. A record with the pod's name and another UID, or
 // none, does so unless it is that of an earlier pod (case D2).
-func isAllocatedToPod(f ObjectLookup, p kubeowners.Pod, addr netip.Addr, s block.Slot) bool {
+func isAllocatedToPod(f ObjectLookup, p ownerlookup.Pod, addr netip.Addr, s block.Slot) bool {
 	if s.Type == block.VM {
 		return !s.OfVM() || MayReport(f, p, s) // a user of the library need not record the pods
 	}
@@ -175,7 +175,7 @@ func isAllocatedToPod(f ObjectLookup, p kubeowners.Pod, addr netip.Addr, s block
 	return useOf(p).IsNamedIn(s) || (hasSameName && f.Owners(gc.HolderOf(addr, s))[0] != owner.Absent)
 }
 
-func useOf(p kubeowners.Pod) usage.Use {
+func useOf(p ownerlookup.Pod) usage.Use {
 	return usage.Use{Owner: block.Owner{Namespace: p.Namespace, Pod: p.Name, PodUID: p.UID, Node: p.Node}}
 }
 
@@ -188,7 +188,7 @@ func mayHaveSeveralUsers(places []snapshot.Place) bool {
 // MayReport reports whether a pod rightly has the address of a VM in its status. That holds for the pods that the
 // allocation names, which during a migration are source and target (case S2). It also holds for the pod that the
 // last migration has left without the guest, because that pod still reports the address after its DEL.
-func MayReport(f ObjectLookup, p kubeowners.Pod, s block.Slot) bool {
+func MayReport(f ObjectLookup, p ownerlookup.Pod, s block.Slot) bool {
 	vmi := f.Instance(s.Active)
 	podWithoutGuest := vmi.Migration.SourcePod
 	if vmi.Migration.Failed {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -21,9 +21,9 @@ const launcherPrefix = "virt-launcher-"
 
 // checkUsedTwice reports addresses that several pods report, whatever the store says. Outside the pools and their ranges
 // only the pods' status counts: secondary networks of other plugins may use one range on every node.
-func (a *audit) checkUsedTwice(f ObjectLookup, pods []kubeowners.Pod, finder snapshot.Finder) {
+func (a *audit) checkUsedTwice(f ObjectLookup, pods []ownerlookup.Pod, finder snapshot.Finder) {
 	first := map[netip.Addr]int{} // the index of the first pod that reports the address
-	shared := map[netip.Addr][]kubeowners.Pod{}
+	shared := map[netip.Addr][]ownerlookup.Pod{}
 	for i, p := range pods {
 		for n, addr := range p.Addrs {
 			isOnlyInAnnotation := n >= len(p.Addrs)-p.Annotated
@@ -35,7 +35,7 @@ func (a *audit) checkUsedTwice(f ObjectLookup, pods []kubeowners.Pod, finder sna
 			case !seen:
 				first[addr] = i
 			case shared[addr] == nil:
-				shared[addr] = []kubeowners.Pod{pods[earlier], p}
+				shared[addr] = []ownerlookup.Pod{pods[earlier], p}
 			default:
 				shared[addr] = append(shared[addr], p)
 			}
@@ -63,7 +63,7 @@ func (a *audit) checkUsedTwice(f ObjectLookup, pods []kubeowners.Pod, finder sna
 	}
 }
 
-func (f Finding) isAllocatedTo(p kubeowners.Pod) bool {
+func (f Finding) isAllocatedTo(p ownerlookup.Pod) bool {
 	return f.Allocation.Slot.Active.PodUID == p.UID
 }
 

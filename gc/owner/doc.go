@@ -4,7 +4,7 @@
 // audit and the commands read the table, so they agree on each kind (INV-13).
 //
 // To add a kind, write a file with its [Kind] and add a row to [Table]. If the allocation names the object
-// in the field Keeper, package kubeowners can already watch and read it.
+// in the field Keeper, package ownerlookup can already watch and read it.
 //
 // The package is pure: it does no I/O, reads no clock and does not know Kubernetes.
 package owner

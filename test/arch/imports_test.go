@@ -73,11 +73,11 @@ var layers = []layer{
 	{pkg: "vmipam", own: append([]string{"internal/guest", "internal/rules/choice", "internal/rules/kept", "internal/rules/permit", "ipam", "internal/multus"}, domain...), libs: []string{"golang.org/x/sync/semaphore"}},
 
 	{pkg: "gc/owner", own: []string{"ipam/block", "ipam"}},
-	{pkg: "gc", own: append([]string{"internal/rules/subnets", "internal/rules/usage", "internal/storewatch", "internal/rules/withheld", "gc/owner", "internal/rules/activation", "internal/rules/fullness", "ipam", "internal/loop", "vmipam"}, domain...), libs: []string{"github.com/prometheus/client_golang/prometheus", "go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
+	{pkg: "gc", own: append([]string{"internal/rules/subnets", "internal/rules/usage", "internal/storewatch", "internal/rules/withheld", "gc/owner", "internal/rules/activation", "internal/rules/fullness", "ipam", "internal/loop", "vmipam"}, domain...), libs: []string{"go4.org/netipx", "golang.org/x/sync/errgroup", "golang.org/x/time/rate", "k8s.io/utils/clock"}},
 	{pkg: "internal/snapshot", own: append([]string{"internal/rules/usage", "ipam", "internal/plaintext", "ipam/datastore/v1alpha1", "ipam/datastore/kv", "ipam/datastore/memstore"}, domain...), libs: []string{"k8s.io/apimachinery/...", "k8s.io/utils/clock"}},
-	{pkg: "internal/fixtures/snapshottest", own: append([]string{"gc", "internal/kubeowners", "gc/owner", "internal/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
-	{pkg: "gc/audit", own: append([]string{"internal/problem", "internal/rules/activation", "internal/rules/permit", "internal/rules/usage", "internal/rules/withheld", "ipam", "internal/plaintext", "gc", "gc/owner", "internal/kubeowners", "internal/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
-	{pkg: "internal/kubeowners", own: append([]string{"internal/guest", "internal/rules/kept", "internal/kubeobjects", "gc", "gc/owner", "internal/kubewatch", "ipam/datastore/v1alpha1", "ipam", "internal/multus", "internal/loop", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
+	{pkg: "internal/fixtures/snapshottest", own: append([]string{"gc", "internal/ownerlookup", "gc/owner", "internal/snapshot", "ipam/datastore/v1alpha1", "vmipam"}, domain...)},
+	{pkg: "gc/audit", own: append([]string{"internal/problem", "internal/rules/activation", "internal/rules/permit", "internal/rules/usage", "internal/rules/withheld", "ipam", "internal/plaintext", "gc", "gc/owner", "internal/ownerlookup", "internal/snapshot", "ipam/datastore/v1alpha1", "tunnel", "vmipam"}, domain...)},
+	{pkg: "internal/ownerlookup", own: append([]string{"internal/guest", "internal/rules/kept", "internal/kubeobjects", "gc", "gc/owner", "internal/kubewatch", "ipam/datastore/v1alpha1", "ipam", "internal/multus", "internal/loop", "tunnel"}, domain...), libs: []string{"k8s.io/api/...", "k8s.io/apimachinery/...", "k8s.io/client-go/...", "k8s.io/utils/..."}},
 
 	{pkg: "cni/agentapi"},
 	{pkg: "cni/internal/rtnl", libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},

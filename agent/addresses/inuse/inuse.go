@@ -36,7 +36,7 @@ type Finder struct {
 	Spaces *datastore.Spaces
 }
 
-// PodLookup has the methods of kubeowners.Cache that Find calls.
+// PodLookup has the methods of ownerlookup.Cache that Find calls.
 type PodLookup interface {
 	gc.ReportLookup
 	gc.OwnerLookup

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -26,7 +26,7 @@ import (
 // onePod is the PodLookup of a cluster with one pod.
 type onePod struct {
 	PodLookup
-	pod          kubeowners.Pod
+	pod          ownerlookup.Pod
 	lacksSandbox bool
 	isStale      bool
 	node, owner  owner.Presence
@@ -72,7 +72,7 @@ func find(t *testing.T, inUse ipam.InUseFunc, spec pool.Spec) (addrs []netip.Add
 // Only a pool's activation records a report, whatever the selectors say. The gateway gets no record.
 func TestReportInAnAddressSpace(t *testing.T) {
 	gateway, addr := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
-	c := clusterOf(&onePod{pod: kubeowners.Pod{UID: "u1", Addrs: []netip.Addr{gateway, addr}}})
+	c := clusterOf(&onePod{pod: ownerlookup.Pod{UID: "u1", Addrs: []netip.Addr{gateway, addr}}})
 	for _, space := range []string{"", "blue"} {
 		spec := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24"), Gateway: pool.Gateway{Addr: gateway}, AddressSpace: space, NamespaceSelector: "team=a"}
 		if got := find(t, c.Find, spec); !slices.Equal(got, []netip.Addr{addr}) {
@@ -90,7 +90,7 @@ func TestReportOfAPodWithoutASandbox(t *testing.T) {
 		node, owner owner.Presence
 		want        int
 	}{{owner.Present, owner.Present, 0}, {owner.Silent, owner.Present, 1}, {owner.Present, owner.Terminating, 1}} {
-		c := clusterOf(&onePod{pod: kubeowners.Pod{Addrs: []netip.Addr{reported.Addr}}, lacksSandbox: true, node: tt.node, owner: tt.owner})
+		c := clusterOf(&onePod{pod: ownerlookup.Pod{Addrs: []netip.Addr{reported.Addr}}, lacksSandbox: true, node: tt.node, owner: tt.owner})
 		if got := find(t, c.Find, lan().Spec); len(got) != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
@@ -128,7 +128,7 @@ func TestActivationRecordsOnlyWhatThePoolCanGive(t *testing.T) {
 	spec := lan().Spec
 	spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.0.0.80/28"}}}
 	inRange, ofMAC, outside := netip.MustParseAddr("10.0.0.81"), netip.MustParseAddr("10.0.0.20"), netip.MustParseAddr("10.0.0.30")
-	c := clusterOf(&onePod{pod: kubeowners.Pod{Addrs: []netip.Addr{inRange, ofMAC, outside}}})
+	c := clusterOf(&onePod{pod: ownerlookup.Pod{Addrs: []netip.Addr{inRange, ofMAC, outside}}})
 	if _, err := c.Spaces.Open("").Reservations.Create(t.Context(), "vms", reservationFor(ofMAC)); err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +145,7 @@ func reservationFor(addr netip.Addr) pool.Reservation {
 }
 
 func TestActivationNeedsAllCurrentReports(t *testing.T) {
-	lookup := &onePod{pod: kubeowners.Pod{Addrs: []netip.Addr{reported.Addr, reported.Addr.Next()}}}
+	lookup := &onePod{pod: ownerlookup.Pod{Addrs: []netip.Addr{reported.Addr, reported.Addr.Next()}}}
 	c := clusterOf(lookup)
 	if got := find(t, c.Find, lan().Spec); !slices.Equal(got, lookup.pod.Addrs) {
 		t.Errorf("got %v", got)
@@ -163,7 +163,7 @@ func TestUnreadableOtherSpace(t *testing.T) {
 		apierrors.NewForbidden(schema.GroupResource{}, "", nil): nil,
 		apierrors.NewNotFound(schema.GroupResource{}, ""):       nil,
 	} {
-		c, blue := clusterOf(&onePod{pod: kubeowners.Pod{Addrs: []netip.Addr{reported.Addr}}, node: owner.Present}), lan()
+		c, blue := clusterOf(&onePod{pod: ownerlookup.Pod{Addrs: []netip.Addr{reported.Addr}}, node: owner.Present}), lan()
 		blue.Spec = pool.Spec{CIDR: blue.Spec.CIDR, AddressSpace: "blue", AssignmentMode: pool.Manual}.WithDefaults()
 		if _, err := c.Spaces.Open("blue").Pools.Create(t.Context(), blue.Name, blue); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// LiveReader has the methods of kubeowners.Live that the collector calls.
+// LiveReader has the methods of ownerlookup.Live that the collector calls.
 type LiveReader interface {
 	gc.LiveLookup
 	gc.LiveSandboxLookup

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/ctl/owners"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -61,7 +61,7 @@ func occupiedOnHost(host HostChecker) ([]pool.Occupied, error) {
 
 // listOccupied returns the addresses of nodes and Services, which Allod did not assign.
 func (s Surroundings) listOccupied() (occupied []pool.Occupied) {
-	for _, n := range kubeowners.AddEndpoints(s.Owners.ListedNodes(), s.Endpoints) {
+	for _, n := range ownerlookup.AddEndpoints(s.Owners.ListedNodes(), s.Endpoints) {
 		occupied = append(occupied, n.Occupied()...)
 	}
 	for p := range s.Owners.Used() {

@@ -18,7 +18,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/pools/edit"
+	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/internal/plaintext"
@@ -308,9 +308,9 @@ func runConfigure(cmd *cobra.Command, ds store.Opener, given []setting, want dat
 }
 
 func reportConfigured(w io.Writer, before, after datastore.Config, dryRun bool) error {
-	result := edit.Configured
+	result := pools.Configured
 	if before == after {
-		result = edit.Unchanged
+		result = pools.Unchanged
 	}
 	ref := store.Ref{Kind: store.KindConfiguration, Name: datastore.DefaultConfig}
 	text := fmt.Sprintf("%s %s%s\n", ref, result, output.DryRunMark(dryRun))

@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/kubeobjects"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/vmipam"
 )
 
@@ -102,7 +102,7 @@ func readInstances(ctx context.Context, c *store.Cluster, wanted []owners.VMName
 	}
 	instances := map[string]instance{}
 	var errParse error
-	err := kubewatch.ForEach(ctx, c.API.Dynamic.Resource(kubeowners.VMIResource).Namespace(namespace).List, options, func(o *unstructured.Unstructured) {
+	err := kubewatch.ForEach(ctx, c.API.Dynamic.Resource(ownerlookup.VMIResource).Namespace(namespace).List, options, func(o *unstructured.Unstructured) {
 		text, _ := o.MarshalJSON() // it has just been decoded
 		var rest struct {
 			Status struct{ Conditions []metav1.Condition }

@@ -17,8 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/agent/ctl/store"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/vmipam"
 )
@@ -44,7 +44,7 @@ var kinds = map[kind]struct {
 	kindNode:    {corev1.SchemeGroupVersion.WithResource("nodes"), false, "nodes no"},
 	kindPool:    {v1alpha1.Resource(v1alpha1.KindPool), false, "pools ippool ippools ipp"},
 	kindService: {corev1.SchemeGroupVersion.WithResource("services"), true, "services svc"},
-	kindVM:      {kubeowners.VMResource, true, "vms virtualmachine virtualmachines vmi vmis virtualmachineinstance virtualmachineinstances"},
+	kindVM:      {ownerlookup.VMResource, true, "vms virtualmachine virtualmachines vmi vmis virtualmachineinstance virtualmachineinstances"},
 }
 
 // parseKind returns the kind with this name, or "". Like kubectl it ignores case, and accepts an API group.

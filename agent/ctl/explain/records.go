@@ -21,7 +21,7 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
@@ -39,7 +39,7 @@ func readPodRecords(ctx context.Context, c *store.Cluster, part *store.Part, nam
 	// records (case D1), and reports a failure then.
 	var pod *corev1.Pod
 	self := owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
-	if some, err := kubeowners.Read(ctx, c.Config, []owner.Holder{self}); err == nil {
+	if some, err := ownerlookup.Read(ctx, c.Config, []owner.Holder{self}); err == nil {
 		pod = some.Pod(namespace, name)
 		if err := readUsedAddresses(ctx, part, some); err != nil {
 			return err
@@ -89,7 +89,7 @@ func queryClaims(pod *corev1.Pod) (queries []datastore.Query) {
 
 // readUsedAddresses adds the blocks of the addresses that pods report.
 func readUsedAddresses(ctx context.Context, part *store.Part, pods interface {
-	Used() iter.Seq[kubeowners.Pod]
+	Used() iter.Seq[ownerlookup.Pod]
 },
 ) error {
 	var addrs []netip.Addr

@@ -23,7 +23,7 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
@@ -55,7 +55,7 @@ func explainSticky(ctx context.Context, c *store.Cluster, p podCase, e *Explanat
 		return nil // the addresses of a launcher are kept for its VM
 	}
 	if pod.Controller.Kind() == block.StatefulSetKind { // the operator's role can read no other controller
-		some, err := kubeowners.Read(ctx, c.Config, []owner.Holder{{Type: block.Sticky, Owner: k.owner}})
+		some, err := ownerlookup.Read(ctx, c.Config, []owner.Holder{{Type: block.Sticky, Owner: k.owner}})
 		if err != nil {
 			return err
 		}

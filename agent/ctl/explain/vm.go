@@ -26,8 +26,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -368,7 +368,7 @@ func readNodesAndTunnels(ctx context.Context, c *store.Cluster, v *vmCase, place
 
 // readVM reads the UID of a VirtualMachine, and its instance. Each is zero if it does not exist.
 func readVM(ctx context.Context, c *store.Cluster, n owners.VMName) (vmUID string, vmi vmipam.Instance, err error) {
-	if vmUID, err = kubeowners.VMUID(ctx, c.Config, n.Namespace, n.Name); err != nil {
+	if vmUID, err = ownerlookup.VMUID(ctx, c.Config, n.Namespace, n.Name); err != nil {
 		return "", vmi, err
 	}
 	if vmi, err = c.Reader.Instance(ctx, n.Namespace, n.Name); errors.Is(err, kube.ErrNoInstance) {

@@ -16,8 +16,8 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
@@ -123,7 +123,7 @@ func readVMSpec(ctx context.Context, c *store.Cluster, v vmCase) (own map[string
 	if v.vmUID == "" {
 		return nil, vmTemplate{}, nil
 	}
-	object, err := c.API.Dynamic.Resource(kubeowners.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
+	object, err := c.API.Dynamic.Resource(ownerlookup.VMResource).Namespace(v.Namespace).Get(ctx, v.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, vmTemplate{}, err
 	}

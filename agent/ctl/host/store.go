@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/pools/edit"
+	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/cni/journal"
@@ -42,7 +42,7 @@ type embeddedStore struct {
 	isMigrating bool
 }
 
-var _ edit.Editor = embeddedStore{}
+var _ pools.Editor = embeddedStore{}
 
 // OpenStore returns the embedded store in the file path. It does not open the file.
 func OpenStore(path string) store.Store { return embeddedStore{path: path} }
@@ -78,9 +78,9 @@ func (b embeddedStore) Snapshot(ctx context.Context, _ *output.Progress) (snapsh
 	return s.In(b.space), err
 }
 
-// Apply implements edit.Editor. It creates the file if it does not exist, and writes all objects in one
+// Apply implements pools.Editor. It creates the file if it does not exist, and writes all objects in one
 // transaction.
-func (b embeddedStore) Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]edit.Applied, error) {
+func (b embeddedStore) Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]pools.Applied, error) {
 	err := boltstore.Create(ctx, b.path)
 	switch {
 	case err == nil:
@@ -88,10 +88,10 @@ func (b embeddedStore) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 	case !errors.Is(err, boltstore.ErrExists):
 		return nil, err
 	}
-	var done []edit.Applied
+	var done []pools.Applied
 	var refused error
 	err = b.changePools(ctx, p, func(tx kv.Tx) error {
-		done, refused = edit.ApplyInTransaction(ctx, tx, objects)
+		done, refused = pools.ApplyInTransaction(ctx, tx, objects)
 		return refused
 	})
 	switch {
@@ -100,13 +100,13 @@ func (b embeddedStore) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 	case err != nil:
 		return nil, fmt.Errorf("%w (to apply the same manifests again is safe)", err)
 	}
-	edit.AnnounceResizes(p, done)
+	pools.AnnounceResizes(p, done)
 	return done, nil
 }
 
-// DryRunApply implements edit.Editor. It applies the objects to a copy in memory, so that it neither creates the file
+// DryRunApply implements pools.Editor. It applies the objects to a copy in memory, so that it neither creates the file
 // nor needs the permission to write it.
-func (b embeddedStore) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) (done []edit.Applied, err error) {
+func (b embeddedStore) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) (done []pools.Applied, err error) {
 	err = memstore.New(memstore.Options{}).Update(ctx, func(inMemory kv.Tx) error {
 		err := b.openToRead().View(ctx, func(tx kv.Tx) error { return copyTables(inMemory, tx) })
 		switch {
@@ -115,13 +115,13 @@ func (b embeddedStore) DryRunApply(ctx context.Context, objects []v1alpha1.Objec
 		case err != nil:
 			return err
 		}
-		done, err = edit.ApplyInTransaction(ctx, inMemory, objects)
+		done, err = pools.ApplyInTransaction(ctx, inMemory, objects)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	edit.AnnounceResizes(p, done)
+	pools.AnnounceResizes(p, done)
 	return done, nil
 }
 
@@ -136,11 +136,11 @@ func copyTables(to, from kv.Tx) error {
 	return nil
 }
 
-// Delete implements edit.Editor. It deletes all objects in one transaction.
+// Delete implements pools.Editor. It deletes all objects in one transaction.
 func (b embeddedStore) Delete(ctx context.Context, refs []store.Ref, _ time.Duration, p *output.Progress) ([]store.Ref, error) {
 	var refused error
 	err := b.changePools(ctx, p, func(tx kv.Tx) error {
-		refused = edit.DeleteInTransaction(ctx, kv.New(kv.Within(tx), kv.Options{}), refs)
+		refused = pools.DeleteInTransaction(ctx, kv.New(kv.Within(tx), kv.Options{}), refs)
 		return refused
 	})
 	switch {

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/pools/edit"
+	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/manifest"
@@ -64,7 +64,7 @@ func TestApplyForgetsNetworksWithoutAddresses(t *testing.T) {
 	if got := named(); !slices.Equal(got, []string{"goes", "stays"}) {
 		t.Errorf("named by %v", got)
 	}
-	if verb := apply(); verb != edit.Unchanged {
+	if verb := apply(); verb != pools.Unchanged {
 		t.Errorf("the same manifest again: %s", verb)
 	}
 	if got := named(); !slices.Equal(got, []string{"stays"}) {
@@ -86,10 +86,10 @@ func TestApplySamples(t *testing.T) {
 			objects, _, err := manifest.Read(bytes.NewReader(text), nil)
 			must(t, err)
 			st := embeddedStore{path: filepath.Join(t.TempDir(), "ipam.db")}
-			for _, want := range []string{edit.Created, edit.Unchanged} {
+			for _, want := range []string{pools.Created, pools.Unchanged} {
 				done, err := st.Apply(t.Context(), objects, output.NewProgress(io.Discard))
 				must(t, err)
-				if len(done) != len(objects) || slices.ContainsFunc(done, func(a edit.Applied) bool { return a.Result != want }) {
+				if len(done) != len(objects) || slices.ContainsFunc(done, func(a pools.Applied) bool { return a.Result != want }) {
 					t.Errorf("%+v, want each %s", done, want)
 				}
 			}

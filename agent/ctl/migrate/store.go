@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/pools/edit"
+	"github.com/allod/allod/agent/ctl/pools"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/snapshot"
@@ -33,7 +33,7 @@ func (m moveStore) Snapshot(ctx context.Context) (snapshot.Snapshot, error) {
 // Apply implements migrations.Store. With rehearse a cluster only checks the objects, and an embedded store does
 // nothing, because it has no rules that the plan has not checked.
 func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1.Object) error {
-	editor, err := edit.For(m.st)
+	editor, err := pools.EditorFor(m.st)
 	if err != nil {
 		return err
 	}
@@ -50,8 +50,8 @@ func (m moveStore) Apply(ctx context.Context, rehearse bool, objects ...v1alpha1
 }
 
 // Delete implements migrations.Store. The pools go first, because the reservations protect the addresses in them.
-func (m moveStore) Delete(ctx context.Context, pools, reservations []string) error {
-	if err := m.deleteExisting(ctx, pools, nil); err != nil {
+func (m moveStore) Delete(ctx context.Context, poolNames, reservations []string) error {
+	if err := m.deleteExisting(ctx, poolNames, nil); err != nil {
 		return err
 	}
 	return m.deleteExisting(ctx, nil, reservations)
@@ -59,19 +59,19 @@ func (m moveStore) Delete(ctx context.Context, pools, reservations []string) err
 
 // deleteExisting deletes those of the named objects that exist. A pool that is marked as deleted can vanish at any
 // moment, so after ErrNotFound it reads the store and tries again.
-func (m moveStore) deleteExisting(ctx context.Context, pools, reservations []string) (err error) {
-	if len(pools)+len(reservations) == 0 {
+func (m moveStore) deleteExisting(ctx context.Context, poolNames, reservations []string) (err error) {
+	if len(poolNames)+len(reservations) == 0 {
 		return nil
 	}
-	editor, err := edit.For(m.st)
+	editor, err := pools.EditorFor(m.st)
 	if err != nil {
 		return err
 	}
-	for range edit.MaxAttempts {
+	for range pools.MaxAttempts {
 		s, errRead := m.Snapshot(ctx)
 		var refs []store.Ref
 		for _, p := range s.AllPools() {
-			if slices.Contains(pools, p.Name) {
+			if slices.Contains(poolNames, p.Name) {
 				refs = append(refs, store.Ref{Kind: store.KindPool, Name: p.Name})
 			}
 		}
@@ -97,7 +97,7 @@ func (m moveStore) MarkDeleted(ctx context.Context, name string) error {
 	if !ok {
 		return errors.New("an embedded store cannot mark a pool as deleted")
 	}
-	return edit.Cluster{Cluster: c}.MarkPoolDeleted(ctx, name)
+	return pools.ClusterEditor{Cluster: c}.MarkPoolDeleted(ctx, name)
 }
 
 // Change implements migrations.Store.

@@ -15,7 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -29,10 +29,10 @@ type existenceLookup interface {
 	gc.KeeperLookup
 	gc.SandboxLookup
 	// Used yields the pods that use addresses.
-	Used() iter.Seq[kubeowners.Pod]
+	Used() iter.Seq[ownerlookup.Pod]
 	// Live asks the API server again. It is nil if nothing is known of any owner: then no
 	// address counts as leaked.
-	Live() *kubeowners.Live
+	Live() *ownerlookup.Live
 }
 
 // Lookup tells whether the owners of addresses exist. It implements audit.ObjectLookup.
@@ -69,14 +69,14 @@ func (l Lookup) Ended(h owner.Holder) time.Time {
 
 // Partial returns the pods that Read has looked up one by one. It returns false if o is not a result of Read,
 // or if the pods are not known.
-func (l Lookup) Partial() (*kubeowners.Partial, bool) {
-	some, ok := l.existenceLookup.(*kubeowners.Partial)
+func (l Lookup) Partial() (*ownerlookup.Partial, bool) {
+	some, ok := l.existenceLookup.(*ownerlookup.Partial)
 	return some, ok
 }
 
 // ListedNodes returns the nodes that ReadAll has listed. It returns nil if the account may not list them.
-func (l Lookup) ListedNodes() []kubeowners.NodeSummary {
-	if all, ok := l.existenceLookup.(*kubeowners.Cache); ok {
+func (l Lookup) ListedNodes() []ownerlookup.NodeSummary {
+	if all, ok := l.existenceLookup.(*ownerlookup.Cache); ok {
 		return all.Nodes()
 	}
 	return nil
@@ -119,7 +119,7 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 		onNodes := FindAllocations(s, func(l gc.Leak) bool { return tunnelNodes[l.Slot.Active.Node] || tunnelNodes[l.Slot.Alternate.Node] })
 		holders = slices.Concat(holders, HoldersOf(onNodes))
 	}
-	existence, err := kubeowners.Read(ctx, c.Config, holders)
+	existence, err := ownerlookup.Read(ctx, c.Config, holders)
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
@@ -133,13 +133,13 @@ func Read(ctx context.Context, st store.Store, s snapshot.Snapshot, holders []ow
 }
 
 // ReadAll lists all pods and nodes. It lists the VMs, and the keepers of a kind, only if one of them has an
-// address in any address space of s. visit may be nil; see kubeowners.ListAndVisit.
+// address in any address space of s. visit may be nil; see ownerlookup.ListAndVisit.
 func ReadAll(ctx context.Context, st store.Store, s snapshot.Snapshot, p *output.Progress, visit func(metav1.Object)) (Lookup, error) {
 	c, ok := st.Cluster()
 	if !ok {
 		return Unknown(EmbeddedKnowsNoPods), nil
 	}
-	k, err := kubeowners.ListAndVisit(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) }, visit)
+	k, err := ownerlookup.ListAndVisit(ctx, c.Config, func(n int) { p.Count("reading pods: %d", n) }, visit)
 	if err != nil {
 		return unknownIfForbidden(c, err)
 	}
@@ -184,15 +184,15 @@ func (noLookup) Keeping(owner.Holder) owner.Keeping { return owner.Keeping{} }
 
 func (noLookup) StuckPods(string) gc.StuckPods { return gc.StuckPods{} }
 
-func (noLookup) Live() *kubeowners.Live { return nil }
+func (noLookup) Live() *ownerlookup.Live { return nil }
 
-func (noLookup) Used() iter.Seq[kubeowners.Pod] { return func(func(kubeowners.Pod) bool) {} }
+func (noLookup) Used() iter.Seq[ownerlookup.Pod] { return func(func(ownerlookup.Pod) bool) {} }
 
 // ReadWithUsers looks up the owners of places, and also the pods whose primary IP is one of these addresses.
 func ReadWithUsers(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, places []snapshot.Place) (Lookup, error) {
 	of := HoldersAt(places)
 	for _, at := range places {
-		users, err := kubeowners.Users(ctx, c.Config, at.Addr)
+		users, err := ownerlookup.Users(ctx, c.Config, at.Addr)
 		if err != nil {
 			return unknownIfForbidden(c, err)
 		}

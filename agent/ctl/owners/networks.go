@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -39,7 +39,7 @@ func newNetworks(ctx context.Context, c *store.Cluster) *inuse.Networks {
 
 // IsApart reports whether a pod has addr only on networks that Allod does not serve in a named address space. Such a space
 // declares its network isolated, so the address only looks like one of its own.
-func IsApart(ctx context.Context, c *store.Cluster, space string, p kubeowners.Pod, addr netip.Addr) bool {
+func IsApart(ctx context.Context, c *store.Cluster, space string, p ownerlookup.Pod, addr netip.Addr) bool {
 	return space != "" && isOnOtherNetwork(ctx, c, space, block.Owner{Namespace: p.Namespace, Pod: p.Name}, addr)
 }
 
@@ -57,11 +57,11 @@ func isApart(ctx context.Context, networks *inuse.Networks, space string, pod ku
 // apartLookup is a lookup whose pods have the field Apart.
 type apartLookup struct {
 	Lookup
-	pods []kubeowners.Pod
+	pods []ownerlookup.Pod
 }
 
 // Used implements audit.ObjectLookup.
-func (f apartLookup) Used() iter.Seq[kubeowners.Pod] { return slices.Values(f.pods) }
+func (f apartLookup) Used() iter.Seq[ownerlookup.Pod] { return slices.Values(f.pods) }
 
 // markApart returns o, which must come from Read, for an audit that leaves out the addresses of which IsApart is true. It
 // looks only at the addresses of the findings that name a user in a named address space.

@@ -23,8 +23,8 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -124,7 +124,7 @@ func (b LoadBalancers) NamesKeeping(h owner.Holder) (names []string) {
 	return slices.Compact(names)
 }
 
-// presenceOf says whether a Service still has the address of h. It serves as kubeowners.Kind.Owner.
+// presenceOf says whether a Service still has the address of h. It serves as ownerlookup.Kind.Owner.
 func (b LoadBalancers) presenceOf(h owner.Holder) owner.Presence {
 	switch {
 	case !b.isRead || !isService(h):
@@ -163,11 +163,11 @@ func (l Lookup) withLoadBalancers(c *store.Cluster, b LoadBalancers) (Lookup, er
 		return l, c.Diagnose(err)
 	}
 	// From now on the facts answer questions about the owner of a Service's address from this list.
-	kinds := map[ipam.OwnerKind]kubeowners.Kind{ipam.OwnerService: {Owner: l.LoadBalancers.presenceOf, Live: newLiveServiceLookup(c)}}
+	kinds := map[ipam.OwnerKind]ownerlookup.Kind{ipam.OwnerService: {Owner: l.LoadBalancers.presenceOf, Live: newLiveServiceLookup(c)}}
 	switch k := l.existenceLookup.(type) {
-	case *kubeowners.Cache:
+	case *ownerlookup.Cache:
 		k.Kinds = kinds
-	case *kubeowners.Partial:
+	case *ownerlookup.Partial:
 		k.SetKinds(kinds)
 	}
 	return l, nil

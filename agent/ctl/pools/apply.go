@@ -6,255 +6,357 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"maps"
+	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
-	"github.com/allod/allod/agent/ctl/convert"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/activation"
+	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
 )
 
-// ApplyCommand returns the command apply.
-func ApplyCommand(ds store.Opener) *cobra.Command {
-	var files []string
-	var dryRun dryRunFlag
-	var converts bool
-	cmd := &cobra.Command{
-		Use:   "apply -f FILE",
-		Short: "Create or change pools, reservations and the configuration",
-		Long: `Create or change the objects in the manifests: IPPool, IPReservation and
-IPAMConfiguration of ipam.allod.io/v1alpha1, as YAML or JSON, also in lists as
-kubectl prints them. A bolt datastore is created when it does not exist.
+// MaxAttempts limits the attempts to write an object that others change at the same time.
+const MaxAttempts = 5
 
-On one host apply also records the addresses of the pools that running containers have and
-the datastore lacks, for example after the datastore was lost.
-
-A reservation may name ranges and addresses beside CIDRs: 192.0.2.21-192.0.2.139 is
-stored as the CIDRs that cover exactly this range.
-
-With --convert, each IPAddressPool of MetalLB and each CiliumLoadBalancerIPPool becomes
-a range with the same name. Ranges in one /24 (IPv6: /64) share an IPPool, which is named
-after that subnet. If that IPPool exists, it keeps its other fields and the ranges that the
-input does not name, and its cidr only grows. A warning names each field that is not
-carried over.
-
-Every object is read and checked first. When one is refused, nothing is changed.
-If a write to Kubernetes fails anyway, apply reports what was written; apply the
-same manifests again to complete it.
-
-An object is replaced as a whole: a field that the manifest leaves out goes back to
-its default. Objects that no manifest names stay as they are. Labels, annotations and
-status in a manifest are ignored; those of the stored object stay. --dry-run lists
-each field that would change, with its old and its new value. apply refuses to replace
-MAC reservations by a list that shares neither a MAC address nor an IP with them.
-
-On Kubernetes apply also activates the pools, and updates the labels of the affected blocks.
-It warns if a pool with IPs in use loses its tunnel, its NAT or its use for pods, and if a pool
-contains addresses of nodes or Services. A pool that is being deleted comes back with its IPs.
-
-The cidr of a pool can be widened if that overlaps no other pool, and narrowed if no IP
-outside is in use. Its ranges can change at any time; no owner loses its IP.
-
-The addressSpace cannot change. The blockSize cannot change while blocks of another
-size exist, and the gateway cannot become an address that is in use. A pool that
-overlaps an older pool, or blocks of another size, is stored but not active:
-apply warns about it, the exit code is 0, and "check" reports a problem.`,
-		Example: `  allod-agent apply -f pools.yaml
-  allod-agent apply -f pools.yaml --dry-run
-  allod-agent apply -f /etc/allod/manifests -f site.yaml
-  allod-agent apply -f metallb-pools.yaml --convert
-  kubectl get ippools.ipam.allod.io -o yaml | allod-agent apply --datastore bolt -f -`,
-		Args: cli.NoArgs("apply takes its manifests with -f"),
-		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun), converts) },
-	}
-	cmd.Flags().StringArrayVarP(&files, "filename", "f", nil,
-		"file or directory with manifests, - for standard input (repeatable, required)")
-	cmd.Flags().Var(&dryRun, "dry-run", "check the objects and print the results, but change nothing; --dry-run=client and --dry-run=server do the same")
-	cmd.Flags().Lookup("dry-run").NoOptDefVal = "true"
-	cmd.Flags().BoolVar(&converts, "convert", false, "make IPPools of the address pools of MetalLB and Cilium")
-	ds.Bind(cmd)
-	return cmd
-}
-
-// dryRunFlag is a boolean flag that also accepts the values of kubectl's --dry-run.
-type dryRunFlag bool
-
-// String implements pflag.Value.
-func (f *dryRunFlag) String() string { return strconv.FormatBool(bool(*f)) }
-
-// Type implements pflag.Value.
-func (f *dryRunFlag) Type() string { return "bool" }
-
-// Set implements pflag.Value.
-func (f *dryRunFlag) Set(s string) error {
-	switch s {
-	case "true", "client", "server":
-		*f = true
-	case "false", "none":
-		*f = false
-	default:
-		return errors.New("want client, server or none, or no value")
-	}
-	return nil
-}
-
-func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, converts bool) error {
-	if err := validateSources(files); err != nil {
-		return config.UsageError{Err: err}
-	}
-	ctx := cmd.Context()
-	var converter convert.Converter
-	foreign := convert.Refuse
-	if converts {
-		foreign = converter.Read
-	}
-	objects, err := readInterruptibly(ctx, func() ([]v1alpha1.Object, error) {
-		return readManifests(files, cmd.InOrStdin(), cmd.ErrOrStderr(), foreign, converter.Pools)
-	})
+// Apply implements Editor. The API server has no transactions, so Apply writes nothing until the rules between
+// objects and a dry run have accepted all objects. Then it restores the pools that are being deleted, and
+// writes the objects in their order. Last it activates the pools and labels the blocks.
+func (c ClusterEditor) Apply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
+	before, err := c.Snapshot(ctx, p)
+	p.Clear()
 	if err != nil {
-		return cli.NothingChanged(err)
+		return nil, cli.NothingChanged(err)
 	}
-	st, err := ds.OpenToChange(cmd)
+	rehearsed, err := c.rehearseObjects(ctx, before, objects)
 	if err != nil {
-		return err
+		return nil, cli.NothingChanged(err)
 	}
-	if converts {
-		if objects, err = mergeWithStored(ctx, st, &converter, objects, output.NewProgress(cmd.ErrOrStderr())); err != nil {
-			return cli.NothingChanged(err)
+	AnnounceResizes(p, rehearsed)
+	restored := listToRestore(before, objects)
+	for _, name := range restored {
+		p.Count("restoring pool %s", name)
+		err := c.restorePool(ctx, before, name)
+		if p.Clear(); err != nil {
+			return nil, fmt.Errorf("restore %s: %w. No IP is lost; apply the same manifests again", store.Ref{Kind: store.KindPool, Name: name}, c.Diagnose(err))
 		}
 	}
-	for _, note := range converter.Notes {
-		fmt.Fprintln(cmd.ErrOrStderr(), "note:", note)
-	}
-	for _, warning := range converter.Warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
-	}
-	warnOfLabels(cmd.ErrOrStderr(), objects)
-	editor, err := edit.For(st)
+	done, err := c.writeAll(ctx, objects)
+	noteRestored(done, restored)
+	warnOfLostNetwork(done, before, objects)
 	if err != nil {
-		return err
+		return done, err
 	}
-	apply := editor.Apply
-	if dryRun {
-		apply = editor.DryRunApply
+	if err := c.activateAndRelabel(ctx, before, objects, done, p); err != nil {
+		return done, fmt.Errorf("%w. Every object is stored, but pools may not be active yet; apply the same manifests again", err)
 	}
-	done, err := apply(ctx, objects, output.NewProgress(cmd.ErrOrStderr()))
-	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done, dryRun), err)
+	c.warnOfOverlaps(ctx, done, objects)
+	c.warnOfOtherHolders(ctx, done, before, objects)
+	return done, nil
 }
 
-// mergeWithStored returns the objects, with converted pools that take nothing from the stored ones.
-func mergeWithStored(ctx context.Context, st store.Store, converter *convert.Converter, objects []v1alpha1.Object, p *output.Progress) ([]v1alpha1.Object, error) {
-	s, err := st.Snapshot(ctx, p)
-	p.Clear()
-	_, isCluster := st.Cluster()
-	if isNewStore := !isCluster && errors.Is(err, fs.ErrNotExist); err != nil && !isNewStore { // apply creates the store
-		return nil, err
-	}
-	return converter.MergeWithStored(objects, s.AllPools())
-}
-
-// toolDomains are the domains of the annotations that kubectl and Allod add by themselves.
-var toolDomains = []string{"kubectl.kubernetes.io", v1alpha1.Group}
-
-// warnOfLabels warns about objects with labels or annotations: apply does not store them. It ignores
-// the annotations of toolDomains.
-func warnOfLabels(w io.Writer, objects []v1alpha1.Object) {
-	for _, o := range objects {
-		m, ok := o.(metav1.Object)
-		if !ok {
+// checkRulesBetweenObjects checks the rules that the API server cannot check by itself. A pool in deletion must be
+// one that can be restored, a new gateway must not be allocated, a new block size must fit the existing blocks, and a new CIDR must
+// have no obstacle. before is one address space of the store. It returns the pools of that space as they would be
+// after the writes and their activation.
+func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Object) ([]pool.Pool, error) {
+	pools := slices.Clone(before.Pools) // as they would be afterwards
+	var errs []error
+	for _, next := range poolsAmong(objects) { // the write refuses an unreadable pool
+		if next.Spec.AddressSpace != before.AddressSpace {
 			continue
 		}
-		ignored := slices.Collect(maps.Keys(m.GetLabels()))
-		for name := range m.GetAnnotations() {
-			domain, _, _ := strings.Cut(name, "/")
-			if !slices.Contains(toolDomains, domain) {
-				ignored = append(ignored, name)
+		ref := store.Ref{Kind: store.KindPool, Name: next.Name}
+		isGatewayNew := true
+		if i := slices.IndexFunc(pools, func(p pool.Pool) bool { return p.Name == next.Name }); i >= 0 {
+			old := pools[i]
+			if old.Deleting && !canRestore(before, next) {
+				errs = append(errs, cli.WithSteps(fmt.Errorf("%s: it is being deleted", ref),
+					fmt.Sprintf(`wait until it is gone, and apply it again. To see what holds it, run "allod-agent delete %s"`, ref),
+					"if it was deleted by mistake, apply it with its old cidr, or rename the pool that has taken over"))
+			}
+			old.Deleting = false
+			isGatewayNew = old.Spec.Gateway != next.Spec.Gateway
+			pools[i] = withNewSpec(old, next.Spec)
+		} else {
+			next.Created = before.At
+			pools = append(pools, next)
+		}
+
+		if isGatewayNew && next.HasGateway() {
+			if err := kv.GatewayFree(next, before.Values()); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %w", ref, err))
 			}
 		}
-		if len(ignored) > 0 {
-			slices.Sort(ignored)
-			fmt.Fprintf(w, "warning: %s: labels and annotations are not stored: %s\n", store.RefOf(o), strings.Join(ignored, ", "))
+	}
+	if len(errs) > 0 { // Activation would repeat these errors.
+		return pools, errors.Join(errs...)
+	}
+	pools = predictActivation(before, pools)
+	for _, p := range pools {
+		ref := store.Ref{Kind: store.KindPool, Name: p.Name}
+		if p.Edit == nil || !slices.Contains(refsOf(objects), ref) {
+			continue
+		}
+		// The write refuses an invalid edit.
+		if !slices.Contains([]string{"", pool.ReasonChecking, pool.ReasonInvalid}, p.Edit.Reason) {
+			cause, todo := problem.CutAdvice(p.Edit.Message)
+			err := fmt.Errorf("%s: %s", ref, cause)
+			if todo != "" {
+				err = cli.WithSteps(err, todo)
+			}
+			errs = append(errs, err)
+		}
+	}
+	errs = append(errs, checkBlockSizeChanges(pools, poolsByName(before)))
+	return pools, errors.Join(errs...)
+}
+
+// withNewSpec returns the stored pool as activation finds it after its spec has been replaced.
+func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
+	if !stored.Status.Finalizer || !activation.IsEdit(stored.Spec, spec) {
+		return stored.WithSpec(spec)
+	}
+	stored.Edit = &pool.Edit{Spec: spec, Generation: stored.Generation + 1}
+	stored.Spec.Disabled = spec.Disabled
+	return stored
+}
+
+// predictActivation returns the pools of one address space as activation will decide them. before has its blocks.
+func predictActivation(before snapshot.Snapshot, pools []pool.Pool) []pool.Pool {
+	blocks := activation.SummarizeAll(before.Values())
+	ev := pool.Evidence{IsAllocated: blocks.IsInUse, ExplainSpread: blocks.ExplainSpread}
+	for _, cidr := range before.CIDRs() {
+		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return activation.IsCutOff(p, cidr) })
+		if !isReleased {
+			ev.Ranges = append(ev.Ranges, pool.Range{CIDR: cidr})
+		}
+	}
+	// A narrowed pool can make room for a widened one, whose refusal is first withdrawn and then decided again.
+	const rounds = 3
+	for range rounds {
+		pools = pool.Decide(pools, ev)
+	}
+	return pools
+}
+
+func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {
+	out := map[string]pool.Pool{}
+	for _, p := range s.AllPools() {
+		out[p.Name] = p
+	}
+	return out
+}
+
+// rehearseObjects checks the rules between objects, and asks the API server whether it would accept every write. It
+// returns the results that the writes would have. before is the content of the store.
+func (c ClusterEditor) rehearseObjects(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object) ([]Applied, error) {
+	var pools []pool.Pool
+	var errs []error
+	for _, space := range listAffectedSpaces(objects) {
+		predicted, err := checkRulesBetweenObjects(before.In(space), objects)
+		pools, errs = append(pools, predicted...), append(errs, err)
+	}
+	errs = append(errs, checkNoListIsReplaced(before.AllReservations(), reservationsAfter(snapshot.Snapshot{}, objects)))
+	var done []Applied
+	for _, o := range objects {
+		a, err := c.writeObject(ctx, c.DryRunTables(), o)
+		if err != nil {
+			errs = append(errs, cli.PrefixErrors(store.RefOf(o).String(), err))
+		}
+		done = append(done, a)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	describeOutcome(done, before, objects, pools)
+	return done, nil
+}
+
+// listAffectedSpaces returns the default address space, and the spaces of the pools and reservations among objects.
+func listAffectedSpaces(objects []v1alpha1.Object) []string {
+	spaces := []string{""}
+	for _, p := range poolsAmong(objects) {
+		spaces = append(spaces, p.Spec.AddressSpace)
+	}
+	for _, r := range reservationsAfter(snapshot.Snapshot{}, objects) {
+		spaces = append(spaces, r.AddressSpace)
+	}
+	slices.Sort(spaces)
+	return slices.Compact(spaces)
+}
+
+// describeOutcome adds to done what follows from the pools of the affected address spaces after their activation.
+func describeOutcome(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object, pools []pool.Pool) {
+	noteActivatedPools(done, before.AllPools(), pools)
+	warnOfInactivePools(done, pools)
+	noteChangedGateways(done, poolsByName(before), pools)
+	noteHoldersOutsideRanges(done, before, poolsAmong(objects))
+	after := poolsByName(before)
+	for _, p := range pools {
+		after[p.Name] = p
+	}
+	byName := func(p, q pool.Pool) int { return strings.Compare(p.Name, q.Name) }
+	allPools, reservations := slices.SortedFunc(maps.Values(after), byName), reservationsAfter(before, objects)
+	warnOfOtherSpaces(done, allPools, reservations)
+	warnOfMACReservations(done, allPools, reservations)
+	warnOfDroppedIPs(done, before.AllReservations(), reservations)
+}
+
+// writeObject calls applyObject, and repeats it after a conflict with another writer.
+func (c ClusterEditor) writeObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (a Applied, err error) {
+	for range MaxAttempts {
+		a, err = applyObject(ctx, s, o, map[string]pool.Pool{})
+		isConflict := errors.Is(err, datastore.ErrConflict) || errors.Is(err, datastore.ErrExists) || errors.Is(err, datastore.ErrNotFound)
+		if !isConflict {
+			break
+		}
+	}
+	return a, c.Diagnose(err)
+}
+
+// writeAll writes the objects. After the first failure it stops, and names the objects that it did
+// not write.
+func (c ClusterEditor) writeAll(ctx context.Context, objects []v1alpha1.Object) ([]Applied, error) {
+	var done []Applied
+	for i, o := range objects {
+		a, err := c.writeObject(ctx, c.Records.Store(), o)
+		if err == nil {
+			done = append(done, a)
+			continue
+		}
+		outcome := "was not written"
+		if !errors.Is(err, datastore.ErrRefused) {
+			outcome = "may have been written or not"
+		}
+		text := fmt.Sprintf("%d of %d objects are written, %s %s", i, len(objects), store.RefOf(o), outcome)
+		if rest := objects[i+1:]; len(rest) > 0 {
+			text += ", " + joinRefs(refsOf(rest)) + " not tried"
+		}
+		return done, fmt.Errorf("%w. %s. No pool was activated; it is safe to apply the same manifests again", err, text)
+	}
+	return done, nil
+}
+
+// activateAndRelabel activates the pools and writes the labels of the blocks. It does so for unchanged objects as
+// well: an earlier apply may have stored an object and then been cut short.
+func (c ClusterEditor) activateAndRelabel(ctx context.Context, before snapshot.Snapshot, objects []v1alpha1.Object, done []Applied, p *output.Progress) error {
+	var pools []pool.Pool
+	var errs []error
+	for _, space := range listAffectedSpaces(objects) {
+		client := c.in(space).client()
+		p.Count("activating pools")
+		decided, err := client.ReconcilePools(ctx)
+		if errors.Is(err, store.ErrCannotReadPods) {
+			err = nil // warnOfInactivePools names the pools that wait for the collector
+		}
+		p.Count("labelling blocks")
+		_, relabelErr := client.RelabelBlocks(ctx, affectedCIDRs(before.In(space), objects))
+		pools, errs = append(pools, decided...), append(errs, err, relabelErr)
+	}
+	p.Clear()
+	describeOutcome(done, before, objects, pools)
+	if err := errors.Join(errs...); err != nil {
+		return c.Diagnose(err)
+	}
+	return c.warnOfGatewaysInUse(ctx, before, done, pools)
+}
+
+// noteActivatedPools changes the result from Unchanged to Activated for each pool that has just become active,
+// or whose waiting edit has just taken effect.
+func noteActivatedPools(done []Applied, before, now []pool.Pool) {
+	hasEdit := func(pools []pool.Pool, name string) bool {
+		return slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Name == name && p.Edit != nil })
+	}
+	was := snapshot.Standings(before)
+	for name, standing := range snapshot.Standings(now) {
+		becameActive := standing.Serves() && !was[name].Serves()
+		tookEffect := becameActive || (hasEdit(before, name) && !hasEdit(now, name))
+		if a := resultOfPool(done, name); a != nil && a.Result == Unchanged && tookEffect {
+			a.Result = Activated
 		}
 	}
 }
 
-// readInterruptibly returns the result of read, or the error of ctx if ctx ends first: a terminal or a
-// pipe may never send anything. read then goes on until the process ends.
-func readInterruptibly[T any](ctx context.Context, read func() (T, error)) (T, error) {
-	type result struct {
-		v   T
-		err error
-	}
-	done := make(chan result, 1)
-	go func() {
-		v, err := read()
-		done <- result{v, err}
-	}()
-	select {
-	case r := <-done:
-		return r.v, r.err
-	case <-ctx.Done():
-		var none T
-		return none, context.Cause(ctx)
-	}
-}
-
-// validateSources checks the values of -f: there is at least one, none is empty, and standard input is named at
-// most once.
-func validateSources(files []string) error {
-	stdin := 0
-	for _, f := range files {
-		switch f {
-		case "":
-			return fmt.Errorf("-f: empty; want a file, a directory or -")
-		case "-":
-			stdin++
+// affectedCIDRs returns the CIDRs in which the objects may change the assignable addresses: those of the pools,
+// and the old and new ones of the reservations.
+func affectedCIDRs(before snapshot.Snapshot, objects []v1alpha1.Object) []netip.Prefix {
+	var out []netip.Prefix
+	for _, o := range objects {
+		switch o := o.(type) {
+		case *v1alpha1.IPPool:
+			if p, err := o.Pool(); err == nil {
+				out = append(out, p.Spec.CIDR)
+			}
+		case *v1alpha1.IPReservation:
+			if r, err := o.Reservation(); err == nil {
+				out = append(out, r.Prefixes()...)
+			}
+			for _, r := range before.Reservations {
+				if r.Name == o.Name {
+					out = append(out, r.Prefixes()...)
+				}
+			}
 		}
 	}
-	switch {
-	case len(files) == 0:
-		return fmt.Errorf("-f FILE is required")
-	case stdin > 1:
-		return fmt.Errorf("-f -: standard input can be read only once")
+	return out
+}
+
+// warnOfGatewaysInUse warns if a pod got the address of a new gateway between the check and the write.
+func (c ClusterEditor) warnOfGatewaysInUse(ctx context.Context, before snapshot.Snapshot, done []Applied, pools []pool.Pool) error {
+	for _, p := range pools {
+		a := resultOfPool(done, p.Name)
+		old, existed := before.OfPool(p.Name).Pool(p.Name)
+		isGatewayUnchanged := existed && old.Spec.Gateway == p.Spec.Gateway
+		if a == nil || !p.HasGateway() || isGatewayUnchanged {
+			continue
+		}
+		entries, err := c.in(p.Spec.AddressSpace).Tables().Blocks.List(ctx, datastore.Query{Pool: p.Name, Strict: true})
+		if err != nil {
+			return c.Diagnose(err)
+		}
+		var blocks []block.Block
+		for _, e := range entries {
+			blocks = append(blocks, e.Value)
+		}
+		if err := kv.GatewayFree(p, blocks); err != nil {
+			a.Warning = "was stored while a pod got the address: " + err.Error()
+		}
 	}
 	return nil
 }
 
-// reportApplied prints the result for each object, the warnings and the notes. It lists the changed fields in a dry
-// run, and for a pool whose CIDR or ranges have changed.
-func reportApplied(out, errOut io.Writer, done []edit.Applied, dryRun bool) error {
-	var lines, warnings strings.Builder
-	for _, a := range done {
-		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))
-		if dryRun || a.HasNewAddresses {
-			for _, change := range a.Changes {
-				fmt.Fprintf(&lines, "  %s\n", change)
-			}
-		}
-		if a.Warning != "" {
-			fmt.Fprintf(&warnings, "warning: %s %s\n", a.Ref, a.Warning)
-		}
-		for _, risk := range a.Risks {
-			fmt.Fprintf(&warnings, "warning: %s %s\n", a.Ref, risk)
-		}
-		for _, note := range a.Notes {
-			fmt.Fprintf(&warnings, "note: %s %s\n", a.Ref, note)
-		}
+// DryRunApply implements Editor.
+func (c ClusterEditor) DryRunApply(ctx context.Context, objects []v1alpha1.Object, p *output.Progress) ([]Applied, error) {
+	before, err := c.Snapshot(ctx, p)
+	p.Clear()
+	if err != nil {
+		return nil, err
 	}
-	if _, err := io.WriteString(out, lines.String()); err != nil {
-		return fmt.Errorf("write output (what was applied stays): %w", err)
+	done, err := c.rehearseObjects(ctx, before, objects)
+	if err != nil {
+		return nil, err
 	}
-	_, _ = io.WriteString(errOut, warnings.String()) // an error could not be printed either
-	return nil
+	AnnounceResizes(p, done)
+	noteRestored(done, listToRestore(before, objects))
+	warnOfLostNetwork(done, before, objects)
+	c.warnOfOverlaps(ctx, done, objects)
+	c.warnOfOtherHolders(ctx, done, before, objects)
+	return done, nil
+}
+
+func refsOf(objects []v1alpha1.Object) []store.Ref {
+	refs := make([]store.Ref, len(objects))
+	for i, o := range objects {
+		refs[i] = store.RefOf(o)
+	}
+	return refs
 }

@@ -3,89 +3,432 @@
 package pools
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/allod/allod/agent/config"
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/agent/ctl/pools/edit"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/rules/activation"
+	"github.com/allod/allod/internal/snapshot"
+	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
+	"github.com/allod/allod/ipam/datastore/v1alpha1"
+	"github.com/allod/allod/ipam/pool"
+	"github.com/allod/allod/tunnel"
 )
 
-// DeleteCommand returns the command delete.
-func DeleteCommand(ds store.Opener) *cobra.Command {
-	var timeout time.Duration
-	cmd := &cobra.Command{
-		Use:   "delete KIND/NAME...",
-		Short: "Delete pools, reservations or the configuration",
-		Long: `Delete objects by the names that apply prints: ippool/NAME, ipreservation/NAME or
-ipamconfiguration/default (whose defaults then hold). The kind may also be written
-as kubectl takes it: ippools or ipp, ipreservations or ipr, ipamconfigurations or
-ipamconfig.
+// deletionPollInterval is the time between two looks at a pool that is being deleted.
+const deletionPollInterval = 500 * time.Millisecond
 
-A pool can be deleted when none of its addresses is allocated or cooling. To retire a
-pool that is in use, apply it with "disabled: true", wait until its pods are gone, then
-delete it. To change a pool's blockSize or addressSpace, delete it and apply the new one.
-To rename a pool, first create one with the new name and the same CIDR: delete then hands
-all addresses over to it. Addresses that are recorded only because pods of another CNI
-plugin report them do not keep a pool: delete releases them.
-
-A VM keeps its address of a disabled pool, also through a restart. To move a VM to another
-pool, stop it, release its address with "allod-agent release --force", and start it.
-
-A Service keeps its address too. To move a Service, name another address or pool in its
-annotations. Its old address then cools down for at least a minute.
-
-Nodes move their tunnel addresses out of a disabled pool if another pool with the same kind
-of tunnel serves them. Without such a pool, set vxlanMode and ipipMode to Never when the
-pods are gone.
-
-All objects are checked before the first is deleted. When one is refused, nothing is
-changed.
-
-On Kubernetes a pool is first marked as deleted and allocates no more IPs. It is removed
-when its claims and blocks are gone. delete waits for that, and says what holds the pool
-when the time is up. If the command is interrupted, run it again.`,
-		Example: `  allod-agent delete ippool/default-v4
-  allod-agent delete ipreservation/routers ipamconfiguration/default`,
-		Args: cli.SomeArgs("name the objects to delete, for example ippool/default-v4"),
+// Delete implements Editor. It checks all objects before it deletes the first.
+func (c ClusterEditor) Delete(ctx context.Context, refs []store.Ref, timeout time.Duration, p *output.Progress) ([]store.Ref, error) {
+	before, err := c.Snapshot(ctx, p)
+	p.Clear()
+	if err != nil {
+		return nil, cli.NothingChanged(err)
 	}
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runDelete(cmd, ds, timeout, args) }
-	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "on Kubernetes, how long to wait until a pool is gone")
-	ds.Bind(cmd)
-	cmd.ValidArgsFunction = ds.Complete(store.RefNames)
-	return cmd
-}
-
-func runDelete(cmd *cobra.Command, ds store.Opener, timeout time.Duration, args []string) error {
-	var refs []store.Ref
-	for _, arg := range args {
-		r, err := store.ParseRef(arg)
-		switch {
-		case err != nil:
-			return config.UsageError{Err: err}
-		case !slices.Contains(refs, r):
-			refs = append(refs, r)
+	var errs []error
+	for _, r := range refs {
+		space := findSpaceOf(before, r)
+		if err := errors.Join(checkDeletable(space, r, refs...), c.rehearseDelete(ctx, space, r)); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", r, c.Diagnose(err)))
 		}
 	}
-	st, err := ds.OpenToChange(cmd)
-	if err != nil {
+	if err := errors.Join(errs...); err != nil {
+		return nil, cli.NothingChanged(err)
+	}
+	var gone []store.Ref
+	for i, r := range refs {
+		space := findSpaceOf(before, r)
+		if err := c.in(space.AddressSpace).deleteObject(ctx, space, r, timeout, p); err != nil {
+			if rest := refs[i+1:]; len(rest) > 0 {
+				err = fmt.Errorf("%w; not tried: %s", err, joinRefs(rest))
+			}
+			return gone, fmt.Errorf("%s: %w", r, c.Diagnose(err))
+		}
+		gone = append(gone, r)
+	}
+	return gone, nil
+}
+
+// findSpaceOf returns the snapshot of the address space that has the object r, or s if there is no such object.
+func findSpaceOf(s snapshot.Snapshot, r store.Ref) snapshot.Snapshot {
+	if r.Kind == store.KindPool {
+		return s.OfPool(r.Name)
+	}
+	for _, reservation := range s.AllReservations() {
+		if r == (store.Ref{Kind: store.KindReservation, Name: reservation.Name}) {
+			return s.In(reservation.AddressSpace)
+		}
+	}
+	return s
+}
+
+func joinRefs(refs []store.Ref) string {
+	names := make([]string, len(refs))
+	for i, r := range refs {
+		names[i] = r.String()
+	}
+	return strings.Join(names, ", ")
+}
+
+// checkDeletable returns an error that says what prevents the deletion of r. Only a pool can be in use.
+// together are the objects that the same command deletes.
+func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) error {
+	if r.Kind != store.KindPool {
+		return nil
+	}
+	p, ok := s.Pool(r.Name)
+	if !ok {
+		return nil // the dry run of the deletion reports the missing pool
+	}
+	if err := errors.Join(p.CheckFeatures(), checkNotSplitting(s, p)); err != nil {
 		return err
 	}
-	editor, err := edit.For(st)
-	if err != nil {
+	for _, u := range s.Unreadable {
+		if strings.HasPrefix(u.Object, "block ") || strings.HasPrefix(u.Object, "affinity ") {
+			return fmt.Errorf("%s cannot be read, and may be of this pool: %w (see \"allod-agent check\")", u.Object, u.Err)
+		}
+	}
+	heir, isRenamed := predictHeir(s, p)
+	if slices.Contains(together, store.Ref{Kind: store.KindPool, Name: heir.Name}) {
+		return checkEmpty(s, p)
+	}
+	why := heir.Status.Message
+	switch {
+	case isRenamed && heir.Spec.Disabled && !p.Spec.Disabled && !p.Deleting:
+		why = "enable or delete pool " + heir.Name + ", which would take over, but is disabled"
+	case isRenamed:
+		return nil
+	}
+	err := checkEmpty(s, p)
+	if err != nil && heir.Name != "" {
+		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), why)
+	}
+	return err
+}
+
+// predictHeir returns the pool that has the CIDR of p, as activation will decide it once p is deleted. isRenamed says that it
+// takes over the addresses of p. Of several such pools, that one is returned.
+func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bool) {
+	isCandidate := func(q pool.Pool) bool { return q.Name != p.Name && q.Spec.CIDR == p.Spec.CIDR && !q.Deleting }
+	if !p.Status.Finalizer || !slices.ContainsFunc(s.Pools, isCandidate) {
+		return pool.Pool{}, false
+	}
+	pools := slices.Clone(s.Pools)
+	pools[slices.IndexFunc(pools, func(q pool.Pool) bool { return q.Name == p.Name })].Deleting = true
+	for i, q := range pools {
+		if isCandidate(q) && q.Spec.LacksMarkOf(p.Spec) { // see carryMarkOver
+			pools[i].Spec.PodNetwork = true
+		}
+	}
+	for _, q := range predictActivation(s, pools) {
+		if activation.IsRename(p, q) {
+			return q, true
+		}
+		if isCandidate(q) {
+			heir = q
+		}
+	}
+	return heir, false
+}
+
+// checkEmpty returns an error that says which addresses keep p.
+func checkEmpty(s snapshot.Snapshot, p pool.Pool) error {
+	cfg := s.Settings()
+	var blocks []block.Block
+	for _, b := range s.Blocks {
+		if s.InPool(p, b.Pool, b.CIDR) {
+			// The deletion itself releases the addresses of releasesOfReported. Release them in this copy,
+			// dated back so that their cooldown is over.
+			beforeCooldown := s.At.Add(-cfg.IPCooldown - time.Minute)
+			rest, _ := b.Release(releasesOfReported(b), beforeCooldown)
+			blocks = append(blocks, rest)
+		}
+	}
+	if err := checkOnlyTunnelsLeft(p, blocks); err != nil {
 		return err
 	}
-	gone, err := editor.Delete(cmd.Context(), refs, timeout, output.NewProgress(cmd.ErrOrStderr()))
-	for _, r := range gone {
-		if _, werr := fmt.Fprintf(cmd.OutOrStdout(), "%s deleted\n", r); werr != nil {
-			return errors.Join(fmt.Errorf("write output (what was deleted is gone): %w", werr), err)
+	const isOnCluster = true
+	return checkPoolUnused(p, blocks, s.At, cfg.IPCooldown, isOnCluster)
+}
+
+// releasesOfReported returns a release for each address in b that Allod did not assign, but recorded because a pod
+// reports it. Such addresses must not block the deletion of a pool that was created over the range of another CNI
+// plugin by mistake. Releasing them is safe: a deleted pool allocates nothing, and the next pool records them
+// again before it becomes active.
+func releasesOfReported(b snapshot.Block) (releases []block.Release) {
+	for addr, slot := range b.All() {
+		if block.IsFromReport(slot) {
+			releases = append(releases, block.Release{Addr: addr, Seq: slot.Seq, Handle: slot.Handle, BlockUID: b.UID})
+		}
+	}
+	return releases
+}
+
+// checkOnlyTunnelsLeft returns an error if the blocks of p have allocated addresses and all of them are tunnel
+// addresses. That case needs its own advice, because waiting for the pool's pods would not help.
+func checkOnlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
+	var left []string
+	for _, b := range blocks {
+		for addr, slot := range b.All() {
+			if slot.State != block.Allocated {
+				continue
+			}
+			if !(tunnel.Allocation{Addr: addr, Slot: slot}).IsTunnelAddress() {
+				return nil
+			}
+			left = append(left, fmt.Sprintf("%s of node %s", addr, plaintext.Line(slot.Active.Node)))
+		}
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	field, mode := "vxlanMode", p.Spec.VXLANMode
+	if mode == pool.Never {
+		field, mode = "ipipMode", p.Spec.IPIPMode
+	}
+	advice := fmt.Sprintf("apply it with disabled: true and add another pool with %s, or set its %[1]s to Never", field)
+	switch {
+	case p.Deleting, mode == pool.Never:
+		advice = `wait a moment, or let "allod-agent show tunnels" name the node that keeps the tunnel in use`
+	case p.Spec.Disabled:
+		advice = fmt.Sprintf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
+	}
+	return cli.WithSteps(fmt.Errorf("only tunnel addresses are left in it (%s)", plaintext.FirstFew(left)), advice,
+		"when the node agents have released them, delete it again", `for a node whose agent is gone, run "allod-agent release --force ADDRESS"`)
+}
+
+// rehearseDelete asks the API server for a dry run of the deletion, unless the pool is marked as deleted
+// already.
+func (c ClusterEditor) rehearseDelete(ctx context.Context, before snapshot.Snapshot, r store.Ref) error {
+	s := c.DryRunTables()
+	switch r.Kind {
+	case store.KindPool:
+		if e, ok := getUnreadablePool(ctx, s, r.Name); ok {
+			return markDeleted(ctx, s, e)
+		}
+		p, _ := before.Pool(r.Name)
+		return markCheckedPoolDeleted(ctx, s, r.Name, p.UID)
+	case store.KindReservation:
+		return retryOnConflict(func() error { return deleteKey(ctx, s.Reservations, r.Name) })
+	}
+	return retryOnConflict(func() error { return deleteKey(ctx, s.Config, r.Name) })
+}
+
+// retryOnConflict calls write again after a conflict with another writer, at most MaxAttempts times in all.
+func retryOnConflict(write func() error) (err error) {
+	for range MaxAttempts {
+		if err = write(); !errors.Is(err, datastore.ErrConflict) {
+			break
 		}
 	}
 	return err
+}
+
+// deleteObject deletes the object r. For a reservation it then updates the labels of the blocks that the
+// reservation covered.
+func (c ClusterEditor) deleteObject(ctx context.Context, before snapshot.Snapshot, r store.Ref, timeout time.Duration, p *output.Progress) error {
+	s := c.Records.Store()
+	switch r.Kind {
+	case store.KindPool:
+		if e, ok := getUnreadablePool(ctx, s, r.Name); ok {
+			return c.deleteUnreadablePool(ctx, e)
+		}
+		return c.deletePool(ctx, before, r.Name, timeout, p)
+	case store.KindReservation:
+		if err := retryOnConflict(func() error { return deleteKey(ctx, s.Reservations, r.Name) }); err != nil {
+			return err
+		}
+		var cidrs []netip.Prefix
+		for _, old := range before.Reservations {
+			if old.Name == r.Name {
+				cidrs = old.Prefixes()
+			}
+		}
+		if _, err := c.client().RelabelBlocks(ctx, cidrs); err != nil {
+			return fmt.Errorf("it is deleted, but the labels of some blocks were not updated: %w; apply the overlapping pools again to update them", err)
+		}
+		return nil
+	}
+	return retryOnConflict(func() error { return deleteKey(ctx, s.Config, r.Name) })
+}
+
+// releaseReported releases the addresses of [releasesOfReported] in a pool that is marked as deleted.
+func (c ClusterEditor) releaseReported(ctx context.Context, before snapshot.Snapshot, p pool.Pool) error {
+	var releases []ipam.Release
+	for _, b := range before.Blocks {
+		if !before.InPool(p, b.Pool, b.CIDR) {
+			continue
+		}
+		for _, r := range releasesOfReported(b) {
+			releases = append(releases, ipam.Release{Block: b.CIDR, Release: r})
+		}
+	}
+	_, err := c.client().ReleaseIPs(ctx, releases)
+	return err
+}
+
+// deletePool marks a pool as deleted, so that no node acquires its blocks any more. Then it releases the pool's
+// affinities, deletes its blocks, and waits until the pool is gone. These steps find the pool by its name, so
+// each round checks that the name still belongs to the marked pool.
+func (c ClusterEditor) deletePool(ctx context.Context, before snapshot.Snapshot, name string, timeout time.Duration, p *output.Progress) error {
+	checked, _ := before.Pool(name)
+	heir, isRenamed := predictHeir(before, checked)
+	if stored, _ := before.Pool(heir.Name); isRenamed && stored.Spec.LacksMarkOf(checked.Spec) {
+		if err := carryMarkOver(ctx, c.Records.Store(), heir.Name); err != nil {
+			return fmt.Errorf("set spec.podNetwork of pool %s, which is to take over: %w", heir.Name, err)
+		}
+		p.Say("pool %s now has podNetwork: true, like pool %s. Add that to its manifest.", heir.Name, name)
+	}
+	if err := markCheckedPoolDeleted(ctx, c.Records.Store(), name, checked.UID); err != nil {
+		return err
+	}
+	empty := c.releaseMarkedPool
+	if isRenamed {
+		p.Say("pool %s takes over the IPs of pool %s. A network or an annotation that names only %[2]s must now name %[1]s.", heir.Name, name)
+		if checked.Spec.Gateway.Addr.IsValid() && heir.Spec.Gateway != checked.Spec.Gateway {
+			p.Say("warning: running pods keep the old gateway %s, which a new pod can now get; reserve it until they have restarted", checked.Spec.Gateway.Addr)
+		}
+		empty = c.handOverMarkedPool
+	} else if err := c.releaseReported(ctx, before, checked); err != nil {
+		return fmt.Errorf("it is marked as deleted, but not gone: %w; delete it again to complete that", err)
+	}
+
+	deadline := time.NewTimer(timeout)
+	defer deadline.Stop()
+	poll := time.NewTicker(deletionPollInterval)
+	defer poll.Stop()
+	lastReason := ""
+	for {
+		if err := c.finishDeletion(ctx, checked, empty); err != nil {
+			return fmt.Errorf("it is marked as deleted, but not gone: %w; delete it again to complete that", err)
+		}
+		marked, err := c.getMarkedPool(ctx, name, checked.UID)
+		if err != nil || marked == nil {
+			return err
+		}
+		reason, err := c.whyPoolRemains(ctx, *marked)
+		if err != nil {
+			return err
+		}
+		if reason != lastReason {
+			p.Say("ippool/%s is marked as deleted; waiting: %s", name, reason)
+			lastReason = reason
+		}
+		select {
+		case <-poll.C:
+		case <-deadline.C:
+			return fmt.Errorf("it is marked as deleted, allocates no new IPs and still exists after %v: %s; delete it again to complete that", timeout, reason)
+		case <-ctx.Done():
+			return fmt.Errorf("it is marked as deleted and not gone: %w; delete it again to complete that", context.Cause(ctx))
+		}
+	}
+}
+
+// carryMarkOver marks the new pool of a rename as one for the pod network.
+func carryMarkOver(ctx context.Context, s datastore.Store, name string) error {
+	return retryOnConflict(func() error {
+		e, err := s.Pools.Get(ctx, name)
+		if err != nil {
+			return err
+		}
+		e.Value.Spec.PodNetwork = true
+		_, err = s.Pools.Update(ctx, e)
+		return err
+	})
+}
+
+// finishDeletion takes the blocks from a pool that is marked as deleted, and removes Allod's finalizer if none are left.
+// It does nothing if the pool is gone.
+func (c ClusterEditor) finishDeletion(ctx context.Context, p pool.Pool, empty func(context.Context, pool.Pool) error) error {
+	marked, err := c.getMarkedPool(ctx, p.Name, p.UID)
+	if err != nil || marked == nil {
+		return err
+	}
+	if err := empty(ctx, p); err != nil {
+		return err
+	}
+	_, err = c.client().ReconcilePools(ctx)
+	return err
+}
+
+// releaseMarkedPool releases the affinities and the empty blocks of p.
+func (c ClusterEditor) releaseMarkedPool(ctx context.Context, p pool.Pool) error {
+	if err := c.client().ReleasePoolAffinities(ctx, p.Name); !errors.Is(err, ipam.ErrNoPool) {
+		return err
+	}
+	return nil
+}
+
+// handOverMarkedPool activates the pool to which p is renamed, and writes its name into the blocks and affinities.
+func (c ClusterEditor) handOverMarkedPool(ctx context.Context, p pool.Pool) error {
+	if _, err := c.client().ReconcilePools(ctx); err != nil {
+		return err
+	}
+	_, err := c.client().RelabelBlocks(ctx, []netip.Prefix{p.Spec.CIDR})
+	return err
+}
+
+// getMarkedPool returns the pool that was marked as deleted, or nil if it is gone. Another pool may have its
+// name now.
+func (c ClusterEditor) getMarkedPool(ctx context.Context, name, uid string) (*pool.Pool, error) {
+	e, err := c.Records.Store().Pools.Get(ctx, name)
+	switch {
+	case errors.Is(err, datastore.ErrNotFound):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case e.UID != uid || !e.Value.Deleting:
+		return nil, nil
+	}
+	return &e.Value, nil
+}
+
+// whyPoolRemains says why a pool that is marked as deleted still exists.
+func (c ClusterEditor) whyPoolRemains(ctx context.Context, p pool.Pool) (string, error) {
+	blocks, affinities, err := listBlocksAndAffinities(ctx, c.Tables(), p)
+	if err != nil {
+		return "", err
+	}
+	allocated, cooling := 0, 0
+	for _, e := range blocks {
+		counts := e.Value.Counts()
+		allocated += counts.Allocated
+		cooling += counts.Cooling
+	}
+	if len(blocks)+len(affinities) > 0 {
+		return fmt.Sprintf("%s and %s belong to it, %s %s allocated and %d cooling", output.Count(len(blocks), "block"),
+			output.Count(len(affinities), "claim"), output.CountIrregular(allocated, "address", "addresses"), output.IsOrAre(allocated), cooling), nil
+	}
+	finalizers, err := c.foreignFinalizers(ctx, p.Name)
+	return "finalizers that others have to remove: " + strings.Join(finalizers, ", "), err
+}
+
+// foreignFinalizers returns the finalizers of a pool that other programs have set.
+func (c ClusterEditor) foreignFinalizers(ctx context.Context, name string) ([]string, error) {
+	pools, err := c.Records.Raw(ctx, v1alpha1.KindPool, nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, raw := range pools {
+		var o struct {
+			Metadata metav1.ObjectMeta `json:"metadata"`
+		}
+		if err := json.Unmarshal(raw, &o); err == nil && o.Metadata.Name == name {
+			return slices.DeleteFunc(o.Metadata.Finalizers, v1alpha1.IsPoolFinalizer), nil
+		}
+	}
+	return nil, nil // gone by now
 }

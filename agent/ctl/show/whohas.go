@@ -30,7 +30,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -240,9 +240,9 @@ func addNodeOnLink(readReports func() (map[string]*v1alpha1.NodeReport, error), 
 }
 
 // keepUsersOfSpace removes the pods that have the address of at from another address space, or on another network.
-func keepUsersOfSpace(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place, users []kubeowners.Pod) []kubeowners.Pod {
+func keepUsersOfSpace(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, at snapshot.Place, users []ownerlookup.Pod) []ownerlookup.Pod {
 	finder := snapshot.NewFinder(s.In(at.AddressSpace))
-	return slices.DeleteFunc(users, func(p kubeowners.Pod) bool {
+	return slices.DeleteFunc(users, func(p ownerlookup.Pod) bool {
 		if p.HostNetwork {
 			return at.AddressSpace != ""
 		}
@@ -288,7 +288,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 		}
 		row.AddServices(o.LoadBalancers, at)
 		if isCluster && list.Unknown == "" && !isWithheld(at) {
-			users, err := kubeowners.Users(ctx, c.Config, at.Addr)
+			users, err := ownerlookup.Users(ctx, c.Config, at.Addr)
 			switch {
 			case store.IsForbidden(err):
 				list.Unknown = err.Error()
@@ -296,7 +296,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 				return view.HolderList{}, c.Diagnose(err)
 			}
 			if at.Slot.OfVM() { // the launchers of the VM rightly report its address
-				users = slices.DeleteFunc(users, func(p kubeowners.Pod) bool { return audit.MayReport(o, p, at.Slot) })
+				users = slices.DeleteFunc(users, func(p ownerlookup.Pod) bool { return audit.MayReport(o, p, at.Slot) })
 			}
 			row.AddUsers(keepUsersOfSpace(ctx, c, s, at, users))
 		}

@@ -22,7 +22,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
@@ -123,8 +123,8 @@ func (c *Cluster) DryRunTables() datastore.Store { return c.dryRun.Store() }
 // ErrCannotReadPods is the reason why an account cannot activate a pool. The collector activates it instead.
 var ErrCannotReadPods = errors.New("this account may not read pods and nodes")
 
-func (c *Cluster) listFacts(ctx context.Context) (*kubeowners.Cache, error) {
-	cache, err := kubeowners.List(ctx, c.Config, func(int) {})
+func (c *Cluster) listFacts(ctx context.Context) (*ownerlookup.Cache, error) {
+	cache, err := ownerlookup.List(ctx, c.Config, func(int) {})
 	if IsForbidden(err) {
 		return nil, fmt.Errorf("%w: %w", ErrCannotReadPods, err)
 	}

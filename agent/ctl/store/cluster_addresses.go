@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"github.com/allod/allod/agent/kube"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
 )
@@ -20,7 +20,7 @@ func (c *Cluster) OccupiedAddresses(ctx context.Context) ([]pool.Occupied, error
 	if c.occupied != nil {
 		return c.occupied, nil
 	}
-	nodes, err := kubeowners.ListNodes(ctx, c.Config, func(int) {})
+	nodes, err := ownerlookup.ListNodes(ctx, c.Config, func(int) {})
 	if err != nil && !IsForbidden(err) {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func (c *Cluster) OccupiedAddresses(ctx context.Context) ([]pool.Occupied, error
 func (c *Cluster) NodesError() error { return c.nodesErr }
 
 // NodeAddresses returns the addresses of the nodes, with those of their endpoints if the account may read them.
-func (c *Cluster) NodeAddresses(ctx context.Context, nodes []kubeowners.NodeSummary) (addrs []pool.Occupied, err error) {
+func (c *Cluster) NodeAddresses(ctx context.Context, nodes []ownerlookup.NodeSummary) (addrs []pool.Occupied, err error) {
 	if len(nodes) == 0 {
 		return nil, nil
 	}
@@ -49,7 +49,7 @@ func (c *Cluster) NodeAddresses(ctx context.Context, nodes []kubeowners.NodeSumm
 	if err != nil && !IsForbidden(err) && !apierrors.IsNotFound(err) { // preflight runs before the CRD exists
 		return nil, c.Diagnose(err)
 	}
-	for _, n := range kubeowners.AddEndpoints(nodes, endpoints) {
+	for _, n := range ownerlookup.AddEndpoints(nodes, endpoints) {
 		addrs = append(addrs, n.Occupied()...)
 	}
 	return addrs, nil

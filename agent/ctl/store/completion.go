@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/ctl/output"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -122,7 +122,7 @@ func NodeNames(ctx context.Context, st Store) (names []string, err error) {
 		s, err := st.Snapshot(ctx, output.NewProgress(io.Discard))
 		return RecordedNodes(s), err
 	}
-	nodes, err := kubeowners.ListNodes(ctx, c.Config, func(int) {})
+	nodes, err := ownerlookup.ListNodes(ctx, c.Config, func(int) {})
 	for _, n := range nodes {
 		names = append(names, n.Name)
 	}

@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/allod/allod/internal/guest"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -133,10 +133,10 @@ func (c *Cluster) listInterfaces(ctx context.Context, list ownerList) (map[strin
 			byName[vm.GetName()] = has
 		})
 	}
-	if err := listVMs(kubeowners.VMResource, "spec", "template", "spec"); err != nil {
+	if err := listVMs(ownerlookup.VMResource, "spec", "template", "spec"); err != nil {
 		return nil, err
 	}
-	return byName, listVMs(kubeowners.VMIResource, "spec")
+	return byName, listVMs(ownerlookup.VMIResource, "spec")
 }
 
 // readGuestSpec ignores errors, because KubeVirt validates the types, and the object has just been decoded.

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc/audit"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
@@ -76,7 +76,7 @@ func Read(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, p *output.
 	if f.Services, err = c.ServiceAddresses(ctx); err != nil {
 		return f, err
 	}
-	f.nodes, err = kubeowners.ListNodes(ctx, c.Config, func(n int) { p.Count("reading nodes: %d", n) })
+	f.nodes, err = ownerlookup.ListNodes(ctx, c.Config, func(n int) { p.Count("reading nodes: %d", n) })
 	if store.IsForbidden(err) {
 		f.unknown, err = err.Error(), nil
 	}

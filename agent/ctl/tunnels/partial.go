@@ -12,7 +12,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -32,7 +32,7 @@ func ReadNode(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, node s
 	if f.Services, err = c.ServiceAddresses(ctx); err != nil {
 		return f, err
 	}
-	some, err := kubeowners.Read(ctx, c.Config, []owner.Holder{{Owner: block.Owner{Node: node}}})
+	some, err := ownerlookup.Read(ctx, c.Config, []owner.Holder{{Owner: block.Owner{Node: node}}})
 	switch {
 	case store.IsForbidden(err):
 		f.unknown = err.Error()

@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -36,7 +36,7 @@ const seeAgent = "check that allod-agent runs on the node, and read its log"
 // TunnelFacts are the input of "show tunnels".
 type TunnelFacts struct {
 	tunnel.ClusterFacts
-	nodes   []kubeowners.NodeSummary
+	nodes   []ownerlookup.NodeSummary
 	unknown string // why the Nodes were not read; "" if they were
 }
 
@@ -44,7 +44,7 @@ type TunnelFacts struct {
 type View struct {
 	TunnelFacts
 	pools              tunnel.Pools
-	node               map[string]kubeowners.NodeSummary
+	node               map[string]ownerlookup.NodeSummary
 	endpoint           map[string]tunnel.Endpoint
 	blocks             map[string][]netip.Prefix
 	refused            map[string]tunnel.Problem
@@ -63,7 +63,7 @@ func (f TunnelFacts) View() View {
 	pools := needs.Pools
 	peers, refused := tunnel.Peers(f.Endpoints)
 	v := View{
-		TunnelFacts: f, pools: pools, node: map[string]kubeowners.NodeSummary{}, endpoint: map[string]tunnel.Endpoint{},
+		TunnelFacts: f, pools: pools, node: map[string]ownerlookup.NodeSummary{}, endpoint: map[string]tunnel.Endpoint{},
 		refused: refused, family: pool.V4, wanted: needs.Wanted,
 	}
 	// Without the setting, the agents keep up a network that they have built before.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -33,7 +33,7 @@ func soundTunnels(nodes byte) TunnelFacts {
 	f.Config.NodeNetwork = datastore.NetworkEnabled
 	for i := range nodes {
 		name, underlay, first := string(rune('a'+i)), netip.AddrFrom4([4]byte{192, 0, 2, i + 1}), netip.AddrFrom4([4]byte{10, 64, i, 0})
-		f.nodes = append(f.nodes, kubeowners.NodeSummary{Name: name, UID: name, Internal: []netip.Addr{underlay}, Is: owner.Present})
+		f.nodes = append(f.nodes, ownerlookup.NodeSummary{Name: name, UID: name, Internal: []netip.Addr{underlay}, Is: owner.Present})
 		f.Endpoints = append(f.Endpoints, tunnel.Endpoint{
 			Node: name, NodeUID: name, Created: time.Unix(int64(i), 0),
 			Underlay: tunnel.PairOf(underlay), Addresses: [tunnel.Direct]tunnel.Pair{tunnel.VXLAN: {V4: first.Next()}},

@@ -12,7 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -35,7 +35,7 @@ func large(b *testing.B, n int) (snapshot.Snapshot, snapshottest.Cast) {
 			w.Slots = append(w.Slots, fmt.Sprintf("%d allocated net.c%s 5 type=workload since=2026-12-01T10:00:00Z net=net pod=shop/p%s uid=%s cid=c%s if=eth0 node=%s", o, uid, uid, uid, uid, node))
 			if (i+o)%100 != 0 {
 				c.Live[uid] = true
-				c.Pods = append(c.Pods, kubeowners.Pod{Namespace: "shop", Name: "p" + uid, UID: uid, Node: node, Addrs: []netip.Addr{block.AddrAt(cidr, o)}})
+				c.Pods = append(c.Pods, ownerlookup.Pod{Namespace: "shop", Name: "p" + uid, UID: uid, Node: node, Addrs: []netip.Addr{block.AddrAt(cidr, o)}})
 			}
 		}
 		v, err := block.Decode(w)

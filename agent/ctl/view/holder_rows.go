@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
@@ -176,7 +176,7 @@ func (r *HolderRow) SetNode(name string) {
 
 // AddUsers adds the pods that use the address without owning it. If one of users has hostNetwork, the address is
 // that of its node, and AddUsers says only that.
-func (r *HolderRow) AddUsers(users []kubeowners.Pod) {
+func (r *HolderRow) AddUsers(users []ownerlookup.Pod) {
 	for _, u := range users {
 		if u.HostNetwork {
 			r.SetNode(u.Node)

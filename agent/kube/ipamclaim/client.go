@@ -12,11 +12,11 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/kube/apiclient"
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/ownerlookup"
 )
 
-var resource = kubeowners.ClaimResource
+var resource = ownerlookup.ClaimResource
 
 // Client reads claims and writes their status. It caches nothing, so the kind may be installed at any time.
 // Methods are safe for concurrent use.

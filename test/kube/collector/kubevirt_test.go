@@ -25,7 +25,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -45,7 +45,7 @@ func onlyForVMs(right string) bool {
 type guests struct {
 	*cluster
 	cfg   *rest.Config
-	cache *kubeowners.Cache
+	cache *ownerlookup.Cache
 	virt  *virt.KubeVirt
 }
 
@@ -62,7 +62,7 @@ func TestKubeVirtCollector(t *testing.T) {
 	must(t, err)
 	var used map[string]bool
 	g.cfg, used = g.account(t)
-	g.cache, err = kubeowners.New(g.cfg, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	g.cache, err = ownerlookup.New(g.cfg, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	must(t, err)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -75,7 +75,7 @@ func TestKubeVirtCollector(t *testing.T) {
 	must(t, err)
 	g.awaitEarlyPass(t)
 	kept := g.lives(t)
-	listed, err := kubeowners.List(ctx, g.cfg, func(int) {})
+	listed, err := ownerlookup.List(ctx, g.cfg, func(int) {})
 	must(t, err)
 	if err := listed.ListVMs(ctx); err != nil || listed.VM(nobody).Is != owner.Absent {
 		t.Errorf("listed: %+v, %v", listed.VM(nobody), err)
@@ -205,7 +205,7 @@ func (g *guests) awaitVM(t *testing.T, a netip.Addr, want owner.VM) {
 	t.Helper()
 	s := g.slot(t, a)
 	g.await(t, fmt.Sprintf("%s is %+v", s.Active.VM, want), func() bool { return reflect.DeepEqual(g.cache.VM(s.Active), want) }, g.fault)
-	some, err := kubeowners.Read(t.Context(), g.cfg, gc.HoldersOf(a, s))
+	some, err := ownerlookup.Read(t.Context(), g.cfg, gc.HoldersOf(a, s))
 	must(t, err)
 	if got := some.VM(s.Active); !reflect.DeepEqual(got, want) {
 		t.Errorf("read %+v, want %+v: %v", got, want, some.VMFault())
@@ -217,7 +217,7 @@ func (g *guests) awaitUnknown(t *testing.T) {
 	t.Helper()
 	const advice = "check that the CRDs of kubevirt.io are installed"
 	g.await(t, "VMs are unknown", func() bool { return g.cache.VM(nobody).Is == owner.Unknown && strings.Contains(g.fault(), advice) }, g.fault)
-	some, err := kubeowners.Read(t.Context(), g.cfg, []owner.Holder{{Type: block.VM, Owner: nobody}})
+	some, err := ownerlookup.Read(t.Context(), g.cfg, []owner.Holder{{Type: block.VM, Owner: nobody}})
 	must(t, err)
 	if got := some.VM(nobody); got.Is != owner.Unknown || !strings.Contains(fmt.Sprint(some.VMFault()), advice) {
 		t.Errorf("read %+v, %v", got, some.VMFault())

@@ -25,8 +25,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"github.com/allod/allod/internal/kubeowners"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -381,7 +381,7 @@ func (c *cluster) repair(t *testing.T) map[string]bool {
 	must(t, err)
 	defer as.Close()
 	must(t, ipam.New(as.Store(), ipam.Options{Clock: as}).RepairHostAffinities(t.Context(), "node-a"))
-	_, err = kubeowners.List(t.Context(), cfg, func(int) {})
+	_, err = ownerlookup.List(t.Context(), cfg, func(int) {})
 	must(t, err)
 	if n := c.claims(t, "node-a"); n != 1 {
 		t.Errorf("node-a has %d claims, want that of %v", n, netip.Prefix(in))

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -94,7 +94,7 @@ func TestCollectorRights(t *testing.T) {
 	if got := o.Owners(h)[0]; got != owner.Unknown {
 		t.Errorf("a pod that nobody may see is %v", got)
 	}
-	grant(t, "collector", kubeowners.Permissions)
+	grant(t, "collector", ownerlookup.Permissions)
 	o.synced().is(h, owner.Present)
 	c.deletePod("web")
 	o.is(h, owner.Absent)

@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/test/fixture"
 )
@@ -30,8 +30,8 @@ func (c *cluster) add(name string, annotations map[string]string) owner.Holder {
 
 // known has a Cache that runs until the test ends, and its logs.
 type known struct {
-	*kubeowners.Cache
-	live *kubeowners.Live
+	*ownerlookup.Cache
+	live *ownerlookup.Live
 	t    testing.TB
 	log  *fixture.Log
 	gets *fixture.Log // live reads
@@ -43,7 +43,7 @@ func know(t testing.TB, cfg *rest.Config) *known {
 	o := &known{t: t, log: &fixture.Log{}, gets: &fixture.Log{}}
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return &reads{next, o.gets} })
 	var err error
-	o.Cache, err = kubeowners.New(cfg, slog.New(slog.NewTextHandler(o.log, nil)))
+	o.Cache, err = ownerlookup.New(cfg, slog.New(slog.NewTextHandler(o.log, nil)))
 	must(t, err)
 	o.live = o.Live()
 	keep(t, o.Run)

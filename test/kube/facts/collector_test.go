@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/test/fixture"
 )
 
@@ -127,12 +127,12 @@ func TestList(t *testing.T) {
 	must(t, g.Wait())
 	o := know(t, server.Config()).synced()
 	var told []int
-	f, err := kubeowners.List(t.Context(), server.Config(), func(n int) { told = append(told, n) })
+	f, err := ownerlookup.List(t.Context(), server.Config(), func(n int) { told = append(told, n) })
 	must(t, err)
 	if len(told) < 2 || !slices.IsSorted(told) || told[len(told)-1] < all {
 		t.Errorf("progress: %v", told)
 	}
-	used := func(f *kubeowners.Cache) (pods []string) {
+	used := func(f *ownerlookup.Cache) (pods []string) {
 		for p := range f.Used() {
 			if p.Namespace == c.namespace {
 				pods = append(pods, fmt.Sprint(p))
@@ -147,7 +147,7 @@ func TestList(t *testing.T) {
 	if f.Node(c.node) != owner.Present || f.Node("elsewhere") != owner.Absent {
 		t.Errorf("the node is %v, another %v", f.Node(c.node), f.Node("elsewhere"))
 	}
-	if _, err := kubeowners.List(t.Context(), server.ConfigFor(""), func(int) {}); err == nil || !strings.Contains(err.Error(), "needs the verb list on nodes") && !strings.Contains(err.Error(), "renew") {
+	if _, err := ownerlookup.List(t.Context(), server.ConfigFor(""), func(int) {}); err == nil || !strings.Contains(err.Error(), "needs the verb list on nodes") && !strings.Contains(err.Error(), "renew") {
 		t.Errorf("without a credential: %v", err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/allod/allod/gc"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -79,7 +79,7 @@ func (c *cluster) node(name string) *lab.Node {
 
 // collect runs a collector for which every grace period is over.
 func (c *cluster) collect(ctx context.Context) {
-	cache := suite.Must(kubeowners.List(ctx, c.Server.Config(), func(int) {}))
+	cache := suite.Must(ownerlookup.List(ctx, c.Server.Config(), func(int) {}))
 	Expect(cache.ListVMs(ctx)).To(Succeed())
 	clock := clocktesting.NewFakeClock(time.Now())
 	runner := gc.NewRunner(gc.Options{Store: c.store, Client: c.ipam, Clock: clock, Owners: cache, Live: cache.Live()})

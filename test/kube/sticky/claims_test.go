@@ -25,7 +25,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
-	"github.com/allod/allod/internal/kubeowners"
+	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kubestore"
@@ -35,7 +35,7 @@ import (
 )
 
 func claims() dynamic.ResourceInterface {
-	return c.Kinds.Resource(kubeowners.ClaimResource).Namespace(lab.Namespace)
+	return c.Kinds.Resource(ownerlookup.ClaimResource).Namespace(lab.Namespace)
 }
 
 func createClaim(ctx context.Context, name, network string) {
@@ -265,7 +265,7 @@ func afterAllGrace(ctx context.Context) []row {
 	GinkgoHelper()
 	cfg := c.Server.ConfigFor(must(c.Server.NodeToken(ctx, metav1.NamespaceSystem, "allod-gc", "node-a")))
 	store := must(kubestore.New(cfg, kubestore.Options{}))
-	cache := must(kubeowners.List(ctx, cfg, func(int) {}))
+	cache := must(ownerlookup.List(ctx, cfg, func(int) {}))
 	Expect(cache.ListVMs(ctx)).To(Succeed())
 	Expect(cache.ListKeepers(ctx, []owner.Holder{{Type: block.VM, Owner: block.Owner{Keeper: block.NewKeeper(block.ClaimKind, "any")}}})).To(Succeed())
 	clock := clocktesting.NewFakePassiveClock(time.Now())
