@@ -27,7 +27,7 @@ const (
 
 // ListOperations returns the kinds of work whose failure an Observer can hear of.
 func ListOperations() []string {
-	return []string{opRelease, opCollect, opAffinities, opRepair, opNode, opRelabel, opActivate, opRestore, opClear, opRebind, opIntent}
+	return []string{opRelease, opCollect, opAffinities, opRepair, opNode, opRelabel, opActivate, opRestore, opWithhold, opClear, opRebind, opIntent}
 }
 
 // carryOut carries out a Plan. A failed item does not stop the others (case D15). The returned

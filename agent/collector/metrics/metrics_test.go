@@ -252,3 +252,13 @@ func TestSeriesOfServicesEnd(t *testing.T) {
 	m.Lead(false)
 	series(0)
 }
+
+// rate() does not see the first failure of a series that begins with it.
+func TestFailureToWithholdHasASeriesFromTheStart(t *testing.T) {
+	m := New()
+	before := testutil.CollectAndCount(m.failed)
+	m.Failed("withhold the addresses that pods report")
+	if after := testutil.CollectAndCount(m.failed); after != before {
+		t.Errorf("%d series before the failure, and %d after it", before, after)
+	}
+}
