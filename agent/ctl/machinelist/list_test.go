@@ -142,6 +142,8 @@ var refusals = []readCase{
 	{name: "no column of MAC addresses", file: "VM,Primary IP Address,UUID\ndb,@31,005056aabb01", want: "--mac-column"},
 	{name: "two columns of MAC addresses", file: "MAC,hwaddr,IP\nM1,M2,@31", want: `"MAC" and "hwaddr"`},
 	{name: "a flag for a missing column", file: "MAC,IP\nM1,@31", options: Options{IPColumns: []string{"IP", "IP6"}}, want: `"IP6"`},
+	{name: "a flag for a title in Windows-1252", file: "MAC;B\xfcro\nM1;@31", options: Options{IPColumns: []string{"Büro"}}, want: "UTF-8"},
+	{name: "an unknown title in Windows-1252", file: "MAC;IP-Adresse B\xfcro\nM1;@31", want: "UTF-8"},
 	{name: "a flag without a header", file: "M1,@31", options: Options{MACColumn: "MAC"}, want: "no header"},
 	{name: "PowerShell's arrays", file: "MacAddress,IPAddresses\nM1,System.String[]", want: "-join"},
 	{name: "an open quote", file: "title\nName,MAC,IP\ndb,M1,@31\n\"web,M2,@32\nmail,M3,@33", want: "line 4:"},
