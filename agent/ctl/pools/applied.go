@@ -29,7 +29,7 @@ type Applied struct {
 	Ref     store.Ref
 	Result  string
 	Changes []string // the fields that differ from the stored object, as "NAME: OLD -> NEW"
-	Warning string   // why the pool allocates nothing
+	Warning string   // why the object has no effect
 	Risks   []string // how the pool may harm the traffic of pods
 	Notes   []string // what to do on the hosts, and what was not checked
 	// HasNewAddresses is true for a new pool, and for one whose CIDR or ranges change.

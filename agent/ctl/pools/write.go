@@ -48,6 +48,9 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 		if err != nil {
 			return a, err
 		}
+		if r.IsRangeCopy() {
+			a.Warning = "has no effect while its pool has ranges or an address space, and Allod then deletes it. To reserve these IPs, use another name"
+		}
 		a.Result, err = createOrUpdate(ctx, s.Reservations, r.Name, func(old pool.Reservation, exists bool) (pool.Reservation, error) {
 			if !exists {
 				return r, nil
