@@ -178,7 +178,7 @@ func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.R
 	return hasEnded
 }
 
-// newGuard returns the Guard of an applicant. A pod from another plugin or an older version has no entry, and direct
+// newGuard returns the Guard of an applicant. A pod from another plugin has no entry, and direct
 // mode may not list pods. So it also avoids the addresses on the interfaces of the node's containers, which it reads once.
 //
 // A container does not show its network. A named address space is isolated, so there an interface without an entry is taken

@@ -132,7 +132,7 @@ func (p *planner) objectsToDelete() (pools []pool.Pool, reservations []string) {
 		}
 	}
 	for _, reservation := range p.stored.Reservations {
-		// Older versions have written a reservation with the name of the pool. A range copy outlasts a pool
+		// A stored pool may have a reservation with its own name. A range copy outlasts a pool
 		// that has lost its ranges.
 		isOfPool := func(name string) bool {
 			return reservation.Name == name || reservation.Name == pool.RangeCopyName(name)
