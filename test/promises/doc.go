@@ -36,7 +36,7 @@
 //
 //  1. Append its commit to recorded.Releases, with the owners and features that it can store.
 //  2. If it stores something new, add that to testdata/writer and to the spec in
-//     test/kube/upgrade/owners_test.go. Never change a reader: add one if they cannot see the new records.
+//     test/kube/upgrade/owners_test.go. Never change what a reader prints: add one if they cannot see the new records.
 //  3. Run `make record-release RELEASED=COMMIT` as root, and commit the new directory.
 //  4. Delete the *.txt and chart of the former release, and empty knownMissing. In agent/health/catalog/catalog_test.go,
 //     bring the released codes up to date, and empty retired.

@@ -40,7 +40,26 @@ var lists = map[string]struct {
 var knownMissing = map[string]string{
 	".reservations[].guardOf":                        "Allod deletes the reservations that had it",
 	"values.networkPolicy.enabled has the limits []": "its enum has both booleans, and also auto",
+
+	"Error.handover.inUse":      readsLedger,
+	"Handover.inUse":            readsLedger,
+	"StatusRequest.blockMask":   isUnread,
+	"StatusRequest.needGateway": isUnread,
+	"StatusRequest.num4":        isUnread,
+	"StatusRequest.num6":        isUnread,
+	"StatusRequest.pools4":      isUnread,
+	"StatusRequest.pools6":      isUnread,
+	"StatusRequest.segment":     isUnread,
+	"Stranger.addr":             isRenamedType,
+	"Stranger.mac":              isRenamedType,
 }
+
+// The reasons for fields of the protocol.
+const (
+	readsLedger   = "direct mode reads these addresses from the ledger, also that of 04ad5e65"
+	isUnread      = "the agent of 04ad5e65 accepts a STATUS without it, and never reads it"
+	isRenamedType = "only the Go type has another name; AddRequest.probe.found has the field on the wire"
+)
 
 // The names of the newest release still exist.
 func TestNames(t *testing.T) {

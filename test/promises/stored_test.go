@@ -42,7 +42,7 @@ func runProgram(t *testing.T, dir, name string, stdin []byte, args ...string) []
 	cmd.Stdin = bytes.NewReader(stdin)
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("testdata/%s, a program written for a released library, no longer works: %v\n%s", name, err, cmd.Stderr)
+		t.Fatalf("testdata/%s no longer works: %v\n%s", name, err, cmd.Stderr)
 	}
 	return out
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command program was written against the library of 791aff3, and must never be changed. It
-// prints every record of a store as JSON: of the embedded store in the file that it is given, or
+// Command reader must keep its output, because that was recorded for each release. It prints
+// every record of a store as JSON: of the embedded store in the file that it is given, or
 // of the custom resources on standard input, as an API server returns them.
 package main
 

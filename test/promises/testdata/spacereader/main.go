@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command spacereader was written against the library of 6287438, and must never be changed. It prints
+// Command spacereader must keep its output, because that was recorded for each release. It prints
 // the records of the named address spaces as JSON, because testdata/reader sees only the default space. It
 // reads the embedded store in the file that it is given, or else the custom resources on standard input.
 package main

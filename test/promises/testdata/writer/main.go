@@ -2,7 +2,7 @@
 
 // Command writer creates the embedded store ipam.db, its journal, and the DEL queue del in the directory
 // that it is given. The store gets an address of every kind of owner. To record a release, it is compiled
-// with the library of that release. So it uses only exported names of the newest release, and writes
+// with the library of that release. So it uses only exported names, and writes
 // every file through them. Extend it when a release can store something new.
 //
 // The calls in outputs_test.go and journal_test.go name its pools, pods and addresses.
@@ -185,7 +185,7 @@ func (k runningVM) Instance(context.Context, string, string) (vmipam.Instance, e
 	return k.instance, nil
 }
 
-func (runningVM) Fate(context.Context, block.Owner) (vmipam.Fate, error) { return vmipam.Alive, nil }
+func (runningVM) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) { return vmipam.Alive, nil }
 
 func addVMs(lib *ipam.Client, vms *vmipam.Client) {
 	launch := func(vm string, pod block.Owner, node, migration string) {
@@ -219,7 +219,7 @@ func addServices(lib *ipam.Client) {
 }
 
 func addTunnels(lib *ipam.Client) {
-	node := tunnel.Node{Name: "node-b", UID: "uid-node-b"}
+	node := tunnel.NodeFacts{Name: "node-b", UID: "uid-node-b"}
 	for _, encap := range tunnel.Encaps() {
 		for t := range encap.Types().All {
 			r := ipam.AutoAssignRequest{
@@ -264,7 +264,7 @@ func addRanges(lib *ipam.Client, store datastore.Store) {
 func addStranger(lib *ipam.Client) {
 	r := newLANRequest(newPod("prober", 31), "lan", "lan", "10.68.0.100")
 	attach(lib, r)
-	check(lib.RecordStrangers(ctx, ipam.StrangerReport{
+	check(lib.RecordOtherMachines(ctx, ipam.OtherMachineReport{
 		Attachment: r.Owner.Attachment(), Node: r.Host.Name, MACs: map[netip.Addr]string{r.Addrs[0]: "02:00:00:00:00:01"},
 	}))
 	r.Addrs = nil
@@ -320,7 +320,7 @@ func addRangesOnly(lib *ipam.Client, store datastore.Store) {
 // addHosts reserves addresses for MAC addresses, with and without a name.
 func addHosts(store datastore.Store) {
 	addr := netip.MustParseAddr
-	_, err := store.Reservations.Create(ctx, "vms", pool.Reservation{Name: "vms", Hosts: []pool.Host{
+	_, err := store.Reservations.Create(ctx, "vms", pool.Reservation{Name: "vms", Hosts: []pool.MACReservation{
 		{Name: "db", MAC: "02:00:00:00:10:21", Addrs: []netip.Addr{addr("10.64.200.21"), addr("fd00:64::21")}},
 		{MAC: "02:00:00:00:10:22", Addrs: []netip.Addr{addr("10.64.200.22")}},
 	}})
