@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/allod/allod/ipam/pool"
 )
@@ -146,12 +145,4 @@ func (h header) listTitles(columns []int) string {
 		quoted = append(quoted, fmt.Sprintf("%.50q", h.titles[i]))
 	}
 	return strings.Join(quoted, " and ")
-}
-
-// blameEncoding adds the likely cause to an error about the columns, if a title cannot be typed in a flag.
-func (h header) blameEncoding(err error) error {
-	if utf8.ValidString(strings.Join(h.titles, " ")) {
-		return err
-	}
-	return fmt.Errorf("the header has bytes that are no UTF-8, so save the list as CSV in UTF-8 first: %w", err)
 }

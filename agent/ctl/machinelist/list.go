@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/allod/allod/ipam/pool"
 )
@@ -83,6 +84,9 @@ func Read(data []byte, o Options) (List, error) {
 		err = errors.New("the file has no header with the columns that the flags name; check their spelling")
 	default:
 		entries, err = readLines(text, o.CIDRs)
+	}
+	if err != nil && !utf8.ValidString(text) { // No flag matches a title that has such bytes.
+		return List{}, fmt.Errorf("%w. The list has bytes that are no UTF-8, so first save it as CSV in UTF-8", err)
 	}
 	if err != nil {
 		return List{}, err

@@ -144,6 +144,7 @@ var refusals = []readCase{
 	{name: "a flag for a missing column", file: "MAC,IP\nM1,@31", options: Options{IPColumns: []string{"IP", "IP6"}}, want: `"IP6"`},
 	{name: "a flag for a title in Windows-1252", file: "MAC;B\xfcro\nM1;@31", options: Options{IPColumns: []string{"Büro"}}, want: "UTF-8"},
 	{name: "an unknown title in Windows-1252", file: "MAC;IP-Adresse B\xfcro\nM1;@31", want: "UTF-8"},
+	{name: "flags for two titles in Windows-1252", file: "Ger\xe4t;B\xfcro\nM1;@31", options: Options{MACColumn: "Gerät", IPColumns: []string{"Büro"}}, want: "UTF-8"},
 	{name: "a flag without a header", file: "M1,@31", options: Options{MACColumn: "MAC"}, want: "no header"},
 	{name: "PowerShell's arrays", file: "MacAddress,IPAddresses\nM1,System.String[]", want: "-join"},
 	{name: "an open quote", file: "title\nName,MAC,IP\ndb,M1,@31\n\"web,M2,@32\nmail,M3,@33", want: "line 4:"},

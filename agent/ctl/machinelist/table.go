@@ -109,7 +109,7 @@ func (t table) read(o Options) (entries []entry, titles []string, _ error) {
 		if len(sections) == 0 || sections[len(sections)-1].isEndedBy(cells, o) {
 			s := &section{header: parseHeader(cells, o), used: map[pool.Family]map[int]bool{pool.V4: {}, pool.V6: {}}}
 			if err := s.check(o); err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", row, s.blameEncoding(err))
+				return nil, nil, fmt.Errorf("%s: %w", row, err)
 			}
 			sections = append(sections, s)
 			continue
@@ -210,7 +210,7 @@ func (s *section) listUsedTitles(o Options) ([]string, error) {
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
 		used := slices.Sorted(maps.Keys(s.used[family]))
 		if err := s.checkIPColumns(family, used, o); err != nil {
-			return nil, s.blameEncoding(err)
+			return nil, err
 		}
 		for _, column := range used {
 			titles = append(titles, s.titles[column])
