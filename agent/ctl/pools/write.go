@@ -49,7 +49,7 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 			return a, err
 		}
 		if r.IsRangeCopy() {
-			a.Warning = "has no effect while its pool has ranges or an address space, and Allod then deletes it. To reserve these IPs, use another name"
+			a.Warning = "is named like the copy of a pool's ranges, so Allod may ignore and delete it. To reserve these IPs, use another name"
 		}
 		a.Result, err = createOrUpdate(ctx, s.Reservations, r.Name, func(old pool.Reservation, exists bool) (pool.Reservation, error) {
 			if !exists {
