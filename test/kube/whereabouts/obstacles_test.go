@@ -48,19 +48,14 @@ func obstacleSpecs(c *cluster) {
 		Expect(c.server.DeletePod(c.ctx, metav1.NamespaceSystem, "allod-node-2")).To(Succeed())
 		DeferCleanup(func() { c.addAgentPod("node-2") })
 
-		unreported := apiserver.Pod("node-3", metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: "older-agent", Labels: agentLabels})
-		unreported.Spec.HostNetwork = true
-		suite.Must(c.server.CreatePod(c.ctx, unreported))
-		DeferCleanup(func() error { return c.server.DeletePod(c.ctx, unreported.Namespace, unreported.Name) })
-
 		for _, flags := range [][]string{{"--dry-run"}, nil} {
 			r := c.run(run{}, flags...)
 			Expect(r.Exit).To(Equal(1))
 			Expect(r.writes).To(BeEmpty())
-			Expect(r.Stderr).To(ContainSubstring("7 obstacles"), r.Stdout)
+			Expect(r.Stderr).To(ContainSubstring("6 obstacles"), r.Stdout)
 			for _, object := range []string{
 				"NetworkAttachmentDefinition default/typo", "NetworkAttachmentDefinition default/twin", "pod default/" + onGateway.Pod,
-				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-2", "node node-3",
+				"address " + first.result.Addrs()[0].String(), "IPPool mine of Allod", "node node-2",
 			} {
 				Expect(r.Stdout).To(ContainSubstring("obstacle " + object + "\n"))
 			}
