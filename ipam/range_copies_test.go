@@ -3,13 +3,11 @@
 package ipam
 
 import (
-	"context"
 	"errors"
 	"net/netip"
 	"testing"
 
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -80,31 +78,5 @@ func TestRangeCopyGoesBeforeTheRanges(t *testing.T) {
 				t.Errorf("the ranges exist: %t; their copy exists: %t", hasRanges(), w.hasRangeCopy("lan"))
 			}
 		})
-	}
-}
-
-// Only a pool that can have a range copy depends on the list of reservations.
-func TestActivationWithoutTheListOfReservations(t *testing.T) {
-	w := newWorld(t)
-	w.activateLater()
-	s, faults := w.mem.Client("collector")
-	faults.Hook(func(_ context.Context, op memstore.Op) error {
-		if op.Table == "reservations" {
-			return errMayNot
-		}
-		return nil
-	})
-	reconcile := func() error { return errorOf(New(s, Options{Clock: w.clock}).ReconcilePools(t.Context())) }
-
-	w.pool("plain", "10.1.0.0/28", size(30))
-	w.reconcile()
-	w.deletePool("plain")
-	if err := reconcile(); err != nil {
-		t.Errorf("a pool without ranges is deleted: %v", err)
-	}
-	w.pool("lan", "10.0.0.0/28", withRanges(30, rangeOf("pods", "10.0.0.4/30")))
-	w.reconcile()
-	if err := reconcile(); !errors.Is(err, errMayNot) {
-		t.Errorf("with a pool that has ranges: %v", err)
 	}
 }

@@ -23,7 +23,7 @@ func (c Admin) deleteRangeCopies(ctx context.Context, pools []pool.Pool) error {
 		reservations = datastore.ReservationsIn(c.Store.Spaces.Reservations, "")
 	}
 	stored, err := reservations.List(ctx, datastore.Query{})
-	if err != nil && slices.ContainsFunc(pools, pool.Pool.SupersedesRangeCopy) { // Other pools do not depend on the list.
+	if err != nil {
 		return fmt.Errorf("list IP reservations: %w", err)
 	}
 	copies := slices.DeleteFunc(stored, func(e datastore.Entry[string, pool.Reservation]) bool { return !e.Value.IsRangeCopy() })
