@@ -49,7 +49,7 @@ func TestEditRanges(t *testing.T) {
 	// A backup can have a range copy, which also covers the address of till.
 	before := o.run("", "show", "pools").ends(0)
 	rangeCopy := pool.RangeCopyName("lan")
-	o.apply(apiserver.Manifest(v1alpha1.KindReservation, rangeCopy, "reservedCIDRs: [10.9.0.0/24]")).ends(0).lacks("warning")
+	o.apply(apiserver.Manifest(v1alpha1.KindReservation, rangeCopy, "reservedCIDRs: [10.9.0.0/24]")).ends(0, "warning: ipreservation/"+rangeCopy)
 	o.run("", "show", "reservations").ends(0).lacks(rangeCopy)
 	o.run("", "show", "pools").ends(0, before.out)
 
