@@ -11,14 +11,14 @@ import (
 	"github.com/allod/allod/internal/plaintext"
 )
 
-// agentProgram is the name by which libraries and agents advise Allod's commands.
-const agentProgram = "allod-agent"
-
 // Program is Allod's program as the user has typed it: "kubectl allod" or "allod-agent".
 type Program string
 
-// KubectlPlugin is the program that the operator of a cluster has.
-const KubectlPlugin Program = "kubectl allod"
+// The two programs.
+const (
+	Agent         Program = "allod-agent"   // the program of a single host
+	KubectlPlugin Program = "kubectl allod" // the program that the operator of a cluster has
+)
 
 // Command is a command line that an operator can copy. It gets the name of the program only when it is printed. The
 // zero value is no command.
@@ -30,7 +30,7 @@ type Command struct {
 // OwnCommand returns one of Allod's commands. Each name takes the place of a %s, as one argument.
 func OwnCommand(format string, names ...string) Command { return Command{true, fill(format, names)} }
 
-// KubectlCommand is like Own for a command of kubectl.
+// KubectlCommand is like OwnCommand for a command of kubectl.
 func KubectlCommand(format string, names ...string) Command {
 	return Command{false, fill(format, names)}
 }
@@ -63,7 +63,7 @@ func (c Command) For(p Program) string {
 }
 
 // String returns the command line for the program allod-agent.
-func (c Command) String() string { return c.For(agentProgram) }
+func (c Command) String() string { return c.For(Agent) }
 
 // Verbs returns the commands that both programs have.
 func Verbs() []string {
@@ -74,7 +74,7 @@ func Verbs() []string {
 // program, and the verb. It does not match a name such as daemonset/allod-agent. The expressions are compiled at their
 // first use, because the plugin links this package and starts for every pod.
 var quoted = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile("(^|[\\s\"'`(])" + agentProgram + `( |\n +)([a-z][a-z-]*)`)
+	return regexp.MustCompile("(^|[\\s\"'`(])" + string(Agent) + `( |\n +)([a-z][a-z-]*)`)
 })
 
 // hostOnlyFlag matches the rest of an advised command that works only with allod-agent on a single host.
@@ -85,7 +85,7 @@ var hostOnlyFlag = sync.OnceValue(func() *regexp.Regexp {
 // Quote returns the text of a library or an agent with the commands in it named after p. Their authors cannot know how
 // the program is called.
 func (p Program) Quote(text string) string {
-	if !strings.Contains(text, agentProgram) {
+	if !strings.Contains(text, string(Agent)) {
 		return text
 	}
 	var out strings.Builder
