@@ -406,6 +406,10 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 		IPAM: w.lib, VMs: vmipam.New(w.lib, w.store, log), Claims: storedClaim{network: "net"}, Log: log,
 	}
 
+	if w.readsReports {
+		a.Pods.ListLaunchers = w.listLaunchers
+	}
+
 	request, err := a.Pods.Read(ctx, r)
 	if err != nil {
 		return nil, nil, err
@@ -428,6 +432,24 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 		probed = append(reply.Probe.New, reply.Probe.Kept...)
 	}
 	return got, probed, err
+}
+
+// listLaunchers returns the pods with the IPs that Multus and the kubelet report.
+func (w *crossingCluster) listLaunchers(context.Context, string, string) (launchers []kube.PodState, _ error) {
+	for _, p := range w.pods {
+		l := p.PodState
+		for _, n := range p.nics {
+			for _, addr := range p.ips[n.name] {
+				if n.link == plainEth0.link {
+					l.IPs = append(l.IPs, addr)
+				} else {
+					l.Secondary = append(l.Secondary, kube.ReportedAddress{Addr: addr, Interface: n.link, Definition: "net"})
+				}
+			}
+		}
+		launchers = append(launchers, l)
+	}
+	return launchers, nil
 }
 
 func (w *crossingCluster) readRecords() records {

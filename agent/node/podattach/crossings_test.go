@@ -126,10 +126,16 @@ type crossing struct {
 	migration migrationKind
 	inRange   namedRange
 	network   networkKind
+	// readsReports says that the node can read which IPs the source of the migration reports. Direct mode cannot.
+	readsReports bool
 }
 
 func (c crossing) String() string {
-	return fmt.Sprintf("%s on %s with %s asks for %s in %s, and has kept %s", c.owner, c.network, c.inRange, c.source.name, c.migration, c.kept.name)
+	text := fmt.Sprintf("%s on %s with %s asks for %s in %s, and has kept %s", c.owner, c.network, c.inRange, c.source.name, c.migration, c.kept.name)
+	if c.readsReports {
+		text += "; the source's report is known"
+	}
+	return text
 }
 
 // isPossible leaves out what cannot happen, and what is the same as another combination.
@@ -137,7 +143,7 @@ func (c crossing) isPossible() bool {
 	hasSpare := c.kept.hasSpare()
 	needsSecondLink := hasSpare || c.kept.isReordered || c.kept.hasSibling() || c.migration == renamingMigration
 	switch {
-	case c.migration != noMigration && !c.owner.isVM():
+	case c.migration != noMigration && !c.owner.isVM(), c.migration == noMigration && c.readsReports:
 		return false
 	case c.network == podNetwork && (needsSecondLink || (c.migration != noMigration && c.kept.earlier == nil)):
 		return false
@@ -160,7 +166,7 @@ func listCrossings() (all []crossing) {
 				for _, migration := range []migrationKind{noMigration, plainMigration, unrecordedGuest, renamingMigration, migrationAfterward} {
 					for _, inRange := range []namedRange{noRange, rangeOfNetwork, rangeOfNamespace} {
 						for _, network := range []networkKind{lanBesideOther, lanBesideAllod, podNetwork, lanWithProbe, dualStackLAN} {
-							all = append(all, crossing{owner, source, kept, migration, inRange, network})
+							all = append(all, crossing{owner, source, kept, migration, inRange, network, false}, crossing{owner, source, kept, migration, inRange, network, true})
 						}
 					}
 				}
@@ -222,6 +228,10 @@ func (o outcome) hasObstacle() bool {
 	}
 	if o.isKept(o.inGuest) {
 		return false
+	}
+	isReported := o.migration == unrecordedGuest && o.readsReports && o.nic.named == nil
+	if isReported && slices.ContainsFunc(o.inGuest, o.isReservedForOther) { // the guest can neither keep that IP nor change it
+		return true
 	}
 	return slices.ContainsFunc(o.asked(), func(addr netip.Addr) bool {
 		isOwners := slices.Contains(o.had, addr) && o.isKept(o.had)
@@ -293,6 +303,14 @@ var plainRules = []struct {
 		func(o outcome) bool { return slices.Equal(o.got, o.inGuest) },
 	},
 	{
+		"a guest on a LAN keeps the IP that its source reports, unless it names another or nothing is to stay the same",
+		func(o outcome) bool {
+			isToStay := o.owner.keepsIPs() || o.reserved != nil
+			return o.err == nil && o.readsReports && o.network != podNetwork && o.inGuest != nil && !o.nic.isPlainEth0() && o.nic.named == nil && isToStay
+		},
+		func(o outcome) bool { return containsAll(o.got, o.inGuest) },
+	},
+	{
 		"no ADD releases an IP of a running guest",
 		func(o outcome) bool { return o.migration != noMigration && len(o.before) > 0 },
 		func(o outcome) bool {
@@ -347,14 +365,17 @@ var plainRules = []struct {
 
 func TestCrossingsOfTheSourcesOfAnIP(t *testing.T) {
 	const maxShown = 3 // for each rule
-	// The short form takes one or two of the 15 pairs of a range and a network, for each combination of the rest.
+	// The short form takes a few of the pairs of a range and a network, for each combination of the rest.
 	const shortStep = 11
 	crossings, applied, broken := listCrossings(), map[string]int{}, map[string]int{}
+	results := map[string]string{}
 	for i, c := range crossings {
 		if testing.Short() && i%shortStep != 0 {
 			continue
 		}
-		for _, o := range play(t, c) {
+		outcomes := play(t, c)
+		results[c.String()] = describeOutcomes(outcomes)
+		for _, o := range outcomes {
 			for _, rule := range plainRules {
 				if !rule.applies(o) {
 					continue
@@ -370,6 +391,7 @@ func TestCrossingsOfTheSourcesOfAnIP(t *testing.T) {
 		}
 	}
 	t.Logf("%d combinations", len(crossings))
+	compareWithRecord(t, results)
 	for _, rule := range plainRules {
 		t.Logf("%d of %d ADDs break: %s", broken[rule.name], applied[rule.name], rule.name)
 		if applied[rule.name] == 0 {
