@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/booking"
@@ -89,7 +90,7 @@ func (c *Client) bookAddr(ctx context.Context, h *home.Home, r AssignRequest, ad
 	judged := p
 	judged.Spec.BlockSize = cidr.Bits()
 	if verdict := s.Judge(judged, addr, permit.InUse); verdict.Outcome != permit.Granted && slot.State != block.Allocated {
-		return Assignment{}, fmt.Errorf("%w: %s", ErrReserved, verdict.Reason)
+		return Assignment{}, problem.Errorf("%w: %s", ErrReserved, verdict.Reason)
 	}
 	if slot.State == block.Allocated && c.store.HasCache { // no write would notice that the cached record is outdated
 		if err := h.RereadBlock(ctx, cidr); err != nil {

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
@@ -50,7 +51,7 @@ func (a *assigner) canKeepSticky(ctx context.Context, h allocation, p pool.Pool)
 	case permit.Another:
 		return false, nil
 	case permit.Refused:
-		return false, fmt.Errorf("%w: %s is kept for this pod, but %s", ErrCannotMove, h.Addr, verdict.Reason)
+		return false, problem.Errorf("%w: %s is kept for this pod, but %s", ErrCannotMove, h.Addr, verdict.Reason)
 	case permit.Granted:
 	}
 	placement := a.search.Placement(a.home.View.Config.StrictAffinity)
@@ -66,8 +67,8 @@ func (a *assigner) canKeepSticky(ctx context.Context, h allocation, p pool.Pool)
 		}
 	}
 	if fit.Obstacle != "" {
-		return false, fmt.Errorf(`%w: %s is kept for this pod, and does not work on node %s: %s; or run "allod-agent release --force %[2]s" if another pool serves the pod on this node`,
-			ErrCannotMove, h.Addr, a.req.Host.Name, fit.Obstacle)
+		return false, problem.Errorf(`%w: %s is kept for this pod, and does not work on node %s: %s; or run "%s" if another pool serves the pod on this node`,
+			ErrCannotMove, h.Addr, a.req.Host.Name, fit.Obstacle, problem.OwnCommand("release --force %s", h.Addr.String()))
 	}
 	return true, e.Value.CanAllocate()
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/internal/guest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/permit"
@@ -203,7 +204,7 @@ func (a arrival) explainRefusal(err error) error {
 	case r.Cause == choice.RequestIsChanged:
 		return fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, r.Addr, a.Addrs)
 	default:
-		return fmt.Errorf("%w: %s is kept for this VM, but %s", ipam.ErrCannotMove, r.Addr, r.Verdict.Reason)
+		return problem.Errorf("%w: %s is kept for this VM, but %s", ipam.ErrCannotMove, r.Addr, r.Verdict.Reason)
 	}
 }
 

@@ -4,10 +4,10 @@ package vmipam
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -36,7 +36,7 @@ func (c *Client) readRecord(ctx context.Context, vm block.Owner, also []netip.Ad
 	}
 	for _, s := range rec.slots {
 		if s.Unknown() && (plain.isListing(s) || withUID.isListing(s)) {
-			return rec, fmt.Errorf("the record of its address %s cannot be read; see \"allod-agent check\"", s.Addr)
+			return rec, problem.Errorf(`the record of its address %s cannot be read; see "%s"`, s.Addr, problem.OwnCommand("check"))
 		}
 	}
 	// The VM stays with the handle that it has. A VM without one gets the plain handle, unless that is taken.

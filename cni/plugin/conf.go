@@ -9,6 +9,7 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Conf is a decoded network configuration, with defaults filled in: the whole ipam
@@ -170,7 +171,7 @@ func (d Datastore) Choose(stat func(path string) error) (StoreType, error) {
 	return StoreUnset, &agentapi.Error{
 		Code: agentapi.CodeTryAgain,
 		Msg:  fmt.Sprintf("no datastore: neither the kubeconfig %s nor the embedded store %s exists", d.Kubeconfig, d.Path),
-		Details: "on a node of a cluster the installation writes the kubeconfig; \"allod-agent apply -f POOLS.yaml\" " +
+		Details: `on a node of a cluster the installation writes the kubeconfig; "` + problem.OwnCommand("apply -f POOLS.yaml").For(problem.Agent) + `" ` +
 			"creates an embedded store; for other paths set ipam.datastore",
 	}
 }

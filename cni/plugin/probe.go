@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/problem"
 )
 
 const (
@@ -64,6 +65,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 		}
 	}()
 
+	program := problem.ProgramOf(r.Pod.Namespace != "" && c.Datastore.Type != StoreBolt)
 	for round := 0; ; round++ {
 		reply, err = AddWithoutOldLinks(ctx, b, r, removeOldLink)
 		if err != nil && len(r.Probe.Found) > 0 {
@@ -81,7 +83,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 		if round == maxProbeRounds {
 			return reply, tryAgainError(
 				fmt.Sprintf("%d IP addresses in a row are in use by other machines on the network; %s", maxProbeRounds, r.Probe.Found[0]),
-				`the next attempt tries other addresses; "`+c.nameOperatorProgram(r.Pod)+` check" prints an IPReservation for those that were found`)
+				`the next attempt tries other addresses; "`+problem.OwnCommand("check").For(program)+`" prints an IPReservation for those that were found`)
 		}
 		if err := marker.write(unfinishedProbe{ContainerID: r.ContainerID, New: order.New}); err != nil {
 			if c.isProbeTyped {
@@ -113,7 +115,7 @@ func (c Conf) addAndProbe(ctx context.Context, b agentapi.Backend, r agentapi.Ad
 			case isInUse && !isNew:
 				return reply, tryAgainError(otherMachine.String(),
 					`the address stays reserved for this pod or VM; stop its earlier pod if that still runs, remove the address from `+
-						`that machine, or give the address up with "`+c.nameOperatorProgram(r.Pod)+` release --force `+addr.String()+`"; `+proxyAdvice)
+						`that machine, or give the address up with "`+problem.OwnCommand("release --force %s", addr.String()).For(program)+`"; `+proxyAdvice)
 			case isInUse:
 				next.Found = append(next.Found, otherMachine)
 			case isNew:
@@ -129,14 +131,6 @@ func (c Conf) limitWaitForProbe() time.Duration {
 		return longLinkWait
 	}
 	return shortLinkWait
-}
-
-// nameOperatorProgram returns the program with which the reader of an error runs Allod's commands.
-func (c Conf) nameOperatorProgram(p agentapi.Pod) string {
-	if p.Namespace == "" || c.Datastore.Type == StoreBolt {
-		return "allod-agent"
-	}
-	return "kubectl allod"
 }
 
 func addProxyAdvice(err error) error {

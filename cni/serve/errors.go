@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/problem"
@@ -84,18 +83,8 @@ func findFailedWebhook(err error) string {
 // clusterError words an error of the library for the Event of a pod.
 type clusterError struct{ cause error }
 
-// toKubectl rewrites the commands that the library advises, because a cluster's operator works with kubectl.
-var toKubectl = strings.NewReplacer(
-	`"allod-agent apply`, `"kubectl allod apply`,
-	`"allod-agent check`, `"kubectl allod check`,
-	`"allod-agent configure`, `"kubectl allod configure`,
-	`"allod-agent release`, `"kubectl allod release`,
-	`"allod-agent show`, `"kubectl allod show`,
-	`"allod-agent status`, `"kubectl allod status`,
-)
-
 func (e clusterError) Error() string {
-	return describeOutage(e.cause) + toKubectl.Replace(e.cause.Error())
+	return describeOutage(e.cause) + problem.KubectlPlugin.Word(e.cause)
 }
 
 func (e clusterError) Unwrap() error { return e.cause }

@@ -34,7 +34,7 @@ func TestFailedAddNamesItsCause(t *testing.T) {
 
 func TestAddErrorOnAClusterAdvisesKubectl(t *testing.T) {
 	r := AddInput{AddRequest: agentapi.AddRequest{Attachment: agentapi.Attachment{ContainerID: strings.Repeat("f", 64)}}}
-	err := onCluster.WordError(r, fmt.Errorf(`%w; run "allod-agent show pools"`, ipam.ErrExhausted))
+	err := onCluster.WordError(r, problem.Errorf(`%w; run "%s"`, ipam.ErrExhausted, problem.OwnCommand("show pools")))
 	want := ipam.ErrExhausted.Error() + `; run "kubectl allod show pools"`
 	if text := agentapi.AsError(err).Msg; !errors.Is(err, ipam.ErrExhausted) || !strings.HasPrefix(text, want) || !strings.Contains(text, r.ContainerID) {
 		t.Errorf("got %q; want %q, and then the container", text, want)

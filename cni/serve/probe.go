@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -136,7 +137,7 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 		}
 		err = fmt.Errorf("%w; %s", err, found[0])
 	}
-	return fmt.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "allod-agent check" lists them`, err)
+	return problem.Errorf(`%w; IPs that have answered a probe count as in use for an hour, and "%s" lists them`, err, problem.OwnCommand("check"))
 }
 
 // reportOtherMachines returns all that the probes of the ADD have found so far.

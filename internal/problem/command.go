@@ -20,6 +20,14 @@ const (
 	KubectlPlugin Program = "kubectl allod" // the program that the operator of a cluster has
 )
 
+// ProgramOf returns the program of the operator who reads the errors of a cluster, or of a single host.
+func ProgramOf(isCluster bool) Program {
+	if isCluster {
+		return KubectlPlugin
+	}
+	return Agent
+}
+
 // Command is a command line that an operator can copy. It gets the name of the program only when it is printed. The
 // zero value is no command.
 type Command struct {

@@ -95,6 +95,9 @@ func (c contest) explain(err error) error {
 		giveWay = "give this interface another MAC address, or correct the MAC reservation"
 	}
 	o, addr := c.record.Active, c.addr.String()
+	adviseRelease := func(release problem.Command, effect string) error {
+		return problem.Wrap(problem.Errorf(`%w; it is kept although no pod has it; %s, or run "%s"%s`, err, giveWay, release, effect), problem.AddressKept, addr)
+	}
 	isNeighbour := c.holder.Namespace == c.pod.Namespace
 	isReplica := isNeighbour && c.pod.Controller != "" && c.holder.Controller == c.pod.Controller
 	isKept := c.record.Outlives() && len(c.record.Sandboxes()) == 0
@@ -103,9 +106,9 @@ func (c contest) explain(err error) error {
 	case c.hasReplicaIPs && (isReplica || isKeptForReplica):
 		return advise(problem.ReplicaIPsChanged, addr, "that is another replica, and "+annotation.ReplicaIPsKey+" now gives its IP to this one; list the present IPs first, in the order of the replicas")
 	case isKept && (c.record.OfVM() || c.record.Keeper().IsClaim()):
-		return advise(problem.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release --force `+addr+`", and that owner gets another IP at its next start`)
+		return adviseRelease(problem.OwnCommand("release --force %s", addr), ", and that owner gets another IP at its next start")
 	case isKept:
-		return advise(problem.AddressKept, addr, "it is kept although no pod has it; "+giveWay+`, or run "allod-agent release `+addr+`"`)
+		return adviseRelease(problem.OwnCommand("release %s", addr), "")
 	case !c.canFollowHolder() && !isReplica:
 		return advise(problem.AddressInUse, addr, "it stays with its owner when that pod ends; "+giveWay)
 	case !c.canFollowHolder():

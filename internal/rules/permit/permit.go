@@ -8,10 +8,10 @@
 package permit
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -90,7 +90,7 @@ type Verdict struct {
 	Outcome Outcome
 	Cause   Cause
 	// Reason is a sentence about the address, which it calls "it". For a refusal it ends with "; " and the remedy.
-	Reason string
+	Reason problem.Text
 }
 
 // Judge decides whether r may have the address addr of p in this way. The first rule that objects decides.
@@ -101,21 +101,23 @@ func (r Request) Judge(p pool.Pool, addr netip.Addr, way Way) Verdict {
 			continue
 		}
 		reason := rule.check(r, p, addr)
-		switch {
-		case reason == "":
+		if reason == "" {
 			continue
-		case rule.cause == OfLAN:
-			reason += fmt.Sprintf(`; if the pool is for the pod network, set its spec.podNetwork to true, and otherwise run "allod-agent release --force %s"`, addr)
-		case rule.cause == OutsideRanges:
-			reason += "; request an address of the ranges, or add this one to spec.ranges"
-		case outcome == Refused && way == Static:
-			reason += "; request another address"
-		case outcome == Refused && way == KeptStatic:
-			reason += "; request another address, or take this one from the node"
-		case outcome == Refused && way == Kept:
-			reason += fmt.Sprintf(`; run "allod-agent release --force %s", and the owner gets a new address`, addr)
 		}
-		return Verdict{outcome, rule.cause, reason}
+		var advice problem.Text
+		switch release := problem.OwnCommand("release --force %s", addr.String()); {
+		case rule.cause == OfLAN:
+			advice = problem.Textf(`; if the pool is for the pod network, set its spec.podNetwork to true, and otherwise run "%s"`, release)
+		case rule.cause == OutsideRanges:
+			advice = problem.Plain("; request an address of the ranges, or add this one to spec.ranges")
+		case outcome == Refused && way == Static:
+			advice = problem.Plain("; request another address")
+		case outcome == Refused && way == KeptStatic:
+			advice = problem.Plain("; request another address, or take this one from the node")
+		case outcome == Refused && way == Kept:
+			advice = problem.Textf(`; run "%s", and the owner gets a new address`, release)
+		}
+		return Verdict{outcome, rule.cause, problem.Textf("%s%s", reason, advice)}
 	}
 	return Verdict{}
 }

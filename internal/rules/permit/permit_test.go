@@ -94,7 +94,7 @@ func TestJudge(t *testing.T) {
 			tt.set(&request)
 		}
 		for way, want := range tt.want {
-			if got := request.Judge(lan(), netip.MustParseAddr(tt.addr), Way(way)); got.Outcome != want || (got.Reason == "") != (want == Granted) {
+			if got := request.Judge(lan(), netip.MustParseAddr(tt.addr), Way(way)); got.Outcome != want || got.Reason.IsZero() != (want == Granted) {
 				t.Errorf("%s, way %d: got %+v, want the outcome %d", name, way, got, want)
 			}
 		}

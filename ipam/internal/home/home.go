@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -214,7 +215,7 @@ func (h *Home) CheckConfig(ctx context.Context) error {
 		return err
 	}
 	if err := h.View.Config.Validate(); err != nil {
-		return fmt.Errorf("%w: %w (correct it with \"allod-agent configure\" or \"allod-agent apply\")", failure.ErrConfiguration, err)
+		return problem.Errorf(`%w: %w (correct it with "%s" or "%s")`, failure.ErrConfiguration, err, problem.OwnCommand("configure"), problem.OwnCommand("apply"))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
@@ -94,8 +95,10 @@ func (h *Home) unavailableBlockError(p pool.Pool, e records.BlockEntry) error {
 // subnetError refuses an address outside the node's subnet. It is an ErrStrictAffinity that does not name that setting.
 type subnetError struct{ cause, pool string }
 
-func (e subnetError) Error() string {
-	return fmt.Sprintf(`%s, and IP pool %s gives each node only one (nodeSubnets); request an address of the node's subnet, which "allod-agent show blocks" lists`, e.cause, e.pool)
+func (e subnetError) Error() string { return e.For(problem.Agent) }
+
+func (e subnetError) For(p problem.Program) string {
+	return fmt.Sprintf(`%s, and IP pool %s gives each node only one (nodeSubnets); request an address of the node's subnet, which "%s show blocks" lists`, e.cause, e.pool, p)
 }
 
 func (subnetError) Unwrap() error { return failure.ErrStrictAffinity }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -43,23 +44,23 @@ func (s *poolSplit) replaceUsedGateways(ctx context.Context, parts []pool.Pool) 
 			return err
 		}
 		if !part.Spec.Gateway.Addr.IsValid() {
-			return fmt.Errorf("%w: %w, and no other address there is free: %s", failure.ErrInvalid, g, s.admin.adviseFreeing(g.Holder))
+			return problem.Errorf("%w: %w, and no other address there is free: %s", failure.ErrInvalid, g, s.admin.adviseFreeing(g.Holder))
 		}
 	}
 	return nil
 }
 
 // adviseFreeing tells an operator how to free an address for a gateway in a full part.
-func (c Admin) adviseFreeing(holder block.Slot) string {
+func (c Admin) adviseFreeing(holder block.Slot) problem.Text {
 	switch {
 	case holder.IsSticky():
-		return `reserve that one (IPReservation), stop its pod, release it with "allod-agent release", then split again`
+		return problem.Textf(`reserve that one (IPReservation), stop its pod, release it with "%s", then split again`, problem.OwnCommand("release"))
 	case holder.Type.Migrates(): // the address outlives the pod
-		return `reserve that one (IPReservation), stop its VM, release it with "allod-agent release --force", then split again`
+		return problem.Textf(`reserve that one (IPReservation), stop its VM, release it with "%s", then split again`, problem.OwnCommand("release --force"))
 	case slices.Contains(c.NodeTypes, holder.Type): // a node keeps its tunnel address
-		return "reserve the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway"
+		return problem.Plain("reserve the address of a pod in the part (IPReservation), delete the pod, and name that address as the gateway")
 	}
-	return "reserve that one (IPReservation), delete the pod, then split again"
+	return problem.Plain("reserve that one (IPReservation), delete the pod, then split again")
 }
 
 // findFreeAddr returns a free address of a part that is not reserved, or the zero Addr. It takes the

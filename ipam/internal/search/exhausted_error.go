@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/ipam/block"
@@ -84,9 +83,11 @@ type PoolReport struct {
 	Ranges string
 }
 
-// Error begins with the cause. Then come the figures of each pool, the pools that were skipped, and the remedy.
+func (e *ExhaustedError) Error() string { return e.For(problem.Agent) }
+
+// For returns the message. It begins with the cause. Then come the figures of each pool, the pools that were skipped, and the remedy.
 // Every form has the text of ErrExhausted, so that one search of a log finds them all.
-func (e *ExhaustedError) Error() string {
+func (e *ExhaustedError) For(program problem.Program) string {
 	var parts []string
 	if e.isFull() {
 		for _, p := range e.Pools {
@@ -107,7 +108,7 @@ func (e *ExhaustedError) Error() string {
 	}
 	parts = append(parts, failure.DescribeSkipped(e.Skipped)...)
 	if e.hasUsable() {
-		parts = append(parts, e.hint())
+		parts = append(parts, e.hint(program))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -181,12 +182,12 @@ func (p PoolReport) describeRange() string {
 }
 
 // hint names the setting an operator would change first.
-func (e *ExhaustedError) hint() string {
+func (e *ExhaustedError) hint(program problem.Program) string {
 	switch {
 	case e.lostBlock != "":
 		return "make sure that the agent of the block's node runs, because it restores the records"
 	case e.isFull():
-		return e.hintForFullPools()
+		return e.hintForFullPools(program)
 	case len(e.subnets) > 0 && e.subnets[0].full.IsValid() && e.subnets[0].hasRanges:
 		return "add addresses of that subnet to the range, or run the pod on another node"
 	case len(e.subnets) > 0 && e.subnets[0].full.IsValid():
@@ -208,11 +209,11 @@ func (e *ExhaustedError) hint() string {
 	case e.Strict && e.othersHaveFree:
 		return "set strictAffinity to false so that the node may borrow, add a pool, or use a smaller blockSize in a new pool"
 	}
-	return e.hintForFullPools()
+	return e.hintForFullPools(program)
 }
 
 // hintForFullPools says how to get more free addresses.
-func (e *ExhaustedError) hintForFullPools() string {
+func (e *ExhaustedError) hintForFullPools(program problem.Program) string {
 	grow := "widen or add a pool"
 	if e.hasRanges() {
 		grow = "add addresses to the range"
@@ -223,9 +224,9 @@ func (e *ExhaustedError) hintForFullPools() string {
 	case e.soleHost:
 		return grow + ", or free the addresses of containers that no longer run: " + failure.ReleaseStopped
 	case len(e.Pools) == 1:
-		return grow + `, or see who uses it: "allod-agent show addresses --pool ` + plaintext.Argument(e.Pools[0].Name) + `"`
+		return grow + `, or see who uses it: "` + problem.OwnCommand("show addresses --pool %s", e.Pools[0].Name).For(program) + `"`
 	}
-	return grow + `, or see who uses them: "allod-agent show addresses"`
+	return grow + `, or see who uses them: "` + problem.OwnCommand("show addresses").For(program) + `"`
 }
 
 func (e *ExhaustedError) hasRanges() bool {

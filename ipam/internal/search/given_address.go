@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
@@ -57,7 +58,7 @@ func (s *Searcher) tryGiven(ctx context.Context, t *take.Taker, g Given) error {
 		return err
 	}
 	if verdict := s.Judge(target.Pool, g.Addr, permit.Static); verdict.Outcome != permit.Granted {
-		return fmt.Errorf("%w: %s", failure.ErrReserved, verdict.Reason)
+		return problem.Errorf("%w: %s", failure.ErrReserved, verdict.Reason)
 	}
 	e, err := s.obtain(ctx, target)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
@@ -19,7 +20,7 @@ func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err er
 	slot, _ := b.Slot(a)
 	switch {
 	case errors.Is(err, block.ErrInUse) && slot.Unknown():
-		return fmt.Errorf("%w by an owner that cannot be read (see \"allod-agent check\")", failure.ErrAddressInUse)
+		return problem.Errorf(`%w by an owner that cannot be read (see "%s")`, failure.ErrAddressInUse, problem.OwnCommand("check"))
 	case errors.Is(err, block.ErrInUse):
 		hint := ""
 		if h.Store.IsSoleHost && !slot.IsForeign() {

@@ -50,7 +50,7 @@ const maxCause = 2000
 
 // because returns a condition with this reason.
 func (r Reason) because(format string, args ...any) Condition {
-	return Condition{r, sanitizeMessage(problem.KubectlPlugin.Quote(fmt.Sprintf(format, args...)))}
+	return Condition{r, sanitizeMessage(problem.Textf(format, args...).For(problem.KubectlPlugin))}
 }
 
 // sanitizeMessage returns a text that the API server stores unchanged. The API server reads a write as YAML, which
