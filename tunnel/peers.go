@@ -26,7 +26,7 @@ func Peers(endpoints []Endpoint) (peers []*Endpoint, refused map[string]Problem)
 	const cutOff = "other nodes send nothing to the node: "
 	duplicateProblem := func(addr fmt.Stringer, node string) Problem {
 		return Problemf(EndpointRefused, cutOff+"the endpoint of node %s has its address %s too; delete the Node object of the machine that no longer exists, or give each machine an address of its own, with --node-ip or ALLOD_UNDERLAY"+
-			`; if it is one machine under a new name, run "allod-agent migrate rename-node" first`, node, addr)
+			`; if it is one machine under a new name, run "kubectl allod migrate rename-node" first`, node, addr)
 	}
 	peers = slices.DeleteFunc(peers, func(e *Endpoint) bool {
 		underlay, gateway := e.Underlay.First(), e.vxlanGateway(pool.V4)

@@ -14,7 +14,7 @@ import (
 // The status in show agrees with pool.Select, even if the stored condition is outdated (INV-13).
 func TestStandings(t *testing.T) {
 	ok := pool.DecideStatus([]pool.Pool{snapshottest.Pool()}, nil)[0]
-	const advice = `: the collector (allod-gc) activates new and changed pools; if this lasts, run "allod-agent status"`
+	const advice = `: the collector (allod-gc) activates new and changed pools; if this lasts, run "kubectl allod status"`
 	for name, tc := range map[string]struct {
 		edit func(*pool.Pool)
 		want snapshot.Standing

@@ -4,8 +4,8 @@ package pool
 
 import "fmt"
 
-// collectorActivates is the advice for a pool that nobody has activated.
-const collectorActivates = `the collector (allod-gc) activates new and changed pools; if this lasts, run "allod-agent status"`
+// collectorActivates is the advice for a pool that nobody has activated. Only a cluster has a collector.
+const collectorActivates = `the collector (allod-gc) activates new and changed pools; if this lasts, run "kubectl allod status"`
 
 // AreActive reports for each of the pools whether it allocates addresses. [Select] skips the others, whatever the request is.
 func AreActive(pools []Pool) []bool {

@@ -156,7 +156,7 @@ func (p Pool) FindUsedGateway(blocks []netip.Prefix, isAllocated func(netip.Addr
 
 func (p Pool) findGatewayObstacle(blocks []netip.Prefix, isAllocated func(netip.Addr) bool) Obstacle {
 	if used, ok := p.FindUsedGateway(blocks, isAllocated); ok {
-		return Obstacle{ReasonAddressesInUse, fmt.Sprintf(`%v is in use, and would be the gateway; free it (see "allod-agent who-has %[1]v"), or choose another spec.gateway`, used)}
+		return Obstacle{ReasonAddressesInUse, fmt.Sprintf(`%v is in use, and would be the gateway; free it (see the command "who-has %[1]v"), or choose another spec.gateway`, used)}
 	}
 	return Obstacle{}
 }

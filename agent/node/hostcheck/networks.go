@@ -60,7 +60,7 @@ func (c *Networks) Check(ctx context.Context) error {
 		return nil
 	}
 	n := c.last[0]
-	return fmt.Errorf("pods are cut off from network %s by its link %s (%s). %s", n.Name, n.Link, n.LinkState, `"allod-agent status" names them`)
+	return fmt.Errorf("pods are cut off from network %s by its link %s (%s). %s", n.Name, n.Link, n.LinkState, `"kubectl allod status" names them`)
 }
 
 func (c *Networks) describe(entries []ledger.Entry, pools []pool.Pool) (all []v1alpha1.NetworkReport) {

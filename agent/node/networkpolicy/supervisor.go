@@ -169,7 +169,7 @@ func (s *supervisor) enforce(ctx context.Context, now time.Time) (State, error) 
 	}
 	if s.written == nil && !rules.HasOwnTable && rules.HasEnforcerTable && len(queues) > 0 {
 		return State{metav1.ConditionFalse, "OtherEnforcer", "Another copy of kube-network-policies runs on this node. " +
-			"Remove it, or turn Allod's enforcer off and name the other one with \"allod-agent configure --network-policy-enforcer\"."}, nil
+			"Remove it, or turn Allod's enforcer off and name the other one with \"kubectl allod configure --network-policy-enforcer\"."}, nil
 	}
 	s.lacksLabels = s.lacksLabels || !rules.HasOwnTable
 	queue, readsQueue := queues[queueNumber]

@@ -105,7 +105,7 @@ func (bs Blocks) ExplainSpread(cidr netip.Prefix) string {
 		found = append(found[:most], fmt.Sprintf("%d more such blocks exist", len(found)-most))
 	}
 	return "nodeSubnets allows each node one block, but " + strings.Join(found, ", and ") +
-		`; delete the pods with these IPs, give sticky pods and VMs another pool (see "allod-agent show addresses"), or remove spec.nodeSubnets`
+		`; delete the pods with these IPs, give sticky pods and VMs another pool (see the command "show addresses"), or remove spec.nodeSubnets`
 }
 
 // IsCutOff reports whether the edit of p would leave the block cidr outside the pool.

@@ -29,7 +29,7 @@ func TestReservedPoolGetsNoHint(t *testing.T) {
 		hasHint  bool
 	}{{0, "4", false}, {1, "3", true}, {0, "0", true}} {
 		e := &ExhaustedError{Pools: []PoolReport{{Name: "lan", Reserved: tt.reserved}}, usable: map[string]*big.Int{"lan": big.NewInt(tt.usable)}}
-		if strings.Contains(e.Error(), e.hint()) != tt.hasHint {
+		if strings.Contains(e.Error(), e.hint(problem.Agent)) != tt.hasHint {
 			t.Errorf("%+v: %v", tt, e)
 		}
 	}
