@@ -66,15 +66,11 @@ func SummarizeAll(blocks []block.Block) Blocks {
 	return all
 }
 
+// Find is a [Lookup].
+func (bs Blocks) Find(cidr netip.Prefix) Block { return bs[cidr] }
+
 // IsInUse is [pool.Evidence.IsAllocated].
-func (bs Blocks) IsInUse(addr netip.Addr) bool {
-	for bits := addr.BitLen(); bits > 0; bits-- {
-		if slices.Contains(bs[netip.PrefixFrom(addr, bits).Masked()].InUse, addr) {
-			return true
-		}
-	}
-	return false
-}
+func (bs Blocks) IsInUse(addr netip.Addr) bool { return Lookup(bs.Find).isInUse(addr) }
 
 // ExplainSpread is [pool.Evidence.ExplainSpread].
 func (bs Blocks) ExplainSpread(cidr netip.Prefix) string {

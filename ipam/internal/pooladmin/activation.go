@@ -169,7 +169,7 @@ func subtractPrefix(wide, narrow netip.Prefix) []netip.Prefix {
 
 // decide returns the pools of r as activation wants them.
 func (r *activationState) decide() []pool.Pool {
-	return pool.Decide(r.pools(), pool.Evidence{Ranges: r.ranges, IsAllocated: r.blocks.IsInUse, ExplainSpread: r.blocks.ExplainSpread})
+	return pool.Decide(r.pools(), activation.NewEvidence(r.ranges, r.blocks.Find))
 }
 
 // storeActivation writes each status that differs from the decision, at the revision of the pool that was

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package activation
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/allod/allod/ipam/pool"
+)
+
+// Lookup returns the block with a CIDR, or the zero Block. Activation asks only about the blocks of pools that change, so
+// the others need not be summarized.
+type Lookup func(netip.Prefix) Block
+
+// NewEvidence returns the evidence of one address space. ranges has all its blocks and affinities.
+func NewEvidence(ranges []pool.Range, find Lookup) pool.Evidence {
+	explainSpread := func(of netip.Prefix) string {
+		blocks := Blocks{}
+		for _, r := range ranges {
+			if r.CIDR.Overlaps(of) {
+				blocks[r.CIDR] = find(r.CIDR)
+			}
+		}
+		return blocks.ExplainSpread(of)
+	}
+	return pool.Evidence{Ranges: ranges, IsAllocated: find.isInUse, ExplainSpread: explainSpread}
+}
+
+// isInUse tries every block size, because a block may be left from a pool with another one.
+func (find Lookup) isInUse(addr netip.Addr) bool {
+	for bits := addr.BitLen(); bits > 0; bits-- {
+		if slices.Contains(find(netip.PrefixFrom(addr, bits).Masked()).InUse, addr) {
+			return true
+		}
+	}
+	return false
+}
