@@ -93,18 +93,14 @@ func (s *State) NeedsActivation() bool {
 			return true
 		}
 	}
-	evidence := pool.Evidence{
-		Ranges:        make([]pool.Range, 0, len(s.blocks.Items)+len(s.affinities.Items)),
-		IsAllocated:   func(a netip.Addr) bool { h := s.heldAt(a, pools); return h != nil && holdsUp(*h) },
-		ExplainSpread: s.explainSpread,
-	}
+	ranges := make([]pool.Range, 0, len(s.blocks.Items)+len(s.affinities.Items))
 	for cidr, r := range s.blocks.Items {
-		evidence.Ranges = append(evidence.Ranges, pool.Range{Pool: r.pool, CIDR: cidr})
+		ranges = append(ranges, pool.Range{Pool: r.pool, CIDR: cidr})
 	}
 	for k, a := range s.affinities.Items {
-		evidence.Ranges = append(evidence.Ranges, pool.Range{Pool: a.Pool, CIDR: k.CIDR})
+		ranges = append(ranges, pool.Range{Pool: a.Pool, CIDR: k.CIDR})
 	}
-	for i, want := range pool.Decide(pools, evidence) {
+	for i, want := range pool.Decide(pools, activation.NewEvidence(ranges, s.summarizeBlock)) {
 		stored := pools[i]
 		isUnrecorded := want.IsSpecRecorded && !stored.IsSpecRecorded
 		if !stored.HasSameDecision(want) || (isUnrecorded && hasNewHint) {
@@ -114,18 +110,15 @@ func (s *State) NeedsActivation() bool {
 	return false
 }
 
-// explainSpread is pool.Evidence.ExplainSpread.
-func (s *State) explainSpread(of netip.Prefix) string {
-	blocks := activation.Blocks{}
-	for cidr, r := range s.blocks.Items {
-		if !cidr.Overlaps(of) {
-			continue
-		}
-		summary := activation.Block{CIDR: cidr, Home: r.affinity}
-		for _, h := range r.held {
-			summary.Add(block.AddrAt(cidr, int(h.ordinal)), h.slot())
-		}
-		blocks[cidr] = summary
+// summarizeBlock is an [activation.Lookup].
+func (s *State) summarizeBlock(cidr netip.Prefix) activation.Block {
+	r := s.blocks.Items[cidr]
+	if r == nil {
+		return activation.Block{}
 	}
-	return blocks.ExplainSpread(of)
+	summary := activation.Block{CIDR: cidr, Home: r.affinity}
+	for _, h := range r.held {
+		summary.Add(block.AddrAt(cidr, int(h.ordinal)), h.slot())
+	}
+	return summary
 }

@@ -118,6 +118,24 @@ func TestWideningRecordsTheNewPart(t *testing.T) {
 	})
 }
 
+// The collector must come to the same refusal as activation, or it would start one activation after another.
+func TestGatewayInUseInTheNewPartCausesNoActivations(t *testing.T) {
+	testEdits(t, false, func(c *editedCluster) {
+		gateway := netip.MustParseAddr("10.0.0.17")
+		b, err := block.New(netip.MustParsePrefix("10.0.0.16/29"), block.Affinity{}, 1, time.Now())
+		c.must(err)
+		b, _, err = b.Assign(gateway, block.Request{Type: "appliance", Handle: "h", Now: time.Now()})
+		c.must(err)
+		_, err = c.store.Blocks.Create(c.t.Context(), b.CIDR, b)
+		c.must(err)
+		p := c.editTo(pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/27"), Gateway: pool.Gateway{Addr: gateway}})
+		if p.Edit == nil || p.Edit.Reason != pool.ReasonAddressesInUse {
+			c.t.Fatalf("got the edit %+v, want it refused", p.Edit)
+		}
+		c.wantQuiet(0)
+	})
+}
+
 // A pod that has the gateway has no record. It needs one when the gateway moves, also if no activation sees that (INV-1).
 func TestFormerGatewayIsRecorded(t *testing.T) {
 	for _, hasOldCRD := range []bool{false, true} {
