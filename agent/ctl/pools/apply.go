@@ -100,7 +100,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 	if len(errs) > 0 { // Activation would repeat these errors.
 		return pools, errors.Join(errs...)
 	}
-	pools = predictActivation(before, pools)
+	pools = activation.Predict(pools, foresee(before, pools))
 	for _, p := range pools {
 		ref := store.Ref{Kind: store.KindPool, Name: p.Name}
 		if p.Edit == nil || !slices.Contains(refsOf(objects), ref) {
@@ -130,22 +130,13 @@ func withNewSpec(stored pool.Pool, spec pool.Spec) pool.Pool {
 	return stored
 }
 
-// predictActivation returns the pools of one address space as activation will decide them. before has its blocks.
-func predictActivation(before snapshot.Snapshot, pools []pool.Pool) []pool.Pool {
-	blocks := activation.SummarizeAll(before.Values())
-	ev := pool.Evidence{IsAllocated: blocks.IsInUse, ExplainSpread: blocks.ExplainSpread}
-	for _, cidr := range before.CIDRs() {
-		isReleased := len(blocks[cidr].InUse) == 0 && slices.ContainsFunc(pools, func(p pool.Pool) bool { return activation.IsCutOff(p, cidr) })
-		if !isReleased {
-			ev.Ranges = append(ev.Ranges, pool.Range{CIDR: cidr})
-		}
+// foresee returns the evidence on which activation will decide pools. s has the blocks of their address space.
+func foresee(s snapshot.Snapshot, pools []pool.Pool) pool.Evidence {
+	blocks := make(map[netip.Prefix]snapshot.Block, len(s.Blocks))
+	for _, b := range s.Blocks {
+		blocks[b.CIDR] = b
 	}
-	// A narrowed pool can make room for a widened one, whose refusal is first withdrawn and then decided again.
-	const rounds = 3
-	for range rounds {
-		pools = pool.Decide(pools, ev)
-	}
-	return pools
+	return activation.Foresee(pools, s.CIDRs(), func(cidr netip.Prefix) activation.Block { return activation.Summarize(blocks[cidr].Whole()) })
 }
 
 func poolsByName(s snapshot.Snapshot) map[string]pool.Pool {

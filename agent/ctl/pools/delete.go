@@ -133,7 +133,7 @@ func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bo
 			pools[i].Spec.PodNetwork = true
 		}
 	}
-	for _, q := range predictActivation(s, pools) {
+	for _, q := range activation.Predict(pools, foresee(s, pools)) {
 		if activation.IsRename(p, q) {
 			return q, true
 		}

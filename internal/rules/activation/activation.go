@@ -45,6 +45,8 @@ func (b *Block) Add(addr netip.Addr, s block.Slot) {
 	}
 }
 
+func (b Block) canBeReleased() bool { return len(b.InUse) == 0 && !b.IsClosed }
+
 // Summarize returns the part of b that activation needs.
 func Summarize(b block.Block) Block {
 	summary := Block{CIDR: b.CIDR, IsClosed: b.CanAllocate() != nil, Home: b.Affinity}

@@ -20,9 +20,6 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// maxActivationRounds limits how often ReconcilePools starts again because pools have changed.
-const maxActivationRounds = 16
-
 // statusTable is the table of pools with an Update that writes the status, so that commit.CompareAndSwap can do
 // that.
 type statusTable struct {
@@ -37,7 +34,7 @@ func (t statusTable) Update(ctx context.Context, e poolEntry) (poolEntry, error)
 
 // ReconcilePools is ipam.Client.ReconcilePools, which has the description.
 func (c Admin) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
-	for round := range maxActivationRounds {
+	for round := range activation.MaxRounds {
 		r, err := c.readActivation(ctx)
 		if err != nil {
 			return nil, err
@@ -72,7 +69,7 @@ func (c Admin) ReconcilePools(ctx context.Context) ([]pool.Pool, error) {
 			return r.pools(), err
 		}
 	}
-	return nil, fmt.Errorf("activate IP pools: they changed %d times meanwhile: %w", maxActivationRounds, failure.ErrContention)
+	return nil, fmt.Errorf("activate IP pools: they changed %d times meanwhile: %w", activation.MaxRounds, failure.ErrContention)
 }
 
 // activationState has the objects on which the decision about pools depends.
