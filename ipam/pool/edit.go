@@ -107,18 +107,38 @@ func (p Pool) Closing() []netip.Prefix {
 // Obstacle is the reason why a pool cannot get a new spec. The zero value is none.
 type Obstacle struct{ Reason, Message string }
 
-// FindObstacle returns what keeps p from getting the valid spec next. pools has all pools of its address
-// space, blocks the CIDRs of all blocks and affinities, and isAllocated may be nil if no address is.
-func FindObstacle(p Pool, next Spec, pools []Pool, blocks []netip.Prefix, isAllocated func(netip.Addr) bool) Obstacle {
-	edited := Pool{Spec: next}
-	if next.Gateway != p.Spec.Gateway {
-		if obstacle := edited.findGatewayObstacle(blocks, isAllocated); obstacle != (Obstacle{}) {
+// FindEditObstacle returns what keeps the edit of p from taking effect. pools has all pools of its address space.
+func FindEditObstacle(p Pool, pools []Pool, ev Evidence) Obstacle {
+	edited := Pool{Name: p.Name, Spec: p.Written()}
+	err := edited.Validate()
+	if err == nil {
+		err = edited.validateResize(p.Spec)
+	}
+	if err != nil {
+		return Obstacle{ReasonInvalid, strings.ReplaceAll(err.Error(), "\n", "; ")}
+	}
+	blocks := distinctCIDRs(ev.Ranges)
+	if edited.Spec.Gateway != p.Spec.Gateway {
+		if obstacle := edited.findGatewayObstacle(blocks, ev.IsAllocated); obstacle != (Obstacle{}) {
 			return obstacle
 		}
 	}
-	if next.CIDR == p.Spec.CIDR && next.BlockSize == p.Spec.BlockSize {
-		return Obstacle{}
+	if p.changesBlocks() {
+		if obstacle := p.findResizeObstacle(edited.Spec, pools, blocks, ev.IsAllocated); obstacle != (Obstacle{}) {
+			return obstacle
+		}
 	}
+	if edited.Spec.NodeSubnets && !p.Spec.NodeSubnets && ev.ExplainSpread != nil {
+		if why := ev.ExplainSpread(p.Spec.CIDR); why != "" {
+			return Obstacle{ReasonAddressesInUse, why}
+		}
+	}
+	return Obstacle{}
+}
+
+// findResizeObstacle returns what keeps p from getting the CIDR and the block size of next.
+func (p Pool) findResizeObstacle(next Spec, pools []Pool, blocks []netip.Prefix, isAllocated func(netip.Addr) bool) Obstacle {
+	edited := Pool{Spec: next}
 	for _, other := range pools {
 		isInNewPart := other.Spec.CIDR.Overlaps(next.CIDR) && !p.contains(other.Spec.CIDR)
 		if other.Name != p.Name && isInNewPart && next.CIDR.Bits() < p.Spec.CIDR.Bits() {
@@ -206,24 +226,23 @@ func (p Pool) withheldByEdits() []span {
 // maxFormerCIDRs limits [Pool.FormerCIDRs]; the oldest are forgotten.
 const maxFormerCIDRs = 32
 
-// FormerCIDRsAfter returns the FormerCIDRs that p has once its CIDR is next.
-func (p Pool) FormerCIDRsAfter(next netip.Prefix) []netip.Prefix {
-	if next == p.Spec.CIDR {
-		return p.FormerCIDRs
-	}
-	former := slices.DeleteFunc(slices.Clone(p.FormerCIDRs), func(c netip.Prefix) bool { return c == next })
-	former = append(former, p.Spec.CIDR)
-	return former[max(0, len(former)-maxFormerCIDRs):]
-}
-
-// formerCIDRsWithoutPodsAfter is [Pool.FormerCIDRsAfter] for FormerCIDRsWithoutPods.
-func (p Pool) formerCIDRsWithoutPodsAfter(next netip.Prefix) (found []netip.Prefix) {
-	for _, former := range p.FormerCIDRsAfter(next) {
-		if slices.Contains(p.FormerCIDRsWithoutPods, former) || (former == p.Spec.CIDR && !p.Spec.Allows(UseWorkload)) {
-			found = append(found, former)
+// AcceptEdit returns p with its edit in effect. A replaced CIDR becomes a former one.
+func (p Pool) AcceptEdit() Pool {
+	next := p.Written()
+	if next.CIDR != p.Spec.CIDR {
+		former := slices.DeleteFunc(slices.Clone(p.FormerCIDRs), func(c netip.Prefix) bool { return c == next.CIDR })
+		former = append(former, p.Spec.CIDR)
+		former = former[max(0, len(former)-maxFormerCIDRs):]
+		var withoutPods []netip.Prefix
+		for _, c := range former {
+			if slices.Contains(p.FormerCIDRsWithoutPods, c) || (c == p.Spec.CIDR && !p.Spec.Allows(UseWorkload)) {
+				withoutPods = append(withoutPods, c)
+			}
 		}
+		p.FormerCIDRs, p.FormerCIDRsWithoutPods = former, withoutPods
 	}
-	return found
+	p.Generation = p.Edit.Generation
+	return p.WithSpec(next)
 }
 
 // Evidence is what activation knows apart from the pools.
@@ -294,39 +313,16 @@ func (p Pool) HasSameDecision(q Pool) bool {
 // decideEdit returns p with its edit in effect, or with the reason why it is not.
 func decideEdit(p Pool, pools []Pool, ev Evidence) Pool {
 	edit := *p.Edit
-	next := p.Written()
-	obstacle := findEditObstacle(p, pools, ev)
+	obstacle := FindEditObstacle(p, pools, ev)
 	if obstacle == (Obstacle{}) && edit.IsRefused() && p.changesBlocks() {
 		// Hosts ignore a refused edit, so one may be acquiring a block that the lists have missed. Withdraw
 		// the refusal first, and decide on lists that are read afterwards.
 		obstacle = Obstacle{ReasonChecking, "the obstacle has gone, and the edit is being checked again"}
 	}
 	if obstacle == (Obstacle{}) {
-		p.FormerCIDRs, p.FormerCIDRsWithoutPods = p.FormerCIDRsAfter(next.CIDR), p.formerCIDRsWithoutPodsAfter(next.CIDR)
-		p.Generation = edit.Generation
-		return p.WithSpec(next)
+		return p.AcceptEdit()
 	}
 	edit.Reason, edit.Message = obstacle.Reason, obstacle.Message
 	p.Edit = &edit
 	return p
-}
-
-func findEditObstacle(p Pool, pools []Pool, ev Evidence) Obstacle {
-	next := Pool{Name: p.Name, Spec: p.Written()}
-	err := next.Validate()
-	if err == nil {
-		err = next.validateResize(p.Spec)
-	}
-	if err != nil {
-		return Obstacle{ReasonInvalid, strings.ReplaceAll(err.Error(), "\n", "; ")}
-	}
-	if obstacle := FindObstacle(p, next.Spec, pools, distinctCIDRs(ev.Ranges), ev.IsAllocated); obstacle != (Obstacle{}) {
-		return obstacle
-	}
-	if next.Spec.NodeSubnets && !p.Spec.NodeSubnets && ev.ExplainSpread != nil {
-		if why := ev.ExplainSpread(p.Spec.CIDR); why != "" {
-			return Obstacle{ReasonAddressesInUse, why}
-		}
-	}
-	return Obstacle{}
 }

@@ -69,7 +69,7 @@ func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
 		return Obstacle{ReasonCIDROverlap, "it is not made for the pod network; set spec.podNetwork to true"}
 	}
 	old.Deleting, old.Edit = false, &Edit{Spec: p.Spec}
-	return findEditObstacle(old, nil, ev) // The CIDR stays, so no other pool can be in the way.
+	return FindEditObstacle(old, nil, ev) // The CIDR stays, so no other pool can be in the way.
 }
 
 // LacksMarkOf reports whether old says that it is for the pod network, and nothing in s does. A rename to s could close the pool

@@ -79,7 +79,7 @@ func (p Pool) Validate() error {
 }
 
 // ValidateChange returns an error if old must not be changed to p, whatever else the store has. The CIDR
-// can only become one that contains it or lies in it; [FindObstacle] has the further rules for that.
+// can only become one that contains it or lies in it; [FindEditObstacle] has the further rules for that.
 // blockSize may change on its own; activation refuses the pool while blocks of another size exist (case C8).
 func (p Pool) ValidateChange(old Pool) error {
 	if err := old.CheckFeatures(); err != nil {

@@ -19,7 +19,6 @@ import (
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
-	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -92,7 +91,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 		}
 
 		if isGatewayNew && next.HasGateway() {
-			if err := kv.GatewayFree(next, before.Values()); err != nil {
+			if err := activation.CheckGatewayFree(next, before.Values()); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", ref, err))
 			}
 		}
@@ -318,7 +317,7 @@ func (c ClusterEditor) warnOfGatewaysInUse(ctx context.Context, before snapshot.
 		for _, e := range entries {
 			blocks = append(blocks, e.Value)
 		}
-		if err := kv.GatewayFree(p, blocks); err != nil {
+		if err := activation.CheckGatewayFree(p, blocks); err != nil {
 			a.Warning = "was stored while a pod got the address: " + err.Error()
 		}
 	}

@@ -71,18 +71,12 @@ func SummarizeAll(blocks []block.Block) Blocks {
 // Find is a [Lookup].
 func (bs Blocks) Find(cidr netip.Prefix) Block { return bs[cidr] }
 
-// IsInUse is [pool.Evidence.IsAllocated].
-func (bs Blocks) IsInUse(addr netip.Addr) bool { return Lookup(bs.Find).isInUse(addr) }
-
-// ExplainSpread is [pool.Evidence.ExplainSpread].
-func (bs Blocks) ExplainSpread(cidr netip.Prefix) string {
+// explainSpread is [pool.Evidence.ExplainSpread] for the blocks of one pool.
+func (bs Blocks) explainSpread() string {
 	var found []string
 	firstBlocks := map[block.Affinity]netip.Prefix{}
 	for _, key := range slices.SortedFunc(maps.Keys(bs), netip.Prefix.Compare) {
 		b := bs[key]
-		if !cidr.Overlaps(key) {
-			continue
-		}
 		if b.Borrower != "" {
 			found = append(found, fmt.Sprintf("node %s has borrowed %v", b.Borrower, b.Borrowed))
 		}

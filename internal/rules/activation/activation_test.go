@@ -37,7 +37,7 @@ func TestWhichBlocksANarrowerPoolGivesUp(t *testing.T) {
 		if got := blocks.FindUnusedCutOff(p); !slices.Equal(got, want) {
 			t.Errorf("%q: got %v", kind, got)
 		}
-		if got := blocks.IsInUse(cutOff[1].Addr()); got != (want == nil) {
+		if got := NewEvidence(nil, blocks.Find).IsAllocated(cutOff[1].Addr()); got != (want == nil) {
 			t.Errorf("%q: its address is in use: %t", kind, got)
 		}
 	}
@@ -48,7 +48,7 @@ func TestKeptAddressStandsInTheWayOfNodeSubnets(t *testing.T) {
 	for node, isInTheWay := range map[string]bool{"": true, "node-a": false} {
 		b := Block{CIDR: cidr, Home: block.Host("node-a")}
 		b.Add(cidr.Addr(), block.Slot{State: block.Allocated, Type: block.Sticky, Handle: "h", Active: block.Owner{Pod: "db-0", Node: node, Keeper: "k"}})
-		if why := (Blocks{cidr: b}).ExplainSpread(cidr); (why != "") != isInTheWay {
+		if why := NewEvidence([]pool.Range{{CIDR: cidr}}, Blocks{cidr: b}.Find).ExplainSpread(cidr); (why != "") != isInTheWay {
 			t.Errorf("node %q: got %q", node, why)
 		}
 	}

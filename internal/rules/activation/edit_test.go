@@ -23,9 +23,10 @@ func TestIsEdit(t *testing.T) {
 }
 
 func TestBorrowedAddressIsSpreadOnlyInItsPool(t *testing.T) {
-	blocks := Blocks{netip.MustParsePrefix("10.0.0.0/26"): {Borrower: "n2"}}
+	borrowed := netip.MustParsePrefix("10.0.0.0/26")
+	ev := NewEvidence([]pool.Range{{CIDR: borrowed}}, Blocks{borrowed: {Borrower: "n2"}}.Find)
 	for cidr, want := range map[string]bool{"10.0.0.0/16": true, "10.1.0.0/16": false} {
-		if got := blocks.ExplainSpread(netip.MustParsePrefix(cidr)); (got != "") != want {
+		if got := ev.ExplainSpread(netip.MustParsePrefix(cidr)); (got != "") != want {
 			t.Errorf("%s: %q", cidr, got)
 		}
 	}

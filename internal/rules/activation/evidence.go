@@ -22,7 +22,7 @@ func NewEvidence(ranges []pool.Range, find Lookup) pool.Evidence {
 				blocks[r.CIDR] = find(r.CIDR)
 			}
 		}
-		return blocks.ExplainSpread(of)
+		return blocks.explainSpread()
 	}
 	return pool.Evidence{Ranges: ranges, IsAllocated: find.isInUse, ExplainSpread: explainSpread}
 }

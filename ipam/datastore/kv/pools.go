@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -38,9 +37,9 @@ func loadPools(tx Tx) (poolSet, error) {
 	return s, nil
 }
 
-// beforePoolWrite is kind.beforeWrite for pools. It refuses the deletion of a pool that is in use, a new
-// gateway that is allocated, and a change of the spec that is invalid or has an obstacle. It raises the generation if the spec has
-// changed. The stored status and finalizers stay until activation runs.
+// beforePoolWrite is kind.beforeWrite for pools. It refuses the deletion of a pool that is in use, and what activation
+// would hold back on a cluster: a gateway that is allocated, and an edit with an obstacle. It raises the generation if the
+// spec has changed. The stored status and finalizers stay until activation runs.
 func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool) error {
 	tx = inSpace(tx, cmp.Or(old, changed).Spec.AddressSpace)
 	if changed == nil {
@@ -59,23 +58,20 @@ func (e *engine) beforePoolWrite(tx Tx, o record.Object, old, changed *pool.Pool
 	if err := changed.ValidateChange(*old); err != nil {
 		return err
 	}
-	if changed.Spec.NodeSubnets && !old.Spec.NodeSubnets {
-		if err := checkNoSpread(tx, old.Spec.CIDR); err != nil {
-			return err
-		}
-	}
 	raw, _ := tx.Get(Pools, old.Name)
 	stored, _, err := record.DecodePool(raw)
 	if err != nil {
 		return err
 	}
 	toStore.Finalizers, toStore.Status = stored.Finalizers, stored.Status
-	if old.Spec.CIDR != changed.Spec.CIDR {
-		if err := e.resizePool(tx, *old, changed.Spec); err != nil {
+	if activation.IsEdit(old.Spec, changed.Spec) {
+		edited := *old
+		edited.Edit = &pool.Edit{Spec: changed.Spec}
+		if err := prepareEdit(tx, edited); err != nil {
 			return err
 		}
-		resized := pool.Pool{FormerCIDRs: old.FormerCIDRsAfter(changed.Spec.CIDR)}
-		toStore.Status.FormerCIDRs = record.FromPool(resized).Status.FormerCIDRs
+		accepted := record.FromPool(edited.AcceptEdit()).Status
+		toStore.Status.FormerCIDRs, toStore.Status.FormerCIDRsWithoutPods = accepted.FormerCIDRs, accepted.FormerCIDRsWithoutPods
 	}
 	if !reflect.DeepEqual(old.Spec, changed.Spec) {
 		toStore.Generation = stored.Generation + 1
@@ -209,24 +205,17 @@ func (e *engine) activatePoolsAgain(tx Tx, rank map[string]int) error {
 	if err := deleteRangeCopies(tx, s.pools); err != nil {
 		return err
 	}
-	var cidrs []netip.Prefix
-	for _, table := range []string{Blocks, Affinities} {
-		for name, raw := range tx.All(table) {
-			c, err := decodeCIDR(raw)
-			if err != nil {
-				return fmt.Errorf("%s %s: stored object: %w", table, name, err)
-			}
-			cidrs = append(cidrs, c)
-		}
+	cidrs, err := listCIDRs(tx)
+	if err != nil {
+		return err
 	}
-	slices.SortFunc(cidrs, netip.Prefix.Compare)
 	was := map[string]pool.Status{}
 	for i, p := range s.pools {
 		was[p.Name] = p.Status
 		// Creation times have whole seconds, so a few nanoseconds only break ties. They are not stored.
 		s.pools[i].Created = p.Created.Add(time.Duration(rank[p.Name]))
 	}
-	for _, p := range pool.DecideStatus(s.pools, slices.Compact(cidrs)) {
+	for _, p := range pool.DecideStatus(s.pools, cidrs) {
 		if p.Status == was[p.Name] {
 			continue
 		}
@@ -235,6 +224,22 @@ func (e *engine) activatePoolsAgain(tx Tx, rank map[string]int) error {
 		}
 	}
 	return nil
+}
+
+// listCIDRs returns each CIDR that has a block or an affinity.
+func listCIDRs(tx Tx) ([]netip.Prefix, error) {
+	var cidrs []netip.Prefix
+	for _, table := range []string{Blocks, Affinities} {
+		for name, raw := range tx.All(table) {
+			c, err := decodeCIDR(raw)
+			if err != nil {
+				return nil, fmt.Errorf("%s %s: stored object: %w", table, name, err)
+			}
+			cidrs = append(cidrs, c)
+		}
+	}
+	slices.SortFunc(cidrs, netip.Prefix.Compare)
+	return slices.Compact(cidrs), nil
 }
 
 // applyActivation writes the finalizer and the condition for the status of p into o, and returns o.
@@ -333,50 +338,6 @@ func isAllocated(b *block.Block, a netip.Addr) bool {
 	}
 	s, ok := b.Slot(a)
 	return ok && s.State == block.Allocated
-}
-
-// checkGatewayFree refuses a gateway that is allocated: two interfaces would have the address.
-func checkGatewayFree(tx Tx, p pool.Pool) error {
-	if !p.HasGateway() {
-		return nil
-	}
-	blocks, err := loadBlocksWhere(tx, func(cidr netip.Prefix) bool { return isWithin(cidr, p.Spec.CIDR) })
-	if err != nil {
-		return err
-	}
-	return GatewayFree(p, blocks)
-}
-
-// checkNoSpread refuses nodeSubnets for a pool in which a node has a second block or a borrowed address.
-func checkNoSpread(tx Tx, cidr netip.Prefix) error {
-	blocks, err := loadBlocksWhere(tx, cidr.Overlaps)
-	if why := activation.SummarizeAll(blocks).ExplainSpread(cidr); why != "" {
-		return fmt.Errorf("spec.nodeSubnets: %s", why)
-	}
-	return err
-}
-
-// GatewayFree returns an error if a gateway of p is allocated in one of the blocks.
-func GatewayFree(p pool.Pool, blocks []block.Block) error {
-	summary := activation.SummarizeAll(blocks)
-	gateway, isUsed := p.FindUsedGateway(slices.Collect(maps.Keys(summary)), summary.IsInUse)
-	for _, b := range blocks {
-		if s, _ := b.Slot(gateway); isUsed && activation.HoldsUp(s) {
-			return gatewayInUseError(gateway, s)
-		}
-	}
-	return nil
-}
-
-// gatewayInUseError says who has the address of a gateway, and how to free it.
-func gatewayInUseError(gateway netip.Addr, s block.Slot) error {
-	switch {
-	case s.IsSticky():
-		return fmt.Errorf("spec.gateway: %s is kept for %s by %s; stop the pod and release the address, or choose another gateway", gateway, s.Owner(), s.KeeperName())
-	case s.Outlives():
-		return fmt.Errorf("spec.gateway: %s belongs to %s; stop the %s and release the address, or choose another gateway", gateway, s.Owner(), s.Owner().Kind)
-	}
-	return fmt.Errorf("spec.gateway: %s is in use by %s; stop it, or choose another gateway", gateway, s.DescribeOwner())
 }
 
 // loadBlocksWhere returns the blocks that where selects by CIDR.
