@@ -4,13 +4,13 @@ package ipam
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/booking"
+	"github.com/allod/allod/ipam/internal/failure"
 	"github.com/allod/allod/ipam/internal/home"
 )
 
@@ -65,7 +65,7 @@ func (c *Client) recordAddr(ctx context.Context, r AssignRequest) (Assignment, e
 	}
 	got, err := c.bookAddr(ctx, h, r, r.Addrs[0])
 	if err != nil {
-		return Assignment{}, fmt.Errorf("assign %s: %w", r.Addrs[0], err)
+		return Assignment{}, failure.AboutAddress(r.Addrs[0], err)
 	}
 	return got, nil
 }

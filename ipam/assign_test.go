@@ -5,6 +5,7 @@ package ipam
 import (
 	"errors"
 	"fmt"
+	"math/big"
 	"net/netip"
 	"strings"
 	"testing"
@@ -200,8 +201,8 @@ func TestAssignExhaustionExplains(t *testing.T) {
 	if !errors.As(err, &e) || !errors.Is(err, ErrExhausted) {
 		t.Fatalf("got %v", err)
 	}
-	want := []PoolReport{{Name: "v4", CIDR: "10.0.0.0/29", Blocks: 1, Free: 0, Cooling: 1, Reserved: "3"}}
-	if d := cmp.Diff(want, e.Pools); d != "" {
+	want := []PoolReport{{Name: "v4", CIDR: "10.0.0.0/29", Blocks: 1, Free: 0, Cooling: 1, Reserved: big.NewInt(3), Barred: new(big.Int), Usable: big.NewInt(5)}}
+	if d := cmp.Diff(want, e.Pools, cmp.Transformer("decimal", (*big.Int).String)); d != "" {
 		t.Errorf("report (-want +got):\n%s", d)
 	}
 	for _, s := range []string{

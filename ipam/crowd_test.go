@@ -340,7 +340,7 @@ func TestRecordedAddressCountsAsInUseAlthoughItIsWithheld(t *testing.T) {
 		b := newBorrowers(t, 1, "10.0.0.1-10.0.0.2")
 		b.withheld = append(b.mustAttach(pod("other", "u1", "c1"), 1, 0), addrOf("10.0.0.2"))
 		_, err := addOnLAN(t.Context(), b.agents[0].Client, pod("n0", "u2", "c2"))
-		if full, ok := errors.AsType[*ExhaustedError](err); !ok || full.Pools[0].Barred != "1" {
+		if full, ok := errors.AsType[*ExhaustedError](err); !ok || full.Pools[0].Barred.Int64() != 1 {
 			t.Errorf("got %v, want one excluded address", err)
 		}
 	})

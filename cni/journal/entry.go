@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -40,6 +41,8 @@ type Entry struct {
 	Since time.Time `json:"since,omitzero"`
 	Why   Cause     `json:"why,omitempty"`
 	Error string    `json:"error,omitempty"` // of a refusal
+	// Refusal is zero if the cause of a refusal is unknown, as in the entries of 04ad5e65.
+	Refusal problem.Cause `json:"refusal,omitzero"`
 }
 
 // Holder describes who has an address.

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +20,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -162,6 +164,21 @@ func TestRefusalsPushOutNoAllocation(t *testing.T) {
 	}
 	if n := strings.Count(log.String(), `msg="IP refused" pod=web why=ADD`); n != 200 {
 		t.Errorf("%d log lines, want 200", n)
+	}
+}
+
+func TestRefusalIsStoredWithItsCause(t *testing.T) {
+	full := problem.Cause{Code: problem.PoolFull, Subjects: []string{"lan"}, Full: []problem.FullPart{{Pool: "lan", Range: "web", Usable: 5}}}
+	for _, c := range []struct{ given, stored problem.Cause }{
+		{full, full},
+		{problem.Cause{Code: problem.NoEligiblePool, Subjects: []string{strings.Repeat("x", maxText)}}, problem.Cause{Code: problem.NoEligiblePool}},
+	} {
+		j := Journal{Dir: t.TempDir()}
+		NewRecorder(j, slog.New(slog.DiscardHandler)).Refused(t.Context(), "node-a", agentapi.AddRequest{}, problem.WithCause(errors.New("no"), c.given))
+		health, err := j.ReadHealth(time.Time{})
+		if err != nil || len(health.Refusals) != 1 || !reflect.DeepEqual(health.Refusals[0].Refusal, c.stored) {
+			t.Errorf("got %+v, %v; want %+v", health, err, c.stored)
+		}
 	}
 }
 

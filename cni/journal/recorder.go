@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 )
 
@@ -74,9 +75,13 @@ const maxText = 1024
 // Refused records that an ADD on a node has failed with err.
 func (r *Recorder) Refused(ctx context.Context, node string, add agentapi.AddRequest, err error) {
 	shorten := func(s string) string { return plaintext.Shorten(s, maxText) }
+	cause, _ := problem.FindCause(err)
+	if len(cause.Tag()) > maxText {
+		cause = problem.Cause{Code: cause.Code}
+	}
 	r.record(WithCause(ctx, ByADD), Entry{
 		Event: Refused, Error: shorten(err.Error()), Pool: shorten(strings.Trim(strings.Join(add.Pools4, ",")+","+strings.Join(add.Pools6, ","), ",")),
-		AddressSpace: shorten(add.AddressSpace),
+		AddressSpace: shorten(add.AddressSpace), Refusal: cause,
 		Holder: Holder{
 			Namespace: shorten(add.Pod.Namespace), Pod: shorten(add.Pod.Name), PodUID: shorten(add.Pod.UID), Node: node,
 			ContainerID: shorten(add.ContainerID), IfName: shorten(add.IfName), Network: shorten(add.Network),

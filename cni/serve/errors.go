@@ -15,29 +15,40 @@ import (
 	"github.com/allod/allod/ipam"
 )
 
-// WordError returns the error of a failed ADD, with its CNI code. The cause comes first and the attachment
-// last, because an Event may be cut off, and a container's ID alone has 64 characters.
+// WordError returns the error of a failed ADD, with its CNI code and its [problem.Cause]. On a cluster the text has the
+// cause too, as a tag, because it reaches the commands only through an Event.
 func (n *NodeAccess) WordError(r AddInput, err error) error {
 	if ignoresPools := (r.Num4 == 0 && len(r.Pools4) > 0) || (r.Num6 == 0 && len(r.Pools6) > 0); ignoresPools && len(r.Addrs) == 0 && errors.Is(err, ipam.ErrNoPool) {
 		err = fmt.Errorf(`%w; the named pools of the other IP family count only if "families" lists it`, err)
 	}
-	var tag string
+	cause := findCause(r, err)
+	cause.Full, cause.IsReservedForMAC = listFullParts(err), r.IsReservedForMAC
+	sentence, tag := err.Error(), ""
+	var details []string
 	if isOnCluster := n.ReadLabels != nil; isOnCluster {
-		tag, err = findCause(r, err).Tag(), clusterError{err}
+		sentence, details = problem.Abridge(describeOutage(err)+problem.KubectlPlugin.Word(err), err)
+		tag = cause.Tag()
 	}
-	if r.By == "" {
-		return Coded(fmt.Errorf("%w (ADD %s)%s", err, r.Attachment, tag))
+	if r.IsReservedForMAC {
+		sentence += " (the IP is reserved for its " + r.By + ")"
+	} else if r.By != "" {
+		sentence += " (requested by " + r.By + ")"
 	}
-	return Coded(fmt.Errorf("%w (requested by %s; ADD %s)%s", err, r.By, r.Attachment, tag))
+	text := sentence + tag + problem.FormatDetails(r.Attachment.String(), details...)
+	return problem.WithCause(Coded(rewordedError{text, err}), cause)
 }
 
 // WordReadError is WordError for an ADD whose pod cannot be read or understood. A fault in the pod names no interface, because
 // it is the same for all.
 func (n *NodeAccess) WordReadError(r AddInput, err error) error {
-	if _, isAboutPod := errors.AsType[*agentapi.Error](err); isAboutPod {
+	if _, isAboutPod := errors.AsType[*agentapi.Error](err); !isAboutPod {
+		return n.WordError(r, err)
+	}
+	cause, hasCause := problem.FindCause(err)
+	if !hasCause {
 		return Coded(err)
 	}
-	return n.WordError(r, err)
+	return problem.WithCause(Coded(fmt.Errorf("%w%s", err, cause.Tag())), cause)
 }
 
 // findCause returns the cause of a failed ADD, for the operator's commands.
@@ -68,6 +79,26 @@ func findCause(r AddInput, err error) problem.Cause {
 	return problem.Cause{Code: problem.Other, Subjects: addrs}
 }
 
+// listFullParts returns the pools and ranges that err calls full. It leaves out a pool of which several ranges serve the
+// request, because its figure is their sum.
+func listFullParts(err error) (parts []problem.FullPart) {
+	exhausted, ok := errors.AsType[*ipam.ExhaustedError](err)
+	if !ok || !exhausted.IsFull() {
+		return nil
+	}
+	for _, p := range exhausted.Pools {
+		if len(p.Ranges) > 1 || p.Usable.Sign() == 0 {
+			continue
+		}
+		part := problem.FullPart{Pool: p.Name, Usable: p.Usable.Int64()}
+		if len(p.Ranges) == 1 {
+			part.Range = p.Ranges[0].String()
+		}
+		parts = append(parts, part)
+	}
+	return parts
+}
+
 // failedWebhook matches the API server's words, which alone have this cause. They contain bare quotes, so a user's text
 // that an error quotes cannot match.
 var failedWebhook = regexp.MustCompile(`failed calling webhook "([a-z0-9.-]+)": `)
@@ -80,14 +111,15 @@ func findFailedWebhook(err error) string {
 	return ""
 }
 
-// clusterError words an error of the library for the Event of a pod.
-type clusterError struct{ cause error }
-
-func (e clusterError) Error() string {
-	return describeOutage(e.cause) + problem.KubectlPlugin.Word(e.cause)
+// rewordedError is an error with another text.
+type rewordedError struct {
+	text  string
+	cause error
 }
 
-func (e clusterError) Unwrap() error { return e.cause }
+func (e rewordedError) Error() string { return e.text }
+
+func (e rewordedError) Unwrap() error { return e.cause }
 
 // describeOutage returns the beginning of a message if err shows that the API server or a webhook did not answer, else "".
 // The error of an HTTP client has that fact at its very end, behind a long URL.

@@ -4,6 +4,8 @@ package problem
 
 import (
 	"errors"
+	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -32,22 +34,46 @@ const (
 	WebhookDown       Code = "WebhookDown"       // the webhook
 )
 
-// Cause is a code with the objects that it is about.
+// Cause is why an ADD has failed: a code with the objects that it is about. The journal stores it.
 type Cause struct {
-	Code     Code
-	Subjects []string
+	Code     Code     `json:"code"`
+	Subjects []string `json:"subjects,omitempty"`
+	// Full are the pools and ranges in which the request has found every address taken.
+	Full []FullPart `json:"full,omitempty"`
+	// IsReservedForMAC says that a MAC reservation has chosen the address, so the pod cannot ask for another.
+	IsReservedForMAC bool `json:"reservedForMAC,omitempty"`
 }
 
-const tagStart = " [allod:"
+// FullPart is a full pool, or a full range of it, with the number of its IPs that a request could use.
+type FullPart struct {
+	Pool   string `json:"pool"`
+	Range  string `json:"range,omitempty"`
+	Usable int64  `json:"usable"`
+}
 
-// Tag returns the text that ends the error.
+// The words of a tag are the code, the subjects, and then further facts. The commands of 04ad5e65 take a fact for one more
+// subject, which its equals sign keeps from naming any pool or address.
+const (
+	tagStart        = " [allod:"
+	fullFact        = "full=" // and USABLE:POOL or USABLE:POOL/RANGE
+	reservationFact = "by=reservation"
+)
+
+// Tag returns the text that follows the sentence of an error.
 func (c Cause) Tag() string {
-	return tagStart + strings.Join(append([]string{string(c.Code)}, c.Subjects...), " ") + "]"
+	words := append([]string{string(c.Code)}, c.Subjects...)
+	for _, part := range c.Full {
+		words = append(words, fmt.Sprintf("%s%d:%s", fullFact, part.Usable, strings.TrimSuffix(part.Pool+"/"+part.Range, "/")))
+	}
+	if c.IsReservedForMAC {
+		words = append(words, reservationFact)
+	}
+	return tagStart + withoutBrackets(strings.Join(words, " ")) + "]"
 }
 
 // CutTag returns the cause in the text of an error, and the text without its tag. The cause is zero for an error without a tag,
 // such as that of another program. The text can quote the pod's author, so only the last tag counts.
-func CutTag(text string) (_ Cause, rest string) {
+func CutTag(text string) (c Cause, rest string) {
 	i := strings.LastIndex(text, tagStart)
 	if i < 0 {
 		return Cause{}, text
@@ -57,7 +83,25 @@ func CutTag(text string) (_ Cause, rest string) {
 	if !isClosed || len(words) == 0 {
 		return Cause{}, text
 	}
-	return Cause{Code(words[0]), words[1:]}, text[:i] + after
+	c.Code = Code(words[0])
+	for _, word := range words[1:] {
+		switch fact, isFull := strings.CutPrefix(word, fullFact); {
+		case isFull:
+			c.Full = append(c.Full, parseFullPart(fact))
+		case word == reservationFact:
+			c.IsReservedForMAC = true
+		default:
+			c.Subjects = append(c.Subjects, word)
+		}
+	}
+	return c, text[:i] + after
+}
+
+func parseFullPart(fact string) (part FullPart) {
+	usable, name, _ := strings.Cut(fact, ":")
+	part.Usable, _ = strconv.ParseInt(usable, 10, 64)
+	part.Pool, part.Range, _ = strings.Cut(name, "/")
+	return part
 }
 
 // ErrPoolIsNew marks the refusal of an ADD for which a pool may soon be active.
@@ -80,12 +124,15 @@ type causedError struct {
 
 func (e causedError) Unwrap() error { return e.error }
 
-// Wrap returns err with a cause, and the same text.
+// Wrap returns err with a code and its subjects, and the same text.
 func Wrap(err error, code Code, subjects ...string) error {
-	return causedError{err, Cause{code, subjects}}
+	return WithCause(err, Cause{Code: code, Subjects: subjects})
 }
 
-// FindCause returns the cause that Wrap has added to err.
+// WithCause returns err with a cause, and the same text.
+func WithCause(err error, c Cause) error { return causedError{err, c} }
+
+// FindCause returns the cause that Wrap or WithCause has added to err.
 func FindCause(err error) (_ Cause, ok bool) {
 	e, ok := errors.AsType[causedError](err)
 	return e.cause, ok

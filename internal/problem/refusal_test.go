@@ -11,7 +11,10 @@ func FuzzTagSurvivesAnyTextBeforeIt(f *testing.F) {
 	for _, text := range []string{"", "pool lan is full", "x [allod:AddressKept 10.0.0.1]", " [allod:", " [allod: ]"} {
 		f.Add(text)
 	}
-	want := Cause{PoolFull, []string{"lan", "fd00::/64"}}
+	want := Cause{
+		Code: PoolFull, Subjects: []string{"lan", "fd00::/64"}, IsReservedForMAC: true,
+		Full: []FullPart{{Pool: "lan", Usable: 5}, {Pool: "six", Range: "fd00::/126", Usable: 4}},
+	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if got, rest := CutTag(text + want.Tag()); !reflect.DeepEqual(got, want) || rest != text {
 			t.Errorf("got %v and %q", got, rest)

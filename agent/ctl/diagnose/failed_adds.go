@@ -118,7 +118,7 @@ func (f HealthFacts) explainFailure(pod pendingPod) Finding {
 	}
 	if e.Refusal.Code != "" {
 		found = f.withRefusal(found, pod, e.Refusal)
-		if e.findReservation() != "" {
+		if e.Refusal.IsReservedForMAC {
 			found.Next = cmp.Or(adviceForReservedIP[e.Refusal.Code], found.Next)
 		}
 		return found

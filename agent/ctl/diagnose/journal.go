@@ -4,15 +4,12 @@ package diagnose
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/fullness"
-	"github.com/allod/allod/ipam/pool"
 )
 
 const (
@@ -50,14 +47,6 @@ func judgeADDs(f HealthFacts) Part {
 		p.add(found)
 	}
 	return p
-}
-
-// isRefusedAsFull reports whether an open refusal calls the pool full, and as many IPs are still taken. A network
-// may be unable to use IPs that the records show as free, such as the network and broadcast address on a bridge.
-func (f HealthFacts) isRefusedAsFull(part poolPart, u pool.Usage) bool {
-	isCalledFull := func(text string) bool { return fullness.IsCalledFull(text, part.pool, part.addressRange, u) }
-	return slices.ContainsFunc(f.journal.value.Refusals, func(e journal.Entry) bool { return isCalledFull(e.Error) }) ||
-		slices.ContainsFunc(f.pods.value, func(p pendingPod) bool { return isCalledFull(p.event) })
 }
 
 // judgeJournal checks the history journal of one host. Containers get IPs without it, so its faults are warnings.

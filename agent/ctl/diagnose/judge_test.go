@@ -596,13 +596,11 @@ func TestSummaryCountsReadyAgentsWithAProblem(t *testing.T) {
 
 // An interface with a MAC reservation has asked for no IP, so it cannot ask for another one.
 func TestAdviceForAReservedIP(t *testing.T) {
-	for by, isReserved := range map[string]bool{
-		`MAC address M ("db") in IPReservation r`: true, `host "db" (M) of IPReservation r`: true, "pod annotation a": false,
-	} {
-		event := "in use (requested by " + by + "; ADD net1 of container c on network lan) [allod:AddressInUse 10.0.0.1]"
+	for _, isReserved := range []bool{true, false} {
+		event := "in use" + problem.Cause{Code: problem.AddressInUse, Subjects: []string{"10.0.0.1"}, IsReservedForMAC: isReserved}.Tag()
 		found := HealthFacts{}.explainFailure(pendingPod{event: event}).complete()
 		if strings.Contains(found.Next, "MAC") != isReserved || found.Reason != "AddressInUse" {
-			t.Errorf("%s: got %+v", by, found)
+			t.Errorf("%s: got %+v", event, found)
 		}
 	}
 }
@@ -614,13 +612,13 @@ func TestParseSandboxError(t *testing.T) {
 		multus     = `[shop/web/u1:lan]: error adding container to network "lan": `
 	)
 	for message, want := range map[string]string{
-		cause: cause,
-		cause + " (requested by pod annotation ipam.allod.io/ipAddrs; " + add:                                  cause + " (requested by pod annotation ipam.allod.io/ipAddrs)",
-		`assign 10.0.0.1: IP address is in use by pod a/b on node c, interface net1 of container "81e7"; wait`: "10.0.0.1 is in use by pod a/b on node c; wait",
+		cause:              cause,
 		cause + " (" + add: cause,
-		"assign 10.0.0.1: IP address is reserved: it is in no range":                                                                                                                 "10.0.0.1 is reserved: it is in no range",
-		cause + " (requested by MAC address M in IPReservation r; " + add:                                                                                                            cause + " (the IP is reserved for its MAC address M in IPReservation r)",
-		cause + " (IPv4 for node n1, namespace shop) (requested by annotation a (of the pod); " + add:                                                                                cause,
+		cause + " [allod:PoolFull tiny full=6:tiny] (" + add:                     cause,
+		cause + " (requested by pod annotation a) [allod:PoolFull tiny] (" + add: cause + " (requested by pod annotation a)",
+		// The agents of 04ad5e65 end with the tag.
+		cause + " (" + add + " [allod:PoolFull tiny]":                                                                                                                                cause,
+		cause + " (requested by pod annotation a; " + add + " [allod:PoolFull tiny]":                                                                                                 cause + " (requested by pod annotation a; " + add,
 		runtime + `plugin type="multus" name="multus-cni-network" failed (add): ` + multus + `plugin type="macvlan" failed (add): ` + cause:                                          "network lan fails: " + cause,
 		runtime + `plugin type="multus-shim" failed (add): CmdAdd (shim): CNI request failed with status 400: 'ContainerID:"3a59" ERRORED: ` + multus + cause + "\n': StdinData: {}": "network lan fails: " + cause,
 	} {

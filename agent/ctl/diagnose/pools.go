@@ -108,12 +108,13 @@ func judgePools(f HealthFacts, earlier causes) Part {
 // network, only a refused ADD tells that it cannot use the rest.
 func (f HealthFacts) countAddresses(s snapshot.Snapshot) []ipam.PoolUtilization {
 	all := poolstate.CountAddresses(s, view.Surroundings{ListNetworks: f.ListNetworks}.FindNetworks).Pools
+	refused := f.listFullParts()
 	for i, u := range all {
-		if f.isRefusedAsFull(poolPart{pool: u.Name}, u.Usage) {
+		if refused.isStillFull(poolPart{pool: u.Name}, u.Usage) {
 			all[i].Usage = fullness.ReserveRest(u.Usage)
 		}
 		for j, r := range u.Ranges {
-			if f.isRefusedAsFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
+			if refused.isStillFull(poolPart{u.Name, r.Range.String()}, r.Usage) {
 				u.Ranges[j].Usage = fullness.ReserveRest(r.Usage)
 			}
 		}

@@ -11,18 +11,28 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // While no pod of a network runs, no node reports that it cannot use the last IPs.
-func TestWaitingPodShowsThatAPoolIsFull(t *testing.T) {
-	var f HealthFacts
-	f.pods.value = []pendingPod{{event: "pool lan is full: 1 of 1 IPs are in use"}}
-	for allocated, want := range map[int64]bool{1: true, 0: false} {
-		u := pool.Usage{Allocated: big.NewInt(allocated), Cooling: new(big.Int), Available: big.NewInt(4 - allocated)}
-		if got := f.isRefusedAsFull(poolPart{pool: "lan"}, u); got != want {
-			t.Errorf("with %d allocated: %t", allocated, got)
+func TestRefusalShowsThatAPoolIsFull(t *testing.T) {
+	const sentenceOf04ad5e65 = "pool lan is full: 1 of 1 IPs are in use"
+	cause := problem.Cause{Code: problem.PoolFull, Full: []problem.FullPart{{Pool: "lan", Usable: 1}}}
+	for name, facts := range map[string]HealthFacts{
+		"Event":     {pods: source[[]pendingPod]{value: []pendingPod{{event: "no IP" + cause.Tag()}}}},
+		"old Event": {pods: source[[]pendingPod]{value: []pendingPod{{event: sentenceOf04ad5e65 + " [allod:PoolFull lan]"}}}},
+		"entry":     {journal: source[journal.Health]{value: journal.Health{Refusals: []journal.Entry{{Refusal: cause}}}}},
+		"old entry": {journal: source[journal.Health]{value: journal.Health{Refusals: []journal.Entry{{Error: sentenceOf04ad5e65}}}}},
+	} {
+		parts, none, one := facts.listFullParts(), new(big.Int), big.NewInt(1)
+		taken, free := pool.Usage{Allocated: none, Cooling: one}, pool.Usage{Allocated: none, Cooling: none}
+		if !parts.isStillFull(poolPart{pool: "lan"}, taken) {
+			t.Errorf("%s: the pool is not full", name)
+		}
+		if parts.isStillFull(poolPart{pool: "lan"}, free) || parts.isStillFull(poolPart{pool: "wan"}, taken) || parts.isStillFull(poolPart{"lan", "db"}, taken) {
+			t.Errorf("%s: %v covers too much", name, parts)
 		}
 	}
 }
@@ -33,7 +43,7 @@ func TestUnnamedRangeWithSeveralEntries(t *testing.T) {
 	full := pool.Usage{Capacity: five, Allocated: five, Cooling: none, Reserved: none, Available: none}
 	var f HealthFacts
 	f.journal.value.Refusals = []journal.Entry{{Error: "range " + ipam.DescribeRange(r) + " of pool lan is full: 5 of 5 IPs are in use"}}
-	if !f.isRefusedAsFull(poolPart{"lan", r.String()}, full) {
+	if !f.listFullParts().isStillFull(poolPart{"lan", r.String()}, full) {
 		t.Error("the refusal is not recognised")
 	}
 

@@ -32,29 +32,6 @@ var runtimePrefix = regexp.MustCompile(`^(?:(?:\(combined from similar events\)|
 // multusError matches the error of thin and of thick Multus. The latter quotes it, and appends its input.
 var multusError = regexp.MustCompile(`(?s)error adding container to network \\?"([^"\\]+)\\?": (.*?)\s*(?:(?:\\n)?': StdinData: .*)?$`)
 
-// requestSuffix is what Allod appends to an error about the request and the attachment.
-var requestSuffix = regexp.MustCompile(`( \(IPv[46] for [^()]*\))? \((requested by .*; )?ADD \S+ of container [^()]*\)`)
-
-// reservationClause matches the part of requestSuffix that names a MAC reservation.
-var reservationClause = regexp.MustCompile(` \(requested by (.* IPReservation [^\s;]+); ADD `)
-
-// annotationClause matches the part of requestSuffix that names an annotation.
-var annotationClause = regexp.MustCompile(` \(requested by ([^;]*annotation [^\s;]+); ADD `)
-
-// These match the parts of the error about a static IP that its reader does not need.
-var (
-	assignPrefix  = regexp.MustCompile(`\bassign (\S+): IP address is `)
-	holderSandbox = regexp.MustCompile(`, interface \S+ of container \\*"[^"\\]*\\*"`)
-)
-
-// findReservation returns the MAC reservation from which the interface was to get its IP, or "".
-func (e SandboxError) findReservation() string {
-	if match := reservationClause.FindStringSubmatch(e.Cause); match != nil {
-		return match[1]
-	}
-	return ""
-}
-
 // ParseSandboxError reads the message of an Event.
 func ParseSandboxError(message string) SandboxError {
 	e := SandboxError{Message: runtimePrefix.ReplaceAllString(message, "")}
@@ -76,14 +53,7 @@ func (e SandboxError) IsAbout(subject string) bool {
 
 // Summary returns the network and the cause, without the details of the request.
 func (e SandboxError) Summary() string {
-	cause := requestSuffix.ReplaceAllString(e.Cause, "")
-	cause = holderSandbox.ReplaceAllString(cause, "")
-	cause = assignPrefix.ReplaceAllString(cause, "$1 is ")
-	if reservation := e.findReservation(); reservation != "" {
-		cause += " (the IP is reserved for its " + reservation + ")"
-	} else if match := annotationClause.FindStringSubmatch(e.Cause); match != nil {
-		cause += " (requested by " + match[1] + ")"
-	}
+	cause := problem.CutDetails(e.Cause)
 	if e.Network == "" {
 		return cause
 	}

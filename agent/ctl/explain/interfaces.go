@@ -16,7 +16,6 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/multus"
-	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -72,8 +71,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 		var err error
 		i.request, err = reader.Read(ctx, sent)
 		if coded, isCoded := errors.AsType[*agentapi.Error](err); isCoded && coded.Code == agentapi.CodeBadConfig {
-			_, text := problem.CutTag(output.OneLine(err))
-			i.refusal = strings.TrimPrefix(text, "pod "+namespace+"/"+k.name+": ")
+			i.refusal = strings.TrimPrefix(output.OneLine(err), "pod "+namespace+"/"+k.name+": ")
 		} else if err != nil {
 			unread = append(unread, cannotTell("what interface "+sent.IfName+" asks for", err))
 			continue

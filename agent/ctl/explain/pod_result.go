@@ -323,8 +323,7 @@ func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
 
 // explainFailedAdd returns the error of the rehearsal, with a next step.
 func (k podCase) explainFailedAdd(e *Explanation) Finding {
-	_, text := problem.CutTag(output.OneLine(k.add.err))
-	f := Finding{What: strings.TrimPrefix(text, "pod "+e.name()+": ")}
+	f := Finding{What: strings.TrimPrefix(output.OneLine(k.add.err), "pod "+e.name()+": ")}
 	if _, hasAdvice := problem.FindCause(k.add.err); hasAdvice {
 		return f
 	}

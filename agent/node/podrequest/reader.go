@@ -155,7 +155,7 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		GuestHasInterface: i.pod.Launcher != nil && i.pod.Launcher.GuestHasLink(r.IfName, r.VMI, rd.Node),
 	})
 	if err != nil {
-		return none, &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error() + problem.Cause{Code: problem.Other}.Tag()}
+		return none, problem.Wrap(&agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}, problem.Other)
 	}
 	r.askFor(decision, reserved)
 	rd.warnOfUnusedReservation(ctx, r, reservations, reserved)
@@ -279,7 +279,7 @@ func (rd Reader) selectForSecondary(ctx context.Context, i podInterface, all ann
 }
 
 func badAnnotationError(p agentapi.Pod, err error) error {
-	return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err) + problem.Cause{Code: problem.BadAnnotation}.Tag()}
+	return problem.Wrap(&agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf("pod %s/%s: %v", p.Namespace, p.Name, err)}, problem.BadAnnotation)
 }
 
 // ListStatic returns the addresses that a pod asks for by name on the interface of r, as [Reader.Read] would.

@@ -40,7 +40,7 @@ func (f Failure) isAllAllocated() bool {
 	if !isExhausted || full.Strict || full.Limit > 0 {
 		return false
 	}
-	return !slices.ContainsFunc(full.Pools, func(p ipam.PoolReport) bool { return p.Blocks > 0 || p.Reserved != "0" || p.Barred != "" })
+	return !slices.ContainsFunc(full.Pools, func(p ipam.PoolReport) bool { return p.Blocks > 0 || p.Reserved.Sign() > 0 || p.Barred.Sign() > 0 })
 }
 
 // DropEnded drops the reports or entries that have ended unnoticed, and reports whether there were any.

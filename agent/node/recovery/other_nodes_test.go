@@ -4,6 +4,7 @@ package recovery
 
 import (
 	"context"
+	"math/big"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -241,12 +242,14 @@ func TestOnlyAFailureThatAReportCanCauseReadsThePodsAgain(t *testing.T) {
 }
 
 func TestNothingIsCheckedAgainIfEveryAddressHasAnOwner(t *testing.T) {
-	pools := func(p ipam.PoolReport) []ipam.PoolReport { return []ipam.PoolReport{{Reserved: "0"}, p} }
+	pools := func(blocks int, reserved, barred int64) []ipam.PoolReport {
+		return []ipam.PoolReport{{Reserved: new(big.Int), Barred: new(big.Int)}, {Blocks: blocks, Reserved: big.NewInt(reserved), Barred: big.NewInt(barred)}}
+	}
 	for name, err := range map[string]*ipam.ExhaustedError{
-		"full":        {Pools: pools(ipam.PoolReport{Reserved: "0"})},
-		"free":        {Pools: pools(ipam.PoolReport{Reserved: "0", Blocks: 1})},
-		"reserved":    {Pools: pools(ipam.PoolReport{Reserved: "1"})},
-		"barred":      {Pools: pools(ipam.PoolReport{Reserved: "0", Barred: "1"})},
+		"full":        {Pools: pools(0, 0, 0)},
+		"free":        {Pools: pools(1, 0, 0)},
+		"reserved":    {Pools: pools(0, 1, 0)},
+		"barred":      {Pools: pools(0, 0, 1)},
 		"strict":      {Strict: true},
 		"block limit": {Limit: 1},
 	} {

@@ -67,14 +67,3 @@ func TestCountOfARange(t *testing.T) {
 		}
 	}
 }
-
-func TestRefusalIsReadAsItWasWritten(t *testing.T) {
-	taken := pool.Usage{Allocated: big.NewInt(5), Cooling: big.NewInt(1)}
-	for ranges, name := range map[string]string{"": "", "web": "web", "10.0.0.0-10.0.0.3 (+2 more)": "10.0.0.0-10.0.0.3"} {
-		text := "assign IPv4: " + DescribeFull("lan", ranges, big.NewInt(5), big.NewInt(6))
-		oneFree := pool.Usage{Allocated: big.NewInt(5), Cooling: new(big.Int)}
-		if !IsCalledFull(text, "lan", name, taken) || IsCalledFull(text, "wan", name, taken) || IsCalledFull(text, "lan", "db", taken) || IsCalledFull(text, "lan", name, oneFree) {
-			t.Errorf("%q is misread", text)
-		}
-	}
-}

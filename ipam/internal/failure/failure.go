@@ -6,7 +6,9 @@ package failure
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -16,10 +18,10 @@ var (
 	ErrExhausted      = errors.New("no IP address is left")
 	ErrBlockLimit     = errors.New("the node has reached its block limit")
 	ErrStrictAffinity = errors.New("strictAffinity forbids an address from a block of another node")
-	ErrAddressInUse   = errors.New("IP address is in use")
-	ErrAddressCooling = errors.New("IP address is cooling down")
+	ErrAddressInUse   = errors.New(addressIs + "in use")
+	ErrAddressCooling = errors.New(addressIs + "cooling down")
 	ErrNotInPool      = errors.New("address is not in an IP pool")
-	ErrReserved       = errors.New("IP address is reserved")
+	ErrReserved       = errors.New(addressIs + "reserved")
 	ErrInvalid        = errors.New("invalid request")
 	ErrCannotStay     = errors.New("a sticky address could not follow the pod to another node")
 	ErrCannotMove     = errors.New("the sticky address cannot follow the pod")
@@ -42,4 +44,13 @@ func DescribeSkipped(skipped []pool.Skipped) []string {
 		out = append(out, fmt.Sprintf("pool %s: %s", s.Pool, s.Reason))
 	}
 	return out
+}
+
+// addressIs begins the errors about the state of one address.
+const addressIs = "IP address is "
+
+// AboutAddress returns the error of an attempt to assign addr. An Event makes addr the subject of its sentence.
+func AboutAddress(addr netip.Addr, err error) error {
+	attempt := fmt.Sprintf("assign %s: ", addr)
+	return problem.WithAbridgement(fmt.Errorf("%s%w", attempt, err), problem.Abridgement{Long: attempt + addressIs, Short: addr.String() + " is "})
 }

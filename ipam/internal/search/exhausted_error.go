@@ -37,7 +37,6 @@ type ExhaustedError struct {
 	NextFree       time.Time
 	home           string // the node or the virtual home, as messages name it
 	causes         []error
-	usable         map[string]*big.Int // by pool: how many of its addresses the request could use if none were allocated
 	othersHaveFree bool
 	hasUnclaimed   bool           // a pool may have a block that no node has claimed yet
 	hasUnusable    bool           // a block could not be used, so the figures do not cover the whole pool
@@ -74,13 +73,14 @@ type PoolReport struct {
 	Blocks   int // blocks with an address free or cooling
 	Free     int // addresses free in blocks of others
 	Cooling  int
-	Reserved string // how many addresses of the pool are reserved, decimal
-	// Barred is the number of further addresses that this request cannot have, decimal: the network and
-	// the broadcast address of its segment, and addresses of its host. "" for none.
-	Barred string
-	// Ranges names the ranges that serve the request, with commas between them; "" for a pool without ranges.
-	// All figures count only their addresses.
-	Ranges string
+	Reserved *big.Int // how many addresses of the pool are reserved
+	// Barred is the number of further addresses that this request cannot have: the network and the broadcast
+	// address of its segment, and addresses of its host.
+	Barred *big.Int
+	// Usable is the number of addresses that are neither reserved nor barred.
+	Usable *big.Int
+	// Ranges are the ranges that serve the request, if the pool has any. All figures count only their addresses.
+	Ranges []pool.AddressRange
 }
 
 func (e *ExhaustedError) Error() string { return e.For(problem.Agent) }
@@ -89,9 +89,9 @@ func (e *ExhaustedError) Error() string { return e.For(problem.Agent) }
 // Every form has the text of ErrExhausted, so that one search of a log finds them all.
 func (e *ExhaustedError) For(program problem.Program) string {
 	var parts []string
-	if e.isFull() {
+	if e.IsFull() {
 		for _, p := range e.Pools {
-			parts = append(parts, p.describeFull(e.usable[p.Name]))
+			parts = append(parts, p.describeFull())
 		}
 	} else {
 		parts = append(parts, e.describeCause())
@@ -115,13 +115,13 @@ func (e *ExhaustedError) For(program problem.Program) string {
 
 // hasUsable is false if reservations leave the request no address, so that no setting and no release can help.
 func (e *ExhaustedError) hasUsable() bool {
-	return !e.isFull() || slices.ContainsFunc(e.Pools, func(p PoolReport) bool { return p.Reserved == "0" || e.usable[p.Name].Sign() > 0 })
+	return !e.IsFull() || slices.ContainsFunc(e.Pools, func(p PoolReport) bool { return p.Reserved.Sign() == 0 || p.Usable.Sign() > 0 })
 }
 
-// isFull reports whether the pools have no free address at all, so that no setting of the node is to blame.
-func (e *ExhaustedError) isFull() bool {
+// IsFull reports whether the pools have no free address at all, so that no setting of the node is to blame.
+func (e *ExhaustedError) IsFull() bool {
 	isRestricted := e.wantsBlock || len(e.subnets) > 0 || (e.hasUnclaimed && (e.Limit > 0 || e.NoClaims))
-	isUncertain := e.poolClosed || e.hasUnusable || len(e.usable) == 0
+	isUncertain := e.poolClosed || e.hasUnusable || len(e.Pools) == 0
 	return !isRestricted && !isUncertain && !e.othersHaveFree && e.Found == 0
 }
 
@@ -147,13 +147,12 @@ func (e *ExhaustedError) describeCause() string {
 
 func (e *ExhaustedError) describeHome() string { return cmp.Or(e.home, "node "+e.Node) }
 
-// describeFull describes a pool without a free address. usable is the number of its addresses that are neither
-// reserved nor barred.
-func (p PoolReport) describeFull(usable *big.Int) string {
-	if usable.Sign() == 0 {
-		return fmt.Sprintf("%s has no usable IP address (%s)", fullness.DescribePart(p.Name, p.Ranges), p.describeRange())
+// describeFull describes a pool without a free address.
+func (p PoolReport) describeFull() string {
+	if p.Usable.Sign() == 0 {
+		return fmt.Sprintf("%s has no usable IP address (%s)", p.describePart(), p.describeRange())
 	}
-	inUse := new(big.Int).Sub(usable, big.NewInt(int64(p.Cooling)))
+	inUse := new(big.Int).Sub(p.Usable, big.NewInt(int64(p.Cooling)))
 	if inUse.Sign() < 0 { // an address may have been reserved while it cools down
 		inUse.SetInt64(0)
 	}
@@ -161,22 +160,31 @@ func (p PoolReport) describeFull(usable *big.Int) string {
 	if p.Cooling > 0 {
 		cooling = fmt.Sprintf(" and %d cooling down", p.Cooling)
 	}
-	return fmt.Sprintf("%s%s (%s)", fullness.DescribeFull(p.Name, p.Ranges, inUse, usable), cooling, p.describeRange())
+	// The commands of 04ad5e65 read this sentence, up to "IPs".
+	return fmt.Sprintf("%s is full: %v of %v IPs are in use%s (%s)", p.describePart(), inUse, p.Usable, cooling, p.describeRange())
 }
 
 // describeBlocks gives the figures of the blocks of a pool that exist.
 func (p PoolReport) describeBlocks() string {
-	return fmt.Sprintf("%s has %d free and %d cooling IPs in its existing blocks (%s)", fullness.DescribePart(p.Name, p.Ranges), p.Free, p.Cooling, p.describeRange())
+	return fmt.Sprintf("%s has %d free and %d cooling IPs in its existing blocks (%s)", p.describePart(), p.Free, p.Cooling, p.describeRange())
+}
+
+// describePart names the pool, or those of its ranges that serve the request.
+func (p PoolReport) describePart() string {
+	if len(p.Ranges) == 0 {
+		return "pool " + p.Name
+	}
+	return fmt.Sprintf("range %s of pool %s", listRanges(p.Ranges), p.Name)
 }
 
 // describeRange returns the CIDR of a pool, and how many of its addresses the request cannot have.
 func (p PoolReport) describeRange() string {
 	text := p.CIDR
-	if p.Reserved != "0" {
-		text += ", " + p.Reserved + " reserved"
+	if p.Reserved.Sign() > 0 {
+		text += ", " + p.Reserved.String() + " reserved"
 	}
-	if p.Barred != "" {
-		text += ", " + p.Barred + " excluded as network or broadcast address, or as address of a router, of the node or of a running pod"
+	if p.Barred.Sign() > 0 {
+		text += ", " + p.Barred.String() + " excluded as network or broadcast address, or as address of a router, of the node or of a running pod"
 	}
 	return text
 }
@@ -186,7 +194,7 @@ func (e *ExhaustedError) hint(program problem.Program) string {
 	switch {
 	case e.lostBlock != "":
 		return "make sure that the agent of the block's node runs, because it restores the records"
-	case e.isFull():
+	case e.IsFull():
 		return e.hintForFullPools(program)
 	case len(e.subnets) > 0 && e.subnets[0].full.IsValid() && e.subnets[0].hasRanges:
 		return "add addresses of that subnet to the range, or run the pod on another node"
@@ -230,7 +238,7 @@ func (e *ExhaustedError) hintForFullPools(program problem.Program) string {
 }
 
 func (e *ExhaustedError) hasRanges() bool {
-	return slices.ContainsFunc(e.Pools, func(p PoolReport) bool { return p.Ranges != "" })
+	return slices.ContainsFunc(e.Pools, func(p PoolReport) bool { return len(p.Ranges) > 0 })
 }
 
 // Unwrap returns ErrExhausted and the error that stopped the search.
@@ -242,7 +250,7 @@ func (s *survey) exhaustedError() *ExhaustedError {
 		Family: s.want.Family, Node: s.home.Name(), home: s.home.String(), Wanted: s.want.N, Found: s.want.N - s.need,
 		Skipped: s.sel.Skipped, Limit: s.reachedLimit, Strict: s.home.View.Config.StrictAffinity,
 		NoClaims: !s.home.View.Config.AutoAllocateBlocks, causes: []error{failure.ErrExhausted}, soleHost: s.home.Store.IsSoleHost,
-		usable: map[string]*big.Int{}, hasUnusable: s.lostBlock != "", lostBlock: s.lostBlock,
+		hasUnusable: s.lostBlock != "", lostBlock: s.lostBlock,
 	}
 	if reserved := fullness.FindReserved(s.sel.Pools, s.home.View.Reservations); reserved != nil {
 		e.causes = append(e.causes, reserved)
@@ -288,12 +296,11 @@ func (s *survey) reportPool(p pool.Pool, e *ExhaustedError) PoolReport {
 	excluded := s.excludeWith(p, s.listFreeWithheld())
 	reserved := s.home.View.UnassignableIn(p).Within(p.Spec.Ranges).Count(p.Spec.CIDR)
 	barred := excluded.Count(p.Spec.CIDR)
-	e.usable[p.Name] = pool.UsageOf(p.Spec.CIDR, excluded, nil, nil).Available
 	barred.Sub(barred, reserved)
 	reserved.Sub(reserved, p.Spec.CountOutsideRanges())
-	report := PoolReport{Name: p.Name, CIDR: p.Spec.CIDR.String(), Reserved: reserved.String(), Ranges: listRanges(p.Spec.Ranges)}
-	if barred.Sign() > 0 {
-		report.Barred = barred.String()
+	report := PoolReport{
+		Name: p.Name, CIDR: p.Spec.CIDR.String(), Ranges: p.Spec.Ranges,
+		Reserved: reserved, Barred: barred, Usable: pool.UsageOf(p.Spec.CIDR, excluded, nil, nil).Available,
 	}
 	for _, seen := range s.otherBlocks {
 		if seen.Value.Pool != p.Name {

@@ -24,11 +24,10 @@ func TestAnUnnamedRangeShowsThatItHasMoreEntries(t *testing.T) {
 
 func TestReservedPoolGetsNoHint(t *testing.T) {
 	for _, tt := range []struct {
-		usable   int64
-		reserved string
-		hasHint  bool
-	}{{0, "4", false}, {1, "3", true}, {0, "0", true}} {
-		e := &ExhaustedError{Pools: []PoolReport{{Name: "lan", Reserved: tt.reserved}}, usable: map[string]*big.Int{"lan": big.NewInt(tt.usable)}}
+		usable, reserved int64
+		hasHint          bool
+	}{{0, 4, false}, {1, 3, true}, {0, 0, true}} {
+		e := &ExhaustedError{Pools: []PoolReport{{Name: "lan", Reserved: big.NewInt(tt.reserved), Barred: new(big.Int), Usable: big.NewInt(tt.usable)}}}
 		if strings.Contains(e.Error(), e.hint(problem.Agent)) != tt.hasHint {
 			t.Errorf("%+v: %v", tt, e)
 		}

@@ -42,7 +42,7 @@ func (s *Searcher) TakeGiven(ctx context.Context, t *take.Taker, g Given) error 
 				return err
 			}
 		case err != nil:
-			return fmt.Errorf("assign %s: %w", g.Addr, err)
+			return failure.AboutAddress(g.Addr, err)
 		default:
 			return nil
 		}

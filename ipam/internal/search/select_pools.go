@@ -128,7 +128,9 @@ func (s *Searcher) noPoolError(w Want, sel pool.Selection) error {
 	if s.Namespace.Name != "" {
 		namespace = ", namespace " + s.Namespace.Name
 	}
-	err := fmt.Errorf("%w: %s (%s for %s%s)", failure.ErrNoPool, why, w.Family, s.home, namespace)
+	request := fmt.Sprintf("%s for %s%s", w.Family, s.home, namespace)
+	err := fmt.Errorf("%w: %s (%s)", failure.ErrNoPool, why, request)
+	err = problem.WithAbridgement(err, problem.Abridgement{Long: " (" + request + ")", Detail: request})
 	awaitsCollector := func(p pool.Pool) bool {
 		isSkipped := slices.ContainsFunc(sel.Skipped, func(skipped pool.Skipped) bool { return skipped.Pool == p.Name })
 		return isSkipped && !p.Deleting && !p.Spec.Disabled && p.Status.ObservedGeneration != p.Generation

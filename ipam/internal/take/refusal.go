@@ -27,8 +27,11 @@ func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err er
 			hint = "; if that container no longer runs: " + failure.ReleaseStopped
 		}
 		who := slot.DescribeOwner()
+		var abridgement problem.Abridgement
 		if slot.Active.ContainerID != "" {
-			who += fmt.Sprintf(", interface %s of container %q", slot.Active.IfName, slot.Active.ContainerID)
+			sandbox := fmt.Sprintf("interface %s of container %q", slot.Active.IfName, slot.Active.ContainerID)
+			who += ", " + sandbox
+			abridgement = problem.Abridgement{Long: ", " + sandbox, Detail: "in use on " + sandbox}
 		}
 		if slot.Retained() {
 			who += fmt.Sprintf(", for which it is retained on network %q", slot.Active.Network)
@@ -36,7 +39,7 @@ func (r Record) ExplainRefusal(h *home.Home, b block.Block, a netip.Addr, err er
 		if slot.Handle == r.Handle && slot.Type != r.Type {
 			who += fmt.Sprintf(", as type %s, not %s", slot.Type, r.Type)
 		}
-		err = fmt.Errorf("%w by %s%s", failure.ErrAddressInUse, who, hint)
+		err = problem.WithAbridgement(fmt.Errorf("%w by %s%s", failure.ErrAddressInUse, who, hint), abridgement)
 		if isFreeAfterDel := slot.Type.EndsWithSandbox() && h.View.Config.IPCooldown == 0; isFreeAfterDel {
 			return block.OccupiedByRecord(err, a, slot.Active)
 		}
