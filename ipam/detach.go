@@ -25,12 +25,41 @@ type DetachRequest struct {
 	// Node narrows the search to the blocks that belong to this node or have one of its addresses. With ""
 	// all blocks are searched.
 	Node string
-	// Checker, unless nil, is asked about each record that the request would end. If it returns true, the record
-	// stays. A runtime repeats the DEL of a dead sandbox while the next one runs, and a rebuilt or restored record
-	// may not name that next sandbox.
-	Checker interface {
-		IsStillUsed(context.Context, Allocation) bool
-	}
+	// Checker may be nil. Netns, the path of the sandbox's network namespace, is only for the Checker.
+	Checker DetachChecker
+	Netns   string
+}
+
+// DetachChecker is asked about each record that a request would end, and with the answer true the record stays. A runtime
+// repeats the DEL of a dead sandbox while the next one runs, and a rebuilt or restored record may not name that next sandbox.
+// The node agent's implementation is recovery.Recorder.
+type DetachChecker interface {
+	IsStillUsed(context.Context, DetachRequest, Allocation) bool
+}
+
+// Ends reports whether the request ends an attachment. It is the one rule for records, for the entries of a node's ledger and
+// for remembered DELs. A network that was guessed, as in a rebuilt record, is not compared.
+func (r DetachRequest) Ends(a block.Attachment, isNetworkGuessed bool) bool {
+	isSameInterface := a.ContainerID != "" && a.ContainerID == r.ContainerID && a.IfName == r.IfName
+	return isSameInterface && (a.Network == r.Network || r.AnyNetwork || isNetworkGuessed)
+}
+
+// Among returns the request for an interface that is known on the given networks. If the request names one of them, the
+// network was not renamed, and the request ends no attachment on another one.
+func (r DetachRequest) Among(networks []string) DetachRequest {
+	r.AnyNetwork = r.AnyNetwork && !slices.Contains(networks, r.Network)
+	return r
+}
+
+// EndsSandboxOf reports whether a record names an attachment that the request ends.
+func (r DetachRequest) EndsSandboxOf(s block.Slot) bool {
+	isReadable := s.State == block.Allocated && !s.Unknown()
+	return isReadable && (r.Ends(s.Active.Attachment(), block.IsRebuilt(s)) || r.Ends(s.Alternate.Attachment(), false))
+}
+
+// NamesPodOf reports whether o names no sandbox, but the pod of the request. Such a record was made from the pod's report.
+func (r DetachRequest) NamesPodOf(o block.Owner) bool {
+	return o.ContainerID == "" && r.PodUID != "" && o.PodUID == r.PodUID
 }
 
 // Detach releases the addresses of one interface of one sandbox, and returns them. It also releases
@@ -59,28 +88,25 @@ func (c *Client) detachIn(ctx context.Context, q datastore.Query, r DetachReques
 		return nil, fmt.Errorf("list blocks: %w", err)
 	}
 	list = slices.DeleteFunc(list, func(e blockEntry) bool { return !e.Value.HasOwner("", r.ContainerID, r.PodUID) })
-	r.AnyNetwork = r.AnyNetwork && !hasAttachment(list, r.Attachment)
+	narrowed := r.Among(listNetworks(list, r.Attachment))
 	isKnownByPod := func(o block.Owner) bool {
 		if c.store.IsSoleHost && o.Network == r.Network { // no collector would release a record that the DEL leaves
 			o.IfName = r.IfName
 		}
-		return o.ContainerID == "" && block.IsOfInterface(o, r.PodUID, r.Attachment)
+		return r.NamesPodOf(o) && block.IsOfInterface(o, r.PodUID, r.Attachment)
 	}
 	filter := releaseFilter{
 		released: func(s block.Slot) bool {
 			endsWithPod := isKnownByPod(s.Active) && s.Handle == WorkloadHandle(r.Namespace, r.Pod)
-			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || block.MayHoldForDel(s, r.Attachment, r.AnyNetwork))
+			return RulesOf(s.Type).AtDEL == DELReleases && (endsWithPod || narrowed.EndsSandboxOf(s))
 		},
-		cleared: func(o block.Owner) bool {
-			isSameInterface := o.ContainerID == r.ContainerID && o.IfName == r.IfName
-			return (isSameInterface && (r.AnyNetwork || o.Network == r.Network)) || isKnownByPod(o)
-		},
-		kept: map[netip.Addr]bool{},
+		cleared: func(o block.Owner) bool { return narrowed.Ends(o.Attachment(), false) || isKnownByPod(o) },
+		kept:    map[netip.Addr]bool{},
 	}
 	for _, e := range list {
 		for addr, s := range e.Value.All() {
 			if r.Checker != nil && filter.selects(s) {
-				filter.kept[addr] = r.Checker.IsStillUsed(ctx, Allocation{addr, Attributes{s, e.Key, e.UID}})
+				filter.kept[addr] = r.Checker.IsStillUsed(ctx, r, Allocation{addr, Attributes{s, e.Key, e.UID}})
 			}
 		}
 	}
@@ -107,14 +133,16 @@ func (c *Client) DetachOthers(ctx context.Context, network, node string, valid [
 	})
 }
 
-// hasAttachment reports whether a record in the blocks names a.
-func hasAttachment(list []blockEntry, a block.Attachment) bool {
+// listNetworks returns the networks on which the records in the blocks have the sandbox and the interface of a.
+func listNetworks(list []blockEntry, a block.Attachment) (names []string) {
 	for _, e := range list {
 		for _, s := range e.Value.All() {
-			if s.State == block.Allocated && (s.Active.Attachment() == a || s.Alternate.Attachment() == a) {
-				return true
+			for _, o := range []block.Owner{s.Active, s.Alternate} {
+				if s.State == block.Allocated && o.ContainerID == a.ContainerID && o.IfName == a.IfName {
+					names = append(names, o.Network)
+				}
 			}
 		}
 	}
-	return false
+	return names
 }

@@ -14,7 +14,9 @@ import (
 
 type usedAddresses map[netip.Addr]bool
 
-func (u usedAddresses) IsStillUsed(_ context.Context, h Allocation) bool { return u[h.Addr] }
+func (u usedAddresses) IsStillUsed(_ context.Context, _ DetachRequest, h Allocation) bool {
+	return u[h.Addr]
+}
 
 // bookRebuilt records an address as the collector or an agent does after a loss.
 func (w *world) bookRebuilt(o block.Owner) netip.Addr {
@@ -119,5 +121,44 @@ func TestAddressOfAVMWithoutAPodIsRecordedOnNoNode(t *testing.T) {
 	r.Type, r.Owner = block.VM, block.Owner{Network: "lan", Namespace: "shop", VM: "db", VMUID: "vm"}
 	if _, err := w.c.AssignIP(t.Context(), r); err != nil || w.slot(r.Addr).Active != r.Owner {
 		t.Errorf("the record is %+v: %v", w.slot(r.Addr), err)
+	}
+}
+
+func TestWhichAttachmentADelEnds(t *testing.T) {
+	for name, tt := range map[string]struct {
+		a                     block.Attachment
+		anyNetwork, isGuessed bool
+		known                 []string
+		want                  bool
+	}{
+		"its own":                    {a: block.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}, want: true},
+		"another sandbox":            {a: block.Attachment{Network: "net", ContainerID: "c2", IfName: "eth0"}, anyNetwork: true, isGuessed: true},
+		"another interface":          {a: block.Attachment{Network: "net", ContainerID: "c1", IfName: "net1"}, anyNetwork: true, isGuessed: true},
+		"another network":            {a: block.Attachment{Network: "old", ContainerID: "c1", IfName: "eth0"}},
+		"a guessed network":          {a: block.Attachment{Network: "old", ContainerID: "c1", IfName: "eth0"}, isGuessed: true, want: true},
+		"a renamed network":          {a: block.Attachment{Network: "old", ContainerID: "c1", IfName: "eth0"}, anyNetwork: true, known: []string{"old"}, want: true},
+		"the interface is on either": {a: block.Attachment{Network: "old", ContainerID: "c1", IfName: "eth0"}, anyNetwork: true, known: []string{"old", "net"}},
+	} {
+		r := DetachRequest{Attachment: block.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}, AnyNetwork: tt.anyNetwork}
+		if got := r.Among(tt.known).Ends(tt.a, tt.isGuessed); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestDelNamesThePodOfARecordWithoutASandbox(t *testing.T) {
+	for _, tt := range []struct {
+		owner  block.Owner
+		podUID string
+		want   bool
+	}{
+		{block.Owner{PodUID: "u1"}, "u1", true},
+		{block.Owner{PodUID: "u1", ContainerID: "c2"}, "u1", false},
+		{block.Owner{PodUID: "u2"}, "u1", false},
+		{block.Owner{}, "", false},
+	} {
+		if got := (DetachRequest{PodUID: tt.podUID}).NamesPodOf(tt.owner); got != tt.want {
+			t.Errorf("%+v: got %t", tt, got)
+		}
 	}
 }

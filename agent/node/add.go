@@ -5,152 +5,105 @@
 package node
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"net/netip"
 	"time"
 
-	"github.com/allod/allod/agent/node/podattach"
-	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/journal"
-	"github.com/allod/allod/cni/serve"
-	"github.com/allod/allod/internal/plaintext"
-	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/pool"
-	"github.com/allod/allod/vmipam"
 )
 
-// timeLimiter is context.WithTimeout, or apiclient.Pace.WithTimeout.
-type timeLimiter = func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+// agentAdd is the serve.AddLocks of the agent. Its waits are in add_wait.go.
+type agentAdd struct {
+	backend *backend
+	space   *space
+	request agentapi.AddRequest
+	began   time.Time
+	// delsBefore is the count of the agent's DELs at the last attempt, and nil before the first.
+	delsBefore *uint64
 
-// adder serves the ADDs of one address space, in the agent and in direct mode.
-type adder struct {
-	node     serve.NodeAccess
-	attacher podattach.Attacher
-	recorder *recovery.Recorder
-	// podLink is kernel.PodLink, or nil outside the default address space.
-	podLink     func(netip.Addr) (string, error)
-	withTimeout timeLimiter
-	// agent and space are nil in direct mode, which holds the host lock for the whole ADD and never waits.
-	agent *backend
-	space *space
+	// Each wait keeps a note here, which limits how often it applies.
+	hasSettled bool
+	poolPause  time.Duration
+	holderWait holderWait
 }
 
-// newAdder returns the adder of the address space of recorder, as direct mode needs it outside the default space.
-func newAdder(attacher podattach.Attacher, router *serve.Router, recorder *recovery.Recorder, withTimeout timeLimiter) *adder {
-	attacher.Pods.Sandboxes, attacher.Pods.ListPools = router, router.ListPools
-	node := serve.NodeAccess{
-		Self: pool.Node{Name: recorder.Node}, AddressSpace: recorder.Space, Records: attacher.IPAM, ReadLabels: attacher.Pods.NodeLabels,
-		Spaces: &serve.SpaceAccess{Store: router.Store, ListPools: router.ListPools, OpenOwn: func() *ipam.Client { return attacher.IPAM }},
+// TakeTurn waits for the gate first, because recovery may need the turn to open the gate.
+func (a *agentAdd) TakeTurn(ctx context.Context) (leave func(), err error) {
+	if err := a.space.recovery.Ready.Wait(ctx, recovery.ReadyTimeout); err != nil {
+		return nil, a.tryAgain(err)
 	}
-	return &adder{node: node, attacher: attacher, recorder: recorder, withTimeout: withTimeout}
+	if leave, err = a.backend.turns.take(ctx, a.request.Attachment); err != nil {
+		return nil, fmt.Errorf("%w (ADD %s)", err, a.request.Attachment)
+	}
+	return leave, nil
 }
 
-// add serves an ADD. It repeats a failed attempt for the reasons in add_retries.go.
-func (a *adder) add(ctx context.Context, state *addState) (reply agentapi.AddReply, err error) {
-	for {
-		if a.agent != nil {
-			reply, err = a.agent.attemptInTurn(ctx, a.space, state)
-		} else {
-			reply, err = a.attempt(ctx, state)
-		}
-		if err == nil || !a.prepareRetry(ctx, state, err) {
-			return reply, err
-		}
+func (a *agentAdd) LockAttempt(ctx context.Context) (func(), error) {
+	r := a.request
+	if a.hadDelMeanwhile() { // no further DEL would release the addresses
+		return nil, a.tryAgain(errDelMeanwhile)
 	}
-}
-
-// attempt is one try at an ADD. The caller holds the host lock.
-func (a *adder) attempt(ctx context.Context, state *addState) (agentapi.AddReply, error) {
-	ctx, cancel := a.withTimeout(journal.WithCause(ctx, journal.ByADD), addTimeout)
-	defer cancel()
-	if err := a.recorder.BeginAdd(state.request); err != nil {
-		return agentapi.AddReply{}, a.node.WordError(serve.AddInput{AddRequest: state.request}, err)
-	}
-	p, err := a.attacher.Pods.Read(ctx, state.request)
+	a.delsBefore = new(a.backend.dels.count())
+	// The ADD of a forgotten sandbox may still be running. The next sandbox must see its entry, or be seen by it.
+	leavePod, err := a.backend.podTurns.take(ctx, agentapi.Attachment{ContainerID: cmp.Or(r.Pod.UID, r.ContainerID), IfName: r.IfName})
 	if err != nil {
-		return agentapi.AddReply{}, a.node.WordReadError(p.AddInput, err)
+		return nil, fmt.Errorf("%w (ADD %s)", err, r.Attachment)
 	}
-	reply, err := a.allocate(ctx, state, p)
+	unlock, err := a.backend.lockHost(ctx)
 	if err != nil {
-		return agentapi.AddReply{}, a.node.WordError(p.AddInput, err)
+		leavePod()
+		return nil, err
+	}
+	endWatch := a.space.recovery.WatchAdd()
+	return func() { endWatch(); unlock(); leavePod() }, nil
+}
+
+func (a *agentAdd) CheckWanted(ctx context.Context) error {
+	if a.space.recovery.Ready.IsShut() {
+		return recovery.ErrRestored
+	}
+	return context.Cause(ctx)
+}
+
+func (a *agentAdd) EndAttempt(ctx context.Context, reply agentapi.AddReply, err error) (agentapi.AddReply, error) {
+	if err != nil {
+		// The address may have been taken over from an older sandbox of the pod, and is given back
+		// to it. That sandbox may have had its DEL meanwhile, and then needs another one (case S1).
+		a.backend.dels.markAllUncertain()
+		return a.space.repeatInOutage(ctx, a.request, err)
+	}
+	if len(reply.OldLinks) > 0 {
+		return reply, nil
+	}
+	a.backend.dels.forget(a.request.Attachment, a.request.Pod.UID)
+	if a.space.awaitNetwork == nil {
+		return reply, nil
+	}
+	// The wait fails only for sticky addresses. They need no release here, because they stay with the pod.
+	if err := a.space.awaitNetwork(ctx, reply.Addresses); err != nil {
+		return agentapi.AddReply{}, a.tryAgain(err)
 	}
 	return reply, nil
 }
 
-// allocate gives the interface the addresses that p asks for, and notes them in the ledger. If the ledger cannot be
-// written, the ADD fails, and the runtime's DEL releases the addresses.
-func (a *adder) allocate(ctx context.Context, state *addState, p podrequest.Request) (none agentapi.AddReply, _ error) {
-	steps, err := a.node.Begin(ctx, p.AddInput)
-	if err != nil {
-		return none, err
-	}
-	applicant, err := a.recorder.Admit(ctx, p)
-	if err != nil {
-		return none, err
-	}
-	if old := a.recorder.ListOldLinks(applicant, state.request); len(old) > 0 {
-		return agentapi.AddReply{OldLinks: old}, nil
-	}
-	mustCheckRoutes, err := a.mayMeetOldRoute(ctx, p)
-	if err != nil {
-		return none, err
-	}
-
-	// The library calls Guard before it takes an address, and Accept and then Abandoned after its write.
-	request := steps.ToLibrary
-	request.Guard = a.recorder.NewGuard(applicant)
-	request.EditReservation = state.exempt.RemoveFrom
-	request.Abandoned = state.abandoned
-	request.Accept = func(got ipam.Assigned) error {
-		err := errors.Join(steps.Verify(ctx, got), a.recorder.CheckResult(ctx, applicant, got))
-		if mustCheckRoutes {
-			err = errors.Join(err, a.checkNoOldRoute(p, got))
-		}
+// Finish counts the ADD, and hands it over to direct mode if the API server refuses the agent.
+func (a *agentAdd) Finish(ctx context.Context, err error) error {
+	b, r := a.backend, a.request
+	b.metrics.Assigned(resultOf(ctx, err), time.Since(a.began)-a.holderWait.spent)
+	if !b.account.IsCause(err) || b.suspectsLoss(r.AddressSpace) {
 		return err
 	}
-	began := time.Now()
-	got, err := a.attacher.Attach(ctx, p, request)
-	if err != nil {
-		state.refusal = &recovery.Failure{Applicant: applicant, Began: began, Err: err}
-		return none, steps.Fail(ctx, err)
-	}
-
-	if err := a.recorder.Record(applicant, got); err != nil {
-		return none, err
-	}
-	return steps.Reply(ctx, state.request, got)
+	b.dels.forget(r.Attachment, r.Pod.UID)
+	return b.handOver(ctx, err)
 }
 
-// mayMeetOldRoute reports whether the interface may get an address that an earlier sandbox has had. A repeated ADD does
-// not count, because the route is its own.
-func (a *adder) mayMeetOldRoute(ctx context.Context, p podrequest.Request) (bool, error) {
-	if a.podLink == nil || !p.OutlivesPod() {
-		return false, nil
-	}
-	isRepeated, err := a.attacher.IPAM.SandboxHas(ctx, a.node.Self.Name, p.ContainerID, p.IfName)
-	return !isRepeated, err
+// hadDelMeanwhile reports whether the attachment has had a DEL since the last attempt began.
+func (a *agentAdd) hadDelMeanwhile() bool {
+	return a.delsBefore != nil && a.backend.dels.hadDelAfter(a.request.Attachment, *a.delsBefore)
 }
 
-// checkNoOldRoute refuses an address which this node still routes to an earlier sandbox. ptp would add no second route,
-// and the DEL of that sandbox would remove the only one (case K12).
-func (a *adder) checkNoOldRoute(p podrequest.Request, got ipam.Assigned) error {
-	errInUse := podattach.ErrStillUsed
-	if p.Meta.Launcher != nil {
-		errInUse = vmipam.ErrOwnerRuns
-	}
-	for _, assigned := range got.All() {
-		link, err := a.podLink(assigned.Addr)
-		if err != nil {
-			return err
-		}
-		if link != "" {
-			return fmt.Errorf("%w: this node still routes %s to an earlier sandbox; the runtime tries again; if that sandbox is gone, run \"ip link delete %s\"",
-				errInUse, assigned.Addr, plaintext.Argument(link))
-		}
-	}
-	return nil
+func (a *agentAdd) tryAgain(why error) error {
+	return &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("%v (ADD %s)", why, a.request.Attachment)}
 }

@@ -42,10 +42,10 @@ func (k *known) Node(_ context.Context, name string) (kube.Meta, error) {
 }
 
 // backendKnowing returns the agent's backend for s, in the cluster k.
-func backendKnowing(t *testing.T, s *serve.Service, k *known) *backend {
+func backendKnowing(t *testing.T, s *plainNode, k *known) *backend {
 	b := newBackend(s, t.TempDir(), func() {})
-	b.adder.attacher.Pods.Objects = k
-	b.adder.node.ReadLabels = b.adder.attacher.Pods.NodeLabels
+	b.defaultSpace.pods.attacher.Pods.Objects = k
+	b.defaultSpace.served.ReadLabels = b.defaultSpace.pods.attacher.Pods.NodeLabels
 	return b
 }
 
@@ -117,7 +117,7 @@ func TestAsked(t *testing.T) {
 	if err != nil || len(reply.Addresses) != 2 || reply.Asked == nil || reply.Asked.Num4 != 2 || len(reply.Asked.Addrs) != 2 {
 		t.Fatalf("got %+v, %v", reply, err)
 	}
-	b.adder.attacher.Pods.Objects = &known{pod: kube.Meta{UID: "u1"}}
+	b.defaultSpace.pods.attacher.Pods.Objects = &known{pod: kube.Meta{UID: "u1"}}
 	other := podRequest("u1")
 	other.ContainerID = "c2"
 	other.IfName = "net1"
@@ -220,7 +220,7 @@ func TestANearMissIsLoggedAndThePodStarts(t *testing.T) {
 		pod:       kube.Meta{UID: "u1", NearMisses: []string{"allod.io/ipv4pools"}},
 		namespace: kube.Meta{NearMisses: []string{"cni.projectcalico.org/ipv6pools"}},
 	})
-	b.adder.attacher.Pods.Log = slog.New(slog.NewTextHandler(&log, nil))
+	b.defaultSpace.pods.attacher.Pods.Log = slog.New(slog.NewTextHandler(&log, nil))
 	if _, err := b.Add(t.Context(), podRequest("u1")); err != nil {
 		t.Fatal(err)
 	}

@@ -12,14 +12,22 @@ import (
 
 	"github.com/allod/allod/agent/addresses/inuse"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
-// This file has the agent's wait for a pod that has a fixed address and is ending. After a failed ADD the kubelet would pause
-// for over ten seconds, in which nobody has the address. A pause holds no lock, and only the next attempt takes the address.
+// This file has the agent's waits between two attempts of an ADD. After a failed ADD the kubelet would warn, and pause for over
+// ten seconds. A wait holds no lock, and only the next attempt takes the address.
+
+// An ADD tries again while its pool is about to become active. The pause doubles, so it waits for less than four seconds in all.
+const (
+	firstPoolPause = 250 * time.Millisecond
+	lastPoolPause  = 2 * time.Second
+)
 
 const (
 	// holderWaitLimit is for all holders of one ADD. A pod has 30 seconds to stop by default, and the plugin gives up after 90.
@@ -42,61 +50,74 @@ type holderWait struct {
 	isReloadPending func() bool
 }
 
-// waitForEndingHolder is for a fixed address whose holder is ending. An ADD that has waited in vain gets one more attempt, so that
+// WaitForLedger is for a ledger entry whose address an operator or the collector has released.
+func (a *agentAdd) WaitForLedger(ctx context.Context, err error) bool {
+	if a.hasSettled || apiclient.IsOutage(err) {
+		return false
+	}
+	a.hasSettled = true
+	return a.space.recovery.SettleEntries(ctx)
+}
+
+// WaitForNewPool is for a pool that came in one file with its first pods.
+func (a *agentAdd) WaitForNewPool(ctx context.Context, err error) bool {
+	if !errors.Is(err, problem.ErrPoolIsNew) || a.poolPause >= lastPoolPause {
+		return false
+	}
+	a.poolPause = max(firstPoolPause, 2*a.poolPause)
+	return a.backend.pause(ctx, a.poolPause)
+}
+
+// WaitForEndingHolder is for a fixed address whose holder is ending. An ADD that has waited in vain gets one more attempt, so that
 // its error is up to date.
-func (a *adder) waitForEndingHolder(ctx context.Context, state *addState) bool {
-	if a.agent == nil || state.refusal == nil {
+func (a *agentAdd) WaitForEndingHolder(ctx context.Context, refusal error) bool {
+	refused, isHeld := errors.AsType[*block.OccupiedError](refusal)
+	wait := &a.holderWait
+	if !isHeld || apiclient.IsOutage(refusal) || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.By) {
 		return false
 	}
-	refused, isHeld := errors.AsType[*block.OccupiedError](state.refusal.Err)
-	wait := &state.holderWait
-	if !isHeld || wait.spent >= holderWaitLimit || slices.Contains(wait.awaited, refused.Hold) || !a.isEnding(ctx, refused.By) {
-		return false
-	}
-	pod := state.request.Pod
+	pod := a.request.Pod
 	a.space.log.InfoContext(ctx, "a pod waits for its IP address, because the pod that has it is ending",
 		"addr", refused.Addr, "namespace", pod.Namespace, "pod", pod.Name, "owner", "pod "+refused.By.PodName())
 	if wait.isReloadPending == nil {
-		wait.isReloadPending = a.agent.watchReload()
+		wait.isReloadPending = a.backend.watchReload()
 	}
 	began := time.Now()
-	isWanted := a.awaitEnd(ctx, state, refused.Hold, began.Add(holderWaitLimit-wait.spent))
+	isWanted := a.awaitEnd(ctx, refused.Hold, began.Add(holderWaitLimit-wait.spent))
 	wait.awaited, wait.spent = append(wait.awaited, refused.Hold), wait.spent+time.Since(began)
-	state.hasDroppedEnded = false // the holder's report may have ended too
 	return isWanted
 }
 
 // isEnding reports whether the pod of o is being deleted, gone or finished, on a node that can still stop it.
-func (a *adder) isEnding(ctx context.Context, o block.Owner) bool {
+func (a *agentAdd) isEnding(ctx context.Context, o block.Owner) bool {
 	if o.PodUID == "" || o.Node == "" {
 		return false
 	}
-	ctx, cancel := a.withTimeout(ctx, addTimeout)
+	ctx, cancel := a.backend.server.WithRequestTimeout(ctx)
 	defer cancel()
-	live := a.agent.cluster.live
+	live := a.backend.cluster.live
 	pod, err := live.ReadPod(ctx, o.Namespace, o.Pod)
 	return err == nil && (!pod.Is(o.PodUID) || pod.Deleting || pod.Terminal) && live.ReadNode(ctx, o.Node) == owner.Present
 }
 
 // awaitEnd waits until h has ended, or until the deadline. It returns false as soon as no further attempt is wanted or can succeed.
-func (a *adder) awaitEnd(ctx context.Context, state *addState, h block.Hold, deadline time.Time) bool {
-	isPodDeleted := a.agent.watchDeletion(state.request.Pod.UID)
+func (a *agentAdd) awaitEnd(ctx context.Context, h block.Hold, deadline time.Time) bool {
+	isPodDeleted := a.backend.watchDeletion(a.request.Pod.UID)
 	for time.Now().Before(deadline) {
-		if isPodDeleted() || a.agent.hadDelDuring(state) {
+		if isPodDeleted() || a.hadDelMeanwhile() {
 			return false
 		}
-		if state.holderWait.isReloadPending() {
+		if a.holderWait.isReloadPending() {
 			a.space.log.InfoContext(ctx, "a pod stops waiting for its IP address, so that the container runtime can reload its CNI configuration", "addr", h.Addr)
 			return false
 		}
-		var hasEnded, isKnown bool
-		a.underHostLock(ctx, func(ctx context.Context) { hasEnded, isKnown = a.hasEnded(ctx, h) })
+		hasEnded, isKnown := a.hasEnded(ctx, h)
 		switch {
 		case !isKnown:
 			return false
 		case hasEnded:
-			return a.agent.pause(ctx, linkRemovalTime)
-		case !a.agent.pause(ctx, min(holderPollPause, time.Until(deadline))):
+			return a.backend.pause(ctx, linkRemovalTime)
+		case !a.backend.pause(ctx, min(holderPollPause, time.Until(deadline))):
 			return false
 		}
 	}
@@ -104,24 +125,31 @@ func (a *adder) awaitEnd(ctx context.Context, state *addState, h block.Hold, dea
 }
 
 // hasEnded finds out with one read whether h has ended.
-func (a *adder) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnown bool) {
+func (a *agentAdd) hasEnded(ctx context.Context, h block.Hold) (hasEnded, isKnown bool) {
+	ctx, cancel := a.backend.server.WithRequestTimeout(ctx)
+	defer cancel()
+	unlock, err := a.backend.lockHost(ctx)
+	if err != nil {
+		return false, false
+	}
+	defer unlock()
 	if h.IsReport {
-		pod, err := a.agent.cluster.live.ReadPod(ctx, h.By.Namespace, h.By.Pod)
+		pod, err := a.backend.cluster.live.ReadPod(ctx, h.By.Namespace, h.By.Pod)
 		isOfAddress := func(r withheld.Report) bool { return r.Addr == h.Addr }
 		return !pod.Is(h.By.PodUID) || !slices.ContainsFunc(inuse.ListReports(pod), isOfAddress), err == nil
 	}
-	record, err := a.attacher.IPAM.AssignmentAttributes(ctx, h.Addr)
+	record, err := a.space.served.IPAM.AssignmentAttributes(ctx, h.Addr)
 	if err != nil && !errors.Is(err, ipam.ErrNotAllocated) {
 		return false, false
 	}
 	if slices.ContainsFunc(record.Sandboxes(), h.By.IsSamePodInterface) {
 		return false, true
 	}
-	isOnThisNode := func(o block.Owner) bool { return o.Node == a.node.Self.Name }
-	if a.podLink == nil || slices.ContainsFunc(record.Sandboxes(), isOnThisNode) { // the route is then that of a faster successor
+	isOnThisNode := func(o block.Owner) bool { return o.Node == a.space.node }
+	if a.space.pods.podLink == nil || slices.ContainsFunc(record.Sandboxes(), isOnThisNode) { // the route is then that of a faster successor
 		return true, true
 	}
-	link, err := a.podLink(h.Addr) // see checkNoOldRoute
+	link, err := a.space.pods.podLink(h.Addr) // see checkNoOldRoute
 	return link == "", err == nil
 }
 
@@ -136,11 +164,6 @@ func (s *backend) watchDeletion(uid string) (isDeleted func() bool) {
 		wasSeen = true
 		return pods[0].Deleting
 	}
-}
-
-// hadDelDuring reports whether the attachment of an ADD has had a DEL since its last attempt began.
-func (s *backend) hadDelDuring(state *addState) bool {
-	return state.delsBefore != nil && s.dels.hadDelAfter(state.request.Attachment, *state.delsBefore)
 }
 
 // pause waits for d. It returns false if the caller goes or the agent stops first.

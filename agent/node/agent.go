@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
 	"k8s.io/client-go/rest"
 
 	"github.com/allod/allod/agent/config"
@@ -128,11 +129,13 @@ func NewAgent(o config.NodeAgent, version, callLog string, log *slog.Logger) (*A
 	if a.monitor.Arrivals, err = kube.WatchArrivals(a.cfg, o.Name, a.monitor.Hurry, log); err != nil {
 		return nil, err
 	}
-	defaultSpace := a.backend.space
+	defaultSpace := a.backend.defaultSpace
 	a.network, err = network.New(network.Agent{
 		Node: o.Name, Settings: o.Network, StateDir: o.StateDir, API: a.cfg, Cache: defaultSpace.recovery.Cache, IPAM: defaultSpace.recovery.IPAM, LockHost: a.lockHost,
-		WaitCompared: func(ctx context.Context) error { return a.backend.recovery.Compared.Wait(ctx, recovery.ReadyTimeout) },
-		Metrics:      network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, AddressChanged: a.reconnectIfLost, Log: log,
+		WaitCompared: func(ctx context.Context) error {
+			return defaultSpace.recovery.Compared.Wait(ctx, recovery.ReadyTimeout)
+		},
+		Metrics: network.NewMetrics(a.registry), WithTimeout: a.pace.WithTimeout, AddressChanged: a.reconnectIfLost, Log: log,
 	})
 	if err != nil {
 		return nil, err
@@ -177,8 +180,14 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 	a.spaces = newSpaces(store, o.Name, o.StateDir, entries, a.buildSpace, a.log)
 	a.backend = &backend{
 		spaces: a.spaces, lock: serve.HostLock{Path: o.LockFile}, invalidateCache: a.spaces.invalidate,
-		cluster: a.cluster, stopping: make(chan struct{}), ledger: entries, queue: a.queue, metrics: a.metrics, log: a.log,
+		cluster: a.cluster, stopping: make(chan struct{}), ledger: entries, metrics: a.metrics, log: a.log,
 		confDir: o.ConfDir, isRuntimeSilent: func() bool { return a.sweeper != nil && a.sweeper.IsRuntimeSilent() },
+		account: a.permissions, handoverWarning: rate.Sometimes{Interval: time.Minute},
+	}
+	a.backend.server = &serve.Server{
+		Node: o.Name, Locks: agentLocks{a.backend}, Ledger: agentLedger{entries, &a.backend.dels}, Spaces: a.spaces,
+		Queue: a.queue, History: a.history, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout,
+		Lacks: func(ctx context.Context) error { return errors.Join(a.permissions.Credential(ctx), a.queue.Writable()) },
 	}
 	a.backend.nodeRecovery = a.newRecovery(store.Spaces)
 	if o.DRANETSocket != "" {
@@ -193,7 +202,7 @@ func (a *Agent) buildAllocator(store datastore.Store, runtimes []sweep.Source) {
 		Node: o.Name, Pods: a.cluster.Launchers, Live: a.cluster.live, Spaces: a.spaces.listForVMs,
 		LockHost: a.lockHost, InFlight: a.isInFlight, Promoted: a.metrics.Promoted, WithTimeout: a.pace.WithTimeout, Log: a.log,
 	})
-	a.backend.space = a.spaces.open("")
+	a.backend.defaultSpace = a.spaces.open("")
 }
 
 // listAllocatorParts returns the background work of the parts that buildAllocator has made.
@@ -295,23 +304,19 @@ func (a *Agent) buildSpace(store datastore.Store) *space {
 	s.recovery = a.backend.nodeRecovery.OpenSpace(store, o)
 	s.vms = vmipam.New(s.recovery.IPAM, s.recovery.Cache.Store(), s.log)
 	s.cachedAddresses = lastKnown{cache: s.recovery.Cache, pods: a.cluster.Pods}.answerRepeatedAdd
-	s.Service = &serve.Service{
-		IPAM: s.recovery.IPAM, Node: node, AddressSpace: name, Router: a.spaces.router, Checker: s.recovery.Recorder,
-		Timeout: addTimeout, WithTimeout: a.pace.WithTimeout, History: a.history,
-		Lacks: func(ctx context.Context) error { return errors.Join(a.permissions.Credential(ctx), a.queue.Writable()) },
-	}
-	s.adder = newAdder(podattach.Attacher{
+	s.pods = &clusterPods{recorder: s.recovery.Recorder, attacher: podattach.Attacher{
 		Pods: podrequest.Reader{
 			Node: node.Name, Objects: a.cluster, Reservations: s.recovery.Cache.Store().Reservations,
 			Live: a.cluster.live, ListLaunchers: a.cluster.live.ListLaunchers, Log: s.log,
 		},
 		IPAM: s.recovery.IPAM, VMs: s.vms, Claims: a.cluster.claims, Clock: a.cluster.clock, Log: s.log,
 		FindServices: (&kube.ExternalIPs{API: a.cfg}).Find,
-	}, a.spaces.router, s.recovery.Recorder, a.pace.WithTimeout)
-	s.adder.agent, s.adder.space, s.adder.node.IsDelQueued = a.backend, s, a.queue.Has
+	}}
+	s.served = newClusterSpace(s.pods, a.spaces, a.spaces.access)
+	s.served.IsDelQueued = a.queue.Has
 	if name == "" { // So do the host's addresses.
-		s.adder.podLink, s.adder.node.HostAddrs = a.machine.podLink, a.machine.addrs
-		s.adder.node.Permits = newPodCIDRCheck(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
+		s.pods.podLink, s.served.HostAddrs = a.machine.podLink, a.machine.addrs
+		s.served.Permits = newPodCIDRCheck(node.Name, a.cluster, a.cluster.live.WholeNode, a.cfg).checkAddress
 	}
 	s.parts = []func(context.Context) error{
 		s.recovery.Run, withCause(journal.BySticky, func(ctx context.Context) error { return a.runStickyUpdates(ctx, s) }),
@@ -403,7 +408,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.reporter.Run, a.prober.Run, a.enforcer.Run, a.installPendingNetwork,
 		func(ctx context.Context) error { return a.pace.Run(ctx, a.reachAPIServer) },
 		func(ctx context.Context) error {
-			return socket.Serve(ctx, plugin, newHandoverBackend(a.backend, a.permissions), a.log)
+			return socket.Serve(ctx, plugin, a.backend, a.log)
 		},
 		func(ctx context.Context) error { return a.newHTTPServer().Serve(ctx, web) },
 	) {

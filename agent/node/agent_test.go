@@ -120,7 +120,8 @@ func TestAddressIsNotRecordedAgainAfterItsDel(t *testing.T) {
 		"queued": func(n *wiredNode) { n.must(n.queue.Put(agentapi.DelRequest{Attachment: a}, memstore.ErrUnreachable)) },
 		"handed over": func(n *wiredNode) {
 			n.onCall(failAll)
-			_ = newHandoverBackend(n.agent, refusedAccount{always: true}).Del(n.t.Context(), agentapi.DelRequest{Attachment: a})
+			n.agent.account = refusedAccount{always: true}
+			_ = n.agent.Del(n.t.Context(), agentapi.DelRequest{Attachment: a})
 			n.onCall(nil)
 			n.must(n.queue.Complete(n.t.Context(), a, func(context.Context, agentapi.DelRequest) error { return nil }))
 		},
@@ -136,7 +137,7 @@ func TestAddressIsNotRecordedAgainAfterItsDel(t *testing.T) {
 				n.putPod(newPod("u1", "10.0.0.2"))
 				n.enter("", "10.0.0.2", with(sandboxOwner("u1"), func(o *block.Owner) { o.Network = a.Network }))
 				del(n)
-				n.agent.recovery.RequestComparison()
+				n.agent.defaultSpace.recovery.RequestComparison()
 				settle()
 				if got := n.slots(); len(got) > 0 {
 					t.Errorf("recorded: %v", got)
@@ -245,7 +246,8 @@ func TestDelIsNeverLost(t *testing.T) {
 		addr := n.runPod(newPod("u1"))
 		n.onCall(failWrites)
 		n.replaceByFile(serve.QueueDir(n.dir))
-		if err := newHandoverBackend(n.agent, refusedAccount{always: true}).Del(n.t.Context(), del("u1")); err == nil || agentapi.HandoverOf(err) != nil {
+		n.agent.account = refusedAccount{always: true}
+		if err := n.agent.Del(n.t.Context(), del("u1")); err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("without a store and a queue: %v, want a plain error", err)
 		}
 		n.onCall(nil)
@@ -288,7 +290,7 @@ func TestAddSeesTheWritesOfDirectMode(t *testing.T) {
 		release()
 		leave, err := n.lockHost(n.t.Context())
 		n.must(err)
-		held, err := n.agent.recovery.IPAM.OwnAllocations(n.t.Context(), "node-a")
+		held, err := n.agent.defaultSpace.recovery.IPAM.OwnAllocations(n.t.Context(), "node-a")
 		leave()
 		if got := n.runPod(newPod("u2")); got != want || len(held) != 2 || err != nil {
 			t.Errorf("got %s, want %s; the agent knew %d addresses, %v", got, want, len(held), err)
@@ -386,8 +388,8 @@ func TestCacheNoticesDirectModeWithoutARequest(t *testing.T) {
 		n.must(err)
 		n.book("10.0.0.5", block.Workload, "net.u2", sandboxOwner("u2"))
 		release()
-		n.must(n.agent.recovery.Cache.WaitSynced(n.t.Context()))
-		if got := n.agent.recovery.ListCached(); len(got) != 2 {
+		n.must(n.agent.defaultSpace.recovery.Cache.WaitSynced(n.t.Context()))
+		if got := n.agent.defaultSpace.recovery.ListCached(); len(got) != 2 {
 			t.Errorf("the cache has %+v", got)
 		}
 	})

@@ -20,6 +20,8 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/monitoring"
 	"github.com/allod/allod/agent/node/ledger"
+	"github.com/allod/allod/agent/node/podattach"
+	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
@@ -33,27 +35,32 @@ import (
 
 // newBackend returns the agent's backend for s, with the files of a node in dir. It is ready for
 // ADDs.
-func newBackend(s *serve.Service, dir string, changed func()) *backend {
+func newBackend(s *plainNode, dir string, changed func()) *backend {
 	log := slog.New(slog.DiscardHandler)
 	if s.WithTimeout == nil {
 		s.WithTimeout = context.WithTimeout
 	}
+	only := &space{node: s.Node.Name, log: log}
 	out := &backend{
-		space: &space{Service: s, node: s.Node.Name, log: log},
-		lock:  serve.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
-		queue:   delqueue.New(serve.QueueDir(dir), s.Node.Name, log),
+		defaultSpace: only, spaces: &spaces{opened: []*space{only}}, account: refusedAccount{},
+		lock: serve.HostLock{Path: filepath.Join(dir, "host.lock")}, invalidateCache: changed,
 		metrics: monitoring.NewMetrics(prometheus.NewRegistry(), "test"), log: log,
 	}
 	out.ledger = ledger.New(out.lock.Path, filepath.Dir(out.lock.Path), "first", log)
 	unused := memstore.New(memstore.Options{}).Store() // this recovery never runs
 	out.nodeRecovery = new(lossyNode).newRecovery(out, unused)
-	out.recovery = out.nodeRecovery.OpenSpace(unused, recovery.Options{Log: log})
-	out.spaces = &spaces{opened: []*space{out.space}}
-	out.recovery.Recorder.NewGuard = func(recovery.Applicant) *ipam.Guard { return nil }
-	s.Checker = out.recovery.Recorder
-	out.adder = newPlainAdder(out, out.space, s.IPAM.(*ipam.Client))
-	out.recovery.Ready.OpenUnless(nil)
-	out.recovery.Compared.OpenUnless(nil)
+	only.recovery = out.nodeRecovery.OpenSpace(unused, recovery.Options{Log: log})
+	only.recovery.Recorder.NewGuard = func(recovery.Applicant) *ipam.Guard { return nil }
+	only.recovery.Ready.OpenUnless(nil)
+	only.recovery.Compared.OpenUnless(nil)
+	pods := podrequest.Reader{Node: only.node, Objects: plainFacts{}, Log: log}
+	only.pods = &clusterPods{attacher: podattach.Attacher{Pods: pods, IPAM: s.IPAM}, recorder: only.recovery.Recorder}
+	only.served = &serve.Space{Self: s.Node, IPAM: s.IPAM, Pods: only.pods, Ledger: only.recovery.Recorder, ReadLabels: pods.NodeLabels}
+	out.server = &serve.Server{
+		Node: only.node, Locks: agentLocks{out}, Ledger: agentLedger{out.ledger, &out.dels}, Spaces: oneSpace{only.served},
+		Queue: delqueue.New(serve.QueueDir(dir), only.node, log), Timeout: addTimeout, WithTimeout: s.WithTimeout,
+		Lacks: func(context.Context) error { return nil },
+	}
 	return out
 }
 
@@ -98,7 +105,7 @@ func testGCWithoutAnyValid(t *testing.T) {
 
 // whileAdding makes b call do when an ADD has its address and is not answered yet.
 func whileAdding(b *backend, do func()) {
-	b.adder.node.Permits = func(context.Context, ipam.Assignment) error { do(); return nil }
+	b.defaultSpace.served.Permits = func(context.Context, ipam.Assignment) error { do(); return nil }
 }
 
 // Both callers of two ADDs for one attachment leave. No address stays (INV-3).
@@ -132,7 +139,7 @@ func TestAddOnAStoreThatForgot(t *testing.T) { synctest.Test(t, testAddOnAStoreT
 func testAddOnAStoreThatForgot(t *testing.T) {
 	s, mem, _ := service(t)
 	b := newBackend(s, t.TempDir(), func() {})
-	whileAdding(b, b.recovery.Ready.Shut)
+	whileAdding(b, b.defaultSpace.recovery.Ready.Shut)
 	if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1}); !errors.Is(err, recovery.ErrRestored) {
 		t.Errorf("%v, want recovery.ErrRestored", err)
 	}
@@ -189,7 +196,7 @@ func TestAddWaitsForTheFirstComparison(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, faults := service(t)
 		b := newBackend(s, t.TempDir(), func() {})
-		b.recovery.Ready.Shut()
+		b.defaultSpace.recovery.Ready.Shut()
 		if _, err := b.Add(t.Context(), addOf("c1", "u1")); err == nil || faults.Writes() > 0 {
 			t.Errorf("got %v after %d writes", err, faults.Writes())
 		}
@@ -210,7 +217,7 @@ func TestAddWaitsForItsPoolToBecomeActive(t *testing.T) {
 				}
 			})
 			defer collector.Stop()
-			b := newBackend(&serve.Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, t.TempDir(), func() {})
+			b := newBackend(&plainNode{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, t.TempDir(), func() {})
 			if _, err := b.Add(t.Context(), addOf("c1", "u1")); (err == nil) != succeeds {
 				t.Errorf("the pool is active after %v, and the ADD has ended with %v", activeAfter, err)
 			}
@@ -220,13 +227,13 @@ func TestAddWaitsForItsPoolToBecomeActive(t *testing.T) {
 
 // counting counts the DELs that reach the library.
 type counting struct {
-	serve.Library
+	serve.Spaces
 	dels int
 }
 
-func (l *counting) Detach(ctx context.Context, r ipam.DetachRequest) ([]netip.Addr, error) {
-	l.dels++
-	return l.Library.Detach(ctx, r)
+func (c *counting) ListUsed(ctx context.Context, r *agentapi.DelRequest) ([]string, error) {
+	c.dels++
+	return c.Spaces.ListUsed(ctx, r)
 }
 
 // Kubelet and containerd send the DEL of a sandbox three times. Only the first one calls the store.
@@ -236,8 +243,8 @@ func TestDelAgain(t *testing.T) { synctest.Test(t, testDelAgain) }
 func testDelAgain(t *testing.T) {
 	s, mem, _ := service(t)
 	b := newBackend(s, t.TempDir(), func() {})
-	lib := &counting{Library: s.IPAM}
-	s.IPAM = lib
+	lib := &counting{Spaces: b.server.Spaces}
+	b.server.Spaces = lib
 	pod := agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}
 	add := func(id string) {
 		if _, err := b.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Pod: pod, Num4: 1}); err != nil {
@@ -357,7 +364,7 @@ func TestCheckWhileTheStoreIsCompared(t *testing.T) {
 		if e := agentapi.AsError(b.Check(t.Context(), r)); e == nil || e.Code != want {
 			t.Errorf("%v, want code %d", e, want)
 		}
-		b.recovery.Compared.Shut()
+		b.defaultSpace.recovery.Compared.Shut()
 	}
 	if err := b.Status(t.Context()); err != nil {
 		t.Error(err)

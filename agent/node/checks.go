@@ -44,7 +44,7 @@ func (a *Agent) listChecks(networks *hostcheck.Networks) []report.Check {
 		{Name: "api-server", Run: a.reachAPIServer},
 		{
 			Name: "memory", AffectsReadiness: true, Condition: healthy, Reason: "NotReady", FailsBriefly: true, Remedy: readLog,
-			Run: func(ctx context.Context) error { return checkCompared(ctx, a.backend.space) },
+			Run: func(ctx context.Context) error { return checkCompared(ctx, a.backend.defaultSpace) },
 		},
 		{
 			Name: "address-spaces", Condition: healthy, Reason: "NotReady", FailsBriefly: true, Remedy: readLog,
@@ -63,7 +63,7 @@ func (a *Agent) listChecks(networks *hostcheck.Networks) []report.Check {
 // affects its readiness.
 func (a *Agent) listHostChecks(networks *hostcheck.Networks) []report.Check {
 	const often, seldom = 15 * time.Second, 30 * time.Second
-	node := hostcheck.NodeView{Pods: a.cache.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.findRecord}
+	node := hostcheck.NodeView{Pods: a.cache.Pods, Network: func() podnetwork.Network { return a.reporter.PodNetwork() }, FindRecord: a.backend.defaultSpace.findRecord}
 	links := &hostcheck.PodLinks{NodeView: node, Kernel: hostcheck.Kernel{}, Booted: hostcheck.BootTime(), Log: a.log}
 	services := &hostcheck.Services{Target: config.KubernetesService(), Connect: sockets.Wire{}.Connect, Pods: a.cache.Pods}
 	flannel := &hostcheck.Flannel{NodeView: node, IsSoleRouter: a.network.IsSoleRouter, ListRanges: kernel.ListNATRanges}
@@ -202,8 +202,9 @@ func (a *Agent) checkPools(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.backend.recovery.IPAM.Ready(ctx, ipam.AutoAssignRequest{
-		Host: a.backend.Node, HostLabels: a.backend.adder.node.ReadLabels, Use: pool.UseWorkload, HostAddrs: own,
+	space := a.backend.defaultSpace.served
+	return space.IPAM.Ready(ctx, ipam.AutoAssignRequest{
+		Host: space.Self, HostLabels: space.ReadLabels, Use: pool.UseWorkload, HostAddrs: own,
 	})
 }
 

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -105,7 +104,7 @@ func newLoadedNode(tb testing.TB, l load) *loadedNode {
 	must(nil, cache.WaitSynced(ctx))
 	lib := ipam.New(cache.Store(), ipam.Options{Warm: &ipam.Warm{Known: cache.Known, Gather: writeInterval}})
 	n := &loadedNode{tb: tb, blocks: blocks}
-	n.backend = newBackend(&serve.Service{IPAM: lib, Node: pool.Node{Name: "node-a"}}, tb.TempDir(), cache.Invalidate)
+	n.backend = newBackend(&plainNode{IPAM: lib, Node: pool.Node{Name: "node-a"}}, tb.TempDir(), cache.Invalidate)
 	for i := range l.pods {
 		n.addPod(i)
 	}

@@ -59,14 +59,14 @@ func (d *deviceBackend) Allocate(ctx context.Context, a dranet.Allocation) ([]ne
 		err = serve.Coded(fmt.Errorf("%w (device %s of ResourceClaim %s/%s)", err, a.Owner.IfName, a.Owner.Namespace, a.Owner.Claim))
 		pod := agentapi.Pod{Namespace: a.Owner.Namespace, Name: a.Owner.Pod, UID: a.Owner.PodUID}
 		refused := agentapi.AddRequest{Attachment: agentapi.Attachment(a.Owner.Attachment()), Pod: pod}
-		d.backend.History.Refused(journal.WithCause(ctx, journal.ByPrepare), d.backend.Node.Name, refused, err)
+		d.backend.server.History.Refused(journal.WithCause(ctx, journal.ByPrepare), d.backend.server.Node, refused, err)
 	}
 	d.backend.metrics.Assigned(resultOf(ctx, err), time.Since(began))
 	return prefixes, err
 }
 
 func (d *deviceBackend) allocateAddresses(ctx context.Context, a dranet.Allocation) ([]netip.Prefix, error) {
-	ctx, cancel := d.backend.WithTimeout(ctx, addTimeout)
+	ctx, cancel := d.backend.server.WithRequestTimeout(ctx)
 	defer cancel()
 	selection, err := d.selectPools(ctx, a.Profile)
 	if err != nil {
@@ -138,7 +138,7 @@ func (d *deviceBackend) buildRequest(ctx context.Context, a dranet.Allocation, s
 		}
 		r.Addrs = append(r.Addrs, static.Addr())
 	}
-	node, owner := d.backend.Node, a.Owner
+	node, owner := d.backend.defaultSpace.served.Self, a.Owner
 	owner.Node = node.Name
 	pod, err := d.objects.Pod(ctx, owner.Namespace, owner.Pod, owner.PodUID)
 	switch {
@@ -160,7 +160,7 @@ func (d *deviceBackend) buildRequest(ctx context.Context, a dranet.Allocation, s
 	r.AutoAssignRequest = ipam.AutoAssignRequest{
 		Type: block.DRA, Handle: dra.Handle(a.ClaimUID, owner.PodUID), Owner: owner,
 		Num4: min(1, len(selection.Names4)), Num6: min(1, len(selection.Names6)), Pools4: selection.Names4, Pools6: selection.Names6,
-		Host: node, HostLabels: d.backend.adder.node.ReadLabels, OwnerLabels: pod.Labels,
+		Host: node, HostLabels: d.backend.defaultSpace.served.ReadLabels, OwnerLabels: pod.Labels,
 		Namespace: pool.Namespace{Name: owner.Namespace, Labels: namespace.Labels}, Use: pool.UseWorkload, Segment: true,
 	}
 	return r, nil
@@ -186,7 +186,7 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 		return nil, err
 	}
 	defer unlock()
-	if hostAddrs := s.adder.node.HostAddrs; hostAddrs != nil {
+	if hostAddrs := s.served.HostAddrs; hostAddrs != nil {
 		if r.HostAddrs, err = hostAddrs(); err != nil {
 			return nil, err
 		}
@@ -196,7 +196,7 @@ func (d *deviceBackend) assignInSpace(ctx context.Context, s *space, r ipam.Assi
 			return recovery.ErrRestored
 		}
 		var refused error
-		if permits := s.adder.node.Permits; permits != nil {
+		if permits := s.served.Permits; permits != nil {
 			for _, a := range got.All() {
 				refused = errors.Join(refused, permits(ctx, a))
 			}

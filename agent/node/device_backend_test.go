@@ -102,7 +102,7 @@ func (n *lossyNode) giveTo(addr netip.Addr, o block.Owner) {
 func TestFailedDeviceReleaseIsQueued(t *testing.T) {
 	for name, fail := range map[string]func(*wiredNode){
 		"the write": func(n *wiredNode) { n.onCall(failWrites) },
-		"the read":  func(n *wiredNode) { n.agent.recovery.Cache.Invalidate(); n.onCall(failAll) },
+		"the read":  func(n *wiredNode) { n.agent.defaultSpace.recovery.Cache.Invalidate(); n.onCall(failAll) },
 		"the lock":  func(n *wiredNode) { n.agent.lock.Path = n.dir },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -277,16 +277,16 @@ func TestRefusedDeviceKeepsNoAddress(t *testing.T) {
 			n.locked(func() { n.ownAddrs = []netip.Addr{r.Static[0].Addr()} })
 		},
 		"the host's addresses are unknown": func(n *wiredNode, _ *request) {
-			n.agent.adder.node.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported }
+			n.agent.defaultSpace.served.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported }
 		},
 		"the address is not permitted": func(n *wiredNode, _ *request) {
-			n.agent.adder.node.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
+			n.agent.defaultSpace.served.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		},
 		"no host lock":              func(n *wiredNode, _ *request) { n.replaceByFile(n.agent.lock.Path) },
-		"a comparison is due":       func(n *wiredNode, _ *request) { n.agent.recovery.Ready.Shut() },
-		"a loss shows at the write": func(n *wiredNode, _ *request) { n.onceBeforeWrite(n.agent.recovery.Ready.Shut) },
+		"a comparison is due":       func(n *wiredNode, _ *request) { n.agent.defaultSpace.recovery.Ready.Shut() },
+		"a loss shows at the write": func(n *wiredNode, _ *request) { n.onceBeforeWrite(n.agent.defaultSpace.recovery.Ready.Shut) },
 		"DRANET hangs up": func(n *wiredNode, r *request) {
-			n.agent.adder.node.Permits = func(context.Context, ipam.Assignment) error { r.hangUp(); return nil }
+			n.agent.defaultSpace.served.Permits = func(context.Context, ipam.Assignment) error { r.hangUp(); return nil }
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

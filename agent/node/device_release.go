@@ -83,7 +83,7 @@ func (d *deviceBackend) listRunningPods(ctx context.Context) map[string]bool {
 // a running pod: the kubelet stops a pod before it gives up the devices, so such a release is an earlier pod's.
 func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error {
 	isRunning := d.listRunningPods(ctx)
-	ctx, cancel := d.backend.WithTimeout(ctx, delTimeout)
+	ctx, cancel := d.backend.server.WithTimeout(ctx, delTimeout)
 	defer cancel()
 	leave, err := d.backend.lockHost(ctx)
 	if err != nil {
@@ -97,8 +97,8 @@ func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error 
 		if remaining <= 0 {
 			break
 		}
-		err := d.backend.Router.ForEach(ctx, func(s serve.Space) error {
-			held, err := listAllocations(s.Client, ctx, d.backend.Node.Name)
+		err := serve.ForEachUsed(ctx, d.backend.spaces, func(s *serve.Space) error {
+			held, err := listAllocations(s.IPAM, ctx, s.Self.Name)
 			if err != nil {
 				return err
 			}
@@ -115,7 +115,7 @@ func (d *deviceBackend) releaseNow(ctx context.Context, r dranet.Release) error 
 					releases = append(releases, h.Release())
 				}
 			}
-			released, err := s.Client.ReleaseIPs(ctx, releases)
+			released, err := s.IPAM.ReleaseIPs(ctx, releases)
 			for _, outcome := range released.Outcomes {
 				if outcome == block.Released {
 					remaining--

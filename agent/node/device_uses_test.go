@@ -29,7 +29,7 @@ func (n *lossyNode) prepareDevice(uid string, addr netip.Addr) ipam.Allocation {
 	n.report(kube.PodState{Namespace: "shop", Name: "pod-" + uid, Meta: kube.Meta{UID: uid}, ResourceClaims: []string{"nic"}})
 	owner := block.Owner{Network: "allod.io/p", Namespace: "shop", Pod: "pod-" + uid, PodUID: uid, IfName: "eth0", Node: "node-a", Claim: "nic"}
 	request := ipam.AutoAssignRequest{Type: block.DRA, Handle: dra.Handle("c1", uid), Owner: owner, Host: pool.Node{Name: "node-a"}}
-	_, err := n.agent.recovery.IPAM.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
+	_, err := n.agent.defaultSpace.recovery.IPAM.AssignIP(n.t.Context(), ipam.AssignIPRequest{AutoAssignRequest: request, Addr: addr})
 	n.must(err)
 	return ipam.Allocation{Addr: addr, Attributes: ipam.Attributes{Slot: n.slots()[addr]}}
 }
@@ -132,7 +132,7 @@ func TestDeviceKeepsItsAddressAfterALoss(t *testing.T) {
 					n.createPool("p", "10.0.0.0/29", 29)
 					ended := n.prepareDevice("ended", addr)
 					older := n.mem.Snapshot()
-					_, err := n.agent.recovery.IPAM.ReleaseByHandle(t.Context(), ended.Handle, "node-a")
+					_, err := n.agent.defaultSpace.recovery.IPAM.ReleaseByHandle(t.Context(), ended.Handle, "node-a")
 					n.must(err)
 					n.locked(func() { delete(n.pods, "ended") })
 					settle()

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"k8s.io/utils/clock"
 
@@ -79,7 +80,7 @@ func (m DirectMode) newClusterBackend(c plugin.Conf, queue func(node string) *de
 		machine: machine{bootID: bootID, addrs: serve.HostAddrs, podLink: kernel.PodLink, look: containers.Look, namespaceAt: containers.NamespaceAt},
 		permits: newPodCIDRCheck(name, reader, reader.WholeNode, cfg).checkAddress,
 		history: journal.NewRecorder(journal.OfNode(stateDir, c.LockFile), log), withTimeout: pace.WithTimeout, log: log,
-	}.newBackend(serve.HostLock{Path: c.LockFile}, dels)
+	}.newServer(serve.HostLock{Path: c.LockFile}, dels)
 	b.Lacks = func(ctx context.Context) error { return errors.Join(auth.CheckCredential(ctx, cfg), dels.Writable()) }
 	if errName != nil {
 		// The node's name is not known, so the DEL searches the blocks of every node for the
@@ -108,56 +109,61 @@ type directNode struct {
 	log         *slog.Logger
 }
 
-// newBackend returns the backend for one request.
-func (n directNode) newBackend(lock serve.HostLock, dels *delqueue.Queue) *serve.Locked {
+// timeLimiter is context.WithTimeout, or apiclient.Pace.WithTimeout.
+type timeLimiter = func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+
+// newServer returns the server for one request.
+func (n directNode) newServer(lock serve.HostLock, dels *delqueue.Queue) *serve.Server {
 	if n.space != "" {
 		markSpacesUsed(n.stateDir)
 	}
 	entries := ledger.New(lock.Path, n.stateDir, n.machine.bootID, n.log)
-	var router *serve.Router
-	adders := map[string]*adder{} // by address space
-	open := func(tables datastore.Store) serve.Space {
-		a := n.newAdder(tables, router, entries)
-		a.node.IsDelQueued, adders[tables.Spaces.Name] = dels.Has, a
-		lib := a.attacher.IPAM
-		return serve.Space{Client: lib, Service: &serve.Service{
-			IPAM: lib, Node: a.node.Self, Checker: a.recorder, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
-		}}
+	return &serve.Server{
+		Node: n.name, Locks: serve.Exclusive{Host: lock}, Ledger: directLedger{entries},
+		Spaces: &directSpaces{node: n, access: serve.NewSpaceAccess(n.store), entries: entries, dels: dels},
+		Queue:  dels, History: n.history, Timeout: addTimeout, WithTimeout: n.withTimeout,
 	}
-	router = serve.NewRouter(n.store, open, func(ctx context.Context) ([]string, error) {
-		if n.space == "" && !hasUsedSpaces(n.stateDir) {
-			return nil, nil
-		}
-		return n.store.WithBlocks(ctx, n.name)
-	})
-	add := func(ctx context.Context, r agentapi.AddRequest, abandoned func() error) (agentapi.AddReply, error) {
-		router.Open(r.AddressSpace)
-		return adders[r.AddressSpace].add(ctx, &addState{request: r, abandoned: abandoned})
-	}
-	return &serve.Locked{Lock: lock, Queue: dels, Service: *router.Open("").Service, AddUnderLock: add}
 }
 
-// newAdder returns the adder of the address space of tables.
-func (n directNode) newAdder(tables datastore.Store, router *serve.Router, entries *ledger.Ledger) *adder {
-	space := tables.Spaces.Name
+// directSpaces implements serve.Spaces.
+type directSpaces struct {
+	node    directNode
+	access  *serve.SpaceAccess
+	entries *ledger.Ledger
+	dels    *delqueue.Queue
+}
+
+func (all *directSpaces) ListUsed(ctx context.Context, _ *agentapi.DelRequest) ([]string, error) {
+	n := all.node
+	if n.space == "" && !hasUsedSpaces(n.stateDir) {
+		return []string{""}, nil
+	}
+	names, err := n.store.WithBlocks(ctx, n.name)
+	return append([]string{""}, names...), err
+}
+
+func (all *directSpaces) Open(space string) *serve.Space {
+	n, tables := all.node, all.access.Store.Open(space)
 	recorder := &recovery.Recorder{
-		Node: n.name, Space: space, Ledger: entries, Load: entries.Load, Store: tables,
-		ReadPod: n.readPod, IsCurrent: n.isCurrent, HasOtherSandbox: n.machine.isUsedOutside,
+		Node: n.name, Space: space, Ledger: all.entries, Load: all.entries.Load, Store: tables,
+		ReadPod: n.readPod, IsCurrent: n.isCurrent, Sandboxes: n.machine,
 		GuestIPs: recovery.GuestIPFinder{Store: n.store, ListAllPools: inuse.Finder{Spaces: n.store}.ListAllPools},
 	}
 	recorder.Recheck = func(ctx context.Context, _ recovery.Failure) bool { return n.endReleasedEntries(ctx, recorder) }
-	recorder.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(router, recorder, who) }
+	recorder.NewGuard = func(who recovery.Applicant) *ipam.Guard { return n.newGuard(all, recorder, who) }
 	guard := recorder.NewGuard(recovery.Applicant{})
 	lib := ipam.New(tables, ipam.Options{Clock: n.clock, CleanupTimeout: cleanupTimeout, Guard: guard, Changed: n.history.ChangedIn(space)})
 	recorder.IPAM = lib
-	a := newAdder(podattach.Attacher{
+	pods := &clusterPods{recorder: recorder, attacher: podattach.Attacher{
 		Pods: podrequest.Reader{Node: n.name, Objects: n.objects, Reservations: tables.Reservations, Live: n.live, Log: n.log},
 		IPAM: lib, VMs: vmipam.New(lib, tables, n.log), Claims: n.claims, Clock: n.clock, Log: n.log,
-	}, router, recorder, n.withTimeout)
+	}}
+	s := newClusterSpace(pods, all, all.access)
+	s.IsDelQueued = all.dels.Has
 	if space == "" { // The host's addresses and routes belong to the default space.
-		a.podLink, a.node.HostAddrs, a.node.Permits = n.machine.podLink, n.machine.addrs, n.permits
+		pods.podLink, s.HostAddrs, s.Permits = n.machine.podLink, n.machine.addrs, n.permits
 	}
-	return a
+	return s
 }
 
 // isCurrent is a recovery.Recorder.IsCurrent. The runtime removes the network namespace of a sandbox that it has given up.
@@ -183,14 +189,14 @@ func (n directNode) endReleasedEntries(ctx context.Context, recorder *recovery.R
 //
 // A container does not show its network. A named address space is isolated, so there an interface without an entry is taken
 // to be on another network, and does not keep a static address from the applicant. Any other address can be skipped in doubt.
-func (n directNode) newGuard(router *serve.Router, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
+func (n directNode) newGuard(all serve.Spaces, recorder *recovery.Recorder, who recovery.Applicant) *ipam.Guard {
 	listUsed := func(ctx context.Context) []netip.Addr {
 		var elsewhere []ipam.Allocation
-		_ = router.ForEach(ctx, func(s serve.Space) error { // without these records more addresses are withheld
-			if s.AddressSpace == recorder.Space {
+		_ = serve.ForEachUsed(ctx, all, func(s *serve.Space) error { // without these records more addresses are withheld
+			if s.Name == recorder.Space {
 				return nil
 			}
-			held, err := s.Client.HostAllocations(ctx, n.name)
+			held, err := s.IPAM.HostAllocations(ctx, n.name)
 			elsewhere = append(elsewhere, held...)
 			return err
 		})

@@ -69,10 +69,10 @@ func TestContainerBlocksAStaticAddressOnlyInTheDefaultSpace(t *testing.T) {
 	}
 	for space, want := range map[string][]netip.Addr{"": {static, other}, "blue": {other}} {
 		b, _ := directModeOn(t, "node-a")
-		d := b.(*serve.Locked)
-		recorder := d.Checker.(*recovery.Recorder)
+		d := b.(*serve.Server)
+		recorder := d.Spaces.Open("").Ledger.(*recovery.Recorder)
 		recorder.Space, recorder.Store = space, memstore.New(memstore.Options{}).Store()
-		guard := directNode{name: "node-a", machine: machine{look: look}}.newGuard(d.Router, recorder, recovery.ApplicantFor([]netip.Addr{static}))
+		guard := directNode{name: "node-a", machine: machine{look: look}}.newGuard(d.Spaces, recorder, recovery.ApplicantFor([]netip.Addr{static}))
 		if got, err := guard.Withheld(t.Context(), netip.MustParsePrefix("10.0.0.0/26"), ""); err != nil || !slices.Equal(got, want) {
 			t.Errorf("space %q: withheld are %v, %v", space, got, err)
 		}
@@ -83,8 +83,8 @@ func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 	spaces := memstore.New(memstore.Options{}).Store().Spaces
 	n := directNode{name: "node-a", machine: machine{podLink: kernel.PodLink, addrs: serve.HostAddrs}, permits: new(podCIDRCheck).checkAddress}
 	for space, want := range map[string]bool{"": true, "blue": false} {
-		a := n.newAdder(spaces.Open(space), &serve.Router{Store: spaces}, nil)
-		if got := []bool{a.podLink != nil, a.node.HostAddrs != nil, a.node.Permits != nil}; slices.Contains(got, !want) {
+		s := (&directSpaces{node: n, access: serve.NewSpaceAccess(spaces)}).Open(space)
+		if got := []bool{s.Pods.(*clusterPods).podLink != nil, s.HostAddrs != nil, s.Permits != nil}; slices.Contains(got, !want) {
 			t.Errorf("space %q checks routes, the node's addresses and pod CIDRs: %v", space, got)
 		}
 	}
@@ -93,11 +93,11 @@ func TestDirectModeChecksTheHostOnlyInTheDefaultSpace(t *testing.T) {
 // A restored record may keep an address that another pod has by now (INV-1).
 func TestDirectModeDisputesWhatItsRecorderWithholds(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
-	d := b.(*serve.Locked)
-	recorder, kept := d.Checker.(*recovery.Recorder), heldBy("u1", "c1", "192.0.2.7")
+	d := b.(*serve.Server)
+	recorder, kept := d.Spaces.Open("").Ledger.(*recovery.Recorder), heldBy("u1", "c1", "192.0.2.7")
 	recorder.Store = memstore.New(memstore.Options{}).Store()
 	answerWith(&recorder.ListReports, withheld.Report{Addr: kept.Addr, Pod: sandboxOwner("u2")})
-	if got, err := (directNode{name: "node-a"}).newGuard(d.Router, recorder, recovery.Applicant{}).IsDisputed(t.Context(), kept, false); !got || err != nil {
+	if got, err := (directNode{name: "node-a"}).newGuard(d.Spaces, recorder, recovery.Applicant{}).IsDisputed(t.Context(), kept, false); !got || err != nil {
 		t.Errorf("it is disputed: %t, %v", got, err)
 	}
 }
@@ -113,12 +113,12 @@ func TestDirectModeRemembersOtherSpaces(t *testing.T) {
 	dir := t.TempDir()
 	for i, space := range []string{"", "blue", ""} {
 		b, _ := directModeIn(t, dir, "node-a", space)
-		d := b.(*serve.Locked)
-		if _, err := d.Router.ListUsed(t.Context(), nil); (err != nil) != (i > 0) {
+		d := b.(*serve.Server)
+		if _, err := d.Spaces.ListUsed(t.Context(), nil); (err != nil) != (i > 0) {
 			t.Errorf("request %d: got %v", i, err)
 		}
-		if d.Lock.Path != filepath.Join(dir, "host.lock") || d.Node.Name != "node-a" {
-			t.Errorf("request %d has the lock %q, and the node %q", i, d.Lock.Path, d.Node.Name)
+		if d.Locks != (serve.Exclusive{Host: serve.HostLock{Path: filepath.Join(dir, "host.lock")}}) || d.Node != "node-a" {
+			t.Errorf("request %d has the locks %+v, and the node %q", i, d.Locks, d.Node)
 		}
 	}
 }
@@ -126,11 +126,23 @@ func TestDirectModeRemembersOtherSpaces(t *testing.T) {
 // A search that was cut short may have missed a container that has the address (INV-1).
 func TestUnfinishedSearchForContainersFails(t *testing.T) {
 	b, _ := directModeOn(t, "node-a")
-	d := b.(*serve.Locked)
+	d := b.(*serve.Server)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Router, d.Checker.(*recovery.Recorder), recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
+	if got, err := (directNode{name: "node-a", machine: machine{look: containers.Look}}).newGuard(d.Spaces, d.Spaces.Open("").Ledger.(*recovery.Recorder), recovery.Applicant{}).Withheld(ctx, netip.Prefix{}, ""); err == nil {
 		t.Errorf("got %v", got)
+	}
+}
+
+// An entry that outlived its DEL would bring the record back (INV-3).
+func TestDirectDelFailsIfTheLedgerIsUnreadable(t *testing.T) {
+	dir := t.TempDir()
+	lockFile := filepath.Join(dir, "host.lock")
+	if err := os.Symlink(ledger.Dir(lockFile), ledger.Dir(lockFile)); err != nil { // a loop, which not even root can read
+		t.Fatal(err)
+	}
+	if _, err := (directLedger{ledger.New(lockFile, dir, "1", slog.New(slog.DiscardHandler))}).BeginDel(t.Context(), del("c1")); err == nil {
+		t.Error("the DEL goes on")
 	}
 }
 
@@ -166,10 +178,10 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 	if a.cache.PodsChanged(); !a.sweeper.Hurry.IsPending() || a.machine.bootID == "" {
 		t.Error("a changed pod does not hurry the sweep, or the ledger would outlast a reboot")
 	}
-	if a.backend.Checker != a.backend.recovery.Recorder {
+	if s := a.backend.defaultSpace; s.served.Ledger != s.recovery.Recorder || a.backend.server.Ledger != (agentLedger{a.backend.ledger, &a.backend.dels}) {
 		t.Error("a DEL would leave its entry, and could release the address of another sandbox")
 	}
-	if s := a.backend.adder; s.node.IsDelQueued == nil || s.podLink == nil || s.attacher.VMs == nil || s.attacher.Pods.Sandboxes != a.spaces.router {
+	if s := a.backend.defaultSpace; s.served.IsDelQueued == nil || s.pods.podLink == nil || s.pods.attacher.VMs == nil || s.pods.attacher.Pods.Sandboxes != (serve.Sandboxes{Spaces: a.spaces}) {
 		t.Error("the default space would overlook tunnel links, queued DELs, VMs or other spaces")
 	}
 	for _, list := range []func(context.Context) (map[string]sweep.Sandbox, error){recoveryHost{a}.ListSandboxes, a.devices.sandboxes, new(Agent).listSandboxes} {
@@ -177,7 +189,7 @@ func TestPartsOfTheAgentShareTheirState(t *testing.T) {
 			t.Errorf("without a runtime the sandboxes are %v", got)
 		}
 	}
-	if err := errors.Join(a.backend.queue.Put(del("c1"), nil), a.devices.queue.Put(del("device"), nil)); err != nil {
+	if err := errors.Join(a.backend.server.Queue.Put(del("c1"), nil), a.devices.queue.Put(del("device"), nil)); err != nil {
 		t.Fatal(err)
 	}
 	for id, want := range map[string]bool{"c1": true, "device": false} {

@@ -119,7 +119,7 @@ func (n SimulatedNode) NewDirectMode(space, netns string) agentapi.Backend {
 	return directNode{
 		name: n.Name, stateDir: n.Dir, space: space, netns: netns, store: n.Store.Spaces, clock: n.Clock, objects: n.Facts, live: n.Live, readPod: n.Live.ReadPod, claims: n.Claims,
 		machine: n.describeMachine(), history: journal.NewRecorder(journal.OfNode(n.Dir, n.lockFile()), n.Log), withTimeout: context.WithTimeout, log: n.Log,
-	}.newBackend(serve.HostLock{Path: n.lockFile()}, delqueue.New(serve.QueueDir(n.Dir), n.Name, n.Log))
+	}.newServer(serve.HostLock{Path: n.lockFile()}, delqueue.New(serve.QueueDir(n.Dir), n.Name, n.Log))
 }
 
 type noTransport struct{}

@@ -48,23 +48,22 @@ func (a cachingAgent) failWith(err error) {
 func TestHandover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
-		h := newHandoverBackend(a.backend, refusedAccount{})
 		a.mustAdd(t, addOf("c2", "u2"))
 		a.failWith(datastore.Refused(errToken))
-		if _, err := h.Add(t.Context(), addOf("c3", "u3")); agentapi.HandoverOf(err) == nil {
+		if _, err := a.Add(t.Context(), addOf("c3", "u3")); agentapi.HandoverOf(err) == nil {
 			t.Errorf("ADD: %v, want a handover", err)
 		}
-		err := h.Del(t.Context(), del("c2"))
-		if queued, _ := a.queue.(*delqueue.Queue).Has(attachment("c2")); agentapi.HandoverOf(err) == nil || !queued {
+		err := a.Del(t.Context(), del("c2"))
+		if queued, _ := a.server.Queue.(*delqueue.Queue).Has(attachment("c2")); agentapi.HandoverOf(err) == nil || !queued {
 			t.Errorf("DEL: %v, queued: %t; want it queued and handed over", err, queued)
 		}
 
 		a.failWith(memstore.ErrUnreachable)
-		if _, err := h.Add(t.Context(), addOf("c3", "u3")); err == nil || agentapi.HandoverOf(err) != nil {
+		if _, err := a.Add(t.Context(), addOf("c3", "u3")); err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("ADD without a store: %v; want an error without a handover", err)
 		}
 		a.failWith(nil)
-		if _, err := h.Add(t.Context(), addOf("c3", "u3")); err != nil {
+		if _, err := a.Add(t.Context(), addOf("c3", "u3")); err != nil {
 			t.Errorf("ADD when the token is accepted again: %v", err)
 		}
 	})
@@ -74,13 +73,14 @@ func TestHandover(t *testing.T) {
 func TestNoHandoverBeforeAComparison(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
-		a.recovery.Ready.Shut()
-		_, err := newHandoverBackend(a.backend, refusedAccount{always: true}).Add(t.Context(), addOf("c1", "u1"))
+		a.account = refusedAccount{always: true}
+		a.defaultSpace.recovery.Ready.Shut()
+		_, err := a.Add(t.Context(), addOf("c1", "u1"))
 		if err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("%v; want an error without a handover", err)
 		}
 		r := agentapi.CheckRequest{Attachment: attachment("c1"), Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}
-		if err := newHandoverBackend(a.backend, refusedAccount{always: true}).Check(t.Context(), r); err == nil || agentapi.HandoverOf(err) != nil {
+		if err := a.Check(t.Context(), r); err == nil || agentapi.HandoverOf(err) != nil {
 			t.Errorf("CHECK: %v; want an error without a handover", err)
 		}
 	})
@@ -90,18 +90,17 @@ func TestNoHandoverBeforeAComparison(t *testing.T) {
 func TestHandoverWithoutPodUIDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startCachingAgent(t)
-		h := newHandoverBackend(a.backend, refusedAccount{})
 		a.mustAdd(t, agentapi.AddRequest{Attachment: attachment("c2"), Pod: podOf("c2"), Num4: 1})
 		a.dels.add(del("c2"), time.Now(), false)
 		a.failWith(datastore.Refused(errToken))
-		_, err := h.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Pod: podOf("c2"), Num4: 1})
+		_, err := a.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c2"), Pod: podOf("c2"), Num4: 1})
 		if agentapi.HandoverOf(err) == nil {
 			t.Errorf("ADD: %v, want a handover", err)
 		}
 		if a.dels.hadDel(podOwner(attachment("c2"), agentapi.Pod{})) {
 			t.Error("the sandbox counts as deleted")
 		}
-		if err := h.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}}); agentapi.HandoverOf(err) == nil {
+		if err := a.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}}); agentapi.HandoverOf(err) == nil {
 			t.Errorf("GC: %v, want a handover", err)
 		}
 	})
@@ -113,7 +112,7 @@ func TestHandedOverDelIsReplayed(t *testing.T) {
 		a := startCachingAgent(t)
 		a.mustAdd(t, addOf("c1", "u1"))
 		a.failWith(datastore.Refused(errToken))
-		_ = newHandoverBackend(a.backend, refusedAccount{}).Del(t.Context(), del("c1"))
+		_ = a.Del(t.Context(), del("c1"))
 		a.failWith(nil)
 		if err := a.replayQueuedDel(t.Context(), attachment("c1")); err != nil || len(held(t, a.mem)) > 0 {
 			t.Errorf("held by %v, %v", held(t, a.mem), err)

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/netip"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -150,14 +149,15 @@ func (h *host) start() {
 	}
 	join := func(ctx context.Context) (func(), error) { return m.lockHost(ctx) }
 	memory := storecache.New(store, h.name, storecache.Options{Forgot: forgot, Join: join})
-	m.backend = newBackend(&serve.Service{
+	m.backend = newBackend(&plainNode{
 		IPAM: ipam.New(memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: memory.Known, Gather: time.Millisecond}}),
 		Node: pool.Node{Name: h.name}, Timeout: addTimeout,
 	}, h.dir, memory.Invalidate)
 	// This host's direct mode keeps no ledger, and no recovery runs that would end the entries which that outdates.
-	m.Checker, m.recovery.Recorder.Load = nil, func() error { return m.ledger.End(func(ledger.Entry) bool { return true }) }
+	m.defaultSpace.served.Ledger = noLedger{}
+	m.defaultSpace.recovery.Recorder.Load = func() error { return m.ledger.End(func(ledger.Entry) bool { return true }) }
 	queue := killableQueue{h.queue(), &m.dead}
-	m.queue, m.recovery.Ready = queue, recovery.NewGate()
+	m.server.Queue, m.defaultSpace.recovery.Ready = queue, recovery.NewGate()
 	ctx, cancel := context.WithCancel(h.t.Context())
 	m.end = cancel
 	m.parts.Go(func() { _ = memory.Run(ctx) })
@@ -166,7 +166,7 @@ func (h *host) start() {
 		for ctx.Err() == nil && memory.WaitSynced(ctx) != nil {
 			<-time.After(time.Millisecond)
 		}
-		m.recovery.Ready.OpenUnless(nil)
+		m.defaultSpace.recovery.Ready.OpenUnless(nil)
 	})
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -209,10 +209,8 @@ func (h *host) with(ctx context.Context, verb string, s fixture.Sandbox, do func
 		}
 	} else {
 		store, _ := h.client(func() bool { return ctx.Err() != nil })
-		err = do(&serve.Locked{
-			Lock: serve.HostLock{Path: filepath.Join(h.dir, "host.lock")}, Queue: h.queue(),
-			Service: serve.Service{IPAM: ipam.New(store, ipam.Options{CleanupTimeout: cleanupTimeout}), Node: pool.Node{Name: h.name}, Timeout: addTimeout},
-		})
+		node := plainNode{IPAM: ipam.New(store, ipam.Options{CleanupTimeout: cleanupTimeout}), Node: pool.Node{Name: h.name}, Timeout: addTimeout}
+		err = do(node.withoutAgent(h.dir))
 	}
 	how := "ok"
 	if ctx.Err() != nil {

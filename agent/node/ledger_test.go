@@ -27,7 +27,7 @@ func (n *wiredNode) directMode() agentapi.Backend {
 	return directNode{
 		name: "node-a", stateDir: n.dir, store: n.store.Spaces, clock: n.cluster.clock, objects: live, live: live, readPod: live.ReadPod,
 		machine: n.describeMachine(), withTimeout: context.WithTimeout, log: n.log,
-	}.newBackend(n.agent.lock, n.queue)
+	}.newServer(n.agent.lock, n.queue)
 }
 
 // loseRecordsWhileStopped stops the agent, and deletes all blocks and affinities.
@@ -58,7 +58,7 @@ func TestAgentReadsTheLedgerAfterDirectMode(t *testing.T) {
 		n.must(err)
 		n.must(n.directMode().Del(n.t.Context(), del("u1")))
 		wipe(n.lossyNode, n.store.Blocks)
-		n.agent.recovery.RequestComparison()
+		n.agent.defaultSpace.recovery.RequestComparison()
 		settle()
 		if got := n.slots(); len(got) != 1 || got[reply.Addresses[0].Addr].Active != sandboxOwner("u2") {
 			t.Errorf("the records are %v, want only that of u2", got)
@@ -155,7 +155,7 @@ func TestFirstAddAfterARelease(t *testing.T) {
 			n.must(err)
 			_, err = lib.ReleaseIPs(n.t.Context(), []ipam.Release{found[0].Release()})
 			n.must(err)
-			_, err = n.agent.recovery.Cache.Store().Blocks.Get(n.t.Context(), found[0].Block) // this starts no comparison
+			_, err = n.agent.defaultSpace.recovery.Cache.Store().Blocks.Get(n.t.Context(), found[0].Block) // this starts no comparison
 			n.must(err)
 			_, err = n.agent.Add(n.t.Context(), staticAddOf("u2", addr))
 			if got := n.record(addr).Active.PodUID; (err != nil) != isRunning || got != want {

@@ -23,7 +23,6 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/agent/node/recovery"
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/kept"
@@ -98,11 +97,11 @@ func (b hangingBlocks) Update(ctx context.Context, e datastore.Entry[netip.Prefi
 func (n *lossyNode) start() {
 	store := n.store
 	store.Blocks = hangingBlocks{store.Blocks, n}
-	b := newBackend(&serve.Service{IPAM: new(ipam.Client), Node: pool.Node{Name: "node-a"}}, n.dir, nil)
+	b := newBackend(&plainNode{IPAM: new(ipam.Client), Node: pool.Node{Name: "node-a"}}, n.dir, nil)
 	b.spaces = newSpaces(store, "node-a", n.dir, b.ledger, func(store datastore.Store) *space { return n.buildSpace(b, store) }, b.log)
 	b.nodeRecovery = n.newRecovery(b, store)
 	b.cluster.live = lossyReader{host: lossyHost{n: n}}
-	b.space, b.invalidateCache = b.spaces.open(""), b.spaces.invalidate
+	b.defaultSpace, b.server.Spaces, b.invalidateCache = b.spaces.open(""), b.spaces, b.spaces.invalidate
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = b.spaces.run(ctx) })
@@ -118,24 +117,11 @@ func (n *lossyNode) listPods() (pods []kube.PodState) {
 // buildSpace is Agent.buildSpace without an API server.
 func (n *lossyNode) buildSpace(b *backend, store datastore.Store) *space {
 	s := &space{node: "node-a", log: b.log, recovery: b.nodeRecovery.OpenSpace(store, recovery.Options{Log: b.log})}
-	s.Service = &serve.Service{
-		IPAM: s.recovery.IPAM, Node: pool.Node{Name: s.node}, AddressSpace: store.Spaces.Name, Router: b.spaces.router,
-		Timeout: addTimeout, WithTimeout: context.WithTimeout, Checker: s.recovery.Recorder,
-	}
 	attacher := podattach.Attacher{Pods: podrequest.Reader{Node: s.node, Objects: plainFacts{}}, IPAM: s.recovery.IPAM}
-	s.adder = newAdder(attacher, b.spaces.router, s.recovery.Recorder, s.WithTimeout)
-	s.adder.agent, s.adder.space = b, s
+	s.pods = &clusterPods{attacher: attacher, recorder: s.recovery.Recorder}
+	s.served = newClusterSpace(s.pods, b.spaces, b.spaces.access)
 	s.parts = []func(context.Context) error{s.recovery.Run}
 	return s
-}
-
-// newPlainAdder returns the adder of an agent that has only one address space.
-func newPlainAdder(b *backend, s *space, lib *ipam.Client) *adder {
-	pods := podrequest.Reader{Node: s.node, Objects: plainFacts{}, Log: s.log}
-	return &adder{
-		node: serve.NodeAccess{Self: s.Node, Records: lib, ReadLabels: pods.NodeLabels}, attacher: podattach.Attacher{Pods: pods, IPAM: lib},
-		recorder: s.recovery.Recorder, withTimeout: s.WithTimeout, agent: b, space: s,
-	}
 }
 
 // plainFacts have pods that all exist, and ask for nothing.
@@ -188,7 +174,7 @@ func (h lossyHost) SelectPods(matches func(kube.PodState) bool) []kube.PodState 
 
 func (lossyHost) NamespaceLabels(context.Context, string) map[string]string { return nil }
 
-func (lossyHost) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Allocation) bool {
+func (lossyHost) HasOtherSandbox(context.Context, ipam.DetachRequest, ipam.Allocation) bool {
 	return false
 }
 
@@ -683,7 +669,7 @@ func TestAddressInConflictIsWithheld(t *testing.T) {
 		addr := n.book("10.0.0.1", block.Workload, "net.u0", with(sandboxOwner("u0"), func(o *block.Owner) { o.Node = "node-b" }))
 		n.report(adoptPod("u1", "192.0.2.1", nil))
 		n.enter("", addr.String(), sandboxOwner("u1"))
-		n.agent.recovery.RequestComparison()
+		n.agent.defaultSpace.recovery.RequestComparison()
 		settle()
 		n.locked(func() { n.tunnelsErr = memstore.ErrUnreachable })
 		lib := ipam.New(n.store, ipam.Options{})

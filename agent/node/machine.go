@@ -43,10 +43,10 @@ func readUptime() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// isUsedOutside is a recovery.Recorder.HasOtherSandbox that looks for the address in the other network namespaces than that of the DEL.
+// HasOtherSandbox implements recovery.SandboxFinder. It looks for the address in the other network namespaces than that of the DEL.
 // The name of the interface does not matter, because the next sandbox can have the address on another one.
 // In doubt a record stays.
-func (m machine) isUsedOutside(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
+func (m machine) HasOtherSandbox(ctx context.Context, r ipam.DetachRequest, h ipam.Allocation) bool {
 	own, _ := m.namespaceAt(r.Netns) // without one, every namespace is another
 	addrs, isComplete := m.listOutside(ctx, own)
 	return !isComplete || slices.Contains(addrs, h.Addr)
@@ -63,21 +63,21 @@ func (m machine) listOutside(ctx context.Context, namespace uint64) (addrs []net
 	return addrs, seen.Unread == nil && (err == nil || len(seen.Addresses) > 0)
 }
 
-// hasOtherSandbox is the agent's recovery.Recorder.HasOtherSandbox. It asks the container runtime, or else looks at the network namespaces.
+// HasOtherSandbox implements recovery.SandboxFinder. It asks the container runtime, or else looks at the network namespaces.
 // If it can do neither, a record stays.
-func (a *Agent) hasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
+func (a recoveryHost) HasOtherSandbox(ctx context.Context, r ipam.DetachRequest, h ipam.Allocation) bool {
 	limited, cancel := context.WithTimeout(ctx, runtimeTimeout)
 	defer cancel()
 	sandboxes, err := a.listSandboxes(limited)
 	switch {
 	case err == nil:
 		delete(sandboxes, r.ContainerID)
-		_, hasOther := sweep.FindNewest(sandboxes, kube.Meta{UID: r.Pod.UID}.Is)
+		_, hasOther := sweep.FindNewest(sandboxes, kube.Meta{UID: r.PodUID}.Is)
 		return hasOther
 	case a.machine.look != nil:
-		return a.machine.isUsedOutside(ctx, r, h)
+		return a.machine.HasOtherSandbox(ctx, r, h)
 	}
 	// The collector never releases the address of a static pod, so the sandbox's first DEL has to.
-	isMirror := func(p kube.PodState) bool { return p.ConfigHash() == r.Pod.UID }
+	isMirror := func(p kube.PodState) bool { return p.ConfigHash() == r.PodUID }
 	return r.Netns == "" || len(a.cluster.SelectPods(isMirror)) == 0
 }

@@ -126,7 +126,7 @@ func TestReportOnlyWithholds(t *testing.T) {
 		n.setReady("u1")
 		n.start()
 		n.putPod(newPod("u1", addr.String()))
-		n.agent.recovery.RequestComparison()
+		n.agent.defaultSpace.recovery.RequestComparison()
 		settle()
 		if n.wantNeverAssigned(addr.String()); n.record(addr).State == block.Allocated {
 			t.Errorf("the record is %+v", n.record(addr))
@@ -150,7 +150,7 @@ func TestRepeatedDelDoesNotHideARunningPod(t *testing.T) {
 		n.putPod(newPod("u1", addr.String()))
 		n.locked(func() { n.interfaces = []containers.Interface{{Addr: addr, Name: "eth0", Namespace: 2}} })
 		n.del("u1", attachment("old"))
-		n.agent.recovery.RequestComparison()
+		n.agent.defaultSpace.recovery.RequestComparison()
 		settle()
 		n.wantNeverAssigned(addr.String())
 	})
@@ -165,7 +165,7 @@ func TestAddressCountsAsUsedUnlessAllNamespacesAreRead(t *testing.T) {
 	}{"everything": {containers.Evidence{}, true}, "a namespace": {containers.Evidence{Addresses: seen, Unread: os.ErrPermission}, true}, "a process": {containers.Evidence{Addresses: seen}, false}} {
 		m := new(wiredNode).describeMachine()
 		m.look = func(context.Context, []string) (containers.Evidence, error) { return tt.evidence, os.ErrPermission }
-		if got := m.isUsedOutside(t.Context(), del("c1"), heldBy("u1", "c1", "10.0.0.3")); got != tt.isUsed {
+		if got := m.HasOtherSandbox(t.Context(), ipam.DetachRequest{}, heldBy("u1", "c1", "10.0.0.3")); got != tt.isUsed {
 			t.Errorf("%s is unreadable: used %t", name, got)
 		}
 	}

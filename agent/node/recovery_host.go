@@ -109,10 +109,6 @@ func (a recoveryHost) ListSandboxes(ctx context.Context) (map[string]sweep.Sandb
 	return a.sweeper.Sandboxes(ctx)
 }
 
-func (a recoveryHost) HasOtherSandbox(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
-	return a.hasOtherSandbox(ctx, r, h)
-}
-
 func (a recoveryHost) LockHost(ctx context.Context) (leave func(), err error) { return a.lockHost(ctx) }
 
 func (a recoveryHost) TakeTurn(ctx context.Context, k agentapi.Attachment) (leave func(), err error) {

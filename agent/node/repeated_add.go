@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/rules/permit"
@@ -19,6 +21,29 @@ import (
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
+
+// repeatInOutage answers a failed ADD from the cache, if the API server is unreachable and the sandbox has its
+// addresses from an earlier ADD. Otherwise it returns addErr, the error of the failed ADD. The caller holds the
+// attachment's turn and the host lock, and no DEL of the attachment is queued.
+func (s *space) repeatInOutage(ctx context.Context, r agentapi.AddRequest, addErr error) (agentapi.AddReply, error) {
+	wantsOtherAddress := len(r.Probe.NewOtherMachines()) > 0
+	if s.cachedAddresses == nil || wantsOtherAddress || !apiclient.IsOutage(addErr) || s.recovery.Ready.IsShut() {
+		return agentapi.AddReply{}, addErr
+	}
+	reply := s.cachedAddresses(ctx, r)
+	lacksEntry := func(a agentapi.Address) bool {
+		return !s.recovery.Recorder.Ledger.HasHolder(a.Addr, func(e ledger.Entry) bool { return e.IsOf(block.Attachment(r.Attachment)) })
+	}
+	if reply == nil || slices.ContainsFunc(reply.Addresses, lacksEntry) {
+		return agentapi.AddReply{}, addErr
+	}
+	s.log.InfoContext(ctx, "a repeated ADD is answered without the API server", "namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", addErr)
+	reply.AddressSpace = s.served.Name
+	if r.Probe != nil {
+		reply.Probe = &agentapi.ProbeOrder{} // the sandbox has had the addresses, so none is probed
+	}
+	return *reply, nil
+}
 
 // lastKnown has what the agent knew when the API server became unreachable.
 type lastKnown struct {

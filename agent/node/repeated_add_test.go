@@ -60,7 +60,7 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 			s.r.Probe = &agentapi.ProbeReport{Found: []agentapi.OtherMachine{{Addr: s.memory.Untouched()[0].Addr, MAC: "02:00:00:00:00:01"}}}
 		}},
 		"a loss shows meanwhile": {during: func(s scene) {
-			s.faults.Hook(func(context.Context, memstore.Op) error { s.recovery.Ready.Shut(); return down })
+			s.faults.Hook(func(context.Context, memstore.Op) error { s.defaultSpace.recovery.Ready.Shut(); return down })
 		}},
 		"the pod is gone":    {during: func(s scene) { s.pod.UID = "u2" }},
 		"launcher of a VM":   {during: func(s scene) { s.pod.Launcher = &vmipam.Launcher{} }},
@@ -79,10 +79,12 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 			}
 			s.pod.Annotations = map[string]string{annotation.AddrsKey: `["` + strings.Join(append(held, "10.9.9.9"), `", "`) + `"]`}
 		}},
-		"its entry has ended": {during: func(s scene) { _ = s.recovery.Recorder.BeginDel(del("c1")) }},
-		"after its DEL":       {during: func(s scene) { _ = s.Del(s.t.Context(), del("c1")) }},
+		"its entry has ended": {during: func(s scene) {
+			_ = s.defaultSpace.recovery.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: block.Attachment(attachment("c1"))})
+		}},
+		"after its DEL": {during: func(s scene) { _ = s.Del(s.t.Context(), del("c1")) }},
 		"after a release without a DEL was sent": {during: func(s scene) {
-			_, _ = s.IPAM.Detach(s.t.Context(), ipam.DetachRequest{Attachment: block.Attachment(s.r.Attachment), Node: s.Node.Name})
+			_, _ = s.defaultSpace.served.IPAM.Detach(s.t.Context(), ipam.DetachRequest{Attachment: block.Attachment(s.r.Attachment), Node: s.server.Node})
 		}},
 		"after a new sandbox has sent its takeover": {during: func(s scene) { _, _ = s.Add(s.t.Context(), addOf("c2", "u1")) }},
 		"after direct mode has had the lock": {during: func(s scene) {
@@ -93,7 +95,7 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 			release()
 		}},
 		"sticky": {before: func(s scene) {
-			lib := s.IPAM.(*ipam.Client)
+			lib := s.defaultSpace.served.IPAM
 			for _, a := range s.memory.Untouched() {
 				if _, err := lib.SetOwner(s.t.Context(), a.Addr, block.OwnerUpdate{Type: new(block.Sticky)}, block.OwnerPrecondition{Seq: a.Slot.Seq}); err != nil {
 					s.t.Fatal(err)
@@ -106,7 +108,7 @@ func TestRepeatedAddInAnOutage(t *testing.T) {
 				r, pod := addOf("c1", "u1"), kube.PodState{Meta: kube.Meta{UID: "u1"}}
 				r.Num6 = 1
 				s := scene{startCachingAgent(t), t, &r, &pod}
-				s.cachedAddresses = lastKnown{cache: s.memory, pods: func() []kube.PodState { return []kube.PodState{pod} }}.answerRepeatedAdd
+				s.defaultSpace.cachedAddresses = lastKnown{cache: s.memory, pods: func() []kube.PodState { return []kube.PodState{pod} }}.answerRepeatedAdd
 				first, err := s.Add(t.Context(), r)
 				if err != nil {
 					t.Fatal(err)
@@ -137,7 +139,7 @@ func TestRepeatedAddInAnOutageChecksThePod(t *testing.T) {
 			want := n.runPod(newPod("u1"))
 			settle()
 			r := addOf("u1", uid)
-			got := n.agent.cachedAddresses(n.t.Context(), r)
+			got := n.agent.defaultSpace.cachedAddresses(n.t.Context(), r)
 			if (got != nil) != isServed || (isServed && got.Addresses[0].Addr != want) {
 				t.Errorf("pod %s gets %v, want %s only for u1", uid, got, want)
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -47,9 +48,9 @@ type servedDel struct {
 	mayHaveRun bool
 }
 
-// isFor reports whether a DEL of the sandbox of a has ended that attachment.
-func (d *servedDel) isFor(a agentapi.Attachment) bool {
-	return d.request.IfName == a.IfName && (d.request.AnyNetwork || d.request.Network == a.Network)
+// ends reports whether the DEL has ended an attachment.
+func (d *servedDel) ends(a agentapi.Attachment) bool {
+	return serve.ToDetachRequest(d.request).Ends(block.Attachment(a), false)
 }
 
 // delIndex has the DELs of each container or pod.
@@ -95,7 +96,7 @@ func (e *servedDels) add(r agentapi.DelRequest, now time.Time, certain bool) {
 func (e *servedDels) find(r agentapi.DelRequest) *servedDel {
 	r.Netns = "" // only the first of the repeated DELs has it
 	for _, d := range e.byContainer[r.ContainerID] {
-		if r.AnyNetwork {
+		if r.IsFromRuntime {
 			r.Network = d.request.Network
 		}
 		if d.request == r {
@@ -120,7 +121,7 @@ func (e *servedDels) forget(a agentapi.Attachment, podUID string) {
 		e.remove(d)
 	}
 	for _, d := range slices.Clone(e.byContainer[a.ContainerID]) {
-		if d.isFor(a) {
+		if d.ends(a) {
 			e.remove(d)
 		}
 	}
@@ -152,7 +153,7 @@ func (e *servedDels) count() uint64 {
 func (e *servedDels) hadDelAfter(a agentapi.Attachment, count uint64) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.ContainsFunc(e.byContainer[a.ContainerID], func(d *servedDel) bool { return d.number > count && d.isFor(a) })
+	return slices.ContainsFunc(e.byContainer[a.ContainerID], func(d *servedDel) bool { return d.number > count && d.ends(a) })
 }
 
 // hadDel reports whether the sandbox of o had a DEL. If o names no sandbox, any sandbox of its pod counts
@@ -163,5 +164,5 @@ func (e *servedDels) hadDel(o block.Owner) bool {
 	if o.ContainerID == "" && slices.ContainsFunc(e.byPod[o.PodUID], func(d *servedDel) bool { return d.mayHaveRun }) {
 		return true
 	}
-	return slices.ContainsFunc(e.byContainer[o.ContainerID], func(d *servedDel) bool { return d.isFor(agentapi.Attachment(o.Attachment())) })
+	return slices.ContainsFunc(e.byContainer[o.ContainerID], func(d *servedDel) bool { return d.ends(agentapi.Attachment(o.Attachment())) })
 }

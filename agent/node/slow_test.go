@@ -14,7 +14,6 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/delqueue"
-	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -44,11 +43,11 @@ func startCachingAgent(t *testing.T) cachingAgent {
 	s.IPAM = ipam.New(a.memory.Store(), ipam.Options{CleanupTimeout: cleanupTimeout, Warm: &ipam.Warm{Known: a.memory.Known, Continue: claims.add}})
 	s.Timeout, s.WithTimeout = addTimeout, a.pace.WithTimeout
 	a.backend = newBackend(s, t.TempDir(), a.memory.Invalidate)
-	a.recovery.Cache, a.recovery.Recorder.IPAM = a.memory, s.IPAM.(*ipam.Client)
+	a.defaultSpace.recovery.Cache, a.defaultSpace.recovery.Recorder.IPAM = a.memory, s.IPAM
 	var parts sync.WaitGroup
 	parts.Go(func() { _ = a.memory.Run(t.Context()) })
 	parts.Go(func() { _ = a.finishAcquisitions(t.Context(), claims) })
-	parts.Go(func() { _ = a.queue.(*delqueue.Queue).Run(t.Context(), a.replayQueuedDel) })
+	parts.Go(func() { _ = a.server.Queue.(*delqueue.Queue).Run(t.Context(), a.replayQueuedDel) })
 	t.Cleanup(parts.Wait)
 	if err := a.memory.WaitSynced(t.Context()); err != nil {
 		t.Fatal(err)
@@ -104,8 +103,8 @@ func TestSlowStoreWithoutAnAgent(t *testing.T) {
 		store, faults := a.mem.Client("direct")
 		a.faults = faults
 		a.answerAfter(4 * time.Second)
-		s := serve.Service{IPAM: ipam.New(store, ipam.Options{}), Node: a.Node, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout}
-		if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1, Num6: 1}); err != nil {
+		s := plainNode{IPAM: ipam.New(store, ipam.Options{}), Node: a.defaultSpace.served.Self, Timeout: addTimeout, WithTimeout: a.pace.WithTimeout}
+		if _, err := s.withoutAgent(t.TempDir()).Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Pod: podOf("c1"), Num4: 1, Num6: 1}); err != nil {
 			t.Error(err)
 		}
 	})

@@ -12,8 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
@@ -51,7 +50,7 @@ func TestDelFindsASpaceThatTheAgentHasNotOpened(t *testing.T) {
 				(&lossyNode{t: n.t, store: spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
 				release()
 				n.must(n.agent.Del(n.t.Context(), del("u1")))
-				if n.agent.recovery.RequestComparison(); n.agent.recovery.Compared.Wait(n.t.Context(), time.Second) == nil {
+				if n.agent.defaultSpace.recovery.RequestComparison(); n.agent.defaultSpace.recovery.Compared.Wait(n.t.Context(), time.Second) == nil {
 					t.Error("a comparison has gone on without the other spaces")
 				}
 				n.locked(func() { isDown = false })
@@ -73,8 +72,8 @@ func TestUnreadableSpaceIsNotEmpty(t *testing.T) {
 		(&lossyNode{t: n.t, store: n.store.Spaces.Open("blue")}).book(twinAddress.String(), block.Workload, "net.u1", sandboxOwner("u1"))
 		n.start()
 		n.onCall(func(memstore.Op) error { return &url.Error{Err: syscall.ECONNREFUSED} })
-		n.agent.recovery.Cache.Invalidate()
-		if names, ok := n.spaces.findAttachment(n.t.Context(), del("u1")); ok && !slices.Contains(names, "") {
+		n.agent.defaultSpace.recovery.Cache.Invalidate()
+		if names, ok := n.spaces.findAttachment(n.t.Context(), serve.ToDetachRequest(del("u1"))); ok && !slices.Contains(names, "") {
 			t.Errorf("the DEL searches only %q", names)
 		}
 	})
@@ -85,25 +84,6 @@ func TestMarkerStandsInForUnknownPools(t *testing.T) {
 	all := &spaces{pools: &allPools{}, stateDir: t.TempDir()}
 	if markSpacesUsed(all.stateDir); !all.mayExist() {
 		t.Error("the other spaces are not searched")
-	}
-}
-
-func TestWhichRecordMayEndWithADel(t *testing.T) {
-	ofPod := agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "net1"}, Pod: agentapi.Pod{UID: "u1"}}
-	for _, tt := range []struct {
-		uid, container string
-		r              agentapi.DelRequest
-		want           bool
-	}{
-		{"u1", "c1", ofPod, true},
-		{"u1", "", ofPod, true},
-		{"u1", "c2", ofPod, false},
-		{"u2", "", ofPod, false},
-		{"", "", agentapi.DelRequest{Attachment: ofPod.Attachment}, false},
-	} {
-		if got := mayEndWith(with(heldBy(tt.uid, tt.container, "10.0.0.1"), func(h *ipam.Allocation) { h.Handle = "h" }), tt.r); got != tt.want {
-			t.Errorf("%+v: got %t", tt, got)
-		}
 	}
 }
 

@@ -34,12 +34,11 @@ import (
 
 // space has the parts of the agent that exist once for each address space.
 type space struct {
-	*serve.Service // its WithTimeout must be set
-
 	node     string
 	log      *slog.Logger
 	vms      *vmipam.Client
-	adder    *adder          // serves the ADDs, and the Service the other verbs
+	served   *serve.Space
+	pods     *clusterPods    // of served
 	recovery *recovery.Space // has the cache and the client
 	// cachedAddresses, unless nil, returns the reply to a repeated ADD without the store, or nil.
 	cachedAddresses func(context.Context, agentapi.AddRequest) *agentapi.AddReply
@@ -47,17 +46,6 @@ type space struct {
 	awaitNetwork func(context.Context, []agentapi.Address) error
 	// parts run from the start of the space until the agent stops.
 	parts []func(context.Context) error
-}
-
-// mayEndWith reports whether a DEL may release h. A record that was made from a pod's report has no container ID,
-// and may lack the interface.
-func mayEndWith(h ipam.Allocation, r agentapi.DelRequest) bool {
-	isRecordedByPod := h.Active.ContainerID == "" && r.Pod.UID != "" && h.Active.PodUID == r.Pod.UID
-	return isRecordedByPod || namesSandboxOf(h, r)
-}
-
-func namesSandboxOf(h ipam.Allocation, r agentapi.DelRequest) bool {
-	return block.MayHoldForDel(h.Slot, block.Attachment(r.Attachment), r.AnyNetwork)
 }
 
 const (
@@ -71,7 +59,7 @@ const (
 // turns out to have blocks or pods in it. On a cluster whose pools are all in the default space, nothing here makes
 // a call.
 type spaces struct {
-	router   *serve.Router
+	access   *serve.SpaceAccess
 	store    datastore.Store // of the default space
 	pools    *allPools
 	node     string
@@ -96,13 +84,7 @@ func newSpaces(store datastore.Store, node, stateDir string, l *ledger.Ledger, b
 	}
 	all.pools = &allPools{table: store.Spaces.Pools, spacesChanged: all.requestSearch}
 	all.store.Pools = datastore.PoolsIn(storewatch.Tap[string, pool.Pool]{Table: store.Spaces.Pools, See: all.pools.applyChange}, "")
-	all.router = &serve.Router{
-		Store: store.Spaces, ListPools: all.pools.listWatched, ListUsed: all.listUsed,
-		Open: func(name string) serve.Space {
-			s := all.open(name)
-			return serve.Space{Service: s.Service, Client: s.recovery.IPAM}
-		},
-	}
+	all.access = &serve.SpaceAccess{Store: store.Spaces, ListPools: all.pools.listWatched}
 	return all
 }
 
@@ -120,7 +102,7 @@ func (all *spaces) find(name string) *space {
 }
 
 func (all *spaces) findLocked(name string) *space {
-	if i := slices.IndexFunc(all.opened, func(s *space) bool { return s.AddressSpace == name }); i >= 0 {
+	if i := slices.IndexFunc(all.opened, func(s *space) bool { return s.served.Name == name }); i >= 0 {
 		return all.opened[i]
 	}
 	return nil
@@ -279,25 +261,28 @@ func (all *spaces) openWithAffinities(ctx context.Context) error {
 	return nil
 }
 
-// listUsed implements serve.Router.ListUsed. If a cache has the attachment of a DEL, the DEL needs no other space.
+// Open implements serve.Spaces.
+func (all *spaces) Open(name string) *serve.Space { return all.open(name).served }
+
+// ListUsed implements serve.Spaces. If a cache has the attachment of a DEL, the DEL needs no other space.
 // Otherwise only the store can prove that there is nothing to release (INV-10).
-func (all *spaces) listUsed(ctx context.Context, del *agentapi.DelRequest) (names []string, err error) {
+func (all *spaces) ListUsed(ctx context.Context, del *agentapi.DelRequest) (names []string, err error) {
 	usesSpaces := len(all.list()) > 1 || all.mayExist()
 	if del != nil && usesSpaces {
-		if names, ok := all.findAttachment(ctx, *del); ok {
+		if names, ok := all.findAttachment(ctx, serve.ToDetachRequest(*del)); ok {
 			return names, nil
 		}
 	}
 	err = all.discover(ctx)
 	for _, s := range all.list() {
-		names = append(names, s.AddressSpace)
+		names = append(names, s.served.Name)
 	}
 	return names, err
 }
 
 // findAttachment returns the spaces whose caches have something to release for a DEL. ok is false unless one of
 // them has the attachment itself.
-func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (names []string, ok bool) {
+func (all *spaces) findAttachment(ctx context.Context, r ipam.DetachRequest) (names []string, ok bool) {
 	if all.discoverIfDue(ctx) != nil {
 		return nil, false
 	}
@@ -305,14 +290,16 @@ func (all *spaces) findAttachment(ctx context.Context, r agentapi.DelRequest) (n
 		blocks, err := s.recovery.Cache.Store().Blocks.List(ctx, datastore.Query{Node: all.node, MayBeStale: true})
 		var held []ipam.Allocation
 		for _, e := range blocks {
-			if e.Value.HasOwner("", r.ContainerID, r.Pod.UID) {
+			if e.Value.HasOwner("", r.ContainerID, r.PodUID) {
 				held = append(held, ipam.AllocationsIn(e, all.node)...)
 			}
 		}
-		if err != nil || slices.ContainsFunc(held, func(h ipam.Allocation) bool { return mayEndWith(h, r) }) {
-			names = append(names, s.AddressSpace)
+		hasSandbox := slices.ContainsFunc(held, func(h ipam.Allocation) bool { return r.EndsSandboxOf(h.Slot) })
+		hasPod := slices.ContainsFunc(held, func(h ipam.Allocation) bool { return r.NamesPodOf(h.Active) })
+		if hasSandbox || hasPod || err != nil {
+			names = append(names, s.served.Name)
 		}
-		ok = ok || slices.ContainsFunc(held, func(h ipam.Allocation) bool { return namesSandboxOf(h, r) })
+		ok = ok || hasSandbox
 	}
 	return names, ok
 }

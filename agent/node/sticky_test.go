@@ -54,10 +54,10 @@ func TestStickyAddressWaitsForItsLastUser(t *testing.T) {
 		}, false},
 		"this node still routes it to a sandbox": {func(n *wiredNode) { n.routedTo = "veth0" }, false},
 		"a check of the ADD refuses it": {func(n *wiredNode) {
-			n.agent.adder.node.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
+			n.agent.defaultSpace.served.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		}, false},
 		"the routes cannot be read": {func(n *wiredNode) {
-			n.agent.adder.podLink = func(netip.Addr) (string, error) { return "", errors.ErrUnsupported }
+			n.agent.defaultSpace.pods.podLink = func(netip.Addr) (string, error) { return "", errors.ErrUnsupported }
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -90,7 +90,7 @@ func TestStickyRecordNamesThePodForAnOldRuntime(t *testing.T) {
 		if got := n.record(reply.Addresses[0].Addr); got.Active != stickyOwner("u1") {
 			t.Errorf("the record is %+v", got)
 		}
-		n.agent.awaitNetwork = func(context.Context, []agentapi.Address) error { return errors.ErrUnsupported }
+		n.agent.defaultSpace.awaitNetwork = func(context.Context, []agentapi.Address) error { return errors.ErrUnsupported }
 		if _, err := n.agent.Add(n.t.Context(), r); err == nil {
 			t.Error("the ADD has succeeded while other nodes route the address to the last pod")
 		}
@@ -162,7 +162,7 @@ func TestAddressOfARunningPodBecomesSticky(t *testing.T) {
 		"its successor asks":    {func(_ *wiredNode, p *corev1.Pod) { p.UID = "u2" }, block.Workload},
 		"tied to nodes":         {func(n *wiredNode, _ *corev1.Pod) { tieToNodes(n) }, block.Workload},
 		"tied to nodes, pinned": {func(n *wiredNode, p *corev1.Pod) { tieToNodes(n); p.Annotations[annotation.PinnedKey] = "true" }, block.Sticky},
-		"a comparison is due":   {func(n *wiredNode, _ *corev1.Pod) { n.agent.recovery.Compared.Shut() }, block.Workload},
+		"a comparison is due":   {func(n *wiredNode, _ *corev1.Pod) { n.agent.defaultSpace.recovery.Compared.Shut() }, block.Workload},
 		"no host lock":          {func(n *wiredNode, _ *corev1.Pod) { n.replaceByFile(n.agent.lock.Path) }, block.Workload},
 		"no namespace":          {func(n *wiredNode, _ *corev1.Pod) { n.api.set(namespacePath, nil) }, block.Workload},
 		"a request is in flight": {func(n *wiredNode, _ *corev1.Pod) {

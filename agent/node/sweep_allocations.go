@@ -20,7 +20,7 @@ import (
 
 // rereadBlocks compares the caches of all address spaces with the store, and then with the ledger.
 func (s *backend) rereadBlocks(ctx context.Context) error {
-	return s.Router.ForEach(ctx, func(of serve.Space) error { return s.findSpace(of.AddressSpace).recovery.Reread(ctx) })
+	return serve.ForEachUsed(ctx, s.spaces, func(of *serve.Space) error { return s.findSpace(of.Name).recovery.Reread(ctx) })
 }
 
 // listAllocations returns what the ledger and the caches of all address spaces give to this node, for the sweep.
@@ -53,12 +53,12 @@ func (a *Agent) listAllocations(ctx context.Context) (all []sweep.Allocation, er
 				if o.Node != a.settings.Name || h.Unknown() || isOfLibrary {
 					continue
 				}
-				if i, hasEntry := index[place{ledger.EntryOf(space.AddressSpace, o).Key, h.Addr}]; hasEntry {
+				if i, hasEntry := index[place{ledger.EntryOf(space.served.Name, o).Key, h.Addr}]; hasEntry {
 					all[i].Type = h.Type
 					continue
 				}
 				changedAt := time.Unix(0, int64(h.Seq)) // a sequence number is never earlier than its write (INV-15)
-				all = append(all, sweep.Allocation{Space: space.AddressSpace, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(changedAt)})
+				all = append(all, sweep.Allocation{Space: space.served.Name, Addr: h.Addr, Owner: o, Type: h.Type, Seq: h.Seq, Age: a.cluster.clock.Since(changedAt)})
 			}
 		}
 	}
@@ -114,7 +114,7 @@ func (s *backend) detachLost(ctx context.Context, h sweep.Allocation) error {
 	}
 	defer leave()
 	s.dels.forget(r.Attachment, "") // whatever an earlier DEL has released, something is left
-	return s.detach(ctx, r)
+	return s.server.Release(ctx, r)
 }
 
 // listAlivePods is sweep.Sweeper.ListAlive.

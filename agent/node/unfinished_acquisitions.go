@@ -41,7 +41,7 @@ func (s *backend) finishAcquisition(ctx context.Context, finish func(context.Con
 		return err
 	}
 	defer leave()
-	ctx, cancel := s.WithTimeout(ctx, addTimeout)
+	ctx, cancel := s.server.WithRequestTimeout(ctx)
 	defer cancel()
 	return finish(ctx)
 }

@@ -194,10 +194,10 @@ type DelRequest struct {
 	AddressSpace string `json:"addressSpace,omitempty"`
 	// Netns is the path of the sandbox's network namespace, or "" if it has none any more.
 	Netns string `json:"netns,omitempty"`
-	// AnyNetwork makes the request match the sandbox and interface under any name of the network, which may have been
-	// edited since the ADD. A backend sets it for a DEL that comes straight from the runtime. It is neither sent nor
-	// queued: by the time of a replay the sandbox may have an interface of this name on another network.
-	AnyNetwork bool `json:"-"`
+	// IsFromRuntime says that the request comes straight from the runtime. It then matches the sandbox and interface under
+	// any name of the network, which may have been edited since the ADD. The field is neither sent nor queued: by the time of
+	// a replay the sandbox may have an interface of this name on another network.
+	IsFromRuntime bool `json:"-"`
 }
 
 // GCRequest lists all attachments of a network that are still in use on this node. An empty

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
@@ -154,8 +154,7 @@ func TestDelBeforeItsAdd(t *testing.T) {
 		<-time.After(time.Millisecond)
 	}
 	reader.Close()
-	s := serve.Service{IPAM: h.Client, Node: pool.Node{Name: "node-a"}}
-	if err := s.Del(t.Context(), agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}); err != nil {
+	if _, err := h.Client.Detach(t.Context(), ipam.DetachRequest{Attachment: block.Attachment{Network: "net", ContainerID: "c1", IfName: "eth0"}}); err != nil {
 		t.Error(err)
 	}
 	release()

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
@@ -30,13 +31,13 @@ func clusterWith(t *testing.T, containerIDs ...string) (agentapi.Backend, func()
 	_, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()})
 	must(t, err)
 	client := ipam.New(store, ipam.Options{})
-	s := &serve.Service{IPAM: client, Node: pool.Node{Name: "node-a"}}
+	s := serverOn(t, store.Spaces)
 	for _, id := range containerIDs {
 		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Num4: 1})
 		must(t, err)
 	}
 	return s, func() (ids []string) {
-		held, err := client.HostAllocations(t.Context(), s.Node.Name)
+		held, err := client.HostAllocations(t.Context(), s.Node)
 		must(t, err)
 		for _, h := range held {
 			ids = append(ids, h.Active.ContainerID)
@@ -73,7 +74,7 @@ func TestDelReachesTheStoreOfItsAttachment(t *testing.T) {
 					must(t, os.WriteFile(s.embedded.db.(*RecoveringDB).path, []byte("damaged"), 0o600))
 				}
 				must(t, s.Del(t.Context(), tt.r))
-				isQueued, _ := s.embedded.Queue.Has(tt.r.Attachment)
+				isQueued, _ := s.embedded.server.Queue.(*delqueue.Queue).Has(tt.r.Attachment)
 				if got := listCluster(); !slices.Equal(got, tt.wantCluster) || isQueued != tt.isQueued {
 					t.Errorf("the cluster has %v; queued: %t", got, isQueued)
 				}
@@ -93,8 +94,8 @@ func TestFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
 func testFailureOfTheEmbeddedStoreIsReported(t *testing.T) {
 	cluster, _ := clusterWith(t)
 	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
-	must(t, os.WriteFile(s.embedded.Lock.Path, []byte("foreign"), 0o600))
-	must(t, os.WriteFile(serve.QueueDir(filepath.Dir(s.embedded.Lock.Path)), nil, 0o600))
+	must(t, os.WriteFile(s.embedded.server.Locks.(serve.Exclusive).Host.Path, []byte("foreign"), 0o600))
+	must(t, os.WriteFile(serve.QueueDir(filepath.Dir(s.embedded.server.Locks.(serve.Exclusive).Host.Path)), nil, 0o600))
 	errDel, errGC := s.Del(t.Context(), del("c")), s.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
 	if errDel == nil || errGC == nil {
 		t.Errorf("without a lock and a queue: DEL: %v; GC: %v", errDel, errGC)
@@ -109,7 +110,7 @@ func TestOnlyPodsUseTheClustersStore(t *testing.T) {
 func testOnlyPodsUseTheClustersStore(t *testing.T) {
 	cluster, listCluster := clusterWith(t)
 	s := twoStores{Backend: cluster, embedded: embeddedWith(t, "", "net", 1)}
-	s.embedded.HostAddrs = nil
+	s.embedded.server.Spaces.(*embeddedSpaces).hostAddrs = nil
 	for _, r := range []agentapi.AddRequest{
 		{Attachment: attachment("pod"), Num4: 1, Pod: agentapi.Pod{Namespace: "shop", Name: "web"}},
 		{Attachment: attachment("podman"), Num4: 1, Pod: agentapi.Pod{Name: "web"}, Pools4: []string{"lan"}},

@@ -5,7 +5,6 @@
 package direct
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,14 +16,12 @@ import (
 	"strings"
 
 	"github.com/allod/allod/cni/agentapi"
-	"github.com/allod/allod/cni/containers"
 	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
@@ -32,9 +29,9 @@ import (
 
 // embeddedBackend serves one request from the embedded store.
 type embeddedBackend struct {
-	serve.Locked
-	db    kv.DB
-	netns string // the path of the network namespace of the request's container
+	server *serve.Server
+	db     kv.DB
+	netns  string // the path of the network namespace of the request's container
 }
 
 // newEmbeddedBackend returns the backend for the embedded store.
@@ -58,20 +55,45 @@ func newEmbeddedBackend(c plugin.Conf, queue *delqueue.Queue) (*embeddedBackend,
 	db.node = name
 	// Podman and nerdctl show the plugin's stderr to their user. So only warnings go there, and the journal is the log.
 	history := journal.NewRecorder(journal.OfStore(path), newStderrLoggerAt(slog.LevelWarn))
-	spaces := kv.New(db, kv.Options{}).Spaces
-	open := func(store datastore.Store) serve.Space {
-		client := ipam.New(store, ipam.Options{SoleHost: true, Changed: history.ChangedIn(store.Spaces.Name)})
-		return serve.Space{Client: client, Service: &serve.Service{IPAM: client, Node: pool.Node{Name: name}, History: history}}
+	spaces := &embeddedSpaces{
+		node: name, access: serve.NewSpaceAccess(kv.New(db, kv.Options{}).Spaces), history: history, queue: queue, hostAddrs: serve.HostAddrs,
 	}
-	router := serve.NewRouter(spaces, open, func(ctx context.Context) ([]string, error) { return spaces.WithBlocks(ctx, "") })
 	b := &embeddedBackend{db: db, netns: c.Netns}
-	b.Locked = serve.Locked{Lock: serve.HostLock{Path: c.LockFile}, Queue: queue, BeforeDel: b.assignRecovered, Service: *router.Open("").Service}
-	b.HostAddrs = serve.HostAddrs // They have nothing to do with the other spaces.
-	b.Lacks = func(ctx context.Context) error {
-		return errors.Join(checkStoreWritable(ctx, db, path), queue.Writable())
+	b.server = &serve.Server{
+		Node: name, Locks: serve.Exclusive{Host: serve.HostLock{Path: c.LockFile}}, Ledger: recoveredLedger{b}, Spaces: spaces,
+		Queue: queue, History: history,
+		Lacks: func(ctx context.Context) error {
+			return errors.Join(checkStoreWritable(ctx, db, path), queue.Writable())
+		},
 	}
 	queue.Holds = b.hasAddresses
 	return b, nil
+}
+
+// embeddedSpaces implements serve.Spaces.
+type embeddedSpaces struct {
+	node      string
+	access    *serve.SpaceAccess
+	history   *journal.Recorder
+	queue     *delqueue.Queue
+	hostAddrs func() ([]netip.Addr, error)
+}
+
+func (all *embeddedSpaces) Open(name string) *serve.Space {
+	client := ipam.New(all.access.Store.Open(name), ipam.Options{SoleHost: true, Changed: all.history.ChangedIn(name)})
+	s := &serve.Space{
+		Name: name, Self: pool.Node{Name: all.node}, IPAM: client, Pods: serve.Containers{IPAM: client}, Ledger: recoveredLedger{},
+		Others: all.access, IsDelQueued: all.queue.Has,
+	}
+	if name == "" { // The host's addresses have nothing to do with the other spaces.
+		s.HostAddrs = all.hostAddrs
+	}
+	return s
+}
+
+func (all *embeddedSpaces) ListUsed(ctx context.Context, _ *agentapi.DelRequest) ([]string, error) {
+	names, err := all.access.Store.WithBlocks(ctx, "")
+	return append([]string{""}, names...), err
 }
 
 // resolveNodeName returns the configured name of this node, or else the host's name.
@@ -86,107 +108,22 @@ func resolveNodeName(configured string) (string, error) {
 	return strings.ToLower(host), nil // like kubelet
 }
 
-// findRecovered returns the attachment under which an address is recorded if it was recovered from the interface
-// ifName of the request's container (see recover.go). It returns false if the container's network namespace no
-// longer exists.
-func (b *embeddedBackend) findRecovered(ifName string) (agentapi.Attachment, bool) {
-	namespace, err := containers.NamespaceAt(b.netns)
-	return agentapi.Attachment(recoveredAttachment(namespace, ifName)), err == nil
+// Add implements agentapi.Backend.
+func (b *embeddedBackend) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
+	return b.server.Add(ctx, r)
 }
 
-// assignRecovered runs before a DEL. If the store was lost, the addresses of the request's interface were recovered
-// under its network namespace (see recover.go). assignRecovered gives them to the container, so that the DEL
-// releases them. As their last owner, the container can ask for them again during the cooldown.
-//
-// If the namespace no longer exists, it releases all recovered addresses that no interface has instead.
-func (b *embeddedBackend) assignRecovered(ctx context.Context, r agentapi.DelRequest) error {
-	ctx, cancel := b.WithRequestTimeout(journal.WithCause(ctx, journal.ByDEL))
-	defer cancel()
-	mayHaveAny, err := mayHaveRecovered(ctx, b.db)
-	if err != nil {
-		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
-	}
-	if !mayHaveAny {
-		return nil
-	}
-	recovered, ok := b.findRecovered(r.IfName)
-	if !ok {
-		return b.releaseUnusedRecovered(ctx)
-	}
-	handle := ipam.SandboxHandle(r.Network, r.ContainerID)
-	container := serve.OwnerOf(r.Attachment, r.Pod)
-	container.Node = b.Node.Name
-	err = b.Router.ForEach(ctx, func(s serve.Space) error {
-		held, err := s.Client.AttachmentIPs(ctx, block.Attachment(recovered), b.Node.Name)
-		if err != nil {
-			return err
-		}
-		for _, h := range held {
-			_, err := s.Client.SetOwner(ctx, h.Addr, block.OwnerUpdate{Handle: &handle, Active: &container}, block.OwnerPrecondition{Seq: h.Seq})
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("DEL %s: %w", r.Attachment, err)
-	}
-	return nil
+// Del implements agentapi.Backend.
+func (b *embeddedBackend) Del(ctx context.Context, r agentapi.DelRequest) error {
+	return b.server.Del(ctx, r)
 }
 
-// mayHaveRecovered returns false if no address space has a recovered address. Most stores never have one, so it
-// searches the text of the blocks instead of decoding them. The network's name has no character that a store escapes.
-func mayHaveRecovered(ctx context.Context, db kv.DB) (found bool, err error) {
-	err = db.View(ctx, func(tx kv.Tx) error {
-		for _, table := range []string{kv.Blocks, kv.TableInSpace(kv.Blocks)} {
-			for _, text := range tx.All(table) {
-				found = found || bytes.Contains(text, []byte(recoveredNetwork))
-			}
-		}
-		return nil
-	})
-	return found, err
-}
-
-// releaseUnusedRecovered releases the recovered addresses that no interface has. If their namespace has
-// ended, no request can name their owner.
-func (b *embeddedBackend) releaseUnusedRecovered(ctx context.Context) error {
-	return b.Router.ForEach(ctx, func(s serve.Space) error { return b.releaseUnusedRecoveredIn(ctx, s.Client) })
-}
-
-func (b *embeddedBackend) releaseUnusedRecoveredIn(ctx context.Context, client *ipam.Client) error {
-	held, err := client.HostAllocations(ctx, b.Node.Name)
-	if err != nil {
-		return fmt.Errorf("read the recovered addresses: %w", err)
-	}
-	held = slices.DeleteFunc(held, func(h ipam.Allocation) bool { return h.Active.Network != recoveredNetwork })
-	if len(held) == 0 {
-		return nil
-	}
-	seen, _ := containers.Look(ctx, nil) // an unreadable process hides no interface
-	if unused := findUnused(held, seen); len(unused) > 0 {
-		_, err = client.ReleaseIPs(ctx, unused)
-	}
-	return err
-}
-
-// findUnused returns the releases of the addresses that certainly no interface has.
-func findUnused(held []ipam.Allocation, seen containers.Evidence) (unused []ipam.Release) {
-	if seen.Unread != nil || len(seen.Addresses) == 0 {
-		return nil // An interface that was not seen may have one of the addresses.
-	}
-	for _, h := range held {
-		if _, isUsed := seen.Addresses[h.Addr]; !isUsed {
-			unused = append(unused, h.Release())
-		}
-	}
-	return unused
-}
+// Status implements agentapi.Backend.
+func (b *embeddedBackend) Status(ctx context.Context) error { return b.server.Status(ctx) }
 
 // GC implements agentapi.Backend.
 func (b *embeddedBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
-	if err := b.Locked.GC(ctx, r); err != nil {
+	if err := b.server.GC(ctx, r); err != nil {
 		return err
 	}
 	if err := b.releaseUnusedRecovered(journal.WithCause(ctx, journal.ByGC)); err != nil {
@@ -198,7 +135,7 @@ func (b *embeddedBackend) GC(ctx context.Context, r agentapi.GCRequest) error {
 // Check implements agentapi.Backend. Recovered addresses are not recorded under the attachment, so they
 // look like a mismatch at first. Check then compares again without those of this interface.
 func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) error {
-	err := b.Locked.Check(ctx, r)
+	err := b.server.Check(ctx, r)
 	if err == nil || agentapi.AsError(err).Code != agentapi.CodeMismatch {
 		return err
 	}
@@ -206,20 +143,20 @@ func (b *embeddedBackend) Check(ctx context.Context, r agentapi.CheckRequest) er
 	if !ok {
 		return err
 	}
-	held, lookupErr := b.Router.Open(r.AddressSpace).Client.AttachmentIPs(ctx, block.Attachment(recovered), b.Node.Name)
+	held, lookupErr := b.server.Spaces.Open(r.AddressSpace).IPAM.AttachmentIPs(ctx, block.Attachment(recovered), b.server.Node)
 	if lookupErr != nil {
 		return serve.Coded(lookupErr)
 	}
 	r.Addrs = slices.DeleteFunc(slices.Clone(r.Addrs), func(addr netip.Addr) bool {
 		return slices.ContainsFunc(held, func(h ipam.Assignment) bool { return h.Addr == addr })
 	})
-	return b.Locked.Check(ctx, r)
+	return b.server.Check(ctx, r)
 }
 
 // hasAddresses reports whether the store has an address of the attachment.
 func (b *embeddedBackend) hasAddresses(ctx context.Context, a agentapi.Attachment) (has bool, err error) {
-	err = b.Router.ForEach(ctx, func(s serve.Space) error {
-		held, err := s.Client.AttachmentIPs(ctx, block.Attachment(a), b.Node.Name)
+	err = serve.ForEachUsed(ctx, b.server.Spaces, func(s *serve.Space) error {
+		held, err := s.IPAM.AttachmentIPs(ctx, block.Attachment(a), b.server.Node)
 		has = has || len(held) > 0
 		return err
 	})

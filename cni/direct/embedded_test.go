@@ -16,10 +16,12 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/containers"
+	"github.com/allod/allod/cni/delqueue"
 	"github.com/allod/allod/cni/plugin"
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/boltstore"
 	"github.com/allod/allod/ipam/datastore/kv"
 	"github.com/allod/allod/ipam/pool"
@@ -45,6 +47,35 @@ func embeddedWith(t *testing.T, space, network string, n int) *embeddedBackend {
 	}
 	return Embedded(c).(*embeddedBackend)
 }
+
+// serverOn returns a server for node-a that has no embedded store, and so no recovered addresses.
+func serverOn(t *testing.T, store *datastore.Spaces) *serve.Server {
+	dir := t.TempDir()
+	queue := delqueue.New(serve.QueueDir(dir), "node-a", newStderrLogger())
+	return &serve.Server{
+		Node: "node-a", Locks: serve.Exclusive{Host: serve.HostLock{Path: filepath.Join(dir, "lock")}}, Ledger: nothingRecovered{}, Queue: queue,
+		Spaces: &embeddedSpaces{node: "node-a", access: serve.NewSpaceAccess(store), queue: queue},
+	}
+}
+
+type nothingRecovered struct{ recoveredLedger }
+
+func (nothingRecovered) BeginDel(context.Context, agentapi.DelRequest) (bool, error) {
+	return false, nil
+}
+
+// The backend knows only the network namespace of its own request, whose recovered address another DEL must not get (INV-2).
+func TestQueuedDelLooksForNoRecoveredAddress(t *testing.T) {
+	b := embeddedWith(t, "", "net", 1)
+	b.db = unreadableDB{}
+	if err := b.server.Release(t.Context(), del("c")); err != nil || len(listEmbedded(t, b, "")) > 0 {
+		t.Errorf("%v, and left are %v", err, listEmbedded(t, b, ""))
+	}
+}
+
+type unreadableDB struct{ kv.DB }
+
+func (unreadableDB) View(context.Context, func(kv.Tx) error) error { return errors.ErrUnsupported }
 
 func TestMayHaveRecovered(t *testing.T) {
 	for _, space := range []string{"", "blue"} {
@@ -76,7 +107,7 @@ func TestLookForRecoveredDecodesNoBlock(t *testing.T) {
 
 func listEmbedded(t *testing.T, b *embeddedBackend, space string) []ipam.Allocation {
 	t.Helper()
-	held, err := b.Router.Open(space).Client.HostAllocations(t.Context(), b.Node.Name)
+	held, err := b.server.Spaces.Open(space).IPAM.HostAllocations(t.Context(), b.server.Node)
 	must(t, err)
 	return held
 }
@@ -101,7 +132,7 @@ func testRecoveredAddressEndsWithItsInterface(t *testing.T) {
 		} {
 			mismatches = append(mismatches, Mismatch{Addr: netip.AddrFrom4([4]byte{10, 201, 0, byte(10 + i)}), AddressSpace: space, owner: owner})
 		}
-		must(t, b.db.Update(t.Context(), func(tx kv.Tx) error { return recordMismatches(t.Context(), tx, b.Node.Name, mismatches) }))
+		must(t, b.db.Update(t.Context(), func(tx kv.Tx) error { return recordMismatches(t.Context(), tx, b.server.Node, mismatches) }))
 
 		s := twoStores{Backend: serve.Refusing{Why: errors.ErrUnsupported, Release: func(context.Context, agentapi.DelRequest) error { return nil }}, embedded: b}
 		for addr, matches := range map[netip.Addr]bool{own: true, own.Next(): false} {
@@ -128,11 +159,17 @@ type readOnlyDB struct{ kv.DB }
 
 func (readOnlyDB) Update(context.Context, func(kv.Tx) error) error { return errors.ErrUnsupported }
 
+type threeSpaces struct{ serve.Spaces }
+
+func (threeSpaces) ListUsed(context.Context, *agentapi.DelRequest) ([]string, error) {
+	return []string{"", "blue", "red"}, nil
+}
+
 // The DEL would go to the cluster's store if a later space hid the address (INV-3).
 func TestAddressInAnySpaceCounts(t *testing.T) {
 	b := embeddedWith(t, "blue", "net", 1)
 	b.netns = filepath.Join(t.TempDir(), "ended")
-	b.Router.ListUsed = func(context.Context, *agentapi.DelRequest) ([]string, error) { return []string{"", "blue", "red"}, nil }
+	b.server.Spaces = threeSpaces{b.server.Spaces}
 	if has, err := b.hasAddresses(t.Context(), attachment("c")); !has || err != nil {
 		t.Errorf("got %t, %v", has, err)
 	}
@@ -148,7 +185,7 @@ func TestOrdinaryAddressNeedsNoInterface(t *testing.T) {
 	if len(listEmbedded(t, b, "")) != 1 {
 		t.Error("the address was released")
 	}
-	if b.HostAddrs == nil || b.Queue.Holds == nil || !b.db.(*RecoveringDB).isPlugin {
+	if b.server.Spaces.Open("").HostAddrs == nil || b.server.Queue.(*delqueue.Queue).Holds == nil || !b.db.(*RecoveringDB).isPlugin {
 		t.Error("the backend would ignore the host's addresses, the DELs of older versions, or a replaced store")
 	}
 }

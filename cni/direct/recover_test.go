@@ -142,9 +142,9 @@ func TestReadRecords(t *testing.T) {
 		_, err := store.Spaces.Pools.Create(t.Context(), "lan"+space, pool.Pool{Name: "lan" + space, Spec: spec.WithDefaults()})
 		must(t, err)
 	}
-	addIn := func(space string) *serve.Service {
-		s := &serve.Service{IPAM: ipam.New(store.Spaces.Open(space), ipam.Options{}), Node: pool.Node{Name: "node-a"}}
-		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Pools4: []string{"lan" + space}})
+	addIn := func(space string) *serve.Server {
+		s := serverOn(t, store.Spaces)
+		_, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, Pools4: []string{"lan" + space}, AddressSpace: space})
 		must(t, err)
 		return s
 	}
@@ -187,7 +187,7 @@ func TestRecordMismatches(t *testing.T) {
 	owner := recoveredAttachment(2, "eth0")
 	for _, seq := range []uint64{0, was.Seq + 1, was.Seq} {
 		c := Comparison{Mismatches: []Mismatch{{Addr: was.Addr, AddressSpace: "blue", owner: owner, replaces: seq}, {Addr: was.Addr.Next(), AddressSpace: "blue"}}}
-		err := b.db.Update(t.Context(), func(tx kv.Tx) error { return recordMismatches(t.Context(), tx, b.Node.Name, c.Recorded()) })
+		err := b.db.Update(t.Context(), func(tx kv.Tx) error { return recordMismatches(t.Context(), tx, b.server.Node, c.Recorded()) })
 		got := listEmbedded(t, b, "blue")
 		if isSeen := seq == was.Seq; (err == nil) != isSeen || len(got) != 1 || (got[0].Active.Attachment() == owner) != isSeen || !ipam.SandboxOwns(got[0].Slot) {
 			t.Errorf("in place of sequence %d of %d: %v, and the records are %+v", seq, was.Seq, err, got)

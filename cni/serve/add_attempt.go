@@ -14,24 +14,6 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// NodeAccess has what an ADD needs of its node, in one address space.
-type NodeAccess struct {
-	Self         pool.Node
-	AddressSpace string
-	// Records is needed only for requests with a probe.
-	Records ProbeRecords
-	// Spaces is nil if there is only one address space.
-	Spaces *SpaceAccess
-	// ReadLabels returns the labels of the node. It is nil on a host without Kubernetes.
-	ReadLabels func(context.Context) (map[string]string, error)
-	// HostAddrs, unless nil, returns the addresses of the node's interfaces. No container gets one of them.
-	HostAddrs func() ([]netip.Addr, error)
-	// Permits, unless nil, checks each address of an ADD.
-	Permits func(context.Context, ipam.Assignment) error
-	// IsDelQueued, unless nil, reports whether the DEL of an attachment waits for the store.
-	IsDelQueued func(agentapi.Attachment) (bool, error)
-}
-
 // AddInput is an ADD with what the cluster knows about its pod. Without Kubernetes it has only the request and the
 // namespace's name.
 type AddInput struct {
@@ -62,12 +44,45 @@ func RoutingOf(sent agentapi.AddRequest) pool.Routing {
 	return pool.Routing{ByNode: sent.NeedGateway || isRoutedIPVLAN, IsSecondary: isSecondary, Named: slices.Concat(sent.Pools4, sent.Pools6)}
 }
 
-// AddAttempt is one try to serve an ADD.
+// Terms are what an ADD adds to the request of its pod. Both fields are as in ipam.AttachRequest, and may be nil.
+type Terms struct {
+	Abandoned       func() error
+	EditReservation func(pool.Reservation) pool.Reservation
+}
+
+// Outcome is the result of Allocate.
+type Outcome struct {
+	Reply    agentapi.AddReply
+	Assigned ipam.Assigned
+	Refusal  error // of Pod.Attach
+}
+
+// Allocate gives the interface of a pod its addresses. sent is the request as the plugin has sent it. Allocate takes no
+// lock, so "explain" can call it on a copy of the store.
+func (n *Space) Allocate(ctx context.Context, sent agentapi.AddRequest, pod Pod, terms Terms) (Outcome, error) {
+	attempt, err := n.begin(ctx, pod.Input())
+	if err != nil {
+		return Outcome{}, err
+	}
+	request := attempt.ToLibrary
+	request.Abandoned, request.EditReservation = terms.Abandoned, terms.EditReservation
+	request.Accept = func(got ipam.Assigned) error { return attempt.verify(ctx, got) }
+	got, oldLinks, err := pod.Attach(ctx, request)
+	if err != nil {
+		return Outcome{Refusal: err}, attempt.fail(ctx, err)
+	}
+	if len(oldLinks) > 0 {
+		return Outcome{Reply: agentapi.AddReply{OldLinks: oldLinks}}, nil
+	}
+	reply, err := attempt.reply(ctx, sent, got)
+	return Outcome{Reply: reply, Assigned: got}, err
+}
+
+// AddAttempt is the state of one call of Allocate.
 type AddAttempt struct {
-	// ToLibrary is the request for the library. The caller sets its Abandoned, and an Accept that calls Verify.
 	ToLibrary ipam.AttachRequest
 
-	node    *NodeAccess
+	node    *Space
 	request AddInput
 
 	pools          spacePools
@@ -76,8 +91,8 @@ type AddAttempt struct {
 	allocated      []netip.Addr // the addresses that are new to the owner; only noted for a probe
 }
 
-// Begin records what the plugin's probe has found, checks the address space, and builds the request for the library.
-func (n *NodeAccess) Begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
+// begin records what the plugin's probe has found, checks the address space, and builds the request for the library.
+func (n *Space) begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
 	a := &AddAttempt{node: n, request: r}
 	a.ToLibrary = ipam.AttachRequest{
 		AutoAssignRequest: ipam.AutoAssignRequest{
@@ -102,8 +117,8 @@ func (n *NodeAccess) Begin(ctx context.Context, r AddInput) (*AddAttempt, error)
 	return a, a.checkAddressSpace(ctx)
 }
 
-// Verify judges the addresses that the library has written. With an error the library releases the new ones.
-func (a *AddAttempt) Verify(ctx context.Context, got ipam.Assigned) error {
+// verify judges the addresses that the library has written. With an error the library releases the new ones.
+func (a *AddAttempt) verify(ctx context.Context, got ipam.Assigned) error {
 	// The address space is checked again after the write. If two nodes start the network in different spaces, one of them
 	// sees the other.
 	return errors.Join(a.request.CheckGateways(toReplyAddresses(got)), a.checkPermitted(ctx, got), a.checkNetworkHasNotMoved(ctx))
@@ -121,13 +136,13 @@ func (a *AddAttempt) checkPermitted(ctx context.Context, got ipam.Assigned) erro
 	return nil
 }
 
-// Fail ends an attempt that the library has refused with err. It returns err with what the attempt knows about the cause.
-func (a *AddAttempt) Fail(ctx context.Context, err error) error {
+// fail ends an attempt that the library has refused with err. It returns err with what the attempt knows about the cause.
+func (a *AddAttempt) fail(ctx context.Context, err error) error {
 	return a.checkForProxyOnExhaustion(ctx, a.explainWrongSpace(err))
 }
 
-// Reply ends an attempt that has got its addresses. asSent is the request as the plugin has sent it.
-func (a *AddAttempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got ipam.Assigned) (agentapi.AddReply, error) {
+// reply ends an attempt that has got its addresses. asSent is the request as the plugin has sent it.
+func (a *AddAttempt) reply(ctx context.Context, asSent agentapi.AddRequest, got ipam.Assigned) (agentapi.AddReply, error) {
 	order, err := a.orderProbes(ctx, got)
 	if err != nil {
 		return agentapi.AddReply{}, err
@@ -137,7 +152,7 @@ func (a *AddAttempt) Reply(ctx context.Context, asSent agentapi.AddRequest, got 
 		r.Addrs = nil // The plugin would require exactly these, and a migrating guest or the other family can have others.
 	}
 	reply := agentapi.AddReply{
-		Addresses: toReplyAddresses(got), Asked: r.Differs(asSent), AddressSpace: a.node.AddressSpace, Probe: order, AwaitsGuest: r.AwaitsGuest,
+		Addresses: toReplyAddresses(got), Asked: r.Differs(asSent), AddressSpace: a.node.Name, Probe: order, AwaitsGuest: r.AwaitsGuest,
 		IsNotFirst: r.IsNotFirst, DefaultRouters: r.DefaultRouters,
 	}
 	for _, assigned := range got.All() {

@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-//go:build linux
-
 package serve
 
 import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/journal"
 )
 
-// DelQueue has the methods of delqueue.Queue that QueueFailedDel and CompleteQueuedDel call.
+// drainTimeout limits the time that a request spends on the queued DELs of others.
+const drainTimeout = 2 * time.Second
+
+// DelQueue has the methods of delqueue.Queue that a Server calls.
 type DelQueue interface {
 	Put(r agentapi.DelRequest, why error) error
 	Complete(ctx context.Context, a agentapi.Attachment, del func(context.Context, agentapi.DelRequest) error) error
+	Drain(ctx context.Context, del func(context.Context, agentapi.DelRequest) error) (completedAny bool)
+	SilentSince(time.Time) bool
 }
 
 // QueueDir is the directory of the DEL queue in the state directory of a node.
@@ -34,13 +38,12 @@ func QueueFailedDel(q DelQueue, r agentapi.DelRequest, why error) error {
 	return nil
 }
 
-// CompleteQueuedDel completes the queued DEL of an attachment. Call it before the ADD of the attachment.
-func CompleteQueuedDel(ctx context.Context, q DelQueue, a agentapi.Attachment, del func(context.Context, agentapi.DelRequest) error) error {
-	if err := q.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), a, del); err != nil {
-		return &agentapi.Error{
-			Code: agentapi.CodeTryAgain,
-			Msg:  fmt.Sprintf("an earlier DEL must complete first: %v (ADD %s)", err, a),
-		}
+// drainQueue completes queued DELs, unless the queue has a worker for that. It reports whether it has completed any.
+func (s *Server) drainQueue(ctx context.Context) bool {
+	if !s.Locks.ServesOneRequest() {
+		return false
 	}
-	return nil
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	defer cancel()
+	return s.Queue.Drain(journal.WithCause(ctx, journal.ByQueuedDEL), s.Release)
 }

@@ -17,7 +17,7 @@ import (
 
 // WordError returns the error of a failed ADD, with its CNI code and its [problem.Cause]. On a cluster the text has the
 // cause too, as a tag, because it reaches the commands only through an Event.
-func (n *NodeAccess) WordError(r AddInput, err error) error {
+func (n *Space) WordError(r AddInput, err error) error {
 	if ignoresPools := (r.Num4 == 0 && len(r.Pools4) > 0) || (r.Num6 == 0 && len(r.Pools6) > 0); ignoresPools && len(r.Addrs) == 0 && errors.Is(err, ipam.ErrNoPool) {
 		err = fmt.Errorf(`%w; the named pools of the other IP family count only if "families" lists it`, err)
 	}
@@ -25,7 +25,7 @@ func (n *NodeAccess) WordError(r AddInput, err error) error {
 	cause.Full, cause.IsReservedForMAC = listFullParts(err), r.IsReservedForMAC
 	sentence, tag := err.Error(), ""
 	var details []string
-	if isOnCluster := n.ReadLabels != nil; isOnCluster {
+	if n.Pods.AreInCluster() {
 		sentence, details = problem.Abridge(describeOutage(err)+problem.KubectlPlugin.Word(err), err)
 		tag = cause.Tag()
 	}
@@ -40,7 +40,7 @@ func (n *NodeAccess) WordError(r AddInput, err error) error {
 
 // WordReadError is WordError for an ADD whose pod cannot be read or understood. A fault in the pod names no interface, because
 // it is the same for all.
-func (n *NodeAccess) WordReadError(r AddInput, err error) error {
+func (n *Space) WordReadError(r AddInput, err error) error {
 	if _, isAboutPod := errors.AsType[*agentapi.Error](err); !isAboutPod {
 		return n.WordError(r, err)
 	}

@@ -22,7 +22,11 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-var onCluster = NodeAccess{ReadLabels: func(context.Context) (map[string]string, error) { return nil, nil }}
+var onCluster = Space{Pods: inCluster{}}
+
+type inCluster struct{ Pods }
+
+func (inCluster) AreInCluster() bool { return true }
 
 func TestFailedAddNamesItsCause(t *testing.T) {
 	var r AddInput

@@ -15,13 +15,6 @@ import (
 	"github.com/allod/allod/ipam/block"
 )
 
-// ProbeRecords has the methods of ipam.Client that an ADD with a probe needs.
-type ProbeRecords interface {
-	AssignmentAttributes(ctx context.Context, a netip.Addr) (ipam.Attributes, error)
-	OwnAllocations(ctx context.Context, node string) ([]ipam.Allocation, error)
-	RecordOtherMachines(ctx context.Context, r ipam.OtherMachineReport) error
-}
-
 // hasProbe reports whether the plugin probes.
 func (a *AddAttempt) hasProbe() bool { return a.request.Probe != nil }
 
@@ -64,7 +57,7 @@ func (a *AddAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agent
 			order.Kept = append(order.Kept, addr)
 			continue
 		}
-		record, err := a.node.Records.AssignmentAttributes(ctx, addr)
+		record, err := a.node.IPAM.AssignmentAttributes(ctx, addr)
 		switch {
 		case err != nil:
 			return nil, err
@@ -80,8 +73,8 @@ func (a *AddAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agent
 
 // listAddressesOfPod returns the addresses that the interface has in this or an earlier sandbox of its pod. A sandbox
 // with a queued DEL does not count: its ADD may have failed because another machine has answered for the address.
-func (n *NodeAccess) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs []netip.Addr, _ error) {
-	held, err := n.Records.OwnAllocations(ctx, n.Self.Name)
+func (n *Space) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs []netip.Addr, _ error) {
+	held, err := n.IPAM.OwnAllocations(ctx, n.Self.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +104,7 @@ func (a *AddAttempt) recordOtherMachines(ctx context.Context) error {
 	if len(r.Probe.Found) == 0 {
 		return nil
 	}
-	if err := a.node.Records.RecordOtherMachines(ctx, a.reportOtherMachines()); err != nil {
+	if err := a.node.IPAM.RecordOtherMachines(ctx, a.reportOtherMachines()); err != nil {
 		return err
 	}
 	for _, otherMachine := range r.Probe.Found {
@@ -132,7 +125,7 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 	if found := a.request.Probe.Found; len(found) > 0 {
 		report := a.reportOtherMachines()
 		report.Exhausted = exhausted.Family
-		if err := a.node.Records.RecordOtherMachines(ctx, report); err != nil {
+		if err := a.node.IPAM.RecordOtherMachines(ctx, report); err != nil {
 			return err
 		}
 		err = fmt.Errorf("%w; %s", err, found[0])

@@ -26,18 +26,18 @@ import (
 
 const otherMachineMAC = "02:00:00:00:00:01"
 
-func probingService(t *testing.T, cidr string, blockSize int, o ipam.Options) (*Service, datastore.Store) {
+func probingService(t *testing.T, cidr string, blockSize int, o ipam.Options) (*testNode, datastore.Store) {
 	t.Helper()
 	store := memstore.New(memstore.Options{}).Store()
 	spec := pool.Spec{CIDR: netip.MustParsePrefix(cidr), BlockSize: blockSize}
 	if _, err := store.Pools.Create(t.Context(), "v4", pool.Pool{Name: "v4", Spec: spec.WithDefaults()}); err != nil {
 		t.Fatal(err)
 	}
-	return &Service{IPAM: ipam.New(store, o), Node: pool.Node{Name: "node-a"}}, store
+	return newTestNode(t, "node-a", ipam.New(store, o)), store
 }
 
 // addAgainst plays the plugin on a segment where one machine answers for the first n addresses.
-func addAgainst(ctx context.Context, s *Service, id string, n int) (agentapi.AddReply, error) {
+func addAgainst(ctx context.Context, s *testNode, id string, n int) (agentapi.AddReply, error) {
 	r := agentapi.AddRequest{Attachment: attachment(id), Num4: 1, HostMask: true, Probe: &agentapi.ProbeReport{}}
 	for ; ; n-- {
 		reply, err := s.Add(ctx, r)
@@ -126,8 +126,8 @@ func TestPodReplacesOtherMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, isInUse := range []bool{false, true} {
-		_, err := s.IPAM.(*ipam.Client).AssignIP(t.Context(), ipam.AssignIPRequest{
-			AutoAssignRequest: ipam.AutoAssignRequest{Handle: "lost", Type: block.Workload, Host: s.Node},
+		_, err := s.IPAM.AssignIP(t.Context(), ipam.AssignIPRequest{
+			AutoAssignRequest: ipam.AutoAssignRequest{Handle: "lost", Type: block.Workload, Host: s.Self},
 			Addr:              netip.MustParseAddr("10.0.0.0"), InUse: isInUse,
 		})
 		if (err == nil) != isInUse {
@@ -197,9 +197,8 @@ func TestAddFailsIfAnotherMachineKeepsItsAddress(t *testing.T) {
 	}
 }
 
-// oneVM is a Library for which all pods are the launchers of one VM.
+// oneVM attaches all pods as the launchers of one VM.
 type oneVM struct {
-	*ipam.Client
 	vms       *vmipam.Client
 	migration string
 }
@@ -218,9 +217,8 @@ func (*oneVM) HolderState(context.Context, block.Owner) (vmipam.HolderState, err
 
 func TestProbeOrderOfVM(t *testing.T) {
 	s, store := probingService(t, "10.0.0.0/29", 29, ipam.Options{})
-	client := s.IPAM.(*ipam.Client)
-	vm := &oneVM{Client: client, vms: vmipam.New(client, store, nil)}
-	s.IPAM = vm
+	vm := &oneVM{vms: vmipam.New(s.IPAM, store, nil)}
+	s.attach = vm.Attach
 	first, second := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	expect := func(pod, sandbox string, report agentapi.ProbeReport, addr netip.Addr, want agentapi.ProbeOrder) {
 		t.Helper()
@@ -240,7 +238,7 @@ func TestProbeOrderOfVM(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("restarted", "c3", none, second, agentapi.ProbeOrder{Kept: []netip.Addr{second}})
-	s.Node.Name, vm.migration = "node-b", "m1"
+	s.Self.Name, vm.migration = "node-b", "m1"
 	expect("target", "c4", none, second, agentapi.ProbeOrder{})
 }
 
@@ -254,21 +252,14 @@ func newAdd(t *testing.T) func(containerID string, probe *agentapi.ProbeReport, 
 		t.Fatal(err)
 	}
 	lib := ipam.New(store, ipam.Options{})
-	node := NodeAccess{Self: pool.Node{Name: "n1"}, Records: lib}
-	return func(containerID string, probe *agentapi.ProbeReport, skipsProbe bool) (none agentapi.AddReply, _ error) {
+	node := Space{Self: pool.Node{Name: "n1"}, IPAM: lib}
+	return func(containerID string, probe *agentapi.ProbeReport, skipsProbe bool) (agentapi.AddReply, error) {
 		r := agentapi.AddRequest{
 			Attachment: agentapi.Attachment{Network: "lan", ContainerID: containerID, IfName: "net1"},
 			Num4:       1, Addrs: []netip.Addr{guestAddr}, Segment: true, Probe: probe,
 		}
-		attempt, err := node.Begin(t.Context(), AddInput{AddRequest: r, SkipsProbe: skipsProbe})
-		if err != nil {
-			return none, err
-		}
-		got, err := lib.Attach(t.Context(), attempt.ToLibrary)
-		if err != nil {
-			return none, err
-		}
-		return attempt.Reply(t.Context(), r, got)
+		outcome, err := node.Allocate(t.Context(), r, fakePod{AddInput{AddRequest: r, SkipsProbe: skipsProbe}, lib.Attach}, Terms{})
+		return outcome.Reply, err
 	}
 }
 
@@ -301,7 +292,7 @@ func TestRunningGuestTakesOverItsRecordAsAnotherMachine(t *testing.T) {
 }
 
 func TestKeptIPOfAStickyPodIsProbedWithoutReadingItsRecord(t *testing.T) {
-	node := NodeAccess{Records: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{})} // has no record to read
+	node := Space{IPAM: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{})} // has no record to read
 	attempt := AddAttempt{node: &node, request: AddInput{AddRequest: agentapi.AddRequest{Probe: &agentapi.ProbeReport{}}, IsSticky: true}}
 	order, err := attempt.orderProbes(t.Context(), ipam.Assigned{V4: []ipam.Assignment{{Addr: guestAddr}}})
 	if err != nil || len(order.New) != 0 || !slices.Equal(order.Kept, []netip.Addr{guestAddr}) {

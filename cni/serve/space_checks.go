@@ -19,10 +19,9 @@ import (
 type SpaceAccess struct {
 	// Store reads the records of other nodes.
 	Store *datastore.Spaces
-	// ListPools lists the pools of all spaces. Each ADD calls it with MayBeStale.
+	// ListPools lists the pools of all spaces. Each ADD calls it with MayBeStale, which must not add a call to
+	// the API server.
 	ListPools func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error)
-	// OpenOwn returns the library of the ADD's space.
-	OpenOwn func() *ipam.Client
 }
 
 // spacePools are the pools of a store, as one address space sees them.
@@ -59,10 +58,10 @@ func (s SpaceAccess) CheckHasPool(ctx context.Context, space string) error {
 
 // checkAddressSpace returns an error if the request's network is in the wrong address space.
 func (a *AddAttempt) checkAddressSpace(ctx context.Context) (err error) {
-	if a.node.Spaces == nil {
+	if a.node.Others == nil {
 		return nil
 	}
-	if a.pools, err = a.node.Spaces.readPools(ctx, a.node.AddressSpace); err != nil {
+	if a.pools, err = a.node.Others.readPools(ctx, a.node.Name); err != nil {
 		return err
 	}
 	if a.uncheckedPools, err = a.node.findUncheckedPools(ctx, a.request.Network, a.pools); err != nil {
@@ -91,7 +90,7 @@ func isOnNetwork(slot block.Slot, network string) bool {
 
 // findUncheckedPools returns the pools of other spaces that overlap a pool of this one. It returns none if this node
 // has an address of the network here, because that ADD has passed checkNetworkHasNotMoved.
-func (n *NodeAccess) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
+func (n *Space) findUncheckedPools(ctx context.Context, network string, pools spacePools) ([]pool.Pool, error) {
 	overlapping := slices.DeleteFunc(slices.Clone(pools.others), func(other pool.Pool) bool {
 		hasBeenActive := other.Status.Finalizer
 		return !hasBeenActive || !slices.ContainsFunc(pools.own, func(p pool.Pool) bool { return p.Spec.CIDR.Overlaps(other.Spec.CIDR) })
@@ -99,7 +98,7 @@ func (n *NodeAccess) findUncheckedPools(ctx context.Context, network string, poo
 	if len(overlapping) == 0 {
 		return nil, nil
 	}
-	hasAddress, err := n.Spaces.OpenOwn().HasOwnAllocation(ctx, n.Self.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
+	hasAddress, err := n.IPAM.HasOwnAllocation(ctx, n.Self.Name, func(slot block.Slot) bool { return isOnNetwork(slot, network) })
 	if err != nil || hasAddress {
 		return nil, err
 	}
@@ -112,7 +111,7 @@ func (n *NodeAccess) findUncheckedPools(ctx context.Context, network string, poo
 func (a *AddAttempt) checkNetworkHasNotMoved(ctx context.Context) error {
 	network := a.request.Network
 	for _, p := range a.uncheckedPools {
-		blocks, err := a.node.Spaces.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
+		blocks, err := a.node.Others.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})
 		if err != nil {
 			return fmt.Errorf("list the blocks of pool %s: %w", p.Name, err)
 		}
@@ -124,7 +123,7 @@ func (a *AddAttempt) checkNetworkHasNotMoved(ctx context.Context) error {
 				return &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: fmt.Sprintf(
 					"network %s still has IP addresses in %s, and %s would assign them again: %s of pool %s belongs to %s; "+
 						"restore ipam.addressSpace, or first stop all pods and containers of the network; separate networks need different names",
-					network, describeSpace(p.Spec.AddressSpace), describeSpace(a.node.AddressSpace), addr, p.Name, slot.DescribeOwner())}
+					network, describeSpace(p.Spec.AddressSpace), describeSpace(a.node.Name), addr, p.Name, slot.DescribeOwner())}
 			}
 		}
 	}

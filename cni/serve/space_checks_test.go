@@ -10,25 +10,14 @@ import (
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
-	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// attachThrough is a Library that serves each ADD with its own function.
-type attachThrough struct {
-	*ipam.Client
-	attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
-}
-
-func (l attachThrough) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-	return l.attach(ctx, r)
-}
-
 // Two nodes have different spaces for one network, and its first two ADDs overlap.
 func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
 	spaces := memstore.New(memstore.Options{}).Store().Spaces
-	openOn := func(node, space string) Space {
+	openOn := func(node, space string) *testNode {
 		spec := pool.Spec{
 			CIDR: netip.MustParsePrefix("10.0.0.0/28"), AddressSpace: space,
 			AssignmentMode: pool.Manual, AllowedUses: []pool.Use{pool.UseWorkload},
@@ -36,24 +25,24 @@ func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
 		if _, err := spaces.Open(space).Pools.Create(t.Context(), space, pool.Pool{Name: space, Spec: spec.WithDefaults()}); err != nil {
 			t.Fatal(err)
 		}
-		return NewRouter(spaces, func(store datastore.Store) Space {
-			client := ipam.New(store, ipam.Options{})
-			return Space{&Service{IPAM: client, Node: pool.Node{Name: node}}, client}
-		}, nil).Open(space)
+		access := NewSpaceAccess(spaces)
+		n := newTestNode(t, node, ipam.New(access.Store.Open(space), ipam.Options{}))
+		n.Name, n.Others = space, access
+		return n
 	}
 	blue, red := openOn("node-a", "blue"), openOn("node-b", "red")
 
-	blue.IPAM = attachThrough{blue.Client, func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+	blue.attach = func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
 		if _, err := red.Add(ctx, agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1, AddressSpace: "red"}); err != nil {
 			t.Fatal(err)
 		}
-		return blue.Client.Attach(ctx, r)
-	}}
+		return blue.IPAM.Attach(ctx, r)
+	}
 	got, err := blue.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, AddressSpace: "blue"})
 	if err == nil || agentapi.AsError(err).Code != agentapi.CodeBadConfig {
 		t.Errorf("the second ADD returned %v, %v; want it refused", got, err)
 	}
-	if held, err := blue.Client.HostAllocations(t.Context(), "node-a"); err != nil || len(held) > 0 {
+	if held, err := blue.IPAM.HostAllocations(t.Context(), "node-a"); err != nil || len(held) > 0 {
 		t.Errorf("the refused ADD keeps %v, %v", held, err)
 	}
 }

@@ -37,14 +37,6 @@ func MayHold(s Slot, a Attachment) bool {
 	return s.Holds(a) || (isSameInterface && IsRebuilt(s))
 }
 
-// MayHoldForDel is Holds for the attachment of a DEL. With anyNetwork it compares the network of no record.
-func MayHoldForDel(s Slot, a Attachment, anyNetwork bool) bool {
-	holdsOn := func(network string) bool {
-		return s.Holds(Attachment{Network: network, ContainerID: a.ContainerID, IfName: a.IfName})
-	}
-	return MayHold(s, a) || (anyNetwork && (holdsOn(s.Active.Network) || holdsOn(s.Alternate.Network)))
-}
-
 // IsOfInterface reports whether the recorded owner o is the interface of a in the pod with this UID, in any sandbox.
 // If o names no interface, the network decides.
 func IsOfInterface(o Owner, podUID string, a Attachment) bool {

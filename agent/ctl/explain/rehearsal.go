@@ -53,25 +53,22 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveRead
 
 	// An invalid annotation is a result, and so is a failure of Attach. A missing permission is the operator's, and
 	// says nothing about the agent.
-	request, err := attacher.Pods.Read(ctx, requestOfPod(n, pod))
+	sent := requestOfPod(n, pod)
+	request, err := attacher.Pods.Read(ctx, sent)
 	if coded, isCoded := errors.AsType[*agentapi.Error](err); isCoded && coded.Code == agentapi.CodeBadConfig {
 		return addResult{err: err}, nil
 	}
 	if err != nil {
 		return addResult{}, err
 	}
-	node := serve.NodeAccess{Self: pool.Node{Name: pod.Node}, AddressSpace: n.request.AddressSpace, ReadLabels: attacher.Pods.NodeLabels}
-	attempt, err := node.Begin(ctx, request.AddInput)
-	if err != nil {
+	labels, _ := attacher.Pods.NodeLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
+	space := serve.Space{Name: sent.AddressSpace, Self: pool.Node{Name: pod.Node}, IPAM: lib, ReadLabels: attacher.Pods.NodeLabels}
+	outcome, err := space.Allocate(ctx, sent, podattach.Pod{Attacher: attacher, Request: request}, serve.Terms{})
+	if store.IsForbidden(err) {
 		return addResult{}, err
 	}
-	attempt.ToLibrary.Accept = func(got ipam.Assigned) error { return attempt.Verify(ctx, got) }
-	labels, _ := node.ReadLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
-	result := addResult{request: request, requests: poolRequests(s, request.AddInput, pool.Node{Name: pod.Node, Labels: labels})}
-	if result.assigned, result.err = attacher.Attach(ctx, request, attempt.ToLibrary); store.IsForbidden(result.err) {
-		return addResult{}, result.err
-	}
-	return result, nil
+	requests := poolRequests(s, request.AddInput, pool.Node{Name: pod.Node, Labels: labels})
+	return addResult{request: request, requests: requests, assigned: outcome.Assigned, err: err}, nil
 }
 
 // requestOfPod returns the request that the plugin would send for the eth0 of a pod.

@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -222,6 +223,12 @@ func (l *Ledger) End(matches func(Entry) bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.end(matches)
+}
+
+// EndByDel removes the entries that a DEL ends.
+func (l *Ledger) EndByDel(r ipam.DetachRequest) error {
+	r = r.Among(l.ListNetworks(r.Attachment))
+	return l.End(func(e Entry) bool { return r.Ends(e.Attachment(), e.IsGuess) })
 }
 
 // EndForGood is End for attachments that the runtime is done with, see NoteEnded.

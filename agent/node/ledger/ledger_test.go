@@ -16,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -235,6 +236,22 @@ func TestNetworksOfAnInterface(t *testing.T) {
 		a.Network, a.ContainerID = "renamed", container
 		if got := l.FindNetwork(a); got != want {
 			t.Errorf("%s: got %v, want %s", container, got, want)
+		}
+	}
+}
+
+// The sandbox still has the addresses of its other interfaces, also if they are on the same network (INV-10).
+func TestDelEndsOnlyTheEntryOfItsInterface(t *testing.T) {
+	for _, isRenamed := range []bool{false, true} {
+		l, first, second := load(t, t.TempDir(), "1"), entry("a", "a1", 1), entry("a", "a1", 2)
+		second.IfName = "net1"
+		del := ipam.DetachRequest{Attachment: first.Attachment(), AnyNetwork: true}
+		if isRenamed {
+			del.Network = "renamed"
+		}
+		must(t, errors.Join(l.Put(first), l.Put(second), l.EndByDel(del)))
+		if left := l.Select(func(Entry) bool { return true }); len(left) != 1 || left[0].Key != second.Key {
+			t.Errorf("the DEL of eth0 on the network %s has left %+v, want only the entry of net1", del.Network, left)
 		}
 	}
 }

@@ -101,15 +101,9 @@ func attach(t *testing.T, a Attacher, r agentapi.AddRequest) (none agentapi.AddR
 	if err != nil {
 		return none, err
 	}
-	attempt, err := (&serve.NodeAccess{Self: pool.Node{Name: "n1"}, ReadLabels: a.Pods.NodeLabels}).Begin(t.Context(), p.AddInput)
-	if err != nil {
-		return none, err
-	}
-	got, err := a.Attach(t.Context(), p, attempt.ToLibrary)
-	if err != nil {
-		return none, err
-	}
-	return attempt.Reply(t.Context(), r, got)
+	space := serve.Space{Self: pool.Node{Name: "n1"}, IPAM: a.IPAM, ReadLabels: a.Pods.NodeLabels}
+	outcome, err := space.Allocate(t.Context(), r, Pod{a, p}, serve.Terms{})
+	return outcome.Reply, err
 }
 
 func TestRecordOfAKeptAddressNamesItsKeeper(t *testing.T) {

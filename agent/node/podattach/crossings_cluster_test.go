@@ -414,17 +414,9 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 	if err != nil {
 		return nil, nil, err
 	}
-	node := serve.NodeAccess{Self: pool.Node{Name: p.Node}, Records: w.lib, ReadLabels: a.Pods.NodeLabels}
-	attempt, err := node.Begin(ctx, request.AddInput)
-	if err != nil {
-		return nil, nil, err
-	}
-	attempt.ToLibrary.Accept = func(assigned ipam.Assigned) error { return attempt.Verify(ctx, assigned) }
-	assigned, err := a.Attach(ctx, request, attempt.ToLibrary)
-	if err != nil {
-		return nil, nil, attempt.Fail(ctx, err)
-	}
-	reply, err := attempt.Reply(ctx, r, assigned)
+	space := serve.Space{Self: pool.Node{Name: p.Node}, IPAM: w.lib, ReadLabels: a.Pods.NodeLabels}
+	outcome, err := space.Allocate(ctx, r, Pod{a, request}, serve.Terms{})
+	reply := outcome.Reply
 	for _, address := range reply.Addresses {
 		got = append(got, address.Addr)
 	}

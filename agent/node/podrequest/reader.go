@@ -44,7 +44,7 @@ type LiveReader interface {
 	NetworkConfig(context.Context, multus.Network) (string, error)
 }
 
-// Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and serve.Router implement it.
+// Sandboxes knows the interfaces to which Allod has given addresses; ipam.Client and serve.Sandboxes implement it.
 type Sandboxes interface {
 	SandboxHas(ctx context.Context, node, containerID, ifName string) (bool, error)
 }

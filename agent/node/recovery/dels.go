@@ -14,39 +14,14 @@ import (
 
 // This file has the Recorder's part in a DEL and in a CNI GC.
 
-// FindNetwork returns the name under which a DEL must be queued.
-func (rec *Recorder) FindNetwork(r agentapi.DelRequest) string {
-	_ = rec.Load() // BeginDel reports the error
-	return rec.Ledger.FindNetwork(block.Attachment(r.Attachment))
-}
-
-// BeginDel ends the entries of an attachment. That comes first, so that it also holds for a DEL that is then queued.
-func (rec *Recorder) BeginDel(r agentapi.DelRequest) error {
-	if err := rec.Load(); err != nil {
-		return err
-	}
-	a := block.Attachment(r.Attachment)
-	if r.AnyNetwork && !slices.Contains(rec.Ledger.ListNetworks(a), r.Network) { // as in ipam.DetachRequest
-		return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOfInterface(a) })
-	}
-	return rec.Ledger.End(func(e ledger.Entry) bool { return e.IsOf(a) })
-}
-
-// FinishDel notes that an attachment has ended. That comes last, because hidesEntry needs to know whether it had before.
-func (rec *Recorder) FinishDel(r agentapi.DelRequest) {
-	rec.Ledger.NoteEnded(block.Attachment(r.Attachment))
-}
-
 // IsStillUsed tells the DEL r whether it must keep a record. The kubelet repeats the DEL of a dead sandbox while the
 // next one runs, and a record from a pod's report names neither.
-func (rec *Recorder) IsStillUsed(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool {
-	a := block.Attachment(r.Attachment)
-	// BeginDel has left only the entries of other networks. In their address spaces no record has the name in r.
-	if rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && e.IsOfInterface(a) }) {
+func (rec *Recorder) IsStillUsed(ctx context.Context, r ipam.DetachRequest, h ipam.Allocation) bool {
+	// Ledger.EndByDel has left only the entries of other networks. In their address spaces no record has the name in r.
+	if rec.Ledger.HasHolder(h.Addr, func(e ledger.Entry) bool { return e.Space == rec.Space && e.IsOfInterface(r.Attachment) }) {
 		return true
 	}
-	namesSandbox := block.MayHoldForDel(h.Slot, a, r.AnyNetwork)
-	return rec.hidesEntry(h) || (!namesSandbox && rec.HasOtherSandbox(ctx, r, h))
+	return rec.hidesEntry(h) || (!r.EndsSandboxOf(h.Slot) && rec.Sandboxes.HasOtherSandbox(ctx, r, h))
 }
 
 // hidesEntry reports whether a sandbox has the address of h, and h does not name it.

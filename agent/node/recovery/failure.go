@@ -43,9 +43,12 @@ func (f Failure) isAllAllocated() bool {
 	return !slices.ContainsFunc(full.Pools, func(p ipam.PoolReport) bool { return p.Blocks > 0 || p.Reserved.Sign() > 0 || p.Barred.Sign() > 0 })
 }
 
+// MayBeWithheld reports whether DropEnded or FindExempt can help.
+func (f Failure) MayBeWithheld() bool { return !apiclient.IsOutage(f.Err) && !f.isAllAllocated() }
+
 // DropEnded drops the reports or entries that have ended unnoticed, and reports whether there were any.
 func (rec *Recorder) DropEnded(ctx context.Context, f Failure) bool {
-	return !apiclient.IsOutage(f.Err) && !f.isAllAllocated() && rec.Recheck(ctx, f)
+	return f.MayBeWithheld() && rec.Recheck(ctx, f)
 }
 
 // Exempt are addresses that the collector withholds, but not from the pod that reports them.
@@ -53,9 +56,6 @@ type Exempt []netip.Addr
 
 // RemoveFrom is the ipam.AutoAssignRequest.EditReservation of that pod.
 func (e Exempt) RemoveFrom(stored pool.Reservation) pool.Reservation {
-	if len(e) == 0 {
-		return stored
-	}
 	return withheld.Without(stored, e)
 }
 

@@ -153,7 +153,7 @@ func (f fake) HolderState(context.Context, block.Owner) (vmipam.HolderState, err
 	return f.to.holderState, f.to.errs["Fate"]
 }
 
-func (f fake) HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Allocation) bool {
+func (f fake) HasOtherSandbox(context.Context, ipam.DetachRequest, ipam.Allocation) bool {
 	return f.to.hasOtherSandbox
 }
 

@@ -16,7 +16,6 @@ import (
 
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/ledger"
-	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -61,7 +60,7 @@ func TestGuestIPOfAGuestOutlastsALoss(t *testing.T) {
 		{"another pod has got it", func(s testSpace) { must(s.t, s.book(addr2, slotOf(sandboxOwner("u2")))) }, false, true},
 		{"the guest has migrated on", func(s testSpace) {
 			s.vmi.Migration = vmipam.Migration{UID: "m2", TargetPod: "next"}
-			must(s.t, s.Recorder.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}}))
+			must(s.t, s.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: block.Attachment{Network: "net", ContainerID: "u1", IfName: "pod1"}}))
 			must(s.t, s.Recorder.Ledger.Load(), s.compare(), s.deleteBlock()) // a new agent, and a second loss
 		}, true, false},
 		{"the interface is unplugged", func(s testSpace) { s.vmi.BridgedLinks = nil }, false, false},
@@ -111,7 +110,7 @@ func TestFirstInterfaceLeavesAGuestIPOnlyOnASecondaryNetwork(t *testing.T) {
 		r := requestOf(sandboxOwner("u1"))
 		r.MainPlugin, r.HostLink = w.Plugin, w.Link
 		r.Meta = kube.Meta{FirstNetwork: multus.ParseNetworks(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
-		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: r.Attachment}))
+		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: block.Attachment(r.Attachment)}))
 		if got := s.Recorder.Ledger.ListWithGuestIPs(""); (len(got) > 0) != (firstNetwork != "") {
 			t.Errorf("on %s: got %+v", w.Plugin, got)
 		}
@@ -158,7 +157,7 @@ func TestEndedLauncherKeepsItsAddressUntilTheNextHasIt(t *testing.T) {
 		if next := with(sandboxOwner("u2"), func(o *block.Owner) { o.VM, o.VMUID, o.VMIUID = "db", "vm", "vmi" }); hasNext {
 			must(t, s.book(addr2, block.Slot{Type: block.VM, Handle: vmipam.Handles(next)[0], Active: next}))
 		}
-		must(t, s.Recorder.Ledger.Put(e), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment(e.Attachment())}), s.compare())
+		must(t, s.Recorder.Ledger.Put(e), s.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: e.Attachment()}), s.compare())
 		if got, kept := s.readRecord(addr2), s.Recorder.Ledger.ListWithGuestIPs(""); !got.OfVM() || (len(kept) == 0) != hasNext {
 			t.Errorf("next launcher %t: the record is %+v, and the ledger keeps %v", hasNext, got, kept)
 		}
@@ -190,7 +189,7 @@ func TestSandboxWithoutAGuestLeavesNoGuestIP(t *testing.T) {
 			s := newSpace(t)
 			s.pods, s.vmi = tt.pods, vmipam.Instance{UID: "vmi", VMUID: "vm", BridgedLinks: []string{"pod1"}, Migration: tt.last}
 			l := s.Recorder.Ledger
-			must(t, l.Put(e), s.Recorder.BeginDel(agentapi.DelRequest{Attachment: agentapi.Attachment(e.Attachment())}), l.Load(), s.compare(), l.Load())
+			must(t, l.Put(e), s.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: e.Attachment()}), l.Load(), s.compare(), l.Load())
 			if got, kept := s.readRecord(addr2), l.ListWithGuestIPs(""); got.OfVM() != tt.isGuestIP || (len(kept) > 0) != tt.isGuestIP {
 				t.Errorf("the record is %+v, and the ledger keeps %v", got, kept)
 			}

@@ -78,7 +78,7 @@ func TestMissingEntries(t *testing.T) {
 		{"from an annotation for the entry's interface", reportedSlot(), annotated("eth0", addr2), "", ""},
 		{"from an annotation that has changed", reportedSlot(), annotated("", addr3.Next()), "", ""},
 		{"its own entry lacks the address", added, func(s testSpace) { stopped(s); hasOther(func(e *ledger.Entry) { e.Addresses[0].Seq = later })(s) }, "u1", ""},
-		{"it looks later, but has ended", added, func(s testSpace) { replacedAt(earlier)(s); s.Recorder.FinishDel(delOf("u1")) }, "", ""},
+		{"it looks later, but has ended", added, func(s testSpace) { replacedAt(earlier)(s); s.Recorder.Ledger.NoteEnded(delOf("u1").Attachment) }, "", ""},
 		{"replaced, but another pod has the address", added, func(s testSpace) {
 			replacedAt(later, "u2")(s)
 			must(s.t, s.Recorder.Ledger.Put(with(entryOf("u2", "10.0.0.2"), asGuess)))
@@ -157,7 +157,7 @@ func TestReportedRecordStaysUnlessItsSandboxHasEnded(t *testing.T) {
 	e.Addresses[0].Seq = uint64(time.Now().Add(time.Hour).UnixNano())
 	must(t, s.Recorder.Ledger.Put(e), s.book(addr3, slotOf(nextSandbox())), s.compare())
 	s.wantHolders(addr3, "next", "")
-	s.Recorder.FinishDel(delOf("next"))
+	s.Recorder.Ledger.NoteEnded(delOf("next").Attachment)
 	must(t, s.compare())
 	s.wantHolders(addr3, "", "")
 }

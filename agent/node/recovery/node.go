@@ -25,7 +25,6 @@ import (
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/internal/rules/usage"
 	"github.com/allod/allod/internal/storecache"
-	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -67,8 +66,7 @@ type HostInspector interface {
 	PodNetwork() string
 	// ListSandboxes returns all sandboxes by container ID, or an error if no runtime can tell.
 	ListSandboxes(context.Context) (map[string]sweep.Sandbox, error)
-	// HasOtherSandbox is Recorder.HasOtherSandbox.
-	HasOtherSandbox(context.Context, agentapi.DelRequest, ipam.Allocation) bool
+	SandboxFinder
 }
 
 // Reader reads from the API server; kube.Reader implements it.

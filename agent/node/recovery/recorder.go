@@ -47,9 +47,14 @@ type Recorder struct {
 	ListReports func(context.Context, blockQuery) ([]withheld.Report, error)
 	// IsCurrent reports whether the node shows that the pod of an ADD runs in the sandbox of other, and not in that of the ADD.
 	IsCurrent func(ctx context.Context, other ledger.Entry) bool
+	Sandboxes SandboxFinder
+	GuestIPs  GuestIPFinder
+}
+
+// SandboxFinder looks at the sandboxes of the node. node.recoveryHost implements it in the agent, and node.machine in direct mode.
+type SandboxFinder interface {
 	// HasOtherSandbox reports whether the pod of r may have the address of h in another sandbox than that of r.
-	HasOtherSandbox func(ctx context.Context, r agentapi.DelRequest, h ipam.Allocation) bool
-	GuestIPs        GuestIPFinder
+	HasOtherSandbox(ctx context.Context, r ipam.DetachRequest, h ipam.Allocation) bool
 }
 
 // errWithheld means that a pod reports an address which is not recorded for it.

@@ -62,7 +62,7 @@ func TestLateAddTakesNothing(t *testing.T) {
 	for name, prove := range map[string]func(testSpace){
 		"the other sandbox runs": func(s testSpace) { s.sandboxes = ready("u1") },
 		"its sandbox has had a DEL": func(s testSpace) {
-			s.Recorder.FinishDel(delOf("next"))
+			s.Recorder.Ledger.NoteEnded(delOf("next").Attachment)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestLateAddTakesNothing(t *testing.T) {
 				must(t, s.Recorder.Ledger.End(isAny))
 			}
 			s.sandboxes = ready()
-			s.Recorder.FinishDel(delOf("u1"))
+			s.Recorder.Ledger.NoteEnded(delOf("u1").Attachment)
 			must(t, s.add(nextSandbox()))
 			s.wantHolders(addr2, "next", "next")
 		})
@@ -88,7 +88,7 @@ func TestWithoutARuntimeTheKubeletSaysWhichSandboxRuns(t *testing.T) {
 	for name, end := range map[string]func(testSpace){
 		"the kubelet reports no sandbox": func(s testSpace) { s.pods[0].HasSandbox = false },
 		"it reports another address":     func(s testSpace) { s.pods[0].IPs = []netip.Addr{addr2.Next()} },
-		"the sandbox has had a DEL":      func(s testSpace) { s.Recorder.FinishDel(delOf("u1")) },
+		"the sandbox has had a DEL":      func(s testSpace) { s.Recorder.Ledger.NoteEnded(delOf("u1").Attachment) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSpace(t)
@@ -178,23 +178,23 @@ func TestKeptAddressThatAnotherPodHas(t *testing.T) {
 	}
 }
 
-func delOf(uid string) agentapi.DelRequest {
-	return agentapi.DelRequest{Attachment: agentapi.Attachment(sandboxOwner(uid).Attachment())}
+func delOf(uid string) ipam.DetachRequest {
+	return ipam.DetachRequest{Attachment: sandboxOwner(uid).Attachment()}
 }
 
 // A backup names pod u1 for the address that u2 has now (INV-2).
 func TestDelAndGCKeepTheAddressOfAnotherEntry(t *testing.T) {
 	s := newSpace(t)
 	b := s.Recorder
-	must(t, s.add(sandboxOwner("u1"), addr2), b.BeginDel(delOf("u1")))
-	b.FinishDel(delOf("u1"))
-	must(t, b.Ledger.Put(entryOf("u2", "10.0.0.2")), b.BeginDel(delOf("u1")))
+	must(t, s.add(sandboxOwner("u1"), addr2), b.Ledger.EndByDel(delOf("u1")))
+	b.Ledger.NoteEnded(delOf("u1").Attachment)
+	must(t, b.Ledger.Put(entryOf("u2", "10.0.0.2")), b.Ledger.EndByDel(delOf("u1")))
 	for _, step := range []struct {
 		gc     agentapi.GCRequest
 		isKept bool
 	}{
 		{agentapi.GCRequest{Network: "lan"}, true},
-		{agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{delOf("u2").Attachment}}, true},
+		{agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{agentapi.Attachment(delOf("u2").Attachment)}}, true},
 		{agentapi.GCRequest{Network: "net"}, false},
 	} {
 		kept, err := b.BeginGC(t.Context(), step.gc)
@@ -213,7 +213,7 @@ func TestUnreadableLedgerFailsEachRequest(t *testing.T) {
 	b := &Recorder{Load: func() error { return os.ErrPermission }}
 	errAdd := b.BeginAdd(agentapi.AddRequest{})
 	_, errGC := b.BeginGC(t.Context(), agentapi.GCRequest{})
-	for verb, err := range map[string]error{"ADD": errAdd, "DEL": b.BeginDel(delOf("u1")), "GC": errGC} {
+	for verb, err := range map[string]error{"ADD": errAdd, "GC": errGC} {
 		if !errors.Is(err, os.ErrPermission) {
 			t.Errorf("%s: %v", verb, err)
 		}
@@ -224,7 +224,7 @@ func TestAnsweredProbeEndsTheEntry(t *testing.T) {
 	for want, probe := range map[string]*agentapi.ProbeReport{"u1": {}, "": {Found: []agentapi.OtherMachine{{Addr: addr2}}}} {
 		s := newSpace(t)
 		must(t, s.add(sandboxOwner("u1"), addr2))
-		r := agentapi.AddRequest{Attachment: delOf("u1").Attachment, Probe: probe}
+		r := agentapi.AddRequest{Attachment: agentapi.Attachment(delOf("u1").Attachment), Probe: probe}
 		must(t, s.Recorder.BeginAdd(r))
 		s.wantHolders(addr2, "u1", want)
 	}

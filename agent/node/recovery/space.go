@@ -63,7 +63,7 @@ func (c *Coordinator) OpenSpace(store datastore.Store, o Options) *Space {
 		Node: c.agent.Node, Space: s.name, Ledger: c.agent.Ledger, GuestIPs: c.agent.guestIPFinder(),
 		Load:    func() error { return nil }, // the agent has done that when it took the host lock
 		ReadPod: c.agent.Cluster.ReadPod, ListLaunchers: c.agent.Cluster.ListLaunchers,
-		ListReports: s.listReports, IsCurrent: s.isCurrent, HasOtherSandbox: c.agent.Host.HasOtherSandbox,
+		ListReports: s.listReports, IsCurrent: s.isCurrent, Sandboxes: c.agent.Host,
 		Store: s.Cache.Store(), Recheck: s.others.recheck, NewGuard: func(who Applicant) *ipam.Guard { return s.newGuard(who, o.IsUsedByPeer) },
 	}
 	o.Client.Warm, o.Client.Guard = &o.Warm, s.Recorder.NewGuard(Applicant{})

@@ -19,7 +19,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-func service(t *testing.T) (*Service, *memstore.Store, *memstore.Faults) {
+func service(t *testing.T) (*testNode, *memstore.Store, *memstore.Faults) {
 	t.Helper()
 	mem := memstore.New(memstore.Options{})
 	s := pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/28"), Gateway: pool.Gateway{First: true}, BlockSize: 30}
@@ -27,14 +27,14 @@ func service(t *testing.T) (*Service, *memstore.Store, *memstore.Faults) {
 		t.Fatal(err)
 	}
 	store, faults := mem.Client("service")
-	return &Service{IPAM: ipam.New(store, ipam.Options{}), Node: pool.Node{Name: "node-a"}}, mem, faults
+	return newTestNode(t, "node-a", ipam.New(store, ipam.Options{})), mem, faults
 }
 
 func attachment(id string) agentapi.Attachment {
 	return agentapi.Attachment{Network: "net", ContainerID: id, IfName: "eth0"}
 }
 
-func add(t *testing.T, s *Service, id string) agentapi.Address {
+func add(t *testing.T, s *testNode, id string) agentapi.Address {
 	t.Helper()
 	got, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment(id), Num4: 1})
 	if err != nil || len(got.Addresses) != 1 {
@@ -54,7 +54,7 @@ func TestAddReply(t *testing.T) {
 // The plugin of 04ad5e65 refuses a reply, and ignores a mismatch, that does not repeat the address space.
 func TestAnswersRepeatTheAddressSpace(t *testing.T) {
 	s, _, _ := service(t)
-	s.AddressSpace = "blue"
+	s.Name = "blue"
 	reply, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, AddressSpace: "blue"})
 	if err != nil || reply.AddressSpace != "blue" {
 		t.Errorf("ADD: %+v, %v", reply, err)
@@ -80,7 +80,7 @@ func TestOtherGateway(t *testing.T) {
 			t.Errorf("%s: %v", id, err)
 		}
 	}
-	held, err := s.IPAM.(*ipam.Client).HostAllocations(t.Context(), "node-a")
+	held, err := s.IPAM.HostAllocations(t.Context(), "node-a")
 	if err != nil || len(held) != 1 || held[0].Addr != had.Addr {
 		t.Errorf("held: %+v, %v; want %s alone", held, err, had.Addr)
 	}
@@ -165,7 +165,7 @@ func TestUnreachableStore(t *testing.T) {
 	add(t, s, "c1")
 	faults.DeadFrom(len(faults.Ops()) + 1)
 	for name, err := range map[string]error{
-		"DEL": s.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")}),
+		"DEL": s.Release(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")}),
 		"GC":  s.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}}),
 	} {
 		if got := agentapi.AsError(err); err == nil || got.Code != agentapi.CodeTryAgain {
@@ -199,7 +199,7 @@ func TestGC(t *testing.T) {
 // STATUS fails if the node lacks something, and the error names the cause. A fault of the pools fails
 // the ADD instead.
 func TestStatus(t *testing.T) {
-	s := &Service{IPAM: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{}), Node: pool.Node{Name: "n"}}
+	s := newTestNode(t, "n", ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{}))
 	for _, lacks := range []error{nil, errors.New("no credential")} {
 		s.Lacks = func(context.Context) error { return lacks }
 		err := s.Status(t.Context())
@@ -215,8 +215,7 @@ func TestStatus(t *testing.T) {
 // Case R8: the wait for the host lock does not count towards the time limit of the request.
 func TestLockThenClock(t *testing.T) {
 	s, _, faults := service(t)
-	d := onHost(t, s)
-	release, err := d.Lock.Exclusive(t.Context())
+	release, err := s.lock.Exclusive(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +229,7 @@ func TestLockThenClock(t *testing.T) {
 	started, done := make(chan struct{}), make(chan error)
 	go func() {
 		close(started)
-		done <- d.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")})
+		done <- s.Del(t.Context(), agentapi.DelRequest{Attachment: attachment("c1")})
 	}()
 	<-started
 	released := time.Now()
@@ -297,9 +296,9 @@ func TestAddRecordsItsOwner(t *testing.T) {
 
 // An address that has not passed each check may be in use elsewhere (INV-1).
 func TestAddThatCannotBeCheckedKeepsNoAddress(t *testing.T) {
-	for name, change := range map[string]func(*Service){
-		"the host's addresses are unknown": func(s *Service) { s.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported } },
-		"the second address is not permitted": func(s *Service) {
+	for name, change := range map[string]func(*testNode){
+		"the host's addresses are unknown": func(s *testNode) { s.HostAddrs = func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported } },
+		"the second address is not permitted": func(s *testNode) {
 			calls := 0
 			s.Permits = func(context.Context, ipam.Assignment) error {
 				if calls++; calls > 1 {

@@ -21,11 +21,13 @@ var allSpaces = []string{"", "blue", "red"}
 
 // twins is node-a on a store with the pool 10.0.0.0/28 in each of allSpaces.
 type twins struct {
-	*Service // of the default space
-	t        *testing.T
-	store    *datastore.Spaces
-	down     string // the space whose blocks cannot be listed
-	errList  error  // of the list of the node's spaces
+	*Server
+	access  *SpaceAccess
+	permits func(context.Context, ipam.Assignment) error
+	t       *testing.T
+	store   *datastore.Spaces
+	down    string // the space whose blocks cannot be listed
+	errList error  // of the list of the node's spaces
 }
 
 type unlistedBlocks struct {
@@ -65,12 +67,18 @@ func newTwins(t *testing.T) *twins {
 		}
 		return store
 	}
-	open := func(store datastore.Store) Space {
-		client := ipam.New(store, ipam.Options{})
-		return Space{&Service{IPAM: client, Node: pool.Node{Name: "node-a"}}, client}
-	}
-	n.Service = NewRouter(&faulty, open, func(context.Context) ([]string, error) { return allSpaces[1:], n.errList }).Open("").Service
+	n.access, n.Server = NewSpaceAccess(&faulty), newTestNode(t, "node-a", nil).Server
+	n.Spaces = n
 	return n
+}
+
+func (n *twins) Open(name string) *Space {
+	lib := ipam.New(n.access.Store.Open(name), ipam.Options{})
+	return &Space{Name: name, Self: pool.Node{Name: n.Node}, IPAM: lib, Pods: Containers{lib}, Ledger: &fakeLedger{}, Others: n.access, Permits: n.permits}
+}
+
+func (n *twins) ListUsed(context.Context, *agentapi.DelRequest) ([]string, error) {
+	return allSpaces, n.errList
 }
 
 // book records 10.0.0.5 in a space. Without a container ID the record is one from a pod's report.
@@ -80,7 +88,7 @@ func (n *twins) book(space, network, containerID string) {
 	if containerID == "" {
 		b.Handle = ipam.WorkloadHandle(o.Namespace, o.Pod)
 	}
-	must(n.t, ipam.New(n.store.Open(space), ipam.Options{}).Book(n.t.Context(), n.Node, []ipam.Booking{b})[0])
+	must(n.t, ipam.New(n.store.Open(space), ipam.Options{}).Book(n.t.Context(), pool.Node{Name: n.Node}, []ipam.Booking{b})[0])
 }
 
 // countHeld returns the number of the node's addresses in each of allSpaces.
@@ -96,7 +104,7 @@ func (n *twins) countHeld() (counts []int) {
 // A release visits every space, and succeeds only if it could read them all (INV-3, INV-10).
 func TestReleaseInAllSpaces(t *testing.T) {
 	for verb, release := range map[string]func(*twins) error{
-		"DEL": func(n *twins) error { return n.Del(t.Context(), del("c1")) },
+		"DEL": func(n *twins) error { return n.Release(t.Context(), del("c1")) },
 		"GC": func(n *twins) error {
 			return n.GC(t.Context(), agentapi.GCRequest{Network: "net", Valid: []agentapi.Attachment{}})
 		},
@@ -130,12 +138,8 @@ func TestDelReleasesAGuessOnlyInItsSpace(t *testing.T) {
 		n.book(space, "net", "")
 	}
 	r := agentapi.DelRequest{Attachment: attachment("c1"), Pod: agentapi.Pod{Namespace: "shop", Name: "web", UID: "u1"}, AddressSpace: "blue"}
-	if released, err := n.Release(t.Context(), r); err != nil || len(released) != 1 || !slices.Equal(n.countHeld(), []int{1, 0, 1}) {
-		t.Errorf("released %v, %v, and %v are left", released, err, n.countHeld())
-	}
-	n.Router = nil
-	if err := n.Del(t.Context(), r); err != nil || n.countHeld()[0] != 0 {
-		t.Errorf("without a Router: %v, and %v are left", err, n.countHeld())
+	if err := n.Release(t.Context(), r); err != nil || !slices.Equal(n.countHeld(), []int{1, 0, 1}) {
+		t.Errorf("%v, and %v are left", err, n.countHeld())
 	}
 }
 
@@ -154,17 +158,12 @@ func TestAddInASpace(t *testing.T) {
 		"the same, beside another here": {func(n *twins) { n.book("", "net", "c0"); n.book("blue", "other", "c0") }, false},
 		"red cannot be read":            {func(n *twins) { n.down = "red" }, false},
 		"the pools cannot be read": {func(n *twins) {
-			n.Router.ListPools = func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
+			n.access.ListPools = func(context.Context, datastore.Query) ([]datastore.Entry[string, pool.Pool], error) {
 				return nil, memstore.ErrUnreachable
 			}
 		}, false},
 		"another check refuses it": {func(n *twins) {
-			open := n.Router.Open
-			n.Router.Open = func(name string) Space {
-				s := open(name)
-				s.Permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
-				return s
-			}
+			n.permits = func(context.Context, ipam.Assignment) error { return errors.ErrUnsupported }
 		}, false},
 	} {
 		n := newTwins(t)
@@ -190,7 +189,7 @@ func TestSandboxHasInAnySpace(t *testing.T) {
 	for _, down := range []string{"none", ""} {
 		n.down = down
 		for id, want := range map[string]bool{"c1": true, "c2": false} {
-			if got, err := n.Router.SandboxHas(t.Context(), "node-a", id, "eth0"); got != want || (err != nil) != (!want && down == "") {
+			if got, err := (Sandboxes{n}).SandboxHas(t.Context(), "node-a", id, "eth0"); got != want || (err != nil) != (!want && down == "") {
 				t.Errorf("%s while %q is down: %t, %v", id, down, got, err)
 			}
 		}
@@ -224,17 +223,17 @@ func (c *countedPools) List(ctx context.Context, q datastore.Query) ([]datastore
 	return c.Table.List(ctx, q)
 }
 
-func TestFurtherStaleListsOfTheRouterCostNoCall(t *testing.T) {
+func TestFurtherStaleListsCostNoCall(t *testing.T) {
 	store := memstore.New(memstore.Options{}).Store().Spaces
 	createTwinPools(t, store)
 	counted := &countedPools{Table: store.Pools}
 	store.Pools = counted
-	router := NewRouter(store, nil, nil)
+	access := NewSpaceAccess(store)
 	for i, tt := range []struct {
 		mayBeStale bool
 		wantLists  int
 	}{{true, 1}, {true, 1}, {false, 2}, {true, 2}} {
-		got, err := router.ListPools(t.Context(), datastore.Query{MayBeStale: tt.mayBeStale})
+		got, err := access.ListPools(t.Context(), datastore.Query{MayBeStale: tt.mayBeStale})
 		if err != nil || len(got) == 0 || counted.lists != tt.wantLists {
 			t.Errorf("query %d: got %d pools after %d lists, %v", i, len(got), counted.lists, err)
 		}
