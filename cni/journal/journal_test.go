@@ -182,6 +182,26 @@ func TestRefusalIsStoredWithItsCause(t *testing.T) {
 	}
 }
 
+func TestLogNamesOnlyAnOwnerThatIsNoPodOrContainer(t *testing.T) {
+	for _, c := range []struct {
+		slot    block.Slot
+		isNamed bool
+	}{
+		{block.Slot{Active: block.Owner{Pod: "web"}}, false},
+		{block.Slot{Active: block.Owner{ContainerID: "3f9c"}}, false},
+		{block.Slot{Type: block.VM, Active: block.Owner{VM: "db", Pod: "launcher", ContainerID: "3f9c"}}, true},
+		{block.Slot{Type: block.Foreign, Active: block.Owner{ContainerID: "3f9c"}}, true},
+		{block.Slot{Type: block.VXLANTunnel}, true},
+	} {
+		var log bytes.Buffer
+		c.slot.State, c.slot.Handle = block.Allocated, "h"
+		NewRecorder(Journal{Dir: t.TempDir()}, slog.New(slog.NewTextHandler(&log, nil))).Changed(t.Context(), ipam.Change{Addr: addr, After: c.slot})
+		if strings.Contains(log.String(), " owner=") != c.isNamed {
+			t.Errorf("%+v: got %s", c.slot, &log)
+		}
+	}
+}
+
 // Nobody empties the queue here, as if the disk hung.
 func TestHangingDiskBlocksNoRequest(t *testing.T) {
 	j := Journal{Dir: t.TempDir()}

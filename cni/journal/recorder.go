@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
+	"github.com/allod/allod/ipam/block"
 )
 
 // Recorder writes allocations, releases and refusals to a log and to a journal. It never fails. A nil Recorder
@@ -113,7 +114,7 @@ func (e Entry) logAttrs() []slog.Attr {
 	if e.Addr.IsValid() {
 		attrs = append(attrs, slog.String("addr", e.Addr.String()))
 	}
-	if strings.HasPrefix(e.Owner, "pod ") || strings.HasPrefix(e.Owner, "container ") {
+	if isSandbox := e.Pod != "" || e.ContainerID != ""; isSandbox && e.Type != block.VM && e.Type != block.Foreign {
 		e.Owner = "" // The other attributes say the same.
 	}
 	for _, pair := range [...][2]string{

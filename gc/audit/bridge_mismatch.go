@@ -10,9 +10,9 @@ import (
 
 // Bridge returns the finding for a bridge whose gateway does not fit the blocks of its node. Only that node can see it.
 // The first sentence of description has the cause, and the rest says what to do.
-func Bridge(object, description string) Finding {
+func Bridge(host problem.Subject, description string) Finding {
 	cause, action := problem.CutAdvice(description)
-	found := *new(audit).add(BridgeMismatch, problem.ParseSubject(object), "%s", cause)
+	found := *new(audit).add(BridgeMismatch, host, "%s", cause)
 	found.Action = cmp.Or(action, found.Action)
 	return found
 }

@@ -35,7 +35,7 @@ func TestWithCollector(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			a := &audit{}
-			a.add(tc.code, problem.ParseSubject("address 10.64.0.9"), "").Reason = tc.reason
+			a.add(tc.code, problem.About(problem.KindAddress, "10.64.0.9"), "").Reason = tc.reason
 			got := WithCollector(a.findings, tc.is, tc.grace)[0]
 			if got.Severity != tc.want || !strings.Contains(got.Action, tc.action) {
 				t.Errorf("a %s: %s; want a %s: %s", got.Severity, got.Action, tc.want, tc.action)

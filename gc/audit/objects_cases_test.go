@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -31,7 +32,7 @@ var objectCases = []struct {
 	{
 		name: "object that does not decode",
 		plant: func(_ *testing.T, s *stage) {
-			s.Unreadable = append(s.Unreadable, snapshot.Unreadable{Object: "block 10-64-0-72-29", Err: errors.New("cut short")})
+			s.Unreadable = append(s.Unreadable, snapshot.Unreadable{Object: problem.About(problem.KindBlock, "10-64-0-72-29"), Err: errors.New("cut short")})
 		},
 		want: []finding{{UnreadableObject, "block 10-64-0-72-29", "cut short"}},
 	},
@@ -459,11 +460,20 @@ func (s *stage) tunnelAroundNode(network datastore.NodeNetwork) {
 	s.Config = new(datastore.ConfigDefaults())
 	s.Config.NodeNetwork, s.Pools[0].Spec.VXLANMode = network, pool.Always
 	s.Reservations = []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{addr}}}
-	s.Occupied = []pool.Occupied{{CIDR: addr, By: "node node-a"}}
+	s.Occupied = []pool.Occupied{{CIDR: addr, By: "node node-a", Kind: "Node", Name: "node-a"}}
 }
 
 // occupy gives a machine or the Services a reserved range of the pool.
 func (s *stage) occupy(cidr, by string) {
 	s.Occupied = []pool.Occupied{{CIDR: netip.MustParsePrefix(cidr), By: by}}
 	s.Reservations = []pool.Reservation{{Name: "r", CIDRs: []netip.Prefix{s.Occupied[0].CIDR}}}
+}
+
+func TestANodeRightlyHasOnlyItsOwnTunnelAddress(t *testing.T) {
+	slot := block.Slot{Type: block.VXLANTunnel, Active: block.Owner{Node: "a"}}
+	for o, want := range map[pool.Occupied]bool{{Kind: "Node", Name: "a"}: true, {Kind: "Node", Name: "b"}: false, {Kind: "ServiceCIDR", Name: "a"}: false} {
+		if isTunnelOf(o, slot) != want {
+			t.Errorf("%+v: want %t", o, want)
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -79,7 +80,7 @@ func TestCasesAreComplete(t *testing.T) {
 	for _, code := range moveCodes {
 		planted[code] = true
 	}
-	planted[Bridge("node a", "").Code] = true
+	planted[Bridge(problem.AboutNode("a"), "").Code] = true
 	for code := range kinds {
 		if !planted[code] {
 			t.Errorf("no case plants %s", code)
@@ -153,7 +154,7 @@ func TestInactivePoolHasTheAdviceOfItsStatus(t *testing.T) {
 }
 
 func TestBridgeFindingHasTheNodesAdvice(t *testing.T) {
-	got := Bridge("node a", "the bridge has 10.0.0.1/24. Delete it. Then wait")
+	got := Bridge(problem.AboutNode("a"), "the bridge has 10.0.0.1/24. Delete it. Then wait")
 	if got.Code != BridgeMismatch || got.Severity != SeverityProblem || got.What != "the bridge has 10.0.0.1/24" || got.Action != "Delete it. Then wait" {
 		t.Errorf("got %+v", got)
 	}

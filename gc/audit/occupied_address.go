@@ -83,7 +83,7 @@ func (a *audit) checkSharedNodeAddresses(occupied []pool.Occupied) {
 
 // isTunnelOf reports whether s is a tunnel address of the machine o, which rightly has it on an interface.
 func isTunnelOf(o pool.Occupied, s block.Slot) bool {
-	return owner.IsTunnel(s.Type) && o.By == "node "+s.Active.Node
+	return owner.IsTunnel(s.Type) && aboutOccupant(o) == problem.AboutNode(s.Active.Node)
 }
 
 func compareOccupied(x, y pool.Occupied) int {

@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/ownerlookup"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -205,7 +206,7 @@ var ownerCases = []struct {
 	{
 		name: "INV-2 a block that cannot be read may have it",
 		plant: func(_ *testing.T, s *snapshot.Snapshot, c *snapshottest.Cast) {
-			s.Unreadable = []snapshot.Unreadable{{Object: "block 10-64-9-8-29"}}
+			s.Unreadable = []snapshot.Unreadable{{Object: problem.About(problem.KindBlock, "10-64-9-8-29")}}
 			c.Pods = append(c.Pods, snapshottest.Running("web-1", "77", "10.64.9.9"))
 		},
 	},

@@ -21,7 +21,14 @@ func (a *audit) checkPoolOccupants(p pool.Pool, occupied []pool.Occupied) {
 	slices.SortFunc(inside, compareOccupied)
 	for _, o := range inside {
 		if why := tunnel.Refusal(p, []pool.Occupied{o}); why != "" {
-			a.add(PoolRefused, problem.ParseSubject(o.By), "%s", why)
+			a.add(PoolRefused, aboutOccupant(o), "%s", why)
 		}
 	}
+}
+
+func aboutOccupant(o pool.Occupied) problem.Subject {
+	if o.Kind == "Node" {
+		return problem.AboutNode(o.Name)
+	}
+	return problem.Subject{Name: o.By}
 }

@@ -29,6 +29,6 @@ func (a *audit) reportRetainedAddresses(f ObjectLookup) {
 		if len(addrs) > named {
 			more = ", …"
 		}
-		a.add(RetainedAddresses, problem.ParseSubject(keeper), "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
+		a.add(RetainedAddresses, problem.Subject{Name: keeper}, "keeps addresses that no pod has (%d): %s%s", len(addrs), strings.Join(addrs[:min(len(addrs), named)], ", "), more)
 	}
 }

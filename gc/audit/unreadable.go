@@ -10,7 +10,7 @@ import (
 // reportUnreadableObjects reports the objects that do not decode.
 func (a *audit) reportUnreadableObjects() {
 	for _, u := range a.Unreadable {
-		a.add(UnreadableObject, problem.ParseSubject(u.Object), "%v", u.Err)
+		a.add(UnreadableObject, u.Object, "%v", u.Err)
 	}
 }
 

@@ -12,12 +12,14 @@ type SubjectKind string
 
 // The kinds that readers of findings ask for.
 const (
-	KindAddress SubjectKind = "address"
-	KindNode    SubjectKind = "node"
-	KindPool    SubjectKind = "pool"
+	KindAddress  SubjectKind = "address"
+	KindAffinity SubjectKind = "affinity"
+	KindBlock    SubjectKind = "block"
+	KindNode     SubjectKind = "node"
+	KindPool     SubjectKind = "pool"
 )
 
-// Subject is what a finding is about.
+// Subject is what a finding is about. One that no reader asks for may have only a name, such as "this host".
 type Subject struct {
 	Kind SubjectKind
 	Name string
@@ -35,19 +37,8 @@ func AboutNode(name string) Subject { return About(KindNode, name) }
 // AboutPool returns the subject for a pool.
 func AboutPool(name string) Subject { return About(KindPool, name) }
 
-// ParseSubject is the inverse of [Subject.String], for callers that have a subject only as text.
-func ParseSubject(text string) Subject {
-	kind, name, _ := strings.Cut(text, " ")
-	return About(SubjectKind(kind), name)
-}
-
 // String returns the kind and the name, such as "block 10.64.0.64/29".
-func (s Subject) String() string {
-	if s.Name == "" {
-		return string(s.Kind)
-	}
-	return string(s.Kind) + " " + s.Name
-}
+func (s Subject) String() string { return strings.TrimSpace(string(s.Kind) + " " + s.Name) }
 
 // NameOf returns the name of a subject of this kind, and "" for any other.
 func (s Subject) NameOf(kind SubjectKind) string {

@@ -4,10 +4,12 @@ package problem
 
 import "testing"
 
-func TestTextSurvivesParse(t *testing.T) {
-	for text, pool := range map[string]string{"pool lan": "lan", "node lan": "", "affinity 10.0.0.0/26 of host:a": "", "journal": ""} {
-		if s := ParseSubject(text); s.String() != text || s.NameOf(KindPool) != pool {
-			t.Errorf("%q: got %#v", text, s)
+func TestSubjectHasANameOnlyForItsKind(t *testing.T) {
+	for s, want := range map[Subject]struct{ text, pool string }{
+		AboutPool("lan"): {"pool lan", "lan"}, AboutNode("lan"): {"node lan", ""}, {Name: "pool lan"}: {"pool lan", ""},
+	} {
+		if s.String() != want.text || s.NameOf(KindPool) != want.pool {
+			t.Errorf("%#v: got %q and %q", s, s, s.NameOf(KindPool))
 		}
 	}
 }

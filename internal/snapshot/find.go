@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -185,11 +186,11 @@ func (at Place) ReservedBy(rs []pool.Reservation) string {
 }
 
 // BlockObject returns the Object of an unreadable block of this address space.
-func (s Snapshot) BlockObject(cidr netip.Prefix) string {
-	return "block " + s.qualify(v1alpha1.BlockName(cidr))
+func (s Snapshot) BlockObject(cidr netip.Prefix) problem.Subject {
+	return problem.About(problem.KindBlock, s.qualify(v1alpha1.BlockName(cidr)))
 }
 
 // HandleObject returns the Object of an unreadable handle of this address space.
-func (s Snapshot) HandleObject(id block.HandleID) string {
-	return "handle " + s.qualify(v1alpha1.HandleName(id))
+func (s Snapshot) HandleObject(id block.HandleID) problem.Subject {
+	return problem.About("handle", s.qualify(v1alpha1.HandleName(id)))
 }

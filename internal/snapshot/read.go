@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -48,7 +49,7 @@ type Kind struct {
 // would seem to have no pool. Handles come after blocks, because an address is listed in its handle
 // before it becomes a VM's.
 var Kinds = withKindsInSpaces([]Kind{
-	{v1alpha1.KindPool, kv.Pools, newAddFunc("pool", func(s *Snapshot, o *v1alpha1.IPPool) (string, func(), error) {
+	{v1alpha1.KindPool, kv.Pools, newAddFunc(problem.KindPool, func(s *Snapshot, o *v1alpha1.IPPool) (string, func(), error) {
 		p, err := o.Pool()
 		return p.Name, func() { s.addPool(p) }, err
 	})},
@@ -60,11 +61,11 @@ var Kinds = withKindsInSpaces([]Kind{
 		_, c, _, err := v1alpha1.ConfigCodec().Decode(*text) // as stores read it
 		return datastore.DefaultConfig, func() { s.Config = &c }, err
 	})},
-	{v1alpha1.KindAffinity, kv.Affinities, newAddFunc("affinity", func(s *Snapshot, o *v1alpha1.BlockAffinity) (string, func(), error) {
+	{v1alpha1.KindAffinity, kv.Affinities, newAddFunc(problem.KindAffinity, func(s *Snapshot, o *v1alpha1.BlockAffinity) (string, func(), error) {
 		k, a, err := o.Affinity()
 		return v1alpha1.AffinityName(k), func() { s.Affinities = append(s.Affinities, Affinity{k, a}) }, err
 	})},
-	{v1alpha1.KindBlock, kv.Blocks, newAddFunc("block", func(s *Snapshot, o *v1alpha1.IPAMBlock) (string, func(), error) {
+	{v1alpha1.KindBlock, kv.Blocks, newAddFunc(problem.KindBlock, func(s *Snapshot, o *v1alpha1.IPAMBlock) (string, func(), error) {
 		b, err := o.Block()
 		return v1alpha1.BlockName(b.CIDR), func() { s.Blocks = append(s.Blocks, Block{Block: b, UID: string(o.UID), Labels: o.Labels}) }, err
 	})},
@@ -129,7 +130,7 @@ func (s *Snapshot) addHandle(id block.HandleID, h datastore.Handle) {
 // newAddFunc returns the Add of a kind whose objects have type T. value returns the name that belongs
 // to the content of an object, and a function that adds the content to the snapshot. An object
 // stored under another name counts as unreadable.
-func newAddFunc[T any](what string, value func(*Snapshot, *T) (name string, add func(), err error)) func(*Snapshot, string, []byte) {
+func newAddFunc[T any](kind problem.SubjectKind, value func(*Snapshot, *T) (name string, add func(), err error)) func(*Snapshot, string, []byte) {
 	return func(s *Snapshot, key string, raw []byte) {
 		err := func() error {
 			o := new(T)
@@ -147,7 +148,7 @@ func newAddFunc[T any](what string, value func(*Snapshot, *T) (name string, add 
 			return nil
 		}()
 		if err != nil {
-			s.Unreadable = append(s.Unreadable, Unreadable{Object: what + " " + s.qualify(key), Err: err})
+			s.Unreadable = append(s.Unreadable, Unreadable{Object: problem.About(kind, s.qualify(key)), Err: err})
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestRead(t *testing.T) {
 		blocks = append(blocks, b.CIDR.String())
 	}
 	for _, u := range s.Unreadable {
-		unreadable = append(unreadable, u.Object)
+		unreadable = append(unreadable, u.Object.String())
 	}
 	if diff := cmp.Diff([]string{"10.9.0.0/30", "10.64.0.0/30"}, blocks); diff != "" {
 		t.Errorf("blocks (-want +got):\n%s", diff)

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -56,7 +57,7 @@ type Affinity struct {
 
 // Unreadable is an object that does not decode.
 type Unreadable struct {
-	Object string // kind and name, "pool default-v4"
+	Object problem.Subject
 	Err    error
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/subnets"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -34,7 +35,7 @@ func readBridgeFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapsh
 func listBridgeFindings(reports map[string]*v1alpha1.NodeReport) (found []audit.Finding) {
 	for _, node := range slices.Sorted(maps.Keys(reports)) {
 		if c := meta.FindStatusCondition(reports[node].Status.Conditions, catalog.Find(string(audit.BridgeMismatch)).Condition); c != nil && c.Status == metav1.ConditionFalse {
-			found = append(found, audit.Bridge("node "+node, c.Message))
+			found = append(found, audit.Bridge(problem.AboutNode(node), c.Message))
 		}
 	}
 	return found

@@ -18,15 +18,15 @@ import (
 // nodes in occupied.
 func findRivals(host HostChecker, s snapshot.Snapshot, services []*owners.Service, occupied []pool.Occupied) (rivals []pool.Occupied, err error) {
 	finder := snapshot.NewFinder(s)
-	// addIfRival records that by uses a, if a is allocated in a slot for which isRival is true.
-	addIfRival := func(a netip.Addr, by string, isRival func(block.Slot) bool) {
-		if slices.ContainsFunc(finder.Find(a), func(at snapshot.Place) bool { return at.Slot.State == block.Allocated && isRival(at.Slot) }) {
-			rivals = append(rivals, occupiedBy(a, by))
+	// addIfRival records that the occupant uses its address, if that is allocated in a slot for which isRival is true.
+	addIfRival := func(o pool.Occupied, isRival func(block.Slot) bool) {
+		if slices.ContainsFunc(finder.Find(o.CIDR.Addr()), func(at snapshot.Place) bool { return at.Slot.State == block.Allocated && isRival(at.Slot) }) {
+			rivals = append(rivals, o)
 		}
 	}
 	for _, service := range services {
 		for _, a := range service.ExternalIPs {
-			addIfRival(a, "Service "+service.String()+" as an external IP", func(slot block.Slot) bool { return !service.ForAudit().Owns(slot) })
+			addIfRival(occupiedBy(a, "Service "+service.String()+" as an external IP"), func(slot block.Slot) bool { return !service.ForAudit().Owns(slot) })
 		}
 	}
 	hostAddrs, err := host.Addresses()
@@ -41,7 +41,7 @@ func findRivals(host HostChecker, s snapshot.Snapshot, services []*owners.Servic
 	}
 	for _, a := range hostAddrs {
 		// A node rightly has its tunnel addresses, and those of Services, on its interfaces.
-		addIfRival(a, occupied[thisNode].By, func(slot block.Slot) bool { return slot.Active.HasPod() })
+		addIfRival(occupiedByNode(a, occupied[thisNode].Name), func(slot block.Slot) bool { return slot.Active.HasPod() })
 	}
 	return rivals, nil
 }
@@ -69,7 +69,7 @@ func (s Surroundings) listOccupied() (occupied []pool.Occupied) {
 			continue
 		}
 		for _, a := range p.Addrs { // a node may have more addresses than its object shows
-			occupied = append(occupied, occupiedBy(a, "node "+p.Node))
+			occupied = append(occupied, occupiedByNode(a, p.Node))
 		}
 	}
 	return append(occupied, s.ServiceRanges...)
@@ -77,4 +77,10 @@ func (s Surroundings) listOccupied() (occupied []pool.Occupied) {
 
 func occupiedBy(a netip.Addr, by string) pool.Occupied {
 	return pool.Occupied{CIDR: netip.PrefixFrom(a, a.BitLen()), By: by, Secondary: true}
+}
+
+func occupiedByNode(a netip.Addr, node string) pool.Occupied {
+	o := occupiedBy(a, "node "+node)
+	o.Kind, o.Name = "Node", node
+	return o
 }

@@ -557,9 +557,9 @@ func TestJudge(t *testing.T) {
 		"findings of check are grouped by code": {
 			change: func(_ *testing.T, f *HealthFacts) {
 				f.audit.value.Problems = []view.Problem{
-					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2", Subject: problem.ParseSubject("address 10.64.0.2")},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.2", Subject: problem.About(problem.KindAddress, "10.64.0.2")},
 					{Code: audit.AffinityPending, Severity: audit.SeverityNotice},
-					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3", Subject: problem.ParseSubject("address 10.64.0.3")},
+					{Code: audit.UsedTwice, Severity: audit.SeverityProblem, Object: "address 10.64.0.3", Subject: problem.About(problem.KindAddress, "10.64.0.3")},
 				}
 			},
 			parts: "Records=failed", findings: "UsedTwice", words: []string{"10.64.0.2", "10.64.0.3", "allod-agent check"},

@@ -174,7 +174,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 				old.internal, old.isDown = netip.MustParseAddr("192.0.2.13"), true
 				renamed.internal, renamed.created = old.internal, now.Add(-time.Hour)
 				f.addTunnelProblem(tunnel.EndpointRefused, "n2", "n3")
-				f.audit.value.Problems = []view.Problem{{Code: audit.OccupiedAddress, Severity: audit.SeverityProblem, Object: "address 192.0.2.13", Subject: problem.ParseSubject("address 192.0.2.13")}}
+				f.audit.value.Problems = []view.Problem{{Code: audit.OccupiedAddress, Severity: audit.SeverityProblem, Object: "address 192.0.2.13", Subject: problem.About(problem.KindAddress, "192.0.2.13")}}
 			},
 			parts: "Agents=failed Network=unknown", findings: "NodeRenamed", words: []string{"migrate rename-node n2 n3"},
 		},
@@ -201,7 +201,7 @@ func TestCausesComeBeforeConsequences(t *testing.T) {
 			change: func(_ *testing.T, f *HealthFacts) {
 				f.removeNode()
 				f.collector = owners.Collector{Presence: owner.Absent}
-				f.audit.value.Problems = []view.Problem{{Code: audit.NodeMissing, Severity: audit.SeverityProblem, Object: "node n3", Subject: problem.ParseSubject("node n3")}}
+				f.audit.value.Problems = []view.Problem{{Code: audit.NodeMissing, Severity: audit.SeverityProblem, Object: "node n3", Subject: problem.AboutNode("n3")}}
 				f.addService(config.DefaultLoadBalancerClass, plan.Condition{})
 			},
 			parts: "Collector=failed Network=failed Services=failed", findings: "CollectorDown", words: []string{"n3 was deleted", "shop/web"},

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/kv"
@@ -112,7 +113,7 @@ func auditBridges(s snapshot.Snapshot) (found []audit.Finding, _ error) {
 	})
 	mismatches, err := host.Inspect()
 	for _, description := range mismatches {
-		found = append(found, audit.Bridge("this host", description))
+		found = append(found, audit.Bridge(problem.Subject{Name: "this host"}, description))
 	}
 	return found, err
 }

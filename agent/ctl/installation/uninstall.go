@@ -28,6 +28,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -166,7 +167,7 @@ func checkNoMigration(ctx context.Context, c *store.Cluster) error {
 func checkAllReadable(s snapshot.Snapshot) error {
 	const advice = `see "allod-agent check", and use the allod-agent of the cluster's version`
 	for _, u := range s.Unreadable {
-		if strings.HasPrefix(u.Object, "block ") {
+		if u.Object.Kind == problem.KindBlock {
 			return fmt.Errorf("%s cannot be read, and may have addresses in use: %w; %s", u.Object, u.Err, advice)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
@@ -97,7 +98,7 @@ func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) err
 		return err
 	}
 	for _, u := range s.Unreadable {
-		if strings.HasPrefix(u.Object, "block ") || strings.HasPrefix(u.Object, "affinity ") {
+		if u.Object.Kind == problem.KindBlock || u.Object.Kind == problem.KindAffinity {
 			return fmt.Errorf("%s cannot be read, and may be of this pool: %w (see \"allod-agent check\")", u.Object, u.Err)
 		}
 	}

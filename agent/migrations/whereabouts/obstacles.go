@@ -75,7 +75,7 @@ func (w *world) reviewAllod(plan *migrations.Plan) {
 
 func (w *world) refuseUnreadable(plan *migrations.Plan) {
 	for _, u := range w.allod.Unreadable {
-		plan.Refuse(u.Object+" of Allod", "it cannot be read: "+u.Err.Error(), `see "allod-agent check"`)
+		plan.Refuse(u.Object.String()+" of Allod", "it cannot be read: "+u.Err.Error(), `see "allod-agent check"`)
 	}
 }
 
