@@ -34,11 +34,10 @@ func main() {
 func newRoot(name string) *cobra.Command {
 	version := plugin.ProgramVersion(version)
 	root := ctl.NewRoot(ctl.Program{
-		Name:     ctl.AgentProgram,
-		Version:  version,
-		IsPlugin: name == ctl.PluginProgram,
-		About: `Allod manages the IP addresses of containers, on a single host or in a Kubernetes cluster.
-If something does not work, start with "allod-agent status".`,
+		Name:         ctl.AgentProgram,
+		Version:      version,
+		IsPlugin:     name == ctl.PluginProgram,
+		About:        "Allod manages the IP addresses of containers, on a single host or in a Kubernetes cluster.",
 		Machine:      host.Machine{},
 		OpenEmbedded: host.OpenStore,
 	})

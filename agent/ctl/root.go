@@ -40,38 +40,38 @@ import (
 )
 
 // addOperatorCommands adds the commands that both programs have.
-func addOperatorCommands(root *cobra.Command, ds store.Opener, machine Machine) {
+func addOperatorCommands(root *cobra.Command, program problem.Program, ds store.Opener, machine Machine) {
 	AddGroup(root, "Inspect",
-		show.Command(ds),
-		poolmap.Command(ds),
+		show.Command(program, ds),
+		poolmap.Command(program, ds),
 
-		show.WhoHasCommand(ds),
+		show.WhoHasCommand(program, ds),
 	)
 	AddGroup(root, "Troubleshoot",
-		status.Command(ds, machine),
+		status.Command(program, ds, machine),
 
-		explain.Command(ds),
-		ping.Command(ds),
+		explain.Command(program, ds),
+		ping.Command(program, ds),
 
-		check.Command(ds, machine),
-		bugreport.Command(ds, machine, func() *cobra.Command {
+		check.Command(program, ds, machine),
+		bugreport.Command(program, ds, machine, func() *cobra.Command {
 			inner := &cobra.Command{Use: AgentProgram, Version: root.Version, SilenceUsage: true, SilenceErrors: true}
-			addOperatorCommands(inner, ds, machine)
+			addOperatorCommands(inner, problem.Agent, ds, machine)
 			return inner
 		}),
 	)
 	AddGroup(root, "Manage pools and IP addresses",
-		pools.ApplyCommand(ds),
-		pools.DeleteCommand(ds),
-		pools.SplitCommand(ds),
-		pools.ImportCommand(),
-		configure.Command(ds),
-		release.Command(ds, machine),
+		pools.ApplyCommand(program, ds),
+		pools.DeleteCommand(program, ds),
+		pools.SplitCommand(program, ds),
+		pools.ImportCommand(program),
+		configure.Command(program, ds),
+		release.Command(program, ds, machine),
 	)
 	AddGroup(root, "Install and migrate",
-		installation.PreflightCommand(),
-		migrate.Command(ds, machine),
-		installation.UninstallClusterCommand(ds),
+		installation.PreflightCommand(program),
+		migrate.Command(program, ds, machine),
+		installation.UninstallClusterCommand(program, ds),
 	)
 }
 
@@ -104,9 +104,18 @@ type Program struct {
 
 // NewRoot returns the root command of p, with the commands for operators.
 func NewRoot(p Program) *cobra.Command {
+	program := problem.Agent
+	if p.IsPlugin {
+		program = problem.KubectlPlugin
+	}
 	root := &cobra.Command{
-		Use:               p.Name,
-		Long:              p.About + "\n\nExit codes: 0 success, 1 error, 2 wrong usage,\n3 problems found (only status, check, ping and preflight).",
+		Use: p.Name,
+		Long: fmt.Sprintf(`%s
+If something does not work, start with "%s status".
+
+Exit codes: 0 success, 1 error, 2 wrong usage,
+3 problems found (only status, check, ping and preflight).`, p.About, program),
+		Annotations:       map[string]string{cobra.CommandDisplayNameAnnotation: string(program)},
 		Version:           p.describeBuild(),
 		SilenceUsage:      true,
 		SilenceErrors:     true,
@@ -116,7 +125,7 @@ func NewRoot(p Program) *cobra.Command {
 		},
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
-	addOperatorCommands(root, store.Opener{OpenEmbedded: p.OpenEmbedded}, p.Machine)
+	addOperatorCommands(root, program, store.Opener{OpenEmbedded: p.OpenEmbedded}, p.Machine)
 	root.AddCommand(&cobra.Command{
 		Use:   "version",
 		Short: "Print the version of this program",
@@ -126,10 +135,6 @@ func NewRoot(p Program) *cobra.Command {
 			return err
 		},
 	})
-	if p.IsPlugin {
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: string(problem.KubectlPlugin)}
-		advisePlugin(root)
-	}
 	if p.OpenEmbedded == nil {
 		hideHostFlags(root)
 	}

@@ -77,7 +77,7 @@ func reportError(cmd *cobra.Command, err error) int {
 		return code // the command has printed its result
 	}
 	w := cmd.ErrOrStderr()
-	fmt.Fprintf(w, "%s: %s\n", cmd.CommandPath(), plaintext.Lines(err.Error()))
+	fmt.Fprintf(w, "%s: %s\n", cmd.CommandPath(), plaintext.Lines(cli.Program(cmd).Word(err)))
 	fmt.Fprint(w, adviseRole(cmd, err))
 	if code == ExitUsage {
 		fmt.Fprintf(w, "Run '%s --help' for usage.\n", cmd.CommandPath())

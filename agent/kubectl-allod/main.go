@@ -33,9 +33,8 @@ func main() {
 		Name:     ctl.PluginProgram,
 		Version:  plugin.ProgramVersion(version),
 		IsPlugin: true,
-		About: `Allod manages the IP addresses of the pods, VMs and Services in a Kubernetes cluster.
-If something does not work, start with "kubectl allod status".`,
-		Machine: ctl.Workstation{},
+		About:    "Allod manages the IP addresses of the pods, VMs and Services in a Kubernetes cluster.",
+		Machine:  ctl.Workstation{},
 	})
 	os.Exit(ctl.Run(context.Background(), root, args))
 }

@@ -6,7 +6,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -78,8 +78,8 @@ func (g *podCIDRCheck) checkAddress(ctx context.Context, a ipam.Assignment) erro
 	if _, migrating := records[source]; !migrating {
 		return nil
 	}
-	return fmt.Errorf("%s is outside the pod CIDRs %v of node %s, so %s may assign it on another node; drain the node, run %q, and migrate it again",
-		a.Addr, podCIDRs, g.node, source, migration.Rollback.Command(source)+" --node "+g.node)
+	return problem.Errorf("%s is outside the pod CIDRs %v of node %s, so %s may assign it on another node; drain the node, run %q, and migrate it again",
+		a.Addr, podCIDRs, g.node, source, migration.Rollback.Command(source).WithFlag("--node", g.node))
 }
 
 // podCIDRs returns the pod CIDRs of the Node with this UID. Once they are set, it answers from memory.

@@ -92,7 +92,7 @@ type audit struct {
 	byPool        map[string]pool.Pool
 	unassignable  map[string]pool.Unassignable // by pool
 	vms           []snapshot.Place             // the addresses of VMs
-	restartAdvice string                       // for the addresses in the store that a restart does not change
+	restartAdvice problem.Text                 // for the addresses in the store that a restart does not change
 	findings      []Finding
 }
 
@@ -124,18 +124,18 @@ func (a *audit) isDefaultSpace() bool { return a.AddressSpace == "" }
 
 // adviseOnRestarts returns the sentences to append to an action that tells the operator to restart a pod. For each
 // kind of owner in s that keeps its address through a restart, they say how it gets a new address.
-func adviseOnRestarts(s snapshot.Snapshot) string {
+func adviseOnRestarts(s snapshot.Snapshot) problem.Text {
 	exists := map[block.Type]bool{}
 	for _, at := range s.Where(owner.Outlives) {
 		exists[at.Slot.Type] = true
 	}
-	var text strings.Builder
+	var text problem.Text
 	for _, row := range owner.Table {
 		if advice := row.Kind.Advice; exists[row.Type] && advice.Restart != "" {
-			text.WriteString(". " + advice.Restart + "; " + advice.NewAddress)
+			text = problem.Textf("%s. %s; %s", text, advice.Restart, advice.NewAddress)
 		}
 	}
-	return text.String()
+	return text
 }
 
 // add appends a finding and returns it, so that the caller can add to it. The pointer is valid
@@ -143,11 +143,11 @@ func adviseOnRestarts(s snapshot.Snapshot) string {
 func (a *audit) add(code Code, object problem.Subject, what string, args ...any) *Finding {
 	k := kinds[code]
 	action := k.action
-	if k.embedded != "" && a.Embedded {
+	if !k.embedded.IsZero() && a.Embedded {
 		action = k.embedded
 	}
 	if k.restarts {
-		action += a.restartAdvice
+		action = problem.Textf("%s%s", action, a.restartAdvice)
 	}
 	a.findings = append(a.findings, Finding{
 		Code: code, Severity: k.severity, Object: object.String(), Subject: object, AddressSpace: a.AddressSpace,
@@ -196,12 +196,12 @@ func (a *audit) checkBlock(b snapshot.Block) {
 }
 
 // withObjectName replaces the placeholder in action by the name in object, which has the form "KIND NAME".
-func withObjectName(action, object string) string {
+func withObjectName(action problem.Text, object string) problem.Text {
 	_, name, ok := strings.Cut(object, " ")
 	if !ok {
 		return action
 	}
-	return strings.ReplaceAll(action, placeholder, plaintext.Argument(name))
+	return action.Map(strings.NewReplacer(placeholder, plaintext.Argument(name)).Replace)
 }
 
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }

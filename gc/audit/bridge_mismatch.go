@@ -13,6 +13,6 @@ import (
 func Bridge(host problem.Subject, description string) Finding {
 	cause, action := problem.CutAdvice(description)
 	found := *new(audit).add(BridgeMismatch, host, "%s", cause)
-	found.Action = cmp.Or(action, found.Action)
+	found.Action = cmp.Or(problem.Plain(action), found.Action)
 	return found
 }

@@ -19,7 +19,7 @@ func WithCollector(found []Finding, collector owner.Presence, grace time.Duratio
 		action := kinds[f.Code].collected
 		isReleasedWhileOff := f.Reason == owner.NodeGone || f.Reason == owner.NodeOutOfService || f.ownerKind().GraceIfOff > 0
 		switch {
-		case action == "": // the collector does not correct this fault
+		case action.IsZero(): // the collector does not correct this fault
 		case f.Code == LeakedAddress && f.ownerKind().NoGrace: // the address of a Service
 			if collector == owner.Present {
 				found[i].Severity, found[i].Action = SeverityNotice, withObjectName(serviceCollected, f.Object)

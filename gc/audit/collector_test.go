@@ -37,8 +37,8 @@ func TestWithCollector(t *testing.T) {
 			a := &audit{}
 			a.add(tc.code, problem.About(problem.KindAddress, "10.64.0.9"), "").Reason = tc.reason
 			got := WithCollector(a.findings, tc.is, tc.grace)[0]
-			if got.Severity != tc.want || !strings.Contains(got.Action, tc.action) {
-				t.Errorf("a %s: %s; want a %s: %s", got.Severity, got.Action, tc.want, tc.action)
+			if got.Severity != tc.want || !strings.Contains(got.Action.String(), tc.action) {
+				t.Errorf("a %s: %s; want a %s: %s", got.Severity, got.Action.String(), tc.want, tc.action)
 			}
 		})
 	}

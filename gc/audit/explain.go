@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -27,7 +28,6 @@ var reasonTexts = map[owner.Reason]string{
 	owner.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
 	owner.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
 	owner.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",
-	owner.Expires:          `In use: that machine has answered a probe. The record expires after GRACE; unless the IP is reserved, "allod-agent check" prints an IPReservation`,
 	owner.SiblingIsInUse:   "Not released: the OWNER no longer exists, but another IP of the same handle is in use",
 	owner.CollectionOff:    "Leaked: the OWNER was deleted or has finished. The IP is not released, because leakGracePeriod is 0",
 	owner.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is released after GRACE (leakGracePeriod)",
@@ -51,11 +51,11 @@ func NeedsCollector(r owner.Reason) bool { return textsWithoutCollector[r] != ""
 
 // Explain says in words what the collector does with the address a, and why. grace is the text of the
 // allocation's grace period. collector is Absent if no collector runs.
-func Explain(r owner.Reason, a netip.Addr, s block.Slot, grace string, collector owner.Presence) string {
+func Explain(r owner.Reason, a netip.Addr, s block.Slot, grace string, collector owner.Presence, program problem.Program) string {
 	kind := owner.KindOf(s.Type)
 	text := reasonTexts[r]
 	if kind.Explain != nil {
-		text = cmp.Or(kind.Explain(r, s), text)
+		text = cmp.Or(kind.Explain(r, s, program), text)
 	}
 	if collector == owner.Absent {
 		text = cmp.Or(textsWithoutCollector[r], text)
@@ -66,10 +66,10 @@ func Explain(r owner.Reason, a netip.Addr, s block.Slot, grace string, collector
 }
 
 // AdviceFor returns the advice for an address that deleting a pod does not free. stays is a sentence that says
-// so, and newAddress says how the owner gets another address. Both are "" for any other address.
-func AdviceFor(s block.Slot) (stays, newAddress string) {
+// so, and newAddress says how the owner gets another address. Both are empty for any other address.
+func AdviceFor(s block.Slot) (stays string, newAddress problem.Text) {
 	if !owner.CanLackNode(&s) {
-		return "", ""
+		return "", problem.Text{}
 	}
 	advice := owner.KindOf(s.Type).Advice
 	return advice.Stays, advice.NewAddress

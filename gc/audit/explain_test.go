@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -30,10 +31,10 @@ func TestReasonsHaveWords(t *testing.T) {
 				for _, grace := range []time.Duration{0, time.Minute} {
 					_, reason := gc.Classify(typ, node, ownerIs, gc.Policy{Grace: grace}, time.Hour)
 					said[reason] = true
-					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", owner.Present); text == "" || strings.Contains(text, "OWNER") || strings.Contains(text, "GRACE") {
+					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", owner.Present, problem.Agent); text == "" || strings.Contains(text, "OWNER") || strings.Contains(text, "GRACE") {
 						t.Fatalf("%s of type %q: %q", reason, typ, text)
 					}
-					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", owner.Absent); strings.HasPrefix(text, "goes") || strings.Contains(text, "OWNER") {
+					if text := Explain(reason, netip.Addr{}, block.Slot{Type: typ}, "15m", owner.Absent, problem.Agent); strings.HasPrefix(text, "goes") || strings.Contains(text, "OWNER") {
 						t.Fatalf("%s of type %q without a collector: %q", reason, typ, text)
 					}
 				}

@@ -21,7 +21,7 @@ type Finding struct {
 	Subject  problem.Subject // Object as values
 	What     string
 	Why      string
-	Action   string
+	Action   problem.Text
 	// Manifest is the YAML that Action says to apply, or "".
 	Manifest string
 

@@ -30,7 +30,7 @@ func (a *audit) checkGateway(b snapshot.Block, p pool.Pool) {
 func (a *audit) addReportedGateway(p ownerlookup.Pod, gateway netip.Addr, of pool.Pool) *Finding {
 	found := a.add(GatewayInUse, problem.AboutAddress(gateway), "it is the gateway of pool %s and used by pod %s/%s", of.Name, p.Namespace, p.Name)
 	if slices.Contains(p.Addrs[len(p.Addrs)-p.Annotated:], gateway) {
-		found.Severity, found.Action = SeverityNotice, "nothing if the pod is the router of that network; otherwise "+found.Action
+		found.Severity, found.Action = SeverityNotice, problem.Textf("nothing if the pod is the router of that network; otherwise %s", found.Action)
 	}
 	return found
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -29,7 +30,7 @@ var printer = owner.Kind{
 		return owner.Observation{Owner: l.Keeping(owner.Holder{Type: s.Type, Owner: s.Active, Addr: a}).Keeper}
 	},
 	DescribeLeak: func(owner.Reason, block.Slot) string { return "that printer is scrapped" },
-	Advice:       owner.Advice{Stays: "Printers keep their addresses", NewAddress: "delete the printer"},
+	Advice:       owner.Advice{Stays: "Printers keep their addresses", NewAddress: problem.Plain("delete the printer")},
 }
 
 // livePrinter answers live reads.
@@ -82,10 +83,10 @@ func TestMadeUpKind(t *testing.T) {
 			policy := gc.Policy{Grace: s.Settings().LeakGracePeriod}
 			node, is := gc.PresenceOf(lookup, at.Addr, at.Slot)
 			_, reason := gc.Classify(at.Slot.Type, node, is, policy, 0)
-			if got := Explain(reason, at.Addr, at.Slot, policy.GraceOf(at.Slot.Type).String(), owner.Present); got != tc.why {
+			if got := Explain(reason, at.Addr, at.Slot, policy.GraceOf(at.Slot.Type).String(), owner.Present, problem.Agent); got != tc.why {
 				t.Errorf("explained as %q, want %q", got, tc.why)
 			}
-			if _, advice := AdviceFor(at.Slot); (advice != "") != tc.hasRow {
+			if _, advice := AdviceFor(at.Slot); advice.IsZero() == tc.hasRow {
 				t.Errorf("advice %q", advice)
 			}
 

@@ -41,7 +41,7 @@ func TestObjects(t *testing.T) {
 				if severity == "" {
 					severity = kinds[p.Code].severity
 				}
-				if p.Why == "" || p.Action == "" || p.Severity != severity {
+				if p.Why == "" || p.Action.String() == "" || p.Severity != severity {
 					t.Errorf("%s: severity %q, why %q, action %q", p.Code, p.Severity, p.Why, p.Action)
 				}
 			}
@@ -121,7 +121,7 @@ func TestActionsNameTheCommand(t *testing.T) {
 	} {
 		s.Embedded = embedded
 		ps := Objects(s, nil)
-		if len(ps) != 2 || ps[0].Action != want || !strings.HasPrefix(ps[1].Action, `run "allod-agent delete ippool/gone"`) || strings.Contains(ps[1].Action, "ipam.allod.io gone") == embedded {
+		if len(ps) != 2 || ps[0].Action.String() != want || !strings.HasPrefix(ps[1].Action.String(), `run "allod-agent delete ippool/gone"`) || strings.Contains(ps[1].Action.String(), "ipam.allod.io gone") == embedded {
 			t.Errorf("embedded %v: %+v", embedded, ps)
 		}
 	}
@@ -148,14 +148,14 @@ func TestRenameIsNoSplit(t *testing.T) {
 func TestInactivePoolHasTheAdviceOfItsStatus(t *testing.T) {
 	s := withTwin(t)
 	found := Objects(s, nil)
-	if len(found) != 1 || found[0].What+". "+found[0].Action != pool.ReasonCIDROverlap+": "+s.Pools[1].Status.Message {
+	if len(found) != 1 || found[0].What+". "+found[0].Action.String() != pool.ReasonCIDROverlap+": "+s.Pools[1].Status.Message {
 		t.Errorf("got %+v", found)
 	}
 }
 
 func TestBridgeFindingHasTheNodesAdvice(t *testing.T) {
 	got := Bridge(problem.AboutNode("a"), "the bridge has 10.0.0.1/24. Delete it. Then wait")
-	if got.Code != BridgeMismatch || got.Severity != SeverityProblem || got.What != "the bridge has 10.0.0.1/24" || got.Action != "Delete it. Then wait" {
+	if got.Code != BridgeMismatch || got.Severity != SeverityProblem || got.What != "the bridge has 10.0.0.1/24" || got.Action.String() != "Delete it. Then wait" {
 		t.Errorf("got %+v", got)
 	}
 }

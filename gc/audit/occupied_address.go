@@ -77,7 +77,7 @@ func (a *audit) checkSharedNodeAddresses(occupied []pool.Occupied) {
 		slices.Sort(nodes)
 		found := a.add(OccupiedAddress, problem.AboutAddress(addr), "it belongs to the nodes %s", strings.Join(nodes[:min(len(nodes), maxRivals)], ", "))
 		found.Why = "other nodes reach the pods of only one of them"
-		found.Action = "delete the Node object of the machine that no longer exists, or give each machine an address of its own"
+		found.Action = problem.Plain("delete the Node object of the machine that no longer exists, or give each machine an address of its own")
 	}
 }
 

@@ -25,13 +25,13 @@ func TestAdviceOutsideRangesFitsTheOwner(t *testing.T) {
 			s, _ := snapshottest.WithVM(t, "1 allocated handle 5 "+tc.owner)
 			s.Pools[0].Spec.Ranges = []pool.AddressRange{{Addresses: []pool.Interval{"10.64.0.66-10.64.0.255"}}}
 			found := slices.DeleteFunc(Objects(s, nil), func(f Finding) bool { return f.Code != OutsideRanges })
-			if len(found) != 1 || !strings.Contains(found[0].Action, tc.want) {
+			if len(found) != 1 || !strings.Contains(found[0].Action.String(), tc.want) {
 				t.Fatalf("found %+v, want %q", found, tc.want)
 			}
-			if name != "pod" && strings.Contains(found[0].Action, "delete the pod") {
+			if name != "pod" && strings.Contains(found[0].Action.String(), "delete the pod") {
 				t.Errorf("deleting a pod does not move this owner: %s", found[0].Action)
 			}
-			if loses := strings.Contains(found[0].Action, "cannot start again"); loses != (name == "pod") {
+			if loses := strings.Contains(found[0].Action.String(), "cannot start again"); loses != (name == "pod") {
 				t.Errorf("only an ordinary pod loses the IP with its sandbox: %s", found[0].Action)
 			}
 		})

@@ -17,8 +17,8 @@ func (a *audit) checkPoolAllocatable(p pool.Pool, standing snapshot.Standing) {
 	}
 	cause, todo := problem.CutAdvice(standing.Message)
 	found := a.add(PoolNotAllocatable, problem.AboutPool(p.Name), "%s: %s", standing.Status, cause)
-	found.Action = cmp.Or(todo, found.Action)
+	found.Action = cmp.Or(problem.Plain(todo), found.Action)
 	if standing.Status == snapshot.UnknownFeature {
-		found.Action = "complete the upgrade of Allod: its agents, its collector and this program"
+		found.Action = problem.Plain("complete the upgrade of Allod: its agents, its collector and this program")
 	}
 }

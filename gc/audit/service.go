@@ -43,8 +43,8 @@ func (s Service) Owns(slot block.Slot) bool {
 func (f *Finding) adviseOnVirtualBlock(owner block.Affinity) {
 	if owner.Type == block.VirtualAffinity {
 		f.Why = "the records of this block are incomplete"
-		f.Action = "for Services nothing: they keep their addresses, and the next assignment from the block repairs its records. " +
-			"A program that uses the library must record its addresses of this block again"
+		f.Action = problem.Plain("for Services nothing: they keep their addresses, and the next assignment from the block repairs its records. " +
+			"A program that uses the library must record its addresses of this block again")
 	}
 }
 

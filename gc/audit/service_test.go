@@ -90,7 +90,7 @@ func TestBlockOfServicesNeedsNoRestartOfPods(t *testing.T) {
 	}
 	s.Blocks = nil
 	found := Objects(s, nil)
-	if len(found) == 0 || found[0].Code != BlockMissing || strings.Contains(found[0].Why+found[0].Action, "pods") {
+	if len(found) == 0 || found[0].Code != BlockMissing || strings.Contains(found[0].Why+found[0].Action.String(), "pods") {
 		t.Errorf("found %+v", found)
 	}
 }

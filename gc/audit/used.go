@@ -147,9 +147,9 @@ func (a *audit) checkUsedAddress(f ObjectLookup, p ownerlookup.Pod, addr netip.A
 		end := "The IP is withheld " + withheld.DescribeEnd(plaintext.Line(p.Node))
 		hasSecondUser := other != nil && (!other.Slot.Outlives() || len(other.Slot.Sandboxes()) > 0)
 		if isEnding || !hasSecondUser {
-			found.Why, found.Action = "no other pod gets the same IP address while this pod may have it", "make sure that the node's agent runs. If it has run for a minute, it cannot record this IP, so recreate the pod"
+			found.Why, found.Action = "no other pod gets the same IP address while this pod may have it", problem.Plain("make sure that the node's agent runs. If it has run for a minute, it cannot record this IP, so recreate the pod")
 		}
-		found.Action += ". " + end
+		found.Action = problem.Textf("%s. %s", found.Action, end)
 	}
 	if isEnding {
 		found.Severity = SeverityNotice

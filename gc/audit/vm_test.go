@@ -114,7 +114,7 @@ func TestAdviceForVMs(t *testing.T) {
 	for want, s := range map[bool]snapshot.Snapshot{true: vm, false: snapshottest.Sound(t)} {
 		s.Pools[0].Spec.Gateway = pool.Gateway{Addr: s.Blocks[0].Addr(1)}
 		f := Objects(s, nil)[0]
-		if f.Code != GatewayInUse || strings.Contains(f.What, "VM shop/db") != want || strings.Contains(f.Action, owner.NewVMAddress) != want {
+		if f.Code != GatewayInUse || strings.Contains(f.What, "VM shop/db") != want || strings.Contains(f.Action.String(), owner.NewVMAddress.String()) != want {
 			t.Errorf("with a VM %v: %s: %s", want, f.What, f.Action)
 		}
 	}

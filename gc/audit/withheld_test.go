@@ -40,7 +40,7 @@ func TestWithheldAddress(t *testing.T) {
 			if len(found) != 1 || found[0].Code != tc.code || found[0].Severity != tc.severity {
 				t.Fatalf("found %+v, want the %s %s", found, tc.severity, tc.code)
 			}
-			if f := found[0]; !strings.HasPrefix(f.Action, tc.action) || !strings.Contains(f.Action, "withheld until the agent of node node-a") {
+			if f := found[0]; !strings.HasPrefix(f.Action.String(), tc.action) || !strings.Contains(f.Action.String(), "withheld until the agent of node node-a") {
 				t.Errorf("the action is %q", f.Action)
 			}
 		})
@@ -86,7 +86,7 @@ func TestWithheldStickyAddressIsADuplicateOnlyWhileItsPodRuns(t *testing.T) {
 		s, cast := snapshottest.WithVM(t, "1 allocated handle 5 type=sticky net=net pod=shop/web-0"+sandbox+" if=eth0 keeper=StatefulSet.apps/web", "other")
 		s.Reservations = []pool.Reservation{{Name: withheld.ReservationName(""), CIDRs: []netip.Prefix{netip.MustParsePrefix("10.64.0.65/32")}}}
 		a := newAudit(s)
-		if a.checkUsedAddresses(cast); len(a.findings) != 1 || strings.HasPrefix(a.findings[0].Action, "delete the pod") != isDuplicate {
+		if a.checkUsedAddresses(cast); len(a.findings) != 1 || strings.HasPrefix(a.findings[0].Action.String(), "delete the pod") != isDuplicate {
 			t.Errorf("%q: found %+v", sandbox, a.findings)
 		}
 	}

@@ -3,12 +3,13 @@
 package owner
 
 import (
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
 // NewServiceAddress tells an operator how a Service gets rid of an address.
-const NewServiceAddress = "to give a Service a new address, name another address or pool in its annotations"
+var NewServiceAddress = problem.Plain("to give a Service a new address, name another address or pool in its annotations")
 
 // service is a Service of type LoadBalancer, or a group of Services that share an address. The controller of
 // Services releases the address, so only the commands judge it.
@@ -21,7 +22,7 @@ var service = Kind{
 	Advice:       Advice{Stays: "A Service keeps its IP when its pool changes", NewAddress: NewServiceAddress},
 }
 
-func explainService(r Reason, _ block.Slot) string {
+func explainService(r Reason, _ block.Slot, _ problem.Program) string {
 	switch r {
 	case OwnerExists:
 		return "In use: a Service has this IP"

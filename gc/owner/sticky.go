@@ -3,14 +3,16 @@
 package owner
 
 import (
+	"fmt"
 	"net/netip"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
 // NewStickyAddress tells an operator how a sticky pod gets rid of an address.
-const NewStickyAddress = `to give a sticky pod a new address, name another pool for it, or stop it and run "allod-agent release ADDRESS"`
+var NewStickyAddress = problem.Textf(`to give a sticky pod a new address, name another pool for it, or stop it and run "%s"`, problem.OwnCommand("release ADDRESS"))
 
 // stickyPod is a pod whose address a keeper retains for the next pod. The keeper is a controller such as a
 // StatefulSet, or an IPAMClaim.
@@ -66,14 +68,14 @@ func unitOfStickyPod(s block.Slot) Unit {
 	return Unit{Handle: s.Handle, IfName: o.IfName, Network: o.Network, Sandbox: o.PodUID + "/" + o.ContainerID}
 }
 
-func explainStickyPod(r Reason, s block.Slot) string {
+func explainStickyPod(r Reason, s block.Slot, program problem.Program) string {
 	switch r {
 	case Retained:
 		if !s.Retained() {
 			return "Retained: the pod no longer exists, but may still run because its node has seen no CNI DEL; KEEPER keeps the IP for the next pod"
 		}
 		if !s.Active.Keeper.IsClaim() { // the usual words are for an IPAMClaim
-			return `Retained: KEEPER keeps the IP for the next pod; "allod-agent release ADDRESS" releases it while no such pod exists`
+			return fmt.Sprintf(`Retained: KEEPER keeps the IP for the next pod; "%s release ADDRESS" releases it while no such pod exists`, program)
 		}
 	case OwnerNotKnown:
 		return "Not released: it is unknown whether the pod or KEEPER exists"

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -65,7 +66,7 @@ type Kind struct {
 
 	// Explain returns the kind's own words for a reason, or "" if the usual words fit. The text can have the
 	// placeholders OWNER, GRACE, KEEPER and ADDRESS.
-	Explain func(Reason, block.Slot) string
+	Explain func(Reason, block.Slot, problem.Program) string
 	// DescribeLeak says what became of the owner of a leaked address, or returns "" if the usual words fit.
 	DescribeLeak func(Reason, block.Slot) string
 	// Advice is set for the kinds whose addresses do not change when a pod is deleted.
@@ -79,7 +80,7 @@ type Advice struct {
 	// Restart is a sentence without a full stop. It says that a restart does not help; "" without pods.
 	Restart string
 	// NewAddress says how the owner gets another address.
-	NewAddress string
+	NewAddress problem.Text
 }
 
 // unknown is the kind of a type without a row.

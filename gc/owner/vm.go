@@ -6,12 +6,13 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
 
 // NewVMAddress tells an operator how a VM gets rid of an address.
-const NewVMAddress = `to give a VM a new address, stop the VM, run "allod-agent release --force ADDRESS", and start the VM`
+var NewVMAddress = problem.Textf(`to give a VM a new address, stop the VM, run "%s", and start the VM`, problem.OwnCommand("release --force ADDRESS"))
 
 // vmGrace covers the time for which a VM has no pod while it restarts or migrates.
 var vmGrace = ipam.RulesOf(block.VM).MinGrace
@@ -114,7 +115,7 @@ func unitOfVM(s block.Slot) Unit {
 	return Unit{Handle: s.Handle, IfName: s.Active.IfName, Idle: !s.Active.HasPod() && !s.Alternate.HasPod()}
 }
 
-func explainVM(r Reason, s block.Slot) string {
+func explainVM(r Reason, s block.Slot, _ problem.Program) string {
 	switch r {
 	case Retained:
 		if s.Keeper() == "" { // the usual words are for an IPAMClaim

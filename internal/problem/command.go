@@ -3,10 +3,7 @@
 package problem
 
 import (
-	"regexp"
-	"slices"
 	"strings"
-	"sync"
 
 	"github.com/allod/allod/internal/plaintext"
 )
@@ -59,6 +56,12 @@ func PatchPool(name, fields string) Command {
 	return c
 }
 
+// WithFlag returns c with one more flag and its value.
+func (c Command) WithFlag(flag, value string) Command {
+	c.line += " " + flag + " " + plaintext.Argument(value)
+	return c
+}
+
 // For returns the command line, or "".
 func (c Command) For(p Program) string {
 	switch {
@@ -72,39 +75,3 @@ func (c Command) For(p Program) string {
 
 // String returns the command line for the program allod-agent.
 func (c Command) String() string { return c.For(Agent) }
-
-// Verbs returns the commands that both programs have.
-func Verbs() []string {
-	return strings.Fields("apply bugreport check configure delete explain import map migrate ping preflight release show split status uninstall-cluster version who-has")
-}
-
-// quoted matches an advised command, and captures what precedes it, the blank or wrapped line after the
-// program, and the verb. It does not match a name such as daemonset/allod-agent. The expressions are compiled at their
-// first use, because the plugin links this package and starts for every pod.
-var quoted = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile("(^|[\\s\"'`(])" + string(Agent) + `( |\n +)([a-z][a-z-]*)`)
-})
-
-// hostOnlyFlag matches the rest of an advised command that works only with allod-agent on a single host.
-var hostOnlyFlag = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^[^"\n;]*--(stopped|datastore)`)
-})
-
-// Quote returns the text of a library or an agent with the commands in it named after p. Their authors cannot know how
-// the program is called.
-func (p Program) Quote(text string) string {
-	if !strings.Contains(text, string(Agent)) {
-		return text
-	}
-	var out strings.Builder
-	copied := 0
-	for _, m := range quoted().FindAllStringSubmatchIndex(text, -1) {
-		programStart, programEnd, verb := m[3], m[4], text[m[6]:m[7]]
-		if !slices.Contains(Verbs(), verb) || hostOnlyFlag().MatchString(text[m[7]:]) {
-			continue
-		}
-		out.WriteString(text[copied:programStart] + string(p))
-		copied = programEnd
-	}
-	return out.String() + text[copied:]
-}

@@ -5,11 +5,11 @@
 package migration
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -31,11 +31,11 @@ const (
 )
 
 // Command returns the command line that continues a move in this direction.
-func (d Direction) Command(source string) string {
+func (d Direction) Command(source string) problem.Command {
 	if d == Forward {
-		return "allod-agent migrate " + source
+		return problem.OwnCommand("migrate %s", source)
 	}
-	return fmt.Sprintf("allod-agent migrate %s --%s", source, d)
+	return problem.OwnCommand("migrate %s --%s", source, string(d))
 }
 
 // PoolName names the pool, and the reservation, that a move makes for a subnet of the default address space.

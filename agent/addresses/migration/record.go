@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -163,9 +164,9 @@ func (r Records) Expect(ctx context.Context, source string, d Direction) error {
 // "".
 func directionChangedError(source string, to Direction) error {
 	if to == "" {
-		return fmt.Errorf("another command has ended the migration from %s; see \"allod-agent migrate status\"", source)
+		return problem.Errorf(`another command has ended the migration from %s; see "%s"`, source, problem.OwnCommand("migrate status"))
 	}
-	return fmt.Errorf("%q has taken the migration over; see \"allod-agent migrate status\"", to.Command(source))
+	return problem.Errorf(`%q has taken the migration over; see "%s"`, to.Command(source), problem.OwnCommand("migrate status"))
 }
 
 // End removes the record of a move, and fails if the move has another direction than d. It also writes settings

@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/agent/ctl/status"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // The subcommands of "allod-agent query" that print a JSON list of Parts.
@@ -70,7 +71,7 @@ type options struct {
 }
 
 // Command returns the command bugreport. newRoot returns a new root command with status and check below it.
-func Command(ds store.Opener, host HostCollector, newRoot func() *cobra.Command) *cobra.Command {
+func Command(program problem.Program, ds store.Opener, host HostCollector, newRoot func() *cobra.Command) *cobra.Command {
 	o := &options{ds: ds, host: host, newRoot: newRoot}
 	cmd := &cobra.Command{
 		Use:   "bugreport",
@@ -85,8 +86,8 @@ redacted. It does have the names and IP addresses of your nodes and pods. Nothin
 Whatever cannot be collected is reported, and listed in missing.txt in the archive. The exit
 code is 0 if the archive was written. Logs, settings and routes need the Role
 allod-troubleshooter.`,
-		Example: `  allod-agent bugreport
-  allod-agent bugreport --node node1 --node node2 --file report.tar.gz`,
+		Example: fmt.Sprintf(`  %[1]s bugreport
+  %[1]s bugreport --node node1 --node node2 --file report.tar.gz`, program),
 		Args: cli.NoArgs("select nodes with --node, and name the archive with --file"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}

@@ -17,7 +17,7 @@ func TestOnlyAFailedConditionIsABridgeMismatch(t *testing.T) {
 		reports[node] = &v1alpha1.NodeReport{}
 		reports[node].Status.Conditions = []metav1.Condition{{Type: "BridgesFitSubnets", Status: status, Message: "Cause. Remedy"}}
 	}
-	if got := listBridgeFindings(reports); len(got) != 1 || got[0].Code != audit.BridgeMismatch || got[0].Object != "node wrong" || got[0].Action != "Remedy" {
+	if got := listBridgeFindings(reports); len(got) != 1 || got[0].Code != audit.BridgeMismatch || got[0].Object != "node wrong" || got[0].Action.String() != "Remedy" {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 )
 
@@ -32,14 +33,14 @@ type HostChecker interface {
 }
 
 // Command returns the command check.
-func Command(ds store.Opener, host HostChecker) *cobra.Command {
+func Command(program problem.Program, ds store.Opener, host HostChecker) *cobra.Command {
 	var out output.Format
 	cmd := &cobra.Command{
 		Use:   "check",
 		Short: "Check that the IP address records are consistent",
-		Long: `Check every record in the datastore, and report each inconsistency with its effect and what
+		Long: fmt.Sprintf(`Check every record in the datastore, and report each inconsistency with its effect and what
 to do. Notices need no action. check changes nothing. It does not test agents, pool usage
-or the network: "allod-agent status" does.
+or the network: "%[1]s status" does.
 
 On one host, check compares the records with the interfaces of the host and its containers.
 It reports IPs that are in use but not recorded, and duplicate IPs.
@@ -50,12 +51,12 @@ nodes, and Services that wait for an IP. What a running collector repairs by its
 notice. Without a collector, a leaked IP is a problem once it is older than leakGracePeriod.
 Objects can change while they are read, so check confirms each problem two seconds later.
 
-During a migration, check also compares both sides, as "allod-agent migrate status" does. For
+During a migration, check also compares both sides, as "%[1]s migrate status" does. For
 Flannel and host-local this starts a short-lived pod on each node, if you have the permission.
 
-The exit code is 3 if there is a problem, and 0 if there is none or there are only notices.`,
-		Example: `  allod-agent check
-  allod-agent check -o json`,
+The exit code is 3 if there is a problem, and 0 if there is none or there are only notices.`, program),
+		Example: fmt.Sprintf(`  %[1]s check
+  %[1]s check -o json`, program),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			st, err := ds.Open(cmd)
@@ -68,12 +69,12 @@ The exit code is 3 if there is a problem, and 0 if there is none or there are on
 			if err != nil {
 				return err
 			}
-			r, err := Auditor{Store: st, Path: ds.Path, Host: host, Progress: p}.Audit(cmd.Context(), s)
+			r, err := Auditor{Store: st, Path: ds.Path, Host: host, Progress: p, Program: cli.ProgramOfOutput(cmd)}.Audit(cmd.Context(), s)
 			p.Clear()
 			if err != nil {
 				return err
 			}
-			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writeReport(w, r, cli.Program(cmd)) }); err != nil {
+			if err := out.Write(cmd.OutOrStdout(), r, func(w io.Writer) { writeReport(w, r, program) }); err != nil {
 				return err
 			}
 			if r.Summary.Problems > 0 {
@@ -93,6 +94,7 @@ type Auditor struct {
 	Path     string // the file of an embedded store
 	Host     HostChecker
 	Progress *output.Progress
+	Program  problem.Program // for the advice of a migration
 	// StartsNoPods leaves out the other allocator's side of a migration, because reading it can start pods.
 	StartsNoPods bool
 }
@@ -159,7 +161,7 @@ func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 		}
 	}
 
-	found, err := migrate.AddFindings(ctx, c, s, slices.Concat(objectFindings, ownerFindings, around.bridges, around.reservations), !a.StartsNoPods, a.Progress)
+	found, err := migrate.AddFindings(ctx, c, s, slices.Concat(objectFindings, ownerFindings, around.bridges, around.reservations), !a.StartsNoPods, a.Progress, a.Program)
 	if err != nil {
 		return view.Report{}, err
 	}
@@ -173,12 +175,12 @@ func (a Auditor) AuditCluster(ctx context.Context, c *store.Cluster, s snapshot.
 	return r, nil
 }
 
-func writeReport(w io.Writer, r view.Report, program string) {
+func writeReport(w io.Writer, r view.Report, program problem.Program) {
 	for _, p := range r.Problems {
 		fmt.Fprintf(w, "%s %s: %s\n", p.Severity, p.Code, plaintext.Line(p.Object+output.InSpace(p.AddressSpace)))
 		fmt.Fprintf(w, "  what  %s\n", plaintext.Line(p.What))
 		fmt.Fprintf(w, "  why   %s\n", p.Why)
-		fmt.Fprintf(w, "  do    %s\n\n", p.Action)
+		fmt.Fprintf(w, "  do    %s\n\n", p.Action.For(program))
 		if p.Manifest != "" {
 			fmt.Fprintln(w, p.Manifest)
 		}

@@ -22,7 +22,7 @@ func readReservationFindings(ctx context.Context, c *store.Cluster, s snapshot.S
 	}
 	kinds := audit.Kinds()
 	conflict := kinds[slices.IndexFunc(kinds, func(f audit.Finding) bool { return f.Code == audit.HostConflict })]
-	conflict.Action = "if that owner is the right machine, correct its MAC address or the one in spec.hosts. Otherwise give one of them another IP (docs/static-ips.md)"
+	conflict.Action = problem.Plain("if that owner is the right machine, correct its MAC address or the one in spec.hosts. Otherwise give one of them another IP (docs/static-ips.md)")
 	for _, holder := range holders {
 		f := conflict
 		f.Subject = problem.About("reservation", holder.Reservation)

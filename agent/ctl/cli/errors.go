@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 )
 
@@ -26,13 +27,16 @@ func NothingChanged(err error) error {
 }
 
 // WithSteps returns err with what the user can do about it, one step on each further line.
-func WithSteps(err error, steps ...string) error {
-	var lines strings.Builder
+func WithSteps(err error, steps ...problem.Text) error {
 	for _, step := range steps {
-		first, size := utf8.DecodeRuneInString(step)
-		lines.WriteString("\n  " + string(unicode.ToUpper(first)) + step[size:] + ".")
+		err = problem.Errorf("%w\n  %s.", err, step.Map(capitalize))
 	}
-	return fmt.Errorf("%w%s", err, &lines)
+	return err
+}
+
+func capitalize(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:]
 }
 
 // PrefixErrors puts name before each of the errors that err joins, so that each line is complete.

@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -202,13 +203,13 @@ func (p *persistence) Set(s string) error {
 }
 
 // Command returns the command configure.
-func Command(ds store.Opener) *cobra.Command {
+func Command(program problem.Program, ds store.Opener) *cobra.Command {
 	var want datastore.Config
 	var dryRun bool
 	cmd := &cobra.Command{
 		Use:   "configure --SETTING=VALUE...",
 		Short: "Change Allod's settings, such as the cooldown of IP addresses",
-		Long: `Change settings in the IPAMConfiguration "default". Settings that you do not name stay as
+		Long: fmt.Sprintf(`Change settings in the IPAMConfiguration "default". Settings that you do not name stay as
 they are. Each change is printed with the old and the new value. New values count from
 the next pod on; no address that is in use changes. A new cooldown also holds for addresses
 that were released before.
@@ -224,13 +225,13 @@ migration. With --strict-affinity a VM cannot take its addresses to another node
 (docs/kubevirt.md).
 
 What the settings mean, and which go together, is in docs/resources.md.
-"allod-agent show configuration" prints the present values.`,
-		Example: `  allod-agent configure --ip-cooldown 60s
-  allod-agent configure --strict-affinity --max-blocks-per-host 4 --dry-run
-  allod-agent configure --strict-affinity=false
-  allod-agent configure --node-network Enabled
-  allod-agent configure --nat-except 192.168.0.0/16,172.16.0.0/12
-  allod-agent configure --wireguard Preferred`,
+"%s show configuration" prints the present values.`, program),
+		Example: fmt.Sprintf(`  %[1]s configure --ip-cooldown 60s
+  %[1]s configure --strict-affinity --max-blocks-per-host 4 --dry-run
+  %[1]s configure --strict-affinity=false
+  %[1]s configure --node-network Enabled
+  %[1]s configure --nat-except 192.168.0.0/16,172.16.0.0/12
+  %[1]s configure --wireguard Preferred`, program),
 		Args: cli.NoArgs("configure takes its settings as flags"),
 	}
 	fs := cmd.Flags()
@@ -266,7 +267,7 @@ What the settings mean, and which go together, is in docs/resources.md.
 			}
 		}
 		if len(given) == 0 {
-			return config.UsageError{Err: errors.New(`no setting is given; "allod-agent show configuration" prints the current settings`)}
+			return config.UsageError{Err: problem.Errorf(`no setting is given; "%s" prints the current settings`, problem.OwnCommand("show configuration"))}
 		}
 		return runConfigure(cmd, ds, given, want, dryRun)
 	}
@@ -354,6 +355,6 @@ func prepareWireGuardWarnings(cmd *cobra.Command, st store.Store, want datastore
 			return
 		}
 		facts.Config = after
-		facts.WarnOfWireGuard(w)
+		facts.WarnOfWireGuard(w, cli.Program(cmd))
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -155,7 +156,7 @@ func (c *Converter) mergePool(p pool.Pool, converted []pool.AddressRange, source
 	stored, forPods := migration.SplitRanges(spec)
 	if len(stored) == 0 {
 		if spec.Disabled {
-			return nil, nil, errors.New(`it has addresses of the input, and is disabled; complete "allod-agent migrate whereabouts" or roll it back, or enable the pool`)
+			return nil, nil, problem.Errorf(`it has addresses of the input, and is disabled; complete "%s" or roll it back, or enable the pool`, problem.OwnCommand("migrate whereabouts"))
 		}
 		spec.AssignmentMode = pool.Automatic
 	}

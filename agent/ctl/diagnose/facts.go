@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -46,6 +47,8 @@ const (
 
 // HealthFacts are the input of [Judge].
 type HealthFacts struct {
+	program problem.Program
+
 	scope      scope
 	storeName  string
 	now        time.Time
@@ -163,8 +166,9 @@ func (f HealthFacts) applies(code string, n nodeFacts) bool {
 	return catalog.Find(code).AppliesTo != catalog.PodNetwork || !f.isBeside(n.name)
 }
 
-// Judge returns the report on the facts.
-func Judge(f HealthFacts) Report {
+// Judge returns the report on the facts. Its sentences advise the commands of program.
+func Judge(f HealthFacts, program problem.Program) Report {
+	f.program = program
 	f.networks, f.added = f.parseNetworks(), f.findAddedInterfaces()
 	return newReport(f.storeName, f.now, judgeParts(f))
 }

@@ -42,7 +42,7 @@ const ptpConfig = `{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": 
 
 // healthyFacts returns a healthy cluster with the nodes n1, n2 and so on. Each node probes the next one.
 func healthyFacts(nodes int) HealthFacts {
-	f := HealthFacts{now: now, collector: owners.Collector{Presence: owner.Present, Leader: "gc-1_X"}}
+	f := HealthFacts{program: problem.Agent, now: now, collector: owners.Collector{Presence: owner.Present, Leader: "gc-1_X"}}
 	f.agents.value, f.reports.value = map[string]agents.Agent{}, map[string]*v1alpha1.NodeReport{}
 	for i := 1; i <= nodes; i++ {
 		name := fmt.Sprint("n", i)
@@ -160,7 +160,7 @@ type judgement struct {
 func (tt judgement) run(t *testing.T) {
 	f := healthyFacts(3)
 	tt.change(t, &f)
-	r := Judge(f)
+	r := Judge(f, problem.Agent)
 	var parts, codes []string
 	for _, p := range r.Parts {
 		if p.Name == Network && !strings.HasSuffix(p.Summary, tt.network) {
@@ -473,7 +473,7 @@ func TestJudge(t *testing.T) {
 		},
 		"WireGuard is missing": {
 			change: func(_ *testing.T, f *HealthFacts) {
-				f.tunnels.value.Problems = []tunnels.Problem{{Code: "KernelFeatureMissing", Severity: audit.SeverityProblem, Nodes: []string{"n1", "n2"}, Message: `run "modprobe wireguard"`}}
+				f.tunnels.value.Problems = []tunnels.Problem{{Code: "KernelFeatureMissing", Severity: audit.SeverityProblem, Nodes: []string{"n1", "n2"}, Message: problem.Plain(`run "modprobe wireguard"`)}}
 			},
 			parts: "Network=failed", findings: "KernelFeatureMissing", words: []string{"modprobe wireguard", "n1, n2"}, network: "VXLAN, 2 nodes have a problem",
 		},
@@ -528,7 +528,7 @@ func TestJudge(t *testing.T) {
 		},
 		"the collector will release a leaked IP": {
 			change: func(_ *testing.T, f *HealthFacts) {
-				f.audit.value.Problems = []view.Problem{{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: "nothing: the collector releases it"}}
+				f.audit.value.Problems = []view.Problem{{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: problem.Plain("nothing: the collector releases it")}}
 			},
 			healthy: true, findings: "LeakedAddress", words: []string{"by itself"},
 		},

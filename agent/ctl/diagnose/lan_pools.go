@@ -58,7 +58,7 @@ func (f HealthFacts) addLANPoolsOnPodNetwork(p *Part, demands []demand) {
 
 // ExplainLANIP returns a clause with the cause, and the remedy, if the IP addr on the eth0 of a pod is of the LAN pool p. Otherwise
 // both are "". ofNode is the request of the node's pod network, which says nothing about a pod that has chosen another one.
-func ExplainLANIP(pod *corev1.Pod, addr netip.Addr, p pool.Pool, lans pool.LANs, ofNode agentapi.AddRequest) (cause, remedy string) {
+func ExplainLANIP(pod *corev1.Pod, addr netip.Addr, p pool.Pool, lans pool.LANs, ofNode agentapi.AddRequest, program problem.Program) (cause, remedy string) {
 	if pod.Annotations[multus.DefaultNetworkKey] != "" || !serve.RoutingOf(ofNode).Excludes(lans, p) {
 		return "", ""
 	}
@@ -66,7 +66,7 @@ func ExplainLANIP(pod *corev1.Pod, addr netip.Addr, p pool.Pool, lans pool.LANs,
 	remedy = "If the pool is for the pod network, set its spec.podNetwork to true. "
 	if vmipam.HasLauncherLabel(pod.Labels) { // A VM keeps its IP when the annotation is removed.
 		return cause, remedy + fmt.Sprintf("To keep the IP on the LAN, give the VM an interface there, and restart it. "+
-			`To give the IP up, remove any annotation that asks for it, stop the VM, and run "allod-agent release --force %s".`, addr)
+			`To give the IP up, remove any annotation that asks for it, stop the VM, and run "%s release --force %s".`, program, addr)
 	}
 	return cause, remedy + "Otherwise give the pod an interface on that LAN, or remove any annotation that asks for this IP or pool. Then delete the pod."
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -29,7 +30,7 @@ func TestLANPoolOnThePodNetwork(t *testing.T) {
 		p := f.addPool("office", "10.9.0.0/27")
 		p.Spec.VXLANMode, p.Spec.NATOutgoing, p.Spec.PodNetwork = pool.Never, false, tt.isMarked
 		f.fillPool(t, p, 2)
-		got := slices.ContainsFunc(Judge(f).AboutPool("office"), func(found Finding) bool { return found.Code == "LANPoolOnPodNetwork" && found.State == Failed })
+		got := slices.ContainsFunc(Judge(f, problem.Agent).AboutPool("office"), func(found Finding) bool { return found.Code == "LANPoolOnPodNetwork" && found.State == Failed })
 		if got != tt.want {
 			t.Errorf("%s: reported %t", name, got)
 		}

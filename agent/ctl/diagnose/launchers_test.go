@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 )
 
@@ -27,7 +28,7 @@ func (workstation) Addresses() ([]netip.Addr, error) { return nil, nil }
 
 func readReport(t *testing.T, s *clustertest.Server) Report {
 	t.Helper()
-	return Judge(Reader{Store: s.Cluster, Host: workstation{}, Progress: output.NewProgress(io.Discard)}.Read(t.Context()))
+	return Judge(Reader{Store: s.Cluster, Host: workstation{}, Progress: output.NewProgress(io.Discard)}.Read(t.Context()), problem.Agent)
 }
 
 func readRecords(t *testing.T, s *clustertest.Server) snapshot.Snapshot {
@@ -87,7 +88,7 @@ func TestHotPlug(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for command, r := range map[string]Report{"status": readReport(t, s), "explain": Judge(ofNode)} {
+			for command, r := range map[string]Report{"status": readReport(t, s), "explain": Judge(ofNode, problem.Agent)} {
 				if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == podLacksNetwork }) != tt.isLacking {
 					t.Errorf("%s finds %+v", command, r.Findings)
 				}

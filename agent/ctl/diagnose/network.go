@@ -97,7 +97,7 @@ func (f HealthFacts) addTunnelProblems(p *Part, earlier causes) {
 		}
 		for _, name := range listed.Nodes {
 			if state := f.judgeTunnelProblem(listed, name, earlier); state != OK {
-				byCode.add(key{listed.Code, state}, nodeMessage{name, listed.Message})
+				byCode.add(key{listed.Code, state}, nodeMessage{name, listed.Message.For(f.program)})
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func (f HealthFacts) judgeTunnelProblem(listed tunnels.Problem, name string, ear
 // addClusterProblem adds a problem of "show tunnels" that concerns no single node. A cluster without tunnels is
 // fine, unless a pool asks for one.
 func (f HealthFacts) addClusterProblem(p *Part, listed tunnels.Problem) {
-	found := Finding{Code: string(listed.Code), State: Failed, Cause: sentence(listed.Message), affectsAllNodes: true}
+	found := Finding{Code: string(listed.Code), State: Failed, Cause: sentence(listed.Message.For(f.program)), affectsAllNodes: true}
 	found.Next, found.Command = "For details:", problem.OwnCommand("show tunnels")
 	if listed.Severity == audit.SeverityProblem {
 		p.add(found)

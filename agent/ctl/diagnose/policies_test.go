@@ -10,6 +10,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
@@ -78,7 +79,7 @@ func TestPolicies(t *testing.T) {
 			if tt.change != nil {
 				tt.change(&f)
 			}
-			r, part := Judge(f), ""
+			r, part := Judge(f, problem.Agent), ""
 			if last := r.Parts[len(r.Parts)-1]; last.Name == Policies {
 				part = fmt.Sprintf("%s: %s", last.State, last.Summary)
 			}

@@ -251,7 +251,7 @@ func (f HealthFacts) withUnusedIPs(found Finding, poolName string, isCounted fun
 	}
 	if len(retained) > 0 {
 		found.Evidence = append(found.Evidence, fmt.Sprintf("%d %s retained without a pod: %s.", len(retained), output.IsOrAre(len(retained)), plaintext.FirstFew(retained)))
-		found.Next = `Add addresses, or free a retained IP that is no longer needed with "allod-agent release IP". To list all:`
+		found.Next = fmt.Sprintf(`Add addresses, or free a retained IP that is no longer needed with "%s release IP". To list all:`, f.program)
 	}
 	external := reserve.OfServices(f.snapshot.value.OfPool(poolName).Reservations)
 	if i := slices.IndexFunc(external, isCounted); i >= 0 {

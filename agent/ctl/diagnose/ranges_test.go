@@ -83,7 +83,7 @@ func TestEachInactivePoolHasItsOwnAdvice(t *testing.T) {
 	var f HealthFacts
 	for _, name := range []string{"services", "office"} {
 		f.audit.value.Problems = append(f.audit.value.Problems, view.Problem{
-			Code: audit.PoolNotAllocatable, Severity: audit.SeverityProblem, Object: "pool " + name, Why: "it overlaps", Action: "correct " + name,
+			Code: audit.PoolNotAllocatable, Severity: audit.SeverityProblem, Object: "pool " + name, Why: "it overlaps", Action: problem.Plain("correct " + name),
 		})
 	}
 	p := Part{Name: Pools}

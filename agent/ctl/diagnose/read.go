@@ -23,6 +23,7 @@ import (
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 )
 
@@ -42,6 +43,7 @@ type Reader struct {
 	Path     string // of an embedded store
 	Host     check.HostChecker
 	Progress *output.Progress
+	Program  problem.Program // for the advice of a migration
 }
 
 // Read returns the facts. A source that fails leaves its error in them. On a cluster it lists each kind once, unless the
@@ -57,7 +59,7 @@ func (r Reader) Read(ctx context.Context) HealthFacts {
 		return f
 	}
 	f.snapshot, f.audit.err = sourceOf(s.AsOf(s.At), err), err
-	auditor := check.Auditor{Store: r.Store, Path: r.Path, Host: r.Host, Progress: r.Progress, StartsNoPods: true}
+	auditor := check.Auditor{Store: r.Store, Path: r.Path, Host: r.Host, Progress: r.Progress, Program: r.Program, StartsNoPods: true}
 	if isCluster {
 		f.readCluster(ctx, cluster, s, auditor)
 		return f

@@ -113,7 +113,7 @@ func (f HealthFacts) findingOfProblems(group []view.Problem) Finding {
 	found := Finding{
 		Code: string(first.Code), State: Note, isOfAudit: true,
 		Cause: sentence(first.Object + output.InSpace(first.AddressSpace) + ": " + first.What), Evidence: []string{sentence(first.Why)},
-		Next: sentence(strings.TrimPrefix(first.Action, "nothing: ")), // check prints an action behind the label "do".
+		Next: sentence(strings.TrimPrefix(first.Action.For(f.program), "nothing: ")), // check prints an action behind the label "do".
 	}
 	if first.Code == audit.PoolNotAllocatable || first.Code == audit.PoolInvalid {
 		found.effects = NewPods
@@ -122,7 +122,7 @@ func (f HealthFacts) findingOfProblems(group []view.Problem) Finding {
 		found.Evidence = []string{"The IP becomes free again by itself."}
 		// No sandbox can have an IP without a node. That of a Service has no grace period to shorten.
 		if a := first.Allocation; a != nil && a.Node == "" && a.Service+a.SharingKey == "" && first.AddressSpace == "" {
-			found.Next += ` If you need it sooner, run "allod-agent release ` + first.Allocation.Address + `".`
+			found.Next += fmt.Sprintf(` If you need it sooner, run "%s release %s".`, f.program, first.Allocation.Address)
 		}
 	}
 	var objects []string

@@ -26,6 +26,7 @@ import (
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -337,7 +338,7 @@ func TestBesideAnotherPlugin(t *testing.T) {
 		f.installBeside()
 		tt.change(&f)
 		var got []string
-		for _, found := range Judge(f).Findings {
+		for _, found := range Judge(f, problem.Agent).Findings {
 			_, command, _ := strings.Cut(found.Command.String(), " ")
 			got = append(got, fmt.Sprintf("%s %s %v %s", found.State, cmp.Or(found.Reason, found.Code), found.Pods, command))
 		}
@@ -436,7 +437,7 @@ func TestEarlyReleaseIsAdvisedOnlyForALeakWithoutASandbox(t *testing.T) {
 		func(p *view.Problem) { p.Allocation.SharingKey = "dns" },
 		func(p *view.Problem) { p.Code = audit.UsedNotAllocated },
 	} {
-		p := view.Problem{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: "wait", Allocation: &view.AddressRow{Address: "10.0.0.1"}}
+		p := view.Problem{Code: audit.LeakedAddress, Severity: audit.SeverityNotice, Action: problem.Plain("wait"), Allocation: &view.AddressRow{Address: "10.0.0.1"}}
 		change(&p)
 		if got := healthyFacts(1).findingOfProblems([]view.Problem{p}); strings.Contains(got.Next, "release 10.0.0.1") != (i == 0) {
 			t.Errorf("%+v: %s", p, got.Next)
@@ -458,8 +459,8 @@ func TestTunnelsAreNotAdvisedBesideAnotherPlugin(t *testing.T) {
 	f := healthyFacts(2)
 	f.installBeside()
 	const advised = "configure --node-network Enabled"
-	f.tunnels.value.Problems = []tunnels.Problem{{Code: tunnels.NetworkOff, Severity: audit.SeverityNotice, Message: advised}}
-	if l, _ := f.ListTunnels(); l.Problems[0].Message == advised {
+	f.tunnels.value.Problems = []tunnels.Problem{{Code: tunnels.NetworkOff, Severity: audit.SeverityNotice, Message: problem.Plain(advised)}}
+	if l, _ := f.ListTunnels(problem.Agent); l.Problems[0].Message.String() == advised {
 		t.Errorf("got %+v", l.Problems)
 	}
 }

@@ -59,7 +59,7 @@ func (f *HealthFacts) crashProxy(node string) {
 }
 
 func (f *HealthFacts) addTunnelProblem(code tunnel.Reason, nodes ...string) {
-	f.tunnels.value.Problems = append(f.tunnels.value.Problems, tunnels.Problem{Code: code, Severity: audit.SeverityProblem, Nodes: nodes, Message: "its message"})
+	f.tunnels.value.Problems = append(f.tunnels.value.Problems, tunnels.Problem{Code: code, Severity: audit.SeverityProblem, Nodes: nodes, Message: problem.Plain("its message")})
 }
 
 // removeNode deletes the Node n3, and leaves all that outlasts it.
@@ -291,7 +291,7 @@ func TestKubeProxyIsOKOnlyWithEvidence(t *testing.T) {
 	f := healthyFacts(3)
 	f.kubeProxy.value.ConfigMaps = map[string]map[string]string{"kube-proxy": {"config.conf": "clusterCIDR: 10.64.0.0/16"}}
 	for _, want := range []State{Unused, OK} {
-		if p := Judge(f).Parts[7]; p.Name != KubeProxy || p.State != want {
+		if p := Judge(f, problem.Agent).Parts[7]; p.Name != KubeProxy || p.State != want {
 			t.Errorf("got %+v, want %s", p, want)
 		}
 		f.report("n1").Conditions = []metav1.Condition{{Type: nodecheck.ServicesReachable, Status: metav1.ConditionTrue}}
@@ -399,7 +399,7 @@ func TestAllButARemovedNodeIsAwaited(t *testing.T) {
 	} {
 		f := healthyFacts(3)
 		change(&f)
-		if found := Judge(f).Findings[0]; found.Code != code || found.IsAwaited != (code != "NodeMissing") {
+		if found := Judge(f, problem.Agent).Findings[0]; found.Code != code || found.IsAwaited != (code != "NodeMissing") {
 			t.Errorf("got %+v, want %s", found, code)
 		}
 	}
@@ -411,7 +411,7 @@ func TestThousandsOfBrokenNodesGiveFewFindings(t *testing.T) {
 		f.breakPath(n.name, v1alpha1.PathTunnelBlocked)
 		f.addPod("on-"+n.name, n.name, "no route on node "+n.name)
 	}
-	r := Judge(f)
+	r := Judge(f, problem.Agent)
 	if len(r.Findings) != 2 || len(r.Findings[0].Nodes) != 5000 || len(r.Findings[0].Cause+r.Findings[1].Cause) > 300 {
 		t.Errorf("got %d findings, the first with %d nodes", len(r.Findings), len(r.Findings[0].Nodes))
 	}
@@ -434,7 +434,7 @@ func TestListTunnels(t *testing.T) {
 		f := healthyFacts(3)
 		f.hasNetwork = true
 		tt.change(&f)
-		l, more := f.ListTunnels()
+		l, more := f.ListTunnels(problem.Agent)
 		var got []string
 		for _, p := range l.Problems {
 			got = append(got, string(p.Severity))

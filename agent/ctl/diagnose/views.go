@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -105,7 +106,7 @@ func (f HealthFacts) ListWaitingPods() (waiting []WaitingPod) {
 
 // ListTunnels returns the document of "show tunnels", and the findings about the traffic between nodes that are not
 // among its problems. A problem is only a notice if an ordinary operation is under way on each of its nodes.
-func (f HealthFacts) ListTunnels() (l tunnels.List, more []Finding) {
+func (f HealthFacts) ListTunnels(program problem.Program) (l tunnels.List, more []Finding) {
 	l = f.tunnels.value
 	l.Paths, l.Tunnels, l.Problems = f.listPaths(), slices.Clone(l.Tunnels), slices.Clone(l.Problems)
 	if err := cmp.Or(f.agents.err, f.reports.err); err != nil {
@@ -117,7 +118,7 @@ func (f HealthFacts) ListTunnels() (l tunnels.List, more []Finding) {
 		}
 	}
 	isOrdinary := map[string]bool{}
-	for _, found := range Judge(f).Findings {
+	for _, found := range Judge(f, program).Findings {
 		stopsTraffic := slices.ContainsFunc(found.Nodes, func(name string) bool { return found.Stops(name, Traffic) })
 		for _, name := range found.Nodes { // The worst findings come first.
 			if _, isDecided := isOrdinary[name]; !isDecided && (stopsTraffic || found.Part == Network || found.Code == collectorDown) {
@@ -132,7 +133,7 @@ func (f HealthFacts) ListTunnels() (l tunnels.List, more []Finding) {
 	}
 	for i, p := range l.Problems {
 		if p.Code == tunnels.NetworkOff && p.Severity == audit.SeverityNotice && f.IsBeside() {
-			l.Problems[i].Message = "another CNI plugin is the pod network, so Allod sets up no tunnel and no NAT"
+			l.Problems[i].Message = problem.Plain("another CNI plugin is the pod network, so Allod sets up no tunnel and no NAT")
 		}
 		if len(p.Nodes) > 0 && !slices.ContainsFunc(p.Nodes, func(name string) bool { return !isOrdinary[name] }) {
 			l.Problems[i].Severity = audit.SeverityNotice

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/kube/annotation"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -121,7 +122,7 @@ func TestServicesOfAVM(t *testing.T) {
 			// The audit is left out, because it would wait for a second look at the odd records.
 			f := readWithoutAudit(t, c.Server)
 			got := ""
-			for _, found := range Judge(f).AboutPart(Services) {
+			for _, found := range Judge(f, problem.Agent).AboutPart(Services) {
 				_, names, _ := strings.Cut(found.Command.String(), "kubectl patch service -n shop ")
 				names, _, _ = strings.Cut(names, " -")
 				switch {

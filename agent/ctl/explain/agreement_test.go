@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/health/nodecheck"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -138,7 +139,7 @@ func TestExplainAgreesWithStatus(t *testing.T) {
 		}
 		c.PutNodes(c.nodes)
 		facts := readStatus(t, c.Server)
-		report := diagnose.Judge(facts)
+		report := diagnose.Judge(facts, problem.Agent)
 		for object, found := range map[string][]diagnose.Finding{
 			"node/n0": report.AboutNode("n0"), "node/n1": report.AboutNode("n1"), "node/n2": report.AboutNode("n2"),
 			"pool/v4": report.AboutPool("v4"), "pool/tiny": report.AboutPool("tiny"),
@@ -177,7 +178,7 @@ func TestExplainAgreesWithStatus(t *testing.T) {
 func TestStatusListsEachKindOnce(t *testing.T) {
 	s, nodes := clustertest.NewHealthyCluster(t, 3)
 	s.PutNodes(nodes)
-	if report := diagnose.Judge(readStatus(t, s)); len(report.Findings) > 0 || s.TakeLists()["events"] > 0 {
+	if report := diagnose.Judge(readStatus(t, s), problem.Agent); len(report.Findings) > 0 || s.TakeLists()["events"] > 0 {
 		t.Errorf("a healthy cluster has findings, or its Events were read: %+v", report.Findings)
 	}
 	crash(nodes[0].Agent)
@@ -201,7 +202,7 @@ func TestExplainKnowsThatANodeMayBeLeftOut(t *testing.T) {
 	other := nodes[0].Node.DeepCopy()
 	other.Name, other.UID, other.Status.Addresses = "other", "other", nil
 	s.Put(other)
-	if found := diagnose.Judge(readStatus(t, s)).AboutNode("other"); len(found) > 0 {
+	if found := diagnose.Judge(readStatus(t, s), problem.Agent).AboutNode("other"); len(found) > 0 {
 		t.Errorf("status finds %+v", found)
 	}
 	if e := explainAsData(t, s, "node/other"); len(e.Findings) != 1 || e.Findings[0].Code != "" {

@@ -5,6 +5,7 @@ package explain
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -18,7 +19,7 @@ import (
 )
 
 // Command returns the command explain.
-func Command(ds store.Opener) *cobra.Command {
+func Command(program problem.Program, ds store.Opener) *cobra.Command {
 	var out output.Format
 	var namespaceFlag string
 	var isVerbose bool
@@ -42,12 +43,12 @@ work too. The default namespace is that of the current context.
 
 On a single host, explain shows pools and the recorded IPs of containers. There a name without a
 namespace matches containers in every namespace.`,
-		Example: `  allod-agent explain pod web-0 -n shop
-  allod-agent explain node node1
-  allod-agent explain pool default-v4
-  allod-agent explain svc/web
-  allod-agent explain vm shop/db
-  allod-agent explain pod web --datastore bolt`,
+		Example: fmt.Sprintf(`  %[1]s explain pod web-0 -n shop
+  %[1]s explain node node1
+  %[1]s explain pool default-v4
+  %[1]s explain svc/web
+  %[1]s explain vm shop/db
+  allod-agent explain pod web --datastore bolt`, program),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		t, err := parseArgs(args, namespaceFlag)
@@ -65,14 +66,14 @@ namespace matches containers in every namespace.`,
 		if c, isCluster := st.Cluster(); isCluster {
 			t.namespace = cmp.Or(t.namespace, c.Namespace)
 		}
-		doc, err := explainTarget(cmd.Context(), st, part, t)
+		doc, err := explainTarget(cmd.Context(), st, part, t, cli.ProgramOfOutput(cmd))
 		// A failed read may have become a finding. An interrupted command must not print that as its result.
 		if err := cmp.Or(err, cmd.Context().Err()); err != nil {
 			return err
 		}
 		width := min(output.TerminalOf(cmd.OutOrStdout()).Width, output.DefaultWidth)
 		writeText := func(w io.Writer) {
-			doc.writeTo(page{w: w, width: width, program: problem.Program(cli.Program(cmd)), isVerbose: isVerbose})
+			doc.writeTo(page{w: w, width: width, program: program, isVerbose: isVerbose})
 		}
 		if err := out.Write(cmd.OutOrStdout(), doc, writeText); err != nil {
 			return err
@@ -92,16 +93,16 @@ namespace matches containers in every namespace.`,
 type document interface{ writeTo(page) }
 
 // explainTarget adds the records that the explanation needs to part, and returns the explanation.
-func explainTarget(ctx context.Context, st store.Store, part *store.Part, t target) (document, error) {
+func explainTarget(ctx context.Context, st store.Store, part *store.Part, t target, program problem.Program) (document, error) {
 	switch t.kind {
 	case kindPod:
-		return explainPod(ctx, st, part, t.namespace, t.name)
+		return explainPod(ctx, st, part, t.namespace, t.name, program)
 	case kindNode:
-		return explainNode(ctx, st, part, t.name)
+		return explainNode(ctx, st, part, t.name, program)
 	case kindService:
-		return explainService(ctx, st, part, t.namespace, t.name)
+		return explainService(ctx, st, part, t.namespace, t.name, program)
 	case kindVM:
-		return explainVM(ctx, st, part, owners.VMName{Namespace: t.namespace, Name: t.name})
+		return explainVM(ctx, st, part, owners.VMName{Namespace: t.namespace, Name: t.name}, program)
 	}
-	return explainPool(ctx, st, part, t.name)
+	return explainPool(ctx, st, part, t.name, program)
 }

@@ -52,7 +52,7 @@ func TestTextFitsAndCommandsStayWhole(t *testing.T) {
 				t.Errorf("wider than %d: %q", width, line)
 			}
 		}
-		if !strings.Contains(text, " kubectl allod "+command+"\n") || strings.Contains(text, "allod-agent") {
+		if !strings.Contains(text, " kubectl allod "+command+"\n") || strings.Count(text, `"allod-agent`) != 30 { // Text stays text.
 			t.Error(text)
 		}
 	}

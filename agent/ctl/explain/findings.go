@@ -67,9 +67,9 @@ func (all *findings) addAll(more ...Finding) {
 }
 
 // addFaults appends the findings of "check".
-func (all *findings) addFaults(faults []audit.Finding) {
+func (all *findings) addFaults(faults []audit.Finding, program problem.Program) {
 	for _, f := range faults {
-		all.add(f.Object+output.InSpace(f.AddressSpace)+": "+f.What, f.Action)
+		all.add(f.Object+output.InSpace(f.AddressSpace)+": "+f.What, f.Action.For(program))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -198,7 +199,7 @@ func TestPlainRequestForALANPool(t *testing.T) {
 			s.PutYAML("apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {" + tt.ofNamespace + "}}")
 			s.putOwner(tt.kind, tt.ofOwner, tt.isOnLAN)
 			expectWords(t, s, tt.kind+"/app", tt.want...)
-			for _, f := range diagnose.Judge(readStatus(t, s.Server)).Findings { // They include those of check.
+			for _, f := range diagnose.Judge(readStatus(t, s.Server), problem.Agent).Findings { // They include those of check.
 				if strings.Contains(fmt.Sprint(f), "shop/app") {
 					t.Errorf("status reports %+v", f)
 				}

@@ -66,7 +66,7 @@ type nodeCase struct {
 	waiting []WaitingPod
 }
 
-func explainNode(ctx context.Context, st store.Store, part *store.Part, name string) (*NodeExplanation, error) {
+func explainNode(ctx context.Context, st store.Store, part *store.Part, name string, program problem.Program) (*NodeExplanation, error) {
 	if err := part.AddNode(ctx, name); err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func explainNode(ctx context.Context, st store.Store, part *store.Part, name str
 	}
 	facts = facts.WithRecords(part.Snapshot())
 	waiting := slices.DeleteFunc(listWaitingPods(facts, s.At), func(p WaitingPod) bool { return p.Node != name })
-	k := nodeCase{newNodeHealth(facts, name), part.Snapshot(), waiting}
+	k := nodeCase{newNodeHealth(facts, name, program), part.Snapshot(), waiting}
 	return k.buildExplanation(), nil
 }
 

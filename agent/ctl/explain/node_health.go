@@ -23,8 +23,8 @@ type nodeHealth struct {
 	whole  diagnose.Report
 }
 
-func newNodeHealth(facts diagnose.HealthFacts, name string) nodeHealth {
-	report := diagnose.Judge(facts)
+func newNodeHealth(facts diagnose.HealthFacts, name string, program problem.Program) nodeHealth {
+	report := diagnose.Judge(facts, program)
 	return nodeHealth{facts.OfNode(name), report.AboutNode(name), report.Unread(), report}
 }
 

@@ -41,10 +41,10 @@ func (p page) details() page {
 	return p
 }
 
-// clean returns text as one printable line, with the program named as the user has typed it.
+// clean returns text as one printable line.
 func (p page) clean(text string) string {
 	text = plaintext.Line(strings.Join(strings.Fields(text), " "))
-	return p.program.Quote(plaintext.Shorten(text, maxTextLength))
+	return plaintext.Shorten(text, maxTextLength)
 }
 
 // writeWrapped writes text behind lead. Further lines are indented by hang more than the first.

@@ -59,11 +59,12 @@ func (e *Explanation) setResult(predicate string, next Finding) {
 
 // podCase is the input for the result of "explain pod". Its methods do no I/O.
 type podCase struct {
-	s      snapshot.Snapshot
-	places []snapshot.Place // of Explanation.Addresses, in the same order
-	lookup owners.Lookup
-	pod    *corev1.Pod
-	faults []audit.Finding // of check
+	program problem.Program
+	s       snapshot.Snapshot
+	places  []snapshot.Place // of Explanation.Addresses, in the same order
+	lookup  owners.Lookup
+	pod     *corev1.Pod
+	faults  []audit.Finding // of check
 
 	health             nodeHealth
 	network            podNetwork
@@ -77,7 +78,7 @@ type podCase struct {
 }
 
 // explainPod explains the addresses of a pod. The namespace "" matches containers of every namespace.
-func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace, name string) (*Explanation, error) {
+func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace, name string, program problem.Program) (*Explanation, error) {
 	e := &Explanation{Pod: view.PodRow{Namespace: namespace, Pod: name}, State: "Unknown", Reports: []string{}, Addresses: []view.HolderRow{}}
 	if c, isCluster := st.Cluster(); isCluster {
 		if err := readPodRecords(ctx, c, part, namespace, name); err != nil {
@@ -85,14 +86,14 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 		}
 	}
 	s := part.Snapshot()
-	k := podCase{s: s, places: placesOfPod(s, namespace, name)}
+	k := podCase{program: program, s: s, places: placesOfPod(s, namespace, name)}
 
 	self := owner.Holder{Type: block.Workload, Owner: block.Owner{Namespace: namespace, Pod: name}}
 	var err error
 	if k.lookup, err = owners.Read(ctx, st, s, append(owners.HoldersAt(k.places), self)); err != nil {
 		return nil, err
 	}
-	j := owners.Judge(s, k.lookup).WithCollector(ctx, st, k.places)
+	j := owners.Judge(s, k.lookup, program).WithCollector(ctx, st, k.places)
 	for _, at := range k.places {
 		e.Addresses = append(e.Addresses, view.NewHolderRow(s, at, j))
 	}
@@ -114,7 +115,7 @@ func explainPod(ctx context.Context, st store.Store, part *store.Part, namespace
 		return nil, err
 	}
 	if f := whyNoAddressNeeded(k.pod); f.What != "" {
-		e.Findings.addFaults(k.faults)
+		e.Findings.addFaults(k.faults, program)
 		e.setResult(f.What, f)
 		return e, nil
 	}
@@ -192,7 +193,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 	if err != nil {
 		return err
 	}
-	k.health, k.collector = newNodeHealth(facts, e.Pod.Node), facts.Collector()
+	k.health, k.collector = newNodeHealth(facts, e.Pod.Node, k.program), facts.Collector()
 	if found, isKnown := facts.ExplainWait(e.Pod.Namespace, e.Pod.Pod); isKnown {
 		k.failure = fromDiagnosis([]diagnose.Finding{found}, problem.OwnCommand("explain pod %s", e.name()), nil)
 	}

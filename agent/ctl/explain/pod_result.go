@@ -89,9 +89,9 @@ func (k podCase) setResult(e *Explanation) {
 			continue
 		}
 		if f.UsedBy != nil && f.Severity == audit.SeverityProblem {
-			problems = append(problems, Finding{What: f.Object + output.InSpace(f.AddressSpace) + ": " + f.What, Action: f.Action, Code: string(f.Code), State: diagnose.Failed})
+			problems = append(problems, Finding{What: f.Object + output.InSpace(f.AddressSpace) + ": " + f.What, Action: f.Action.For(k.program), Code: string(f.Code), State: diagnose.Failed})
 		} else {
-			e.Findings.addFaults([]audit.Finding{f})
+			e.Findings.addFaults([]audit.Finding{f}, k.program)
 		}
 	}
 	switch named := fromDiagnosis(k.health.whole.AboutPod(e.name()), problem.OwnCommand("explain pod %s", e.name()), nil); {
@@ -197,7 +197,7 @@ func (k podCase) concludeRunning(e *Explanation, own []snapshot.Place) {
 			continue
 		}
 		problems = append(problems, k.explainBroadcast(at)...)
-		if cause, remedy := diagnose.ExplainLANIP(k.pod, at.Addr, at.Pool, lans, k.network.request); cause != "" {
+		if cause, remedy := diagnose.ExplainLANIP(k.pod, at.Addr, at.Pool, lans, k.network.request, k.program); cause != "" {
 			problems = append(problems, Finding{What: cause, Action: remedy})
 		}
 		if isRoutedByNode && !lans.Has(at.Pool) {
@@ -323,7 +323,8 @@ func (k podCase) explainOtherNetwork(event *SandboxEvent) []Finding {
 
 // explainFailedAdd returns the error of the rehearsal, with a next step.
 func (k podCase) explainFailedAdd(e *Explanation) Finding {
-	f := Finding{What: strings.TrimPrefix(output.OneLine(k.add.err), "pod "+e.name()+": ")}
+	text := strings.ReplaceAll(k.program.Word(k.add.err), "\n", "; ")
+	f := Finding{What: strings.TrimPrefix(text, "pod "+e.name()+": ")}
 	if _, hasAdvice := problem.FindCause(k.add.err); hasAdvice {
 		return f
 	}

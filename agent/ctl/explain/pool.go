@@ -73,6 +73,7 @@ type PoolUser struct {
 
 // poolCase is the input of "explain pool". Its methods do no I/O.
 type poolCase struct {
+	program  problem.Program
 	s        snapshot.Snapshot
 	pool     pool.Pool
 	users    map[PoolUser]int // the number of IPs, by kind and name
@@ -83,7 +84,7 @@ type poolCase struct {
 	unread   []Finding
 }
 
-func explainPool(ctx context.Context, st store.Store, part *store.Part, name string) (*PoolExplanation, error) {
+func explainPool(ctx context.Context, st store.Store, part *store.Part, name string, program problem.Program) (*PoolExplanation, error) {
 	s := part.Snapshot().OfPool(name)
 	p, exists := s.Pool(name)
 	if !exists {
@@ -99,7 +100,7 @@ func explainPool(ctx context.Context, st store.Store, part *store.Part, name str
 		e.Summary = e.Findings.setResult("pool "+name, result)
 		return e, nil
 	}
-	k := poolCase{s: s, pool: p, facts: diagnose.OfHost(s)}
+	k := poolCase{program: program, s: s, pool: p, facts: diagnose.OfHost(s)}
 	if c, isCluster := st.Cluster(); isCluster {
 		if err := readPoolCase(ctx, c, part, &k); err != nil {
 			return nil, err
@@ -211,7 +212,7 @@ func (k poolCase) buildExplanation() *PoolExplanation {
 		},
 	}
 	isOfOtherObject := func(f audit.Finding) bool { return f.Subject != problem.AboutPool(p.Name) }
-	report := diagnose.Judge(k.facts.WithRecords(k.s.In("")).WithAudit(slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)))
+	report := diagnose.Judge(k.facts.WithRecords(k.s.In("")).WithAudit(slices.DeleteFunc(audit.Pools(k.s, k.occupied), isOfOtherObject)), k.program)
 	found, own := report.AboutPool(p.Name), problem.OwnCommand("explain pool %s", p.Name)
 	hasFinding := func(code string) bool {
 		return slices.ContainsFunc(found, func(f diagnose.Finding) bool { return f.Code == code })

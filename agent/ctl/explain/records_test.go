@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -35,7 +36,7 @@ func explainObject(t *testing.T, s *clustertest.Server, object string, readsEver
 	if readsEverything {
 		must(t, part.AddEverything(t.Context()))
 	}
-	doc, err := explainTarget(t.Context(), s.Cluster, part, target)
+	doc, err := explainTarget(t.Context(), s.Cluster, part, target, problem.Agent)
 	must(t, err)
 	text, err := json.MarshalIndent(doc, "", " ")
 	must(t, err)
@@ -108,7 +109,7 @@ func TestPoolKeepsOnlyWhatItNeeds(t *testing.T) {
 		s := clustertest.NewCluster(t, nodes)
 		part, err := store.ReadPart(t.Context(), s.Cluster, output.NewProgress(io.Discard))
 		must(t, err)
-		_, err = explainPool(t.Context(), s.Cluster, part, poolName)
+		_, err = explainPool(t.Context(), s.Cluster, part, poolName, problem.Agent)
 		must(t, err)
 		return len(part.Stored().Blocks), len(part.Stored().Where(func(s block.Slot) bool { return s.Active.Pod != "" }))
 	}

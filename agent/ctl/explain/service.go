@@ -55,7 +55,7 @@ func (e *ServiceExplanation) setResult(predicate string, next Finding) {
 }
 
 // explainService explains the addresses of a Service.
-func explainService(ctx context.Context, st store.Store, part *store.Part, namespace, name string) (*ServiceExplanation, error) {
+func explainService(ctx context.Context, st store.Store, part *store.Part, namespace, name string, program problem.Program) (*ServiceExplanation, error) {
 	e := &ServiceExplanation{Namespace: namespace, Service: name, Type: "Unknown", Shows: []string{}, Addresses: []view.HolderRow{}}
 	c, ok := st.Cluster()
 	if !ok {
@@ -79,7 +79,7 @@ func explainService(ctx context.Context, st store.Store, part *store.Part, names
 		if err != nil {
 			return nil, err
 		}
-		e.addConclusion(svc, facts)
+		e.addConclusion(svc, facts, program)
 	}
 	if err := readServiceRecords(ctx, part, svc); err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func explainService(ctx context.Context, st store.Store, part *store.Part, names
 			e.Group = append(e.Group, member.Name)
 		}
 	}
-	j := owners.Judge(s, o).WithCollector(ctx, c, places)
+	j := owners.Judge(s, o, program).WithCollector(ctx, c, places)
 	for _, at := range places {
 		row := view.NewHolderRow(s, at, j)
 		row.AddServices(o.LoadBalancers, at)
@@ -133,7 +133,7 @@ func (e *ServiceExplanation) addServiceFields(svc *owners.Service) {
 
 // addConclusion sets the result. For a Service without a condition it can only name the likely cause, because only
 // the collector knows which classes it serves.
-func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.HealthFacts) {
+func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.HealthFacts, program problem.Program) {
 	if !svc.LoadBalancer {
 		var next Finding
 		if e.Type != string(corev1.ServiceTypeExternalName) {
@@ -147,7 +147,7 @@ func (e *ServiceExplanation) addConclusion(svc *owners.Service, facts diagnose.H
 		e.Findings.add(collector.Note, "")
 	}
 	var result Finding // It gets the verdict of status, if the Service is pending.
-	for _, f := range fromDiagnosis(diagnose.Judge(facts).AboutPart(diagnose.Services), problem.Command{}, nil) {
+	for _, f := range fromDiagnosis(diagnose.Judge(facts, program).AboutPart(diagnose.Services), problem.Command{}, nil) {
 		if f.State == diagnose.Note {
 			e.Findings.addAll(f)
 		} else {

@@ -82,8 +82,8 @@ type vmCase struct {
 }
 
 // explainVM explains the addresses of a VM.
-func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.VMName) (*VMExplanation, error) {
-	v := vmCase{VMName: n, s: part.Snapshot(), Judgement: owners.Judgement{Lookup: owners.Unknown("")}}
+func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.VMName, program problem.Program) (*VMExplanation, error) {
+	v := vmCase{VMName: n, s: part.Snapshot(), Judgement: owners.Judgement{Lookup: owners.Unknown(""), Program: program}}
 	c, ok := st.Cluster()
 	if !ok {
 		v.unknown = "the embedded store of a single host has no VMs. For a cluster, add --datastore kubernetes"
@@ -100,7 +100,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 		return nil, err
 	}
 	if v.vmi.UID != "" && v.launcher == nil && len(v.ofTargets) == 0 {
-		if v.ofLauncher, err = explainNewestLauncher(ctx, st, part, v.vmi); err != nil {
+		if v.ofLauncher, err = explainNewestLauncher(ctx, st, part, v.vmi, program); err != nil {
 			return nil, err
 		}
 	}
@@ -112,7 +112,7 @@ func explainVM(ctx context.Context, st store.Store, part *store.Part, n owners.V
 }
 
 // explainNewestLauncher returns the result of "explain pod" for the newest launcher of an instance, or zero if it has none.
-func explainNewestLauncher(ctx context.Context, st store.Store, part *store.Part, vmi vmipam.Instance) (Finding, error) {
+func explainNewestLauncher(ctx context.Context, st store.Store, part *store.Part, vmi vmipam.Instance, program problem.Program) (Finding, error) {
 	c, _ := st.Cluster()
 	pods, err := c.API.Metadata.Resource(kinds[kindPod].resource).Namespace(vmi.Namespace).List(ctx, metav1.ListOptions{LabelSelector: selectLaunchers(vmi)})
 	if store.IsForbidden(err) {
@@ -124,7 +124,7 @@ func explainNewestLauncher(ctx context.Context, st store.Store, part *store.Part
 	newest := slices.MaxFunc(pods.Items, func(p, q metav1.PartialObjectMetadata) int {
 		return p.CreationTimestamp.Compare(q.CreationTimestamp.Time)
 	})
-	e, err := explainPod(ctx, st, part, vmi.Namespace, newest.Name)
+	e, err := explainPod(ctx, st, part, vmi.Namespace, newest.Name, program)
 	if err != nil {
 		return Finding{}, err
 	}
@@ -211,7 +211,7 @@ func (v vmCase) buildExplanation() *VMExplanation {
 		v.explainSurvival(e, own)
 		v.explainMissingMACs(e, own)
 	}
-	e.Findings.addFaults(audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace))
+	e.Findings.addFaults(audit.WithCollector(v.faults, v.Collector.Presence, v.Policy.Grace), v.Program)
 	if v.Collector.Note != "" {
 		e.Findings.add(v.Collector.Note, "")
 	}
@@ -309,7 +309,7 @@ func readVMCase(ctx context.Context, c *store.Cluster, part *store.Part, v *vmCa
 	if v.unknown != "" {
 		return nil
 	}
-	v.Judgement = owners.Judge(v.s, o).WithCollector(ctx, c, places)
+	v.Judgement = owners.Judge(v.s, o, v.Program).WithCollector(ctx, c, places)
 	i := slices.IndexFunc(places, func(at snapshot.Place) bool { return at.Slot.Active.HasPod() && !v.IsPodGone(at.Slot.Active) })
 	if pods, areKnown := o.Partial(); areKnown && i >= 0 {
 		v.launcher = pods.Pod(places[i].Slot.Active.Namespace, places[i].Slot.Active.Pod)

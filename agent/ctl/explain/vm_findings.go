@@ -229,7 +229,7 @@ func (v vmCase) explainMissingRoute(network tunnels.View, e *VMExplanation, at s
 	}
 	lans := pool.FindLANs(v.s.AllPools())
 	if v.launcher != nil {
-		if cause, remedy := diagnose.ExplainLANIP(v.launcher, at.Addr, at.Pool, lans, v.eth0.request); cause != "" {
+		if cause, remedy := diagnose.ExplainLANIP(v.launcher, at.Addr, at.Pool, lans, v.eth0.request, v.Program); cause != "" {
 			e.Findings.add(cause, remedy)
 		}
 	}
@@ -238,7 +238,7 @@ func (v vmCase) explainMissingRoute(network tunnels.View, e *VMExplanation, at s
 	}
 	var change []string
 	if !network.IsRunning {
-		change = append(change, `run "allod-agent configure --node-network Enabled"`)
+		change = append(change, fmt.Sprintf(`run "%s configure --node-network Enabled"`, v.Program))
 	}
 	if !at.Pool.Spec.HasTunnel() {
 		change = append(change, "set the pool's vxlanMode")

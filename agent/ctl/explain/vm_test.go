@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -53,7 +54,7 @@ func stageVM(t *testing.T, line, pods string, plant func(*vmStage)) vmCase {
 	claim := v.s.Affinities[0]
 	facts := castWithClaims{v.Cast, v.claim}
 	v.network.Config, v.network.Pools, v.network.Affinities = v.config, v.s.Pools, []tunnel.Affinity{{Key: claim.Key, Value: claim.Affinity}}
-	v.VMName, v.vmUID, v.vmi, v.Judgement = owners.VMName{Namespace: "shop", Name: "db"}, v.VMUID, v.VMI, owners.Judge(v.s, facts)
+	v.VMName, v.vmUID, v.vmi, v.Judgement = owners.VMName{Namespace: "shop", Name: "db"}, v.VMUID, v.VMI, owners.Judge(v.s, facts, problem.Agent)
 	v.faults = append(audit.Objects(v.s, nil), audit.Owners(v.s, facts)...)
 	return v.vmCase
 }

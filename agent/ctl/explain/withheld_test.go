@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/diagnose"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -58,7 +59,7 @@ func TestStatusNamesWithheldAddressAndClosedBlock(t *testing.T) {
 	s.Withhold("10.66.0.0", "10.66.0.1", "10.66.0.2", "10.66.0.3")
 	lost := datastore.AffinityKey{Owner: block.Host("n1"), CIDR: netip.MustParsePrefix("10.64.7.0/28")}
 	s.Put(v1alpha1.FromAffinity(lost, datastore.Affinity{State: datastore.Confirmed, Pool: "v4", BlockSeq: 1}))
-	got := fmt.Sprintf("%+v", diagnose.Judge(readStatus(t, s)))
+	got := fmt.Sprintf("%+v", diagnose.Judge(readStatus(t, s), problem.Agent))
 	for text, want := range map[string]bool{
 		"shop/reporter on node n1": true, "withheld until the agent of node n1": true, "who-has 10.66.0.": true,
 		"closed until node n1": true, "Do not delete the affinity": true,
@@ -91,7 +92,7 @@ func TestNamedSpaceIgnoresOtherNetworks(t *testing.T) {
 			s.PutPodOn(tc.network, "twin", "192.168.10.2")
 			s.PutPodOn(tc.network, "single", "192.168.10.3")
 			s.Refuse(tc.refused)
-			status := fmt.Sprintf("%+v", diagnose.Judge(readStatus(t, s)))
+			status := fmt.Sprintf("%+v", diagnose.Judge(readStatus(t, s), problem.Agent))
 			for _, code := range []audit.Code{audit.UsedByAnother, audit.UsedNotAllocated} {
 				if strings.Contains(status, string(code)) != tc.isAlarming {
 					t.Errorf("want %s: %t\n%s", code, tc.isAlarming, status)

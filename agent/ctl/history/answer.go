@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Result says how certain an Answer is.
@@ -43,12 +44,13 @@ type evidence struct {
 	journals  map[string]journal.Extract // by node; the key of an embedded store's journal is ""
 	missing   []string                   // sentences
 	isCluster bool
+	program   problem.Program // which the notes advise
 }
 
 const (
 	noteFromJournal      = "This is what the journal shows."
 	noteNoRelease        = "The release is not in the journal. The host may have crashed, or the store was replaced."
-	noteNoReleaseOnNodes = `The release is not in a node's journal. Probably the collector or "allod-agent release" released the IP. ` +
+	noteNoReleaseOnNodes = `The release is not in a node's journal. Probably the collector or "%s release" released the IP. ` +
 		"The collector logs its releases: kubectl logs -n kube-system -l app.kubernetes.io/component=gc --tail=-1"
 	noteService = "The collector allocates the IPs of LoadBalancer Services, so no node's journal has them. " +
 		"Search its log: kubectl logs -n kube-system -l app.kubernetes.io/component=gc --tail=-1"
@@ -56,7 +58,7 @@ const (
 
 func (ev evidence) explainMissingRelease() string {
 	if ev.isCluster {
-		return noteNoReleaseOnNodes
+		return fmt.Sprintf(noteNoReleaseOnNodes, ev.program)
 	}
 	return noteNoRelease
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 )
 
@@ -38,6 +39,8 @@ type Subject struct {
 type Search struct {
 	// At is the time to answer for. If it is zero, the search is for the last owner.
 	At time.Time
+	// Program is the program that the notes advise.
+	Program problem.Program
 	// ListNodes returns the nodes of a cluster. It is nil for an embedded store, whose journal Ask returns for the node "".
 	ListNodes func(context.Context) ([]string, error)
 	Ask       func(ctx context.Context, node string, addrs []netip.Addr) (journal.Extract, error)
@@ -57,7 +60,7 @@ const (
 // can have borrowed the address or had its block earlier, so the others are asked until all answers are certain.
 func (s Search) Run(ctx context.Context, subjects []Subject) ([]Answer, error) {
 	r := searchRun{Search: s, subjects: subjects, failures: map[string]error{}}
-	r.evidence = evidence{journals: map[string]journal.Extract{}, isCluster: s.ListNodes != nil}
+	r.evidence = evidence{journals: map[string]journal.Extract{}, isCluster: s.ListNodes != nil, program: s.Program}
 	for _, subject := range subjects {
 		if !slices.Contains(r.addrs, subject.Addr) { // A journal answers for all address spaces at once.
 			r.addrs = append(r.addrs, subject.Addr)

@@ -3,6 +3,7 @@
 package host
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/allod/allod/cni/direct"
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -71,7 +73,7 @@ func decideReleases(s snapshot.Snapshot, evidence containers.Evidence) []decisio
 		_, reason := gc.Classify(gc.HolderOf(f.Addr, f.Slot).Type, owner.Present, ownerIs, gc.Policy{Grace: grace}, grace)
 		switch reason {
 		case owner.Unreadable:
-			out[i].why = "its record cannot be read (see \"allod-agent check\")"
+			out[i].why = fmt.Sprintf(`its record cannot be read (see "%s check")`, problem.Agent)
 		case owner.OwnerExists:
 			out[i].result, out[i].why = decisionInUse, by
 		case owner.OwnerGone:

@@ -18,10 +18,11 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/installation/preflight"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // PreflightCommand returns the command preflight.
-func PreflightCommand() *cobra.Command {
+func PreflightCommand(program problem.Program) *cobra.Command {
 	var ds config.Datastore
 	var out output.Format
 	var podCIDRs []string
@@ -47,8 +48,8 @@ cluster has IPPools for pods already, it checks these.
 
 Exit code 3 when there is a problem, 0 when there is none or there are only warnings.
 More: docs/pod-network.md.`,
-		Example: `  allod-agent preflight
-  allod-agent preflight --pod-cidr 10.64.0.0/16,fd00:64::/64`,
+		Example: fmt.Sprintf(`  %[1]s preflight
+  %[1]s preflight --pod-cidr 10.64.0.0/16,fd00:64::/64`, program),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ds.LoadCluster(cmd)
@@ -68,6 +69,7 @@ More: docs/pod-network.md.`,
 			if err != nil {
 				return err
 			}
+			facts.Program = cli.ProgramOfOutput(cmd)
 			if !isChosen {
 				isPodNetwork = len(wanted) > 0 || !facts.HasOtherPodNetwork()
 			}

@@ -36,7 +36,7 @@ import (
 )
 
 // UninstallClusterCommand returns the command uninstall-cluster.
-func UninstallClusterCommand(ds store.Opener) *cobra.Command {
+func UninstallClusterCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	var o uninstallcluster.Options
 	cmd := &cobra.Command{
 		Use:   "uninstall-cluster",
@@ -53,9 +53,9 @@ them: kubectl or Helm.
 The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
 administrator's account. After any interruption run the same command again.
 More: docs/upgrade.md#uninstall.`,
-		Example: `  allod-agent uninstall-cluster --dry-run
-  allod-agent uninstall-cluster
-  allod-agent uninstall-cluster --skip-node worker-7`,
+		Example: fmt.Sprintf(`  %[1]s uninstall-cluster --dry-run
+  %[1]s uninstall-cluster
+  %[1]s uninstall-cluster --skip-node worker-7`, program),
 		Args: cli.NoArgs("name the cluster with --context"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return runUninstallCluster(cmd, ds, o) }
@@ -78,7 +78,7 @@ func runUninstallCluster(cmd *cobra.Command, ds store.Opener, o uninstallcluster
 		return config.UsageError{Err: fmt.Errorf(`the datastore is %s: for a cluster set --%s, on one host run "allod-agent uninstall"`, st, config.FlagKubeconfig)}
 	}
 	store.Announce(cmd.ErrOrStderr(), st)
-	r := &release.Releaser{Store: st, Out: cmd.OutOrStdout(), Progress: output.NewProgress(cmd.ErrOrStderr())}
+	r := &release.Releaser{Store: st, Program: cli.Program(cmd), Out: cmd.OutOrStdout(), Progress: output.NewProgress(cmd.ErrOrStderr())}
 	defer r.Progress.Clear()
 	o.Say = r.Say
 	// Run calls Unused to check that no address is in use, and with release to release the leaked ones too.
@@ -158,21 +158,21 @@ func checkNoMigration(ctx context.Context, c *store.Cluster) error {
 		return err
 	}
 	if len(moves) > 0 {
-		return fmt.Errorf(`a migration from %s is in progress; finish it or roll it back (see "allod-agent migrate status")`, strings.Join(slices.Sorted(maps.Keys(moves)), " and "))
+		return problem.Errorf(`a migration from %s is in progress; finish it or roll it back (see "%s")`, strings.Join(slices.Sorted(maps.Keys(moves)), " and "), problem.OwnCommand("migrate status"))
 	}
 	return nil
 }
 
 // checkAllReadable returns an error if a record that may have an allocation cannot be read.
 func checkAllReadable(s snapshot.Snapshot) error {
-	const advice = `see "allod-agent check", and use the allod-agent of the cluster's version`
+	advice := problem.Textf(`see "%s", and use the allod-agent of the cluster's version`, problem.OwnCommand("check"))
 	for _, u := range s.Unreadable {
 		if u.Object.Kind == problem.KindBlock {
-			return fmt.Errorf("%s cannot be read, and may have addresses in use: %w; %s", u.Object, u.Err, advice)
+			return problem.Errorf("%s cannot be read, and may have addresses in use: %w; %s", u.Object, u.Err, advice)
 		}
 	}
 	if unknown := s.WhereInAllSpaces(block.Slot.Unknown); len(unknown) > 0 {
-		return fmt.Errorf("the record of %s cannot be read, and the address may be in use; %s", unknown[0].Addr, advice)
+		return problem.Errorf("the record of %s cannot be read, and the address may be in use; %s", unknown[0].Addr, advice)
 	}
 	return nil
 }
@@ -199,6 +199,6 @@ func joinInUseErrors(reasons []error) error {
 		return nil
 	}
 	const most = 10
-	return fmt.Errorf("%s %s in use; end the owners first (docs/upgrade.md#uninstall; \"allod-agent show addresses -A\" lists all):\n%w",
-		output.CountIrregular(len(reasons), "address", "addresses"), output.IsOrAre(len(reasons)), errors.Join(reasons[:min(len(reasons), most)]...))
+	return problem.Errorf("%s %s in use; end the owners first (docs/upgrade.md#uninstall; %q lists all):\n%w",
+		output.CountIrregular(len(reasons), "address", "addresses"), output.IsOrAre(len(reasons)), problem.OwnCommand("show addresses -A"), errors.Join(reasons[:min(len(reasons), most)]...))
 }

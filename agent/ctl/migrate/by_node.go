@@ -17,10 +17,11 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/bynode"
 	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/problem"
 )
 
-func flannelCommand(ds store.Opener, host HostMigrator) *cobra.Command {
-	return completeByNodeCommand(ds, host, &cobra.Command{
+func flannelCommand(program problem.Program, ds store.Opener, host HostMigrator) *cobra.Command {
+	return completeByNodeCommand(program, ds, host, &cobra.Command{
 		Use:   migration.Flannel,
 		Short: "Migrate from Flannel without restarting pods",
 		Long: `Take over from Flannel, one node after the other. No pod restarts, and every address stays.
@@ -32,15 +33,15 @@ back. --finish stops flanneld, and lets the node agents route on its link.
 The command starts short-lived pods on the nodes, also with --dry-run, so it needs an
 administrator's account. After any interruption run the same command again.
 More: docs/migrate.md#flannel.`,
-		Example: `  allod-agent migrate flannel --dry-run
-  allod-agent migrate flannel --node worker-1
-  allod-agent migrate flannel
-  allod-agent migrate flannel --finish`,
+		Example: fmt.Sprintf(`  %[1]s migrate flannel --dry-run
+  %[1]s migrate flannel --node worker-1
+  %[1]s migrate flannel
+  %[1]s migrate flannel --finish`, program),
 	})
 }
 
-func hostLocalCommand(ds store.Opener, host HostMigrator) *cobra.Command {
-	return completeByNodeCommand(ds, host, &cobra.Command{
+func hostLocalCommand(program problem.Program, ds store.Opener, host HostMigrator) *cobra.Command {
+	return completeByNodeCommand(program, ds, host, &cobra.Command{
 		Use:   migration.HostLocal,
 		Short: "Migrate a cluster or a single host from host-local without restarting pods",
 		Long: `Take over from the IPAM plugin host-local. The main plugin and the routes stay as they are.
@@ -49,17 +50,17 @@ No pod or container restarts, and every address stays. --rollback leads back unt
 On a cluster the command starts short-lived pods on the nodes, also with --dry-run, so it
 needs an administrator's account. On one host, with the embedded store, run it as root.
 After any interruption run the same command again. More: docs/migrate.md#host-local.`,
-		Example: `  allod-agent migrate host-local --dry-run
-  allod-agent migrate host-local
-  allod-agent migrate host-local --datastore bolt --network podman`,
+		Example: fmt.Sprintf(`  %[1]s migrate host-local --dry-run
+  %[1]s migrate host-local
+  allod-agent migrate host-local --datastore bolt --network podman`, program),
 	})
 }
 
 // completeByNodeCommand adds the flags and the run function to the command for Flannel or host-local, which are
 // migrated node by node.
-func completeByNodeCommand(ds store.Opener, host HostMigrator, cmd *cobra.Command) *cobra.Command {
+func completeByNodeCommand(program problem.Program, ds store.Opener, host HostMigrator, cmd *cobra.Command) *cobra.Command {
 	var r migrations.Request
-	o := nodeOptions{ds: ds, host: host}
+	o := nodeOptions{Options: bynode.Options{Program: program}, ds: ds, host: host}
 	fs := cmd.Flags()
 	fs.StringSliceVar(&r.Nodes, "node", nil, "only this node; may be repeated")
 	fs.BoolVar(&o.NoProbe, "no-probe", false, "skip the probe pod that checks each node; use this if NetworkPolicies would drop its packets")

@@ -11,8 +11,10 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/agent/migrations/bynode"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -22,7 +24,8 @@ var errNotCompared = errors.New("only check and migrate status do that")
 // AddFindings returns the findings of check, adjusted for the migrations that are under way. For each migration it
 // tells package audit which ranges the other allocator may still serve, and where the two sides conflict. Reading
 // the other side starts pods, except for whereabouts, so it is done only with compares.
-func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, found []audit.Finding, compares bool, p *output.Progress) ([]audit.Finding, error) {
+func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, found []audit.Finding, compares bool, p *output.Progress, program problem.Program) ([]audit.Finding, error) {
+	o := nodeOptions{Options: bynode.Options{Program: program}}
 	names, err := listRunningMigrations(ctx, c)
 	if err != nil {
 		return nil, c.Diagnose(err)
@@ -31,7 +34,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 		m := audit.Move{Source: name}
 		status, err := migrations.Status{}, errNotCompared
 		if compares || name == migration.Whereabouts {
-			status, err = new(nodeOptions).readStatus(ctx, name, c, p)
+			status, err = o.readStatus(ctx, name, c, p)
 		}
 		if err != nil {
 			m.Unknown = output.OneLine(c.Diagnose(err))
@@ -64,7 +67,7 @@ func AddFindings(ctx context.Context, c *store.Cluster, s snapshot.Snapshot, fou
 	}
 	isFromWhereabouts := func(p pool.Pool) bool { return migration.SourceOf(p) == migration.Whereabouts }
 	if !slices.Contains(names, migration.Whereabouts) && slices.ContainsFunc(s.AllPools(), isFromWhereabouts) {
-		found = append(found, findStranded(ctx, c, p)...)
+		found = append(found, o.findStranded(ctx, c, p)...)
 	}
 	return found, nil
 }
@@ -78,8 +81,8 @@ func describeClosed(part migrations.Part) string {
 
 // findStranded reports the networks that call whereabouts again after a finished migration. Only an account that could
 // migrate sees them.
-func findStranded(ctx context.Context, c *store.Cluster, p *output.Progress) (found []audit.Finding) {
-	status, _ := new(nodeOptions).readStatus(ctx, migration.Whereabouts, c, p)
+func (o *nodeOptions) findStranded(ctx context.Context, c *store.Cluster, p *output.Progress) (found []audit.Finding) {
+	status, _ := o.readStatus(ctx, migration.Whereabouts, c, p)
 	for _, part := range status.Parts {
 		if len(part.Stranded) > 0 {
 			found = audit.WithMove(found, audit.Move{Source: migration.Whereabouts, Closed: describeClosed(part)})

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/bynode"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 )
 
@@ -40,7 +41,7 @@ type HostMigration struct {
 }
 
 // Command returns the command migrate. Its subcommands take over from another allocator, or rename a node.
-func Command(ds store.Opener, host HostMigrator) *cobra.Command {
+func Command(program problem.Program, ds store.Opener, host HostMigrator) *cobra.Command {
 	const choices = "flannel, host-local, whereabouts, status or rename-node"
 	cmd := &cobra.Command{
 		Use:   "migrate",
@@ -50,12 +51,13 @@ func Command(ds store.Opener, host HostMigrator) *cobra.Command {
 			return config.UsageError{Err: errors.New("say what is to be migrated: " + choices)}
 		},
 	}
-	cmd.AddCommand(flannelCommand(ds, host), hostLocalCommand(ds, host), whereaboutsCommand(ds), moveStatusCommand(ds, host), renameNodeCommand(ds))
+	cmd.AddCommand(flannelCommand(program, ds, host), hostLocalCommand(program, ds, host), whereaboutsCommand(program, ds),
+		moveStatusCommand(program, ds, host), renameNodeCommand(program, ds))
 	cmd.AddCommand(host.NodeCommands()...)
 	return cmd
 }
 
-func renameNodeCommand(ds store.Opener) *cobra.Command {
+func renameNodeCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	var r ipam.RenameNodeRequest
 	var force bool
 	cmd := &cobra.Command{
@@ -72,8 +74,8 @@ UUID that their kubelets report), and OLD must not be Ready. --force skips these
 embedded store knows no Node objects: there nothing is compared.
 
 If the command is interrupted, run it again. More: docs/recovery.md.`,
-		Example: `  allod-agent migrate rename-node ip-10-0-3-7 worker-7 --dry-run
-  allod-agent migrate rename-node ip-10-0-3-7 worker-7`,
+		Example: fmt.Sprintf(`  %[1]s migrate rename-node ip-10-0-3-7 worker-7 --dry-run
+  %[1]s migrate rename-node ip-10-0-3-7 worker-7`, program),
 		Args: cobra.ExactArgs(2),
 	}
 	fs := cmd.Flags()

@@ -14,9 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/addresses/migration"
+	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/internal/problem"
 )
 
 // sources are the allocators from which Allod can take over.
@@ -27,7 +29,7 @@ type MoveList struct {
 	Moves []migrations.Status `json:"moves"`
 }
 
-func moveStatusCommand(ds store.Opener, host HostMigrator) *cobra.Command {
+func moveStatusCommand(program problem.Program, ds store.Opener, host HostMigrator) *cobra.Command {
 	var out output.Format
 	o := nodeOptions{ds: ds, host: host}
 	cmd := &cobra.Command{
@@ -38,8 +40,8 @@ addresses are in use and how many of them Allod has recorded, and the addresses 
 two sides disagree. With a SOURCE the command also looks before a migration, and after it.
 
 It changes neither side. For Flannel and host-local it starts a short-lived pod on each node.`,
-		Example: `  allod-agent migrate status
-  allod-agent migrate status flannel -o json`,
+		Example: fmt.Sprintf(`  %[1]s migrate status
+  %[1]s migrate status flannel -o json`, program),
 		ValidArgs: sources,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || (len(args) == 1 && !slices.Contains(sources, args[0])) {
@@ -57,6 +59,7 @@ It changes neither side. For Flannel and host-local it starts a short-lived pod 
 					return st.Diagnose(err)
 				}
 			}
+			o.Program = cli.ProgramOfOutput(cmd)
 			list := MoveList{Moves: []migrations.Status{}}
 			p := output.NewProgress(cmd.ErrOrStderr())
 			for _, name := range names {
@@ -94,7 +97,7 @@ func (o *nodeOptions) readStatus(ctx context.Context, name string, st store.Stor
 	case migration.Flannel, migration.HostLocal:
 		source, err = o.newSource(name, st, p, io.Discard)
 	case migration.Whereabouts:
-		source, err = newWhereaboutsSource(st, p)
+		source, err = newWhereaboutsSource(st, p, o.Program)
 	default:
 		err = fmt.Errorf("this version knows no migration from %q", name)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -25,11 +26,13 @@ type Judgement struct {
 	suspects map[place]gc.Leak
 	// Collector tells whether a collector runs. It is the zero value until somebody looks the collector up.
 	Collector Collector
+	// Program is the program that the explanations advise.
+	Program problem.Program
 }
 
 // Judge applies the rule of the collector to the allocations in all address spaces of s.
-func Judge(s snapshot.Snapshot, f audit.ObjectLookup) Judgement {
-	j := Judgement{Lookup: f, Policy: gc.Policy{Grace: s.Settings().LeakGracePeriod}, suspects: map[place]gc.Leak{}}
+func Judge(s snapshot.Snapshot, f audit.ObjectLookup, program problem.Program) Judgement {
+	j := Judgement{Lookup: f, Program: program, Policy: gc.Policy{Grace: s.Settings().LeakGracePeriod}, suspects: map[place]gc.Leak{}}
 	for _, space := range s.Spaces() {
 		for _, l := range audit.Suspects(space, f) {
 			j.suspects[place{space.AddressSpace, l.Block, l.Addr}] = l
@@ -79,5 +82,5 @@ func (j Judgement) WithCollector(ctx context.Context, st store.Store, places []s
 
 // DescribeReason says in words what the collector does with the address a, and why.
 func (j Judgement) DescribeReason(r owner.Reason, a netip.Addr, s block.Slot) string {
-	return audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence)
+	return audit.Explain(r, a, s, output.Duration(j.Policy.GraceOf(s.Type)), j.Collector.Presence, j.Program)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 )
 
 // The commands show the decision of the collector (INV-13).
@@ -26,7 +27,7 @@ func TestJudgementOfAPod(t *testing.T) {
 		"its node is gone, too": {owner.Absent, owner.Absent, gc.Leaked, owner.NodeGone},
 	} {
 		facts := snapshottest.Cast{Nodes: []string{"node-a"}, NodesAre: tt.node, Is: map[string]owner.Presence{at.Slot.Active.PodUID: tt.pod}}
-		verdict, reason := Judge(s, facts).Classify("", at.Block.CIDR, at.Addr, at.Slot)
+		verdict, reason := Judge(s, facts, problem.Agent).Classify("", at.Block.CIDR, at.Addr, at.Slot)
 		if verdict != tt.verdict || reason != tt.reason {
 			t.Errorf("%s: got %v, %v; want %v, %v", name, verdict, reason, tt.verdict, tt.reason)
 		}

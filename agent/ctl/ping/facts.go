@@ -25,6 +25,7 @@ import (
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -61,6 +62,8 @@ func (e End) ip(f pool.Family) netip.Addr { return tunnel.PairOf(e.IPs...).Of(f)
 
 // pathFacts are what the API server knows about the two ends. The maps have the names of nodes as keys.
 type pathFacts struct {
+	program problem.Program // which the remedies advise
+
 	from, to   End
 	agents     map[string]agents.Agent
 	reports    map[string]*v1alpha1.NodeReport
@@ -263,7 +266,7 @@ func findPodByIP(ctx context.Context, core typedcorev1.CoreV1Interface, ip netip
 			return End{}, fmt.Errorf("cannot list the pods: %w", err)
 		}
 	}
-	return End{}, fmt.Errorf("no running pod has the IP %s, and ping tests no machine outside the cluster; see: allod-agent who-has %[1]s", ip)
+	return End{}, problem.Errorf("no running pod has the IP %s, and ping tests no machine outside the cluster; see: %s", ip, problem.OwnCommand("who-has %s", ip.String()))
 }
 
 func endOfPod(pod *corev1.Pod) (End, error) {
@@ -272,7 +275,7 @@ func endOfPod(pod *corev1.Pod) (End, error) {
 	case kubeobjects.HasEnded(pod):
 		return End{}, fmt.Errorf("pod %s has ended, so it has no network; name a running pod", name)
 	case pod.Spec.NodeName == "" || len(kubeobjects.ReadPodIPs(pod)) == 0:
-		return End{}, fmt.Errorf("pod %s has no IP yet; see: allod-agent explain pod %[1]s", name)
+		return End{}, problem.Errorf("pod %s has no IP yet; see: %s", name, problem.OwnCommand("explain pod %s", name))
 	case pod.Spec.HostNetwork:
 		return End{Node: pod.Spec.NodeName}, nil
 	}

@@ -94,7 +94,7 @@ func (f pathFacts) adviseOnLANPool(s, other *side) string {
 	if report := f.reports[s.Node]; report != nil {
 		ofNode = podnetwork.Parse(report.Status.CNI.Config)
 	}
-	if cause, remedy := diagnose.ExplainLANIP(s.object, ip, p, lans, ofNode.Request); cause != "" {
+	if cause, remedy := diagnose.ExplainLANIP(s.object, ip, p, lans, ofNode.Request, f.program); cause != "" {
 		return fmt.Sprintf("In pod %s, %s. %s", s.Pod, cause, remedy)
 	}
 	return unroutedIP

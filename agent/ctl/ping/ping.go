@@ -30,7 +30,7 @@ import (
 )
 
 // Command returns the command ping.
-func Command(ds store.Opener) *cobra.Command {
+func Command(program problem.Program, ds store.Opener) *cobra.Command {
 	var out output.Format
 	var namespace string
 	cmd := &cobra.Command{
@@ -53,10 +53,10 @@ The packets start on the node of FROM and not inside the pod, so ping does not t
 own routes or its NetworkPolicies. It needs the permission to create pods/exec in the namespace
 of the agents. The exit code is 3 if the path is broken, or if a test that should work
 proves nothing.`,
-		Example: `  allod-agent ping shop/web-0 shop/db-0
-  allod-agent ping web-0 10.64.97.130 -n shop
-  allod-agent ping web-0 svc/kube-system/kube-dns
-  allod-agent ping node/node-a node/node-b -o json`,
+		Example: fmt.Sprintf(`  %[1]s ping shop/web-0 shop/db-0
+  %[1]s ping web-0 10.64.97.130 -n shop
+  %[1]s ping web-0 svc/kube-system/kube-dns
+  %[1]s ping node/node-a node/node-b -o json`, program),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 2 {
@@ -74,6 +74,7 @@ proves nothing.`,
 		if err != nil {
 			return cluster.Diagnose(err)
 		}
+		facts.program = cli.ProgramOfOutput(cmd)
 		report, err := facts.ping(cmd.Context(), func(ctx context.Context, a agents.Agent, args ...string) ([]byte, error) {
 			return a.Ask(ctx, cluster, args...)
 		})
@@ -81,7 +82,7 @@ proves nothing.`,
 			return err
 		}
 		width := output.TerminalOf(cmd.OutOrStdout()).Width
-		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, problem.Program(cli.Program(cmd)), width) }); err != nil {
+		if err := out.Write(cmd.OutOrStdout(), report, func(w io.Writer) { report.writeText(w, width) }); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(report.Paths, Path.isProblem) {
@@ -141,7 +142,7 @@ func (f pathFacts) ping(ctx context.Context, ask askFunc) (Report, error) {
 	case len(report.Paths) > 0:
 		return report, context.Cause(ctx)
 	case f.from.Pod == "" && f.to.Pod == "":
-		return report, fmt.Errorf(`%s has no tunnel of Allod to %s; name a pod instead of one of them, or, if there should be a tunnel, see "allod-agent show tunnels"`, f.from, f.to)
+		return report, problem.Errorf(`%s has no tunnel of Allod to %s; name a pod instead of one of them, or, if there should be a tunnel, see "%s"`, f.from, f.to, problem.OwnCommand("show tunnels"))
 	}
 	return report, fmt.Errorf("%s and %s have no IP family in common; name two pods that have one", f.from, f.to)
 }
@@ -175,6 +176,7 @@ func (f pathFacts) findTarget(from, to string, family pool.Family) *probe.Target
 // side is one end of a path, with what its node says about the other end.
 type side struct {
 	End
+	program  problem.Program
 	agent    agents.Agent     // zero if the node has no agent pod
 	problems []tunnel.Problem // the conditions of the node's TunnelEndpoint
 	question probe.Question
@@ -190,7 +192,7 @@ type side struct {
 }
 
 func (f pathFacts) newSide(own, other End, family pool.Family) *side {
-	s := &side{End: own, agent: f.agents[own.Node], problems: f.endpoints[own.Node].Problems, question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
+	s := &side{program: f.program, End: own, agent: f.agents[own.Node], problems: f.endpoints[own.Node].Problems, question: probe.Question{LocalPod: own.ip(family)}, isForeign: f.isForeign(own.ip(family))}
 	s.pools = f.topology.ListRoutedCIDRs(family)
 	if own.Node == other.Node {
 		return s
@@ -242,9 +244,9 @@ func (r Report) describeSuccess() string {
 
 func arePodsOfOneNode(a, b End) bool { return a.Node == b.Node && a.Pod != "" && b.Pod != "" }
 
-func (r Report) writeText(w io.Writer, program problem.Program, width int) {
+func (r Report) writeText(w io.Writer, width int) {
 	write := func(prefix, text string) {
-		for _, line := range output.Wrap(plaintext.Line(program.Quote(text)), width-len(prefix)) {
+		for _, line := range output.Wrap(plaintext.Line(text), width-len(prefix)) {
 			fmt.Fprintln(w, prefix+line)
 			prefix = strings.Repeat(" ", len(prefix))
 		}

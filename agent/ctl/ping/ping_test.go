@@ -13,6 +13,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/agents"
 	"github.com/allod/allod/agent/health/probe"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -39,7 +40,7 @@ type world struct {
 }
 
 func newWorld() *world {
-	w := &world{pathFacts: pathFacts{from: web, to: db, agents: map[string]agents.Agent{}, endpoints: map[string]tunnel.Endpoint{}}}
+	w := &world{pathFacts: pathFacts{program: problem.KubectlPlugin, from: web, to: db, agents: map[string]agents.Agent{}, endpoints: map[string]tunnel.Endpoint{}}}
 	w.topology.Pools = tunnel.Pools{{Name: "pods", Spec: pool.Spec{CIDR: podRange, BlockSize: 24, VXLANMode: pool.Always}}}
 	w.cidrOfPool = map[string]netip.Prefix{"p": podRange}
 	for node, cidr := range blocks {
@@ -170,7 +171,7 @@ func TestPing(t *testing.T) {
 				t.Fatalf("got %+v, %v", report, err)
 			}
 			var text strings.Builder
-			report.writeText(&text, "kubectl allod", 80)
+			report.writeText(&text, 80)
 			t.Log("\n" + text.String())
 			failed := ""
 			for _, s := range report.Paths[0].Steps {

@@ -98,7 +98,7 @@ func judgePath(family pool.Family, there, back *side) Path {
 	case back.hasProbedTunnel():
 		p.judgeTunnel(back, there)
 	case there.isRouted || back.isRouted:
-		p.setResult(v1alpha1.PathUnknown, "The tunnel cannot be tested, because a node has no TunnelEndpoint or no tunnel IP.", `Run "allod-agent show tunnels" to see why.`)
+		p.setResult(v1alpha1.PathUnknown, "The tunnel cannot be tested, because a node has no TunnelEndpoint or no tunnel IP.", fmt.Sprintf(`Run "%s show tunnels" to see why.`, there.program))
 	}
 	// A node's own packets skip its FORWARD chain, so only an echo from the other node tests that chain.
 	p.judgeEcho(there, back)
@@ -141,7 +141,7 @@ const unroutedIP = "Allod writes no routes for this IP, so your own network must
 func (s *side) adviseUnrouted() string {
 	if s.isForeign {
 		return fmt.Sprintf(`If that plugin is your pod network, check it, and whether the network between the nodes drops its packets. `+
-			`Otherwise run "allod-agent explain pod %s" to see why the pod does not use Allod.`, s.Pod)
+			`Otherwise run "%s explain pod %s" to see why the pod does not use Allod.`, s.program, s.Pod)
 	}
 	if s.lanRemedy != "" {
 		return s.lanRemedy
@@ -182,7 +182,7 @@ func (p *Path) judgeAgent(s, other *side) {
 	if a := s.agent; s.reply != nil && !a.Ready {
 		p.addStep(name, Unknown, "running on node %s, but not ready since %s", s.Node, output.Time(a.Since))
 		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("The agent on node %s is not ready, so the node's routes may be outdated.", s.Node),
-			fmt.Sprintf(`Run "allod-agent explain node %s" to see why.`, s.Node))
+			fmt.Sprintf(`Run "%s explain node %s" to see why.`, s.program, s.Node))
 		return
 	}
 	if s.reply != nil {
@@ -191,7 +191,7 @@ func (p *Path) judgeAgent(s, other *side) {
 	}
 	if s.agent.Running {
 		p.addStep(name, Unknown, "could not be asked on node %s", s.Node)
-		p.setResult(v1alpha1.PathUnknown, "The path could not be tested: "+output.OneLine(s.err)+".", "Run \"allod-agent status\" for the results of the agents' own probes.")
+		p.setResult(v1alpha1.PathUnknown, "The path could not be tested: "+output.OneLine(s.err)+".", fmt.Sprintf(`Run "%s status" for the results of the agents' own probes.`, s.program))
 		return
 	}
 	detail := fmt.Sprintf("Node %s has no agent pod.", s.Node)
@@ -227,7 +227,7 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 	case s.reply.Path.LacksTunnelIP:
 		p.addStep(name, Failed, "on node %s: %s", s.Node, s.reply.Path.Failure)
 		p.setResult(TunnelMissing, fmt.Sprintf("The tunnel link of node %s is missing or has lost its address: %s.", s.Node, s.reply.Path.Failure),
-			fmt.Sprintf(`A working agent repairs the link within seconds. Run "allod-agent explain node %s". If the agent hangs, restart it with "kubectl delete pod -n %s %s".`,
+			fmt.Sprintf(`A working agent repairs the link within seconds. Run "%s explain node %s". If the agent hangs, restart it with "kubectl delete pod -n %s %s".`, s.program,
 				s.Node, s.agent.Namespace, s.agent.Pod))
 	case route.IsOverruling() && s.isRouted:
 		p.addOverruledStep(name, s, route)
@@ -235,14 +235,14 @@ func (p *Path) judgeRoute(name string, s, other *side) {
 		p.addStep(name, OK, "on node %s: %s", s.Node, route)
 	case route.Link == "" && failure != "":
 		p.addStep(name, Unknown, "on node %s: %s", s.Node, failure)
-		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, failure), `Run "allod-agent show tunnels".`)
+		p.setResult(v1alpha1.PathUnknown, fmt.Sprintf("Node %s cannot look up its route: %s.", s.Node, failure), fmt.Sprintf(`Run "%s show tunnels".`, s.program))
 	case isDefault(route) && !s.isRouted:
 		p.addStep(name, Unknown, "on node %s: only the default route (%s)", s.Node, route)
 	case route.Link != "" && !s.isRouted:
 		p.addStep(name, OK, "on node %s: %s (not written by Allod)", s.Node, route)
 	default:
 		p.addStep(name, Failed, "on node %s: %s", s.Node, route)
-		cause, remedy := fmt.Sprintf("Node %s lacks the route to %s on node %s.", s.Node, missing, other.Node), probe.NoRouteRemedy
+		cause, remedy := fmt.Sprintf("Node %s lacks the route to %s on node %s.", s.Node, missing, other.Node), probe.AdviseNoRoute(s.program)
 		if route.Link != "" {
 			cause += fmt.Sprintf(` The packets take the route "%s", which is not Allod's.`, route)
 		}
@@ -302,7 +302,7 @@ func (p *Path) judgeForwarding(there, back *side) {
 			finding, _ := problem.CutAdvice(reported.Message)
 			p.addStep(name, Failed, "on node %s: %s", s.Node, finding)
 			p.setResult(ForwardingBlocked, fmt.Sprintf("The firewall of node %s drops forwarded packets (ForwardingBlocked): %s.", s.Node, finding),
-				`Run "allod-agent show tunnels" for the commands that let the pods' packets pass.`)
+				fmt.Sprintf(`Run "%s show tunnels" for the commands that let the pods' packets pass.`, s.program))
 		}
 	}
 	if len(p.Steps) == before && arePodsOfOneNode(there.End, back.End) {
@@ -313,7 +313,7 @@ func (p *Path) judgeForwarding(there, back *side) {
 // judgeTunnel adds the steps for the probes that the node of s has sent to the other node.
 func (p *Path) judgeTunnel(s, other *side) {
 	o := s.reply.Path
-	verdict := probe.Classify(o)
+	verdict := probe.Classify(o, s.program)
 	if verdict.Result != v1alpha1.PathOK {
 		p.setResult(verdict.Result, fmt.Sprintf("%s This was measured from node %s to node %s.", verdict.Cause, s.Node, other.Node), verdict.Remedy)
 	}
@@ -369,16 +369,16 @@ func (p *Path) judgeEcho(s, pod *side) {
 	}
 	p.addStep("pod", Unknown, "%s: %s", pod.Pod, describeAnswer(ip, seen.Answer))
 	cause := fmt.Sprintf("Pod %s does not answer ping from node %s.", pod.Pod, s.Node)
-	remedy := fmt.Sprintf(`Check that the pod is running and that no NetworkPolicy or firewall in it drops ICMP. Then run "allod-agent explain pod %s".`, pod.Pod)
+	remedy := fmt.Sprintf(`Check that the pod is running and that no NetworkPolicy or firewall in it drops ICMP. Then run "%s explain pod %s".`, s.program, pod.Pod)
 	answersAtHome := pod.reply != nil && pod.reply.LocalPod.Answer == probe.Echoed
 	switch {
 	case seen.Failure != "":
-		cause, remedy = fmt.Sprintf("Node %s cannot send probes: %s.", s.Node, seen.Failure), probe.AdviseFailure(seen.Failure)
+		cause, remedy = fmt.Sprintf("Node %s cannot send probes: %s.", s.Node, seen.Failure), probe.AdviseFailure(seen.Failure, s.program)
 	case answersAtHome && !s.isRouted:
 		cause, remedy = cause+" It answers its own node.", pod.adviseUnrouted()
 	case answersAtHome:
 		cause += " It answers its own node, so a NetworkPolicy or a firewall on that node drops the forwarded packets."
-		remedy = fmt.Sprintf(`Check the pod's NetworkPolicies, and the FORWARD chain of node %s with "nft list ruleset". "allod-agent show tunnels" names the firewalls that the agent has found.`, pod.Node)
+		remedy = fmt.Sprintf(`Check the pod's NetworkPolicies, and the FORWARD chain of node %s with "nft list ruleset". "%s show tunnels" names the firewalls that the agent has found.`, pod.Node, s.program)
 	}
 	p.setResult(v1alpha1.PathUnknown, cause, remedy)
 }

@@ -18,10 +18,11 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Command returns the command map.
-func Command(ds store.Opener) *cobra.Command {
+func Command(program problem.Program, ds store.Opener) *cobra.Command {
 	var out output.Format
 	cmd := &cobra.Command{
 		Use:   "map [POOL...]",
@@ -36,8 +37,8 @@ several blocks. Rows without a claimed block are left out.
 The forecast comes from the ages of the addresses and blocks that are in use now. Allod keeps
 no record of earlier use, so map gives a date only for a pool that has grown steadily for at
 least four days. After a burst, or if pods are replaced often, it says that the date is unknown.`,
-		Example: `  allod-agent map
-  allod-agent map default-v4 -o json`,
+		Example: fmt.Sprintf(`  %[1]s map
+  %[1]s map default-v4 -o json`, program),
 		RunE: func(cmd *cobra.Command, args []string) error { return run(cmd, &ds, out, args) },
 	}
 	out.AddFlag(cmd)

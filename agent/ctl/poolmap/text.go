@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // phrase is text that is not broken across lines. Its width does not count the sequences for colours.
@@ -41,7 +42,7 @@ func joinPhrases(phrases []phrase, width int) (lines []string) {
 }
 
 // text returns the picture of the pool with its figures. program is the name of this program.
-func (p *Pool) text(t output.Terminal, program string) string {
+func (p *Pool) text(t output.Terminal, program problem.Program) string {
 	use := fmt.Sprintf("%s of %s IPs in use", p.Allocated, poolstate.Count(poolstate.Usable(p.usage)))
 	if p.usage.Cooling.Sign() > 0 {
 		use += ", " + p.Cooling + " cooling down"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -28,10 +29,10 @@ const (
 type Applied struct {
 	Ref     store.Ref
 	Result  string
-	Changes []string // the fields that differ from the stored object, as "NAME: OLD -> NEW"
-	Warning string   // why the object has no effect
-	Risks   []string // how the pool may harm the traffic of pods
-	Notes   []string // what to do on the hosts, and what was not checked
+	Changes []string       // the fields that differ from the stored object, as "NAME: OLD -> NEW"
+	Warning string         // why the object has no effect
+	Risks   []string       // how the pool may harm the traffic of pods
+	Notes   []problem.Text // what to do on the hosts, and what was not checked
 	// HasNewAddresses is true for a new pool, and for one whose CIDR or ranges change.
 	HasNewAddresses bool
 
@@ -101,7 +102,7 @@ func noteChangedGateways(done []Applied, was map[string]pool.Pool, pools []pool.
 		old, existed := was[p.Name]
 		isGatewayReplaced := existed && old.HasGateway() && old.Written().Gateway != p.Written().Gateway
 		if a != nil && isGatewayReplaced {
-			a.Notes = append(a.Notes, fmt.Sprintf("changes its gateway. Running pods keep the old one until they restart. Only if your network uses the bridge plugin (not ptp or macvlan): "+
+			a.Notes = append(a.Notes, problem.Textf("changes its gateway. Running pods keep the old one until they restart. Only if your network uses the bridge plugin (not ptp or macvlan): "+
 				"the bridge keeps the old gateway's address (%s), %s", v1alpha1.FromPool(old).Spec.Gateway, RenewBridgeAdvice))
 		}
 	}

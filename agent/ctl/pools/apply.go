@@ -79,8 +79,8 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 			old := pools[i]
 			if old.Deleting && !canRestore(before, next) {
 				errs = append(errs, cli.WithSteps(fmt.Errorf("%s: it is being deleted", ref),
-					fmt.Sprintf(`wait until it is gone, and apply it again. To see what holds it, run "allod-agent delete %s"`, ref),
-					"if it was deleted by mistake, apply it with its old cidr, or rename the pool that has taken over"))
+					problem.Textf(`wait until it is gone, and apply it again. To see what holds it, run "%s"`, problem.OwnCommand("delete %s", ref.String())),
+					problem.Plain("if it was deleted by mistake, apply it with its old cidr, or rename the pool that has taken over")))
 			}
 			old.Deleting = false
 			isGatewayNew = old.Spec.Gateway != next.Spec.Gateway
@@ -110,7 +110,7 @@ func checkRulesBetweenObjects(before snapshot.Snapshot, objects []v1alpha1.Objec
 			cause, todo := problem.CutAdvice(p.Edit.Message)
 			err := fmt.Errorf("%s: %s", ref, cause)
 			if todo != "" {
-				err = cli.WithSteps(err, todo)
+				err = cli.WithSteps(err, problem.Plain(todo))
 			}
 			errs = append(errs, err)
 		}

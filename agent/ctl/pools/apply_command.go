@@ -21,11 +21,12 @@ import (
 	"github.com/allod/allod/agent/ctl/convert"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
 // ApplyCommand returns the command apply.
-func ApplyCommand(ds store.Opener) *cobra.Command {
+func ApplyCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	var files []string
 	var dryRun dryRunFlag
 	var converts bool
@@ -69,11 +70,11 @@ The addressSpace cannot change. The blockSize cannot change while blocks of anot
 size exist, and the gateway cannot become an address that is in use. A pool that
 overlaps an older pool, or blocks of another size, is stored but not active:
 apply warns about it, the exit code is 0, and "check" reports a problem.`,
-		Example: `  allod-agent apply -f pools.yaml
-  allod-agent apply -f pools.yaml --dry-run
-  allod-agent apply -f /etc/allod/manifests -f site.yaml
-  allod-agent apply -f metallb-pools.yaml --convert
-  kubectl get ippools.ipam.allod.io -o yaml | allod-agent apply --datastore bolt -f -`,
+		Example: fmt.Sprintf(`  %[1]s apply -f pools.yaml
+  %[1]s apply -f pools.yaml --dry-run
+  %[1]s apply -f /etc/allod/manifests -f site.yaml
+  %[1]s apply -f metallb-pools.yaml --convert
+  kubectl get ippools.ipam.allod.io -o yaml | allod-agent apply --datastore bolt -f -`, program),
 		Args: cli.NoArgs("apply takes its manifests with -f"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return runApply(cmd, ds, files, bool(dryRun), converts) },
 	}
@@ -149,7 +150,7 @@ func runApply(cmd *cobra.Command, ds store.Opener, files []string, dryRun, conve
 		apply = editor.DryRunApply
 	}
 	done, err := apply(ctx, objects, output.NewProgress(cmd.ErrOrStderr()))
-	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), done, dryRun), err)
+	return errors.Join(reportApplied(cmd.OutOrStdout(), cmd.ErrOrStderr(), cli.Program(cmd), done, dryRun), err)
 }
 
 // mergeWithStored returns the objects, with converted pools that take nothing from the stored ones.
@@ -232,7 +233,7 @@ func validateSources(files []string) error {
 
 // reportApplied prints the result for each object, the warnings and the notes. It lists the changed fields in a dry
 // run, and for a pool whose CIDR or ranges have changed.
-func reportApplied(out, errOut io.Writer, done []Applied, dryRun bool) error {
+func reportApplied(out, errOut io.Writer, program problem.Program, done []Applied, dryRun bool) error {
 	var lines, warnings strings.Builder
 	for _, a := range done {
 		fmt.Fprintf(&lines, "%s %s%s\n", a.Ref, a.Result, output.DryRunMark(dryRun))
@@ -248,7 +249,7 @@ func reportApplied(out, errOut io.Writer, done []Applied, dryRun bool) error {
 			fmt.Fprintf(&warnings, "warning: %s %s\n", a.Ref, risk)
 		}
 		for _, note := range a.Notes {
-			fmt.Fprintf(&warnings, "note: %s %s\n", a.Ref, note)
+			fmt.Fprintf(&warnings, "note: %s %s\n", a.Ref, note.For(program))
 		}
 	}
 	if _, err := io.WriteString(out, lines.String()); err != nil {

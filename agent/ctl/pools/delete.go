@@ -99,7 +99,7 @@ func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) err
 	}
 	for _, u := range s.Unreadable {
 		if u.Object.Kind == problem.KindBlock || u.Object.Kind == problem.KindAffinity {
-			return fmt.Errorf("%s cannot be read, and may be of this pool: %w (see \"allod-agent check\")", u.Object, u.Err)
+			return problem.Errorf(`%s cannot be read, and may be of this pool: %w (see "%s")`, u.Object, u.Err, problem.OwnCommand("check"))
 		}
 	}
 	heir, isRenamed := predictHeir(s, p)
@@ -115,7 +115,7 @@ func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) err
 	}
 	err := checkEmpty(s, p)
 	if err != nil && heir.Name != "" {
-		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), why)
+		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), problem.Plain(why))
 	}
 	return err
 }
@@ -200,15 +200,15 @@ func checkOnlyTunnelsLeft(p pool.Pool, blocks []block.Block) error {
 	if mode == pool.Never {
 		field, mode = "ipipMode", p.Spec.IPIPMode
 	}
-	advice := fmt.Sprintf("apply it with disabled: true and add another pool with %s, or set its %[1]s to Never", field)
+	advice := problem.Textf("apply it with disabled: true and add another pool with %s, or set its %[1]s to Never", field)
 	switch {
 	case p.Deleting, mode == pool.Never:
-		advice = `wait a moment, or let "allod-agent show tunnels" name the node that keeps the tunnel in use`
+		advice = problem.Textf(`wait a moment, or let "%s" name the node that keeps the tunnel in use`, problem.OwnCommand("show tunnels"))
 	case p.Spec.Disabled:
-		advice = fmt.Sprintf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
+		advice = problem.Textf("add another pool with %s that serves these nodes, or set its %[1]s to Never", field)
 	}
 	return cli.WithSteps(fmt.Errorf("only tunnel addresses are left in it (%s)", plaintext.FirstFew(left)), advice,
-		"when the node agents have released them, delete it again", `for a node whose agent is gone, run "allod-agent release --force ADDRESS"`)
+		problem.Plain("when the node agents have released them, delete it again"), problem.Textf(`for a node whose agent is gone, run "%s"`, problem.OwnCommand("release --force ADDRESS")))
 }
 
 // rehearseDelete asks the API server for a dry run of the deletion, unless the pool is marked as deleted

@@ -14,15 +14,16 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/problem"
 )
 
 // DeleteCommand returns the command delete.
-func DeleteCommand(ds store.Opener) *cobra.Command {
+func DeleteCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "delete KIND/NAME...",
 		Short: "Delete pools, reservations or the configuration",
-		Long: `Delete objects by the names that apply prints: ippool/NAME, ipreservation/NAME or
+		Long: fmt.Sprintf(`Delete objects by the names that apply prints: ippool/NAME, ipreservation/NAME or
 ipamconfiguration/default (whose defaults then hold). The kind may also be written
 as kubectl takes it: ippools or ipp, ipreservations or ipr, ipamconfigurations or
 ipamconfig.
@@ -35,7 +36,7 @@ all addresses over to it. Addresses that are recorded only because pods of anoth
 plugin report them do not keep a pool: delete releases them.
 
 A VM keeps its address of a disabled pool, also through a restart. To move a VM to another
-pool, stop it, release its address with "allod-agent release --force", and start it.
+pool, stop it, release its address with "%s release --force", and start it.
 
 A Service keeps its address too. To move a Service, name another address or pool in its
 annotations. Its old address then cools down for at least a minute.
@@ -49,9 +50,9 @@ changed.
 
 On Kubernetes a pool is first marked as deleted and allocates no more IPs. It is removed
 when its claims and blocks are gone. delete waits for that, and says what holds the pool
-when the time is up. If the command is interrupted, run it again.`,
-		Example: `  allod-agent delete ippool/default-v4
-  allod-agent delete ipreservation/routers ipamconfiguration/default`,
+when the time is up. If the command is interrupted, run it again.`, program),
+		Example: fmt.Sprintf(`  %[1]s delete ippool/default-v4
+  %[1]s delete ipreservation/routers ipamconfiguration/default`, program),
 		Args: cli.SomeArgs("name the objects to delete, for example ippool/default-v4"),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return runDelete(cmd, ds, timeout, args) }

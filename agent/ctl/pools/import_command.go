@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/machinelist"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -30,7 +31,7 @@ type importFlags struct {
 }
 
 // ImportCommand returns the command import.
-func ImportCommand() *cobra.Command {
+func ImportCommand(program problem.Program) *cobra.Command {
 	var f importFlags
 	cmd := &cobra.Command{
 		Use:   "import -f FILE",
@@ -54,9 +55,9 @@ are dropped. Each row that is skipped or doubtful is named on standard error.
 import prints no manifest and exits with 1 if the list is ambiguous, gives one IP to
 two MAC addresses, or has more than 4,096 MAC addresses or four IPs for one.
 A file may have 64 MiB and 500,000 lines.`,
-		Example: `  allod-agent import -f RVTools_tabvNetwork.csv --cidr 192.168.10.0/24 > imported.yaml
-  allod-agent import -f plan.csv --ip-column "New IP" --name servers > servers.yaml
-  ip neigh | allod-agent import -f -`,
+		Example: fmt.Sprintf(`  %[1]s import -f RVTools_tabvNetwork.csv --cidr 192.168.10.0/24 > imported.yaml
+  %[1]s import -f plan.csv --ip-column "New IP" --name servers > servers.yaml
+  ip neigh | %[1]s import -f -`, program),
 		Args: cli.NoArgs("import takes its file with -f"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return runImport(cmd, f) },
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
@@ -46,8 +47,8 @@ func noteHoldersOutsideRanges(done []Applied, s snapshot.Snapshot, pools []pool.
 			}
 		}
 		if outside > 0 {
-			a.Notes = append(a.Notes, fmt.Sprintf(`has %s in use outside its ranges. The owners keep their IPs. `+
-				`But a pod that asks for such an IP cannot start again, unless it is sticky. To list them, run "allod-agent check"`, output.Count(outside, "IP")))
+			a.Notes = append(a.Notes, problem.Textf(`has %s in use outside its ranges. The owners keep their IPs. `+
+				`But a pod that asks for such an IP cannot start again, unless it is sticky. To list them, run "%s"`, output.Count(outside, "IP"), problem.OwnCommand("check")))
 		}
 	}
 }
@@ -115,8 +116,8 @@ func checkNoListIsReplaced(stored, applied []pool.Reservation) error {
 		ref := store.Ref{Kind: store.KindReservation, Name: r.Name}
 		errs = append(errs, cli.WithSteps(
 			fmt.Errorf("%s: it has other machines, which would all lose their MAC reservations, such as that of %s", ref, entries[0].Addr),
-			`to keep both lists, give the new one another name; "allod-agent import" has the flag --name`,
-			fmt.Sprintf(`to replace the stored list, first run "allod-agent delete %s"`, ref)))
+			problem.Textf(`to keep both lists, give the new one another name; "%s" has the flag --name`, problem.OwnCommand("import")),
+			problem.Textf(`to replace the stored list, first run "%s"`, problem.OwnCommand("delete %s", ref.String()))))
 	}
 	return errors.Join(errs...)
 }

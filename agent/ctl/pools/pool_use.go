@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -55,19 +56,19 @@ func checkPoolUnused(p pool.Pool, blocks []block.Block, now time.Time, cooldown 
 	if err != nil || allocated+cooling == 0 {
 		return err
 	}
-	var steps []string
+	var steps []problem.Text
 	if addrs, pods := listRetained(blocks); len(addrs) == allocated && 0 < allocated && allocated <= maxNamedRetained {
-		steps = append(steps, "only sticky IPs are left, whose pods do not exist now: "+plaintext.FirstFew(pods),
-			fmt.Sprintf(`if these pods may get other IPs, run "allod-agent release %s", and delete the pool again`, strings.Join(addrs, " ")))
+		steps = append(steps, problem.Plain("only sticky IPs are left, whose pods do not exist now: "+plaintext.FirstFew(pods)),
+			problem.Textf(`if these pods may get other IPs, run "%s", and delete the pool again`, problem.OwnCommand("release "+strings.Join(addrs, " "))))
 	} else {
 		if !p.Deleting && !p.Spec.Disabled {
-			steps = append(steps, "to retire the pool, first apply it with disabled: true")
+			steps = append(steps, problem.Plain("to retire the pool, first apply it with disabled: true"))
 		}
-		steps = append(steps, fmt.Sprintf(`%s, and delete it again. To list its IPs, run "allod-agent show addresses --pool %s"`, adviceToWait(blocks), plaintext.Argument(p.Name)))
+		steps = append(steps, problem.Textf(`%s, and delete it again. To list its IPs, run "%s"`, adviceToWait(blocks), problem.OwnCommand("show addresses --pool %s", p.Name)))
 		steps = append(steps, adviceForLastingOwners(blocks)...)
 	}
 	if isOnCluster {
-		steps = append(steps, "to rename the pool instead, or to move a LAN to another subnet, see docs/pools.md#change-a-pool")
+		steps = append(steps, problem.Plain("to rename the pool instead, or to move a LAN to another subnet, see docs/pools.md#change-a-pool"))
 	}
 	state := "it is still in use"
 	if p.Deleting {
@@ -106,7 +107,7 @@ func countUsed(blocks []block.Block, now time.Time, cooldown time.Duration) (all
 		allocated += counts.Allocated
 		cooling += counts.Cooling
 		if !b.Empty() && counts.Allocated+counts.Cooling == 0 {
-			return 0, 0, fmt.Errorf("block %s has damaged or unreadable IP address records: run \"allod-agent check\"", b.CIDR)
+			return 0, 0, problem.Errorf(`block %s has damaged or unreadable IP address records: run "%s"`, b.CIDR, problem.OwnCommand("check"))
 		}
 	}
 	return allocated, cooling, nil
@@ -126,8 +127,11 @@ func adviceToWait(blocks []block.Block) string {
 
 // adviceForLastingOwners returns advice for the addresses in blocks whose owners outlive their pods, such as VMs
 // and Services. Owners with the same advice share two steps.
-func adviceForLastingOwners(blocks []block.Block) (steps []string) {
-	type advice struct{ stays, newAddress string }
+func adviceForLastingOwners(blocks []block.Block) (steps []problem.Text) {
+	type advice struct {
+		stays      string
+		newAddress problem.Text
+	}
 	var kinds []advice
 	owners := map[advice]map[string]bool{}
 	for _, b := range blocks {
@@ -145,7 +149,7 @@ func adviceForLastingOwners(blocks []block.Block) (steps []string) {
 		}
 	}
 	for _, a := range kinds {
-		steps = append(steps, fmt.Sprintf("%s: %s", a.stays, plaintext.FirstFew(slices.Sorted(maps.Keys(owners[a])))), a.newAddress)
+		steps = append(steps, problem.Textf("%s: %s", a.stays, plaintext.FirstFew(slices.Sorted(maps.Keys(owners[a])))), a.newAddress)
 	}
 	return steps
 }

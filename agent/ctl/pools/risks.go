@@ -9,6 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/poolstate"
 	"github.com/allod/allod/agent/ctl/output"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -101,7 +102,7 @@ func (c ClusterEditor) warnOfOverlaps(ctx context.Context, done []Applied, objec
 			a.Risks = append(a.Risks, risk)
 		}
 		if err != nil {
-			a.Notes = append(a.Notes, "was not checked for overlaps with the nodes: "+output.OneLine(err))
+			a.Notes = append(a.Notes, problem.Plain("was not checked for overlaps with the nodes: "+output.OneLine(err)))
 		}
 	}
 }
@@ -129,7 +130,7 @@ func (c ClusterEditor) warnOfOtherHolders(ctx context.Context, done []Applied, b
 			a.Risks = append(a.Risks, "has a MAC reservation whose IP is in use: "+other.What)
 		}
 		if err != nil {
-			a.Notes = append(a.Notes, "has IPs in use, whose owners' MAC addresses were not checked: "+output.OneLine(err))
+			a.Notes = append(a.Notes, problem.Plain("has IPs in use, whose owners' MAC addresses were not checked: "+output.OneLine(err)))
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
@@ -39,12 +39,12 @@ func (c ClusterEditor) RehearseSplit(ctx context.Context, name string, parts []p
 func checkNotSplitting(s snapshot.Snapshot, p pool.Pool) error {
 	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return activation.IsRename(p, q) })
 	if parts := s.Successors(p); len(parts) > 0 && !isRenamed {
-		return fmt.Errorf(`it is being split: to complete the split, which deletes it, run "allod-agent split %s --into N" again with the same flags; to cancel the split, first delete: %s`,
-			store.Ref{Kind: store.KindPool, Name: p.Name}, strings.Join(parts, ", "))
+		return problem.Errorf(`it is being split: to complete the split, which deletes it, run "%s" again with the same flags; to cancel the split, first delete: %s`,
+			problem.OwnCommand("split ippool/%s --into N", p.Name), strings.Join(parts, ", "))
 	}
 	for _, whole := range s.Pools {
 		if activation.IsRename(whole, p) {
-			return fmt.Errorf(`it takes over from pool %s: complete that rename first, with "allod-agent delete ippool/%[1]s"`, whole.Name)
+			return problem.Errorf(`it takes over from pool %s: complete that rename first, with "%s"`, whole.Name, problem.OwnCommand("delete ippool/%s", whole.Name))
 		}
 		if whole.Deleting && p.SuccessorOf(whole) {
 			return fmt.Errorf("it takes over from pool %s: complete that split first, with the same command", whole.Name)

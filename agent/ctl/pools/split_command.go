@@ -18,13 +18,14 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // SplitCommand returns the command split.
-func SplitCommand(ds store.Opener) *cobra.Command {
+func SplitCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	var r ipam.SplitRequest
 	var gateways []string
 	cmd := &cobra.Command{
@@ -44,9 +45,9 @@ With ptp any address will do; on a shared segment a router must have it. Running
 their gateway.
 
 If the command is interrupted, run it again. More: docs/pools.md.`,
-		Example: `  allod-agent split ippool/default-v4 --into 4 --dry-run
-  allod-agent split ippool/default-v4 --into 4
-  allod-agent split ippool/lan --into 2 --gateway 10.80.128.254`,
+		Example: fmt.Sprintf(`  %[1]s split ippool/default-v4 --into 4 --dry-run
+  %[1]s split ippool/default-v4 --into 4
+  %[1]s split ippool/lan --into 2 --gateway 10.80.128.254`, program),
 		Args: cobra.ExactArgs(1),
 	}
 	fs := cmd.Flags()
@@ -125,12 +126,12 @@ func runSplit(cmd *cobra.Command, ds store.Opener, r ipam.SplitRequest) error {
 			return fmt.Errorf("%w; run the same command again to complete it", err)
 		}
 	}
-	return reportSplit(cmd.OutOrStdout(), cmd.ErrOrStderr(), r, got)
+	return reportSplit(cmd.OutOrStdout(), cmd.ErrOrStderr(), cli.Program(cmd), r, got)
 }
 
 // reportSplit prints the new pools to out. To errOut it prints the gateways that are in use, and what the operator
 // still has to change.
-func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) error {
+func reportSplit(out, errOut io.Writer, program problem.Program, r ipam.SplitRequest, got ipam.Split) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s split%s: %s updated\n", store.Ref{Kind: store.KindPool, Name: r.Pool}, output.DryRunMark(r.Plan), output.CountIrregular(got.Moved, "block or claim", "blocks and claims"))
 	var rows [][]string
@@ -143,8 +144,8 @@ func reportSplit(out, errOut io.Writer, r ipam.SplitRequest, got ipam.Split) err
 	}
 	for _, g := range got.GatewaysInUse {
 		advice := "give the pool another gateway"
-		if _, newAddress := audit.AdviceFor(g.Holder); newAddress != "" {
-			advice += "; or, " + newAddress
+		if _, newAddress := audit.AdviceFor(g.Holder); !newAddress.IsZero() {
+			advice += "; or, " + newAddress.For(program)
 		} else if len(g.Holder.Sandboxes()) > 0 {
 			advice = "delete that pod, or " + advice
 		}

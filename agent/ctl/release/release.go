@@ -4,6 +4,7 @@ package release
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
+	"github.com/allod/allod/internal/problem"
 )
 
 type releaseOptions struct {
@@ -43,7 +45,7 @@ type StoppedOptions struct {
 }
 
 // Command returns the command release.
-func Command(ds store.Opener, host HostReleaser) *cobra.Command {
+func Command(program problem.Program, ds store.Opener, host HostReleaser) *cobra.Command {
 	o := releaseOptions{ds: ds, host: host}
 	cmd := &cobra.Command{
 		Use:   "release [ADDRESS...]",
@@ -91,10 +93,10 @@ more, on all networks; after a power cut nothing else does. The command may run 
 time, while containers start, run and end. A container runs if a process names its ID or
 an interface has its address. While a part of the host cannot be looked into, nothing is
 released.`,
-		Example: `  allod-agent release 10.64.0.70
+		Example: fmt.Sprintf(`  %[1]s release 10.64.0.70
   allod-agent release --stopped --dry-run
-  allod-agent release --handle k8s-pod-network.3f9c8a7b6c5d --dry-run
-  allod-agent release --from-report monday.json --from-report tuesday.json`,
+  %[1]s release --handle k8s-pod-network.3f9c8a7b6c5d --dry-run
+  %[1]s release --from-report monday.json --from-report tuesday.json`, program),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.run(cmd, args) }
 	fs := cmd.Flags()
@@ -132,7 +134,7 @@ func (o *releaseOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	r := Releaser{Store: st, Out: cmd.OutOrStdout(), Progress: output.NewProgress(cmd.ErrOrStderr()), force: o.force, dryRun: o.dryRun}
+	r := Releaser{Store: st, Program: cli.Program(cmd), Out: cmd.OutOrStdout(), Progress: output.NewProgress(cmd.ErrOrStderr()), force: o.force, dryRun: o.dryRun}
 	defer r.Progress.Clear()
 	s, err := st.Snapshot(cmd.Context(), r.Progress)
 	if err != nil {

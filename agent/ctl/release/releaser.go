@@ -21,6 +21,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -43,6 +44,7 @@ type Releaser struct {
 	Store         store.Store
 	Out           io.Writer
 	Progress      *output.Progress
+	Program       problem.Program // which its refusals advise
 	force, dryRun bool
 	released      int
 	Skipped       int   // allocations that were left alone
@@ -77,7 +79,7 @@ func (r *Releaser) releaseNamed(ctx context.Context, s snapshot.Snapshot, addrs 
 		for _, at := range places {
 			switch row := view.PlaceRow(s, at); {
 			case row.UnknownOwner:
-				errs = append(errs, fmt.Errorf("%s: its record cannot be read (see \"allod-agent check\")", a))
+				errs = append(errs, problem.Errorf(`%s: its record cannot be read (see "%s")`, a, problem.OwnCommand("check")))
 			case row.State == snapshot.StateAllocated:
 				namedUnits[unitInSpace{at.AddressSpace, owner.UnitOf(at.Slot)}] = true
 			default:
@@ -145,21 +147,21 @@ func checkOneSpace(places []snapshot.Place) error {
 	if names = slices.Compact(names); len(names) == 1 {
 		return nil
 	}
-	return fmt.Errorf(`%s is in several address spaces (%s); choose one with --address-space ("allod-agent who-has %[1]s" shows the owners)`,
-		places[0].Addr, strings.Join(names, ", "))
+	return problem.Errorf(`%s is in several address spaces (%s); choose one with --address-space ("%s" shows the owners)`,
+		places[0].Addr, strings.Join(names, ", "), problem.OwnCommand("who-has %s", places[0].Addr.String()))
 }
 
 // adviseAfterRefusal says what to do about an address that SelectLeaked has refused. It offers --force only with its risk.
-func adviseAfterRefusal(why error) string {
+func adviseAfterRefusal(why error) problem.Text {
 	switch {
 	case errors.Is(why, errVMExists):
-		return owner.NewVMAddress + ". If the VM still runs, two pods can then have the same IP"
+		return problem.Textf("%s. If the VM still runs, two pods can then have the same IP", owner.NewVMAddress)
 	case errors.Is(why, errServiceHasIt):
 		return owner.NewServiceAddress
 	case errors.Is(why, errPodExists):
-		return "to give this IP to another workload, see docs/static-ips.md#give-an-ip-to-another-workload"
+		return problem.Plain("to give this IP to another workload, see docs/static-ips.md#give-an-ip-to-another-workload")
 	}
-	return "if you are sure that nothing uses the IP, add --force. Otherwise two pods can then have the same IP"
+	return problem.Plain("if you are sure that nothing uses the IP, add --force. Otherwise two pods can then have the same IP")
 }
 
 // errPodExists is the reason to keep the address of a pod that is not being deleted.
@@ -183,7 +185,7 @@ func (r *Releaser) SelectLeaked(ctx context.Context, s snapshot.Snapshot, all []
 	}
 	space := s.AddressSpace
 	leaked = Batch{space: s, owners: o.Live()}
-	j := owners.Judge(s, o)
+	j := owners.Judge(s, o, r.Program)
 	for _, a := range all {
 		if a.Slot.OfVM() && o.VM(a.Slot.Active).Is == owner.Present {
 			_, details := j.VMState(a.Slot)

@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/gc"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
@@ -60,16 +61,16 @@ func readReport(path string) (view.Report, error) {
 
 func parseReport(text []byte) (view.Report, error) {
 	var r view.Report
-	const want = "give the output of \"allod-agent check -o json\""
+	want := problem.Textf(`give the output of "%s"`, problem.OwnCommand("check -o json"))
 	if err := json.Unmarshal(text, &r); err != nil {
-		return r, fmt.Errorf("it is truncated, or not JSON: %w; %s", err, want)
+		return r, problem.Errorf("it is truncated, or not JSON: %w; %s", err, want)
 	}
 	n := r.Summary.Problems + r.Summary.Notices
 	switch {
 	case r.Store == "" || r.At == "" || r.Problems == nil:
-		return r, errors.New("it is not a report; " + want)
+		return r, problem.Errorf("it is not a report; %s", want)
 	case n != len(r.Problems):
-		return r, fmt.Errorf("its summary counts %s, and it has %d: it was changed or cut; %s", output.Count(n, "finding"), len(r.Problems), want)
+		return r, problem.Errorf("its summary counts %s, and it has %d: it was changed or cut; %s", output.Count(n, "finding"), len(r.Problems), want)
 	case r.Unknown != "":
 		return r, fmt.Errorf("it does not say what is leaked: %s", r.Unknown)
 	}

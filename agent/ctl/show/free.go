@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -44,7 +45,7 @@ func (o *showOptions) checkFreeFlags() error {
 	case o.subject != subjectAddresses:
 		return errors.New(`--free works only with "show addresses"`)
 	case len(o.ips) > 0:
-		return errors.New(`--free takes no IP address; select a pool or a range with --pool, or ask about one IP with "allod-agent who-has"`)
+		return problem.Errorf(`--free takes no IP address; select a pool or a range with --pool, or ask about one IP with "%s"`, problem.OwnCommand("who-has"))
 	case o.namespace != "" || o.node != "":
 		return errors.New("a free IP belongs to no namespace or node; select a pool or a range with --pool")
 	case o.format == formatNetBox:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/store"
@@ -55,7 +56,7 @@ func addOwnerStates(s snapshot.Snapshot, cmd *cobra.Command, st store.Store, row
 		}
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: the state of %s is not known: %s\n", whose, plaintext.Line(why))
 	}
-	j := owners.Judge(s, o).WithCollector(cmd.Context(), st, places)
+	j := owners.Judge(s, o, cli.ProgramOfOutput(cmd)).WithCollector(cmd.Context(), st, places)
 	for _, at := range places {
 		h := view.NewHolderRow(s, at, j)
 		switch {

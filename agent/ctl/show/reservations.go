@@ -3,6 +3,7 @@
 package show
 
 import (
+	"fmt"
 	"math/big"
 	"net/netip"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/allod/allod/agent/addresses/reserve"
+	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
@@ -99,7 +101,7 @@ type ReservationList struct {
 	Reservations []ReservationRow `json:"reservations"`
 }
 
-func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapshot.Snapshot) (listing, error) {
+func (o *showOptions) listReservations(cmd *cobra.Command, _ store.Store, s snapshot.Snapshot) (listing, error) {
 	list := ReservationList{Reservations: []ReservationRow{}}
 	var known []string
 	var cells, prefixes [][]string
@@ -136,7 +138,7 @@ func (o *showOptions) listReservations(_ *cobra.Command, _ store.Store, s snapsh
 		}
 		if (pool.Reservation{Name: r.Name}).IsPartOf(reserve.ServicesName) && o.format.isForPeople() {
 			name += " (Allod's own)"
-			notes = append(notes, "note: the collector maintains "+r.Name+`, with the external IPs of Services. "allod-agent who-has IP" names the Service.`)
+			notes = append(notes, fmt.Sprintf(`note: the collector maintains %s, with the external IPs of Services. "%s who-has IP" names the Service.`, r.Name, cli.Program(cmd)))
 		}
 		for _, cidr := range exported {
 			prefixes = append(prefixes, []string{cidr, "reserved", "Allod reservation " + r.Name})

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -41,7 +42,7 @@ func TestHostsAreNamed(t *testing.T) {
 		t.Errorf("got %q, %v", l.grid.Rows, err)
 	}
 	for _, addr := range addrs {
-		row := view.NewHolderRow(s, s.Find(addr)[0], owners.Judge(s, owners.Unknown("")))
+		row := view.NewHolderRow(s, s.Find(addr)[0], owners.Judge(s, owners.Unknown(""), problem.Agent))
 		if len(row.Hosts) != 1 || !strings.Contains(row.Why, `"db"`) {
 			t.Errorf("who-has %s: %+v", addr, row)
 		}

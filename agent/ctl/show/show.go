@@ -18,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 )
 
@@ -75,7 +76,7 @@ type showOptions struct {
 }
 
 // Command returns the command show.
-func Command(ds store.Opener) *cobra.Command {
+func Command(program problem.Program, ds store.Opener) *cobra.Command {
 	o := showOptions{ds: ds, format: formatTable}
 	cmd := &cobra.Command{
 		Use:   "show [pools|addresses|blocks|borrowed|reservations|tunnels|configuration] [NAME...]",
@@ -122,14 +123,14 @@ It sends no packet itself. BLOCKS and HOST ROUTES count the blocks and single ad
 other nodes route to the node. STATE is Ready, or the node's first problem: a fault of its
 tunnel, an agent that is not running, or a broken path from the node. A tunnel on standby only
 receives, during a change of mode. More: docs/networking.md.`,
-		Example: `  allod-agent show pools
-  allod-agent show addresses -n shop
-  allod-agent show addresses --pool default-v4 -o wide
-  allod-agent show addresses -A -o csv
-  allod-agent show addresses --free --pool lan/static
-  allod-agent show address 10.64.0.70
-  allod-agent show blocks --node node-a
-  allod-agent show tunnels`,
+		Example: fmt.Sprintf(`  %[1]s show pools
+  %[1]s show addresses -n shop
+  %[1]s show addresses --pool default-v4 -o wide
+  %[1]s show addresses -A -o csv
+  %[1]s show addresses --free --pool lan/static
+  %[1]s show address 10.64.0.70
+  %[1]s show blocks --node node-a
+  %[1]s show tunnels`, program),
 		Args:              o.parse,
 		ValidArgsFunction: o.completeArgs,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
@@ -188,7 +189,7 @@ func (o *showOptions) parse(cmd *cobra.Command, args []string) error {
 	if !o.isFlagForm {
 		o.subject, o.names = findSubject(args[0]), args[1:]
 		if strings.EqualFold(args[0], "free") {
-			return errors.New(`free IPs are listed by "allod-agent show addresses --free"`)
+			return problem.Errorf(`free IPs are listed by "%s"`, problem.OwnCommand("show addresses --free"))
 		}
 		if o.subject == "" {
 			return fmt.Errorf("cannot show %q; choose one of %s", args[0], strings.Join(slices.Sorted(maps.Keys(subjects)), ", "))

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/tunnels"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/gc/audit"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/tunnel"
 )
@@ -32,7 +33,8 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 	if err != nil {
 		return listing{}, err
 	}
-	list, found := facts.ListTunnels()
+	program := cli.ProgramOfOutput(cmd)
+	list, found := facts.ListTunnels(program)
 	if o.node != "" {
 		var known []string
 		for _, r := range list.Tunnels {
@@ -46,17 +48,17 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 	var more []tunnels.Problem
 	for _, f := range found {
 		if o.node == "" || slices.Contains(f.Nodes, o.node) {
-			more = append(more, describeFinding(f))
+			more = append(more, describeFinding(f, program))
 		}
 	}
-	footer := list.Footer(more...) + "\nTo check the whole cluster, run: " + cli.Program(cmd) + " status\n"
+	footer := list.Footer(program, more...) + fmt.Sprintf("\nTo check the whole cluster, run: %s status\n", cli.Program(cmd))
 	return listing{document: list, grid: list.Grid(o.format != formatTable), footer: footer}, nil
 }
 
 // describeFinding returns a finding in the form of the problems of tunnels.
-func describeFinding(f diagnose.Finding) tunnels.Problem {
-	text := strings.Join(slices.Concat([]string{f.Cause}, f.Evidence, []string{f.Next, f.Command.String()}), " ")
-	p := tunnels.Problem{Code: tunnel.Reason(strings.TrimPrefix(f.Code, "Path")), Severity: audit.SeverityNotice, Nodes: f.Nodes, Message: strings.TrimSpace(text)}
+func describeFinding(f diagnose.Finding, program problem.Program) tunnels.Problem {
+	text := strings.Join(slices.Concat([]string{f.Cause}, f.Evidence, []string{f.Next, f.Command.For(program)}), " ")
+	p := tunnels.Problem{Code: tunnel.Reason(strings.TrimPrefix(f.Code, "Path")), Severity: audit.SeverityNotice, Nodes: f.Nodes, Message: problem.Plain(strings.TrimSpace(text))}
 	if f.IsProblem() {
 		p.Severity = audit.SeverityProblem
 	}

@@ -31,6 +31,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/ownerlookup"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/withheld"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -48,7 +49,7 @@ type whoHas struct {
 }
 
 // WhoHasCommand returns the command who-has.
-func WhoHasCommand(ds store.Opener) *cobra.Command {
+func WhoHasCommand(program problem.Program, ds store.Opener) *cobra.Command {
 	o := &whoHas{ds: ds}
 	cmd := &cobra.Command{
 		Use:   "who-has ADDRESS...",
@@ -64,10 +65,10 @@ If a journal cannot be read or does not reach back far enough, who-has says so.
 
 Whether an owner exists is read from the API server. An embedded store knows no pods:
 on one host "allod-agent release --stopped --dry-run" says which containers have stopped.`,
-		Example: `  allod-agent who-has 10.64.0.70
-  allod-agent who-has 10.64.0.70 --at "1h ago"
-  allod-agent who-has 10.64.0.70 --at "2026-12-27 14:05" --node node-a
-  allod-agent who-has 10.64.0.70 fd00:64::5 -o json`,
+		Example: fmt.Sprintf(`  %[1]s who-has 10.64.0.70
+  %[1]s who-has 10.64.0.70 --at "1h ago"
+  %[1]s who-has 10.64.0.70 --at "2026-12-27 14:05" --node node-a
+  %[1]s who-has 10.64.0.70 fd00:64::5 -o json`, program),
 		Args: cli.SomeArgs("name the addresses to look up, for example 10.64.0.70"),
 		RunE: o.run,
 	}
@@ -109,12 +110,13 @@ func (o *whoHas) run(cmd *cobra.Command, args []string) error {
 	}
 	// The stored blocks still name the last owners of addresses whose cooldown has ended.
 	stored, s := part.Stored(), part.Snapshot()
-	list, err := findHolders(cmd.Context(), st, s, addrs)
+	program := cli.ProgramOfOutput(cmd)
+	list, err := findHolders(cmd.Context(), st, s, addrs, program)
 	if err != nil {
 		return err
 	}
 	search := history.NewSearch(st)
-	search.At, search.Only, search.Progress = at.Time, o.nodes, progress
+	search.At, search.Only, search.Progress, search.Program = at.Time, o.nodes, progress, program
 	if err := addHistory(cmd.Context(), list.Addresses, search, findPlaces(stored, addrs)); err != nil {
 		return err
 	}
@@ -253,7 +255,7 @@ func keepUsersOfSpace(ctx context.Context, c *store.Cluster, s snapshot.Snapshot
 
 // findHolders returns at least one row for each address, in the order of addrs. A row has the recorded owner, and
 // the pods and Services that use the address without owning it.
-func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs []netip.Addr) (view.HolderList, error) {
+func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs []netip.Addr, program problem.Program) (view.HolderList, error) {
 	places := findPlaces(s, addrs)
 	o, err := owners.Read(ctx, st, s, owners.HoldersAt(places))
 	if err != nil {
@@ -273,7 +275,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 		}
 	}
 
-	j := owners.Judge(s, o).WithCollector(ctx, st, places)
+	j := owners.Judge(s, o, program).WithCollector(ctx, st, places)
 	list := view.HolderList{Unknown: o.Unknown, Collector: j.Collector.Note}
 	c, isCluster := st.Cluster()
 	var external kube.ExternalIPs
@@ -298,7 +300,7 @@ func findHolders(ctx context.Context, st store.Store, s snapshot.Snapshot, addrs
 			if at.Slot.OfVM() { // the launchers of the VM rightly report its address
 				users = slices.DeleteFunc(users, func(p ownerlookup.Pod) bool { return audit.MayReport(o, p, at.Slot) })
 			}
-			row.AddUsers(keepUsersOfSpace(ctx, c, s, at, users))
+			row.AddUsers(keepUsersOfSpace(ctx, c, s, at, users), program)
 		}
 		isKeptFromPods := slices.Contains(reserve.OfServices(s.Reservations), at.Addr)
 		if isCluster && at.AddressSpace == "" && (isKeptFromPods || (isForServices(at) && at.Slot.State != block.Allocated && len(row.ShownBy) == 0)) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -53,7 +54,7 @@ func TestWhoHasReadsOnlyWhatItNeeds(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			addrs := []netip.Addr{netip.MustParseAddr(tc.address)}
 			answerFrom := func(server *clustertest.Server, s snapshot.Snapshot) string {
-				list, err := findHolders(t.Context(), server.Cluster, s, addrs)
+				list, err := findHolders(t.Context(), server.Cluster, s, addrs, problem.Agent)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -101,7 +102,7 @@ func TestWhoHasNamesNodesAndServicesInItsFirstLine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+		list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs, problem.Agent)
 		var text strings.Builder
 		list.WriteText(&text, output.DefaultWidth)
 		if first, _, _ := strings.Cut(text.String(), "\n"); !strings.Contains(first, want) {

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/ctl/view"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -25,7 +26,7 @@ func TestWithheldAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs, problem.Agent)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func TestFreeAddressInAClosedBlock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs, problem.Agent)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func findHolder(t *testing.T, s *clustertest.Server, address string) view.Holder
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs)
+	list, err := findHolders(t.Context(), s.Cluster, part.Snapshot(), addrs, problem.Agent)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ import (
 )
 
 // Command returns the command status.
-func Command(ds store.Opener, host check.HostChecker) *cobra.Command {
+func Command(program problem.Program, ds store.Opener, host check.HostChecker) *cobra.Command {
 	var (
 		format      output.Format
 		wait, watch bool
@@ -44,10 +44,10 @@ The exit code is 3 if a part has failed, or is unknown for lack of evidence: a p
 missing, a node is unreachable, or an agent has not reported. Warnings leave it at 0, and so do
 a rollout, a node that joins or is removed, and probes that are switched off or filtered by a
 firewall. More: docs/monitoring.md.`,
-		Example: `  allod-agent status
-  allod-agent status --wait --timeout 10m
-  allod-agent status --watch
-  allod-agent status -o json`,
+		Example: fmt.Sprintf(`  %[1]s status
+  %[1]s status --wait --timeout 10m
+  %[1]s status --watch
+  %[1]s status -o json`, program),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkFlags(wait, watch, cmd.Flags().Changed("timeout"), timeout); err != nil {
@@ -58,10 +58,10 @@ firewall. More: docs/monitoring.md.`,
 				return err
 			}
 			progress := output.NewProgress(cmd.ErrOrStderr())
-			r := diagnose.Reader{Store: st, Path: ds.Path, Host: host, Progress: progress}
+			r := diagnose.Reader{Store: st, Path: ds.Path, Host: host, Progress: progress, Program: program}
 			m := monitor{
 				look: func(ctx context.Context) Report {
-					return newReport(diagnose.Judge(r.Read(ctx)), problem.Program(cli.Program(cmd)), wait)
+					return newReport(diagnose.Judge(r.Read(ctx), program), program, wait)
 				},
 				format: format, out: cmd.OutOrStdout(), progress: progress, interval: 2 * time.Second,
 			}

@@ -103,7 +103,7 @@ func TestTextOfOthersStaysText(t *testing.T) {
 	d := diagnosisOf(diagnose.Finding{State: diagnose.Failed, Cause: hostile, Evidence: []string{hostile, `Run "allod-agent check".`}, Next: hostile})
 	d.Parts[0].Summary = hostile
 	screen := formatScreen(newReport(d, "kubectl allod", false), output.Terminal{Width: 120})
-	if strings.ContainsAny(screen, "\x1b\a") || strings.Contains(screen, "\nFAIL forged") || !strings.Contains(screen, "kubectl allod check") {
+	if strings.ContainsAny(screen, "\x1b\a") || strings.Contains(screen, "\nFAIL forged") || !strings.Contains(screen, "allod-agent check") {
 		t.Errorf("got %q", screen)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -67,7 +68,7 @@ func ParsePoolName(s string) (string, error) {
 	}
 	r, err := ParseRef(s)
 	if err != nil || r.Kind != KindPool {
-		return "", fmt.Errorf("%q: want ippool/NAME; to see a range, run \"allod-agent show addresses --pool POOL/RANGE\", with or without --free", s)
+		return "", problem.Errorf(`%q: want ippool/NAME; to see a range, run "%s", with or without --free`, s, problem.OwnCommand("show addresses --pool POOL/RANGE"))
 	}
 	return r.Name, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -61,8 +62,8 @@ type Problem struct {
 	Code     tunnel.Reason  `json:"code"`
 	Severity audit.Severity `json:"severity"`
 	// Nodes all have this problem. Without nodes the problem is the cluster's.
-	Nodes   []string `json:"nodes,omitempty"`
-	Message string   `json:"message"`
+	Nodes   []string     `json:"nodes,omitempty"`
+	Message problem.Text `json:"message"`
 }
 
 // Read adds the endpoints, Services and Nodes of the cluster to s. It reads the Nodes last, so the Node of an
@@ -154,12 +155,12 @@ func colorOfState(state string) output.Color {
 
 // Footer returns the text below the table: the WireGuard mode, the results of the probes, the problems, and
 // more of them that the JSON lacks.
-func (l List) Footer(more ...Problem) string {
+func (l List) Footer(program problem.Program, more ...Problem) string {
 	w := new(strings.Builder)
 	fmt.Fprintf(w, "\nwireguard: %s\n", plaintext.Line(string(l.WireGuard)))
 	fmt.Fprintf(w, "probes: %s\n", plaintext.Line(l.summarizeProbes()))
 	for _, p := range slices.Concat(l.Problems, more) {
-		p.write(w)
+		p.write(w, program)
 	}
 	if l.Unknown != "" {
 		fmt.Fprintf(w, "\nThe Node objects were not compared: %s.\n", plaintext.Line(l.Unknown))
@@ -168,8 +169,8 @@ func (l List) Footer(more ...Problem) string {
 }
 
 // write prints p as plain text, because any node may have written its parts.
-func (p Problem) write(w io.Writer) {
-	fmt.Fprintf(w, "\n%s %s: %s\n  %s\n", p.Severity, plaintext.Line(string(p.Code)), plaintext.Line(p.describeNodes()), plaintext.Line(p.Message))
+func (p Problem) write(w io.Writer, program problem.Program) {
+	fmt.Fprintf(w, "\n%s %s: %s\n  %s\n", p.Severity, plaintext.Line(string(p.Code)), plaintext.Line(p.describeNodes()), plaintext.Line(p.Message.For(program)))
 }
 
 func (p Problem) describeNodes() string {

@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store/clustertest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -48,7 +50,7 @@ func TestReadNode(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if d := cmp.Diff(all.List().OfNode(node), one.List().OfNode(node)); d != "" {
+				if d := cmp.Diff(all.List().OfNode(node), one.List().OfNode(node), cmpopts.EquateComparable(problem.Text{})); d != "" {
 					t.Errorf("%s (-all +one):\n%s", node, d)
 				}
 				if node == "node-2" && (len(one.Endpoints) > 1) != tc.othersMatter {

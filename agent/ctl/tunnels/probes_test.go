@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -17,7 +18,7 @@ func TestProbesAndAgentsShowInTheTable(t *testing.T) {
 	for _, row := range l.Grid(false).Rows {
 		states = append(states, row[len(row)-1])
 	}
-	footer := l.Footer(Problem{Code: "TunnelBlocked", Nodes: []string{"a"}, Message: "no\nanswer"})
+	footer := l.Footer(problem.Agent, Problem{Code: "TunnelBlocked", Nodes: []string{"a"}, Message: problem.Plain("no\nanswer")})
 	if strings.Join(states, " ") != "TunnelBlocked Ready Ready AgentNotRunning" || !strings.Contains(footer, "0/2 paths work") || !strings.Contains(footer, "no?answer") {
 		t.Errorf("%v%s", states, footer)
 	}

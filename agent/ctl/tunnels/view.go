@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/ownerlookup"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -99,16 +100,20 @@ func (f TunnelFacts) List() List {
 	l := List{WireGuard: cmp.Or(v.Config.WireGuard, datastore.WireGuardDisabled), Tunnels: []Row{}, Problems: v.clusterProblems(), Unknown: f.unknown}
 	names := slices.Concat(slices.Collect(maps.Keys(v.node)), slices.Collect(maps.Keys(v.endpoint)), slices.Collect(maps.Keys(v.blocks)))
 	slices.Sort(names)
-	listed := map[tunnel.Problem]int{} // index in l.Problems
+	type key struct {
+		code    tunnel.Reason
+		message problem.Text
+	}
+	listed := map[key]int{} // index in l.Problems
 	for _, name := range slices.Compact(names) {
 		problems := v.nodeProblems(name)
 		l.Tunnels = append(l.Tunnels, v.newRow(name, problems))
 		for _, p := range problems {
-			i, ok := listed[p]
+			i, ok := listed[key{p.Code, p.Message}]
 			if !ok {
 				i = len(l.Problems)
-				l.Problems = append(l.Problems, newProblem(p.Reason, p.IsFault(), p.Message))
-				listed[p] = i
+				l.Problems = append(l.Problems, p)
+				listed[key{p.Code, p.Message}] = i
 			}
 			l.Problems[i].Nodes = append(l.Problems[i].Nodes, name)
 		}
@@ -116,7 +121,7 @@ func (f TunnelFacts) List() List {
 	return l
 }
 
-func newProblem(code tunnel.Reason, fault bool, message string) Problem {
+func newProblem(code tunnel.Reason, fault bool, message problem.Text) Problem {
 	p := Problem{Code: code, Severity: audit.SeverityNotice, Message: message}
 	if fault {
 		p.Severity = audit.SeverityProblem
@@ -124,7 +129,12 @@ func newProblem(code tunnel.Reason, fault bool, message string) Problem {
 	return p
 }
 
-func (v View) newRow(name string, problems []tunnel.Problem) Row {
+// fromReported returns a problem that package tunnel has worded.
+func fromReported(p tunnel.Problem) Problem {
+	return newProblem(p.Reason, p.IsFault(), problem.Plain(p.Message))
+}
+
+func (v View) newRow(name string, problems []Problem) Row {
 	e := v.endpoint[name]
 	r := Row{
 		Node: name, Networks: toStrings(e.Networks), Addresses: toStrings(e.TunnelAddresses()), PublicKey: e.PublicKey.String(),
@@ -143,8 +153,8 @@ func (v View) newRow(name string, problems []tunnel.Problem) Row {
 	if e.Tunnels() != 0 {
 		r.State = "Ready"
 	}
-	if i := slices.IndexFunc(problems, tunnel.Problem.IsFault); i >= 0 {
-		r.State = string(problems[i].Reason)
+	if i := slices.IndexFunc(problems, func(p Problem) bool { return p.Severity == audit.SeverityProblem }); i >= 0 {
+		r.State = string(problems[i].Code)
 	}
 	return r
 }
@@ -161,31 +171,31 @@ func toStrings[T fmt.Stringer](values []T) []string {
 // clusterProblems returns the first reason why the whole cluster gets no tunnels or no new ones, and a second
 // problem if WireGuard is idle as a result. The list is never nil.
 func (v View) clusterProblems() []Problem {
-	const enable = `; if Allod is to connect the nodes, run "allod-agent configure --node-network Enabled"`
+	enable := problem.Textf(`; if Allod is to connect the nodes, run "%s"`, problem.OwnCommand("configure --node-network Enabled"))
 	const fault, notice = true, false
 	var p Problem
 	switch err := v.Config.Validate(); {
 	case err != nil:
-		p = newProblem(tunnel.Reason(audit.ConfigurationFaulty), fault, output.OneLine(err)+`; correct it with "allod-agent configure"`)
+		p = newProblem(tunnel.Reason(audit.ConfigurationFaulty), fault, problem.Textf(`%s; correct it with "%s"`, output.OneLine(err), problem.OwnCommand("configure")))
 	case v.Config.NodeNetwork == datastore.NetworkDisabled:
-		p = newProblem(NetworkOff, notice, "nodeNetwork is Disabled, so the nodes get no tunnel and no NAT"+enable)
+		p = newProblem(NetworkOff, notice, problem.Textf("nodeNetwork is Disabled, so the nodes get no tunnel and no NAT%s", enable))
 	case v.Config.NodeNetwork == "": // a fault only if the nodes have tunnels from before
-		p = newProblem(NetworkOff, v.IsRunning, "nodeNetwork is not set, so no node sets up a tunnel or NAT"+enable)
+		p = newProblem(NetworkOff, v.IsRunning, problem.Textf("nodeNetwork is not set, so no node sets up a tunnel or NAT%s", enable))
 	case v.wanted == 0:
-		p = newProblem(noTunnelledPool, notice, `no pool gets a tunnel; a pool of the pod network needs vxlanMode or ipipMode, and must be active: "allod-agent check" says why a pool is not active`)
+		p = newProblem(noTunnelledPool, notice, problem.Textf(`no pool gets a tunnel; a pool of the pod network needs vxlanMode or ipipMode, and must be active: "%s" says why a pool is not active`, problem.OwnCommand("check")))
 	default:
 		return []Problem{}
 	}
-	if why := v.whyWireGuardIsIdle(); why != "" {
+	if why := v.whyWireGuardIsIdle(); !why.IsZero() {
 		return []Problem{p, newProblem(nothingEncrypted, fault, why)}
 	}
 	return []Problem{p}
 }
 
 // nodeProblems returns the problems of one node. A cause comes before its effects.
-func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
+func (v View) nodeProblems(name string) (problems []Problem) {
 	add := func(r tunnel.Reason, format string, args ...any) {
-		problems = append(problems, tunnel.Problemf(r, format, args...))
+		problems = append(problems, newProblem(r, tunnel.Problem{Reason: r}.IsFault(), problem.Textf(format, args...)))
 	}
 	n, exists := v.node[name]
 	e, hasEndpoint := v.endpoint[name]
@@ -195,7 +205,7 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 	case !hasEndpoint && !needsEndpoint:
 		return nil
 	case isNodeGone && !hasEndpoint:
-		add(NodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "allod-agent check" says whether a collector runs`)
+		add(NodeMissing, `the Node does not exist, so no route leads to its blocks; the collector releases them, and "%s" says whether a collector runs`, problem.OwnCommand("check"))
 		return problems
 	case isNodeGone:
 		add(NodeMissing, `the Node does not exist, and other nodes still use its TunnelEndpoint; if neither Kubernetes nor the collector removes the endpoint, run "kubectl delete tunnelendpoints.ipam.allod.io %s"`, name)
@@ -216,13 +226,16 @@ func (v View) nodeProblems(name string) (problems []tunnel.Problem) {
 	}
 	// Add why the other nodes cannot use this endpoint, unless its agent has reported that already.
 	if p, ok := v.refused[name]; ok && !slices.Contains(e.Problems, p) {
-		problems = append(problems, p)
+		problems = append(problems, fromReported(p))
 	} else if f := pool.FamilyOf(e.Underlay.First()); e.Tunnels() != 0 && f != v.family {
 		if p := tunnel.UnderlayFamilyProblem(f, v.family); !slices.Contains(e.Problems, p) {
-			problems = append(problems, p)
+			problems = append(problems, fromReported(p))
 		}
 	}
-	return append(problems, e.Problems...)
+	for _, p := range e.Problems {
+		problems = append(problems, fromReported(p))
+	}
+	return problems
 }
 
 // RoutedTo returns the node that gets the packets for an address through the tunnels, or "".

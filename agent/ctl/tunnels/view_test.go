@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/ownerlookup"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -263,5 +264,5 @@ problem NoEndpoint: nodes c, d, e, f, g and 1 more
 }
 
 func tableOf(l List) string {
-	return l.Grid(false).Text(output.Terminal{Width: output.DefaultWidth}, true) + l.Footer()
+	return l.Grid(false).Text(output.Terminal{Width: output.DefaultWidth}, true) + l.Footer(problem.Agent)
 }

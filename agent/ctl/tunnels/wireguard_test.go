@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -40,7 +41,7 @@ func TestWireGuardWarnings(t *testing.T) {
 			f.set(datastore.WireGuardRequired, both, both, both)
 			tt.plant(&f)
 			var out strings.Builder
-			f.WarnOfWireGuard(&out)
+			f.WarnOfWireGuard(&out, problem.Agent)
 			if strings.Count(out.String(), "\n") != len(tt.lines) {
 				t.Errorf("want %d lines:\n%s", len(tt.lines), &out)
 			}

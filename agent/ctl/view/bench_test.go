@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/gc/audit"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
 	"github.com/allod/allod/internal/ownerlookup"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -65,7 +66,7 @@ func BenchmarkVerbs(b *testing.B) {
 		"check": func() { audit.Objects(s, nil); audit.Owners(s, c) },
 		"show":  func() { PoolRows(s, Surroundings{}); BlockRows(s, Surroundings{}); _ = slices.Collect(AddressRows(s)) },
 		"whoHas": func() {
-			j := owners.Judge(s, c)
+			j := owners.Judge(s, c, problem.Agent)
 			NewHolderRow(s, s.Find(netip.MustParseAddr("10.0.99.1"))[0], j)
 		},
 		"copy": func() { _, _ = s.Copy(b.Context(), nil) },

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/ownerlookup"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -110,7 +111,7 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 		r.Why = "The IP is in no pool"
 	default:
 		r.Why = whyFree
-		r.addClosedBlock(s, at)
+		r.addClosedBlock(s, at, j.Program)
 	}
 	for i, host := range pool.ListEntriesOfAddr(s.Reservations, at.Addr) {
 		r.Hosts = append(r.Hosts, NewMACReservationRow(host, s.Pools))
@@ -123,14 +124,14 @@ func NewHolderRow(s snapshot.Snapshot, at snapshot.Place, j owners.Judgement) Ho
 }
 
 // addClosedBlock says so if a free address is in a block that a node of a cluster has lost.
-func (r *HolderRow) addClosedBlock(s snapshot.Snapshot, at snapshot.Place) {
+func (r *HolderRow) addClosedBlock(s snapshot.Snapshot, at snapshot.Place, program problem.Program) {
 	if s.Embedded || !at.Block.Affinity.IsZero() {
 		return
 	}
 	for _, a := range s.Affinities {
 		if k := a.Key; k.CIDR.Contains(at.Addr) && k.Owner.Type == block.HostAffinity && a.State == datastore.Confirmed {
 			r.AddReason(fmt.Sprintf("A pod may have it all the same: the records of block %s are lost, so it is closed until node %s records it again", k.CIDR, k.Owner.Name))
-			r.Advice = `Run "allod-agent check", which says what opens the block.`
+			r.Advice = fmt.Sprintf(`Run "%s check", which says what opens the block.`, program)
 		}
 	}
 }
@@ -176,7 +177,7 @@ func (r *HolderRow) SetNode(name string) {
 
 // AddUsers adds the pods that use the address without owning it. If one of users has hostNetwork, the address is
 // that of its node, and AddUsers says only that.
-func (r *HolderRow) AddUsers(users []ownerlookup.Pod) {
+func (r *HolderRow) AddUsers(users []ownerlookup.Pod, program problem.Program) {
 	for _, u := range users {
 		if u.HostNetwork {
 			r.SetNode(u.Node)
@@ -189,7 +190,7 @@ func (r *HolderRow) AddUsers(users []ownerlookup.Pod) {
 			r.UsedBy = append(r.UsedBy, PodRow{Namespace: u.Namespace, Pod: u.Name, PodUID: u.UID, Node: u.Node})
 			r.AddReason(fmt.Sprintf("It is used by pod %s/%s on node %s", u.Namespace, u.Name, u.Node))
 			if r.State != snapshot.StateUnmanaged { // check reports only addresses of pools
-				r.AddReason(`The IP is not recorded for that pod; run "allod-agent check"`)
+				r.AddReason(fmt.Sprintf(`The IP is not recorded for that pod; run "%s check"`, program))
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/allod/allod/agent/ctl/owners"
 	"github.com/allod/allod/gc/owner"
 	"github.com/allod/allod/internal/fixtures/snapshottest"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 )
@@ -51,7 +52,7 @@ func TestHolderRow(t *testing.T) {
 				}))
 			}
 			at := s.Find(s.Blocks[0].Addr(1))[0]
-			r := NewHolderRow(s, at, owners.Judge(s, snapshottest.Cast{Nodes: []string{"node-a"}, NodesAre: tc.node, Is: tc.is}))
+			r := NewHolderRow(s, at, owners.Judge(s, snapshottest.Cast{Nodes: []string{"node-a"}, NodesAre: tc.node, Is: tc.is}, problem.Agent))
 			if r.Verdict != tc.verdict || r.Reason != tc.reason || r.Why == "" {
 				t.Errorf("%s, %s (%s); want %s, %s", r.Verdict, r.Reason, r.Why, tc.verdict, tc.reason)
 			}
@@ -82,7 +83,7 @@ func TestHolderText(t *testing.T) {
 		if tc.isOneBlock {
 			at.Pool.Spec.CIDR = at.Block.CIDR
 		}
-		j := owners.Judge(s, snapshottest.Cast{Nodes: []string{"node-a"}, NodesAre: tc.node})
+		j := owners.Judge(s, snapshottest.Cast{Nodes: []string{"node-a"}, NodesAre: tc.node}, problem.Agent)
 		j.Collector = tc.collector
 		row := NewHolderRow(s, at, j)
 		var text strings.Builder

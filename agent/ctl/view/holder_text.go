@@ -14,7 +14,6 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/cni/journal"
 	"github.com/allod/allod/internal/plaintext"
-	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 )
@@ -199,8 +198,8 @@ func (p paragraphs) writeDetail(label, text string) {
 // clauses, so that a command stays in one piece.
 func (p paragraphs) writeSentences(prefix, text string) {
 	const leastWidth = 40
-	const spare = len(problem.KubectlPlugin) - len("allod-agent") // The name of the program may be replaced later.
-	width := max(p.width-len(prefix)-spare, leastWidth)
+	const margin = 2
+	width := max(p.width-len(prefix)-margin, leastWidth)
 	var lines []string
 	for _, clause := range splitClauses(plaintext.Line(text)) {
 		last := len(lines) - 1

@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/rules/fullness"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -109,7 +110,7 @@ func firstCooldownEnd(s snapshot.Snapshot, cidr netip.Prefix) (first time.Time) 
 }
 
 // Advice says why the pool needs attention and what to do, or returns "". program is the name of this program.
-func (r PoolRow) Advice(program string) string {
+func (r PoolRow) Advice(program problem.Program) string {
 	switch r.State {
 	case pool.ReasonOK, poolstate.EditPending: // DescribeEdit explains the edit.
 		if full := r.FullRanges(); len(full) > 0 {
@@ -139,17 +140,17 @@ func AdviseGrowth(ranges int) string {
 }
 
 // NoPoolsAdvice says that there is no pool, and how to create one. On a cluster, the right pool depends on its networks.
-func NoPoolsAdvice(s snapshot.Snapshot, program string) string {
+func NoPoolsAdvice(s snapshot.Snapshot, program problem.Program) string {
 	if !s.Embedded {
-		return "No IP pools found. To see which are needed, run: " + program + " status"
+		return "No IP pools found. To see which are needed, run: " + string(program) + " status"
 	}
 	return `No IP pools found, so no container gets an IP address. Create one with a range that your network does not use:
   echo '{apiVersion: ipam.allod.io/v1alpha1, kind: IPPool, metadata: {name: default-v4},
-    spec: {cidr: 10.64.0.0/16, gateway: 10.64.0.1}}' | ` + program + ` apply -f -`
+    spec: {cidr: 10.64.0.0/16, gateway: 10.64.0.1}}' | ` + string(program) + ` apply -f -`
 }
 
 // DescribeBlocksWithoutPool returns a warning that names the blocks that no pool counts, or "".
-func DescribeBlocksWithoutPool(s snapshot.Snapshot, program string) string {
+func DescribeBlocksWithoutPool(s snapshot.Snapshot, program problem.Program) string {
 	blocks := BlocksWithoutPool(s)
 	if len(blocks) == 0 {
 		return ""

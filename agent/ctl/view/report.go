@@ -43,7 +43,7 @@ type Problem struct {
 	Subject  problem.Subject `json:"-"`      // Object as values
 	What     string          `json:"what"`
 	Why      string          `json:"why"`
-	Action   string          `json:"action"`
+	Action   problem.Text    `json:"action"`
 	// Manifest is the YAML that Action says to apply.
 	Manifest string `json:"manifest,omitempty"`
 	// Allocation is the allocation of the address in the store. "release --from-report" releases

@@ -8,13 +8,16 @@ import (
 	"strings"
 
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/tunnel"
 )
 
-// NoRouteRemedy is the remedy for a missing route to another node's pods.
-const NoRouteRemedy = `Run "allod-agent show tunnels" to see why the agent has not written the route. ` +
-	`If it shows no problem, look for a route or rule of another program on the node with "ip rule" and "ip route show table all".`
+// AdviseNoRoute returns the remedy for a missing route to another node's pods.
+func AdviseNoRoute(program problem.Program) string {
+	return fmt.Sprintf(`Run "%s show tunnels" to see why the agent has not written the route. `+
+		`If it shows no problem, look for a route or rule of another program on the node with "ip rule" and "ip route show table all".`, program)
+}
 
 const (
 	allowICMP = "Pod traffic may work. To get a result, allow ICMP echo between the nodes, also from the pod CIDRs."
@@ -27,24 +30,24 @@ func IsFault(r v1alpha1.PathResult) bool { return r != v1alpha1.PathOK && r != v
 
 // Classify says whether a path works, or else why not and what to do. It reports a fault only on evidence that a
 // firewall against ICMP cannot explain. The texts have no times or counts, so a report changes only with the path.
-func Classify(o Observation) v1alpha1.PathProbe {
+func Classify(o Observation, program problem.Program) v1alpha1.PathProbe {
 	p := v1alpha1.PathProbe{Peer: o.Target.Peer, Via: o.Via().String(), Result: v1alpha1.PathUnknown}
 	_, remote := o.UnderlayAddrs()
 	switch {
 	case o.Failure != "":
 		p.Cause = "The probes cannot be sent: " + plaintext.Shorten(o.Failure, maxFailureLength) + "."
-		p.Remedy = AdviseFailure(o.Failure)
+		p.Remedy = AdviseFailure(o.Failure, program)
 	case o.Unrouted.IsValid() && o.Route.IsOverruling():
 		p.Result = v1alpha1.PathNoRoute
 		p.Cause, p.Remedy = DescribeOverruling(o.Route, o.Target.Pools)
 	case o.Unrouted.IsValid():
-		p.Result, p.Cause, p.Remedy = v1alpha1.PathNoRoute, fmt.Sprintf("The route to %s is missing.", o.Unrouted), NoRouteRemedy
+		p.Result, p.Cause, p.Remedy = v1alpha1.PathNoRoute, fmt.Sprintf("The route to %s is missing.", o.Unrouted), AdviseNoRoute(program)
 		if o.Route.Link != "" {
 			p.Cause += fmt.Sprintf(` The packets take the route "%s", which is not Allod's.`, o.Route)
 		}
 	case !o.Target.Source.IsValid() || !o.Target.Address.IsValid():
 		p.Cause = "The path cannot be probed, because one of the two nodes has no tunnel IP."
-		p.Remedy = `Run "allod-agent show tunnels" to see why.`
+		p.Remedy = fmt.Sprintf(`Run "%s show tunnels" to see why.`, program)
 	case o.Tunnel.Small == Echoed:
 		classifyFullSize(o, &p)
 	case o.Tunnel.Small == Filtered:
@@ -66,11 +69,11 @@ func Classify(o Observation) v1alpha1.PathProbe {
 }
 
 // AdviseFailure returns the remedy if probes cannot be sent.
-func AdviseFailure(failure string) string {
+func AdviseFailure(failure string, program problem.Program) string {
 	if strings.Contains(failure, "NET_RAW") {
 		return "Give the agent's container the capability NET_RAW."
 	}
-	return `Run "allod-agent show tunnels" to see whether the node's tunnel is set up.`
+	return fmt.Sprintf(`Run "%s show tunnels" to see whether the node's tunnel is set up.`, program)
 }
 
 // DescribeOverruling returns cause and remedy for a route that takes the packets for these pools from Allod's routes.

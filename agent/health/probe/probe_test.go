@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"pgregory.net/rapid"
 
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -150,7 +151,7 @@ func (n *network) AnswersARP(_ context.Context, _ string, _ tunnel.MAC, ip netip
 func (*network) Connect(context.Context, netip.AddrPort, time.Duration) Answer { return Silent }
 
 func classifyOn(ctx context.Context, n network) v1alpha1.PathProbe {
-	return Classify(Measure(ctx, &n, ChooseTargets(clusterOf("a", "b"))[0], 0, DefaultPatience))
+	return Classify(Measure(ctx, &n, ChooseTargets(clusterOf("a", "b"))[0], 0, DefaultPatience), problem.Agent)
 }
 
 func TestClassify(t *testing.T) {
@@ -202,7 +203,7 @@ func TestNoAdviceGoesBelowTheMTUOfIPv6(t *testing.T) {
 	target := ChooseTargets(clusterOf("a", "b"))[0]
 	target.MinMTU = tunnel.MinMTU6
 	for largest, want := range map[int]string{1285: "ALLOD_MTU=1280", 1200: "cannot help"} {
-		if got := Classify(Measure(t.Context(), &network{largest: largest}, target, 0, DefaultPatience)); !strings.Contains(got.Remedy, want) {
+		if got := Classify(Measure(t.Context(), &network{largest: largest}, target, 0, DefaultPatience), problem.Agent); !strings.Contains(got.Remedy, want) {
 			t.Errorf("%d bytes pass: got %q, want %q", largest, got.Remedy, want)
 		}
 	}
@@ -392,7 +393,7 @@ func (w mendedWire) AnswersARP(context.Context, string, tunnel.MAC, netip.Addr, 
 
 func TestRepairDuringARoundBlamesNoFirewall(t *testing.T) {
 	o := Measure(t.Context(), mendedWire{&network{isBlocked: true}}, ChooseTargets(clusterOf("a", "b"))[0], 0, DefaultPatience)
-	if got := Classify(o); got.Result != v1alpha1.PathOK {
+	if got := Classify(o, problem.Agent); got.Result != v1alpha1.PathOK {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/allod/allod/internal/loop"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -142,7 +143,7 @@ func (p *Prober) probePaths(ctx context.Context, isSelected func(*path) bool) {
 				to.differing, to.faulty = 0, 0
 			}
 			to.last = Measure(ctx, p.Wire, to.target, to.last.Largest, patience)
-			if ctx.Err() == nil && to.record(Classify(to.last)) {
+			if ctx.Err() == nil && to.record(Classify(to.last, problem.KubectlPlugin)) {
 				p.logChange(ctx, to.result)
 			}
 		})
@@ -206,7 +207,7 @@ func (p *path) isNew() bool {
 
 // isRecovering reports whether the published result is not OK, and the last probe has worked. The next ones then come sooner.
 func (p *path) isRecovering() bool {
-	return p.result.Result != v1alpha1.PathOK && Classify(p.last).Result == v1alpha1.PathOK
+	return p.result.Result != v1alpha1.PathOK && Classify(p.last, problem.KubectlPlugin).Result == v1alpha1.PathOK
 }
 
 // record takes the result of one round, and reports whether the published result has changed in a way that is

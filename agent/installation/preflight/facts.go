@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/kube/apiclient"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -31,7 +32,8 @@ const Namespace = metav1.NamespaceSystem
 
 // ClusterFacts is what an API server says about its cluster.
 type ClusterFacts struct {
-	Version     string // of the API server
+	Program     problem.Program // which the findings advise; [Read] leaves it to the caller
+	Version     string          // of the API server
 	Nodes       []corev1.Node
 	DaemonSets  []appsv1.DaemonSet // of all namespaces
 	Pools       []pool.Pool        // of an earlier or a running installation

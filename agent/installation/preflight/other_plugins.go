@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 const (
@@ -75,7 +76,7 @@ func (f ClusterFacts) findOtherPlugins(d distribution) (found []Finding, suspect
 			found = append(found, Finding{
 				Code: codeOtherCNIPlugin, Severity: Problem,
 				What:   fmt.Sprintf("The CNI plugin %s is installed (DaemonSet %s), and pods would keep its network.", plugin, name),
-				Action: adviseReplacement(plugin, d),
+				Action: adviseReplacement(plugin, d, f.Program),
 			})
 		case mayBePodNetwork(set):
 			suspects = append(suspects, name)
@@ -112,13 +113,13 @@ func (f ClusterFacts) checkSignsOfOtherPlugin(suspects []string) []Finding {
 	return nil
 }
 
-func adviseReplacement(plugin string, d distribution) string {
+func adviseReplacement(plugin string, d distribution, program problem.Program) string {
 	advice := adviseKeeping + " To replace it, remove it and run preflight with --pod-network."
 	if d.disableCNI != "" {
 		advice += fmt.Sprintf(" To keep %s from installing a CNI plugin, %s.", d.name, d.disableCNI)
 	}
 	if plugin == flannelName {
-		advice += ` To keep the running pods, use the values below and "allod-agent migrate"; see docs/migrate.md#flannel.`
+		advice += fmt.Sprintf(` To keep the running pods, use the values below and "%s migrate"; see docs/migrate.md#flannel.`, program)
 	}
 	return advice
 }

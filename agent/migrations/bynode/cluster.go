@@ -22,6 +22,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
 )
 
 // moveComponent is the component of the pods that a move starts.
@@ -29,6 +30,7 @@ const moveComponent = "migrate"
 
 // clusterClient has the calls to the API server.
 type clusterClient struct {
+	program      problem.Program
 	core         coreclient.CoreV1Interface
 	apps         appsclient.AppsV1Interface
 	accounts     trust.Accounts
@@ -45,7 +47,8 @@ func OnCluster(source string, cfg *rest.Config, store migrations.Store, o Option
 		return nil, err
 	}
 	c := &clusterClient{
-		core: clients.Core, apps: clients.Apps, accounts: trust.Accounts{API: clients.Access},
+		program: o.Program,
+		core:    clients.Core, apps: clients.Apps, accounts: trust.Accounts{API: clients.Access},
 		records: migration.Records{API: clients.Dynamic}, showProgress: o.Count,
 	}
 	return &Migrator{Options: o, source: source, store: store, cluster: c}, nil

@@ -231,7 +231,7 @@ func (c *clusterClient) awaitEndpoints(ctx context.Context, nodes []*inspectedNo
 					return "", nil
 				}
 			}
-			return fmt.Sprintf(`the agent of node %s %s; see its log, and "allod-agent show tunnels"`, n.name, what), nil
+			return fmt.Sprintf(`the agent of node %s %s; see its log, and "%s show tunnels"`, n.name, what, c.program), nil
 		}); err != nil {
 			return err
 		}

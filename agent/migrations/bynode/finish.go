@@ -68,7 +68,7 @@ func (p *planner) refuseUnmoved(nodes []*inspectedNode) {
 		case n.State == migrations.Waiting || n.State == migrations.Closed:
 			p.Refuse("node "+n.name, fmt.Sprintf("it is not moved, but %s", n.State), fmt.Sprintf("run %q first", p.commandLine(migration.Forward)))
 		case n.Guessed > 0:
-			p.Refuse("node "+n.name, "the runtime does not know the owner of a recorded address", onnode.WaitForOwners)
+			p.Refuse("node "+n.name, "the runtime does not know the owner of a recorded address", onnode.WaitForOwners.For(p.Program))
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -18,7 +19,7 @@ import (
 // findFormerRanges looks for blocks that a node has kept from an earlier registration with another pod CIDR.
 // Flannel may give that range to another node. If the node is not moved yet and no pod uses the block, it is noted
 // in formerBlocks for release. Otherwise it becomes an obstacle and a conflict.
-func (s *survey) findFormerRanges() {
+func (s *survey) findFormerRanges(program problem.Program) {
 	byName := map[block.Affinity]*inspectedNode{}
 	for _, n := range s.nodesWhere(func(n *inspectedNode) bool { return n.Ranges != nil && !n.joinedLate && n.State != migrations.Finished }) {
 		byName[block.Host(n.name)] = n
@@ -41,7 +42,7 @@ func (s *survey) findFormerRanges() {
 			continue
 		}
 		what := fmt.Sprintf("the node has another range today, and Allod still gives it addresses of block %s", b.CIDR)
-		action := fmt.Sprintf("drain the node, run %q, and move the node again", migration.Rollback.Command(migration.Flannel)+" --node "+n.name)
+		action := fmt.Sprintf("drain the node, run %q, and move the node again", migration.Rollback.Command(migration.Flannel).WithFlag("--node", n.name).For(program))
 		n.addObstacle(action, "%s", what)
 		n.Differences = append(n.Differences, migrations.Difference{Part: n.name, Addr: b.CIDR.Addr(), What: what + "; " + action, Conflict: true})
 	}

@@ -49,7 +49,7 @@ func (p *planner) planForward(ctx context.Context) error {
 	p.planNodeSwitches(nodes)
 	p.Done = fmt.Sprintf("Allod allocates the addresses of %s. %q rolls back, and %q ends the migration", p.describeNodes(nodes), p.commandLine(migration.Rollback), p.commandLine(migration.Finish))
 	if rest := p.nodesWhere(func(n *inspectedNode) bool { return !n.chosen }); len(rest) > 0 {
-		p.Done = fmt.Sprintf(`Allod allocates the addresses of %s. "allod-agent migrate status" shows all nodes`, p.describeNodes(nodes))
+		p.Done = fmt.Sprintf(`Allod allocates the addresses of %s. "%s migrate status" shows all nodes`, p.describeNodes(nodes), p.Program)
 	}
 	return nil
 }
@@ -83,13 +83,13 @@ func (p *planner) refuseNodes(nodes []*inspectedNode) {
 			case !d.Conflict:
 				harmless++
 			case n.State == migrations.Waiting || p.direction == migration.Finish:
-				p.Refuse(object, what, `then repeat the command; "allod-agent migrate status `+p.source+`" shows all differences`)
+				p.Refuse(object, what, fmt.Sprintf(`then repeat the command; "%s migrate status %s" shows all differences`, p.Program, p.source))
 			case n.Settled: // else the move records the address
 				p.Note("%s: %s", object, what)
 			}
 		}
 		if harmless > 0 && n.State == migrations.Waiting {
-			p.Note(`%s: files of host-local and running sandboxes differ for %d of its addresses, which is harmless; "allod-agent migrate status %s" lists them`, object, harmless, p.source)
+			p.Note(`%s: files of host-local and running sandboxes differ for %d of its addresses, which is harmless; "%s migrate status %s" lists them`, object, harmless, p.Program, p.source)
 		}
 		switch {
 		case n.Native && p.flannel != nil && !p.hasFinishBegun():
@@ -120,7 +120,7 @@ func (p *planner) refuseMultus(n *inspectedNode) {
 func (p *planner) refuseSettings() {
 	switch c := p.stored.Settings(); {
 	case c.Validate() != nil:
-		p.Refuse("IPAMConfiguration default", c.Validate().Error(), `correct it with "allod-agent configure"`)
+		p.Refuse("IPAMConfiguration default", c.Validate().Error(), fmt.Sprintf(`correct it with "%s configure"`, p.Program))
 	case p.flannel != nil && c.NodeNetwork == datastore.NetworkEnabled && !p.hasFinishBegun():
 		p.Refuse("IPAMConfiguration default", "nodeNetwork is Enabled, and a node has only one VXLAN link of Allod, which must take Flannel's place",
 			"set nodeNetwork to Disabled; --finish enables it")

@@ -13,12 +13,14 @@ import (
 	"github.com/allod/allod/agent/kube/nodepod"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/onnode"
+	"github.com/allod/allod/internal/problem"
 )
 
 // Options are the operator's settings.
 type Options struct {
 	Network string // only on one host; "": its only network
 	NoProbe bool
+	Program problem.Program // which plans and differences advise
 	// Count shows the progress within a step.
 	Count func(format string, args ...any)
 }
@@ -51,9 +53,9 @@ func (m *Migrator) moveName() string {
 // commandLine returns the command that continues the move in direction d, with the operator's --network.
 func (m *Migrator) commandLine(d migration.Direction) string {
 	if m.Network == "" {
-		return d.Command(m.source)
+		return d.Command(m.source).For(m.Program)
 	}
-	return d.Command(m.source) + " --network " + m.Network
+	return d.Command(m.source).WithFlag("--network", m.Network).For(m.Program)
 }
 
 // The values for the parameter rehearse of migrations.Store.Apply.

@@ -148,7 +148,7 @@ func (p *planner) refuseLentAddresses(n *inspectedNode, own hostlocal.Range) {
 	for _, at := range p.stored.Where(isPodAllocation) {
 		if network := at.Slot.Active.Network; n.hasNeighbour(network) && usable.Contains(at.Addr) {
 			p.Refuse("address "+at.Addr.String(), fmt.Sprintf("%s of network %s has it, and host-local would give it again", at.Slot.Owner().String(), network),
-				`stop the owner, or use "allod-agent release" if it has ended`)
+				fmt.Sprintf(`stop the owner, or use "%s release" if it has ended`, p.Program))
 		}
 	}
 }

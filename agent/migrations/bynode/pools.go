@@ -176,9 +176,9 @@ func (p *planner) refuseOverlaps(want pool.Pool) {
 		if other.Name == want.Name || !other.Spec.CIDR.Overlaps(want.Spec.CIDR) {
 			continue
 		}
-		action := `delete it with "allod-agent delete ippool/` + other.Name + `": the migration makes its own pool`
+		action := fmt.Sprintf(`delete it with "%s delete ippool/%s": the migration makes its own pool`, p.Program, other.Name)
 		if migrations.IsInUse(p.stored, other) {
-			action = fmt.Sprintf(`it is in use; move its owners to a pool with other addresses first ("allod-agent show addresses --pool %s" lists them)`, other.Name)
+			action = fmt.Sprintf(`it is in use; move its owners to a pool with other addresses first ("%s show addresses --pool %s" lists them)`, p.Program, other.Name)
 		}
 		if original := migration.OriginalCIDR(other, p.source); original.IsValid() && !original.Overlaps(want.Spec.CIDR) {
 			action = fmt.Sprintf("set its cidr back to %s", original)

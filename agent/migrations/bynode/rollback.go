@@ -12,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/agent/migrations/onnode"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -90,7 +91,7 @@ func (p *planner) refuseAddedAddresses(nodes []*inspectedNode) {
 			if isAdded && slices.ContainsFunc(nodes, isUser) {
 				p.Refuse("address "+at.Addr.String(),
 					fmt.Sprintf("%s has it from the widened IPPool %s, and %s knows only %s", at.Slot.Owner().String(), made.Name, p.source, original),
-					fmt.Sprintf(`stop the owner, or use "allod-agent release" if it has ended; then set the pool's cidr back to %s`, original))
+					fmt.Sprintf(`stop the owner, or use "%s release" if it has ended; then set the pool's cidr back to %s`, p.Program, original))
 			}
 		}
 	}
@@ -215,7 +216,7 @@ func (p *planner) releaseLinks(ctx context.Context, blocks []snapshot.Block) err
 	var releases []ipam.Release
 	for _, b := range blocks {
 		if a, s, found := findPodAllocation(b); found {
-			return fmt.Errorf(`%s is still allocated to %s on node %s; roll that node back, or use "allod-agent release" if its machine is gone for good`, a, s.Owner().String(), s.Active.Node)
+			return problem.Errorf(`%s is still allocated to %s on node %s; roll that node back, or use "%s" if its machine is gone for good`, a, s.Owner().String(), s.Active.Node, problem.OwnCommand("release"))
 		}
 		for a, s := range b.All() {
 			if s.State == block.Allocated {

@@ -137,7 +137,7 @@ func (m *Migrator) takeSurvey(ctx context.Context, r migrations.Request) (s *sur
 		n.Report = onnode.Report{State: migrations.Finished, Settled: true, Native: n.Native} // nothing of it is in the way
 	}
 	if s.flannel != nil {
-		s.findFormerRanges()
+		s.findFormerRanges(m.Program)
 	}
 	return s, err
 }

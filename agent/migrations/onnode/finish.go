@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube/flannelnode"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/install"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/tunnel"
@@ -92,7 +93,7 @@ func (w *taskRun) removeOldAllocator(ctx context.Context) error {
 		return err
 	}
 	if f.Compare().Guessed > 0 {
-		return fmt.Errorf("the runtime does not know the owner of a recorded address; %s", WaitForOwners)
+		return problem.Errorf("the runtime does not know the owner of a recorded address; %s", WaitForOwners)
 	}
 	_, ended := f.ToHostLocal()
 	if err := w.removeLeases(f, ended); err != nil {

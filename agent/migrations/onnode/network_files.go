@@ -6,6 +6,7 @@ package onnode
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 )
 
 // copySuffix ends the name of the copy of the old network configuration. Runtimes ignore such a file.
@@ -138,7 +140,7 @@ func (w *taskRun) parseOldConf() error {
 	isFlannel := err == nil
 	switch {
 	case w.Task.Flannel == nil && isFlannel:
-		return w.newObstacle(`run "allod-agent migrate flannel"`, "the pods' network %s is Flannel's", w.oldPath)
+		return w.newObstacle(fmt.Sprintf(`run "%s migrate flannel"`, problem.ProgramOf(w.Cluster)), "the pods' network %s is Flannel's", w.oldPath)
 	case w.Task.Flannel == nil:
 		w.network, err = hostlocal.NetworkOf(list)
 	case isFlannel:

@@ -32,6 +32,7 @@ import (
 	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/install"
 	"github.com/allod/allod/internal/hostpaths"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/kubestore"
 	"github.com/allod/allod/ipam/pool"
@@ -58,7 +59,7 @@ func Command() *cobra.Command {
 				r, err = runInPod(cmd.Context(), o, args[0], t, cmd.OutOrStdout())
 			}
 			if err != nil {
-				r = Report{Error: err.Error()}
+				r = Report{Error: problem.KubectlPlugin.Word(err)}
 			}
 			_, errWrite := out.Write(r.Text())
 			return errors.Join(err, errWrite, out.Close())

@@ -5,7 +5,6 @@ package onnode
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/netip"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +12,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations/hostlocal"
 	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -30,7 +30,7 @@ func LinkBooking(node, nodeUID string, subnet netip.Prefix) ipam.Booking {
 }
 
 // WaitForOwners is the advice for a finish that meets a guessed owner.
-const WaitForOwners = `wait until host-local's file for it is ten minutes old, or remove the file if no pod is starting; "allod-agent migrate status" names the address`
+var WaitForOwners = problem.Textf(`wait until host-local's file for it is ten minutes old, or remove the file if no pod is starting; "%s" names the address`, problem.OwnCommand("migrate status"))
 
 // BlockSize returns the block size of the pool for a node's range. A block is the whole range, but has at most 256
 // addresses.
@@ -48,7 +48,7 @@ func AcquireBlocks(ctx context.Context, c *ipam.Client, node pool.Node, blocks .
 			return err
 		}
 		if failed != nil {
-			return fmt.Errorf("block %s belongs to another node; if that node was deleted, wait until the collector has released its block (see \"allod-agent show\")", b)
+			return problem.Errorf(`block %s belongs to another node; if that node was deleted, wait until the collector has released its block (see "%s")`, b, problem.OwnCommand("show"))
 		}
 	}
 	return nil

@@ -269,7 +269,7 @@ func (c *comparison) chooseOwner(a netip.Addr, recorded block.Slot) {
 		}
 		c.book = append(c.book, b)
 		if c.r.isEnabled() {
-			c.addDifference(a, conflicting, "pod %s has the address, and Allod has not recorded that: run %q", podNameOf(owner), migration.Forward.Command(migration.Whereabouts))
+			c.addDifference(a, conflicting, "pod %s has the address, and Allod has not recorded that: run %q", podNameOf(owner), migration.Forward.Command(migration.Whereabouts).For(c.w.program))
 		}
 	}
 }

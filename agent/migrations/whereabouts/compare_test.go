@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/kubeobjects"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 )
@@ -194,7 +195,7 @@ func TestStatusWithoutTheKindsNeedsNoPermission(t *testing.T) {
 		w.WriteHeader(http.StatusForbidden)
 	}))
 	defer server.Close()
-	s, err := New(&rest.Config{Host: server.URL}, nil, nil)
+	s, err := New(&rest.Config{Host: server.URL}, nil, problem.Agent, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

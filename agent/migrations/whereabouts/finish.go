@@ -64,7 +64,7 @@ func (s *Source) planFinish(w *world) migrations.Plan {
 // reviewFinish adds the obstacles to --finish: objects that do not parse, a rollback under way, ranges that are
 // not moved, and conflicts about addresses.
 func (w *world) reviewFinish(plan *migrations.Plan) {
-	action := fmt.Sprintf("run %q first", migration.Forward.Command(migration.Whereabouts))
+	action := fmt.Sprintf("run %q first", migration.Forward.Command(migration.Whereabouts).For(w.program))
 	plan.Obstacles = slices.Clone(w.unparsable)
 	if w.direction == migration.Rollback {
 		plan.Refuse("the migration", "a rollback is in progress", action)

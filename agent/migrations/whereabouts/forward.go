@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/plaintext"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 	"github.com/allod/allod/ipam/pool"
@@ -72,7 +73,7 @@ func (s *Source) planForward(w *world) migrations.Plan {
 		}
 		t.addStep("name Allod in the NetworkAttachmentDefinitions; new pods start again", withoutPods, s.rewriteDefinitions)
 	}
-	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the migration, and --rollback undoes it", cidrsOf(ranges), migration.Finish.Command(migration.Whereabouts))
+	plan.Done = fmt.Sprintf("Allod serves %s; %q ends the migration, and --rollback undoes it", cidrsOf(ranges), migration.Finish.Command(migration.Whereabouts).For(w.program))
 	return plan
 }
 
@@ -150,7 +151,7 @@ func (w *world) checkNoIPPoolAt(stages ...stage) error {
 			return fmt.Errorf("the range %s of whereabouts has changed meanwhile", r)
 		}
 		if r.isShared() && r.pool.Spec.CIDR != r.spec.CIDR {
-			return fmt.Errorf(`pool %s is not widened to %s yet; "allod-agent status" says why`, r.poolName(), r.spec.CIDR)
+			return problem.Errorf(`pool %s is not widened to %s yet; "%s" says why`, r.poolName(), r.spec.CIDR, problem.OwnCommand("status"))
 		}
 	}
 	return obstaclesError(w.unparsable)
@@ -213,7 +214,7 @@ func (s *Source) bookAddresses(ctx context.Context, w *world) error {
 func (s *Source) rewriteDefinitions(ctx context.Context, w *world) error {
 	errs := []error{w.checkNoIPPoolAt(open, closed, returned)}
 	for _, r := range filter(w.rangesInUse(), func(r *addrRange) bool { return !w.isServingAll(r) }) {
-		errs = append(errs, fmt.Errorf(`pool %s or its ranges are not active; "allod-agent status" says why`, r.poolName()))
+		errs = append(errs, problem.Errorf(`pool %s or its ranges are not active; "%s" says why`, r.poolName(), problem.OwnCommand("status")))
 	}
 	var objects []*unstructured.Unstructured
 	for _, n := range filter(w.networks, func(n *network) bool { return !n.moved }) {

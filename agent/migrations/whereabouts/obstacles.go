@@ -41,7 +41,7 @@ func (w *world) reviewForward() migrations.Plan {
 			plan.Note("%s: %s", d.Addr, d.What)
 		}
 		if more := len(toNote) - maxNotes; more > 0 {
-			plan.Note(`range %s: "allod-agent migrate status" lists %d more such addresses`, r, more)
+			plan.Note(`range %s: "%s migrate status" lists %d more such addresses`, r, w.program, more)
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
@@ -75,7 +75,7 @@ func (w *world) reviewAllod(plan *migrations.Plan) {
 
 func (w *world) refuseUnreadable(plan *migrations.Plan) {
 	for _, u := range w.allod.Unreadable {
-		plan.Refuse(u.Object.String()+" of Allod", "it cannot be read: "+u.Err.Error(), `see "allod-agent check"`)
+		plan.Refuse(u.Object.String()+" of Allod", "it cannot be read: "+u.Err.Error(), fmt.Sprintf(`see "%s check"`, w.program))
 	}
 }
 

@@ -173,7 +173,7 @@ func (w *world) ipPoolsForRollback(blocksIn func(space string) []snapshot.Block)
 			case o.Pod == "":
 				obstacles = append(obstacles, migrations.Obstacle{
 					Object: "address " + place.Addr.String(), What: fmt.Sprintf("it belongs to %s, and whereabouts knows only pods", place.Slot.Owner().String()),
-					Action: `start, restart or delete the owner, or use "allod-agent release"`,
+					Action: fmt.Sprintf(`start, restart or delete the owner, or use "%s release"`, w.program),
 				})
 			case len(targets) == 0:
 				obstacles = append(obstacles, migrations.Obstacle{Object: "pod " + podNameOf(o), What: fmt.Sprintf("no IPPool of whereabouts can record its address %s", place.Addr), Action: "delete the pod"})

@@ -20,6 +20,7 @@ import (
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -40,7 +41,7 @@ type scene struct {
 }
 
 func newScene(t *testing.T) *scene {
-	s := &scene{t: t, migrationFacts: migrationFacts{pods: map[string]*pod{}, agents: map[string]bool{"n1": true}}}
+	s := &scene{t: t, migrationFacts: migrationFacts{program: problem.Agent, pods: map[string]*pod{}, agents: map[string]bool{"n1": true}}}
 	s.define("lan", `"range": "10.1.0.0/24", "gateway": "10.1.0.1"`)
 	return s
 }

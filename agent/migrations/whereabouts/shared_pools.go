@@ -98,7 +98,7 @@ func (w *world) reviewSharing(plan *migrations.Plan, r *addrRange) {
 	if needed := w.countBlocksOverLimit(r, forPods, r.spec.BlockSize); needed > 0 {
 		plan.Refuse("IPPool "+r.poolName()+" of Allod",
 			fmt.Sprintf("its blocks are /%d, so a node could reach its limit of blocks while the network has free addresses", r.spec.BlockSize),
-			fmt.Sprintf(`run "allod-agent configure --max-blocks-per-host %d"`, needed))
+			fmt.Sprintf(`run "%s configure --max-blocks-per-host %d"`, w.program, needed))
 	}
 }
 
@@ -151,7 +151,7 @@ func (w *world) adviseOnForeignPool(r *addrRange, p pool.Pool) string {
 		advice += `The command below takes addresses from the pool's other users; to prevent that, first add them to "exclude" of the network. `
 	}
 	if needed := w.countBlocksOverLimit(r, added, edited.BlockSize); needed > 0 {
-		advice += fmt.Sprintf(`Its blocks are small, so run "allod-agent configure --max-blocks-per-host %d". `, needed)
+		advice += fmt.Sprintf(`Its blocks are small, so run "%s configure --max-blocks-per-host %d". `, w.program, needed)
 	}
 	advice += "To use this pool without a migration, stop the pods of the network, and run: " + migration.FormatEdit(p, edited)
 	for _, n := range r.networks {

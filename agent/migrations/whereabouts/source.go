@@ -33,6 +33,7 @@ import (
 	"github.com/allod/allod/agent/migrations"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/kubewatch"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 )
 
@@ -50,12 +51,13 @@ type Source struct {
 	core     corev1client.CoreV1Interface
 	store    migrations.Store
 	records  migration.Records
+	program  problem.Program
 	progress func(format string, args ...any)
 }
 
 // New returns the source of a cluster, and makes no call. store is Allod's side of the same cluster.
 // Long steps call progress with a running count.
-func New(cfg *rest.Config, store migrations.Store, progress func(format string, args ...any)) (*Source, error) {
+func New(cfg *rest.Config, store migrations.Store, program problem.Program, progress func(format string, args ...any)) (*Source, error) {
 	api, err := apiclient.Dynamic(cfg)
 	if err != nil {
 		return nil, err
@@ -66,7 +68,7 @@ func New(cfg *rest.Config, store migrations.Store, progress func(format string, 
 	if err != nil {
 		return nil, err
 	}
-	return &Source{api: api, core: core, store: store, records: migration.Records{API: api}, progress: progress}, nil
+	return &Source{api: api, core: core, store: store, records: migration.Records{API: api}, program: program, progress: progress}, nil
 }
 
 // Plan implements [migrations.Source].
@@ -80,7 +82,7 @@ func (s *Source) Plan(ctx context.Context, r migrations.Request) (migrations.Pla
 	}
 	if w.direction == migration.Finish && r.Direction != migration.Finish {
 		var plan migrations.Plan
-		plan.Refuse("the migration", "--finish has begun, and cannot be rolled back", fmt.Sprintf("run %q", migration.Finish.Command(migration.Whereabouts)))
+		plan.Refuse("the migration", "--finish has begun, and cannot be rolled back", fmt.Sprintf("run %q", migration.Finish.Command(migration.Whereabouts).For(w.program)))
 		return plan, nil
 	}
 	switch r.Direction {
@@ -166,7 +168,7 @@ func (s *Source) readWorld(ctx context.Context, d readDepth) (*world, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := migrationFacts{direction: all[migration.Whereabouts].Direction}
+	f := migrationFacts{program: s.program, direction: all[migration.Whereabouts].Direction}
 	if f.definitions, err = s.list(ctx, definitionResource); err != nil {
 		return nil, err
 	}

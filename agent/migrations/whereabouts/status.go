@@ -41,7 +41,7 @@ func (w *world) buildStatus() migrations.Status {
 		c := w.compareRange(r)
 		for _, p := range r.ipPools {
 			if p.stage == open && r.isEnabled() {
-				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod allocates the same addresses: run %q", p, migration.Forward.Command(migration.Whereabouts))
+				c.addDifference(p.cidr.Addr(), conflicting, "%s is open or missing, and Allod allocates the same addresses: run %q", p, migration.Forward.Command(migration.Whereabouts).For(w.program))
 			}
 		}
 		part := migrations.Part{Name: r.String(), Ranges: []netip.Prefix{r.cidr}, InUse: c.inUse, Booked: c.booked}

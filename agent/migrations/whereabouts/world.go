@@ -17,6 +17,7 @@ import (
 
 	"github.com/allod/allod/agent/addresses/migration"
 	"github.com/allod/allod/agent/migrations"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/pool"
@@ -25,6 +26,7 @@ import (
 // migrationFacts has everything that was read from the cluster. The pods are read last, so the pod of an entry or
 // of an allocation is missing only if the pod has ended.
 type migrationFacts struct {
+	program        problem.Program // which plans and differences advise
 	direction      migration.Direction
 	definitions    []*unstructured.Unstructured
 	ipPoolObjects  []*unstructured.Unstructured
