@@ -272,11 +272,11 @@ func Decide(pools []Pool, ev Evidence) []Pool {
 		if was.CheckFeatures() != nil {
 			continue
 		}
-		switch r, isRename := renames[p.Name]; {
-		case !isRename:
+		switch r := slices.IndexFunc(renames, func(r Rename) bool { return r.To == p.Name }); {
+		case r < 0:
 			p.Status = holdBackIfNew(was, *p, ev)
-		case r.obstacle != Obstacle{}:
-			p.Status = r.explain(*p)
+		case renames[r].Verdict != HeirFits:
+			p.Status.Message = renames[r].Explain() // The reason stays that of DecideStatus.
 		}
 		p.IsSpecRecorded = p.Status.HasActiveSpec()
 		p.Features = p.Spec.Features()

@@ -10,25 +10,68 @@ import (
 // A pool is renamed by creating a pool with the same CIDR, and deleting the old one. Its VMs, sticky pods and Services would
 // keep the old pool for ever, so activation makes the new pool its successor, as if a split had only one part.
 
-// rename is the decision about a waiting pool that has the CIDR of a deleted one.
-type rename struct {
-	of       string // the name of the deleted pool
-	obstacle Obstacle
+// Verdict says whether a pool can take over from another one as its heir. The later a verdict is listed, the less is missing.
+type Verdict uint8
+
+// The verdicts of [JudgeRename].
+const (
+	NoHeir Verdict = iota // it has another CIDR or address space
+	HeirServesNoPods
+	HeirHasOtherBlockSize
+	HeirIsRefusedEdit // the old pool could not be edited to its spec
+	HeirIsDisabled    // deleting the old pool would stop all allocations
+	HeirLacksMark     // only spec.podNetwork is missing, which activation cannot write
+	HeirFits
+)
+
+// Rename is the verdict on the pool To as the heir of the pool From.
+type Rename struct {
+	From, To string
+	Verdict  Verdict
+	why      string
 }
 
-// decideRenames makes each waiting pool the successor of the deleted pool with its CIDR, if that pool could have been edited to
-// its spec. It changes pools, and returns the decisions by the name of the waiting pool.
-func decideRenames(pools []Pool, ev Evidence) map[string]rename {
-	renames := map[string]rename{}
+// Explain says why the heir does not fit, and what to do.
+func (r Rename) Explain() string {
+	return fmt.Sprintf("pool %s cannot take over from pool %s: %s", r.To, r.From, r.why)
+}
+
+// JudgeRename is the one rule that decides whether heir can take over the blocks and IPs of old (INV-13).
+func JudgeRename(old, heir Pool, ev Evidence) Rename {
+	judge := func(v Verdict, why string) Rename { return Rename{old.Name, heir.Name, v, why} }
+	switch {
+	case !old.Spec.hasSameSubnet(heir.Spec):
+		return judge(NoHeir, "it has another subnet")
+	case old.Spec.Allows(UseWorkload) && !heir.Spec.Allows(UseWorkload):
+		return judge(HeirServesNoPods, "it serves no pods; correct spec.allowedUses, or delete it")
+	case heir.Spec.BlockSize != old.Spec.BlockSize:
+		return judge(HeirHasOtherBlockSize, fmt.Sprintf("it has another block size; set spec.blockSize to %d, or wait until the old pool is empty", old.Spec.BlockSize))
+	}
+	edited := old
+	edited.Edit = &Edit{Spec: heir.Spec}
+	switch obstacle := FindEditObstacle(edited, nil, ev); { // The CIDR stays, so no other pool can be in the way.
+	case obstacle != Obstacle{}:
+		return judge(HeirIsRefusedEdit, obstacle.Message)
+	case heir.Spec.Disabled && !old.Spec.Disabled && !old.Deleting:
+		return judge(HeirIsDisabled, "it is disabled; enable or delete it")
+	case heir.Spec.LacksMarkOf(old.Spec):
+		return judge(HeirLacksMark, "it is not made for the pod network; set spec.podNetwork to true")
+	}
+	return judge(HeirFits, "")
+}
+
+// decideRenames makes each waiting pool the successor of the deleted pool with its CIDR, if it fits. It changes pools, and
+// returns the verdicts on all waiting pools, the oldest first.
+func decideRenames(pools []Pool, ev Evidence) (renames []Rename) {
 	for _, i := range sortByPrecedence(pools) { // Of two waiting pools, the older one succeeds.
 		old, isWaiting := findRenamed(pools, i)
 		if !isWaiting {
 			continue
 		}
 		p := &pools[i]
-		r := rename{old.Name, findRenameObstacle(old, *p, ev)}
-		renames[p.Name] = r
-		if r.obstacle == (Obstacle{}) {
+		r := JudgeRename(old, *p, ev)
+		renames = append(renames, r)
+		if r.Verdict == HeirFits {
 			p.Succeeds, p.FormerNames = old.UID, old.formerNamesOfSuccessor()
 			p.FormerCIDRs, p.FormerCIDRsWithoutPods = old.FormerCIDRs, old.FormerCIDRsWithoutPods // Its pods still run.
 		}
@@ -43,8 +86,7 @@ func findRenamed(pools []Pool, i int) (old Pool, exists bool) {
 		return Pool{}, false
 	}
 	for _, old := range pools {
-		isSameSubnet := old.Spec.CIDR == p.Spec.CIDR && old.Spec.AddressSpace == p.Spec.AddressSpace
-		if !old.Deleting || !old.Status.Finalizer || !isSameSubnet || old.CheckFeatures() != nil {
+		if !old.Deleting || !old.Status.Finalizer || !old.Spec.hasSameSubnet(p.Spec) || old.CheckFeatures() != nil {
 			continue
 		}
 		mayShare := func(q, holder Pool) bool {
@@ -57,31 +99,13 @@ func findRenamed(pools []Pool, i int) (old Pool, exists bool) {
 	return Pool{}, false
 }
 
-// findRenameObstacle returns why old could not be edited to the spec of p, or why p is hardly meant as its new name.
-func findRenameObstacle(old, p Pool, ev Evidence) Obstacle {
-	if p.Spec.BlockSize != old.Spec.BlockSize {
-		return Obstacle{ReasonBlockSizeConflict, fmt.Sprintf("it has another block size; set spec.blockSize to %d, or wait until the old pool is empty", old.Spec.BlockSize)}
-	}
-	if old.Spec.Allows(UseWorkload) && !p.Spec.Allows(UseWorkload) {
-		return Obstacle{ReasonCIDROverlap, "it serves no pods; correct spec.allowedUses, or delete it"}
-	}
-	if p.Spec.LacksMarkOf(old.Spec) {
-		return Obstacle{ReasonCIDROverlap, "it is not made for the pod network; set spec.podNetwork to true"}
-	}
-	old.Deleting, old.Edit = false, &Edit{Spec: p.Spec}
-	return FindEditObstacle(old, nil, ev) // The CIDR stays, so no other pool can be in the way.
+func (s Spec) hasSameSubnet(other Spec) bool {
+	return s.CIDR == other.CIDR && s.AddressSpace == other.AddressSpace
 }
 
 // LacksMarkOf reports whether old says that it is for the pod network, and nothing in s does. A rename to s could close the pool
 // to its pods, or open a LAN pool to them.
 func (s Spec) LacksMarkOf(old Spec) bool { return old.PodNetwork && !s.IsMadeForPodNetwork() }
-
-// explain returns the status of the waiting pool p with the obstacle in it. The reason stays that of [DecideStatus].
-func (r rename) explain(p Pool) Status {
-	s := p.Status
-	s.Message = fmt.Sprintf("pool %s cannot take over from pool %s: %s", p.Name, r.of, r.obstacle.Message)
-	return s
-}
 
 // NameStandIn returns the name that a deleted pool has while it is restored by two renames.
 func NameStandIn(name string) string {

@@ -64,6 +64,32 @@ func TestRename(t *testing.T) {
 	}
 }
 
+// Of several reasons the gravest counts, so that nobody is advised to make a change that would not help.
+func TestJudgeRename(t *testing.T) {
+	marked, otherSize := spec(func(s *Spec) { s.PodNetwork = true }), spec(func(s *Spec) { s.BlockSize = 27 })
+	forServices := spec(func(s *Spec) { s.AllowedUses = []Use{UseLoadBalancer} })
+	usedGateway := spec(func(s *Spec) { s.Gateway.Addr = netip.MustParseAddr("10.0.0.7") })
+	old := valid("lan", "10.0.0.0/24", marked)
+	for want, changes := range map[Verdict][]func(*Pool){
+		NoHeir:                {spec(toCIDR("10.0.0.0/25")), forServices},
+		HeirServesNoPods:      {forServices, otherSize},
+		HeirHasOtherBlockSize: {otherSize, usedGateway},
+		HeirIsRefusedEdit:     {usedGateway, disabled},
+		HeirIsDisabled:        {disabled},
+		HeirLacksMark:         nil,
+		HeirFits:              {marked},
+	} {
+		ev := Evidence{Ranges: []Range{blockOfLAN}, IsAllocated: isAmong("10.0.0.7")}
+		if got := JudgeRename(old, valid("office", "10.0.0.0/24", changes...), ev); got.Verdict != want {
+			t.Errorf("got %+v, want the verdict %d", got, want)
+		}
+	}
+	old.Deleting = true
+	if got := JudgeRename(old, valid("office", "10.0.0.0/24", marked, disabled), Evidence{}); got.Verdict != HeirFits {
+		t.Errorf("the old pool allocates nothing either, but got %+v", got)
+	}
+}
+
 func TestOnlyOnePoolTakesOver(t *testing.T) {
 	older, younger := valid("z", "10.0.0.0/24"), valid("a", "10.0.0.0/24")
 	younger.Created = older.Created.Add(time.Second)

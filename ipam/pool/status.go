@@ -117,12 +117,13 @@ func explainOverlap(p, winner Pool) string {
 	}
 	toShare := fmt.Sprintf("To share a subnet, delete this pool, and give %s spec.ranges: [{name: %s, addresses: [FIRST-LAST]%s}, …]. "+
 		"On isolated networks, set spec.addressSpace", winner.Name, p.Name, uses)
-	switch {
-	case p.Spec.CIDR != winner.Spec.CIDR:
+	bringsPods := p.Spec.Allows(UseWorkload) && !winner.Spec.Allows(UseWorkload) // It could take over, but nobody means that as a rename.
+	switch verdict := JudgeRename(winner, p, Evidence{}).Verdict; {
+	case verdict == NoHeir:
 		return fmt.Sprintf("%v overlaps pool %s (%v), which goes first. %s", p.Spec.CIDR, winner.Name, winner.Spec.CIDR, toShare)
-	case p.Spec.Allows(UseWorkload) != winner.Spec.Allows(UseWorkload): // Nobody means that as a rename.
+	case verdict == HeirServesNoPods, bringsPods:
 		return fmt.Sprintf("pool %s has the same CIDR. %s", winner.Name, toShare)
-	case p.Spec.BlockSize != winner.Spec.BlockSize:
+	case verdict == HeirHasOtherBlockSize:
 		return fmt.Sprintf("pool %s has the same CIDR. To rename it, set spec.blockSize to %d. %s", winner.Name, winner.Spec.BlockSize, toShare)
 	}
 	return fmt.Sprintf("pool %[1]s has the same CIDR. To finish a rename, delete %[1]s as in docs/pools.md#rename-a-pool. %s", winner.Name, toShare)
