@@ -7,13 +7,12 @@ import (
 	"strings"
 
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/ipam/pool"
 )
 
 // checkPoolSplit reports a split that is not complete.
 func (a *audit) checkPoolSplit(p pool.Pool) {
-	if parts := a.Successors(p); len(parts) > 0 && !activation.IsRename(p, a.byPool[parts[0]]) { // The collector completes a rename.
+	if parts := a.Successors(p); len(parts) > 0 && !pool.IsRename(p, a.byPool[parts[0]]) { // The collector completes a rename.
 		a.add(PoolSplit, problem.AboutPool(p.Name), "it is being split into %s", strings.Join(parts, ", "))
 	}
 }

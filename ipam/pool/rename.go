@@ -3,7 +3,9 @@
 package pool
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -59,6 +61,28 @@ func JudgeRename(old, heir Pool, ev Evidence) Rename {
 	}
 	return judge(HeirFits, "")
 }
+
+// FindHeir returns the verdict on the pool that takes over when old, which is one of pools, is deleted. If none would, it is
+// that on the waiting pool which lacks least. Without a waiting pool it is the zero Rename.
+func FindHeir(old Pool, pools []Pool, ev Evidence) Rename {
+	afterwards := slices.Clone(pools)
+	for i, p := range pools {
+		if IsRename(old, p) && old.Status.Finalizer && !p.Deleting {
+			return Rename{From: old.Name, To: p.Name, Verdict: HeirFits}
+		}
+		afterwards[i].Deleting = p.Deleting || p.Name == old.Name
+	}
+	renames := slices.DeleteFunc(decideRenames(afterwards, ev), func(r Rename) bool { return r.From != old.Name })
+	if len(renames) == 0 {
+		return Rename{}
+	}
+	best := slices.MaxFunc(renames, func(a, b Rename) int { return cmp.Compare(a.Verdict, b.Verdict) })
+	heir := pools[slices.IndexFunc(pools, func(p Pool) bool { return p.Name == best.To })]
+	return JudgeRename(old, heir, ev) // old may still allocate, unlike its deleted copy
+}
+
+// IsRename reports whether heir has become the successor for all addresses of old. The parts of a split each take over some.
+func IsRename(old, heir Pool) bool { return heir.SuccessorOf(old) && heir.Spec.CIDR == old.Spec.CIDR }
 
 // decideRenames makes each waiting pool the successor of the deleted pool with its CIDR, if it fits. It changes pools, and
 // returns the verdicts on all waiting pools, the oldest first.

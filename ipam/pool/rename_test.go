@@ -90,6 +90,32 @@ func TestJudgeRename(t *testing.T) {
 	}
 }
 
+// A command that deletes a pool expects the heir that activation will choose.
+func TestFindHeir(t *testing.T) {
+	marked := spec(func(s *Spec) { s.PodNetwork = true })
+	old := valid("lan", "10.0.0.0/24", was(ReasonOK), marked)
+	old.UID = "uid-of-lan"
+	waiting := func(name string, changes ...func(*Pool)) Pool { return valid(name, "10.0.0.0/24", changes...) }
+	otherDeleted := valid("other", "10.1.0.0/24", was(ReasonOK), func(p *Pool) { p.Deleting = true })
+	successor := waiting("b", was(ReasonOK), func(p *Pool) { p.Succeeds = old.UID })
+	for name, c := range map[string]struct {
+		others      []Pool // The first name counts as the oldest.
+		want        string
+		wantVerdict Verdict
+	}{
+		"the heir of another pool":      {[]Pool{otherDeleted, valid("a", "10.1.0.0/24")}, "", NoHeir},
+		"two fit":                       {[]Pool{waiting("b", marked), waiting("a", marked)}, "a", HeirFits},
+		"only the younger has the mark": {[]Pool{waiting("a"), waiting("b", marked)}, "b", HeirFits},
+		"both lack the mark":            {[]Pool{waiting("b"), waiting("a")}, "a", HeirLacksMark},
+		"the older is disabled":         {[]Pool{waiting("a", marked, disabled), waiting("b", marked)}, "a", HeirIsDisabled},
+		"one has taken over":            {[]Pool{waiting("a", marked), successor}, "b", HeirFits},
+	} {
+		if got := FindHeir(old, append(c.others, old), Evidence{}); got.To != c.want || got.Verdict != c.wantVerdict {
+			t.Errorf("%s: got %+v, want %q with the verdict %d", name, got, c.want, c.wantVerdict)
+		}
+	}
+}
+
 func TestOnlyOnePoolTakesOver(t *testing.T) {
 	older, younger := valid("z", "10.0.0.0/24"), valid("a", "10.0.0.0/24")
 	younger.Created = older.Created.Add(time.Second)

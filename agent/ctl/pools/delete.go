@@ -19,7 +19,6 @@ import (
 	"github.com/allod/allod/agent/ctl/store"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -102,47 +101,24 @@ func checkDeletable(s snapshot.Snapshot, r store.Ref, together ...store.Ref) err
 			return problem.Errorf(`%s cannot be read, and may be of this pool: %w (see "%s")`, u.Object, u.Err, problem.OwnCommand("check"))
 		}
 	}
-	heir, isRenamed := predictHeir(s, p)
-	if slices.Contains(together, store.Ref{Kind: store.KindPool, Name: heir.Name}) {
-		return checkEmpty(s, p)
-	}
-	why := heir.Status.Message
+	rename := findHeir(s, p)
 	switch {
-	case isRenamed && heir.Spec.Disabled && !p.Spec.Disabled && !p.Deleting:
-		why = "enable or delete pool " + heir.Name + ", which would take over, but is disabled"
-	case isRenamed:
+	case rename.Verdict == pool.NoHeir, slices.Contains(together, store.Ref{Kind: store.KindPool, Name: rename.To}):
+		return checkEmpty(s, p)
+	case canHandOver(rename), checkEmpty(s, p) == nil:
 		return nil
 	}
-	err := checkEmpty(s, p)
-	if err != nil && heir.Name != "" {
-		return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", heir.Name), problem.Plain(why))
-	}
-	return err
+	return cli.WithSteps(fmt.Errorf("it is still in use, and pool %s cannot replace it", rename.To), problem.Plain(rename.Explain()))
 }
 
-// predictHeir returns the pool that has the CIDR of p, as activation will decide it once p is deleted. isRenamed says that it
-// takes over the addresses of p. Of several such pools, that one is returned.
-func predictHeir(s snapshot.Snapshot, p pool.Pool) (heir pool.Pool, isRenamed bool) {
-	isCandidate := func(q pool.Pool) bool { return q.Name != p.Name && q.Spec.CIDR == p.Spec.CIDR && !q.Deleting }
-	if !p.Status.Finalizer || !slices.ContainsFunc(s.Pools, isCandidate) {
-		return pool.Pool{}, false
-	}
-	pools := slices.Clone(s.Pools)
-	pools[slices.IndexFunc(pools, func(q pool.Pool) bool { return q.Name == p.Name })].Deleting = true
-	for i, q := range pools {
-		if isCandidate(q) && q.Spec.LacksMarkOf(p.Spec) { // see carryMarkOver
-			pools[i].Spec.PodNetwork = true
-		}
-	}
-	for _, q := range activation.Predict(pools, foresee(s, pools)) {
-		if activation.IsRename(p, q) {
-			return q, true
-		}
-		if isCandidate(q) {
-			heir = q
-		}
-	}
-	return heir, false
+// findHeir is [pool.FindHeir] for a pool of s.
+func findHeir(s snapshot.Snapshot, p pool.Pool) pool.Rename {
+	return pool.FindHeir(p, s.Pools, foresee(s, s.Pools))
+}
+
+// canHandOver reports whether the heir takes over when this command deletes the old pool. It sets a missing mark first.
+func canHandOver(r pool.Rename) bool {
+	return r.Verdict == pool.HeirFits || r.Verdict == pool.HeirLacksMark
 }
 
 // checkEmpty returns an error that says which addresses keep p.
@@ -286,8 +262,11 @@ func (c ClusterEditor) releaseReported(ctx context.Context, before snapshot.Snap
 // each round checks that the name still belongs to the marked pool.
 func (c ClusterEditor) deletePool(ctx context.Context, before snapshot.Snapshot, name string, timeout time.Duration, p *output.Progress) error {
 	checked, _ := before.Pool(name)
-	heir, isRenamed := predictHeir(before, checked)
-	if stored, _ := before.Pool(heir.Name); isRenamed && stored.Spec.LacksMarkOf(checked.Spec) {
+	deleted := checked
+	deleted.Deleting = true // The deletion is decided, so a disabled heir takes over too.
+	rename := findHeir(before, deleted)
+	heir, _ := before.Pool(rename.To)
+	if rename.Verdict == pool.HeirLacksMark {
 		if err := carryMarkOver(ctx, c.Records.Store(), heir.Name); err != nil {
 			return fmt.Errorf("set spec.podNetwork of pool %s, which is to take over: %w", heir.Name, err)
 		}
@@ -297,7 +276,7 @@ func (c ClusterEditor) deletePool(ctx context.Context, before snapshot.Snapshot,
 		return err
 	}
 	empty := c.releaseMarkedPool
-	if isRenamed {
+	if canHandOver(rename) {
 		p.Say("pool %s takes over the IPs of pool %s. A network or an annotation that names only %[2]s must now name %[1]s.", heir.Name, name)
 		if checked.Spec.Gateway.Addr.IsValid() && heir.Spec.Gateway != checked.Spec.Gateway {
 			p.Say("warning: running pods keep the old gateway %s, which a new pod can now get; reserve it until they have restarted", checked.Spec.Gateway.Addr)

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/allod/allod/internal/problem"
-	"github.com/allod/allod/internal/rules/activation"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -37,13 +36,13 @@ func (c ClusterEditor) RehearseSplit(ctx context.Context, name string, parts []p
 // checkNotSplitting returns an error if p takes part in an unfinished split: as the pool that is being split, or
 // as a part of a pool that is marked as deleted already.
 func checkNotSplitting(s snapshot.Snapshot, p pool.Pool) error {
-	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return activation.IsRename(p, q) })
+	isRenamed := slices.ContainsFunc(s.Pools, func(q pool.Pool) bool { return pool.IsRename(p, q) })
 	if parts := s.Successors(p); len(parts) > 0 && !isRenamed {
 		return problem.Errorf(`it is being split: to complete the split, which deletes it, run "%s" again with the same flags; to cancel the split, first delete: %s`,
 			problem.OwnCommand("split ippool/%s --into N", p.Name), strings.Join(parts, ", "))
 	}
 	for _, whole := range s.Pools {
-		if activation.IsRename(whole, p) {
+		if pool.IsRename(whole, p) {
 			return problem.Errorf(`it takes over from pool %s: complete that rename first, with "%s"`, whole.Name, problem.OwnCommand("delete ippool/%s", whole.Name))
 		}
 		if whole.Deleting && p.SuccessorOf(whole) {

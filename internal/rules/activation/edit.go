@@ -8,8 +8,3 @@ import "github.com/allod/allod/ipam/pool"
 func IsEdit(active, next pool.Spec) bool {
 	return !active.HasSameAddresses(next) || active.Gateway != next.Gateway || active.NodeSubnets != next.NodeSubnets
 }
-
-// IsRename reports whether next takes over all addresses of old. The parts of a split each take over some.
-func IsRename(old, next pool.Pool) bool {
-	return next.SuccessorOf(old) && next.Spec.CIDR == old.Spec.CIDR
-}

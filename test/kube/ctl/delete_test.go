@@ -164,6 +164,16 @@ func TestDeletePoolWithReportedAddresses(t *testing.T) {
 	o.run("", "delete", "ippool/v4").ends(0, "ippool/v4 deleted")
 }
 
+func TestDisabledHeirTakesOverAnUnusedPool(t *testing.T) {
+	o := administrator(t)
+	o.apply(poolManifest("lan", "cidr: 10.64.0.0/24, blockSize: 28")).ends(0)
+	o.apply(poolManifest("office", "cidr: 10.64.0.0/24, blockSize: 28, disabled: true")).ends(0)
+	attach(t, "node-a", "web", 1)
+	o.run("", "delete", "ippool/lan").ends(1, "pool office cannot replace it", "disabled")
+	detach(t, "node-a", "web")
+	o.run("", "delete", "ippool/lan").ends(0, "pool office takes over")
+}
+
 // apply brings back a pool that is being deleted, wherever the command is killed.
 func TestApplyRestoresAPool(t *testing.T) {
 	o := administrator(t)
