@@ -33,8 +33,14 @@ const renameTimeout = 30 * time.Second
 // meant to replace.
 func canRestore(s snapshot.Snapshot, next pool.Pool) bool {
 	old, exists := s.Pool(next.Name)
-	hasOtherSuccessor := slices.ContainsFunc(s.Successors(old), func(name string) bool { return name != pool.NameStandIn(old.Name) })
-	return exists && old.Deleting && old.Status.Finalizer && old.Spec.CIDR == next.Spec.CIDR && !hasOtherSuccessor
+	if !exists || !old.Deleting || !old.Status.Finalizer || old.Spec.CIDR != next.Spec.CIDR {
+		return false
+	}
+	successors := s.Successors(old)
+	if rename := findHeir(s, old); rename.Verdict == pool.HeirFits { // Activation may not have seen the deletion yet.
+		successors = append(successors, rename.To)
+	}
+	return !slices.ContainsFunc(successors, func(name string) bool { return name != pool.NameStandIn(old.Name) })
 }
 
 // listToRestore returns the pools among objects that are being deleted, or whose restoration is unfinished.

@@ -37,6 +37,10 @@ func TestCanRestore(t *testing.T) {
 		p.Name, p.UID, p.Succeeds = name, "new", deleted.UID
 		return p
 	}
+	waiting := next
+	waiting.Name = "office"
+	unfit := waiting
+	unfit.Spec.BlockSize++
 	for name, c := range map[string]struct {
 		pools []pool.Pool
 		want  bool
@@ -44,6 +48,8 @@ func TestCanRestore(t *testing.T) {
 		"being deleted":         {[]pool.Pool{deleted}, true},
 		"with its stand-in":     {[]pool.Pool{deleted, successor(pool.NameStandIn(next.Name))}, true},
 		"being renamed":         {[]pool.Pool{deleted, successor("renamed")}, false},
+		"about to be renamed":   {[]pool.Pool{deleted, waiting}, false},
+		"beside an unfit heir":  {[]pool.Pool{deleted, unfit}, true},
 		"not deleted":           {[]pool.Pool{live}, false},
 		"without its finalizer": {[]pool.Pool{released}, false},
 		"with another CIDR":     {[]pool.Pool{elsewhere}, false},
