@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/store"
@@ -66,17 +67,17 @@ func (c ClusterEditor) restorePool(ctx context.Context, before snapshot.Snapshot
 		if len(others) > 0 {
 			return fmt.Errorf("it has finalizers that others have to remove first: %s", strings.Join(others, ", "))
 		}
-		if err := c.renamePool(ctx, name, standIn); err != nil {
+		if err := c.renamePool(ctx, old, standIn); err != nil {
 			return err
 		}
 	}
-	return c.renamePool(ctx, standIn, name)
+	return c.renamePool(ctx, pool.Pool{Name: standIn}, name)
 }
 
 // renamePool makes a copy of a pool, and lets that take over. The collector may have done a step already.
-func (c ClusterEditor) renamePool(ctx context.Context, from, to string) error {
+func (c ClusterEditor) renamePool(ctx context.Context, from pool.Pool, to string) error {
 	pools := c.API.Dynamic.Resource(v1alpha1.Resource(v1alpha1.KindPool))
-	old, err := pools.Get(ctx, from, metav1.GetOptions{})
+	old, err := pools.Get(ctx, from.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -84,6 +85,12 @@ func (c ClusterEditor) renamePool(ctx context.Context, from, to string) error {
 		return err
 	}
 	next := &unstructured.Unstructured{Object: map[string]any{"spec": old.Object["spec"]}}
+	if from.Edit != nil { // The stored spec is not in effect, and a copy with it might not take over.
+		inEffect := v1alpha1.FromPool(from.WithSpec(from.Spec))
+		if next.Object["spec"], err = runtime.DefaultUnstructuredConverter.ToUnstructured(&inEffect.Spec); err != nil {
+			return err
+		}
+	}
 	next.SetGroupVersionKind(old.GroupVersionKind())
 	next.SetName(to)
 	next.SetLabels(old.GetLabels())
@@ -91,7 +98,7 @@ func (c ClusterEditor) renamePool(ctx context.Context, from, to string) error {
 	if _, err := pools.Create(ctx, next, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	_, err = c.Delete(ctx, []store.Ref{{Kind: store.KindPool, Name: from}}, renameTimeout, output.NewProgress(io.Discard))
+	_, err = c.Delete(ctx, []store.Ref{{Kind: store.KindPool, Name: from.Name}}, renameTimeout, output.NewProgress(io.Discard))
 	if errors.Is(err, datastore.ErrNotFound) {
 		return nil
 	}

@@ -147,3 +147,14 @@ func TestRestorePoolGoesOnFromEachStep(t *testing.T) {
 		}
 	}
 }
+
+// A stand-in with the CIDR of a refused edit would never take over.
+func TestStandInGetsTheSpecInEffect(t *testing.T) {
+	c, listCreated := servePools(t, v1alpha1.PoolFinalizer, "lan")
+	lan := pool.Pool{Name: "lan", Deleting: true, Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/23")}.WithDefaults()}
+	lan.Edit = &pool.Edit{Spec: pool.Spec{CIDR: netip.MustParsePrefix("10.0.0.0/24")}.WithDefaults(), Reason: pool.ReasonAddressesInUse}
+	err := c.restorePool(t.Context(), snapshot.Snapshot{Pools: []pool.Pool{lan}}, "lan")
+	if got := listCreated(); len(got) != 1 || !strings.Contains(got[0], "cidr:10.0.0.0/23") {
+		t.Errorf("created %q with the error %v", got, err)
+	}
+}

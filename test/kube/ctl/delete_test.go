@@ -211,6 +211,18 @@ func TestApplyRestoresAPool(t *testing.T) {
 	o.run("", "check").ends(0).lacks("notice Pool", "notice Affinity")
 }
 
+func TestApplyRestoresAPoolWithAWaitingEdit(t *testing.T) {
+	o := administrator(t)
+	lan := poolManifest("lan", "cidr: 10.64.0.0/24, blockSize: 28")
+	o.apply(lan).ends(0)
+	web := attach(t, "node-a", "web", 1).V4[0]
+	patch(t, v1alpha1.KindPool, "lan", `{"spec":{"cidr":"10.64.0.0/23"}}`)
+	must(t, raw.Resource(v1alpha1.Resource(v1alpha1.KindPool)).Delete(t.Context(), "lan", metav1.DeleteOptions{}))
+	o.apply(lan).ends(0, "ippool/lan restored")
+	wantCondition(t, "lan", active)
+	o.run("", "who-has", web.Addr.String()).ends(0, "shop/web")
+}
+
 func TestApplyRestoresNoPoolThatCannotComeBack(t *testing.T) {
 	o := administrator(t)
 	lan := poolManifest("lan", "cidr: 10.64.0.0/24, blockSize: 28")
