@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/allod/allod/agent/ctl/cli"
 	"github.com/allod/allod/agent/ctl/output"
@@ -40,8 +38,7 @@ func (c ClusterEditor) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 		return nil, cli.NothingChanged(err)
 	}
 	AnnounceResizes(p, rehearsed)
-	restored := listToRestore(before, objects)
-	for _, name := range restored {
+	for _, name := range listToRestore(before, objects) {
 		p.Count("restoring pool %s", name)
 		err := c.restorePool(ctx, before, name)
 		if p.Clear(); err != nil {
@@ -49,16 +46,14 @@ func (c ClusterEditor) Apply(ctx context.Context, objects []v1alpha1.Object, p *
 		}
 	}
 	done, err := c.writeAll(ctx, objects)
-	noteRestored(done, restored)
-	warnOfLostNetwork(done, before, objects)
+	describeWrites(done, before, objects)
 	if err != nil {
 		return done, err
 	}
 	if err := c.activateAndRelabel(ctx, before, objects, done, p); err != nil {
 		return done, fmt.Errorf("%w. Every object is stored, but pools may not be active yet; apply the same manifests again", err)
 	}
-	c.warnOfOverlaps(ctx, done, objects)
-	c.warnOfOtherHolders(ctx, done, before, objects)
+	c.describeConflicts(ctx, done, before, objects)
 	return done, nil
 }
 
@@ -167,6 +162,7 @@ func (c ClusterEditor) rehearseObjects(ctx context.Context, before snapshot.Snap
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
+	noteActivatedPools(done, before.AllPools(), pools)
 	describeOutcome(done, before, objects, pools)
 	return done, nil
 }
@@ -184,27 +180,10 @@ func listAffectedSpaces(objects []v1alpha1.Object) []string {
 	return slices.Compact(spaces)
 }
 
-// describeOutcome adds to done what follows from the pools of the affected address spaces after their activation.
-func describeOutcome(done []Applied, before snapshot.Snapshot, objects []v1alpha1.Object, pools []pool.Pool) {
-	noteActivatedPools(done, before.AllPools(), pools)
-	warnOfInactivePools(done, pools)
-	noteChangedGateways(done, poolsByName(before), pools)
-	noteHoldersOutsideRanges(done, before, poolsAmong(objects))
-	after := poolsByName(before)
-	for _, p := range pools {
-		after[p.Name] = p
-	}
-	byName := func(p, q pool.Pool) int { return strings.Compare(p.Name, q.Name) }
-	allPools, reservations := slices.SortedFunc(maps.Values(after), byName), reservationsAfter(before, objects)
-	warnOfOtherSpaces(done, allPools, reservations)
-	warnOfMACReservations(done, allPools, reservations)
-	warnOfDroppedIPs(done, before.AllReservations(), reservations)
-}
-
 // writeObject calls applyObject, and repeats it after a conflict with another writer.
 func (c ClusterEditor) writeObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (a Applied, err error) {
 	for range MaxAttempts {
-		a, err = applyObject(ctx, s, o, map[string]pool.Pool{})
+		a, err = applyObject(ctx, s, o)
 		isConflict := errors.Is(err, datastore.ErrConflict) || errors.Is(err, datastore.ErrExists) || errors.Is(err, datastore.ErrNotFound)
 		if !isConflict {
 			break
@@ -253,6 +232,7 @@ func (c ClusterEditor) activateAndRelabel(ctx context.Context, before snapshot.S
 		pools, errs = append(pools, decided...), append(errs, err, relabelErr)
 	}
 	p.Clear()
+	noteActivatedPools(done, before.AllPools(), pools)
 	describeOutcome(done, before, objects, pools)
 	if err := errors.Join(errs...); err != nil {
 		return c.Diagnose(err)
@@ -336,10 +316,8 @@ func (c ClusterEditor) DryRunApply(ctx context.Context, objects []v1alpha1.Objec
 		return nil, err
 	}
 	AnnounceResizes(p, done)
-	noteRestored(done, listToRestore(before, objects))
-	warnOfLostNetwork(done, before, objects)
-	c.warnOfOverlaps(ctx, done, objects)
-	c.warnOfOtherHolders(ctx, done, before, objects)
+	describeWrites(done, before, objects)
+	c.describeConflicts(ctx, done, before, objects)
 	return done, nil
 }
 

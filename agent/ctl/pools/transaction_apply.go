@@ -23,11 +23,12 @@ import (
 // end the transaction without a write.
 func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object) ([]Applied, error) {
 	done := make([]Applied, 0, len(objects))
-	was := map[string]pool.Pool{} // the pools before the change
+	before := snapshot.Read(tx)
+	was := poolsByName(before)
 	err := kv.Batch(tx, kv.Options{}, func(store datastore.Store) error {
 		var errs []error
 		for _, o := range objects {
-			a, err := applyObject(ctx, store, o, was)
+			a, err := applyObject(ctx, store, o)
 			if err != nil {
 				errs = append(errs, cli.PrefixErrors(a.Ref.String(), err))
 				continue
@@ -37,7 +38,7 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 		if len(errs) > 0 {
 			return errors.Join(errs...)
 		}
-		return forgetUnusedNetworks(ctx, store, was)
+		return forgetUnusedNetworks(ctx, store, poolsAmong(objects), was)
 	})
 	if err != nil {
 		return done, err
@@ -46,12 +47,8 @@ func ApplyInTransaction(ctx context.Context, tx kv.Tx, objects []v1alpha1.Object
 	if err != nil {
 		return done, err
 	}
-	after := snapshot.Read(tx)
-	noteHoldersOutsideRanges(done, after, poolsAmong(objects))
-	warnOfOtherSpaces(done, pools, after.AllReservations())
 	warnOfSelectors(done, pools)
-	warnOfInactivePools(done, pools)
-	noteChangedGateways(done, was, pools)
+	describeOutcome(done, before, objects, pools)
 	return done, errors.Join(checkBlockSizeChanges(pools, was), checkSharedSubnetsStay(pools, was), checkNoMACReservations(objects))
 }
 
@@ -79,11 +76,11 @@ func listAllPools(ctx context.Context, s datastore.Store) (pools []pool.Pool, er
 	return pools, err
 }
 
-// forgetUnusedNetworks removes a network from a pool's NamedBy if the network has no allocated address in that
+// forgetUnusedNetworks removes a network from an applied pool's NamedBy if the network has no allocated address in that
 // pool. Such a network was deleted, or names another pool now, and must not keep other networks out for ever.
-func forgetUnusedNetworks(ctx context.Context, s datastore.Store, pools map[string]pool.Pool) error {
-	for name, p := range pools {
-		if len(p.NamedBy) == 0 {
+func forgetUnusedNetworks(ctx context.Context, s datastore.Store, applied []pool.Pool, was map[string]pool.Pool) error {
+	for _, p := range applied {
+		if len(was[p.Name].NamedBy) == 0 {
 			continue
 		}
 		blocks, err := s.Spaces.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Strict: true})
@@ -93,12 +90,12 @@ func forgetUnusedNetworks(ctx context.Context, s datastore.Store, pools map[stri
 		isUsed := map[string]bool{}
 		for _, e := range blocks {
 			for _, slot := range e.Value.All() {
-				if e.Value.Pool == name && slot.State == block.Allocated {
+				if e.Value.Pool == p.Name && slot.State == block.Allocated {
 					isUsed[slot.Active.Network] = true
 				}
 			}
 		}
-		_, err = createOrUpdate(ctx, s.Pools, name, func(p pool.Pool, _ bool) (pool.Pool, error) {
+		_, err = createOrUpdate(ctx, s.Pools, p.Name, func(p pool.Pool, _ bool) (pool.Pool, error) {
 			p.NamedBy = slices.DeleteFunc(slices.Clone(p.NamedBy), func(network string) bool { return !isUsed[network] })
 			return p, nil
 		})

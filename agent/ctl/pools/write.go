@@ -14,9 +14,8 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// applyObject creates or updates o, and returns the result for the operator. If o is a pool that exists already,
-// it saves the stored version in was.
-func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was map[string]pool.Pool) (Applied, error) {
+// applyObject creates or updates o, and returns the result for the operator.
+func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object) (Applied, error) {
 	a := Applied{Ref: store.RefOf(o)}
 	switch o := o.(type) {
 	case *v1alpha1.IPPool:
@@ -31,7 +30,6 @@ func applyObject(ctx context.Context, s datastore.Store, o v1alpha1.Object, was 
 				a.HasNewAddresses = true
 				return next, nil
 			}
-			was[next.Name] = old
 			if reflect.DeepEqual(old.Written(), p.Spec) {
 				return old, nil // with its edit, if that still waits
 			}
