@@ -11,6 +11,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/serve"
+	"github.com/allod/allod/internal/problem"
 )
 
 // agentLocks is the serve.Locks of the agent. Requests of one attachment are served one after the other. All requests
@@ -21,7 +22,7 @@ func (l agentLocks) BeginAdd(ctx context.Context, r agentapi.AddRequest) (_ serv
 	add := &agentAdd{backend: l.backend, request: r, began: time.Now()}
 	l.backend.metrics.FoundOtherMachines(len(r.Probe.NewOtherMachines()))
 	if add.space, err = l.backend.openSpace(ctx, r.AddressSpace); err != nil {
-		return nil, add.Finish(ctx, serve.Coded(fmt.Errorf("%w (ADD %s)", err, r.Attachment)))
+		return nil, add.Finish(ctx, serve.Coded(fmt.Errorf("%w%s", err, problem.FormatDetails(r.Attachment.String()))))
 	}
 	return add, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/journal"
+	"github.com/allod/allod/internal/problem"
 )
 
 // addState is what the attempts of one ADD share.
@@ -59,7 +60,7 @@ func (s *Server) attempt(ctx context.Context, add *addState) (none agentapi.AddR
 	defer leave()
 	// A queued DEL of the attachment would otherwise release the new addresses.
 	if err := s.Queue.Complete(journal.WithCause(ctx, journal.ByQueuedDEL), r.Attachment, s.Release); err != nil {
-		return none, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("an earlier DEL must complete first: %v (ADD %s)", err, r.Attachment)}
+		return none, &agentapi.Error{Code: agentapi.CodeTryAgain, Msg: fmt.Sprintf("an earlier DEL must complete first: %v%s", err, problem.FormatDetails(r.Attachment.String()))}
 	}
 	unlock, err := add.locks.LockAttempt(ctx)
 	if err != nil {
