@@ -83,7 +83,7 @@ func (f HealthFacts) conditionFinding(key conditionKey, messages []nodeMessage) 
 	found := findingOfMessages(messages)
 	first := found.Nodes[0]
 	found.Code, found.State = key.reason, cmp.Or(catalog.Find(key.reason).State, Failed)
-	found.Next, found.Command = "For details:", explainNodeCommand(first)
+	found.Next, found.Command = forDetails, explainNodeCommand(first)
 	if key.conditionType == v1alpha1.ConditionCNIConfigured {
 		found.effects = NewPods
 	}

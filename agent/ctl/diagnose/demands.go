@@ -182,9 +182,9 @@ func (f HealthFacts) addUnservedNodes(p *Part, earlier causes, demands []demand)
 		for _, s := range skipped[:min(len(skipped), 3)] {
 			found.Evidence = append(found.Evidence, fmt.Sprintf("Pool %s: %s", s.Pool, withFullStop(s.Reason)))
 		}
-		found.Command = explainNodeCommand(found.Nodes[0])
+		found.Lead, found.Command = forDetails, explainNodeCommand(found.Nodes[0])
 		if len(group[0].request.Requested) > 0 {
-			found.Next = "Correct the pools that the node's network configuration names, or create or change those pools. For details:"
+			found.Next = "Correct the pools that the node's network configuration names, or create or change those pools."
 		}
 		p.add(found)
 	}

@@ -131,7 +131,7 @@ func (f HealthFacts) explainFailure(pod pendingPod) Finding {
 	case plugin != nil && name != "":
 		found.Reason, found.Cause = "PluginNotFound", fmt.Sprintf("Network %s calls the plugin %q, which node %s does not have in: %s.", name, plugin[1], pod.node, plugin[2])
 		if _, hasAgent := f.agents.value[pod.node]; plugin[1] == podnetwork.OwnType && !hasAgent {
-			found.Next, found.Command = "The agent installs it, and this node has none. To see why:", explainNodeCommand(pod.node)
+			found.Next, found.Lead, found.Command = "The agent installs it, and this node has none.", "To see why:", explainNodeCommand(pod.node)
 		} else if plugin[1] == podnetwork.OwnType {
 			found.Next = "Set the chart value agent.cniBinDir to one of these directories. If it is set, delete the node's agent pod, which installs the plugin again."
 		}
@@ -176,9 +176,9 @@ func (f HealthFacts) withRefusal(found Finding, pod pendingPod, why problem.Caus
 	case problem.ReplicaIPsChanged:
 		found.Command = problem.OwnCommand("show addresses -n %s", pod.namespace)
 	case problem.PoolFull:
-		found.Next, found.Command = "For details:", problem.OwnCommand("explain pool %s", subject) // Only the pool's records tell what helps.
+		found.Next, found.Command = forDetails, problem.OwnCommand("explain pool %s", subject) // Only the pool's records tell what helps.
 	case problem.NoEligiblePool:
-		found.Command = problem.OwnCommand("explain pod %s", pod.namespace+"/"+pod.name)
+		found.Lead, found.Command = forDetails, problem.OwnCommand("explain pod %s", pod.namespace+"/"+pod.name)
 	case problem.AddressNotAllowed:
 		found.Command = problem.OwnCommand("show pools")
 	case problem.AddressInUse, problem.AddressWithheld:
@@ -201,10 +201,11 @@ func (f HealthFacts) withRefusal(found Finding, pod pendingPod, why problem.Caus
 	case problem.RolloutBlocked:
 		found.Command = problem.KubectlCommand(`patch deployments.apps -n %s %s -p '{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'`, pod.namespace, subject)
 	case problem.OwnerUnreachable:
-		found.Command = explainNodeCommand(subject) // The Event can be old or forged, so it is no reason for a taint.
+		found.Lead, found.Command = "For its state and the command:", explainNodeCommand(subject) // The Event can be old or forged, so it is no reason for a taint.
 	case problem.OwnerEnding:
 		if found.IsAwaited = f.isWithin(arrivalPatience, pod.since); !found.IsAwaited {
-			found.State, found.Next, found.Command = Failed, `The previous pod is slow to stop. If it was deleted by force, stop its sandbox with "crictl stopp" on its node. Otherwise look at that node:`, explainNodeCommand(subject)
+			found.State, found.Next = Failed, `The previous pod is slow to stop. If it was deleted by force, stop its sandbox with "crictl stopp" on its node.`
+			found.Lead, found.Command = "Otherwise look at that node:", explainNodeCommand(subject)
 		}
 	default: // also the codes of later versions
 		return found

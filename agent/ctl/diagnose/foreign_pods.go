@@ -56,7 +56,7 @@ func (f HealthFacts) addForeignPods(p *Part) {
 			continue
 		}
 		if isBypassed(report) {
-			isCutOff, found.Next = true, "Correct the node's CNI configuration first. If Allod is to be its pod network, then delete each pod. For the first:"
+			isCutOff, found.Next = true, "Correct the node's CNI configuration first. If Allod is to be its pod network, then delete each pod."
 		} else if f.networkOf(report).IPAM != podnetwork.Allod { // Allod serves only secondary networks.
 			continue
 		}
@@ -74,7 +74,7 @@ func (f HealthFacts) addForeignPods(p *Part) {
 	first, have := byNode.values[found.Nodes[0]][0], verbFor(len(names), "has", "have")
 	found.Cause = fmt.Sprintf("%s on %s %s an IP that is in no pool: %s.", output.Count(len(names), "pod"), nameAll("node", found.Nodes), have, plaintext.FirstFew(names))
 	found.Evidence = []string{"Such an IP comes from another CNI plugin, and Allod does not route it."}
-	found.Command = problem.KubectlCommand("delete pod -n %s %s", first.namespace, first.name)
+	found.Lead, found.Command = "For the first:", problem.KubectlCommand("delete pod -n %s %s", first.namespace, first.name)
 	p.Summary = fmt.Sprintf("%d outside the pools", len(names))
 	p.add(found)
 }

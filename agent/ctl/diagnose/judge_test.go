@@ -178,7 +178,7 @@ func (tt judgement) run(t *testing.T) {
 	}
 	for _, word := range tt.words {
 		first := r.Findings[0]
-		if text := fmt.Sprint(first.Cause, first.Evidence, first.Next, first.Command.String()); !strings.Contains(text, word) {
+		if text := fmt.Sprint(first.Cause, first.Evidence, first.Advice(), first.Command.String()); !strings.Contains(text, word) {
 			t.Errorf("the finding lacks %q: %s", word, text)
 		}
 	}

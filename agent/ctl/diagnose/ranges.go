@@ -78,12 +78,12 @@ func (f HealthFacts) addPendingEdit(p *Part, edited pool.Pool) {
 	if edited.Edit == nil || edited.Deleting {
 		return
 	}
-	var next string
+	next, lead := "", "For the settings in effect:"
 	if edited.Edit.Reason == "" { // No collector has looked at it, so no obstacle is known.
-		next = "For the settings in effect:"
+		next, lead = lead, ""
 	}
 	p.add(Finding{
-		Code: "PoolEditPending", Next: next, Pools: []string{edited.Name},
+		Code: "PoolEditPending", Next: next, Lead: lead, Pools: []string{edited.Name},
 		Cause:    fmt.Sprintf("An edit of pool %s is not in effect, so its former settings apply.", edited.Name),
 		Evidence: []string{sentence(view.DescribeEdit(*edited.Edit))},
 		Command:  problem.OwnCommand("explain pool %s", edited.Name),

@@ -5,6 +5,7 @@ package diagnose
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/allod/allod/agent/health/catalog"
@@ -112,12 +113,13 @@ type Finding struct {
 	IsAwaited bool
 	Cause     string
 	Evidence  []string
-	Next      string          // what to do
-	Command   problem.Command // the command that Next introduces
-	Nodes     []string        // all affected nodes
-	Pools     []string        // all affected pools
-	Networks  []string        // the affected secondary networks, by the names in their CNI configurations
-	Pods      []string        // the running pods that it names, as NAMESPACE/NAME
+	Next      string // what to do
+	Lead      string // the sentence that introduces Command, unless Next does
+	Command   problem.Command
+	Nodes     []string // all affected nodes
+	Pools     []string // all affected pools
+	Networks  []string // the affected secondary networks, by the names in their CNI configurations
+	Pods      []string // the running pods that it names, as NAMESPACE/NAME
 
 	// effects says what the cause stops on its Nodes, and with NewPods also that its Pools serve no pod. A finding
 	// with the state OK is reported only if a pod waits because of it.
@@ -127,6 +129,21 @@ type Finding struct {
 	stopped                              map[string]Effect // by node; it also has the effects of consequences
 	affectsAllNodes, isUnread, isOfAudit bool
 }
+
+// Advice returns the sentences before the command.
+func (f Finding) Advice() string { return strings.TrimSpace(f.Next + " " + f.Lead) }
+
+// WithoutCommand returns f without its command, and without the text that introduces it.
+func (f Finding) WithoutCommand() Finding {
+	if f.Lead == "" {
+		f.Next = ""
+	}
+	f.Lead, f.Command = "", problem.Command{}
+	return f
+}
+
+// forDetails introduces a command that only explains.
+const forDetails = "For details:"
 
 // complete returns f with the table's values for all that its rule has left open.
 func (f Finding) complete() Finding {

@@ -50,7 +50,7 @@ func (f HealthFacts) addMisfittingIPs(p *Part) {
 		for _, a := range pod.report.Annotated {
 			if slices.Contains(f.added[pod.uid], a.Interface) && f.isOutsideNetwork(a.Network, a.Addr) {
 				p.add(Finding{
-					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Command: problem.OwnCommand("explain pod %s", pod.name),
+					Code: "AddressOutsideNetwork", Evidence: f.describePoolsOf(a.Network), Lead: forDetails, Command: problem.OwnCommand("explain pod %s", pod.name),
 					Cause: fmt.Sprintf("Pod %s has %s, which is outside the pools of its network, and so may not work there.", pod.name, a.Addr),
 				})
 			}
@@ -88,7 +88,7 @@ func (f HealthFacts) addMisfittingReservations(p *Part) {
 	}
 	for name, pods := range pods.all {
 		p.add(Finding{
-			Code: "ReservationOutsideNetwork", Pods: pods, Command: problem.OwnCommand("explain pod %s", pods[0]),
+			Code: "ReservationOutsideNetwork", Pods: pods, Lead: forDetails, Command: problem.OwnCommand("explain pod %s", pods[0]),
 			Cause:    fmt.Sprintf("The MAC reservation of %s does not apply, because its IP is outside the pools of network %s.", nameAll("pod", pods), name),
 			Evidence: append([]string{fmt.Sprintf("%s is reserved for %s.", examples[name].Addr, examples[name])}, f.describePoolsOf(name)...),
 		})
@@ -215,7 +215,7 @@ func (f HealthFacts) addIgnoredAnnotations(p *Part) {
 	for why, pods := range byCause.all {
 		p.add(Finding{
 			Code: "AnnotationIgnored", Pods: pods, Cause: why, Evidence: []string{"That concerns " + nameAll("pod", pods) + "."},
-			Command: problem.OwnCommand("explain pod %s", pods[0]),
+			Lead: forDetails, Command: problem.OwnCommand("explain pod %s", pods[0]),
 		})
 	}
 }

@@ -41,10 +41,10 @@ func fromDiagnosis(found []diagnose.Finding, omitted problem.Command, matches fu
 		if matches != nil && !matches(f) {
 			continue
 		}
-		if f.Command == omitted && omitted != (problem.Command{}) { // Only the last sentence introduces it.
-			f.Next, f.Command = f.Next[:strings.LastIndex(f.Next, ". ")+1], problem.Command{}
+		if f.Command == omitted && omitted != (problem.Command{}) {
+			f = f.WithoutCommand()
 		}
-		all = append(all, Finding{What: strings.Join(append([]string{f.Cause}, f.Evidence...), " "), Action: f.Next, Command: f.Command, Code: f.Code, State: f.State})
+		all = append(all, Finding{What: strings.Join(append([]string{f.Cause}, f.Evidence...), " "), Action: f.Advice(), Command: f.Command, Code: f.Code, State: f.State})
 	}
 	return all
 }

@@ -57,7 +57,7 @@ func (o *showOptions) listTunnels(cmd *cobra.Command, st store.Store, s snapshot
 
 // describeFinding returns a finding in the form of the problems of tunnels.
 func describeFinding(f diagnose.Finding, program problem.Program) tunnels.Problem {
-	text := strings.Join(slices.Concat([]string{f.Cause}, f.Evidence, []string{f.Next, f.Command.For(program)}), " ")
+	text := strings.Join(slices.Concat([]string{f.Cause}, f.Evidence, []string{f.Advice(), f.Command.For(program)}), " ")
 	p := tunnels.Problem{Code: tunnel.Reason(strings.TrimPrefix(f.Code, "Path")), Severity: audit.SeverityNotice, Nodes: f.Nodes, Message: problem.Plain(strings.TrimSpace(text))}
 	if f.IsProblem() {
 		p.Severity = audit.SeverityProblem

@@ -55,7 +55,7 @@ func newReport(d diagnose.Report, program problem.Program, awaitsChanges bool) R
 	for _, f := range d.Findings {
 		found := Finding{
 			Code: f.Code, Reason: f.Reason, AppliesTo: f.AppliesTo, Part: f.Part, State: f.State, Tolerated: f.Tolerated, Nodes: f.Nodes, Pools: f.Pools, Pods: f.Pods,
-			Cause: f.Cause, Evidence: f.Evidence, Next: f.Next, Command: f.Command.For(program),
+			Cause: f.Cause, Evidence: f.Evidence, Next: f.Advice(), Command: f.Command.For(program),
 			isObstacle: f.IsProblem() || (awaitsChanges && f.IsAwaited),
 		}
 		r.Findings, r.Healthy = append(r.Findings, found), r.Healthy && !found.isObstacle

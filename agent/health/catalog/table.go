@@ -78,7 +78,7 @@ var causes = []Cause{
 	// Pools
 	{"NoPools", All, Failed, NewPods, "No IPPool exists.", "Create a pool."},
 	{"PoolNotActive", All, Failed, NewPods, "The collector has not activated a pool.", "If this lasts, read the collector's log, or activate the pool yourself:"},
-	{"PoolEditPending", All, Warning, 0, "An edit of a pool is not in effect.", "Remove the obstacle, or undo the edit. For the settings in effect:"},
+	{"PoolEditPending", All, Warning, 0, "An edit of a pool is not in effect.", "Remove the obstacle, or undo the edit."},
 	{"PoolSelectsNoNode", All, Warning, 0, "A pool's nodeSelector matches no node.", "Correct the selector, or label the nodes:"},
 	{"PoolFull", All, Warning, NewPods, "A pool has no free IP.", "Add addresses to the pool, or see who uses it:"},
 	{"PoolNearlyFull", All, Warning, 0, "A pool is at least 90% full.", "Add a pool, or see who uses it:"},
@@ -90,7 +90,7 @@ var causes = []Cause{
 		"Apply the pool with its ranges again; if it had an address space, delete it with kubectl first. Only if pods may get any IP of its CIDR, run:",
 	},
 	{"BroadcastInUse", All, Warning, 0, "A pod has its pool's broadcast address.", "For the remedy:"},
-	{"NoPoolForNode", PodNetwork, Warning, NewPods, "No pool is eligible on a node.", "Change a pool or the node's labels, or add a pool. For details:"},
+	{"NoPoolForNode", PodNetwork, Warning, NewPods, "No pool is eligible on a node.", "Change a pool or the node's labels, or add a pool."},
 	{"NoPoolOfFamily", PodNetwork, Warning, NewPods, "Pods ask for an IP family that has no pool.", "Create a pool, or remove the family."},
 	{"PoolWithoutGateway", PodNetwork, OK, NewPods, "The main CNI plugin needs a gateway, and a pool has none. It is a failure if no other pool is eligible.", "Set spec.gateway:"},
 	{"PoolWithoutNAT", PodNetwork, Note, 0, "A pool of private IPs has no NAT, so its pods may not reach other networks.", "If its pods must reach other networks, set natOutgoing:"},
@@ -106,7 +106,7 @@ var causes = []Cause{
 	// The pod network
 	{
 		"PodsOutsidePools", PodNetwork, Warning, 0, "Some pods still have IPs from another CNI plugin.",
-		"Delete each pod. A pod without a controller must be created again. For the first:",
+		"Delete each pod. A pod without a controller must be created again.",
 	},
 	{"NotProbedYet", PodNetwork, Note, 0, "The first probes between the nodes have no result yet.", "To wait for it:"},
 	{"ProbesOff", PodNetwork, Unknown, 0, "The probes between the nodes are turned off.", "To switch them on, remove the agents' setting ALLOD_PROBE_INTERVAL."},
@@ -188,17 +188,17 @@ var causes = []Cause{
 	{"AddressWithheld", All, Failed, 0, "Allod withholds an IP, because another pod has it in its status although it is not recorded for that pod.", "See that pod, and what ends the wait:"},
 	{
 		"ReservationOutsideNetwork", SecondNetwork, Warning, 0, "A MAC reservation is outside the pools of its interface's network, so it does not apply.",
-		"Correct the IP in the IPReservation before the pod or the VM restarts. For details:",
+		"Correct the IP in the IPReservation before the pod or the VM restarts.",
 	},
-	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template. For details:"},
-	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the pod's template or its network. For details:"},
+	{"AddressOutsideNetwork", SecondNetwork, Warning, 0, "A static IP is outside the pools of its network.", "Correct the IP in the pod's template."},
+	{"AnnotationIgnored", All, Warning, 0, "An annotation for Allod has no effect.", "Correct the pod's template or its network."},
 	{"PodsStalled", All, Warning, 0, "Pods wait for their sandbox without an error, so a CNI plugin may be hanging.", "Look for a hung CNI plugin."},
 	{"PodsWaiting", All, Failed, 0, "Some pods cannot get an IP. In JSON, the field reason has the code of the cause, if it is known.", "For details:"},
 	{
 		"BadAnnotation", All, Failed, 0, "An annotation is invalid.",
 		"Correct the annotation. If it comes from a template, correct that and delete the pod, because a StatefulSet does not replace a pod that has not started.",
 	},
-	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "Correct the IP or the pool that the pod or its network asks for. If that is right, correct the pool. For details:"},
+	{"NoEligiblePool", All, Failed, 0, "No pool is eligible for a pod.", "Correct the IP or the pool that the pod or its network asks for. If that is right, correct the pool."},
 	{"AddressNotAllowed", All, Failed, 0, "A static IP is reserved, or in no pool.", "Ask for another IP, and delete the waiting pod. To list the pools and their ranges:"},
 	{"AddressCooling", All, Warning, 0, "A static IP was just released, and is still in cooldown.", "The pod starts by itself when the cooldown ends, at the time in the error."},
 	{
@@ -223,7 +223,7 @@ var causes = []Cause{
 		"OwnerEnding", All, Note, 0, "The previous pod with the requested IP has not stopped yet.",
 		`The pod starts by itself when the previous one has stopped. If that one was deleted by force and still runs, stop its sandbox with "crictl stopp" on its node.`,
 	},
-	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the requested IP is on an unreachable node.", "Repair that node, or take it out of service if its machine is off. For its state and the command:"},
+	{"OwnerUnreachable", All, Failed, 0, "The previous pod with the requested IP is on an unreachable node.", "Repair that node, or take it out of service if its machine is off."},
 	{
 		"NetworkNotFound", SecondNetwork, Failed, 0, "A pod names a network that does not exist.",
 		"Create the network. Or correct its name in the pod's template, as NAMESPACE/NAME if it is in another namespace, and delete the pod.",
