@@ -4,6 +4,7 @@ package audit
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"strings"
 
@@ -28,6 +29,7 @@ var reasonTexts = map[owner.Reason]string{
 	owner.OwnerNotKnown:    "Not released: it is unknown whether the OWNER exists",
 	owner.StaticPod:        "In use: a static pod keeps its IP as long as its node exists",
 	owner.Retained:         "Retained: KEEPER keeps the IP for the next pod; delete the claim to release it",
+	owner.Expires:          "In use: that machine has answered a probe. The record expires after GRACE",
 	owner.SiblingIsInUse:   "Not released: the OWNER no longer exists, but another IP of the same handle is in use",
 	owner.CollectionOff:    "Leaked: the OWNER was deleted or has finished. The IP is not released, because leakGracePeriod is 0",
 	owner.OwnerGone:        "Leaked: the OWNER was deleted or has finished. The IP is released after GRACE (leakGracePeriod)",
@@ -54,6 +56,9 @@ func NeedsCollector(r owner.Reason) bool { return textsWithoutCollector[r] != ""
 func Explain(r owner.Reason, a netip.Addr, s block.Slot, grace string, collector owner.Presence, program problem.Program) string {
 	kind := owner.KindOf(s.Type)
 	text := reasonTexts[r]
+	if r == owner.Expires {
+		text += fmt.Sprintf(`; unless the IP is reserved, "%s check" prints an IPReservation`, program)
+	}
 	if kind.Explain != nil {
 		text = cmp.Or(kind.Explain(r, s, program), text)
 	}

@@ -3,8 +3,6 @@
 package owner
 
 import (
-	"fmt"
-
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -16,16 +14,8 @@ var otherMachine = Kind{
 	Noun:      ipam.OwnerOtherMachine,
 	IsNamedBy: block.Slot.IsForeign,
 	Lifetime:  ipam.OtherMachineLifetime,
-	Explain:   explainOtherMachine,
 	Advice: Advice{
 		Stays:      "The IPs of machines that have answered a probe stay recorded for an hour",
 		NewAddress: problem.Textf(`to forget such a machine now, run "%s"`, problem.OwnCommand("release --force ADDRESS")),
 	},
-}
-
-func explainOtherMachine(r Reason, _ block.Slot, program problem.Program) string {
-	if r != Expires {
-		return ""
-	}
-	return fmt.Sprintf(`In use: that machine has answered a probe. The record expires after GRACE; unless the IP is reserved, "%s check" prints an IPReservation`, program)
 }
