@@ -151,7 +151,7 @@ func (a *audit) add(code Code, object problem.Subject, what string, args ...any)
 	}
 	a.findings = append(a.findings, Finding{
 		Code: code, Severity: k.severity, Object: object.String(), Subject: object, AddressSpace: a.AddressSpace,
-		What: fmt.Sprintf(what, args...), Why: k.why, Action: withObjectName(action, object.String()),
+		What: fmt.Sprintf(what, args...), Why: k.why, Action: withObjectName(action, object),
 	})
 	return &a.findings[len(a.findings)-1]
 }
@@ -195,13 +195,9 @@ func (a *audit) checkBlock(b snapshot.Block) {
 	a.checkAffinityOfBlock(b, object)
 }
 
-// withObjectName replaces the placeholder in action by the name in object, which has the form "KIND NAME".
-func withObjectName(action problem.Text, object string) problem.Text {
-	_, name, ok := strings.Cut(object, " ")
-	if !ok {
-		return action
-	}
-	return action.Map(strings.NewReplacer(placeholder, plaintext.Argument(name)).Replace)
+// withObjectName replaces the placeholder in action by the name of object.
+func withObjectName(action problem.Text, object problem.Subject) problem.Text {
+	return action.Map(strings.NewReplacer(placeholder, plaintext.Argument(object.Name)).Replace)
 }
 
 func oneLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }

@@ -22,12 +22,12 @@ func WithCollector(found []Finding, collector owner.Presence, grace time.Duratio
 		case action.IsZero(): // the collector does not correct this fault
 		case f.Code == LeakedAddress && f.ownerKind().NoGrace: // the address of a Service
 			if collector == owner.Present {
-				found[i].Severity, found[i].Action = SeverityNotice, withObjectName(serviceCollected, f.Object)
+				found[i].Severity, found[i].Action = SeverityNotice, withObjectName(serviceCollected, f.Subject)
 			}
 		case f.Code == LeakedAddress && grace == 0 && !isReleasedWhileOff:
-			found[i].Action = withObjectName(collectionOff, f.Object)
+			found[i].Action = withObjectName(collectionOff, f.Subject)
 		case collector == owner.Present:
-			found[i].Severity, found[i].Action = SeverityNotice, withObjectName(action, f.Object)
+			found[i].Severity, found[i].Action = SeverityNotice, withObjectName(action, f.Subject)
 		}
 	}
 	return found

@@ -42,7 +42,7 @@ func (a *audit) reportLeakedAddresses(f ObjectLookup, suspects []gc.Leak) {
 			home, _ := a.PoolOf(b.Pool, b.CIDR)
 			found.Addr, found.Allocation, found.Reason = addr, &snapshot.Place{Addr: addr, Block: b, Slot: slot, Pool: home, AddressSpace: a.AddressSpace}, l.Reason
 			if l.Reason == owner.InterfaceGone && !owner.IsPod(slot.Type) { // the owner exists, so a release needs --force
-				found.Action = withObjectName(unplugged, found.Object)
+				found.Action = withObjectName(unplugged, found.Subject)
 			}
 			a.softenIfRecent(found, lastOwned(f, gc.HolderOf(addr, slot), slot))
 		}
