@@ -7,6 +7,7 @@ import (
 	"net/netip"
 
 	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/booking"
@@ -34,11 +35,10 @@ type AssignIPRequest struct {
 // It refuses with ErrNotInPool, ErrNoPool, ErrReserved, ErrAddressInUse, ErrAddressCooling,
 // ErrStrictAffinity, ErrBlockLimit or ErrInvalid.
 func (c *Client) AssignIP(ctx context.Context, r AssignIPRequest) (Assignment, error) {
-	req := AssignRequest{AutoAssignRequest: r.AutoAssignRequest, Addrs: []netip.Addr{r.Addr}}
 	if r.InUse {
-		return c.recordAddr(ctx, req)
+		return c.recordAddr(ctx, r.toRequest(r.Addr))
 	}
-	got, err := c.Assign(ctx, req)
+	got, err := c.Assign(ctx, AssignRequest{AutoAssignRequest: r.AutoAssignRequest, Addrs: []netip.Addr{r.Addr}})
 	if err != nil {
 		return Assignment{}, err
 	}
@@ -46,7 +46,7 @@ func (c *Client) AssignIP(ctx context.Context, r AssignIPRequest) (Assignment, e
 }
 
 // recordAddr is AssignIP for an address in use. It books the address, also if the configuration is faulty (INV-1).
-func (c *Client) recordAddr(ctx context.Context, r AssignRequest) (Assignment, error) {
+func (c *Client) recordAddr(ctx context.Context, r Request) (Assignment, error) {
 	asked := r.Owner
 	r, err := r.withDefaults()
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *Client) recordAddr(ctx context.Context, r AssignRequest) (Assignment, e
 	if r.Type == block.VM && !asked.HasPod() { // such an address is on no node
 		r.Owner = asked
 	}
-	h, err := c.homes.Read(ctx, r.Home, r.terms(), c.store.Fastest(), nil)
+	h, err := c.homes.Read(ctx, r.Home, r.Terms, c.store.Fastest(), nil)
 	if err != nil {
 		return Assignment{}, err
 	}
@@ -63,14 +63,14 @@ func (c *Client) recordAddr(ctx context.Context, r AssignRequest) (Assignment, e
 	if err := recordNamedPools(ctx, h, r.criteria()); err != nil {
 		return Assignment{}, err
 	}
-	got, err := c.bookAddr(ctx, h, r, r.Addrs[0])
+	got, err := c.bookAddr(ctx, h, r, r.Fixed[0].Addr)
 	if err != nil {
-		return Assignment{}, failure.AboutAddress(r.Addrs[0], err)
+		return Assignment{}, failure.AboutAddress(r.Fixed[0].Addr, err)
 	}
 	return got, nil
 }
 
-func (c *Client) bookAddr(ctx context.Context, h *home.Home, r AssignRequest, addr netip.Addr) (Assignment, error) {
+func (c *Client) bookAddr(ctx context.Context, h *home.Home, r Request, addr netip.Addr) (Assignment, error) {
 	s := c.newSearcher(h, r.criteria(), r.Guard)
 	_, err := s.WantAddr(addr)
 	if err != nil { // the cached pools may be out of date (INV-10)
@@ -103,12 +103,12 @@ func (c *Client) bookAddr(ctx context.Context, h *home.Home, r AssignRequest, ad
 	}
 	e, err := booking.BookOne(ctx, h, cidr, Booking{Addr: addr, Handle: r.Handle, Type: r.Type, Owner: r.Owner}, r.decideOwn, mustBorrow)
 	slot, _ = e.Value.Slot(addr)
-	return Assignment{Addr: addr, Block: cidr, BlockUID: e.UID, Seq: slot.Seq, Pool: p}, err
+	return Assignment{Addr: addr, Block: cidr, BlockUID: e.UID, Seq: slot.Seq, Pool: p, Source: choice.Named}, err
 }
 
 // decideOwn is the rule of recordAddr. An earlier record of the owner is brought up to date, unless the owner is a pod:
 // the record may then be that of a later pod or sandbox, and only the caller can tell.
-func (r AssignRequest) decideOwn(_ Booking, s block.Slot) booking.Action {
+func (r Request) decideOwn(_ Booking, s block.Slot) booking.Action {
 	switch isOwn := s.State == block.Allocated && !s.Unknown() && s.Type == r.Type && r.isSameOwner(s); {
 	case isOwn && s.Active == r.Owner:
 		return booking.Skip

@@ -6,9 +6,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/netip"
 	"slices"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/internal/search"
@@ -19,7 +19,7 @@ import (
 // assigner serves one request for addresses.
 type assigner struct {
 	client *Client
-	req    AssignRequest
+	req    Request
 	from   records.Source // where the request's first list of blocks has come from
 
 	home   *home.Home       // the pools, blocks and affinities as the request knows them
@@ -27,13 +27,14 @@ type assigner struct {
 	taker  *take.Taker      // has the addresses that the request has taken
 	kept   []Assignment     // the addresses that the owner has had before
 	spare  []allocation     // the sticky addresses that it takes over from other interfaces of the owner
-	// listSiblings is [Sticky.ListSiblings].
-	listSiblings func(context.Context, netip.Addr) ([]string, error)
+
+	// decision says which addresses the request gets. reuseAllocations and takeMissing carry it out.
+	decision choice.Decision
 }
 
 // newAssigner reads what r needs; see [home.Homes.Read]. r must have its defaults.
-func (c *Client) newAssigner(ctx context.Context, r AssignRequest, from records.Source, lacksBlock func(*home.Home, pool.Family) bool) (*assigner, error) {
-	terms := r.terms()
+func (c *Client) newAssigner(ctx context.Context, r Request, from records.Source, lacksBlock func(*home.Home, pool.Family) bool) (*assigner, error) {
+	terms := r.Terms
 	terms.ReadsAllBlocks = r.mayUseAnyBlock()
 	h, err := c.homes.Read(ctx, r.Home, terms, from, lacksBlock)
 	if err != nil {
@@ -48,40 +49,29 @@ func (c *Client) newSearcher(h *home.Home, criteria search.Criteria, guard *Guar
 }
 
 // lacksRoom reports whether r asks for the family, and no block of h can have a free address of it.
-func (r AutoAssignRequest) lacksRoom(h *home.Home, f pool.Family) bool {
-	return r.count(f) > 0 && !slices.ContainsFunc(h.OwnBlocks(f), func(e blockEntry) bool {
+func (r Request) lacksRoom(h *home.Home, f pool.Family) bool {
+	return r.Of(f).Count > 0 && !slices.ContainsFunc(h.OwnBlocks(f), func(e blockEntry) bool {
 		n := e.Value.Counts()
 		return n.Free+n.Cooling > 0 && e.Value.CanAllocate() == nil
 	})
 }
 
-// takeMissing takes the addresses that the owner still lacks: those that the request names, and then new ones
-// up to the count of each family.
-func (a *assigner) takeMissing(ctx context.Context, willProbe bool) error {
-	if err := a.takeGiven(ctx, willProbe); err != nil {
-		return err
-	}
-	have := a.result()
-	if err := a.search.TakeNew(ctx, a.taker, a.req.record(), a.search.Want(pool.V4, a.req.Num4-len(have.V4))); err != nil {
-		return err
-	}
-	return a.search.TakeNew(ctx, a.taker, a.req.record(), a.search.Want(pool.V6, a.req.Num6-len(have.V6)))
-}
-
-// takeGiven takes those of the addresses that the request names which the owner still lacks; see [search.Given].
-func (a *assigner) takeGiven(ctx context.Context, willProbe bool) error {
-	for _, addr := range a.req.Addrs {
-		family := pool.FamilyOf(addr)
-		have := slices.DeleteFunc(a.result().All(), func(h Assignment) bool { return pool.FamilyOf(h.Addr) != family })
-		hasEnough := len(have) >= a.req.count(family) // a repeated ADD keeps its address in place of a reserved one
-		if hasEnough || slices.ContainsFunc(have, func(h Assignment) bool { return h.Addr == addr }) {
+// takeMissing takes the addresses of the decision that the owner still lacks: first the fixed ones, and then any.
+func (a *assigner) takeMissing(ctx context.Context) error {
+	for _, fixed := range a.req.Fixed {
+		isTaken := slices.ContainsFunc(a.result().All(), func(got Assignment) bool { return got.Addr == fixed.Addr })
+		if !a.decision.Takes(fixed.Addr) || isTaken {
 			continue
 		}
-		if err := a.search.TakeGiven(ctx, a.taker, search.Given{Record: a.req.record(), Addr: addr, WillProbe: willProbe}); err != nil {
+		if err := a.search.TakeGiven(ctx, a.taker, search.Given{Record: a.req.record(), Addr: fixed.Addr, WillProbe: a.req.WillProbe != nil}); err != nil {
 			return err
 		}
 	}
-	return nil
+	have := a.result()
+	if err := a.search.TakeNew(ctx, a.taker, a.req.record(), a.search.Want(pool.V4, a.req.V4.Count-len(have.V4))); err != nil {
+		return err
+	}
+	return a.search.TakeNew(ctx, a.taker, a.req.record(), a.search.Want(pool.V6, a.req.V6.Count-len(have.V6)))
 }
 
 // rollBack undoes a request that has failed with err, and returns err joined with its own failures. It has a deadline
@@ -92,8 +82,7 @@ func (a *assigner) rollBack(ctx context.Context, err error) error {
 	return errors.Join(err, a.taker.RollBack(ctx), a.client.correctReleaseTimes(ctx, a.home, err))
 }
 
-// result returns the addresses of the request: given ones in the order of the request, others in address
-// order, so that a repeated request gets the same answer.
+// result returns the addresses that the request has so far.
 func (a *assigner) result() Assigned {
 	all := slices.Clone(a.kept)
 	for _, w := range a.taker.ListMade() {
@@ -101,19 +90,5 @@ func (a *assigner) result() Assigned {
 			all = append(all, Assignment{Addr: got.Addr, Block: w.Block.Key, BlockUID: w.Block.UID, Seq: got.Seq, Pool: w.Pool})
 		}
 	}
-	var out Assigned
-	for _, assignment := range all {
-		if pool.FamilyOf(assignment.Addr) == pool.V4 {
-			out.V4 = append(out.V4, assignment)
-		} else {
-			out.V6 = append(out.V6, assignment)
-		}
-	}
-	for _, family := range [][]Assignment{out.V4, out.V6} {
-		slices.SortStableFunc(family, func(x, y Assignment) int {
-			requestOrder := slices.Index(a.req.Addrs, x.Addr) - slices.Index(a.req.Addrs, y.Addr)
-			return cmp.Or(requestOrder, x.Addr.Compare(y.Addr))
-		})
-	}
-	return out
+	return a.req.Answer(a.decision, all)
 }

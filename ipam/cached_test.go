@@ -92,7 +92,7 @@ var waysToRelease = map[string]func(w *world, c *Client) error{
 // prepare reads the owner's state in a process of its own, and returns the write that is decided on it.
 func (o cachedOwner) prepare(w *world) (faults *memstore.Faults, commit func()) {
 	c, faults := w.process("owner")
-	r, err := AssignRequest{AutoAssignRequest: o.r}.withDefaults()
+	r, err := o.r.toRequest().withDefaults()
 	w.create(nil, err)
 	a, err := c.newAssigner(w.t.Context(), r, records.FromStore, r.lacksRoom)
 	if err != nil {

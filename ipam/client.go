@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/internal/commit"
@@ -112,6 +113,8 @@ type Assignment struct {
 	BlockUID string
 	Seq      uint64
 	Pool     pool.Pool
+	// Source says why the request has got this address. It is empty for an address that was only looked up.
+	Source choice.Source
 }
 
 // Assigned are the addresses of one request.

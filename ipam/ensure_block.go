@@ -8,11 +8,9 @@ import (
 	"fmt"
 	"net/netip"
 
-	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
-	"github.com/allod/allod/ipam/internal/search"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -51,8 +49,11 @@ func (c *Client) EnsureBlock(ctx context.Context, r EnsureBlockRequest) (Ensured
 	}
 	isWanted := map[pool.Family]bool{pool.V4: r.V4, pool.V6: r.V6}
 	lacksBlock := func(h *home.Home, f pool.Family) bool { return isWanted[f] && len(h.OwnBlocks(f)) == 0 }
-	terms := home.Terms{MaxBlocks: r.MaxBlocksPerHost, Reserved4: r.Reserved4, Reserved6: r.Reserved6}
-	h, err := c.homes.Read(ctx, block.Host(r.Host.Name), terms, records.FromStore, lacksBlock)
+	request := AutoAssignRequest{
+		Host: r.Host, HostLabels: r.HostLabels, Use: r.Use, Pools4: r.Pools4, Pools6: r.Pools6,
+		MaxBlocksPerHost: r.MaxBlocksPerHost, Reserved4: r.Reserved4, Reserved6: r.Reserved6,
+	}.toRequest()
+	h, err := c.homes.Read(ctx, block.Host(r.Host.Name), request.Terms, records.FromStore, lacksBlock)
 	if err != nil {
 		return Ensured{}, err
 	}
@@ -60,7 +61,7 @@ func (c *Client) EnsureBlock(ctx context.Context, r EnsureBlockRequest) (Ensured
 	if err := h.CheckConfig(ctx); err != nil {
 		return Ensured{}, fmt.Errorf("ensure block: %w", err)
 	}
-	s := c.newSearcher(h, search.Criteria{Request: permit.Request{Use: r.Use}, Pools4: r.Pools4, Pools6: r.Pools6, Node: r.Host, NodeLabels: r.HostLabels}, nil)
+	s := c.newSearcher(h, request.criteria(), nil)
 	found := map[pool.Family]netip.Prefix{}
 	for _, f := range families {
 		if !isWanted[f] {

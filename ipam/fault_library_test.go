@@ -166,7 +166,7 @@ func claimScenarios() []scenario {
 			if err != nil {
 				return err
 			}
-			_, err = c.AcquireBlockOf(w.t.Context(), AutoAssignRequest{Host: pool.Node{Name: "node-a"}}, Located{Allocation: held[0]})
+			_, err = c.AcquireBlockOf(w.t.Context(), AutoAssignRequest{Host: pool.Node{Name: "node-a"}}.toRequest(), Located{Allocation: held[0]})
 			return err
 		}, after: owns(1)},
 		{method: "ClaimAffinity", name: "claimed already", setup: func(w *world) { setup(w); w.create(nil, claim(w, w.c)) }, run: claim, reads: true, after: owns(3)},

@@ -7,8 +7,17 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/block"
 )
+
+func withReserved(simple AttachRequest, reserved ...netip.Addr) Request {
+	r := simple.ToRequest()
+	for _, addr := range reserved {
+		r.Fixed = append(r.Fixed, choice.FixedIP{Addr: addr, Source: choice.Reserved})
+	}
+	return r
+}
 
 // The IP of a host replaces only the automatic IP of its own family, also when the pod gets another sandbox.
 func TestHostLeavesTheOtherFamilyAutomatic(t *testing.T) {
@@ -18,8 +27,8 @@ func TestHostLeavesTheOtherFamilyAutomatic(t *testing.T) {
 		w.pool("v6", "fd00::/124", size(126))
 		add := func(container string, ofHost ...netip.Addr) []netip.Addr {
 			r := request(pod("node-a", "u1", container), 1, 1)
-			r.Owner.Keeper, r.Sticky, r.Addrs, r.IsReservedForMAC = block.NewKeeper(block.StatefulSetKind, "db"), sticky, ofHost, true
-			got, err := w.c.Attach(t.Context(), r)
+			r.Owner.Keeper, r.Sticky = block.NewKeeper(block.StatefulSetKind, "db"), sticky
+			got, err := w.c.AttachInterface(t.Context(), withReserved(r, ofHost...))
 			if err != nil || len(got.V4) != 1 || len(got.V6) != 1 {
 				t.Fatalf("sticky %t, sandbox %s: got %v, %v", sticky != nil, container, got, err)
 			}
@@ -41,13 +50,12 @@ func TestRepeatedAddKeepsItsIPBesideANewHost(t *testing.T) {
 		w := newWorld(t)
 		w.pool("v4", "10.0.0.0/28", size(30))
 		r := request(pod("node-a", "u1", "c1"), 1, 0)
-		r.Owner.Keeper, r.Sticky, r.IsReservedForMAC = block.NewKeeper(block.StatefulSetKind, "db"), sticky, true
+		r.Owner.Keeper, r.Sticky = block.NewKeeper(block.StatefulSetKind, "db"), sticky
 		first, err := w.c.Attach(t.Context(), r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Addrs = []netip.Addr{addrOf("10.0.0.14")}
-		repeated, err := w.c.Attach(t.Context(), r)
+		repeated, err := w.c.AttachInterface(t.Context(), withReserved(r, addrOf("10.0.0.14")))
 		if err != nil || !slices.Equal(addrs(repeated.All()), addrs(first.All())) || w.slot(first.V4[0].Addr).State != block.Allocated {
 			t.Errorf("sticky %t: got %v after %v, %v", sticky != nil, repeated, first, err)
 		}

@@ -25,7 +25,7 @@ func recordNamedPools(ctx context.Context, h *home.Home, c search.Criteria) erro
 		return nil
 	}
 	for i, p := range h.View.Pools {
-		asked := c.Want(p.Family(), 1).Pools
+		asked := c.Of(p.Family()).Pools
 		isNamed := len(asked) > 0 && p.Named(asked)
 		if !isNamed || slices.Contains(p.NamedBy, network) || p.Deleting || p.CheckFeatures() != nil {
 			continue

@@ -31,7 +31,7 @@ func (h allocation) asRelease() Release { return h.asAllocation().Release() }
 // findAllocations returns the owner's addresses, and then those that its pod has under another container ID.
 // Among the owner's the newest come first, because the runtime was told of those. An older one can exist if
 // a plugin process died and its write arrived after the next ADD had read the block.
-func (r AssignRequest) findAllocations(host *home.Home) []allocation {
+func (r Request) findAllocations(host *home.Home) []allocation {
 	handle := r.Handle
 	if r.isForSandbox() {
 		handle = "" // isSameOwner does not compare it
@@ -65,12 +65,12 @@ func (r AssignRequest) findAllocations(host *home.Home) []allocation {
 
 // isSamePod reports whether the record s of addr belongs to the request's pod and interface, in any sandbox. On a sole host the node
 // name is ignored, because the host may have been renamed.
-func (r AssignRequest) isSamePod(addr netip.Addr, s block.Slot, isSoleHost bool) bool {
+func (r Request) isSamePod(addr netip.Addr, s block.Slot, isSoleHost bool) bool {
 	o, me := s.Active, r.Owner
 	if isSoleHost {
 		o.Node = me.Node
 	}
-	if o.ContainerID != me.ContainerID && slices.Contains(r.Addrs, addr) {
+	if o.ContainerID != me.ContainerID && r.IsFixed(addr) {
 		o.Network = me.Network // After a rename of the network, the pod would wait for its own address.
 	}
 	if block.IsRebuilt(s) && me.ContainerID != "" {
@@ -81,23 +81,23 @@ func (r AssignRequest) isSamePod(addr netip.Addr, s block.Slot, isSoleHost bool)
 
 // hasEnoughAllocations reports whether the owner, or its pod in an older sandbox, has enough addresses of the
 // family.
-func (r AssignRequest) hasEnoughAllocations(host *home.Home, f pool.Family) bool {
+func (r Request) hasEnoughAllocations(host *home.Home, f pool.Family) bool {
 	n := 0
 	for _, h := range r.findAllocations(host) {
 		if pool.FamilyOf(h.Addr) == f {
 			n++
 		}
 	}
-	return n >= r.count(f)
+	return n >= r.Of(f).Count
 }
 
 // isForSandbox reports whether the owner of the request is known by its attachment, and not by its handle.
-func (r AssignRequest) isForSandbox() bool {
+func (r Request) isForSandbox() bool {
 	return r.Type.EndsWithSandbox() && r.Owner.ContainerID != ""
 }
 
 // isSameOwner reports whether s belongs to the owner of the request.
-func (r AssignRequest) isSameOwner(s block.Slot) bool {
+func (r Request) isSameOwner(s block.Slot) bool {
 	if r.isForSandbox() {
 		return block.MayHold(s, r.Owner.Attachment())
 	}
@@ -108,4 +108,4 @@ func (r AssignRequest) isSameOwner(s block.Slot) bool {
 }
 
 // isSticky reports whether the addresses of the request pass from pod to pod.
-func (r AssignRequest) isSticky() bool { return r.Type.PassesToNextPod() && r.Owner.Keeper != "" }
+func (r Request) isSticky() bool { return r.Type.PassesToNextPod() && r.Owner.Keeper != "" }

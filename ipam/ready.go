@@ -20,30 +20,31 @@ func (c *Client) Ready(ctx context.Context, r AutoAssignRequest) error {
 	if err != nil {
 		return err
 	}
-	h := c.homes.Open(block.Host(r.Host.Name), r.terms(), v)
-	s := c.newSearcher(h, r.criteria(), r.Guard)
-	err = r.checkReady(ctx, h.View, s)
+	request := r.toRequest()
+	h := c.homes.Open(block.Host(r.Host.Name), request.Terms, v)
+	s := c.newSearcher(h, request.criteria(), r.Guard)
+	err = checkReady(ctx, h.View, s)
 	if errors.Is(err, ErrNoPool) || errors.Is(err, ErrExhausted) { // the cached pools may be out of date (INV-10)
 		if err := h.RefreshView(ctx); err != nil {
 			return err
 		}
-		err = r.checkReady(ctx, h.View, s)
+		err = checkReady(ctx, h.View, s)
 	}
 	return err
 }
 
 // checkReady is one attempt of Ready, on the pools in v, whose selectors for pods it clears. Each family
-// that r asks for must have an assignable address. If it asks for none, one such family is enough.
-func (r AutoAssignRequest) checkReady(ctx context.Context, v *records.View, s *search.Searcher) (refused error) {
+// that s asks for must have an assignable address. If it asks for none, one such family is enough.
+func checkReady(ctx context.Context, v *records.View, s *search.Searcher) (refused error) {
 	for i := range v.Pools {
 		v.Pools[i].Spec = v.Pools[i].Spec.WithoutOwnerSelectors()
 	}
-	oneIsEnough := r.Num4+r.Num6 == 0
+	oneIsEnough := s.V4.Count+s.V6.Count == 0
 	for _, f := range families {
-		if !oneIsEnough && r.count(f) == 0 {
+		if !oneIsEnough && s.Of(f).Count == 0 {
 			continue
 		}
-		refused = s.CheckReady(ctx, s.Want(f, r.count(f)))
+		refused = s.CheckReady(ctx, s.Want(f, s.Of(f).Count))
 		isAboutPools := errors.Is(refused, ErrNoPool) || errors.Is(refused, ErrExhausted)
 		if (oneIsEnough && !isAboutPools) || (!oneIsEnough && refused != nil) {
 			return refused

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -50,17 +51,16 @@ func (a *assigner) reuseAllocations(ctx context.Context, listed []Allocation) (u
 		return unused, err
 	}
 	unused.disputed = disputed
-	decision, err := a.chooseAmong(ctx, allocations)
-	if err != nil {
+	if a.decision, err = a.chooseAmong(ctx, allocations); err != nil {
 		return unused, err
 	}
 	for _, h := range allocations {
 		switch {
-		case decision.Keeps(h.Addr):
+		case a.decision.Keeps(h.Addr):
 			if err := a.reuse(ctx, h); err != nil {
 				return unused, err
 			}
-		case !slices.Contains(decision.GivenUp, h.Addr):
+		case !slices.Contains(a.decision.GivenUp, h.Addr):
 		case a.isHeldByOtherPod(h):
 			// That pod may still run, so only the collector may release the address (INV-2).
 		case a.maySiblingGet(ctx, h):
@@ -104,13 +104,16 @@ func (a *assigner) reuse(ctx context.Context, h allocation) error {
 		a.kept = append(a.kept, h.Assignment)
 		return nil
 	}
-	took, err := a.takeOver(ctx, h)
-	if err == nil && !took && (a.from == records.FromCache || a.req.isSticky()) {
+	switch took, err := a.takeOver(ctx, h); {
+	case err != nil || took:
+		return err
+	case a.from == records.FromCache || a.req.isSticky():
 		// The record has changed since it was read. The owner may still have the address, and must not get a
 		// new one in its place.
 		return errCacheOutdated
 	}
-	return err
+	a.decision = a.decision.Without(h.Addr, a.req.Request)
+	return nil
 }
 
 // verifyKept reads the blocks of kept addresses from the store, if they were only seen in the cache.
@@ -167,11 +170,14 @@ func (a *assigner) isReusable(ctx context.Context, h allocation) (bool, error) {
 // poolOf finds the pool by the block's range, because the name in a cached block may be another pool's by now.
 func (a *assigner) poolOf(h allocation) (pool.Pool, bool) { return a.home.View.PoolOf("", h.Block) }
 
-// judgeAllocation decides whether the request may have h again in this way.
-func (a *assigner) judgeAllocation(p pool.Pool, h allocation, way permit.Way) permit.Verdict {
-	r := a.search.PermitFor(p.Family())
-	r.HadRequested, r.Pools = strings.Contains(h.slot.Active.Named, p.Family().String()), a.home.View.Pools
-	return r.Judge(p, h.Addr, way)
+// judgeAllocation decides whether r may have the address h of p again, in the way Kept or Repeated.
+func judgeAllocation(r choice.Request, p pool.Pool, h allocation, way permit.Way, v *records.View) permit.Verdict {
+	if way == permit.Kept && r.IsStatic(p.Family()) {
+		way = permit.KeptStatic
+	}
+	request := r.ToPermit(p.Family())
+	request.HadRequested, request.Pools, request.Reservations = strings.Contains(h.slot.Active.Named, p.Family().String()), v.Pools, v.Reservations
+	return request.Judge(p, h.Addr, way)
 }
 
 // canKeep reports whether the owner may keep its address h of the pool p. It may unless the request asks for
@@ -182,7 +188,7 @@ func (a *assigner) canKeep(ctx context.Context, h allocation, p pool.Pool) (bool
 		if ok, err := a.canKeepSticky(ctx, h, p); err != nil || !ok {
 			return false, err
 		}
-	} else if !a.req.isStatic(p.Family()) && a.judgeAllocation(p, h, permit.Repeated).Outcome != permit.Granted {
+	} else if !a.req.IsStatic(p.Family()) && judgeAllocation(a.search.Request, p, h, permit.Repeated, a.home.View).Outcome != permit.Granted {
 		return false, nil
 	}
 	if p.HasBlock(h.Block) {
@@ -198,7 +204,7 @@ func (a *assigner) canTakeOver(ctx context.Context, h allocation, p pool.Pool) (
 		return false, nil
 	}
 	w, way := a.search.Want(p.Family(), 1), permit.Automatic
-	if a.req.isStatic(p.Family()) {
+	if a.req.IsStatic(p.Family()) {
 		var err error
 		if w, err = a.search.WantAddr(h.Addr); err != nil {
 			return false, nil // TakeGiven reports that no pool of the request has the address
@@ -221,7 +227,7 @@ func (a *assigner) isDisputed(ctx context.Context, h allocation) (bool, error) {
 
 // needs reports whether the request must not get another address instead of h.
 func (a *assigner) needs(h allocation) bool {
-	return h.slot.IsSticky() || slices.Contains(a.req.Addrs, h.Addr)
+	return h.slot.IsSticky() || a.req.IsFixed(h.Addr)
 }
 
 // takeOver records the request's owner as the owner of h, so that a late DEL of the previous sandbox

@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Sticky makes the addresses of an [AttachRequest] outlive the pod. The request's Owner must name a
+// Sticky makes the addresses of an interface outlive the pod. The request's Owner must name a
 // pod and its Keeper. The next request with the same [block.Owner.StickyHandle] gets the addresses, on
 // any node. A DEL only takes the sandbox off them.
 type Sticky struct {
@@ -83,11 +83,11 @@ func (a *assigner) prepareSticky(ctx context.Context, s Sticky) (listed []Alloca
 	// Record for which families the pod names pools or addresses, so that a later ADD sees if it has stopped.
 	var named []string
 	for _, f := range families {
-		if w := a.search.Want(f, a.req.count(f)); w.N > 0 && (len(w.Pools) > 0 || a.req.isStatic(f)) {
+		if of := a.req.Of(f); of.Count > 0 && (len(of.Pools) > 0 || a.req.IsStatic(f)) {
 			named = append(named, f.String())
 		}
 	}
-	a.req.Owner.Named, a.listSiblings = strings.Join(named, ","), s.ListSiblings
+	a.req.Owner.Named = strings.Join(named, ",")
 
 	coverage, err := a.findStickyOnHost(ctx)
 	if err != nil || coverage.isIncomplete() || a.req.Owner.Keeper.IsClaim() { // another pod may have the claim elsewhere
@@ -205,7 +205,7 @@ func (a *assigner) measureCoverage(ctx context.Context) (coverage stickyCoverage
 	var replaced []string
 	for _, h := range allocations {
 		switch isKept := decision.Keeps(h.Addr); {
-		case !isKept && a.req.count(pool.FamilyOf(h.Addr)) > 0:
+		case !isKept && a.req.Of(pool.FamilyOf(h.Addr)).Count > 0:
 			replaced = append(replaced, h.Addr.String())
 		case isKept && h.slot.Active.PodUID == a.req.Owner.PodUID: // a repeated ADD keeps what the first one recorded as replaced
 			coverage.replaces = cmp.Or(coverage.replaces, h.slot.Active.Replaces)

@@ -43,11 +43,7 @@ func (a *assigner) canKeepSticky(ctx context.Context, h allocation, p pool.Pool)
 	if err := a.search.LookUpLabelsFor(ctx, p); err != nil {
 		return false, err
 	}
-	way := permit.Kept
-	if a.req.isStatic(p.Family()) {
-		way = permit.KeptStatic
-	}
-	switch verdict := a.judgeAllocation(p, h, way); verdict.Outcome {
+	switch verdict := judgeAllocation(a.search.Request, p, h, permit.Kept, a.home.View); verdict.Outcome {
 	case permit.Another:
 		return false, nil
 	case permit.Refused:
@@ -56,7 +52,7 @@ func (a *assigner) canKeepSticky(ctx context.Context, h allocation, p pool.Pool)
 	}
 	placement := a.search.Placement(a.home.View.Config.StrictAffinity)
 	e, _ := a.home.Block(h.Block)
-	fit := placement.Check(p, BlockNodeOf(e.Value.Affinity, a.req.Host.Name))
+	fit := placement.Check(p, BlockNodeOf(e.Value.Affinity, a.req.Node.Name))
 	if fit.NeedsBlock {
 		var err error
 		if e, err = acquireBlockOf(ctx, a.home, a.search, h.Addr, h.Block); err != nil {
@@ -68,24 +64,24 @@ func (a *assigner) canKeepSticky(ctx context.Context, h allocation, p pool.Pool)
 	}
 	if fit.Obstacle != "" {
 		return false, problem.Errorf(`%w: %s is kept for this pod, and does not work on node %s: %s; or run "%s" if another pool serves the pod on this node`,
-			ErrCannotMove, h.Addr, a.req.Host.Name, fit.Obstacle, problem.OwnCommand("release --force %s", h.Addr.String()))
+			ErrCannotMove, h.Addr, a.req.Node.Name, fit.Obstacle, problem.OwnCommand("release --force %s", h.Addr.String()))
 	}
 	return true, e.Value.CanAllocate()
 }
 
-// AcquireBlockOf makes the block of an allocated address the block of r.Host, if it has no node. Call it
+// AcquireBlockOf makes the block of an allocated address the block of r.Node, if it has no node. Call it
 // when [pool.Placement.Check] answers NeedsBlock. It takes no address, and ignores the counts and the pool
 // lists of r.
 //
 // It returns false if the host may not have the block: the block belongs to another node, strictAffinity
 // is set and another node uses the block, the host may not acquire more blocks, or the pool does not serve
 // r. It returns ErrStale if the block or its pool has changed meanwhile; read the address again then.
-func (c *Client) AcquireBlockOf(ctx context.Context, r AutoAssignRequest, l Located) (bool, error) {
-	if r.Host.Name == "" {
+func (c *Client) AcquireBlockOf(ctx context.Context, r Request, l Located) (bool, error) {
+	if r.Node.Name == "" {
 		return false, fmt.Errorf("acquire block %s: %w: no node name", l.Block, ErrInvalid)
 	}
-	r.Pools4, r.Pools6 = nil, nil
-	h, err := c.homes.Read(ctx, block.Host(r.Host.Name), r.terms(), records.FromStore, nil)
+	r.V4.Pools, r.V6.Pools = nil, nil
+	h, err := c.homes.Read(ctx, block.Host(r.Node.Name), r.Terms, records.FromStore, nil)
 	if err != nil {
 		return false, err
 	}
@@ -133,7 +129,7 @@ func (a *assigner) limitToMovable(ctx context.Context, s Sticky, family pool.Fam
 	if tie := placement.TieToBlock(); tie != "" {
 		return cannotStayError("%s", tie)
 	}
-	given := slices.DeleteFunc(slices.Clone(a.req.Addrs), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family })
+	given := slices.DeleteFunc(a.req.ListFixed(), func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family })
 	candidates, err := a.poolsFor(ctx, family, given)
 	if err != nil {
 		return err

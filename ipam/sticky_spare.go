@@ -24,11 +24,11 @@ func (a *assigner) chooseSpare(ctx context.Context) error {
 
 func (a *assigner) listSpare(ctx context.Context) (spare []allocation, err error) {
 	for _, h := range stickyIn(a.home.Blocks, a.req.Handle) {
-		me := kept.Interface{Owner: a.req.Owner, Named: a.req.Addrs}
-		if a.listSiblings == nil || !h.IsSticky() || me.FindTie(h.Addr, h.Active) != kept.Spare {
+		me := kept.Interface{Owner: a.req.Owner, Named: a.req.ListFixed()}
+		if a.req.Sticky.ListSiblings == nil || !h.IsSticky() || me.FindTie(h.Addr, h.Active) != kept.Spare {
 			continue // the siblings cost calls, and can only rule an address out
 		}
-		if me.Siblings, err = a.listSiblings(ctx, h.Addr); err != nil {
+		if me.Siblings, err = a.req.Sticky.ListSiblings(ctx, h.Addr); err != nil {
 			return nil, err
 		}
 		if me.FindTie(h.Addr, h.Active) == kept.Spare {
@@ -42,10 +42,10 @@ func (a *assigner) listSpare(ctx context.Context) (spare []allocation, err error
 
 // maySiblingGet reports whether another interface of the pod may want a retained address that the request does not use.
 func (a *assigner) maySiblingGet(ctx context.Context, h allocation) bool {
-	if a.listSiblings == nil || !h.slot.Retained() || h.slot.Keeper().IsClaim() {
+	if a.req.Sticky == nil || a.req.Sticky.ListSiblings == nil || !h.slot.Retained() || h.slot.Keeper().IsClaim() {
 		return false
 	}
-	siblings, err := a.listSiblings(ctx, h.Addr)
+	siblings, err := a.req.Sticky.ListSiblings(ctx, h.Addr)
 	return err != nil || len(siblings) > 0
 }
 

@@ -144,8 +144,13 @@ func TestKeptAddressIsLeftToTheInterfaceThatIsToGetIt(t *testing.T) {
 		if tt.first.Owner.PodUID != tt.next.Owner.PodUID {
 			w.mustDetach(tt.first.Owner)
 		}
-		tt.next.ForOtherInterfaces = []netip.Prefix{netip.PrefixFrom(had, had.BitLen())}
-		got := w.mustGet(w.c, tt.next)
+		next := tt.next.ToRequest()
+		next.ForOtherInterfaces = []netip.Prefix{netip.PrefixFrom(had, had.BitLen())}
+		assigned, err := w.c.AttachInterface(t.Context(), next)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := addrs(assigned.All())
 		if (got[0] == had) != tt.isKept || (w.slot(had).State == block.Allocated) != tt.isAllocated {
 			t.Errorf("%s: got %v, and %s is %+v", name, got, had, w.slot(had))
 		}

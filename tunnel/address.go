@@ -125,7 +125,7 @@ func (n NodeFacts) hasPodIn(cidr netip.Prefix) bool {
 // selectForTunnel returns the pools from which n may get a tunnel address. Replies to that address must
 // reach the node, so only routed pools are eligible. Manual pools come last.
 func (ps Pools) selectForTunnel(n NodeFacts, f pool.Family) pool.Selection {
-	r := pool.Request{Family: f, Use: pool.UseTunnel, Node: pool.Node{Name: n.Name, Labels: n.Labels}}
+	r := pool.Request{Requester: pool.Requester{Use: pool.UseTunnel, Node: pool.Node{Name: n.Name, Labels: n.Labels}}, Family: f}
 	for _, mode := range []pool.AssignmentMode{pool.Automatic, pool.Manual} {
 		for _, p := range ps {
 			if p.Family() == f && isRouted(p) && p.Spec.AssignmentMode == mode {

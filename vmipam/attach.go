@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/kept"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -19,33 +20,39 @@ import (
 // cleanupTimeout limits the clean-up after a failed ADD, whose own deadline may have passed.
 const cleanupTimeout = 2 * time.Second
 
-// Attach is [ipam.Client.Attach] for an interface of a launcher. The pod gets the addresses that its VM has
+// ReportReader returns the addresses in the request's pools that the source of a migration reports for the interface.
+type ReportReader func(context.Context) ([]netip.Addr, error)
+
+// Attach is [ipam.Client.AttachInterface] for an interface of a launcher. The pod gets the addresses that its VM has
 // for the interface, and new ones for the rest of the request. The target of a migration shares them with
 // the source (case S2). An address that does not work on the pod's node (see pool.Placement) is replaced
 // when the VM starts, and stops a migration.
 //
 // If r.Owner names an IPAMClaim as its Keeper, the VM also gets the addresses that an earlier VM had with
-// this claim. Without a claim or a MAC reservation the launcher is an ordinary pod while persistence is disabled.
+// this claim. [choice.InterfaceFacts.LacksPersistence] says when the launcher is an ordinary pod.
+//
+// readReport is nil if the report of a migration's source cannot be read.
 //
 // Attach returns ErrOwnerRuns, ErrCannotMigrate, or an error of package ipam.
-func (c *Client) Attach(ctx context.Context, k LiveReader, l Launcher, r ipam.AttachRequest) (got ipam.Assigned, err error) {
+func (c *Client) Attach(ctx context.Context, k LiveReader, l Launcher, r ipam.Request, readReport ReportReader) (got ipam.Assigned, err error) {
 	config, err := c.readConfig(ctx)
 	if err != nil {
 		return got, err
 	}
-	r.Owner.Node = r.Host.Name
+	r.Owner.Node = r.Node.Name
 	held, err := c.listPodAllocations(ctx, r.Owner, config.KubeVirtVMAddressPersistence)
 	if err != nil {
 		return got, err
 	}
-	if !config.KubeVirtVMAddressPersistence && !r.IsReservedForMAC && !needsPersistence(r.Owner, held) {
-		// The launcher is an ordinary pod. But a requested address that is in use may be the VM's own.
-		got, err = c.ipam.Attach(ctx, r)
-		if !errors.Is(err, ipam.ErrAddressInUse) {
+	a := newArrival(r, l, config)
+	a.readReport = readReport
+	a.persistence.PodHasIPOfVM = slices.ContainsFunc(held, func(h ipam.Allocation) bool { return h.Type == block.VM })
+	if a.describeInterface().LacksPersistence() { // then neither the VM nor its records need be read
+		if got, err = c.ipam.AttachInterface(ctx, r); !errors.Is(err, ipam.ErrAddressInUse) {
 			return got, err
 		}
+		a.persistence.IsNamedInUse = true
 	}
-	a := arrival{AttachRequest: r, launcher: l, strictAffinity: config.StrictAffinity, mayRenumber: !config.KubeVirtVMAddressPersistence}
 	if a.reservations, err = c.readReservations(ctx); err != nil {
 		return ipam.Assigned{}, err
 	}
@@ -95,13 +102,13 @@ func (a *arrival) readInstanceAndLabels(ctx context.Context, k LiveReader) (err 
 	if a.vmi, err = readInstance(ctx, k, a.Owner.Namespace, a.launcher); err != nil {
 		return err
 	}
-	if a.vmi.Decentralized && !a.mayRenumber {
+	if a.vmi.Decentralized && !a.persistence.IsDisabled {
 		return fmt.Errorf("%w: in a decentralized migration the guest comes from another VM; migrate without sendTo and receive, "+
 			"or set kubeVirtVMAddressPersistence to Disabled for this migration, and the guest gets new addresses", ErrCannotMigrate)
 	}
 	a.Owner = a.vmi.withIdentity(a.Owner)
-	if a.HostLabels != nil {
-		a.Host.Labels, err = a.HostLabels(ctx)
+	if a.NodeLabels != nil {
+		a.Node.Labels, err = a.NodeLabels(ctx)
 	}
 	return err
 }
@@ -127,26 +134,23 @@ func (c *Client) attachOnce(ctx context.Context, k LiveReader, a arrival) (none 
 		}
 	}
 
-	slots, err := c.allocateMissing(ctx, a, chosen.keep)
+	slots, err := c.allocateMissing(ctx, a, chosen)
 	if err != nil {
 		return none, err
 	}
-	if a.Accept != nil {
-		if err := a.Accept(a.toAssigned(slots)); err != nil {
-			return none, err
-		}
-	}
-
 	// A late ADD must not take the addresses from a newer sandbox of its pod.
-	if err := a.checkNotAbandoned(); err != nil {
+	got := a.toAssigned(chosen, slots)
+	if err := a.JudgeResult(got); err != nil {
 		return none, err
 	}
 	if err := c.writeRecord(ctx, rec, slots, a.ownersAfterAdd); err != nil {
 		return none, err
 	}
 	// If the runtime has given up during the write, its DEL may have come too early.
-	if err := a.checkNotAbandoned(); err != nil {
-		return none, err
+	if a.Abandoned != nil {
+		if err := a.Abandoned(); err != nil {
+			return none, err
+		}
 	}
 	if a.Owner.Keeper != "" {
 		if err := c.yieldToRival(ctx, a, slots, displaced); err != nil {
@@ -157,7 +161,7 @@ func (c *Client) attachOnce(ctx context.Context, k LiveReader, a arrival) (none 
 	if err := c.releaseReplaced(ctx, a, a.releasableSurplus(chosen)); err != nil {
 		return none, err
 	}
-	return a.toAssigned(slots), nil
+	return got, nil
 }
 
 // findAddresses reads the addresses of the VM, and chooses among them. It normally finds them through the VM's
@@ -169,7 +173,7 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 	if err != nil {
 		return rec, chosen, err
 	}
-	known = append(known, a.Addrs...)
+	known = append(known, a.ListFixed()...)
 	if rec, err = c.readRecord(ctx, a.Owner, known); err != nil {
 		return rec, chosen, err
 	}
@@ -177,15 +181,16 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 	if err != nil {
 		return rec, chosen, err
 	}
-	if a.mayLackRecord(chosen) {
-		if a.reported, err = a.ListGuestAddrs(ctx); err != nil {
+	if chosen.NeedsReport && a.readReport != nil {
+		if a.reported, err = a.readReport(ctx); err != nil {
 			return rec, chosen, err
 		}
+		a.isReportKnown = true
 		if chosen, err = c.chooseAndAcquire(ctx, a, rec.slots); err != nil {
 			return rec, chosen, err
 		}
 	}
-	if _, lacks := a.requestForMissing(chosen.keep); !lacks {
+	if chosen.IsComplete() {
 		return rec, chosen, nil
 	}
 
@@ -209,13 +214,6 @@ func (c *Client) findAddresses(ctx context.Context, a *arrival) (rec record, cho
 	return rec, chosen, err
 }
 
-// mayLackRecord reports whether the running guest may have an address that its source has no record of.
-func (a arrival) mayLackRecord(chosen selection) bool {
-	ofSource := filter(slices.Concat(chosen.keep, chosen.surplus), func(s ipam.Located) bool { return ownersOf(s.Slot).has(a.isSource) })
-	_, lacks := a.requestForMissing(ofSource)
-	return lacks && a.guestHasInterface() && a.ListGuestAddrs != nil
-}
-
 // chooseAndAcquire chooses among slots. If a chosen address works only on the node of its block, and the
 // block has no node, the pod's node acquires the block. If it may not, the choice is made again without the
 // addresses of that block. The Home of each slot is kept up to date.
@@ -226,7 +224,7 @@ func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.
 		}
 	}
 	dependsOnOtherPools := func(s ipam.Located) bool { // The request may have another name for the pool, or it may be a LAN pool.
-		isUnnamed, mayBeOfLAN := !s.Pool.Named(slices.Concat(a.Pools4, a.Pools6)), a.Routing.ByNode && s.Pool.Spec.CanBeLAN()
+		isUnnamed, mayBeOfLAN := !s.Pool.Named(a.ListPools()), a.Routing.ByNode && s.Pool.Spec.CanBeLAN()
 		return a.findTie(s.Addr, s.Slot) != kept.None && (isUnnamed || mayBeOfLAN)
 	}
 	if a.pools == nil && slices.ContainsFunc(slots, dependsOnOtherPools) {
@@ -245,7 +243,7 @@ func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.
 			return chosen, nil
 		}
 		cidr := chosen.keep[i].Block
-		acquired, err := c.ipam.AcquireBlockOf(ctx, a.AutoAssignRequest, chosen.keep[i])
+		acquired, err := c.ipam.AcquireBlockOf(ctx, a.Request, chosen.keep[i])
 		if err != nil {
 			return selection{}, err
 		}
@@ -255,25 +253,17 @@ func (c *Client) chooseAndAcquire(ctx context.Context, a *arrival, slots []ipam.
 		}
 		for j := range slots {
 			if slots[j].Block == cidr {
-				slots[j].Home = block.Host(a.Host.Name)
+				slots[j].Home = block.Host(a.Node.Name)
 			}
 		}
 	}
-}
-
-// checkNotAbandoned returns an error if the runtime has given up the ADD.
-func (a arrival) checkNotAbandoned() error {
-	if a.Abandoned == nil {
-		return nil
-	}
-	return a.Abandoned()
 }
 
 // findAddrsInUse returns the addresses for this interface that the pod, the source of its migration or its
 // IPAMClaim has. The VM's intent is not enough to find them: it lists neither the addresses that a launcher
 // got as an ordinary pod, nor those of an earlier VM with the same claim.
 func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.Addr, err error) {
-	held, err := c.ipam.OwnAllocations(ctx, a.Host.Name)
+	held, err := c.ipam.OwnAllocations(ctx, a.Node.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -305,15 +295,17 @@ func (c *Client) findAddrsInUse(ctx context.Context, a arrival) (addrs []netip.A
 	return addrs, nil
 }
 
-// allocateMissing allocates the addresses that the request needs beyond have, and returns both together. The pod
+// allocateMissing allocates the addresses that the VM lacks, and returns them with those that it keeps. The pod
 // takes the new ones as an ordinary pod, so its DEL releases them if they never become the VM's.
-func (c *Client) allocateMissing(ctx context.Context, a arrival, have []ipam.Located) ([]ipam.Located, error) {
-	if _, lacks := a.requestForMissing(have); !lacks {
-		return have, nil
+func (c *Client) allocateMissing(ctx context.Context, a arrival, chosen selection) ([]ipam.Located, error) {
+	if chosen.IsComplete() {
+		return chosen.keep, nil
 	}
-	have = slices.DeleteFunc(slices.Clone(have), a.isOwnPodAddr) // ipam.Client.Attach returns these again
-	r, _ := a.requestForMissing(have)
-	got, err := c.ipam.Attach(ctx, r)
+	have := slices.DeleteFunc(slices.Clone(chosen.keep), a.isOwnPodAddr) // the library returns these again
+	r := a.Request
+	r.Request = r.For(filter(chosen.IPs, func(ip choice.IP) bool { return !slices.Contains(addrsOf(have), ip.Addr) }))
+	r.Accept, r.Abandoned = nil, nil // attachOnce calls these for all addresses together
+	got, err := c.ipam.AttachInterface(ctx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -80,7 +80,7 @@ func (s *secondADD) strictAffinity() {
 
 func (s *secondADD) otherPool() option {
 	s.pool("other", pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/26")})
-	return func(r *ipam.AttachRequest) { r.Pools4 = []string{"other"} }
+	return func(r *ipam.Request) { r.V4.Pools = []string{"other"} }
 }
 
 // otherRange divides the pool into the range of the VM's address, and one that the request names.
@@ -92,7 +92,7 @@ func (s *secondADD) otherRange() option {
 	}
 	_, err = s.plain.store.Pools.Update(s.t.Context(), e)
 	s.must(err)
-	return func(r *ipam.AttachRequest) { r.Pools4 = []string{"v4/db"} }
+	return func(r *ipam.Request) { r.V4.Pools = []string{"v4/db"} }
 }
 
 func (s *secondADD) otherZone() option {
@@ -101,8 +101,8 @@ func (s *secondADD) otherZone() option {
 	e.Value.Spec.NodeSelector = "zone=east"
 	_, err = s.plain.store.Pools.Update(s.t.Context(), e)
 	s.must(err)
-	return func(r *ipam.AttachRequest) {
-		r.HostLabels = func(context.Context) (map[string]string, error) { return map[string]string{"zone": "west"}, nil }
+	return func(r *ipam.Request) {
+		r.NodeLabels = func(context.Context) (map[string]string, error) { return map[string]string{"zone": "west"}, nil }
 	}
 }
 
@@ -129,7 +129,9 @@ func (s *secondADD) runWithoutPersistence() {
 	s.togglePersistence()
 }
 
-func asksFor(addrs ...netip.Addr) option { return func(r *ipam.AttachRequest) { r.Addrs = addrs } }
+func asksFor(addrs ...netip.Addr) option {
+	return func(r *ipam.Request) { r.Request = r.WithNamed(addrs) }
+}
 
 func TestAddressesOfTheNextPod(t *testing.T) {
 	for _, tt := range []struct {
@@ -145,7 +147,7 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"restart with another pool", func(s *secondADD) { s.restart(s.otherPool()) }, "new old", 2},
 		{"restart with another range", func(s *secondADD) { s.restart(s.otherRange()) }, "new old", 2},
 		{"target with another range", func(s *secondADD) { s.target(s.otherRange()) }, "old old", 2},
-		{"restart without IPv6", func(s *secondADD) { s.restart(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 1},
+		{"restart without IPv6", func(s *secondADD) { s.restart(func(r *ipam.Request) { r.V6.Count = 0 }) }, "old", 1},
 		{"restart with another address", func(s *secondADD) { s.restart(asksFor(s.had[0], s.had[1].Next())) }, "old new", 2},
 		{"restart with strictAffinity", func(s *secondADD) { s.strictAffinity(); s.restart() }, "new new", 2},
 		{"restart in another zone", func(s *secondADD) { s.otherPool(); s.restart(s.otherZone()) }, "new old", 2},
@@ -168,10 +170,10 @@ func TestAddressesOfTheNextPod(t *testing.T) {
 		{"restart after the split of a named pool", func(s *secondADD) {
 			_, err := s.plain.lib.SplitPool(s.t.Context(), ipam.SplitRequest{Pool: "v4", Into: 2})
 			s.must(err)
-			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Pools4 = []string{"v4", "other"} })
+			s.restart(s.otherPool(), func(r *ipam.Request) { r.V4.Pools = []string{"v4", "other"} })
 		}, "old old", 2},
 		{"target of an orphan (case K41)", func(s *secondADD) { s.vm.changeOwner(""); s.target() }, "old old", 2},
-		{"target without IPv6", func(s *secondADD) { s.target(func(r *ipam.AttachRequest) { r.Num6 = 0 }) }, "old", 2},
+		{"target without IPv6", func(s *secondADD) { s.target(func(r *ipam.Request) { r.V6.Count = 0 }) }, "old", 2},
 		{"VM of its name in another namespace", func(s *secondADD) { s.do(s.stop(s.vm)); s.pod = s.start(s.create("x", "b-c"), nodeB) }, "new new", 4},
 		{"target without persistence", func(s *secondADD) { s.togglePersistence(); s.target() }, "new new", 4},
 		{"target after a target on a deleted node", func(s *secondADD) { s.targetByForce(owner.Absent) }, "old old", 2},
@@ -241,7 +243,7 @@ func TestRefusedADD(t *testing.T) {
 		{"a third pod (case S2)", func(s *secondADD) { s.failedTarget(); s.target() }, vmipam.ErrOwnerRuns, nodeC},
 		{"strictAffinity", func(s *secondADD) { s.strictAffinity(); s.target() }, vmipam.ErrCannotMigrate, "strictAffinity"},
 		{"nodeSelector", func(s *secondADD) { s.target(s.otherZone()) }, vmipam.ErrCannotMigrate, "zone=east"},
-		{"mask block", func(s *secondADD) { s.target(func(r *ipam.AttachRequest) { r.BlockMask, r.Segment = true, true }) }, vmipam.ErrCannotMigrate, `mask "block"`},
+		{"mask block", func(s *secondADD) { s.target(func(r *ipam.Request) { r.BlockMask, r.Segment = true, true }) }, vmipam.ErrCannotMigrate, `mask "block"`},
 		{"another address for a running guest", func(s *secondADD) { s.target(asksFor(s.had[0].Next())) }, vmipam.ErrCannotMigrate, "restart the VM"},
 		{"decentralized", func(s *secondADD) { s.vm.vmi.Decentralized = true; s.target() }, vmipam.ErrCannotMigrate, "decentralized"},
 		{"no instance", func(s *secondADD) { s.restart(); s.vm.deleteInstance() }, errNoInstance, "VM a/b-c"},
@@ -272,11 +274,11 @@ func TestRefusedADD(t *testing.T) {
 			s.restart()
 		}, ipam.ErrCannotMove, "release --force"},
 		{"not accepted", func(s *secondADD) {
-			s.restart(s.otherPool(), func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errCaller } })
+			s.restart(s.otherPool(), func(r *ipam.Request) { r.Accept = func(ipam.Assigned) error { return errCaller } })
 		}, errCaller, "VM a/b-c"},
 		{"abandoned during the write", func(s *secondADD) {
 			var next error
-			s.target(func(r *ipam.AttachRequest) {
+			s.target(func(r *ipam.Request) {
 				r.Abandoned = func() (err error) { err, next = next, errCaller; return err }
 			})
 		}, errCaller, "VM a/b-c"},
@@ -303,7 +305,7 @@ func TestLateADD(t *testing.T) {
 	inWorld(t, func(w *world) {
 		guest := w.runningVM().guest
 		before, errGone := w.read().String(), errors.New("the runtime has gone")
-		_, err := w.attach(w.plain, guest, podNet, func(r *ipam.AttachRequest) {
+		_, err := w.attach(w.plain, guest, podNet, func(r *ipam.Request) {
 			r.Owner.ContainerID, r.Abandoned = "earlier", func() error { return errGone }
 		})
 		if after := w.read().String(); !errors.Is(err, errGone) || after != before {
@@ -324,7 +326,7 @@ func TestInterfacesOnOneNetwork(t *testing.T) {
 				addAll := func(p *pod, names ...string) (addrs [][]netip.Addr, nameOf map[netip.Addr]string) {
 					p.Interfaces, nameOf = names, map[netip.Addr]string{}
 					for _, name := range names {
-						got, err := w.attach(w.plain, p, "blue", func(r *ipam.AttachRequest) { r.Owner.IfName = name })
+						got, err := w.attach(w.plain, p, "blue", func(r *ipam.Request) { r.Owner.IfName = name })
 						w.must(err)
 						addrs = append(addrs, got)
 						nameOf[got[0]], nameOf[got[1]] = name, name
@@ -348,7 +350,7 @@ func TestInterfacesOnOneNetwork(t *testing.T) {
 // The pod may be running when its ADD is repeated, so a failure must leave it its addresses (INV-2).
 func TestFailedRepetitionKeepsTheAddresses(t *testing.T) {
 	inWorld(t, func(w *world) {
-		refuse := func(r *ipam.AttachRequest) { r.Accept = func(ipam.Assigned) error { return errRefused } }
+		refuse := func(r *ipam.Request) { r.Accept = func(ipam.Assigned) error { return errRefused } }
 		guest := w.runningVM().guest
 		if _, err := w.attach(w.plain, guest, podNet, refuse); !errors.Is(err, errRefused) {
 			t.Errorf("got %v", err)
@@ -379,7 +381,7 @@ func TestADDIsUndoneAfterItsContextEnded(t *testing.T) {
 				return ctx.Err()
 			}
 			withClaim(claim)(&r)
-			_, err := w.plain.Attach(ctx, w, p.Launcher, r)
+			_, err := w.plain.Attach(ctx, w, p.Launcher, r, nil)
 			if s := w.read(); !errors.Is(err, context.Canceled) || s.names(p) || (claim != "" && len(s.slots) > 1) {
 				t.Errorf("claim %q: %v, and the store has\n%s", claim, err, s)
 			}
@@ -459,7 +461,7 @@ func TestReceiverWithAClaimStartsWithoutPersistence(t *testing.T) {
 		v := w.create("a", "b-c")
 		receiver := w.start(v, nodeA)
 		v.vmi.Decentralized, receiver.MigrationUID = true, "m1"
-		_, err := w.attach(w.plain, receiver, podNet, func(r *ipam.AttachRequest) { r.Owner.Keeper = block.NewKeeper(block.ClaimKind, "disk") })
+		_, err := w.attach(w.plain, receiver, podNet, func(r *ipam.Request) { r.Owner.Keeper = block.NewKeeper(block.ClaimKind, "disk") })
 		w.must(err)
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
 )
 
@@ -26,31 +27,44 @@ const FirstInterface = "eth0"
 // recorded.
 func interfaceOf(o block.Owner) string { return cmp.Or(o.IfName, FirstInterface) }
 
-// needsPersistence reports whether the addresses of a launcher belong to its VM even while persistence is
-// disabled: the launcher names an IPAMClaim, or it has an address of the VM already. held are its addresses.
-func needsPersistence(launcher block.Owner, held []ipam.Allocation) bool {
-	return launcher.Keeper != "" || slices.ContainsFunc(held, func(h ipam.Allocation) bool { return h.Type == block.VM })
-}
-
 // arrival is the ADD of one interface of a launcher. Its methods are pure.
 type arrival struct {
-	ipam.AttachRequest // Owner names pod, node and VM
-	launcher           Launcher
-	vmi                Instance
-	strictAffinity     bool
-	mayRenumber        bool // persistence is disabled
-	reservations       []pool.Reservation
-	pools              []pool.Pool  // nil unless permit.Request needs them
-	reported           []netip.Addr // the result of ListGuestAddrs, if it was needed
+	ipam.Request   // Owner names pod, node and VM
+	launcher       Launcher
+	vmi            Instance
+	strictAffinity bool
+	persistence    choice.Persistence
+	reservations   []pool.Reservation
+	pools          []pool.Pool // nil unless permit.Request needs them
+	readReport     ReportReader
+	reported       []netip.Addr
+	isReportKnown  bool
 	// deniedBlocks are blocks without a node that the pod's node has tried to acquire, and may not have.
 	deniedBlocks []netip.Prefix
 }
 
+func newArrival(r ipam.Request, l Launcher, config datastore.Config) arrival {
+	persistence := choice.Persistence{IsDisabled: !config.KubeVirtVMAddressPersistence, HasClaim: r.Owner.Keeper != ""}
+	return arrival{Request: r, launcher: l, strictAffinity: config.StrictAffinity, persistence: persistence}
+}
+
+// DescribeNextStart returns what the ADD of a VM's next launcher will know, if that asks for r, and comes to a node where
+// the addresses work. kept are the addresses of the interface.
+func DescribeNextStart(r ipam.Request, l Launcher, kept []ipam.Located, config datastore.Config, pools []pool.Pool, reservations []pool.Reservation) choice.InterfaceFacts {
+	a := newArrival(r, l, config)
+	a.Owner.VM, a.pools, a.reservations = l.VMI, pools, reservations
+	facts, _ := a.describeAll(kept)
+	for i := range facts.Held {
+		facts.Held[i].Obstacle = ""
+	}
+	return facts
+}
+
 // isTarget reports whether the pod waits for the guest of a migration.
-func (a arrival) isTarget() bool { return a.launcher.isTarget(a.vmi, a.Host.Name) }
+func (a arrival) isTarget() bool { return a.launcher.isTarget(a.vmi, a.Node.Name) }
 
 func (a arrival) guestHasInterface() bool {
-	return a.launcher.GuestHasLink(a.Owner.IfName, a.vmi, a.Host.Name)
+	return a.launcher.GuestHasLink(a.Owner.IfName, a.vmi, a.Node.Name)
 }
 
 // isSource reports whether o is the pod from which the guest will come.
@@ -63,7 +77,7 @@ func (a arrival) findTie(addr netip.Addr, s block.Slot) kept.Tie {
 	o := ownersOf(s)
 	self, isOfPod := o.find(isPod(a.Owner))
 	source, isOfSource := o.find(a.isSource)
-	link := kept.Interface{Owner: a.Owner, Named: a.Addrs, Siblings: a.launcher.Interfaces}
+	link := kept.Interface{Owner: a.Owner, Named: a.ListFixed(), Siblings: a.launcher.Interfaces}
 	var last block.Owner
 	switch {
 	case isOfPod:
@@ -148,6 +162,7 @@ func (a arrival) ownersAfterAdd(s block.Slot) owners {
 
 // selection says which of the VM's addresses an ADD gets.
 type selection struct {
+	choice.Decision
 	keep    []ipam.Located
 	surplus []ipam.Located // of this interface; they do not suit the request or the node
 }
@@ -155,26 +170,32 @@ type selection struct {
 // chooseAddrs asks [choice.Decide] which of the addresses that were read the pod gets, and which ones the interface
 // gives up. Any other address stays with the VM, until the collector finds that the VM has given it up.
 func (a arrival) chooseAddrs(slots []ipam.Located) (chosen selection, err error) {
-	own, others := a.findCandidates(slots)
-	candidates := slices.Concat(own, others)
+	facts, candidates := a.describeAll(slots)
+	if chosen.Decision, err = choice.Decide(facts); err != nil {
+		return chosen, a.explainRefusal(err)
+	}
+	chosen.keep = filter(candidates, func(s ipam.Located) bool { return chosen.Keeps(s.Addr) })
+	chosen.surplus = filter(candidates, func(s ipam.Located) bool { return slices.Contains(chosen.GivenUp, s.Addr) })
+	return chosen, nil
+}
+
+// describeAll returns all facts of the decision, and the slots of their held addresses.
+func (a arrival) describeAll(slots []ipam.Located) (facts choice.InterfaceFacts, candidates []ipam.Located) {
+	candidates = slices.Concat(a.findCandidates(slots))
 	slices.SortStableFunc(candidates, func(x, y ipam.Located) int { return a.rank(x) - a.rank(y) })
-	facts := a.describeInterface()
+	facts = a.describeInterface()
 	for _, s := range candidates {
 		facts.Held = append(facts.Held, a.describe(s))
 	}
-	decision, err := choice.Decide(facts)
-	if err != nil {
-		return chosen, a.explainRefusal(err)
-	}
-	chosen.keep = filter(candidates, func(s ipam.Located) bool { return decision.Keeps(s.Addr) })
-	chosen.surplus = filter(candidates, func(s ipam.Located) bool { return slices.Contains(decision.GivenUp, s.Addr) })
-	return chosen, nil
+	return facts, candidates
 }
 
 // describeInterface returns the facts about the interface, without the VM's addresses.
 func (a arrival) describeInterface() choice.InterfaceFacts {
-	facts := choice.InterfaceFacts{Num4: a.Num4, Num6: a.Num6, GuestHasInterface: a.guestHasInterface(), Reported: a.reported}
-	return facts.WithRequest(a.Addrs, a.IsReservedForMAC)
+	return choice.InterfaceFacts{
+		Request: a.Request.Request, Persistence: a.persistence,
+		GuestHasInterface: a.guestHasInterface(), Reported: a.reported, IsReportKnown: a.isReportKnown,
+	}
 }
 
 // describe returns the facts about an address that the interface may get.
@@ -186,9 +207,9 @@ func (a arrival) describe(s ipam.Located) choice.Held {
 	_, isReservedForOther := pool.FindOtherMAC(a.reservations, s.Addr, a.MAC)
 	return choice.Held{
 		Addr: s.Addr, IsSurelyOwn: tie == kept.Own || isSurelyRenamed, IsInGuest: isInGuest, IsReservedForOtherMAC: isReservedForOther, IsOfClaim: a.isOfClaim(s.Slot),
-		IsInSandbox:         o.has(isSandbox(a.Owner)),
+		IsOfPod: o.has(isPod(a.Owner)), IsInSandbox: o.has(isSandbox(a.Owner)),
 		IsOfInterface:       tie != kept.Spare || isRenamed || a.isOfClaim(s.Slot), // a claim stands for one interface
-		IsForOtherInterface: !o.has(isSandbox(a.Owner)) && choice.Covers(a.ForOtherInterfaces, s.Addr),
+		IsForOtherInterface: !o.has(isSandbox(a.Owner)) && a.IsForOtherInterface(s.Addr),
 		Verdict:             a.judge(s), Obstacle: a.checkFit(s).Obstacle, MayStayBehind: a.vmi.MayLeaveBehind(s),
 	}
 }
@@ -200,9 +221,9 @@ func (a arrival) explainRefusal(err error) error {
 		return err
 	case r.Cause == choice.CannotFollow:
 		return fmt.Errorf("%w: %s cannot move to node %s, because %s; or set kubeVirtVMAddressPersistence to Disabled, and the VM gets new addresses",
-			ErrCannotMigrate, r.Addr, a.Host.Name, r.Obstacle)
+			ErrCannotMigrate, r.Addr, a.Node.Name, r.Obstacle)
 	case r.Cause == choice.RequestIsChanged:
-		return fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, r.Addr, a.Addrs)
+		return fmt.Errorf("%w: the guest uses %s, and the target asks for %v; restart the VM to change its addresses", ErrCannotMigrate, r.Addr, a.ListFixed())
 	default:
 		return problem.Errorf("%w: %s is kept for this VM, but %s", ipam.ErrCannotMove, r.Addr, r.Verdict.Reason)
 	}
@@ -212,7 +233,7 @@ func (a arrival) explainRefusal(err error) error {
 // applies to the target of a migration, unless the interface has moved to another network.
 func (a arrival) judge(s ipam.Located) permit.Verdict {
 	way, hasMoved := permit.Kept, a.findTie(s.Addr, s.Slot) == kept.Moved
-	switch o, isStatic := ownersOf(s.Slot), slices.Contains(a.Addrs, s.Addr); {
+	switch o, isStatic := ownersOf(s.Slot), a.IsFixed(s.Addr); {
 	case o.has(a.isSource) && !hasMoved, isStatic && o.has(isPod(a.Owner)):
 		return permit.Verdict{}
 	case o.has(isPod(a.Owner)):
@@ -220,14 +241,9 @@ func (a arrival) judge(s ipam.Located) permit.Verdict {
 	case isStatic:
 		way = permit.KeptStatic
 	}
-	r := permit.Request{
-		Requested: a.Pools6, Use: pool.UseWorkload, Namespace: a.Namespace, Owner: pool.Owner{Name: a.Owner.Pod, Labels: a.OwnerLabels},
-		Host: a.Host.Name, HostAddrs: a.HostAddrs, Reservations: a.reservations, Pools: a.pools, Routing: a.Routing,
-		HadRequested: hasMoved, // a Manual pool serves only the networks that name it
-	}
-	if s.Addr.Is4() {
-		r.Requested = a.Pools4
-	}
+	r := a.ToPermit(pool.FamilyOf(s.Addr))
+	r.Reservations, r.Pools = a.reservations, a.pools
+	r.HadRequested = hasMoved // a Manual pool serves only the networks that name it
 	return r.Judge(s.Pool, s.Addr, way)
 }
 
@@ -274,7 +290,7 @@ func (a arrival) checkFit(s ipam.Located) pool.Fit {
 	if s.Pool.Spec.CIDR.IsValid() && o.has(isPod(a.Owner)) {
 		return pool.Fit{}
 	}
-	blockNode := ipam.BlockNodeOf(s.Home, a.Host.Name)
+	blockNode := ipam.BlockNodeOf(s.Home, a.Node.Name)
 	// During a migration the guest still uses the block on the source, so the target must not acquire it.
 	if blockNode == pool.NoNode && (o.has(a.isSource) || slices.Contains(a.deniedBlocks, s.Block)) {
 		blockNode = pool.OtherNode
@@ -282,47 +298,13 @@ func (a arrival) checkFit(s ipam.Located) pool.Fit {
 	return a.Placement(a.strictAffinity).Check(s.Pool, blockNode)
 }
 
-// requestForMissing returns the request for the addresses that have does not cover, and whether any is missing. It has no
-// Accept and no Abandoned, because attachOnce calls these for all addresses together.
-func (a arrival) requestForMissing(have []ipam.Located) (r ipam.AttachRequest, lacks bool) {
-	r = ipam.AttachRequest{AutoAssignRequest: a.AutoAssignRequest, WillProbe: a.WillProbe}
-	if len(a.Addrs) > 0 && !a.IsReservedForMAC {
-		r.Addrs = filter(a.Addrs, func(addr netip.Addr) bool { return !slices.Contains(addrsOf(have), addr) })
-		return r, len(r.Addrs) > 0
+// toAssigned returns slots as the answer of the ADD.
+func (a arrival) toAssigned(chosen selection, slots []ipam.Located) ipam.Assigned {
+	var got []ipam.Assignment
+	for _, s := range slots {
+		got = append(got, s.Assignment())
 	}
-	got := a.toAssigned(have)
-	r.Num4, r.Num6 = a.Num4-len(got.V4), a.Num6-len(got.V6)
-	isMissing := map[pool.Family]bool{pool.V4: r.Num4 > 0, pool.V6: r.Num6 > 0}
-	withoutHeld, _ := choice.Decide(a.describeInterface()) // only a held address or a conflict is refused
-	for _, ip := range withoutHeld.IPs {
-		if !isMissing[ip.Family] || ip.Source == choice.Automatic {
-			continue
-		}
-		r.Addrs, r.IsReservedForMAC = append(r.Addrs, ip.Addr), true // it replaces only the count of its family
-		switch {
-		case ip.Source != choice.Guest:
-		case ip.Family == pool.V4:
-			r.Pools4 = nil // no range limits what the guest has
-		default:
-			r.Pools6 = nil
-		}
-	}
-	return r, r.Num4 > 0 || r.Num6 > 0
-}
-
-// toAssigned returns slots as the answer of the ADD: in the order of the request, else in address order.
-func (a arrival) toAssigned(slots []ipam.Located) (out ipam.Assigned) {
-	sorted := slices.SortedFunc(slices.Values(slots), func(x, y ipam.Located) int {
-		return cmp.Or(slices.Index(a.Addrs, x.Addr)-slices.Index(a.Addrs, y.Addr), x.Addr.Compare(y.Addr))
-	})
-	for _, s := range sorted {
-		if s.Addr.Is4() {
-			out.V4 = append(out.V4, s.Assignment())
-		} else {
-			out.V6 = append(out.V6, s.Assignment())
-		}
-	}
-	return out
+	return a.Answer(chosen.Decision, got)
 }
 
 // displacedPods returns the pods that lose an address by the selection c, each with one such address. These are the pods that the ADD

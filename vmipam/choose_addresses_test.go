@@ -51,10 +51,10 @@ func TestWhichPodIsTheSource(t *testing.T) {
 		"a launcher on another node":      {func(_ *arrival, o *block.Owner) { o.Node = "node-c" }, false},
 		"the new pod is no target":        {func(a *arrival, _ *block.Owner) { a.launcher.MigrationUID = "" }, false},
 		"the guest has arrived":           {func(a *arrival, _ *block.Owner) { a.launcher.Arrived = true }, false},
-		"the new pod is on the same node": {func(a *arrival, _ *block.Owner) { a.Host.Name = "node-a" }, false},
+		"the new pod is on the same node": {func(a *arrival, _ *block.Owner) { a.Node.Name = "node-a" }, false},
 	} {
 		a := arrival{launcher: Launcher{MigrationUID: "m"}, vmi: Instance{UID: "vmi", Node: "node-a", Pods: []string{"listed"}}}
-		a.Host.Name = "node-b"
+		a.Node.Name = "node-b"
 		o := block.Owner{PodUID: "u", VMIUID: "vmi", Node: "node-a"}
 		tt.change(&a, &o)
 		if got := a.isSource(o); got != tt.want {
@@ -76,7 +76,7 @@ func arrivalOnNodeB(migrationUID string) arrival {
 		launcher: Launcher{MigrationUID: migrationUID, Interfaces: []string{"eth0", "net1"}},
 		vmi:      Instance{Name: "db", UID: "vmi", VMUID: "vm", Node: "node-a", Pods: []string{"listed"}, Migration: Migration{SourcePod: "source"}},
 	}
-	a.Num4, a.Host.Name, a.Owner = 1, "node-b", launcherOn("node-b", "new", "vmi")
+	a.V4.Count, a.Node.Name, a.Owner = 1, "node-b", launcherOn("node-b", "new", "vmi")
 	return a
 }
 
@@ -161,7 +161,7 @@ func TestWhatAnInterfaceKeepsAndReleases(t *testing.T) {
 		a := arrivalOnNodeB(tt.migration)
 		a.Owner.Keeper = camera
 		if tt.isRequested {
-			a.Addrs = []netip.Addr{slots[0].Addr}
+			a.Request.Request = a.WithNamed([]netip.Addr{slots[0].Addr})
 		}
 		chosen, err := a.chooseAddrs(slots)
 		got := [2]string{leaves, leaves}
@@ -218,13 +218,13 @@ func TestWhichRulesApplyToAKeptAddress(t *testing.T) {
 		want               permit.Outcome
 	}{{"new", true, true, permit.Granted}, {"new", false, false, permit.Another}, {"old", true, false, permit.Granted}, {"old", true, true, permit.Refused}} {
 		a, s := arrivalOnNodeB(""), ipam.Located{Pool: pool.Pool{Name: "v4"}}
-		a.Pools4, s.Addr = []string{"other"}, netip.MustParseAddr("10.0.0.2")
+		a.V4.Pools, s.Addr = []string{"other"}, netip.MustParseAddr("10.0.0.2")
 		s.Slot = block.Slot{State: block.Allocated, Type: block.VM, Active: launcherOn("node-b", tt.pod, "vmi")}
 		if tt.isStatic {
-			a.Addrs = []netip.Addr{s.Addr}
+			a.Request.Request = a.WithNamed([]netip.Addr{s.Addr})
 		}
 		if tt.isOfNode {
-			a.HostAddrs = a.Addrs
+			a.HostAddrs = a.ListFixed()
 		}
 		if got := a.judge(s); got.Outcome != tt.want {
 			t.Errorf("%+v: got %+v", tt, got)
@@ -266,9 +266,9 @@ func TestFactsAboutAnAddressOfTheVM(t *testing.T) {
 		"another link is to get it": {
 			func(a *arrival, _ *block.Owner) { leaveToOthers(a) }, held{IsOfInterface: true, IsSurelyOwn: true, IsInGuest: true, IsForOtherInterface: true},
 		},
-		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true, IsInSandbox: true}},
+		"but this sandbox has it": {func(a *arrival, o *block.Owner) { leaveToOthers(a); *o = a.Owner }, held{IsOfInterface: true, IsSurelyOwn: true, IsOfPod: true, IsInSandbox: true}},
 		"on a link that is being added": {
-			func(a *arrival, o *block.Owner) { *o, a.vmi.GuestLinks = a.Owner, []string{"podB", "net1"} }, held{IsOfInterface: true, IsSurelyOwn: true, IsInSandbox: true},
+			func(a *arrival, o *block.Owner) { *o, a.vmi.GuestLinks = a.Owner, []string{"podB", "net1"} }, held{IsOfInterface: true, IsSurelyOwn: true, IsOfPod: true, IsInSandbox: true},
 		},
 	} {
 		a, last := arrivalOnNodeB("m"), launcherOn("node-a", "source", "vmi")

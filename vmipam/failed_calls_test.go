@@ -19,8 +19,8 @@ import (
 var errRefused = errors.New("refused")
 
 // firstRequest asks for one IPv4 address on the pod network.
-func firstRequest(p *pod) ipam.AttachRequest {
-	return ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Owner: p.owner(podNet), Host: pool.Node{Name: p.node}}}
+func firstRequest(p *pod) ipam.Request {
+	return ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Owner: p.owner(podNet), Host: pool.Node{Name: p.node}}}.ToRequest()
 }
 
 // The store refuses each call of each operation. A failed read that counted as "absent" would give the VM a second
@@ -91,7 +91,7 @@ func TestPodWithAnUnknownHolderStateIsNotDisplaced(t *testing.T) {
 	runSecondADD(t, "restart", func(s *secondADD) {
 		s.restartByForce(owner.Absent)
 		before := s.read().String()
-		_, err := s.plain.Attach(s.t.Context(), unknownHolderStates{s.world}, s.pod.Launcher, firstRequest(s.pod))
+		_, err := s.plain.Attach(s.t.Context(), unknownHolderStates{s.world}, s.pod.Launcher, firstRequest(s.pod), nil)
 		if after := s.read().String(); !errors.Is(err, errRefused) || after != before {
 			s.t.Errorf("%v, and the store went from\n%s\nto\n%s", err, before, after)
 		}

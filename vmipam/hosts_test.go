@@ -9,12 +9,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/vmipam"
 )
 
 func withHost(addr netip.Addr) option {
-	return func(r *ipam.AttachRequest) { r.Addrs, r.IsReservedForMAC = []netip.Addr{addr}, true }
+	return func(r *ipam.Request) { r.Fixed = []choice.FixedIP{{Addr: addr, Source: choice.Reserved}} }
 }
 
 func TestHostTakesEffectAtTheNextStart(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/allod/allod/vmipam"
 )
 
-func inPools(names ...string) option { return func(r *ipam.AttachRequest) { r.Pools4 = names } }
+func inPools(names ...string) option { return func(r *ipam.Request) { r.V4.Pools = names } }
 
 // vmOnLAN returns a running VM whose only interface has an address of the pool lan.
 func vmOnLAN(t *testing.T) (*world, *vm, netip.Addr) {
@@ -109,7 +109,7 @@ func TestRoutedInterfaceLosesNoAddressOfALANPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.num6 = 0
-		routed := func(r *ipam.AttachRequest) { r.Routing.ByNode = true }
+		routed := func(r *ipam.Request) { r.Routing.ByNode = true }
 		v := w.create("shop", "db")
 		v.interfaces = map[string]string{"net": "eth0"}
 		had, err := w.attach(w.plain, w.start(v, nodeA), "net", routed)

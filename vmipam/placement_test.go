@@ -45,9 +45,9 @@ func selectNamespaces(selector string) func(*world) {
 	return changePool(func(s *pool.Spec) { s.NamespaceSelector, s.AllowedUses = selector, []pool.Use{pool.UseWorkload} })
 }
 
-func withLabels(r *ipam.AttachRequest) {
-	node := r.Host.Name
-	r.HostLabels = func(context.Context) (map[string]string, error) { return map[string]string{"name": node}, nil }
+func withLabels(r *ipam.Request) {
+	node := r.Node.Name
+	r.NodeLabels = func(context.Context) (map[string]string, error) { return map[string]string{"name": node}, nil }
 	r.Namespace.Name = "shop"
 	r.NamespaceLabels = func(context.Context) (map[string]string, error) { return map[string]string{"team": "web"}, nil }
 }
@@ -56,9 +56,9 @@ func withLabels(r *ipam.AttachRequest) {
 // owners keep the address in the same cases. In the other cases a pod is refused and a VM gets a new address.
 func TestWhereAnAddressWorks(t *testing.T) {
 	type changes = []func(*world)
-	bridge := func(r *ipam.AttachRequest) { r.BlockMask, r.Segment = true, true }
-	ptp := func(r *ipam.AttachRequest) { r.BlockMask = true }
-	needGateway := func(r *ipam.AttachRequest) { r.NeedGateway = true }
+	bridge := func(r *ipam.Request) { r.BlockMask, r.Segment = true, true }
+	ptp := func(r *ipam.Request) { r.BlockMask = true }
+	needGateway := func(r *ipam.Request) { r.NeedGateway = true }
 	addNeighbour := func(w *world) { w.do(w.add(w.newPod(nodeA))) }
 	forbidNewBlocks := func(w *world) {
 		_, _, err := w.plain.lib.ClaimAffinity(w.t.Context(), pool.Node{Name: nodeA}, netip.MustParsePrefix("10.1.0.0/26"))
@@ -115,7 +115,7 @@ func TestWhereAnAddressWorks(t *testing.T) {
 						}
 						return w.newPod(node)
 					}
-					options := []option{withLabels, func(r *ipam.AttachRequest) {
+					options := []option{withLabels, func(r *ipam.Request) {
 						r.Owner.Keeper = kind.keeper
 						if !kind.isVM {
 							r.Owner.Pod, r.Sticky = "db-0", &ipam.Sticky{Pinned: true}
@@ -132,7 +132,7 @@ func TestWhereAnAddressWorks(t *testing.T) {
 					for _, change := range tt.changes {
 						change(w)
 					}
-					options = append(options, func(r *ipam.AttachRequest) { r.Pools4 = []string{"other", "v4"} })
+					options = append(options, func(r *ipam.Request) { r.V4.Pools = []string{"other", "v4"} })
 					if tt.network != nil {
 						options = append(options, tt.network)
 					}
@@ -160,7 +160,7 @@ func TestMigrationDoesNotAcquireABlock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		v := w.runningVM()
 		registerAgain(w)
-		_, err := w.attach(w.plain, w.migrate(v, nodeB), podNet, func(r *ipam.AttachRequest) { r.BlockMask, r.Segment = true, true })
+		_, err := w.attach(w.plain, w.migrate(v, nodeB), podNet, func(r *ipam.Request) { r.BlockMask, r.Segment = true, true })
 		if !errors.Is(err, vmipam.ErrCannotMigrate) {
 			w.t.Errorf("got %v, want %v", err, vmipam.ErrCannotMigrate)
 		}
@@ -173,7 +173,7 @@ func TestMigrationLeavesAnAddressThatTheGuestLacks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			w.pool("subnets", pool.Spec{CIDR: netip.MustParsePrefix("10.1.0.0/26"), BlockSize: 28, NodeSubnets: true, AssignmentMode: pool.Manual})
-			inSubnet := func(r *ipam.AttachRequest) { r.Pools4, r.Num6 = []string{"subnets"}, 0 }
+			inSubnet := func(r *ipam.Request) { r.V4.Pools, r.V6.Count = []string{"subnets"}, 0 }
 			v := w.create("a", "b-c")
 			source := w.start(v, nodeA)
 			v.vmi.LacksPodIP = lacksPodIP

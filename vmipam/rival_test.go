@@ -30,7 +30,7 @@ var claimants = map[string]func(w *world, name, node string) *pod{
 // addWithClaim is the ADD of a pod that names the claim "camera". A refusal in favour of a rival is no error.
 func (w *world) addWithClaim(p *pod) operation {
 	return func(by process) error {
-		got, err := w.attach(by, p, podNet, func(r *ipam.AttachRequest) {
+		got, err := w.attach(by, p, podNet, func(r *ipam.Request) {
 			r.Owner.Keeper = block.NewKeeper(block.ClaimKind, "camera")
 			if p.vm == nil {
 				r.Sticky = &ipam.Sticky{}
@@ -86,7 +86,7 @@ func (w *world) checkOneWinner(before stored, given []netip.Addr) {
 
 // withClaim names an IPAMClaim; "" names none.
 func withClaim(name string) option {
-	return func(r *ipam.AttachRequest) {
+	return func(r *ipam.Request) {
 		if name != "" {
 			r.Owner.Keeper = block.NewKeeper(block.ClaimKind, name)
 		}

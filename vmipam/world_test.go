@@ -135,20 +135,20 @@ func (w *world) do(ops ...operation) {
 }
 
 // option changes the request of an ADD.
-type option = func(*ipam.AttachRequest)
+type option = func(*ipam.Request)
 
 // attach is one ADD, of which the oracle learns nothing.
 func (w *world) attach(by process, p *pod, network string, options ...option) (addrs []netip.Addr, err error) {
 	<-time.After(time.Second)
-	r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Num6: w.num6, Owner: p.owner(network), Host: pool.Node{Name: p.node}}}
+	r := ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{Num4: 1, Num6: w.num6, Owner: p.owner(network), Host: pool.Node{Name: p.node}}}.ToRequest()
 	for _, set := range options {
 		set(&r)
 	}
 	var got ipam.Assigned
 	if p.vm == nil {
-		got, err = by.lib.Attach(w.t.Context(), r)
+		got, err = by.lib.AttachInterface(w.t.Context(), r)
 	} else {
-		got, err = by.Attach(w.t.Context(), w, p.Launcher, r)
+		got, err = by.Attach(w.t.Context(), w, p.Launcher, r, nil)
 	}
 	for _, a := range got.All() {
 		addrs = append(addrs, a.Addr)

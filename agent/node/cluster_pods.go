@@ -60,7 +60,7 @@ type clusterPod struct {
 func (pod clusterPod) Input() serve.AddInput { return pod.request.AddInput }
 
 // Attach implements serve.Pod. If the ledger cannot be written, the ADD fails, and the runtime's DEL releases the addresses.
-func (pod clusterPod) Attach(ctx context.Context, r ipam.AttachRequest) (none ipam.Assigned, _ []agentapi.OldLink, _ error) {
+func (pod clusterPod) Attach(ctx context.Context, r ipam.Request) (none ipam.Assigned, _ []agentapi.OldLink, _ error) {
 	c, p := pod.pods, pod.request
 	applicant, err := c.recorder.Admit(ctx, p)
 	if err != nil {
@@ -101,7 +101,7 @@ func (c *clusterPods) mayMeetOldRoute(ctx context.Context, p podrequest.Request)
 	if c.podLink == nil || !p.OutlivesPod() {
 		return false, nil
 	}
-	isRepeated, err := c.attacher.IPAM.SandboxHas(ctx, c.recorder.Node, p.ContainerID, p.IfName)
+	isRepeated, err := c.attacher.IPAM.SandboxHas(ctx, c.recorder.Node, p.Sent.ContainerID, p.Sent.IfName)
 	return !isRepeated, err
 }
 

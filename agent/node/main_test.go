@@ -36,7 +36,7 @@ func (n *plainNode) space() *serve.Space {
 func (n *plainNode) Add(ctx context.Context, r agentapi.AddRequest) (agentapi.AddReply, error) {
 	space := n.space()
 	pod, _ := space.Pods.Read(ctx, r)
-	outcome, err := space.Allocate(ctx, r, pod, serve.Terms{})
+	outcome, err := space.Allocate(ctx, pod, serve.Terms{})
 	return outcome.Reply, err
 }
 
@@ -59,7 +59,8 @@ func (oneSpace) ListUsed(context.Context, *agentapi.DelRequest) ([]string, error
 
 type noLedger struct{}
 
-func (noLedger) FindNetwork(r agentapi.DelRequest) string                              { return r.Network }
+func (noLedger) FindNetwork(r agentapi.DelRequest) string { return r.Network }
+
 func (noLedger) BeginDel(context.Context, agentapi.DelRequest) (bool, error)           { return false, nil }
 func (noLedger) FinishDel(agentapi.DelRequest, []netip.Addr, error)                    {}
 func (noLedger) IsStillUsed(context.Context, ipam.DetachRequest, ipam.Allocation) bool { return false }

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/node/ledger"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/storecache"
 	"github.com/allod/allod/ipam/block"
@@ -96,11 +97,7 @@ func (k lastKnown) answerRepeatedAdd(ctx context.Context, r agentapi.AddRequest)
 }
 
 func mayRepeat(r agentapi.AddRequest, p pool.Pool, addr netip.Addr) bool {
-	asked := permit.Request{Requested: r.Pools6}
-	if addr.Is4() {
-		asked.Requested = r.Pools4
-	}
-	return asked.Judge(p, addr, permit.Repeated).Outcome == permit.Granted
+	return serve.RequestOf(r).ToPermit(p.Family()).Judge(p, addr, permit.Repeated).Outcome == permit.Granted
 }
 
 // satisfiesRequest reports whether got has the number of addresses, the static addresses and the gateways that r

@@ -99,6 +99,9 @@ type AddRequest struct {
 	Skipped []OldLink `json:"skipped,omitempty"`
 }
 
+// ListPools returns the pools and ranges that r names, for both families.
+func (r AddRequest) ListPools() []string { return slices.Concat(r.Pools4, r.Pools6) }
+
 // CheckGateways returns an error if a requested gateway is not the gateway of any address in
 // got. The gateway of an address is set in its pool.
 func (r AddRequest) CheckGateways(got []Address) error {
@@ -164,15 +167,6 @@ type Asked struct {
 	Num4  int          `json:"num4,omitempty"`
 	Num6  int          `json:"num6,omitempty"`
 	Addrs []netip.Addr `json:"addrs,omitempty"`
-}
-
-// Differs compares r with was, the same request before annotations changed it. It returns what r
-// asks for, or nil if both ask for the same addresses.
-func (r AddRequest) Differs(was AddRequest) *Asked {
-	if r.Num4 == was.Num4 && r.Num6 == was.Num6 && slices.Equal(r.Addrs, was.Addrs) {
-		return nil
-	}
-	return &Asked{Num4: r.Num4, Num6: r.Num6, Addrs: r.Addrs}
 }
 
 // CheckRequest has the addresses of the attachment's interface, from prevResult. The store

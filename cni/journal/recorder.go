@@ -81,7 +81,7 @@ func (r *Recorder) Refused(ctx context.Context, node string, add agentapi.AddReq
 		cause = problem.Cause{Code: cause.Code}
 	}
 	r.record(WithCause(ctx, ByADD), Entry{
-		Event: Refused, Error: shorten(err.Error()), Pool: shorten(strings.Trim(strings.Join(add.Pools4, ",")+","+strings.Join(add.Pools6, ","), ",")),
+		Event: Refused, Error: shorten(err.Error()), Pool: shorten(strings.Join(add.ListPools(), ",")),
 		AddressSpace: shorten(add.AddressSpace), Refusal: cause,
 		Holder: Holder{
 			Namespace: shorten(add.Pod.Namespace), Pod: shorten(add.Pod.Name), PodUID: shorten(add.Pod.UID), Node: node,

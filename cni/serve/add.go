@@ -72,9 +72,9 @@ func (s *Server) attempt(ctx context.Context, add *addState) (none agentapi.AddR
 	defer cancel()
 	pod, err := space.Pods.Read(limited, r)
 	if err != nil {
-		return add.locks.EndAttempt(ctx, none, space.WordReadError(AddInput{AddRequest: r}, err))
+		return add.locks.EndAttempt(ctx, none, space.WordReadError(NewAddInput(r), err))
 	}
-	outcome, err := space.Allocate(limited, r, pod, add.terms)
+	outcome, err := space.Allocate(limited, pod, add.terms)
 	if err != nil {
 		add.refusal = outcome.Refusal
 		return add.locks.EndAttempt(ctx, none, space.WordError(pod.Input(), err))

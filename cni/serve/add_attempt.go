@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"net/netip"
-	"slices"
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
@@ -14,37 +13,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// AddInput is an ADD with what the cluster knows about its pod. Without Kubernetes it has only the request and the
-// namespace's name.
-type AddInput struct {
-	agentapi.AddRequest
-	Routing          pool.Routing      // [RoutingOf] the request as the plugin has sent it, which annotations cannot change
-	Namespace        pool.Namespace    // of the pod; with labels if they are known
-	PodLabels        map[string]string // for the podSelector of ranges; nil if they are unknown
-	By               string            // what chose the pools or addresses, for messages; "" for the network's configuration
-	AwaitsGuest      bool              // see agentapi.AddReply
-	IsNotFirst       bool              // see agentapi.AddReply
-	MAC              string            // as in ipam.AutoAssignRequest
-	IsReservedForMAC bool              // as in ipam.AutoAssignRequest
-	// DefaultRouters is as in agentapi.AddReply.
-	DefaultRouters []netip.Addr
-	// ForOtherInterfaces is as in ipam.AutoAssignRequest.
-	ForOtherInterfaces []netip.Prefix
-	// IsSticky says that the addresses outlive the pod, and never have two sandboxes as those of a migrating VM do.
-	IsSticky bool
-	// SkipsProbe says that whoever answers for the addresses is the pod's own guest.
-	SkipsProbe bool
-}
-
-// RoutingOf says whether the node routes the interface of a request: with ptp, a bridge with isGateway, or ipvlan in the modes
-// l3 and l3s, which have no segment. A request without an interface stands for the pod network.
-func RoutingOf(sent agentapi.AddRequest) pool.Routing {
-	isRoutedIPVLAN := sent.MainPlugin == "ipvlan" && !sent.Segment
-	isSecondary := sent.IfName != "" && sent.IfName != "eth0" // every runtime gives the first interface this name
-	return pool.Routing{ByNode: sent.NeedGateway || isRoutedIPVLAN, IsSecondary: isSecondary, Named: slices.Concat(sent.Pools4, sent.Pools6)}
-}
-
-// Terms are what an ADD adds to the request of its pod. Both fields are as in ipam.AttachRequest, and may be nil.
+// Terms are what an ADD adds to the request of its pod. Both fields are as in ipam.Request, and may be nil.
 type Terms struct {
 	Abandoned       func() error
 	EditReservation func(pool.Reservation) pool.Reservation
@@ -57,9 +26,9 @@ type Outcome struct {
 	Refusal  error // of Pod.Attach
 }
 
-// Allocate gives the interface of a pod its addresses. sent is the request as the plugin has sent it. Allocate takes no
-// lock, so "explain" can call it on a copy of the store.
-func (n *Space) Allocate(ctx context.Context, sent agentapi.AddRequest, pod Pod, terms Terms) (Outcome, error) {
+// Allocate gives the interface of a pod its addresses. It takes no lock,
+// so "explain" can call it on a copy of the store.
+func (n *Space) Allocate(ctx context.Context, pod Pod, terms Terms) (Outcome, error) {
 	attempt, err := n.begin(ctx, pod.Input())
 	if err != nil {
 		return Outcome{}, err
@@ -74,13 +43,13 @@ func (n *Space) Allocate(ctx context.Context, sent agentapi.AddRequest, pod Pod,
 	if len(oldLinks) > 0 {
 		return Outcome{Reply: agentapi.AddReply{OldLinks: oldLinks}}, nil
 	}
-	reply, err := attempt.reply(ctx, sent, got)
+	reply, err := attempt.reply(ctx, got)
 	return Outcome{Reply: reply, Assigned: got}, err
 }
 
 // AddAttempt is the state of one call of Allocate.
 type AddAttempt struct {
-	ToLibrary ipam.AttachRequest
+	ToLibrary ipam.Request
 
 	node    *Space
 	request AddInput
@@ -94,17 +63,8 @@ type AddAttempt struct {
 // begin records what the plugin's probe has found, checks the address space, and builds the request for the library.
 func (n *Space) begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
 	a := &AddAttempt{node: n, request: r}
-	a.ToLibrary = ipam.AttachRequest{
-		AutoAssignRequest: ipam.AutoAssignRequest{
-			Num4: r.Num4, Num6: r.Num6,
-			Owner: OwnerOf(r.Attachment, r.Pod), Host: n.Self, HostLabels: n.ReadLabels,
-			Namespace: r.Namespace, OwnerLabels: r.PodLabels, Use: pool.UseWorkload,
-			Pools4: r.Pools4, Pools6: r.Pools6, MAC: r.MAC, IsReservedForMAC: r.IsReservedForMAC, ForOtherInterfaces: r.ForOtherInterfaces,
-			NeedGateway: r.NeedGateway, BlockMask: r.BlockMask, Segment: r.Segment, Routers: r.Routers, Routing: r.Routing,
-			SpareLast: !r.HostMask, SpareFirst: !r.HostMask && hasLowBroadcast(kernelRelease()),
-		},
-		Addrs: r.Addrs,
-	}
+	a.ToLibrary = ipam.Request{Request: r.Request, NodeLabels: n.ReadLabels, Owner: OwnerOf(r.Sent.Attachment, r.Sent.Pod)}
+	a.ToLibrary.Node, a.ToLibrary.SpareFirst = n.Self, r.SpareLast && hasLowBroadcast(kernelRelease())
 	if n.HostAddrs != nil {
 		var err error
 		if a.ToLibrary.HostAddrs, err = n.HostAddrs(); err != nil {
@@ -121,7 +81,7 @@ func (n *Space) begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
 func (a *AddAttempt) verify(ctx context.Context, got ipam.Assigned) error {
 	// The address space is checked again after the write. If two nodes start the network in different spaces, one of them
 	// sees the other.
-	return errors.Join(a.request.CheckGateways(toReplyAddresses(got)), a.checkPermitted(ctx, got), a.checkNetworkHasNotMoved(ctx))
+	return errors.Join(a.request.Sent.CheckGateways(toReplyAddresses(got)), a.checkPermitted(ctx, got), a.checkNetworkHasNotMoved(ctx))
 }
 
 func (a *AddAttempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
@@ -141,18 +101,15 @@ func (a *AddAttempt) fail(ctx context.Context, err error) error {
 	return a.checkForProxyOnExhaustion(ctx, a.explainWrongSpace(err))
 }
 
-// reply ends an attempt that has got its addresses. asSent is the request as the plugin has sent it.
-func (a *AddAttempt) reply(ctx context.Context, asSent agentapi.AddRequest, got ipam.Assigned) (agentapi.AddReply, error) {
+// reply ends an attempt that has got its addresses.
+func (a *AddAttempt) reply(ctx context.Context, got ipam.Assigned) (agentapi.AddReply, error) {
 	order, err := a.orderProbes(ctx, got)
 	if err != nil {
 		return agentapi.AddReply{}, err
 	}
 	r := a.request
-	if r.IsReservedForMAC {
-		r.Addrs = nil // The plugin would require exactly these, and a migrating guest or the other family can have others.
-	}
 	reply := agentapi.AddReply{
-		Addresses: toReplyAddresses(got), Asked: r.Differs(asSent), AddressSpace: a.node.Name, Probe: order, AwaitsGuest: r.AwaitsGuest,
+		Addresses: toReplyAddresses(got), Asked: r.findAsked(), AddressSpace: a.node.Name, Probe: order, AwaitsGuest: r.AwaitsGuest,
 		IsNotFirst: r.IsNotFirst, DefaultRouters: r.DefaultRouters,
 	}
 	for _, assigned := range got.All() {

@@ -37,7 +37,7 @@ func TestEachReasonForARetryAppliesOnceAndUnderTheHostLock(t *testing.T) {
 			t.Fatalf("locked: %t, after %q", s.isLocked(t), steps)
 		}
 	}
-	s.attach = func(_ context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+	s.attach = func(_ context.Context, r ipam.Request) (ipam.Assigned, error) {
 		if r.EditReservation == nil {
 			note("attach")
 		} else {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/ipam"
-	"github.com/allod/allod/ipam/pool"
 )
 
 // Containers is the source of pods on a host without Kubernetes, where the network's configuration alone counts.
@@ -27,10 +26,10 @@ type container struct {
 }
 
 func (c container) Input() AddInput {
-	return AddInput{AddRequest: c.request, Routing: RoutingOf(c.request), Namespace: pool.Namespace{Name: c.request.Pod.Namespace}}
+	return NewAddInput(c.request)
 }
 
-func (c container) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, []agentapi.OldLink, error) {
-	got, err := c.ipam.Attach(ctx, r)
+func (c container) Attach(ctx context.Context, r ipam.Request) (ipam.Assigned, []agentapi.OldLink, error) {
+	got, err := c.ipam.AttachInterface(ctx, r)
 	return got, nil, err
 }

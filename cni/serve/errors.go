@@ -12,29 +12,30 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam"
 )
 
 // WordError returns the error of a failed ADD, with its CNI code and its [problem.Cause]. On a cluster the text has the
 // cause too, as a tag, because it reaches the commands only through an Event.
 func (n *Space) WordError(r AddInput, err error) error {
-	if ignoresPools := (r.Num4 == 0 && len(r.Pools4) > 0) || (r.Num6 == 0 && len(r.Pools6) > 0); ignoresPools && len(r.Addrs) == 0 && errors.Is(err, ipam.ErrNoPool) {
+	if _, ignored := r.FindIgnoredPools(); len(ignored) > 0 && len(r.Fixed) == 0 && errors.Is(err, ipam.ErrNoPool) {
 		err = fmt.Errorf(`%w; the named pools of the other IP family count only if "families" lists it`, err)
 	}
 	cause := findCause(r, err)
-	cause.Full, cause.IsReservedForMAC = listFullParts(err), r.IsReservedForMAC
+	cause.Full, cause.IsReservedForMAC = listFullParts(err), r.Has(choice.Reserved)
 	sentence, tag := err.Error(), ""
 	var details []string
 	if n.Pods.AreInCluster() {
 		sentence, details = problem.Abridge(describeOutage(err)+problem.KubectlPlugin.Word(err), err)
 		tag = cause.Tag()
 	}
-	if r.IsReservedForMAC {
+	if r.Has(choice.Reserved) {
 		sentence += " (the IP is reserved for its " + r.By + ")"
 	} else if r.By != "" {
 		sentence += " (requested by " + r.By + ")"
 	}
-	text := sentence + tag + problem.FormatDetails(r.Attachment.String(), details...)
+	text := sentence + tag + problem.FormatDetails(r.Sent.Attachment.String(), details...)
 	return problem.WithCause(Coded(rewordedError{text, err}), cause)
 }
 
@@ -60,7 +61,7 @@ func findCause(r AddInput, err error) problem.Cause {
 		return problem.Cause{Code: problem.WebhookDown, Subjects: []string{name}}
 	}
 	var addrs, pools []string
-	for _, addr := range r.Addrs {
+	for _, addr := range r.ListFixed() {
 		addrs = append(addrs, addr.String())
 	}
 	switch full, isFull := errors.AsType[*ipam.ExhaustedError](err); {
@@ -70,7 +71,7 @@ func findCause(r AddInput, err error) problem.Cause {
 		}
 		return problem.Cause{Code: problem.PoolFull, Subjects: pools}
 	case errors.Is(err, ipam.ErrNoPool):
-		return problem.Cause{Code: problem.NoEligiblePool, Subjects: slices.Concat(addrs, r.Pools4, r.Pools6)}
+		return problem.Cause{Code: problem.NoEligiblePool, Subjects: slices.Concat(addrs, r.ListPools())}
 	case errors.Is(err, ipam.ErrAddressCooling):
 		return problem.Cause{Code: problem.AddressCooling, Subjects: addrs}
 	case errors.Is(err, ipam.ErrNotInPool), errors.Is(err, ipam.ErrReserved):

@@ -18,6 +18,7 @@ import (
 
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -30,7 +31,7 @@ func (inCluster) AreInCluster() bool { return true }
 
 func TestFailedAddNamesItsCause(t *testing.T) {
 	var r AddInput
-	r.Num4, r.Pools4 = 1, []string{"lan"}
+	r.V4.Count, r.V4.Pools = 1, []string{"lan"}
 	for want, err := range map[string]error{
 		"{NoEligiblePool [lan]}": ipam.ErrNoPool, "{AddressCooling []}": ipam.ErrAddressCooling, "{AddressNotAllowed []}": ipam.ErrReserved,
 		"{RolloutBlocked [dns]}": problem.Wrap(ipam.ErrAddressInUse, problem.RolloutBlocked, "dns"), "{Other []}": errors.New("x [allod:AddressKept ::1]"),
@@ -42,10 +43,10 @@ func TestFailedAddNamesItsCause(t *testing.T) {
 }
 
 func TestAddErrorOnAClusterAdvisesKubectl(t *testing.T) {
-	r := AddInput{AddRequest: agentapi.AddRequest{Attachment: agentapi.Attachment{ContainerID: strings.Repeat("f", 64)}}}
+	r := AddInput{Sent: agentapi.AddRequest{Attachment: agentapi.Attachment{ContainerID: strings.Repeat("f", 64)}}}
 	err := onCluster.WordError(r, problem.Errorf(`%w; run "%s"`, ipam.ErrExhausted, problem.OwnCommand("show pools")))
 	want := ipam.ErrExhausted.Error() + `; run "kubectl allod show pools"`
-	if text := agentapi.AsError(err).Msg; !errors.Is(err, ipam.ErrExhausted) || !strings.HasPrefix(text, want) || !strings.Contains(text, r.ContainerID) {
+	if text := agentapi.AsError(err).Msg; !errors.Is(err, ipam.ErrExhausted) || !strings.HasPrefix(text, want) || !strings.Contains(text, r.Sent.ContainerID) {
 		t.Errorf("got %q; want %q, and then the container", text, want)
 	}
 }
@@ -119,7 +120,7 @@ func TestEventHasItsSentenceBeforeTheTagAndItsDetailsBehindIt(t *testing.T) {
 			t.Errorf("on one host: got %q, want %q and no tag", err, detail)
 		}
 		reworded, _ := errors.AsType[rewordedError](err)
-		event := onCluster.WordError(AddInput{AddRequest: c.request, By: "pod annotation a"}, reworded.cause).Error()
+		event := onCluster.WordError(AddInput{Sent: c.request, Request: RequestOf(c.request), By: "pod annotation a"}, reworded.cause).Error()
 		sentence, details, _ := strings.Cut(event, " [allod:")
 		if !strings.HasPrefix(sentence, c.sentence) || !strings.Contains(sentence, "pod annotation a") || strings.Contains(sentence, detail) {
 			t.Errorf("%q has the wrong sentence", event)
@@ -141,7 +142,7 @@ func TestCauseIsTheSameAsAValueAndInTheTag(t *testing.T) {
 		want problem.Cause
 	}{
 		{onCluster.WordReadError(AddInput{}, badPod), problem.Cause{Code: problem.BadAnnotation}},
-		{onCluster.WordError(AddInput{IsReservedForMAC: true}, ipam.ErrReserved), problem.Cause{Code: problem.AddressNotAllowed, IsReservedForMAC: true}},
+		{onCluster.WordError(AddInput{Request: choice.Request{Fixed: []choice.FixedIP{{Addr: netip.MustParseAddr("10.0.0.5"), Source: choice.Reserved}}}}, ipam.ErrReserved), problem.Cause{Code: problem.AddressNotAllowed, Subjects: []string{"10.0.0.5"}, IsReservedForMAC: true}},
 	} {
 		asValue, _ := problem.FindCause(c.err)
 		inTag, _ := problem.CutTag(agentapi.AsError(c.err).Msg)

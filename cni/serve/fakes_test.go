@@ -25,7 +25,7 @@ type testNode struct {
 	queue  *delqueue.Queue
 	ledger *fakeLedger
 	// attach, unless nil, stands in for the library.
-	attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
+	attach func(context.Context, ipam.Request) (ipam.Assigned, error)
 }
 
 func newTestNode(t *testing.T, name string, lib *ipam.Client) *testNode {
@@ -56,12 +56,12 @@ func (n *testNode) Read(ctx context.Context, r agentapi.AddRequest) (Pod, error)
 
 type fakePod struct {
 	input  AddInput
-	attach func(context.Context, ipam.AttachRequest) (ipam.Assigned, error)
+	attach func(context.Context, ipam.Request) (ipam.Assigned, error)
 }
 
 func (p fakePod) Input() AddInput { return p.input }
 
-func (p fakePod) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, []agentapi.OldLink, error) {
+func (p fakePod) Attach(ctx context.Context, r ipam.Request) (ipam.Assigned, []agentapi.OldLink, error) {
 	got, err := p.attach(ctx, r)
 	return got, nil, err
 }

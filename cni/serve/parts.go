@@ -63,7 +63,7 @@ type Pod interface {
 	Input() AddInput
 	// Attach calls the library in the way that this kind of pod needs. On a cluster it also writes the entry in the
 	// node's ledger, which consists of the pod's facts. If it returns old links, it has allocated nothing.
-	Attach(context.Context, ipam.AttachRequest) (ipam.Assigned, []agentapi.OldLink, error)
+	Attach(context.Context, ipam.Request) (ipam.Assigned, []agentapi.OldLink, error)
 }
 
 // Withholding is an error of Pod.Attach that may be due to addresses which the node holds back. Its methods need the

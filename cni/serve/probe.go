@@ -16,7 +16,7 @@ import (
 )
 
 // hasProbe reports whether the plugin probes.
-func (a *AddAttempt) hasProbe() bool { return a.request.Probe != nil }
+func (a *AddAttempt) hasProbe() bool { return a.request.Sent.Probe != nil }
 
 // prepareProbe records the other machines that the plugin has found, and notes what orderProbes needs.
 func (a *AddAttempt) prepareProbe(ctx context.Context) (err error) {
@@ -40,7 +40,7 @@ func (a *AddAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agent
 	if !a.hasProbe() {
 		return nil, nil
 	}
-	report, order := a.request.Probe, &agentapi.ProbeOrder{}
+	report, order := a.request.Sent.Probe, &agentapi.ProbeOrder{}
 	if a.request.SkipsProbe {
 		return order, nil
 	}
@@ -101,14 +101,14 @@ func (n *Space) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs 
 // recordOtherMachines records the other machines of the request. It returns an error if the request asks for the address of one of them.
 func (a *AddAttempt) recordOtherMachines(ctx context.Context) error {
 	r := a.request
-	if len(r.Probe.Found) == 0 {
+	if len(r.Sent.Probe.Found) == 0 {
 		return nil
 	}
 	if err := a.node.IPAM.RecordOtherMachines(ctx, a.reportOtherMachines()); err != nil {
 		return err
 	}
-	for _, otherMachine := range r.Probe.Found {
-		if slices.Contains(r.Addrs, otherMachine.Addr) {
+	for _, otherMachine := range r.Sent.Probe.Found {
+		if r.IsFixed(otherMachine.Addr) {
 			return fmt.Errorf("%s; request another address, or switch that machine off if this VM or pod replaces it", otherMachine)
 		}
 	}
@@ -122,7 +122,7 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 	if !isExhausted || !a.hasProbe() {
 		return err
 	}
-	if found := a.request.Probe.Found; len(found) > 0 {
+	if found := a.request.Sent.Probe.Found; len(found) > 0 {
 		report := a.reportOtherMachines()
 		report.Exhausted = exhausted.Family
 		if err := a.node.IPAM.RecordOtherMachines(ctx, report); err != nil {
@@ -137,9 +137,9 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 func (a *AddAttempt) reportOtherMachines() ipam.OtherMachineReport {
 	r := a.request
 	report := ipam.OtherMachineReport{
-		Attachment: block.Attachment(r.Attachment), Node: a.node.Self.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Probe.Unanswered,
+		Attachment: block.Attachment(r.Sent.Attachment), Node: a.node.Self.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Sent.Probe.Unanswered,
 	}
-	for _, otherMachine := range slices.Concat(r.Probe.Earlier, r.Probe.Found) {
+	for _, otherMachine := range slices.Concat(r.Sent.Probe.Earlier, r.Sent.Probe.Found) {
 		report.MACs[otherMachine.Addr] = otherMachine.MAC
 	}
 	return report

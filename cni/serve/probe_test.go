@@ -203,8 +203,8 @@ type oneVM struct {
 	migration string
 }
 
-func (c *oneVM) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
-	return c.vms.Attach(ctx, c, vmipam.Launcher{VMI: "db", VMIUID: "i1", MigrationUID: c.migration}, r)
+func (c *oneVM) Attach(ctx context.Context, r ipam.Request) (ipam.Assigned, error) {
+	return c.vms.Attach(ctx, c, vmipam.Launcher{VMI: "db", VMIUID: "i1", MigrationUID: c.migration}, r, nil)
 }
 
 func (*oneVM) Instance(context.Context, string, string) (vmipam.Instance, error) {
@@ -258,7 +258,7 @@ func newAdd(t *testing.T) func(containerID string, probe *agentapi.ProbeReport, 
 			Attachment: agentapi.Attachment{Network: "lan", ContainerID: containerID, IfName: "net1"},
 			Num4:       1, Addrs: []netip.Addr{guestAddr}, Segment: true, Probe: probe,
 		}
-		outcome, err := node.Allocate(t.Context(), r, fakePod{AddInput{AddRequest: r, SkipsProbe: skipsProbe}, lib.Attach}, Terms{})
+		outcome, err := node.Allocate(t.Context(), fakePod{AddInput{Sent: r, Request: RequestOf(r), SkipsProbe: skipsProbe}, lib.AttachInterface}, Terms{})
 		return outcome.Reply, err
 	}
 }
@@ -293,7 +293,7 @@ func TestRunningGuestTakesOverItsRecordAsAnotherMachine(t *testing.T) {
 
 func TestKeptIPOfAStickyPodIsProbedWithoutReadingItsRecord(t *testing.T) {
 	node := Space{IPAM: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{})} // has no record to read
-	attempt := AddAttempt{node: &node, request: AddInput{AddRequest: agentapi.AddRequest{Probe: &agentapi.ProbeReport{}}, IsSticky: true}}
+	attempt := AddAttempt{node: &node, request: AddInput{Sent: agentapi.AddRequest{Probe: &agentapi.ProbeReport{}}, IsSticky: true}}
 	order, err := attempt.orderProbes(t.Context(), ipam.Assigned{V4: []ipam.Assignment{{Addr: guestAddr}}})
 	if err != nil || len(order.New) != 0 || !slices.Equal(order.Kept, []netip.Addr{guestAddr}) {
 		t.Errorf("got %+v, %v", order, err)

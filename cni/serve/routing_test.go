@@ -21,7 +21,7 @@ func TestRoutingReachesTheLibrary(t *testing.T) {
 		"macvlan with mask host":  {agentapi.AddRequest{MainPlugin: "macvlan", HostMask: true}, false},
 	} {
 		tt.sent.Pools4, tt.sent.Pools6 = []string{"four"}, []string{"six"}
-		a, err := new(Space).begin(t.Context(), AddInput{AddRequest: tt.sent, Routing: RoutingOf(tt.sent)})
+		a, err := new(Space).begin(t.Context(), NewAddInput(tt.sent))
 		if got := a.ToLibrary.Routing; err != nil || got.ByNode != tt.want || !slices.Equal(got.Named, []string{"four", "six"}) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
@@ -76,7 +77,7 @@ func (a *AddAttempt) explainWrongSpace(err error) error {
 		if !errors.Is(err, cause) {
 			continue
 		}
-		if reason := a.pools.describeMeantPool(a.request.AddRequest); reason != "" {
+		if reason := a.pools.describeMeantPool(a.request.Request); reason != "" {
 			return fmt.Errorf("%w: %s", cause, reason)
 		}
 	}
@@ -139,12 +140,12 @@ func describeSpace(name string) string {
 
 // describeMeantPool returns why a pool of another space does not serve r, if r can only have meant that pool.
 // Otherwise it returns "".
-func (p spacePools) describeMeantPool(r agentapi.AddRequest) string {
+func (p spacePools) describeMeantPool(r choice.Request) string {
 	var meant []func(pool.Pool) bool
-	for _, want := range slices.Concat(r.Pools4, r.Pools6) {
+	for _, want := range r.ListPools() {
 		meant = append(meant, func(candidate pool.Pool) bool { return candidate.Named([]string{want}) })
 	}
-	for _, addr := range r.Addrs {
+	for _, addr := range r.ListFixed() {
 		meant = append(meant, func(candidate pool.Pool) bool { return candidate.Spec.CIDR.Contains(addr) })
 	}
 	if len(meant) == 0 {
@@ -156,7 +157,7 @@ func (p spacePools) describeMeantPool(r agentapi.AddRequest) string {
 			continue
 		}
 		other := p.others[i]
-		sel := pool.Select([]pool.Pool{other}, pool.Request{Family: other.Family(), Requested: []string{other.Name}, AddressSpace: r.AddressSpace})
+		sel := pool.Select([]pool.Pool{other}, pool.Request{Requester: r.Requester, Family: other.Family(), Requested: []string{other.Name}})
 		return fmt.Sprintf("pool %s: %s", other.Name, sel.Skipped[0].Reason)
 	}
 	return ""

@@ -32,11 +32,11 @@ func TestNetworkStartsInOnlyOneSpace(t *testing.T) {
 	}
 	blue, red := openOn("node-a", "blue"), openOn("node-b", "red")
 
-	blue.attach = func(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, error) {
+	blue.attach = func(ctx context.Context, r ipam.Request) (ipam.Assigned, error) {
 		if _, err := red.Add(ctx, agentapi.AddRequest{Attachment: attachment("c2"), Num4: 1, AddressSpace: "red"}); err != nil {
 			t.Fatal(err)
 		}
-		return blue.IPAM.Attach(ctx, r)
+		return blue.IPAM.AttachInterface(ctx, r)
 	}
 	got, err := blue.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1, AddressSpace: "blue"})
 	if err == nil || agentapi.AsError(err).Code != agentapi.CodeBadConfig {

@@ -58,7 +58,8 @@ func Standings(pools []pool.Pool) map[string]Standing {
 	}
 	skipped := map[string]string{}
 	for in, requested := range names {
-		sel := pool.Select(open, pool.Request{Family: in.family, AddressSpace: in.space, Requested: requested, Use: pool.UseWorkload})
+		anyPod := pool.Requester{Use: pool.UseWorkload, AddressSpace: in.space}
+		sel := pool.Select(open, pool.Request{Requester: anyPod, Family: in.family, Requested: requested})
 		for _, s := range sel.Skipped {
 			skipped[s.Pool] = s.Reason
 		}

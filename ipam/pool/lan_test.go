@@ -104,12 +104,12 @@ func TestRoutedInterfaceGetsALANPoolOnlyByItsConfiguration(t *testing.T) {
 		want    []string
 	}{
 		"a shared segment":           {Request{}, []string{"lan", "marked"}},
-		"a routed interface":         {Request{Routing: routed}, []string{"marked"}},
-		"an annotation names it":     {Request{Routing: routed, Requested: []string{"lan"}}, nil},
-		"the network names another":  {Request{Routing: Routing{ByNode: true, Named: []string{"marked"}}, Requested: []string{"lan"}}, nil},
-		"the network names it":       {Request{Routing: Routing{ByNode: true, Named: []string{"lan"}}, Requested: []string{"lan"}}, []string{"lan"}},
-		"the network names its CIDR": {Request{Routing: Routing{ByNode: true, Named: []string{"10.0.0.0/24"}}, Requested: []string{"lan"}}, []string{"lan"}},
-		"the network has its space":  {Request{Routing: routed, AddressSpace: "blue"}, []string{"space"}},
+		"a routed interface":         {Request{Requester: withRouting(routed)}, []string{"marked"}},
+		"an annotation names it":     {Request{Requester: withRouting(routed), Requested: []string{"lan"}}, nil},
+		"the network names another":  {Request{Requester: withRouting(Routing{ByNode: true, Named: []string{"marked"}}), Requested: []string{"lan"}}, nil},
+		"the network names it":       {Request{Requester: withRouting(Routing{ByNode: true, Named: []string{"lan"}}), Requested: []string{"lan"}}, []string{"lan"}},
+		"the network names its CIDR": {Request{Requester: withRouting(Routing{ByNode: true, Named: []string{"10.0.0.0/24"}}), Requested: []string{"lan"}}, []string{"lan"}},
+		"the network has its space":  {Request{Requester: Requester{Link: Link{Routing: routed}, AddressSpace: "blue"}}, []string{"space"}},
 	} {
 		tt.request.Family, tt.request.Use = V4, UseWorkload
 		selection := Select(pools, tt.request)
@@ -133,15 +133,15 @@ func TestSecondaryInterfaceOnALANGetsThePodNetworksPoolOnlyOnRequest(t *testing.
 		request Request
 		want    string
 	}{
-		"beside a LAN pool":       {"lan marked nat", Request{Routing: onLAN}, "lan"},
-		"that is disabled":        {"disabled marked", Request{Routing: onLAN}, ""},
-		"that is Manual":          {"manual marked", Request{Routing: onLAN}, "marked"},
-		"of the other family":     {"v6 marked", Request{Routing: onLAN}, "marked"},
-		"without a LAN pool":      {"marked", Request{Routing: onLAN}, "marked"},
-		"by its name":             {"lan marked", Request{Routing: onLAN, Requested: []string{"marked"}}, "marked"},
-		"by one of its addresses": {"lan marked", Request{Routing: onLAN, Addr: netip.MustParseAddr("10.1.0.9")}, "lan marked"},
+		"beside a LAN pool":       {"lan marked nat", Request{Requester: withRouting(onLAN)}, "lan"},
+		"that is disabled":        {"disabled marked", Request{Requester: withRouting(onLAN)}, ""},
+		"that is Manual":          {"manual marked", Request{Requester: withRouting(onLAN)}, "marked"},
+		"of the other family":     {"v6 marked", Request{Requester: withRouting(onLAN)}, "marked"},
+		"without a LAN pool":      {"marked", Request{Requester: withRouting(onLAN)}, "marked"},
+		"by its name":             {"lan marked", Request{Requester: withRouting(onLAN), Requested: []string{"marked"}}, "marked"},
+		"by one of its addresses": {"lan marked", Request{Requester: withRouting(onLAN), Addr: netip.MustParseAddr("10.1.0.9")}, "lan marked"},
 		"the first interface":     {"lan marked", Request{}, "lan marked"},
-		"a routed interface":      {"lan marked", Request{Routing: Routing{IsSecondary: true, ByNode: true}}, "marked"},
+		"a routed interface":      {"lan marked", Request{Requester: withRouting(Routing{IsSecondary: true, ByNode: true})}, "marked"},
 	} {
 		tt.request.Family, tt.request.Use = V4, UseWorkload
 		var got []string
@@ -153,3 +153,5 @@ func TestSecondaryInterfaceOnALANGetsThePodNetworksPoolOnlyOnRequest(t *testing.
 		}
 	}
 }
+
+func withRouting(r Routing) Requester { return Requester{Link: Link{Routing: r}} }

@@ -83,9 +83,3 @@ func CheckNoMACConflict(e, other MACEntry) error {
 	}
 	return fmt.Errorf("%s has two MAC addresses: it is listed for %s and for %s; remove one of them", e.Addr, other, e)
 }
-
-// IsFamilyStatic reports whether the addresses that a request names decide about this family. Reserved ones leave the other
-// family to automatic assignment, as a DHCP reservation does.
-func IsFamilyStatic(family Family, named []netip.Addr, areReserved bool) bool {
-	return slices.ContainsFunc(named, func(addr netip.Addr) bool { return !areReserved || FamilyOf(addr) == family })
-}

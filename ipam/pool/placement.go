@@ -13,7 +13,7 @@ type Placement struct {
 	Node Node
 	// Namespace is nil if the caller does not know the namespace. Then the namespaceSelector is not checked.
 	Namespace *Namespace
-	// NeedGateway, BlockMask and Segment describe the network, as in [Request].
+	// NeedGateway, BlockMask and Segment describe the network, as in [Link].
 	NeedGateway, BlockMask, Segment bool
 	StrictAffinity                  bool
 }

@@ -132,6 +132,16 @@ func SplitReference(want string) (poolName, rangeName string) {
 	return poolName, rangeName
 }
 
+// WithoutRanges returns the pools that the references name.
+func WithoutRanges(references []string) (pools []string) {
+	for _, reference := range references {
+		if name, _ := SplitReference(reference); !slices.Contains(pools, name) {
+			pools = append(pools, name)
+		}
+	}
+	return pools
+}
+
 // spansOutside returns the addresses of cidr that are in none of the ranges, as merged spans.
 func spansOutside(cidr netip.Prefix, ranges []AddressRange) []span {
 	var inside []span

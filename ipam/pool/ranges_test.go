@@ -67,7 +67,7 @@ func TestSelectRanges(t *testing.T) {
 		AddressRange{Name: "web", Addresses: []Interval{"10.0.0.40"}, PodSelector: "app=web", AssignmentMode: Automatic},
 		AddressRange{Name: "edge", Addresses: []Interval{"10.0.0.50"}, AllowedUses: []Use{UseLoadBalancer}, AssignmentMode: Automatic},
 	)))
-	web := func(r *Request) { r.Owner = Owner{"web-0", map[string]string{"app": "web"}} }
+	web := func(r *Request) { r.OwnerName, r.OwnerLabels = "web-0", map[string]string{"app": "web"} }
 	at := func(a string) func(*Request) { return func(r *Request) { r.Addr = netip.MustParseAddr(a) } }
 	const all = "10.0.0.10-10.0.0.19 db team-y web edge"
 	for _, c := range []struct {

@@ -12,48 +12,17 @@ import (
 	"github.com/allod/allod/internal/labels"
 )
 
-// Node is the node of a request; empty for a virtual home. Nil labels are unknown: only the empty
-// selector matches them, "!x" does not.
-type Node struct {
-	Name   string
-	Labels map[string]string
-}
-
-// Namespace is the namespace of the owner; empty for owners without one. Nil
-// labels are unknown ones, as for Node.
-type Namespace struct {
-	Name   string
-	Labels map[string]string
-}
-
-// Owner is the pod or the Service of a request, for the selectors of ranges. Nil labels are unknown
-// ones, as for Node.
-type Owner struct {
-	Name   string
-	Labels map[string]string
-}
-
-// Request describes for whom and for which purpose addresses are wanted.
+// Request asks [Select] for the pools of one family.
 type Request struct {
-	Family      Family
-	Requested   []string // names or CIDRs of pools, or "pool/range", best first; empty: every Automatic pool
-	Network     string   // the network that the addresses are for, or ""
-	Use         Use
-	Node        Node
-	Namespace   Namespace
-	NeedGateway bool // the main plugin cannot work without a gateway
-	BlockMask   bool // addresses are given with the mask of their block
-	Segment     bool // the interface is on a layer-2 segment: the pool, or with BlockMask the block
+	Requester
+	Family    Family
+	Requested []string // names or CIDRs of pools, or "pool/range", best first; empty: every Automatic pool
+	// Addr, if valid, is the address that the request names. Then only the range with this address counts.
+	Addr        netip.Addr
 	NodeNetwork bool // the node agents build the tunnels that pools ask for
 	// ReservedStart and ReservedEnd count the ordinals that the node keeps for itself at both ends
 	// of each block. A block needs more ordinals than that.
 	ReservedStart, ReservedEnd int
-	Owner                      Owner
-	// Addr, if valid, is the address that the request names. Then only the range with this address counts.
-	Addr netip.Addr
-	// AddressSpace is the space of the network. A request in a space needs not name its Manual pools.
-	AddressSpace string
-	Routing      Routing
 }
 
 // Skipped says why a pool, or a requested name or CIDR, serves nothing.

@@ -73,9 +73,9 @@ func (s *Selection) checkRange(p Pool, candidate AddressRange, r Request) string
 	if uses := p.Spec.UsesOf(candidate); !slices.Contains(uses, r.Use) {
 		return fmt.Sprintf("%s does not allow the use %s (allowedUses %v)", prefix, r.Use, uses)
 	}
-	reason, _ := checkSelector("podSelector", candidate.PodSelector, "pod", r.Owner.Name, r.Owner.Labels)
+	reason, _ := checkSelector("podSelector", candidate.PodSelector, "pod", r.OwnerName, r.OwnerLabels)
 	if r.Use == UseLoadBalancer {
-		reason, _ = checkSelector("serviceSelector", candidate.ServiceSelector, "Service", r.Owner.Name, r.Owner.Labels)
+		reason, _ = checkSelector("serviceSelector", candidate.ServiceSelector, "Service", r.OwnerName, r.OwnerLabels)
 	}
 	if reason == "" {
 		var unknown bool

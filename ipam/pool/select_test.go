@@ -45,11 +45,11 @@ func gatewayFixed(p *Pool) { p.Spec.Gateway.Addr = p.Spec.CIDR.Addr().Next() }
 // request returns a workload's request for IPv4 on node-a of zone a in namespace
 // shop of team x, changed by the edits.
 func request(edits ...func(*Request)) Request {
-	r := Request{
-		Family: V4, Use: UseWorkload,
+	r := Request{Family: V4, Requester: Requester{
+		Use:       UseWorkload,
 		Node:      Node{"node-a", map[string]string{"zone": "a"}},
 		Namespace: Namespace{"shop", map[string]string{"team": "x"}},
-	}
+	}}
 	for _, e := range edits {
 		e(&r)
 	}

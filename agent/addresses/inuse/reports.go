@@ -142,7 +142,8 @@ func listNetworksOf(pod kube.PodState, r withheld.Report) (networks []multus.Net
 
 // IsAdmitted reports whether the selectors let a pod have addr of p as a static address. Unknown labels match no selector.
 func IsAdmitted(p pool.Pool, addr netip.Addr, pod kube.PodState, namespaceLabels map[string]string) bool {
-	return permit.Request{
-		Use: pool.UseWorkload, Namespace: pool.Namespace{Name: pod.Namespace, Labels: namespaceLabels}, Owner: pool.Owner{Name: pod.Name, Labels: pod.Labels},
-	}.IsAdmitted(p, addr)
+	requester := pool.Requester{
+		Use: pool.UseWorkload, Namespace: pool.Namespace{Name: pod.Namespace, Labels: namespaceLabels}, OwnerName: pod.Name, OwnerLabels: pod.Labels,
+	}
+	return permit.Request{Requester: requester}.IsAdmitted(p, addr)
 }

@@ -67,18 +67,11 @@ func (f HealthFacts) parseNetworks() map[string]podnetwork.Network {
 
 // listRequests returns a request for each address family of a network, if Allod serves it.
 func listRequests(n podnetwork.Network) (requests []pool.Request) {
-	add := n.Request
-	r := pool.Request{
-		Network: add.Network, Use: pool.UseWorkload, AddressSpace: add.AddressSpace,
-		NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment, Routing: serve.RoutingOf(add),
-	}
-	if add.Num4 > 0 {
-		r.Family, r.Requested = pool.V4, add.Pools4
-		requests = append(requests, r)
-	}
-	if add.Num6 > 0 {
-		r.Family, r.Requested = pool.V6, add.Pools6
-		requests = append(requests, r)
+	r := serve.RequestOf(n.Request)
+	for _, family := range []pool.Family{pool.V4, pool.V6} {
+		if r.Of(family).Count > 0 {
+			requests = append(requests, r.ToSelect(family))
+		}
 	}
 	return requests
 }
@@ -87,7 +80,7 @@ func listRequests(n podnetwork.Network) (requests []pool.Request) {
 func (f HealthFacts) findIrreplaceablePools(demands []demand, isFull map[poolPart]bool) map[poolPart][]string {
 	if f.isEmbedded { // The network configurations of a host are unknown, so assume the default for each family.
 		for _, family := range []pool.Family{pool.V4, pool.V6} {
-			r := pool.Request{Family: family, Use: pool.UseWorkload}
+			r := pool.Request{Requester: pool.Requester{Use: pool.UseWorkload}, Family: family}
 			demands = append(demands, demand{r, pool.Select(f.snapshot.value.Pools, r)})
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/kubeobjects"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/plaintext"
@@ -62,8 +63,8 @@ func (f HealthFacts) addMisfittingIPs(p *Part) {
 // exists, the network is at fault, and has its own finding.
 func (f HealthFacts) isOutsideNetwork(definition string, addr netip.Addr) bool {
 	network := f.definitions.value[definition]
-	lacksPools := len(network.Request.Pools4)+len(network.Request.Pools6) > 0 && len(f.describePoolsOf(definition)) == 0
-	return network.IsServed() && !lacksPools && !podrequest.IsInPoolsOf(network.Request, addr, f.snapshot.value.AllPools())
+	lacksPools := len(network.Request.ListPools()) > 0 && len(f.describePoolsOf(definition)) == 0
+	return network.IsServed() && !lacksPools && !podrequest.IsInPoolsOf(serve.RequestOf(network.Request), addr, f.snapshot.value.AllPools())
 }
 
 // addMisfittingReservations warns of the interfaces whose MAC reservation lies outside the pools of their network, as after a

@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/health/catalog"
 	"github.com/allod/allod/agent/health/nodecheck"
 	"github.com/allod/allod/agent/kube/podnetwork"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/plaintext"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
@@ -123,7 +124,7 @@ func (f HealthFacts) describeInvalid(definition string) string {
 func (f HealthFacts) describePoolsOf(definition string) (sentences []string) {
 	r := f.definitions.value[definition].Request
 	for _, p := range f.snapshot.value.AllPools() {
-		if p.Named(slices.Concat(r.Pools4, r.Pools6)) {
+		if p.Named(r.ListPools()) {
 			sentences = append(sentences, fmt.Sprintf("Network %s uses pool %s, which is %s.", definition, p.Name, p.Spec.CIDR))
 		}
 	}
@@ -139,11 +140,7 @@ func (f HealthFacts) addDefinition(p *Part, earlier causes, name string) {
 	}
 	r := network.Request
 	f.addRouterUsers(p, name)
-	ignored, family := r.Pools6, pool.V6
-	if r.Num6 > 0 {
-		ignored, family = r.Pools4, pool.V4
-	}
-	if len(ignored) > 0 && min(r.Num4, r.Num6) == 0 {
+	if family, ignored := serve.RequestOf(r).FindIgnoredPools(); len(ignored) > 0 {
 		p.add(Finding{
 			Code: "NetworkIgnoresPools", Pools: ignored, Command: editDefinitionCommand(name),
 			Cause: fmt.Sprintf("Network %s names the %s %s, but asks for no %[2]s address.", name, family, nameAll("pool", ignored)),
@@ -191,7 +188,7 @@ func (f HealthFacts) addUnsearchedPlugins(p *Part) {
 // ListNetworksOfPool returns the secondary networks that name a pool, or have pods with its IPs.
 func (f HealthFacts) ListNetworksOfPool(p pool.Pool) (names []string) {
 	for _, n := range f.definitions.value {
-		if named := slices.Concat(n.Request.Pools4, n.Request.Pools6); len(named) > 0 && p.Named(named) {
+		if named := n.Request.ListPools(); len(named) > 0 && p.Named(named) {
 			names = append(names, n.Name)
 		}
 	}

@@ -49,7 +49,7 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 	known := knownFacts{LiveReader: live, k: k}
 	for a, places := range byName {
 		i := interfaceCase{places: places}
-		i.request.AddRequest, i.isAssumed = k.findConfiguration(configured, a, places)
+		i.request.Sent, i.isAssumed = k.findConfiguration(configured, a, places)
 		if i.isAssumed && block.IsRebuilt(places[0].Slot) {
 			continue // A record from the pod's status may have the IP of another plugin.
 		}
@@ -57,12 +57,12 @@ func (k requestCase) readInterfaces(ctx context.Context, live podrequest.LiveRea
 		all = append(all, i)
 	}
 	slices.SortFunc(all, func(x, y interfaceCase) int {
-		return cmp.Or(cmp.Compare(x.request.IfName, y.request.IfName), cmp.Compare(x.request.Network, y.request.Network))
+		return cmp.Or(cmp.Compare(x.request.Sent.IfName, y.request.Sent.IfName), cmp.Compare(x.request.Sent.Network, y.request.Sent.Network))
 	})
 
 	var read []interfaceCase
 	for _, i := range all {
-		sent := i.request.AddRequest
+		sent := i.request.Sent
 		sent.Pod = agentapi.Pod{Namespace: namespace, Name: k.name}
 		reader := podrequest.Reader{
 			Node: cmp.Or(k.pod.Node, k.node.Name), Objects: known, Sandboxes: known, Live: known, ListPools: known.listPools,
@@ -127,7 +127,7 @@ func (k requestCase) findConfiguration(configured []agentapi.AddRequest, a agent
 // listNetworkRows returns the annotations that apply to each interface.
 func listNetworkRows(interfaces []interfaceCase) (rows []NetworkRow) {
 	for _, i := range interfaces {
-		row := NetworkRow{Interface: i.request.IfName, Network: i.request.Network, Asks: i.request.DescribeAnnotations()}
+		row := NetworkRow{Interface: i.request.Sent.IfName, Network: i.request.Sent.Network, Asks: i.request.DescribeAnnotations()}
 		if i.refusal != "" {
 			row.Asks = []string{i.refusal}
 		} else {
@@ -143,8 +143,8 @@ func listNetworkRows(interfaces []interfaceCase) (rows []NetworkRow) {
 func explainSkippedLANs(r podrequest.Request, networks []agentapi.AddRequest) (all []Finding) {
 	for _, p := range r.LeftToLANs {
 		if !podrequest.JoinsLAN(networks, p) {
-			all = append(all, Finding{What: "the annotation of namespace " + r.Pod.Namespace + " is skipped for pool " + p.Name +
-				", because " + r.IfName + " gets no IP of a LAN pool, and no other interface is on that LAN"})
+			all = append(all, Finding{What: "the annotation of namespace " + r.Sent.Pod.Namespace + " is skipped for pool " + p.Name +
+				", because " + r.Sent.IfName + " gets no IP of a LAN pool, and no other interface is on that LAN"})
 		}
 	}
 	return all

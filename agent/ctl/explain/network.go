@@ -85,7 +85,7 @@ func (n *podNetwork) describeRequest() {
 	if n.request.Num6 > 0 {
 		n.Families = append(n.Families, pool.V6.String())
 	}
-	n.Pools = slices.Concat(n.request.Pools4, n.request.Pools6)
+	n.Pools = n.request.ListPools()
 	n.AddressSpace = n.request.AddressSpace
 }
 

@@ -29,8 +29,8 @@ func listAddrsOfMACs(s snapshot.Snapshot, macs map[string]string) (addrs []netip
 // listReservedAddrs returns the addresses that the interfaces would get from MAC reservations.
 func listReservedAddrs(interfaces []interfaceCase) (addrs []netip.Addr) {
 	for _, i := range interfaces {
-		if i.request.IsReservedForMAC {
-			addrs = append(addrs, i.request.Addrs...)
+		if i.request.Has(choice.Reserved) {
+			addrs = append(addrs, i.request.ListFixed()...)
 		}
 	}
 	return addrs
@@ -47,26 +47,22 @@ func (k requestCase) explainNextStart(interfaces []interfaceCase) (all findings,
 			afterRestart = survivesNot
 			continue
 		}
-		decision := k.decideNextStart(i)
+		start := k.predictNextStart(i)
 		for _, at := range i.places {
-			next := findIP(decision, at.Addr)
-			if f := k.explainMAC(i.request.IfName, at); f.What != "" {
+			next := start.findIP(at.Addr)
+			if f := k.explainMAC(i.request.Sent.IfName, at); f.What != "" {
 				all.addAll(f)
 			}
 			if f := k.explainReservation(i.request, at, next); f.What != "" {
 				all.addAll(f)
 			}
-			if k.findObstacle(i.request, next) != "" || k.isReplaced(i.request, at, next) {
+			isReplaced := next.Addr != at.Addr && (next.Source == choice.Reserved || start.wouldFind(at.Addr))
+			if k.findObstacle(i.request, next) != "" || isReplaced {
 				afterRestart = survivesNot
 			}
 		}
 	}
 	return all, afterRestart
-}
-
-// isReplaced reports whether the next start gets the IP next in place of one that would otherwise stay.
-func (k requestCase) isReplaced(r podrequest.Request, at snapshot.Place, next choice.IP) bool {
-	return next.Addr != at.Addr && (next.Source == choice.Reserved || k.isKeptForNextStart(r, at))
 }
 
 // explainReservation compares an address with the MAC reservation of its interface, whose next start gets the IP next. It
@@ -78,7 +74,7 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 	entries := pool.ListEntriesOfMAC(k.s.In(at.AddressSpace).Reservations, r.MAC)
 	entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return e.Addr.Is4() != at.Addr.Is4() })
 	compare := func(e pool.MACEntry) string {
-		return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", r.IfName, at.Addr, e.Addr, e.Reservation, e.MAC)
+		return fmt.Sprintf("interface %s has %s, and not %s, which IPReservation %s reserves for its MAC address %s", r.Sent.IfName, at.Addr, e.Addr, e.Reservation, e.MAC)
 	}
 	isListed := slices.ContainsFunc(entries, func(e pool.MACEntry) bool { return e.Addr == at.Addr })
 
@@ -103,7 +99,7 @@ func (k requestCase) explainReservation(r podrequest.Request, at snapshot.Place,
 	switch {
 	case len(entries) == 0 || isListed:
 		return Finding{}
-	case len(r.Addrs) > 0 && !r.IsReservedForMAC:
+	case r.Has(choice.Named):
 		return Finding{
 			What:   compare(entries[0]) + ", because " + describeNaming(r) + " names the IP, and that wins",
 			Action: "To use the reserved IP, remove that request, and restart the pod or the VM.",
@@ -122,12 +118,9 @@ func (k requestCase) findObstacle(r podrequest.Request, ip choice.IP) string {
 		return ""
 	}
 	reservations, pools := k.s.In(r.AddressSpace).Reservations, k.listPools()
-	lead := fmt.Sprintf("%s is reserved for the MAC address of interface %s, but ", ip.Addr, r.IfName)
-	request := pool.Request{
-		Family: ip.Family, Requested: poolsContaining(k.s.In(r.AddressSpace).Pools, []netip.Addr{ip.Addr}, ip.Family), Addr: ip.Addr,
-		Network: r.Network, AddressSpace: r.AddressSpace, Use: pool.UseWorkload,
-		Node: k.node, Namespace: r.Namespace, Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},
-	}
+	lead := fmt.Sprintf("%s is reserved for the MAC address of interface %s, but ", ip.Addr, r.Sent.IfName)
+	request := r.ToSelect(ip.Family)
+	request.Node, request.Addr, request.Requested = k.node, ip.Addr, poolsContaining(k.s.In(r.AddressSpace).Pools, []netip.Addr{ip.Addr})
 	if len(request.Requested) == 0 {
 		return lead + "the edit that adds it to its pool is not active"
 	}

@@ -231,7 +231,7 @@ func TestTargetOfAMigrationHasTheIPOfItsGuest(t *testing.T) {
 	at := snapshot.Place{Addr: netip.MustParseAddr("10.1.0.21")}
 	at.Slot.Active, at.Slot.Alternate = block.Owner{PodUID: "source"}, block.Owner{PodUID: "target", MigrationUID: "m"}
 	var i interfaceCase
-	i.request.Num4, i.request.Addrs, i.request.IsReservedForMAC = 1, []netip.Addr{netip.MustParseAddr("10.1.0.6")}, true
+	i.request.V4.Count, i.request.Fixed = 1, []choice.FixedIP{{Addr: netip.MustParseAddr("10.1.0.6"), Source: choice.Reserved}}
 	if got := (requestCase{pod: kube.Meta{UID: "target"}}).findSource(i, at); got != choice.Guest {
 		t.Errorf("got %q", got)
 	}

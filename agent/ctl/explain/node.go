@@ -175,7 +175,7 @@ func (h nodeHealth) selectPools(s snapshot.Snapshot, n podNetwork) (selections [
 	for i, p := range pools {
 		pools[i].Spec = p.Spec.WithoutOwnerSelectors()
 	}
-	for _, r := range poolRequests(s, serve.AddInput{AddRequest: n.request, Routing: serve.RoutingOf(n.request)}, pool.Node{Name: h.Name, Labels: h.Labels}) {
+	for _, r := range poolRequests(s, serve.RequestOf(n.request), pool.Node{Name: h.Name, Labels: h.Labels}) {
 		selections = append(selections, pool.Select(pools, r))
 	}
 	return selections

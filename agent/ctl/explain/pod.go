@@ -212,7 +212,7 @@ func readRequest(ctx context.Context, c *store.Cluster, part *store.Part, k *pod
 		isWaiting := len(e.Reports) == 0 && !slices.ContainsFunc(e.Addresses, isOfRunningPod)
 		if err == nil && isWaiting { // Of other pods only the eligible pools are shown.
 			k.add, err = completeRehearsal(ctx, c, live, part, *k, e.Pod)
-			e.WouldGet = k.add.listOffered(part.Snapshot())
+			e.WouldGet = k.add.listOffered()
 			if len(k.add.request.LeftToLANs) > 0 {
 				networks, _ := podrequest.ReadNetworks(ctx, live, k.add.request.Meta) // Multus reports a network that cannot be read.
 				e.Findings.addAll(explainSkippedLANs(k.add.request, networks)...)

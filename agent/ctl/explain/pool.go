@@ -173,7 +173,7 @@ func readPodsWaitingForPool(ctx context.Context, c *store.Cluster, part *store.P
 			continue // The pod was deleted, or has an invalid annotation and waits for no pool.
 		}
 		host := pool.Node{Name: w.Node, Labels: node.Labels}
-		if slices.ContainsFunc(poolRequests(k.s, asked.AddInput, host), k.isWantedBy) {
+		if slices.ContainsFunc(poolRequests(k.s, asked.Request, host), k.isWantedBy) {
 			k.waiting = append(k.waiting, w)
 		}
 	}

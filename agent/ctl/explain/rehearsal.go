@@ -17,6 +17,7 @@ import (
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/cni/serve"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/datastore"
@@ -63,11 +64,11 @@ func rehearseAdd(ctx context.Context, c *store.Cluster, live podrequest.LiveRead
 	}
 	labels, _ := attacher.Pods.NodeLabels(ctx) // without labels a selector matches nothing, and pool.Select says so
 	space := serve.Space{Name: sent.AddressSpace, Self: pool.Node{Name: pod.Node}, IPAM: lib, ReadLabels: attacher.Pods.NodeLabels}
-	outcome, err := space.Allocate(ctx, sent, podattach.Pod{Attacher: attacher, Request: request}, serve.Terms{})
+	outcome, err := space.Allocate(ctx, podattach.Pod{Attacher: attacher, Request: request}, serve.Terms{})
 	if store.IsForbidden(err) {
 		return addResult{}, err
 	}
-	requests := poolRequests(s, request.AddInput, pool.Node{Name: pod.Node, Labels: labels})
+	requests := poolRequests(s, request.Request, pool.Node{Name: pod.Node, Labels: labels})
 	return addResult{request: request, requests: requests, assigned: outcome.Assigned, err: err}, nil
 }
 
@@ -79,41 +80,29 @@ func requestOfPod(n podNetwork, pod view.PodRow) agentapi.AddRequest {
 	return r
 }
 
-// poolRequests returns the input of pool.Select for each family of an ADD (INV-13). A static address can only
+// poolRequests returns the input of pool.Select for each family of an ADD (INV-13). A fixed address can only
 // come from a pool that contains it. The result is never nil.
-func poolRequests(s snapshot.Snapshot, add serve.AddInput, host pool.Node) []pool.Request {
+func poolRequests(s snapshot.Snapshot, add choice.Request, host pool.Node) []pool.Request {
 	requests := []pool.Request{}
 	for _, family := range []pool.Family{pool.V4, pool.V6} {
-		count, requested := add.Num4, add.Pools4
-		if family == pool.V6 {
-			count, requested = add.Num6, add.Pools6
+		r := add.ToSelect(family)
+		r.Node, r.NodeNetwork = host, s.Settings().NodeNetwork == datastore.NetworkEnabled
+		fixed := slices.DeleteFunc(add.ListFixed(), func(a netip.Addr) bool { return pool.FamilyOf(a) != family })
+		if len(fixed) > 0 {
+			r.Addr, r.Requested = fixed[0], poolsContaining(s.In(add.AddressSpace).Pools, fixed)
 		}
-		var static netip.Addr
-		if len(add.Addrs) > 0 {
-			requested = poolsContaining(s.In(add.AddressSpace).Pools, add.Addrs, family)
-			count = len(requested)
+		if add.Of(family).Count > 0 && (len(fixed) == 0 || len(r.Requested) > 0) {
+			requests = append(requests, r)
 		}
-		if i := slices.IndexFunc(add.Addrs, func(a netip.Addr) bool { return pool.FamilyOf(a) == family }); i >= 0 {
-			static = add.Addrs[i]
-		}
-		if count == 0 {
-			continue
-		}
-		requests = append(requests, pool.Request{
-			Family: family, Requested: requested, Network: add.Network, Use: pool.UseWorkload, Node: host, Namespace: add.Namespace,
-			Owner: pool.Owner{Name: add.Pod.Name, Labels: add.PodLabels}, Addr: static, AddressSpace: add.AddressSpace,
-			NeedGateway: add.NeedGateway, BlockMask: add.BlockMask, Segment: add.Segment, Routing: add.Routing,
-			NodeNetwork: s.Settings().NodeNetwork == datastore.NetworkEnabled,
-		})
 	}
 	return requests
 }
 
-// poolsContaining names the pools of a family that contain any of the addresses.
-func poolsContaining(pools []pool.Pool, addrs []netip.Addr, f pool.Family) []string {
+// poolsContaining names the pools that contain any of the addresses.
+func poolsContaining(pools []pool.Pool, addrs []netip.Addr) []string {
 	var names []string
 	for _, p := range pools {
-		if p.Family() == f && slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
+		if slices.ContainsFunc(addrs, p.Spec.CIDR.Contains) {
 			names = append(names, p.Name)
 		}
 	}
@@ -131,11 +120,11 @@ type PoolChoice struct {
 
 func poolChoices(selection pool.Selection) (choices []PoolChoice) {
 	for _, p := range selection.Pools {
-		choice := PoolChoice{Name: p.Name, Serves: true}
+		serving := PoolChoice{Name: p.Name, Serves: true}
 		for _, r := range p.Spec.Ranges {
-			choice.Ranges = append(choice.Ranges, r.String())
+			serving.Ranges = append(serving.Ranges, r.String())
 		}
-		choices = append(choices, choice)
+		choices = append(choices, serving)
 	}
 	for _, p := range selection.Skipped {
 		choices = append(choices, PoolChoice{Name: p.Pool, Why: p.Reason})

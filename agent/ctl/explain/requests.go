@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/internal/snapshot"
 	"github.com/allod/allod/ipam/block"
@@ -110,9 +111,9 @@ func (k requestCase) explainIneffective(ctx context.Context, live podrequest.Liv
 		case !hasGot:
 			all.add(fmt.Sprintf("no interface has got %s, which %s asks for", asked.Addr, asked.By),
 				"An annotation counts when the pod starts, and an entry for a network replaces all other annotations there. Correct it, and restart the pod or the VM.")
-		case i >= 0 && !podrequest.IsInPoolsOf(networks[i], asked.Addr, k.s.AllPools()):
+		case i >= 0 && !podrequest.IsInPoolsOf(serve.RequestOf(networks[i]), asked.Addr, k.s.AllPools()):
 			all.add(fmt.Sprintf("%s is outside the pools of network %q, so it may not work on %s", asked.Addr, on.Network, on.IfName),
-				"Choose an IP of "+strings.Join(slices.Concat(networks[i].Pools4, networks[i].Pools6), ", ")+" in "+asked.By+".")
+				"Choose an IP of "+strings.Join(networks[i].ListPools(), ", ")+" in "+asked.By+".")
 		}
 	}
 	return all

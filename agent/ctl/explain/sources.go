@@ -3,7 +3,6 @@
 package explain
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -11,10 +10,11 @@ import (
 	"github.com/allod/allod/agent/ctl/output"
 	"github.com/allod/allod/agent/ctl/view"
 	"github.com/allod/allod/agent/node/podrequest"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/internal/snapshot"
-	"github.com/allod/allod/ipam/block"
+	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/pool"
 	"github.com/allod/allod/vmipam"
 )
@@ -22,76 +22,43 @@ import (
 // This file says which row of choice.Decide gives an interface its IP. No record has the row, so it is decided again from
 // the present facts.
 
-// factsOf returns the facts of a request, without the IPs that its owner has.
-func factsOf(r podrequest.Request) choice.InterfaceFacts {
-	return choice.InterfaceFacts{Num4: r.Num4, Num6: r.Num6}.WithRequest(r.Addrs, r.IsReservedForMAC)
+// nextStart is what a new start would give to an interface whose request is not refused.
+type nextStart struct {
+	facts    choice.InterfaceFacts
+	decision choice.Decision // zero if it refuses a kept IP
 }
 
-// judgeKept says whether the pools and ranges of r allow an address that it has. With hadRequested, a Manual pool must
-// still be named.
-func (k requestCase) judgeKept(r podrequest.Request, at snapshot.Place, hadRequested bool) permit.Verdict {
-	request := permit.Request{
-		Requested: r.Pools6, HadRequested: hadRequested, Use: pool.UseWorkload, Namespace: r.Namespace,
-		Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels}, Pools: k.s.In(at.AddressSpace).Pools,
-	}
-	if at.Addr.Is4() {
-		request.Requested = r.Pools4
-	}
-	if slices.Contains(r.Addrs, at.Addr) {
-		return request.Judge(at.Pool, at.Addr, permit.KeptStatic)
-	}
-	return request.Judge(at.Pool, at.Addr, permit.Kept)
-}
-
-// isKeptForNextStart reports whether the record of an address passes to the next pod.
-func (k requestCase) isKeptForNextStart(r podrequest.Request, at snapshot.Place) bool {
-	if r.Meta.Launcher != nil {
-		return at.Slot.Type == block.VM && (k.s.Settings().KubeVirtVMAddressPersistence || at.Slot.Active.Keeper.IsClaim())
-	}
-	return r.Keeping.Keeper != "" && at.Slot.IsSticky()
-}
-
-// decideNextStart returns what a new start would give to an interface whose request is not refused.
-func (k requestCase) decideNextStart(i interfaceCase) choice.Decision {
-	facts := factsOf(i.request)
+// predictNextStart asks the packages that serve the ADD what they would know about the interface's addresses.
+func (k requestCase) predictNextStart(i interfaceCase) (start nextStart) {
+	r := ipam.Request{Request: i.request.Request, Owner: serve.OwnerOf(i.request.Sent.Attachment, i.request.Sent.Pod)}
+	r.Owner.PodUID, r.Owner.ContainerID = "next", "next"
+	var kept []ipam.Located
 	for _, at := range i.places {
-		if k.isKeptForNextStart(i.request, at) {
-			hadRequested := strings.Contains(at.Slot.Active.Named, pool.FamilyOf(at.Addr).String())
-			facts.Held = append(facts.Held, choice.Held{
-				Addr: at.Addr, IsOfInterface: true, IsSurelyOwn: true, Verdict: k.judgeKept(i.request, at, hadRequested),
-				IsForOtherInterface: choice.Covers(i.request.ForOtherInterfaces, at.Addr),
-			})
+		if at.Slot.Outlives() {
+			kept = append(kept, ipam.Located{Allocation: ipam.Allocation{Addr: at.Addr, Attributes: ipam.Attributes{Slot: at.Slot}}, Pool: at.Pool})
+			r.Owner.Keeper = at.Slot.Active.Keeper // A webhook adds a VM's IPAMClaim to each launcher, so the template lacks it.
 		}
 	}
-	decision, _ := choice.Decide(facts) // Only the node can refuse a held IP, and these facts say nothing about it.
-	return decision
+	switch space := k.s.In(r.AddressSpace); {
+	case i.request.Meta.Launcher != nil:
+		start.facts = vmipam.DescribeNextStart(r, *i.request.Meta.Launcher, kept, k.s.Settings(), space.Pools, space.Reservations)
+	case i.request.IsSticky:
+		start.facts = r.DescribeNextStart(kept, space.Pools, space.Reservations)
+	default:
+		start.facts.Request = r.Request
+	}
+	start.decision, _ = choice.Decide(start.facts)
+	return start
 }
 
-// findSource returns the row that gives the interface its address, or "" if a new start would not.
-func (k requestCase) findSource(i interfaceCase, at snapshot.Place) choice.Source {
-	if k.ownerAt(at).MigrationUID != "" { // The pod is the target of a migration, and waits for the guest.
-		facts := factsOf(i.request)
-		facts.GuestHasInterface, facts.Held = true, []choice.Held{{Addr: at.Addr, IsOfInterface: true, IsInGuest: at.Slot.Alternate.HasPod()}}
-		if decision, _ := choice.Decide(facts); decision.Keeps(at.Addr) {
-			return findIP(decision, at.Addr).Source
-		}
-	}
-	if i.refusal != "" {
-		return ""
-	}
-	ip := findIP(k.decideNextStart(i), at.Addr)
-	const hadRequested = true // an automatic IP comes from a Manual pool only if that is named
-	isPossibleByChance := ip.Source == choice.Automatic && !k.isKeptForNextStart(i.request, at) &&
-		k.judgeKept(i.request, at, hadRequested).Outcome == permit.Granted
-	if ip.Addr == at.Addr || isPossibleByChance {
-		return ip.Source
-	}
-	return ""
+// wouldFind reports whether the record of an address passes to the next pod.
+func (s nextStart) wouldFind(addr netip.Addr) bool {
+	return !s.facts.LacksPersistence() && slices.ContainsFunc(s.facts.Held, func(h choice.Held) bool { return h.Addr == addr })
 }
 
-// findIP returns the IP of a decision that is addr, or else one of the same family. It is zero if there is none.
-func findIP(d choice.Decision, addr netip.Addr) (found choice.IP) {
-	for _, ip := range d.IPs {
+// findIP returns the IP of the decision that is addr, or else one of the same family. It is zero if there is none.
+func (s nextStart) findIP(addr netip.Addr) (found choice.IP) {
+	for _, ip := range s.decision.IPs {
 		if ip.Addr == addr {
 			return ip
 		}
@@ -100,6 +67,29 @@ func findIP(d choice.Decision, addr netip.Addr) (found choice.IP) {
 		}
 	}
 	return found
+}
+
+// findSource returns the row that gives the interface its address, or "" if a new start would not.
+func (k requestCase) findSource(i interfaceCase, at snapshot.Place) choice.Source {
+	if awaitsGuest := k.ownerAt(at).MigrationUID != "" && at.Slot.Alternate.HasPod(); awaitsGuest {
+		return choice.Guest
+	}
+	if i.refusal != "" {
+		return ""
+	}
+	start := k.predictNextStart(i)
+	ip := start.findIP(at.Addr)
+	if ip.Addr == at.Addr || (ip.Source == choice.Automatic && !start.wouldFind(at.Addr) && k.isPossibleByChance(i.request, at)) {
+		return ip.Source
+	}
+	return ""
+}
+
+// isPossibleByChance reports whether an address lies in the pools and ranges from which r gets an automatic one.
+func (k requestCase) isPossibleByChance(r podrequest.Request, at snapshot.Place) bool {
+	request := r.ToPermit(pool.FamilyOf(at.Addr))
+	request.Pools, request.HadRequested = k.s.In(at.AddressSpace).Pools, true // a Manual pool must be named
+	return request.Judge(at.Pool, at.Addr, permit.Kept).Outcome == permit.Granted
 }
 
 func isRowOf(row view.HolderRow, at snapshot.Place) bool {
@@ -113,7 +103,7 @@ func (k requestCase) addSource(row *view.HolderRow, interfaces []interfaceCase) 
 			if isRowOf(*row, at) {
 				row.Source = k.findSource(i, at)
 				row.SourceDetails = describeSource(row.Source, i.request)
-				k.addMAC(row, i.request.IfName, at)
+				k.addMAC(row, i.request.Sent.IfName, at)
 			}
 		}
 	}
@@ -133,7 +123,7 @@ func describeSource(source choice.Source, r podrequest.Request) string {
 	case choice.Spare:
 		return "left over from another interface of the same owner"
 	case choice.Automatic:
-		if r.IsReservedForMAC { // By names the reservation for the other family
+		if r.Has(choice.Reserved) { // By names the reservation for the other family
 			return "chosen automatically"
 		}
 		return "chosen automatically" + output.Prefixed(" from the pools in ", r.By)
@@ -143,8 +133,8 @@ func describeSource(source choice.Source, r podrequest.Request) string {
 
 // describeNaming returns the annotation in which r names its addresses.
 func describeNaming(r podrequest.Request) string {
-	for _, asked := range podrequest.ListAllStatic(r.Pod.Name, r.Meta) {
-		if slices.Contains(r.Addrs, asked.Addr) && strings.Contains(r.By, asked.By) {
+	for _, asked := range podrequest.ListAllStatic(r.Sent.Pod.Name, r.Meta) {
+		if r.IsFixed(asked.Addr) && strings.Contains(r.By, asked.By) {
 			return asked.By
 		}
 	}
@@ -159,27 +149,13 @@ type OfferedIP struct {
 	details string // the source in words
 }
 
-// listOffered returns the IPs that the rehearsal has got. s has the records from before it.
-func (a addResult) listOffered(s snapshot.Snapshot) (offered []OfferedIP) {
+// listOffered returns the IPs that the rehearsal has got.
+func (a addResult) listOffered() (offered []OfferedIP) {
 	if a.err != nil {
 		return nil
 	}
-	facts := factsOf(a.request)
 	for _, got := range a.assigned.All() {
-		slot := s.In(a.request.AddressSpace).Find(got.Addr)[0].Slot
-		if slot.State != block.Allocated || !a.request.OutlivesPod() {
-			continue
-		}
-		isTarget := a.request.Meta.Launcher != nil && a.request.Meta.Launcher.MigrationUID != ""
-		facts.Held = append(facts.Held, choice.Held{
-			Addr: got.Addr, IsInGuest: isTarget && slot.Active.HasPod(),
-			IsOfInterface: cmp.Or(slot.Active.IfName, vmipam.FirstInterface) == vmipam.FirstInterface || slot.Active.Keeper.IsClaim(),
-		})
-	}
-	decision, _ := choice.Decide(facts) // The rehearsal has met no refusal.
-	for _, got := range a.assigned.All() {
-		source := findIP(decision, got.Addr).Source
-		offered = append(offered, OfferedIP{Address: got.Addr, Source: source, details: describeSource(source, a.request)})
+		offered = append(offered, OfferedIP{Address: got.Addr, Source: got.Source, details: describeSource(got.Source, a.request)})
 	}
 	return offered
 }

@@ -78,7 +78,7 @@ func (w *world) listStranded(r *addrRange) []*network {
 func (w *world) noteUnsaved(plan *migrations.Plan) {
 	for _, o := range w.definitions {
 		request := podnetwork.ParseDefinition(configOf(o), o.GetName()).Request
-		named := slices.Concat(request.Pools4, request.Pools6)
+		named := request.ListPools()
 		isReturned := func(r *addrRange) bool { return len(named) > 0 && r.pool.Named(named) }
 		kind, _ := findManager(o)
 		if _, isSaved := o.GetAnnotations()[configKey]; (!isSaved || kind != "") && slices.ContainsFunc(w.rangesToReturn(), isReturned) {

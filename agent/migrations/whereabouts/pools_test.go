@@ -121,7 +121,7 @@ func TestEachNetworkKeepsExactlyItsAddresses(t *testing.T) {
 			rt.Fatal(err)
 		}
 		for _, n := range w.networks {
-			selected := pool.Select(pool.DecideStatus([]pool.Pool{p}, nil), pool.Request{Family: pool.V4, Use: pool.UseWorkload, Requested: ipamOf(t, w, n).IPv4Pools})
+			selected := pool.Select(pool.DecideStatus([]pool.Pool{p}, nil), pool.Request{Requester: pool.Requester{Use: pool.UseWorkload}, Family: pool.V4, Requested: ipamOf(t, w, n).IPv4Pools})
 			unassignable := pool.NewUnassignable(selected.Pools[0], nil)
 			for a := addr("10.1.0.1"); a != addr("10.1.0.31"); a = a.Next() {
 				if want := n.spans[0].usable.Contains(a); unassignable.Contains(a) == want {

@@ -106,7 +106,7 @@ func (s *scene) listForServices(named string) (got []netip.Addr) {
 
 // listForPods returns the addresses that pods can get if their network names these pools, with their masks.
 func (s *scene) listForPods(named []string) (got []string) {
-	for _, p := range pool.Select(s.allod.Pools, pool.Request{Family: pool.V4, Use: pool.UseWorkload, Requested: named}).Pools {
+	for _, p := range pool.Select(s.allod.Pools, pool.Request{Requester: pool.Requester{Use: pool.UseWorkload}, Family: pool.V4, Requested: named}).Pools {
 		unassignable := pool.NewUnassignable(p, nil)
 		for a := p.Spec.CIDR.Addr(); p.Spec.CIDR.Contains(a); a = a.Next() {
 			if !unassignable.Contains(a) {

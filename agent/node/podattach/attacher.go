@@ -34,7 +34,7 @@ type Attacher struct {
 }
 
 // Attach gives the interface of p the addresses that r asks for.
-func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.AttachRequest) (got ipam.Assigned, err error) {
+func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.Request) (got ipam.Assigned, err error) {
 	claim, hasClaim, err := a.readClaim(ctx, p)
 	if err != nil {
 		return got, err
@@ -49,7 +49,7 @@ func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.Attac
 	case p.Keeping.Keeper != "":
 		got, err = a.attachSticky(ctx, p, r)
 	default:
-		got, err = a.IPAM.Attach(ctx, r)
+		got, err = a.IPAM.AttachInterface(ctx, r)
 	}
 
 	if hasClaim && !a.DryRun && !isWaitingForOtherPod(err) {
@@ -62,9 +62,8 @@ func (a Attacher) Attach(ctx context.Context, p podrequest.Request, r ipam.Attac
 }
 
 // attachVM serves the ADD of a launcher.
-func (a Attacher) attachVM(ctx context.Context, p podrequest.Request, r ipam.AttachRequest) (ipam.Assigned, error) {
-	r.ListGuestAddrs = func(ctx context.Context) ([]netip.Addr, error) { return a.Pods.ListGuestAddrs(ctx, p) }
-	got, err := a.VMs.Attach(ctx, knownInstance{a.Pods.Live, p.VMI}, *p.Meta.Launcher, r)
+func (a Attacher) attachVM(ctx context.Context, p podrequest.Request, r ipam.Request) (ipam.Assigned, error) {
+	got, err := a.VMs.Attach(ctx, knownInstance{a.Pods.Live, p.VMI}, *p.Meta.Launcher, r, a.Pods.NewReportReader(p))
 	if errors.Is(err, vmipam.ErrCannotMigrate) {
 		err = &agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}
 	}

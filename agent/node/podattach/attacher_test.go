@@ -102,7 +102,7 @@ func attach(t *testing.T, a Attacher, r agentapi.AddRequest) (none agentapi.AddR
 		return none, err
 	}
 	space := serve.Space{Self: pool.Node{Name: "n1"}, IPAM: a.IPAM, ReadLabels: a.Pods.NodeLabels}
-	outcome, err := space.Allocate(t.Context(), r, Pod{a, p}, serve.Terms{})
+	outcome, err := space.Allocate(t.Context(), Pod{a, p}, serve.Terms{})
 	return outcome.Reply, err
 }
 

@@ -415,7 +415,7 @@ func (w *crossingCluster) add(p *crossingPod, n nic) (got, probed []netip.Addr, 
 		return nil, nil, err
 	}
 	space := serve.Space{Self: pool.Node{Name: p.Node}, IPAM: w.lib, ReadLabels: a.Pods.NodeLabels}
-	outcome, err := space.Allocate(ctx, r, Pod{a, request}, serve.Terms{})
+	outcome, err := space.Allocate(ctx, Pod{a, request}, serve.Terms{})
 	reply := outcome.Reply
 	for _, address := range reply.Addresses {
 		got = append(got, address.Addr)

@@ -14,6 +14,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/node/podrequest"
 	"github.com/allod/allod/internal/problem"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/vmipam"
 )
@@ -22,7 +23,7 @@ import (
 
 // explainInUse adds advice to the error of a pod whose static address is in use. If a read fails, the error stays as it is.
 func (a Attacher) explainInUse(ctx context.Context, p podrequest.Request, err error) error {
-	for _, addr := range p.Addrs {
+	for _, addr := range p.ListFixed() {
 		record, _ := a.IPAM.AssignmentAttributes(ctx, addr)
 		if c, isKnown := a.readContest(ctx, p, addr, record.Slot); isKnown {
 			return c.explain(err)
@@ -33,12 +34,12 @@ func (a Attacher) explainInUse(ctx context.Context, p podrequest.Request, err er
 
 // readContest returns who keeps addr from p, if its record names another owner that can be read.
 func (a Attacher) readContest(ctx context.Context, p podrequest.Request, addr netip.Addr, record block.Slot) (_ contest, isKnown bool) {
-	pod, o := kube.PodState{Namespace: p.Pod.Namespace, Name: p.Pod.Name, Meta: p.Meta}, record.Active
+	pod, o := kube.PodState{Namespace: p.Sent.Pod.Namespace, Name: p.Sent.Pod.Name, Meta: p.Meta}, record.Active
 	isOwn := pod.Is(o.PodUID) || (record.Retained() && o.Namespace == pod.Namespace && o.Pod == pod.Name)
 	if record.State != block.Allocated || record.IsForeign() || isOwn {
 		return contest{}, false
 	}
-	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, isReserved: p.IsReservedForMAC, pod: pod}
+	c := contest{addr: addr, record: record, keeper: p.Keeping.Keeper, hasReplicaIPs: p.HasReplicaIPs, isReserved: p.Has(choice.Reserved), pod: pod}
 	err := a.readHolder(ctx, &c)
 	return c, err == nil
 }

@@ -98,7 +98,7 @@ func TestOnlyASuccessorWaitsForAnAddressThatOutlivesItsPod(t *testing.T) {
 			pod.Launcher = &vmipam.Launcher{VMI: tt.vm}
 		}
 		r := podrequest.Request{Meta: pod, Keeping: podrequest.Keeping{Keeper: tt.keeper}}
-		r.Pod.Namespace, r.Pod.Name = tt.namespace, tt.pod
+		r.Sent.Pod.Namespace, r.Sent.Pod.Name = tt.namespace, tt.pod
 		for promise, holder := range map[problem.Code]kube.PodState{
 			problem.OwnerEnding: {Meta: kube.Meta{UID: "old"}, Deleting: true}, problem.OwnerUnreachable: {},
 		} {
@@ -165,7 +165,7 @@ func TestAdviceNeedsAnotherKnownOwner(t *testing.T) {
 		a.Slot = block.Slot{State: block.Allocated, Type: block.Workload, Handle: "h", Active: block.Owner{Namespace: "shop", Pod: "db-1", PodUID: "old", Node: "n1"}}
 		tt.change(&a)
 		r := podrequest.Request{Meta: kube.Meta{UID: "new"}}
-		r.Pod.Namespace, r.Pod.Name = "shop", "db-0"
+		r.Sent.Pod.Namespace, r.Sent.Pod.Name = "shop", "db-0"
 		err := a.refuse(t, r)
 		if got, _ := problem.FindCause(err); got.Code != tt.want || !errors.Is(err, ipam.ErrAddressInUse) {
 			t.Errorf("%s: got %v for %v", name, got, err)

@@ -31,14 +31,14 @@ func (a Attacher) readClaim(ctx context.Context, p podrequest.Request) (_ ipamcl
 	if !keeper.IsClaim() {
 		return ipamclaim.Claim{}, false, nil
 	}
-	claim, err := a.Claims.Get(ctx, p.Pod.Namespace, keeper.Name())
+	claim, err := a.Claims.Get(ctx, p.Sent.Pod.Namespace, keeper.Name())
 	isForOtherNetwork := err == nil && claim.Network() != p.Network
 	if isForOtherNetwork {
 		err = fmt.Errorf("%w: IPAMClaim %s/%s is for network %q, and interface %s is on network %q; set spec.network to the name in the network's CNI configuration",
-			ipam.ErrInvalid, p.Pod.Namespace, keeper.Name(), claim.Network(), p.IfName, p.Network)
+			ipam.ErrInvalid, p.Sent.Pod.Namespace, keeper.Name(), claim.Network(), p.Sent.IfName, p.Network)
 	}
 	if err != nil && launcher != nil && (isForOtherNetwork || apierrors.IsForbidden(err) || isNameTooLongForClaim(launcher)) {
-		a.Log.WarnContext(ctx, "a VM gets its addresses without its IPAMClaim", "namespace", p.Pod.Namespace, "pod", p.Pod.Name, "err", err)
+		a.Log.WarnContext(ctx, "a VM gets its addresses without its IPAMClaim", "namespace", p.Sent.Pod.Namespace, "pod", p.Sent.Pod.Name, "err", err)
 		return claim, false, nil
 	}
 	return claim, err == nil, err

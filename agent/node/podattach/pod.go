@@ -21,7 +21,7 @@ type Pod struct {
 func (p Pod) Input() serve.AddInput { return p.Request.AddInput }
 
 // Attach implements serve.Pod.
-func (p Pod) Attach(ctx context.Context, r ipam.AttachRequest) (ipam.Assigned, []agentapi.OldLink, error) {
+func (p Pod) Attach(ctx context.Context, r ipam.Request) (ipam.Assigned, []agentapi.OldLink, error) {
 	got, err := p.Attacher.Attach(ctx, p.Request, r)
 	return got, nil, err
 }

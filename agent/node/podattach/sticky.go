@@ -29,7 +29,7 @@ const pinAdvice = `annotate the pod with ` + annotation.PinnedKey + `: "true" (i
 const adoptionWait = 5 * time.Minute
 
 // attachSticky serves the ADD of a pod whose addresses have a keeper.
-func (a Attacher) attachSticky(ctx context.Context, p podrequest.Request, r ipam.AttachRequest) (ipam.Assigned, error) {
+func (a Attacher) attachSticky(ctx context.Context, p podrequest.Request, r ipam.Request) (ipam.Assigned, error) {
 	r.Owner.Keeper, r.Owner.Retention = p.Keeping.Keeper, p.Keeping.Retention
 	if err := a.checkRecordsRestored(ctx, r.Owner, p.Meta); err != nil {
 		return ipam.Assigned{}, err
@@ -42,7 +42,7 @@ func (a Attacher) attachSticky(ctx context.Context, p podrequest.Request, r ipam
 			return a.findNodeOutsidePool(ctx, r.Owner, in)
 		},
 	}
-	got, err := a.IPAM.Attach(ctx, r)
+	got, err := a.IPAM.AttachInterface(ctx, r)
 	if errors.Is(err, ipam.ErrCannotStay) {
 		err = fmt.Errorf("%w; or, if the pod never changes its node or zone, %s", err, pinAdvice)
 	}

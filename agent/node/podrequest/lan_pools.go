@@ -211,7 +211,7 @@ func (r lanRequest) checkReachesLAN(i podInterface, networks []agentapi.AddReque
 // isOnLAN reports whether the node does not route the network of r, and that names p or no pool of its family.
 func isOnLAN(r agentapi.AddRequest, p pool.Pool) bool {
 	r.Addrs = nil
-	return !serve.RoutingOf(r).ByNode && IsInPoolsOf(r, p.Spec.CIDR.Addr(), []pool.Pool{p})
+	return !serve.RoutingOf(r).ByNode && IsInPoolsOf(serve.RequestOf(r), p.Spec.CIDR.Addr(), []pool.Pool{p})
 }
 
 // takeLANPart gives a secondary interface that its node does not route those plain requests that keepOffLANs has taken from the first

@@ -102,9 +102,9 @@ func (c *lanCluster) describeRequests(t *testing.T) string {
 		if err != nil {
 			return err.Error()
 		}
-		asked := fmt.Sprint(got.Pools4)
-		if len(got.Addrs) > 0 {
-			asked = fmt.Sprint(got.Addrs)
+		asked := fmt.Sprint(got.V4.Pools)
+		if len(got.ListFixed()) > 0 {
+			asked = fmt.Sprint(got.ListFixed())
 		}
 		parts = append(parts, asked)
 	}

@@ -22,29 +22,35 @@ func (rd Reader) readInstance(ctx context.Context, r Request, isRequired bool) (
 	switch l := r.Meta.Launcher; {
 	case l == nil || rd.Live == nil:
 		return vmipam.Instance{}, nil
-	case l.MigrationUID != "" && (r.Segment || r.Probe != nil):
-		vmi, err := rd.Live.InstanceWithTaps(ctx, r.Pod.Namespace, l.VMI)
+	case l.MigrationUID != "" && (r.Segment || r.Sent.Probe != nil):
+		vmi, err := rd.Live.InstanceWithTaps(ctx, r.Sent.Pod.Namespace, l.VMI)
 		if err != nil && vmi.UID == "" && isRequired {
 			return vmi, err
 		}
-		if err != nil && !l.AwaitsGuestOn(r.IfName, vmi, rd.Node) {
+		if err != nil && !l.AwaitsGuestOn(r.Sent.IfName, vmi, rd.Node) {
 			rd.Log.WarnContext(ctx, "the target of a migration is not silenced, so it may take its guest's traffic until the guest arrives",
-				"namespace", r.Pod.Namespace, "pod", r.Pod.Name, "err", err)
+				"namespace", r.Sent.Pod.Namespace, "pod", r.Sent.Pod.Name, "err", err)
 		}
 		return vmi, nil
 	case isRequired:
-		return rd.Live.Instance(ctx, r.Pod.Namespace, l.VMI)
+		return rd.Live.Instance(ctx, r.Sent.Pod.Namespace, l.VMI)
 	}
 	return vmipam.Instance{}, nil
 }
 
-// ListGuestAddrs is the ipam.AttachRequest.ListGuestAddrs of a migration's target. A pod can forge its report. So it returns
-// only addresses in the network's pools, which the library then judges as if the pod had named them.
-func (rd Reader) ListGuestAddrs(ctx context.Context, r Request) (addrs []netip.Addr, _ error) {
-	if rd.ListLaunchers == nil || !r.Segment || (len(r.Addrs) > 0 && !r.IsReservedForMAC) {
-		return nil, nil
+// NewReportReader returns the reader of what the source of a migration reports for the interface of r. It is nil if this
+// mode cannot list pods, or if the interface is on no shared segment.
+func (rd Reader) NewReportReader(r Request) vmipam.ReportReader {
+	if rd.ListLaunchers == nil || !r.Segment {
+		return nil
 	}
-	launchers, err := rd.ListLaunchers(ctx, r.Pod.Namespace, r.Meta.Launcher.VMIUID)
+	return func(ctx context.Context) ([]netip.Addr, error) { return rd.listReported(ctx, r) }
+}
+
+// listReported returns only addresses in the network's pools, because a pod can forge its report. The library then judges
+// them as if the pod had named them.
+func (rd Reader) listReported(ctx context.Context, r Request) (addrs []netip.Addr, _ error) {
+	launchers, err := rd.ListLaunchers(ctx, r.Sent.Pod.Namespace, r.Meta.Launcher.VMIUID)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +60,11 @@ func (rd Reader) ListGuestAddrs(ctx context.Context, r Request) (addrs []netip.A
 		isOutside := func(p pool.Pool) bool {
 			return p.Spec.AddressSpace == r.AddressSpace && p.Spec.CIDR.Contains(addr) && p.Spec.IsOutsideRanges(addr)
 		}
-		return IsInPoolsOf(r.withoutAddrs(), addr, pools) && (slices.Contains(r.Addrs, addr) || !slices.ContainsFunc(pools, isOutside))
+		return r.isInPools(addr, pools) && (r.IsFixed(addr) || !slices.ContainsFunc(pools, isOutside))
 	}
 	for _, l := range launchers {
 		for _, report := range inuse.ListReports(l) {
-			if l.Node == r.VMI.Node && guest.MayBeSameLink(report.Pod.IfName, r.IfName) && isUsable(report.Addr) {
+			if l.Node == r.VMI.Node && guest.MayBeSameLink(report.Pod.IfName, r.Sent.IfName) && isUsable(report.Addr) {
 				addrs = append(addrs, report.Addr)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/allod/allod/agent/kube"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/datastore"
@@ -39,7 +40,7 @@ func FindMAC(ifName string, pod kube.Meta, vmi vmipam.Instance) string {
 
 // listMACReservations returns the reservations, or nil if none can be for the MAC address of r.
 func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Reservation, error) {
-	mayHaveMAC := r.Meta.Launcher != nil || FindMAC(r.IfName, r.Meta, vmipam.Instance{}) != ""
+	mayHaveMAC := r.Meta.Launcher != nil || FindMAC(r.Sent.IfName, r.Meta, vmipam.Instance{}) != ""
 	if rd.Reservations == nil || !mayHaveMAC {
 		return nil, nil
 	}
@@ -53,8 +54,8 @@ func (rd Reader) listMACReservations(ctx context.Context, r Request) ([]pool.Res
 	return nil, nil
 }
 
-// DescribeReserved returns choice.InterfaceLookup.Reserved for the entries of a MAC address in the pools of one network.
-func DescribeReserved(reservations []pool.Reservation, entries []pool.MACEntry) (reserved []choice.Reservation) {
+// describeReserved adds the conflicts to the entries of a MAC address in the pools of one network.
+func describeReserved(reservations []pool.Reservation, entries []pool.MACEntry) (reserved []choice.Reservation) {
 	for _, e := range entries {
 		other, _ := pool.FindOtherMAC(reservations, e.Addr, e.MAC)
 		reserved = append(reserved, choice.Reservation{Addr: e.Addr, Conflict: pool.CheckNoMACConflict(e, other)})
@@ -67,7 +68,7 @@ func DescribeReserved(reservations []pool.Reservation, entries []pool.MACEntry) 
 func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reservations []pool.Reservation) (addrs []netip.Prefix, _ error) {
 	for _, sibling := range r.Meta.Networks {
 		entries := pool.ListEntriesOfMAC(reservations, FindMAC(sibling.Interface, r.Meta, r.VMI))
-		if len(entries) == 0 || sibling.Interface == r.IfName || !r.OutlivesPod() {
+		if len(entries) == 0 || sibling.Interface == r.Sent.IfName || !r.OutlivesPod() {
 			continue
 		}
 		pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
@@ -75,14 +76,16 @@ func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reserva
 			return nil, err
 		}
 		pools = r.dropExcluded(pools) // The usual VM must not pay a read for the pool of its LAN.
-		if r.IfName == vmipam.FirstInterface && len(r.Pools4)+len(r.Pools6) == 0 {
+		if r.Sent.IfName == vmipam.FirstInterface && len(r.ListPools()) == 0 {
 			pools = slices.DeleteFunc(pools, func(p pool.Pool) bool { return p.Spec.AssignmentMode == pool.Manual })
 		}
-		entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return !IsInPoolsOf(r.withoutAddrs(), e.Addr, pools) })
+		entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return !r.isInPools(e.Addr, pools) })
 		if len(entries) > 0 && !slices.Contains(r.asSent.listOnSameDefinition(), sibling.Interface) {
 			// After a failed read the interface keeps its address, and the sibling's ADD reports the error.
 			theirs, _ := ReadNetworks(ctx, rd.Live, kube.Meta{Networks: []multus.Network{sibling}})
-			entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool { return len(theirs) == 0 || !IsInPoolsOf(theirs[0], e.Addr, pools) })
+			entries = slices.DeleteFunc(entries, func(e pool.MACEntry) bool {
+				return len(theirs) == 0 || !IsInPoolsOf(serve.RequestOf(theirs[0]), e.Addr, pools)
+			})
 		}
 		for _, e := range entries {
 			addrs = append(addrs, netip.PrefixFrom(e.Addr, e.Addr.BitLen()))
@@ -91,64 +94,48 @@ func (rd Reader) listReservedForSiblings(ctx context.Context, r Request, reserva
 	return addrs, nil
 }
 
-// withoutRanges returns the pools that the references name. A range is named for automatic addresses, and does not
-// limit a reserved one.
-func withoutRanges(references []string) (pools []string) {
-	for _, reference := range references {
-		if name, _ := pool.SplitReference(reference); !slices.Contains(pools, name) {
-			pools = append(pools, name)
-		}
-	}
-	return pools
-}
-
 // warnOfUnusedReservation logs that r asks for no address of its MAC reservation, unless it names its addresses itself.
 func (rd Reader) warnOfUnusedReservation(ctx context.Context, r Request, reservations []pool.Reservation, onNetwork []pool.MACEntry) {
 	entries := pool.ListEntriesOfMAC(reservations, r.MAC)
-	if len(entries) == 0 || len(r.Addrs) > 0 {
+	if len(entries) == 0 || len(r.Fixed) > 0 {
 		return
 	}
 	why := errors.New("none is in a pool of the interface's network")
-	for _, reserved := range DescribeReserved(reservations, onNetwork) {
+	for _, reserved := range describeReserved(reservations, onNetwork) {
 		why = cmp.Or(reserved.Conflict, why)
 	}
-	rd.Log.WarnContext(ctx, "an interface gets no IP address of its MAC reservation", "namespace", r.Pod.Namespace, "pod", r.Pod.Name,
-		"interface", r.IfName, "reservation", entries[0].String(), "err", why)
+	rd.Log.WarnContext(ctx, "an interface gets no IP address of its MAC reservation", "namespace", r.Sent.Pod.Namespace, "pod", r.Sent.Pod.Name,
+		"interface", r.Sent.IfName, "reservation", entries[0].String(), "err", why)
 }
 
 // selectOnNetwork returns the entries that lie in the pools of r. A pool counts if its selectors admit the pod, also
 // while it cannot serve. Whatever stands in the way then fails the ADD, as for any static address, because a guest that
 // has its reserved IP must not get another one in silence.
 func (rd Reader) selectOnNetwork(ctx context.Context, r Request, entries []pool.MACEntry) ([]pool.MACEntry, error) {
-	if len(entries) == 0 || len(r.Addrs) > 0 { // named addresses win, so the pools need not be read
+	if len(entries) == 0 || len(r.Fixed) > 0 { // named addresses win, so the pools need not be read
 		return nil, nil
 	}
 	pools, err := rd.readPools(ctx, datastore.Query{MayBeStale: true})
 	if err != nil {
 		return nil, err
 	}
-	node := pool.Node{Name: rd.Node, Labels: map[string]string{}}
+	r.Node = pool.Node{Name: rd.Node, Labels: map[string]string{}}
 	if slices.ContainsFunc(pools, func(p pool.Pool) bool { return p.Spec.NodeSelector != "" }) {
 		labels, err := rd.NodeLabels(ctx)
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(node.Labels, labels)
+		maps.Copy(r.Node.Labels, labels)
 	}
 	var asTheyAre, asServing []pool.Pool
 	for _, p := range r.dropExcluded(pools) {
 		asTheyAre, asServing = append(asTheyAre, AsActive(p)), append(asServing, withoutObstacles(p))
 	}
 	return slices.DeleteFunc(entries, func(e pool.MACEntry) bool {
-		request := pool.Request{
-			Family: pool.FamilyOf(e.Addr), Requested: r.Pools6, Network: r.Network, AddressSpace: r.AddressSpace, Use: pool.UseWorkload,
-			Node: node, Namespace: r.Namespace, Owner: pool.Owner{Name: r.Pod.Name, Labels: r.PodLabels},
-		}
-		count := r.Num6
-		if e.Addr.Is4() {
-			request.Requested, count = r.Pools4, r.Num4
-		}
-		return count == 0 || (!hasPoolFor(e.Addr, asTheyAre, request) && !hasPoolFor(e.Addr, asServing, request))
+		family := pool.FamilyOf(e.Addr)
+		request := r.ToSelect(family)
+		request.Link = pool.Link{} // A pool that the link cannot use is such an obstacle.
+		return r.Of(family).Count == 0 || (!hasPoolFor(e.Addr, asTheyAre, request) && !hasPoolFor(e.Addr, asServing, request))
 	}), nil
 }
 
@@ -173,7 +160,7 @@ func hasPoolFor(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
 
 func isInSelectedPool(addr netip.Addr, pools []pool.Pool, request pool.Request) bool {
 	serving := pool.Select(pools, request).Pools
-	request.Addr, request.Requested = addr, withoutRanges(request.Requested)
+	request.Addr, request.Requested = addr, pool.WithoutRanges(request.Requested)
 	serving = append(serving, pool.Select(pools, request).Pools...)
 	return slices.ContainsFunc(serving, func(p pool.Pool) bool { return p.Spec.CIDR.Contains(addr) })
 }

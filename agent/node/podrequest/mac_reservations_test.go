@@ -15,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
 	"github.com/allod/allod/internal/multus"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/block"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/datastore/memstore"
@@ -93,8 +94,8 @@ func TestRoutedInterfaceIgnoresReservationsOnALAN(t *testing.T) {
 		r := requestOn("net1")
 		r.Num4, r.Pools4, r.NeedGateway = 1, nil, isRouted
 		got, _ := readRequestAmong(t, r, []pool.Pool{pods, lan}, "10.1.0.1", "10.1.0.2")
-		if (len(got.Addrs) == 0) != isRouted || (len(got.ForOtherInterfaces) == 0) != isRouted {
-			t.Errorf("routed %t: asks for %v, and leaves %v", isRouted, got.Addrs, got.ForOtherInterfaces)
+		if (len(got.ListFixed()) == 0) != isRouted || (len(got.ForOtherInterfaces) == 0) != isRouted {
+			t.Errorf("routed %t: asks for %v, and leaves %v", isRouted, got.ListFixed(), got.ForOtherInterfaces)
 		}
 	}
 }
@@ -119,16 +120,16 @@ func TestInterfaceAsksForItsReservedIPInAnyRangeAndStateOfThePool(t *testing.T) 
 		p := lanPool()
 		tt.change(&p)
 		got, log := readWithReservations(t, p, tt.reserved)
-		if fmt.Sprint(got.Addrs, got.Pools4) != "["+tt.reserved+"] [lan]" || !got.IsReservedForMAC || log != "" {
-			t.Errorf("%s: asks for %v of %v, and logs %q", name, got.Addrs, got.Pools4, log)
+		if fmt.Sprint(got.ListFixed(), got.V4.Pools) != "["+tt.reserved+"] [lan]" || !got.Has(choice.Reserved) || log != "" {
+			t.Errorf("%s: asks for %v of %v, and logs %q", name, got.ListFixed(), got.V4.Pools, log)
 		}
 	}
 }
 
 func TestWarningNamesTheUnusedReservation(t *testing.T) {
 	got, log := readWithReservations(t, lanPool(), "10.9.0.5")
-	if got.Addrs != nil || !slices.Contains(got.Pools4, "lan/high") {
-		t.Errorf("asks for %v of %v", got.Addrs, got.Pools4)
+	if got.ListFixed() != nil || !slices.Contains(got.V4.Pools, "lan/high") {
+		t.Errorf("asks for %v of %v", got.ListFixed(), got.V4.Pools)
 	}
 	if !strings.Contains(log, "02:00:00:00:00:01 in IPReservation of-net1") || !strings.Contains(log, "none is in a pool") {
 		t.Errorf("logs %q", log)
@@ -152,7 +153,7 @@ func TestRenameSkipsNoReservation(t *testing.T) {
 		"the network is changed last":  {[]pool.Pool{renamed}, "lan/low", true},
 		"an unknown name":              {[]pool.Pool{renamed}, "wan", false},
 	} {
-		request := pool.Request{Family: pool.V4, Use: pool.UseWorkload, Requested: []string{"dmz", tt.requested}}
+		request := pool.Request{Requester: pool.Requester{Use: pool.UseWorkload}, Family: pool.V4, Requested: []string{"dmz", tt.requested}}
 		if got := hasPoolFor(netip.MustParseAddr("10.1.0.5"), tt.pools, request); got != tt.want {
 			t.Errorf("%s: the reservation applies: %t", name, got)
 		}

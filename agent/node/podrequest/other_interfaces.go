@@ -13,6 +13,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam/datastore"
 	"github.com/allod/allod/ipam/pool"
@@ -99,7 +100,7 @@ func (rd Reader) ListSiblings(ctx context.Context, r Request, addr netip.Addr) (
 	}
 	for _, other := range others {
 		asks, _ := sourcesOf(other.Attachment, i.ns, i.pod)
-		fit := measureFit(addr, other, pools)
+		fit := measureFit(addr, serve.RequestOf(other), pools)
 		couldGet := (fit != outsidePools && fit != inOtherRange) || asks.hasPlainRequest() // that may override its pools
 		if other.Network == i.Network && other.AddressSpace == i.AddressSpace && couldGet {
 			siblings = append(siblings, other.IfName)

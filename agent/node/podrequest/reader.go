@@ -68,7 +68,6 @@ type Reader struct {
 
 // Request is all that an ADD knows about one interface of a pod before it reads the owner's addresses.
 type Request struct {
-	// Request says what to ask the library for.
 	serve.AddInput
 	Meta    kube.Meta // of the pod
 	Keeping Keeping
@@ -85,11 +84,10 @@ type Request struct {
 // OutlivesPod reports whether the interface's addresses may pass to another pod.
 func (r Request) OutlivesPod() bool { return r.Meta.Launcher != nil || r.Keeping.Keeper != "" }
 
-// withoutAddrs returns the request without its static addresses, so that it says from which pools the interface takes any.
-func (r Request) withoutAddrs() agentapi.AddRequest {
-	out := r.AddRequest
-	out.Addrs = nil
-	return out
+// isInPools reports whether addr lies in a pool from which the interface takes addresses, if it has no fixed ones.
+func (r Request) isInPools(addr netip.Addr, pools []pool.Pool) bool {
+	r.Fixed = nil
+	return IsInPoolsOf(r.Request, addr, pools)
 }
 
 // NodeLabels returns the labels of the node.
@@ -98,10 +96,10 @@ func (rd Reader) NodeLabels(ctx context.Context) (map[string]string, error) {
 	return m.Labels, err
 }
 
-// Read gathers the facts about the interface of an ADD, and lets [choice.Decide] say what it asks for. If the pod cannot be
+// Read returns what the interface of an ADD asks for. If the pod cannot be
 // read, the ADD fails: the pod might ask for another pool, and the address would have no known owner.
 func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, error) {
-	none := Request{AddInput: serve.AddInput{AddRequest: sent}}
+	none := Request{AddInput: serve.NewAddInput(sent)}
 	i, err := rd.readPod(ctx, sent)
 	if err != nil {
 		return none, err
@@ -110,18 +108,22 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 	if err != nil {
 		return none, err
 	}
-	r := Request{Meta: i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i, annotated: wanted}
-	r.Routing = serve.RoutingOf(sent)
-	r.Namespace, r.PodLabels = pool.Namespace{Name: sent.Pod.Namespace, Labels: i.ns.Labels}, i.pod.Labels
-	if r.AddRequest, r.By, err = wanted.values.applyTo(sent); err != nil {
+	annotated, by, err := wanted.values.applyTo(sent)
+	if err != nil {
 		return none, badAnnotationError(sent.Pod, err)
 	}
+	r := Request{
+		AddInput: serve.AddInput{Sent: sent, Request: serve.RequestOf(annotated), By: by},
+		Meta:     i.pod, HasReplicaIPs: wanted.values.replicaIPs.list != nil, LeftToLANs: wanted.leftToLANs, asSent: i, annotated: wanted,
+	}
+	r.Routing = serve.RoutingOf(sent) // no annotation changes it
+	r.Namespace.Labels, r.OwnerLabels = i.ns.Labels, i.pod.Labels
 	if r.Keeping, err = wanted.asks.decideKeeping(sent.IfName, sent.Pod.Name, i.pod); err != nil {
 		return none, badAnnotationError(sent.Pod, err)
 	}
 	r.IsSticky = r.Keeping.Keeper != "" && i.pod.Launcher == nil
 	if r.OutlivesPod() {
-		r.Pod.UID = cmp.Or(r.Pod.UID, i.pod.UID) // an old runtime passes no UID
+		r.Sent.Pod.UID = cmp.Or(sent.Pod.UID, i.pod.UID) // an old runtime passes no UID
 	}
 
 	reservations, err := rd.listMACReservations(ctx, r)
@@ -129,16 +131,16 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 	// The instance has the MAC addresses of a guest, and the order of its networks.
-	mayBeNotFirst := r.ImpliesRoutes && r.IfName != vmipam.FirstInterface
+	mayBeNotFirst := sent.ImpliesRoutes && sent.IfName != vmipam.FirstInterface
 	if r.VMI, err = rd.readInstance(ctx, r, len(reservations) > 0 || mayBeNotFirst); err != nil {
 		return none, err
 	}
-	r.IsNotFirst = mayBeNotFirst && !slices.Contains(r.VMI.FirstLinks, r.IfName)
-	if n := slices.IndexFunc(i.pod.Networks, func(n multus.Network) bool { return n.Interface == r.IfName }); n >= 0 {
+	r.IsNotFirst = mayBeNotFirst && !slices.Contains(r.VMI.FirstLinks, sent.IfName)
+	if n := slices.IndexFunc(i.pod.Networks, func(n multus.Network) bool { return n.Interface == sent.IfName }); n >= 0 {
 		r.DefaultRouters = i.pod.Networks[n].DefaultRouters
 	}
-	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(r.IfName, r.VMI, rd.Node)
-	r.MAC = FindMAC(r.IfName, i.pod, r.VMI)
+	r.AwaitsGuest = r.Segment && i.pod.Launcher != nil && i.pod.Launcher.AwaitsGuestOn(sent.IfName, r.VMI, rd.Node)
+	r.MAC = FindMAC(sent.IfName, i.pod, r.VMI)
 	if r.ForOtherInterfaces, err = rd.listReservedForSiblings(ctx, r, reservations); err != nil {
 		return none, err
 	}
@@ -150,36 +152,16 @@ func (rd Reader) Read(ctx context.Context, sent agentapi.AddRequest) (Request, e
 		return none, err
 	}
 
-	decision, err := choice.Decide(choice.InterfaceFacts{
-		Num4: r.Num4, Num6: r.Num6, Named: r.Addrs, Reserved: DescribeReserved(reservations, reserved),
-		GuestHasInterface: i.pod.Launcher != nil && i.pod.Launcher.GuestHasLink(r.IfName, r.VMI, rd.Node),
-	})
-	if err != nil {
+	guestHasInterface := i.pod.Launcher != nil && i.pod.Launcher.GuestHasLink(sent.IfName, r.VMI, rd.Node)
+	r.SkipsProbe = guestHasInterface // A probe would find the running guest, and take it for another machine.
+	if r.Request, err = r.WithReserved(describeReserved(reservations, reserved), guestHasInterface); err != nil {
 		return none, problem.Wrap(&agentapi.Error{Code: agentapi.CodeBadConfig, Msg: err.Error()}, problem.Other)
 	}
-	r.askFor(decision, reserved)
+	if r.Has(choice.Reserved) {
+		r.By = reserved[slices.IndexFunc(reserved, func(e pool.MACEntry) bool { return e.Addr == r.Fixed[0].Addr })].String()
+	}
 	rd.warnOfUnusedReservation(ctx, r, reservations, reserved)
 	return r, nil
-}
-
-// askFor puts a decision into r, which has the named addresses already.
-func (r *Request) askFor(d choice.Decision, reserved []pool.MACEntry) {
-	r.SkipsProbe = !d.MayProbe
-	for _, ip := range d.IPs {
-		if ip.Source != choice.Reserved {
-			continue
-		}
-		if !r.IsReservedForMAC {
-			entry := reserved[slices.IndexFunc(reserved, func(e pool.MACEntry) bool { return e.Addr == ip.Addr })]
-			r.IsReservedForMAC, r.By = true, entry.String()
-		}
-		r.Addrs = append(r.Addrs, ip.Addr)
-		if ip.Family == pool.V4 {
-			r.Pools4 = withoutRanges(r.Pools4)
-		} else {
-			r.Pools6 = withoutRanges(r.Pools6)
-		}
-	}
 }
 
 // readPools returns the pools of all address spaces.

@@ -44,13 +44,13 @@ func TestPlainAddressStaysWithAllodsFirstInterface(t *testing.T) {
 		for ifName, want := range map[string]int{"eth0": 1, "net1": 0} {
 			got, err := s.Read(t.Context(), requestOn(ifName))
 			listed, errList := ListStatic(requestOn(ifName), pod, true)
-			if err = errors.Join(err, errList); err != nil || len(got.Addrs) != want || len(listed) != want {
-				t.Errorf("%s on %s: %v and %v, %v", key, ifName, got.Addrs, listed, err)
+			if err = errors.Join(err, errList); err != nil || len(got.ListFixed()) != want || len(listed) != want {
+				t.Errorf("%s on %s: %v and %v, %v", key, ifName, got.ListFixed(), listed, err)
 			}
 		}
 		s.Sandboxes = servedSandbox{err: context.Canceled}
 		if got, err := s.Read(t.Context(), requestOn("net1")); !errors.Is(err, context.Canceled) {
-			t.Errorf("%s, while the first interface is unknown: %v, %v", key, got.Addrs, err)
+			t.Errorf("%s, while the first interface is unknown: %v, %v", key, got.ListFixed(), err)
 		}
 	}
 }

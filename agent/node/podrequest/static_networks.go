@@ -10,6 +10,8 @@ import (
 
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/internal/rules/permit"
 	"github.com/allod/allod/ipam/pool"
 )
@@ -45,10 +47,10 @@ func (rd Reader) selectStatic(ctx context.Context, i podInterface, all asked[net
 
 // isForInterface reports whether addr fits r better than all others in its address space.
 func isForInterface(addr netip.Addr, r agentapi.AddRequest, others []agentapi.AddRequest, pools []pool.Pool) (bool, error) {
-	own := measureFit(addr, r, pools)
+	own := measureFit(addr, serve.RequestOf(r), pools)
 	fitsAny, equal := own > outsidePools, ""
 	for _, other := range others {
-		theirs := measureFit(addr, other, pools)
+		theirs := measureFit(addr, serve.RequestOf(other), pools)
 		fitsAny = fitsAny || theirs > outsidePools
 		switch {
 		case other.AddressSpace != r.AddressSpace || theirs == outsidePools:
@@ -78,15 +80,12 @@ const (
 	inOwnList // the interface names its addresses itself
 )
 
-func measureFit(addr netip.Addr, r agentapi.AddRequest, pools []pool.Pool) (best fit) {
-	request, count := permit.Request{Requested: r.Pools6, Use: pool.UseWorkload}, r.Num6
-	if addr.Is4() {
-		request.Requested, count = r.Pools4, r.Num4
-	}
+func measureFit(addr netip.Addr, r choice.Request, pools []pool.Pool) (best fit) {
+	request, count := r.ToPermit(pool.FamilyOf(addr)), r.Of(pool.FamilyOf(addr)).Count
 	switch {
-	case slices.Contains(r.Addrs, addr):
+	case r.IsFixed(addr):
 		return inOwnList
-	case len(r.Addrs) > 0, count+len(request.Requested) == 0: // it wants other addresses, or none of this family
+	case len(r.Fixed) > 0, count+len(request.Requested) == 0: // it wants other addresses, or none of this family
 		return outsidePools
 	}
 	for _, p := range pools {
@@ -106,7 +105,7 @@ func measureFit(addr netip.Addr, r agentapi.AddRequest, pools []pool.Pool) (best
 }
 
 // IsInPoolsOf reports whether addr lies in a pool from which the network of r takes addresses.
-func IsInPoolsOf(r agentapi.AddRequest, addr netip.Addr, pools []pool.Pool) bool {
-	r.Num4, r.Num6 = 1, 1 // a static address needs no request for its family
+func IsInPoolsOf(r choice.Request, addr netip.Addr, pools []pool.Pool) bool {
+	r.V4.Count, r.V6.Count = 1, 1 // a static address needs no request for its family
 	return measureFit(addr, r, pools) > outsidePools
 }

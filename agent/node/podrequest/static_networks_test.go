@@ -19,6 +19,7 @@ import (
 	"github.com/allod/allod/agent/kube/annotation"
 	"github.com/allod/allod/agent/kube/podnetwork"
 	"github.com/allod/allod/cni/agentapi"
+	"github.com/allod/allod/cni/serve"
 	"github.com/allod/allod/internal/multus"
 	"github.com/allod/allod/ipam"
 	"github.com/allod/allod/ipam/block"
@@ -90,7 +91,7 @@ func describeStatic(t *testing.T, name string, pod kube.Meta) (text string) {
 				t.Log(err)
 				return "refused"
 			}
-			text += fmt.Sprint(got.Addrs)
+			text += fmt.Sprint(got.ListFixed())
 		}
 	}
 	return text
@@ -186,7 +187,7 @@ func TestNetworkWithoutPoolsOfAFamilyTakesAny(t *testing.T) {
 	six := []pool.Pool{{Name: "six", Spec: pool.Spec{CIDR: netip.MustParsePrefix("fd00::/64")}.WithDefaults()}}
 	for _, named := range [][]string{nil, {"other"}} {
 		r := agentapi.AddRequest{Num4: 1, Pools4: []string{"a"}, Pools6: named}
-		if got := IsInPoolsOf(r, netip.MustParseAddr("fd00::5"), six); got != (named == nil) {
+		if got := IsInPoolsOf(serve.RequestOf(r), netip.MustParseAddr("fd00::5"), six); got != (named == nil) {
 			t.Errorf("with %v: %t", named, got)
 		}
 	}

@@ -306,7 +306,9 @@ func (s testSpace) add(o block.Owner, addrs ...netip.Addr) error {
 }
 
 func requestOf(o block.Owner, addrs ...netip.Addr) (p podrequest.Request) {
-	p.Attachment, p.Pod, p.Addrs = agentapi.Attachment(o.Attachment()), agentapi.Pod{Namespace: o.Namespace, Name: o.Pod, UID: o.PodUID}, addrs
+	p.AddInput = serve.NewAddInput(agentapi.AddRequest{
+		Attachment: agentapi.Attachment(o.Attachment()), Pod: agentapi.Pod{Namespace: o.Namespace, Name: o.Pod, UID: o.PodUID}, Addrs: addrs,
+	})
 	return p
 }
 
@@ -317,11 +319,11 @@ func (s testSpace) serve(p podrequest.Request) error {
 	if err != nil {
 		return err
 	}
-	r := ipam.AttachRequest{Addrs: p.Addrs, Accept: func(got ipam.Assigned) error { return s.Recorder.CheckResult(ctx, who, got) }}
+	r := ipam.AttachRequest{Addrs: p.ListFixed(), Accept: func(got ipam.Assigned) error { return s.Recorder.CheckResult(ctx, who, got) }}
 	r.AutoAssignRequest = ipam.AutoAssignRequest{
-		Host: pool.Node{Name: "node-a"}, Owner: serve.OwnerOf(p.Attachment, p.Pod), Use: pool.UseWorkload, Guard: s.Recorder.NewGuard(who),
+		Host: pool.Node{Name: "node-a"}, Owner: serve.OwnerOf(p.Sent.Attachment, p.Sent.Pod), Use: pool.UseWorkload, Guard: s.Recorder.NewGuard(who),
 	}
-	if len(p.Addrs) == 0 {
+	if len(p.ListFixed()) == 0 {
 		r.Num4 = 1
 	}
 	began := time.Now()

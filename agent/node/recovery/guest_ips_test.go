@@ -108,9 +108,9 @@ func TestFirstInterfaceLeavesAGuestIPOnlyOnASecondaryNetwork(t *testing.T) {
 	for firstNetwork, w := range map[string]ledger.Wiring{"": {Plugin: "bridge", Link: "cni0"}, "lan": {Plugin: "sriov"}} {
 		s := newSpace(t)
 		r := requestOf(sandboxOwner("u1"))
-		r.MainPlugin, r.HostLink = w.Plugin, w.Link
+		r.Sent.MainPlugin, r.Sent.HostLink = w.Plugin, w.Link
 		r.Meta = kube.Meta{FirstNetwork: multus.ParseNetworks(firstNetwork, "shop"), Launcher: &vmipam.Launcher{VMI: "db", VMIUID: "vmi"}}
-		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: block.Attachment(r.Attachment)}))
+		must(t, s.serve(r), s.Recorder.Ledger.Load(), s.Recorder.Ledger.EndByDel(ipam.DetachRequest{Attachment: block.Attachment(r.Sent.Attachment)}))
 		if got := s.Recorder.Ledger.ListWithGuestIPs(""); (len(got) > 0) != (firstNetwork != "") {
 			t.Errorf("on %s: got %+v", w.Plugin, got)
 		}

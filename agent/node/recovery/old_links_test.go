@@ -22,14 +22,14 @@ func netnsOf(mountedAt int64) agentapi.Netns {
 // listOldLinks returns the answer to the ADD of the next sandbox of pod u1.
 func (s testSpace) listOldLinks(change func(*podrequest.Request)) ([]agentapi.OldLink, error) {
 	p := requestOf(nextSandbox())
-	p.Netns = netnsOf(2)
+	p.Sent.Netns = netnsOf(2)
 	change(&p)
-	must(s.t, s.Recorder.BeginAdd(p.AddRequest))
+	must(s.t, s.Recorder.BeginAdd(p.Sent))
 	who, err := s.Recorder.Admit(s.t.Context(), p)
 	if err != nil {
 		return nil, err
 	}
-	return s.Recorder.ListOldLinks(who, p.AddRequest), nil
+	return s.Recorder.ListOldLinks(who, p.Sent), nil
 }
 
 func TestOldLinks(t *testing.T) {
@@ -45,26 +45,26 @@ func TestOldLinks(t *testing.T) {
 		wantErr error
 	}{
 		"the pod's earlier sandbox":    {want: link},
-		"its other interface":          {request: func(p *podrequest.Request) { p.IfName = "net1" }, want: link},
-		"the plugin has removed it":    {request: func(p *podrequest.Request) { p.Removed = []agentapi.OldLink{link} }},
-		"a repeated ADD":               {request: func(p *podrequest.Request) { p.ContainerID = "u1" }},
+		"its other interface":          {request: func(p *podrequest.Request) { p.Sent.IfName = "net1" }, want: link},
+		"the plugin has removed it":    {request: func(p *podrequest.Request) { p.Sent.Removed = []agentapi.OldLink{link} }},
+		"a repeated ADD":               {request: func(p *podrequest.Request) { p.Sent.ContainerID = "u1" }},
 		"the same namespace":           {entry: func(e *ledger.Entry) { e.Netns = netnsOf(2) }},
 		"an entry of an older version": {entry: func(e *ledger.Entry) { e.Netns = agentapi.Netns{} }},
-		"an older plugin":              {request: func(p *podrequest.Request) { p.Netns = agentapi.Netns{} }},
+		"an older plugin":              {request: func(p *podrequest.Request) { p.Sent.Netns = agentapi.Netns{} }},
 		"the source of a migration":    {entry: func(e *ledger.Entry) { e.PodUID, e.VM, e.VMIUID = "source", "db", "vmi" }},
 
 		"a later sandbox that is starting":  {entry: func(e *ledger.Entry) { e.Netns = netnsOf(3) }, wantErr: ledger.ErrLate},
 		"the same, on another interface":    {entry: func(e *ledger.Entry) { e.Netns, e.IfName = netnsOf(3), "net1" }, wantErr: ledger.ErrLate},
 		"a running one, whatever its times": {entry: func(e *ledger.Entry) { e.IfName = "net1" }, isReady: true, wantErr: ledger.ErrLate},
-		"the ADD's namespace is gone":       {request: func(p *podrequest.Request) { p.Netns = agentapi.Netns{Path: "gone"} }, wantErr: ledger.ErrLate},
+		"the ADD's namespace is gone":       {request: func(p *podrequest.Request) { p.Sent.Netns = agentapi.Netns{Path: "gone"} }, wantErr: ledger.ErrLate},
 		"the clock has been set back": {
 			entry: func(e *ledger.Entry) { e.Netns = inFuture }, want: with(link, func(l *agentapi.OldLink) { l.Netns = inFuture }),
 		},
 
 		"another pod's forgotten sandbox": {entry: forgetOther, want: ofOther},
-		"the plugin has skipped that":     {entry: forgetOther, request: func(p *podrequest.Request) { p.Skipped = []agentapi.OldLink{ofOther} }},
-		"an older plugin meets that":      {entry: forgetOther, request: func(p *podrequest.Request) { p.Netns = agentapi.Netns{} }},
-		"the ADD uses that namespace":     {entry: forgetOther, request: func(p *podrequest.Request) { p.Netns = netnsOf(1) }},
+		"the plugin has skipped that":     {entry: forgetOther, request: func(p *podrequest.Request) { p.Sent.Skipped = []agentapi.OldLink{ofOther} }},
+		"an older plugin meets that":      {entry: forgetOther, request: func(p *podrequest.Request) { p.Sent.Netns = agentapi.Netns{} }},
+		"the ADD uses that namespace":     {entry: forgetOther, request: func(p *podrequest.Request) { p.Sent.Netns = netnsOf(1) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSpace(t)

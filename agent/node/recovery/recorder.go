@@ -115,10 +115,10 @@ func (rec *Recorder) BeginAdd(r agentapi.AddRequest) error {
 
 // Admit returns the applicant of an ADD, or an error if the runtime has given its sandbox up.
 func (rec *Recorder) Admit(ctx context.Context, p podrequest.Request) (who Applicant, err error) {
-	who = Applicant{static: p.Addrs, launcher: p.Meta.Launcher}
-	who.entry = newEntry(rec.Space, serve.OwnerOf(p.Attachment, p.Pod), p.Keeping.Keeper, p.Meta.Launcher)
-	who.entry.Wiring, who.entry.Routers = findWiring(p.AddRequest, hostlink.FindDefault), p.Routers
-	who.entry.Role, who.entry.Netns = findRole(p.IfName, p.Meta), p.Netns
+	who = Applicant{static: p.ListFixed(), launcher: p.Meta.Launcher}
+	who.entry = newEntry(rec.Space, serve.OwnerOf(p.Sent.Attachment, p.Sent.Pod), p.Keeping.Keeper, p.Meta.Launcher)
+	who.entry.Wiring, who.entry.Routers = findWiring(p.Sent, hostlink.FindDefault), p.Routers
+	who.entry.Role, who.entry.Netns = findRole(p.Sent.IfName, p.Meta), p.Sent.Netns
 	if err := rec.checkNotLate(ctx, who.entry); err != nil {
 		return who, err
 	}

@@ -61,7 +61,7 @@ func newScene(t *testing.T, node string) *scene {
 		got, err := s.agent.Spaces()[0].VMs.Attach(t.Context(), s, launcher, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 			Num4: 1, Host: pool.Node{Name: pod.node},
 			Owner: block.Owner{Network: "net", Namespace: "shop", Pod: pod.node, PodUID: pod.node, ContainerID: pod.node, IfName: "eth0"},
-		}})
+		}}.ToRequest(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,9 +2,9 @@
 
 // Package choice decides which IPs an interface gets. It does no I/O.
 //
-// An ADD asks [Decide] in two phases. podrequest.Reader.Read asks before any record is read, and learns what to request
-// from the library. The library asks with the owner's IPs, whenever it has read them for its compare-and-swap:
-// assigner.chooseAmong in package ipam for pods, and arrival.chooseAddrs in package vmipam for VMs.
+// An ADD first builds a [Request] from the network and the pod, with [Request.WithNamed] and [Request.WithReserved]. Then it
+// reads the IPs that the owner has, asks [Decide], and carries the [Decision] out. Two functions build a [Held]: Request.describe
+// in package ipam for pods, and arrival.describe in package vmipam for VMs.
 package choice
 
 import (
@@ -29,78 +29,84 @@ import (
 // from ipAddrs or replicaIPs. Rows 4 and 5 skip an IP that lies in another range, but not one that lies in none. Selectors
 // limit rows 2 to 6. picker.keep has the conditions for every IP that the owner has already.
 //
-// The error is a *Refusal, or the Conflict of a Reservation.
-func Decide(f InterfaceFacts) (Decision, error) {
-	// A probe would find the running guest, and take it for another machine.
-	d := Decision{MayProbe: !f.GuestHasInterface}
-	for _, family := range []pool.Family{pool.V4, pool.V6} {
+// A launcher that [InterfaceFacts.LacksPersistence] has no guest and no IPs of its VM, so only rows 2 and 6 apply to its first
+// ADD. Row 1 finds an unrecorded IP only if the source's report is known.
+//
+// An IP that is not held must then be allocated. That fails the ADD if the IP has an owner, which can be another interface of
+// the running guest or another IPAMClaim, if it is reserved for another MAC address, or if its pool is disabled. A held IP stays
+// also in a disabled pool.
+//
+// The error is a *Refusal.
+func Decide(f InterfaceFacts) (d Decision, _ error) {
+	if f.LacksPersistence() {
+		f = f.withoutVM()
+	}
+	for _, family := range families {
 		ips, err := f.decideFamily(family)
 		if err != nil {
 			return Decision{}, err
 		}
 		d.IPs = append(d.IPs, ips...)
 	}
+	ofSource := map[pool.Family]int{} // counts the records that the source has for this interface
 	for _, h := range f.Held {
 		passesOn := h.IsForOtherInterface && !h.IsOfClaim
-		if h.IsSurelyOwn && !d.Keeps(h.Addr) && !passesOn {
+		isGivenUp := h.IsSurelyOwn && !d.Keeps(h.Addr) && !passesOn
+		if isGivenUp {
 			d.GivenUp = append(d.GivenUp, h.Addr)
 		}
+		if h.IsInGuest && (isGivenUp || d.Keeps(h.Addr)) {
+			ofSource[pool.FamilyOf(h.Addr)]++
+		}
 	}
+	lacksRecord := ofSource[pool.V4] < f.V4.Count || ofSource[pool.V6] < f.V6.Count
+	d.NeedsReport = f.GuestHasInterface && lacksRecord && !f.IsReportKnown && !f.Has(Named)
 	return d, nil
 }
 
-// CouldKeep reports whether the interface would get h if its owner had no other IP.
+// CouldKeep reports whether a row would pick h if the owner had no other IP.
 func (f InterfaceFacts) CouldKeep(h Held) bool {
 	f.Held = []Held{h}
-	d, _ := Decide(f) // after a refusal it keeps nothing
-	return d.Keeps(h.Addr)
+	ips, _ := f.decideFamily(pool.FamilyOf(h.Addr)) // a refused IP is not picked
+	return Decision{IPs: ips}.Keeps(h.Addr)
 }
 
 // decideFamily goes through the rows for one family.
 func (f InterfaceFacts) decideFamily(family pool.Family) ([]IP, error) {
-	of := f.selectFamily(family)
-	p := picker{family: family, count: of.count, held: of.held, hasNamed: len(f.Named) > 0}
+	fixed := selectFamily(f.Fixed, family, func(ip FixedIP) netip.Addr { return ip.Addr })
+	held := selectFamily(f.Held, family, func(h Held) netip.Addr { return h.Addr })
+	p := picker{family: family, count: f.Of(family).Count, held: held, hasNamed: f.Has(Named)}
 
 	// Row 1. A running guest cannot change its IP. So the migration fails if the interface names another one by now.
-	for _, h := range of.held {
+	for _, h := range held {
 		switch {
 		case !f.isGuestsOwn(h): // the later rows decide about it
-		case !p.hasNamed || slices.Contains(of.named, h.Addr):
+		case !p.hasNamed || f.IsFixed(h.Addr):
 			p.keep(h, Guest)
 		case h.IsSurelyOwn:
 			return nil, &Refusal{RequestIsChanged, h}
 		}
 	}
-	if hasRecord := slices.ContainsFunc(of.held, f.isGuestsOwn); !hasRecord && !p.hasNamed {
-		for _, addr := range of.reported {
-			p.demand(addr, Guest)
+	if hasRecord := slices.ContainsFunc(held, f.isGuestsOwn); !hasRecord && !p.hasNamed {
+		for _, addr := range f.Reported {
+			p.demand(FixedIP{addr, Guest})
 		}
 	}
 
-	// Row 2. The interface gets exactly the IPs that it names, and so none of a family that it leaves out.
+	// Row 2. The interface gets exactly the IPs that it names.
 	if p.hasNamed {
-		for _, addr := range of.named {
-			p.demand(addr, Named)
-		}
+		p.demand(fixed...)
 		return p.ips, p.err
 	}
 
 	// A repeated ADD must not take away what the sandbox may be using. So a new reservation waits for the next start.
 	p.keepAll(Kept, func(h Held) bool { return h.IsInSandbox })
 
-	// Row 3. The interface gets the first reserved IP. If that is in use or its pool cannot serve,
-	// the ADD fails, because the guest may have the IP in its own configuration. An IP that is reserved for two MAC addresses
-	// fails the ADD too, but stops no running guest: that one goes on to row 4.
-	if len(p.ips) == 0 && len(of.reserved) > 0 {
-		switch conflict := of.reserved[0].Conflict; {
-		case conflict == nil:
-			for _, r := range of.reserved {
-				p.demand(r.Addr, Reserved)
-			}
-			return p.ips, p.err
-		case !f.GuestHasInterface:
-			return nil, conflict
-		}
+	// Row 3. If the reserved IP is in use or its pool cannot serve, the ADD fails, because the guest may have the IP in its
+	// own configuration.
+	if len(p.ips) == 0 && len(fixed) > 0 {
+		p.demand(fixed...)
+		return p.ips, p.err
 	}
 
 	// Row 4. The IP stays also if it has since been reserved for another MAC address, unless the pod's other interface is to get it.
@@ -129,7 +135,7 @@ type picker struct {
 
 // wants reports whether there is room for addr.
 func (p *picker) wants(addr netip.Addr) bool {
-	return p.err == nil && len(p.ips) < p.count && !slices.ContainsFunc(p.ips, func(ip IP) bool { return ip.Addr == addr })
+	return p.err == nil && pool.FamilyOf(addr) == p.family && len(p.ips) < p.count && !slices.ContainsFunc(p.ips, func(ip IP) bool { return ip.Addr == addr })
 }
 
 // keep picks a held IP, if it can serve the request on this node.
@@ -157,11 +163,12 @@ func (p *picker) keepAll(source Source, matches func(Held) bool) {
 	}
 }
 
-// demand picks addr. Unless keep accepts it, the library must allocate it, which fails while it has an owner, and if it is
-// reserved for another MAC address.
-func (p *picker) demand(addr netip.Addr, source Source) {
-	p.keepAll(source, func(h Held) bool { return h.Addr == addr })
-	if p.wants(addr) {
-		p.ips = append(p.ips, IP{Family: p.family, Source: source, Addr: addr})
+// demand picks the fixed IPs. Those that keep does not accept must be allocated.
+func (p *picker) demand(fixed ...FixedIP) {
+	for _, ip := range fixed {
+		p.keepAll(ip.Source, func(h Held) bool { return h.Addr == ip.Addr })
+		if p.wants(ip.Addr) {
+			p.ips = append(p.ips, IP{Family: p.family, Source: ip.Source, Addr: ip.Addr})
+		}
 	}
 }

@@ -28,7 +28,7 @@ type IP struct {
 	Family pool.Family
 	Source Source
 	Addr   netip.Addr // not valid if the source is Automatic
-	// IsHeld says that it is one of InterfaceLookup.Held. Any other IP must be allocated, and the ADD fails if that is impossible.
+	// IsHeld says that it is one of InterfaceFacts.Held. Any other IP must be allocated, and the ADD fails if that is impossible.
 	IsHeld bool
 }
 
@@ -37,14 +37,46 @@ type Decision struct {
 	IPs []IP
 	// GivenUp are the held IPs that are to be released, unless another pod still uses them.
 	GivenUp []netip.Addr
-	// MayProbe is false if the plugin must not ask the LAN whether another machine has the IPs.
-	MayProbe bool
+	// NeedsReport says that the running guest may have an IP without a record. The caller is to read the source's report, and
+	// decide again. If it cannot, this decision stands, and the guest may end up with another IP than its pod.
+	NeedsReport bool
 }
 
 // Keeps reports whether the interface gets addr from among the held IPs.
 func (d Decision) Keeps(addr netip.Addr) bool {
 	return slices.ContainsFunc(d.IPs, func(ip IP) bool { return ip.IsHeld && ip.Addr == addr })
 }
+
+// Takes reports whether the fixed IP addr must be allocated.
+func (d Decision) Takes(addr netip.Addr) bool {
+	return slices.ContainsFunc(d.IPs, func(ip IP) bool { return !ip.IsHeld && ip.Addr == addr })
+}
+
+// SourceOf returns the source of an IP that the interface has got by this decision.
+func (d Decision) SourceOf(addr netip.Addr) Source {
+	if i := slices.IndexFunc(d.IPs, func(ip IP) bool { return ip.Addr == addr }); i >= 0 {
+		return d.IPs[i].Source
+	}
+	return Automatic
+}
+
+// Without returns the decision for r after the held IP addr has turned out to be gone. A fixed IP of r takes its place, or
+// else an automatic one.
+func (d Decision) Without(addr netip.Addr, r Request) Decision {
+	d.IPs = slices.DeleteFunc(slices.Clone(d.IPs), func(ip IP) bool { return ip.Addr == addr })
+	instead := IP{Family: pool.FamilyOf(addr), Source: Automatic}
+	for _, fixed := range r.Fixed {
+		if pool.FamilyOf(fixed.Addr) == instead.Family && !d.Keeps(fixed.Addr) && !d.Takes(fixed.Addr) {
+			instead.Addr, instead.Source = fixed.Addr, fixed.Source
+			break
+		}
+	}
+	d.IPs = append(d.IPs, instead)
+	return d
+}
+
+// IsComplete reports whether the owner has all IPs already.
+func (d Decision) IsComplete() bool { return !d.Lacks(pool.V4) && !d.Lacks(pool.V6) }
 
 // Lacks reports whether an IP of the family must be allocated.
 func (d Decision) Lacks(family pool.Family) bool {

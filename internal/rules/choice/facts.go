@@ -7,33 +7,51 @@ import (
 	"slices"
 
 	"github.com/allod/allod/internal/rules/permit"
-	"github.com/allod/allod/ipam/pool"
 )
 
-// InterfaceLookup describe one interface of a pod.
+// InterfaceFacts describe one interface of a pod.
 type InterfaceFacts struct {
-	// Num4 and Num6 say how many IPs of each family its network gives to an interface.
-	Num4, Num6 int
-	// Named are the IPs that it asks for, by ipAddrs, replicaIPs or the ips of Multus.
-	Named []netip.Addr
-	// Reserved are the IPs in its network's pools that are reserved for its MAC address, as the reservations list them.
-	Reserved []Reservation
+	Request
+	// Held are the IPs that its owner has already, except those that stay with another interface of the pod. The best
+	// comes first. An ordinary pod has none at its first ADD, because the DEL of an earlier pod has released its IPs. A sticky
+	// pod, an IPAMClaim and a VM still have them.
+	Held []Held
+
+	// The other fields are for the launcher of a VM.
+	Persistence Persistence
 	// GuestHasInterface says that the pod is the target of a migration, and that the running guest has this interface. It is
 	// false for an interface that the migration adds.
 	GuestHasInterface bool
-	// Reported are the IPs in its network's pools that the source of the migration reports for it, although they are not
-	// recorded. The guest has them from the network's earlier IPAM plugin, or their records are lost.
+	// Reported are the IPs in its network's pools that the source of the migration reports for it. They count only if they
+	// are not recorded: the guest has them from the network's earlier IPAM plugin, or their records are lost.
 	Reported []netip.Addr
-	// Held are the IPs that its owner has already, except those that stay with another interface of the pod. The best
-	// comes first.
-	Held []Held
+	// IsReportKnown says that Reported has been read. That is done only if [Decision.NeedsReport]. It is impossible in direct
+	// mode, and useless on a network that is no shared segment, such as a routed pod network.
+	IsReportKnown bool
 }
 
-// Reservation is one IP of a MAC reservation.
-type Reservation struct {
-	Addr netip.Addr
-	// Conflict is not nil if the IP is reserved for another MAC address too.
-	Conflict error
+// Persistence says whether the IPs of a launcher belong to its VM. With the zero value they do.
+type Persistence struct {
+	// IsDisabled is the setting kubeVirtVMAddressPersistence. The other fields are exceptions from it.
+	IsDisabled bool
+	// HasClaim says that the interface names an IPAMClaim.
+	HasClaim bool
+	// PodHasIPOfVM says that an earlier ADD of this launcher has got an IP of the VM.
+	PodHasIPOfVM bool
+	// IsNamedInUse says that an IP which the interface names has an owner. That may be the VM's other launcher.
+	IsNamedInUse bool
+}
+
+// LacksPersistence reports whether the launcher is served like an ordinary pod. It then gets nothing from its VM, even in a
+// migration. An interface with a MAC reservation is always the VM's.
+func (f InterfaceFacts) LacksPersistence() bool {
+	p := f.Persistence
+	return p.IsDisabled && !p.HasClaim && !p.PodHasIPOfVM && !p.IsNamedInUse && !f.Has(Reserved)
+}
+
+// withoutVM returns the facts of a launcher that is served like an ordinary pod.
+func (f InterfaceFacts) withoutVM() InterfaceFacts {
+	return InterfaceFacts{Request: f.Request, Held: slices.DeleteFunc(slices.Clone(f.Held), func(h Held) bool { return !h.IsOfPod })}
 }
 
 // Held is an IP that is recorded for the pod, for its VM, or for its sticky name or IPAMClaim.
@@ -46,12 +64,13 @@ type Held struct {
 	IsSurelyOwn bool
 	// IsInGuest says that the source of the migration has it, on this interface or on another.
 	IsInGuest bool
+	// IsOfPod says that this same launcher has it, in this sandbox or in an earlier one.
+	IsOfPod bool
 	// IsInSandbox says that this same sandbox has it from an earlier ADD of this interface, and so may be using it.
 	IsInSandbox bool
 	// IsReservedForOtherMAC says that a reservation lists it for another MAC address than that of the interface.
 	IsReservedForOtherMAC bool
-	// IsForOtherInterface says that another interface of the pod is to get it: it is reserved for that interface's MAC
-	// address, or it belongs on that interface's LAN.
+	// IsForOtherInterface says that Request.ForOtherInterfaces covers it, and that it is from an earlier sandbox.
 	IsForOtherInterface bool
 	// IsOfClaim says that the interface's IPAMClaim keeps it. Another interface can get it only after its release.
 	IsOfClaim bool
@@ -69,54 +88,4 @@ type Held struct {
 // target's earlier ADD.
 func (f InterfaceFacts) isGuestsOwn(h Held) bool {
 	return (h.IsInSandbox && f.GuestHasInterface) || (h.IsInGuest && h.IsOfInterface)
-}
-
-// WithRequest returns f with the IPs in a request to the library, which has either named IPs or reserved ones.
-func (f InterfaceFacts) WithRequest(addrs []netip.Addr, areReserved bool) InterfaceFacts {
-	if !areReserved {
-		f.Named = addrs
-		return f
-	}
-	for _, addr := range addrs {
-		f.Reserved = append(f.Reserved, Reservation{Addr: addr})
-	}
-	return f
-}
-
-// Covers reports whether one of the prefixes contains addr.
-func Covers(prefixes []netip.Prefix, addr netip.Addr) bool {
-	return slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Contains(addr) })
-}
-
-// ofFamily has the facts about one IP family.
-type ofFamily struct {
-	count           int // how many IPs the interface gets
-	named, reported []netip.Addr
-	reserved        []Reservation
-	held            []Held
-}
-
-// selectFamily returns the facts about one family. Named IPs decide the count of both families.
-func (f InterfaceFacts) selectFamily(family pool.Family) (of ofFamily) {
-	isOfOther := func(addr netip.Addr) bool { return pool.FamilyOf(addr) != family }
-	of.named, of.reported = slices.DeleteFunc(slices.Clone(f.Named), isOfOther), slices.DeleteFunc(slices.Clone(f.Reported), isOfOther)
-	for _, r := range f.Reserved {
-		if pool.FamilyOf(r.Addr) == family {
-			of.reserved = append(of.reserved, r)
-		}
-	}
-	for _, h := range f.Held {
-		if pool.FamilyOf(h.Addr) == family {
-			of.held = append(of.held, h)
-		}
-	}
-	switch {
-	case len(f.Named) > 0:
-		of.count = len(of.named)
-	case family == pool.V4:
-		of.count = f.Num4
-	default:
-		of.count = f.Num6
-	}
-	return of
 }

@@ -17,24 +17,14 @@ import (
 
 // Request has all that the rules know about the owner who asks.
 type Request struct {
+	pool.Requester
 	// Requested has the pools and ranges that the request names for the family of the address.
 	Requested []string
 	// HadRequested says that the owner named a pool or an address when it got the address that it has.
 	HadRequested bool
 	// Pools are all pools of the address space. They are needed only for an address that the owner has, in a pool that it does not
 	// name or on an interface that the node routes.
-	Pools     []pool.Pool
-	Use       pool.Use
-	Namespace pool.Namespace
-	Owner     pool.Owner
-	MAC       string // of the interface, or ""
-	// Segment, BlockMask, SpareFirst and SpareLast describe the interface, as in ipam.AutoAssignRequest.
-	Segment, BlockMask, SpareFirst, SpareLast bool
-	Routing                                   pool.Routing
-
-	Host         string
-	HostAddrs    []netip.Addr
-	Routers      []netip.Addr // the gateways of the interface's routes
+	Pools        []pool.Pool
 	Reservations []pool.Reservation
 }
 
@@ -147,6 +137,5 @@ func IsLeftToOthers(p pool.Pool, addr netip.Addr, reservations []pool.Reservatio
 func (r Request) IsAdmitted(p pool.Pool, addr netip.Addr) bool {
 	open := openPool(p)
 	open.Spec.NamespaceSelector = p.Spec.NamespaceSelector
-	request := pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
-	return len(pool.Select([]pool.Pool{open}, request).Pools) > 0
+	return len(r.selectIn(open, []string{p.Name}, addr)) > 0
 }

@@ -33,8 +33,10 @@ func lan() pool.Pool {
 
 func ofPod() Request {
 	return Request{
-		Use: pool.UseWorkload, Namespace: pool.Namespace{Name: "shop", Labels: map[string]string{}},
-		Host: "a", HostAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.3")}, Routers: []netip.Addr{netip.MustParseAddr("10.0.0.6")},
+		Requester: pool.Requester{
+			Use: pool.UseWorkload, Namespace: pool.Namespace{Name: "shop", Labels: map[string]string{}}, Node: pool.Node{Name: "a"},
+			HostAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.3")}, Link: pool.Link{Routers: []netip.Addr{netip.MustParseAddr("10.0.0.6")}},
+		},
 		Reservations: []pool.Reservation{reservation(pool.ClusterReservation, "10.0.0.4/32"), reservation("printer", "10.0.0.5/32")},
 	}
 }
@@ -103,7 +105,7 @@ func TestJudge(t *testing.T) {
 
 func TestMACReservationIsExemptFromTheRanges(t *testing.T) {
 	p, addr := lan(), netip.MustParseAddr("10.0.0.50")
-	r := Request{MAC: "own", Use: pool.UseWorkload}
+	r := Request{Requester: pool.Requester{Use: pool.UseWorkload, Link: pool.Link{MAC: "own"}}}
 	for _, want := range []Outcome{Refused, Granted} {
 		if got := r.Judge(p, addr, Static); got.Outcome != want {
 			t.Errorf("with %v: got %+v", r.Reservations, got)
@@ -147,7 +149,7 @@ func TestSkippedAgreesWithJudge(t *testing.T) {
 		for _, flag := range []*bool{&r.Segment, &r.BlockMask, &r.SpareFirst, &r.SpareLast} {
 			*flag = rapid.Bool().Draw(t, "flag")
 		}
-		for _, selected := range pool.Select([]pool.Pool{p}, pool.Request{Family: p.Family(), Requested: r.Requested, Use: r.Use, Namespace: r.Namespace}).Pools {
+		for _, selected := range pool.Select([]pool.Pool{p}, pool.Request{Family: p.Family(), Requested: r.Requested, Requester: pool.Requester{Use: r.Use, Namespace: r.Namespace}}).Pools {
 			skipped := r.Skipped(selected, pool.NewUnassignable(p, r.Reservations))
 			for addr := p.Spec.CIDR.Addr(); p.Spec.CIDR.Contains(addr); addr = addr.Next() {
 				if got := r.Judge(p, addr, Automatic); (got.Outcome != Granted) != skipped.Contains(addr) {
@@ -214,7 +216,7 @@ func TestRenameMovesNoOwnerToAnotherPool(t *testing.T) {
 		"a move to other pools":        {[]pool.Pool{renamed, more, third}, []string{"third", "more"}, Another},
 		"a move with a typo":           {[]pool.Pool{old, more}, []string{"unknown", "more"}, Another},
 	} {
-		r := Request{Requested: tt.requested, Pools: tt.pools, Use: pool.UseWorkload}
+		r := Request{Requested: tt.requested, Pools: tt.pools, Requester: pool.Requester{Use: pool.UseWorkload}}
 		if got := r.Judge(tt.pools[0], netip.MustParseAddr("10.0.0.7"), Kept); got.Outcome != tt.want {
 			t.Errorf("%s: %+v", name, got)
 		}

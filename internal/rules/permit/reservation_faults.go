@@ -50,7 +50,7 @@ func checkMAC(e pool.MACEntry) error {
 
 // CheckFitsLAN applies the rules that refuse a static address of p to every interface on a LAN.
 func CheckFitsLAN(e pool.MACEntry, p pool.Pool, reservations []pool.Reservation) error {
-	r := Request{Segment: true, Reservations: reservations}
+	r := Request{Requester: pool.Requester{Link: pool.Link{Segment: true}}, Reservations: reservations}
 	if why := cmp.Or(checkGateway(r, p, e.Addr), checkSegment(r, p, e.Addr), checkNodes(r, p, e.Addr)); why != "" {
 		return fmt.Errorf("%s cannot be the IP of %s, because %s", e.Addr, e, why)
 	}

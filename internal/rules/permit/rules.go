@@ -99,11 +99,16 @@ func skipOtherRanges(_ Request, selected pool.Pool, u pool.Unassignable) pool.Un
 
 // selectRanges asks [pool.Select] about the ranges of p alone, whatever the state and the selectors of the pool are.
 func (r Request) selectRanges(p pool.Pool, requested []string, addr netip.Addr) []pool.AddressRange {
-	request := pool.Request{Family: p.Family(), Requested: requested, Use: r.Use, Namespace: r.Namespace, Owner: r.Owner, Addr: addr}
-	if selected := pool.Select([]pool.Pool{openPool(p)}, request).Pools; len(selected) > 0 {
+	if selected := r.selectIn(openPool(p), requested, addr); len(selected) > 0 {
 		return selected[0].Spec.Ranges
 	}
 	return nil
+}
+
+// selectIn asks [pool.Select] about a result of openPool, which has no address space, and nothing that a link could need.
+func (r Request) selectIn(open pool.Pool, requested []string, addr netip.Addr) []pool.Pool {
+	r.AddressSpace, r.Link = "", pool.Link{}
+	return pool.Select([]pool.Pool{open}, pool.Request{Requester: r.Requester, Family: open.Family(), Requested: requested, Addr: addr}).Pools
 }
 
 // openPool returns an active pool with the addresses and the ranges of p, and without selectors of its own.
@@ -199,7 +204,7 @@ func skipSpare(r Request, selected pool.Pool, u pool.Unassignable) pool.Unassign
 func checkNodes(r Request, _ pool.Pool, addr netip.Addr) string {
 	switch {
 	case slices.Contains(r.HostAddrs, addr):
-		return "it is an address of node " + r.Host
+		return "it is an address of node " + r.Node.Name
 	case pool.BelongsToCluster(r.Reservations, addr):
 		return "it belongs to a node, the API server or the Service CIDR"
 	}

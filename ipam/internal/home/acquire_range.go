@@ -131,7 +131,8 @@ func blocksToAcquire(v *records.View, host pool.Node, cidr netip.Prefix) (pool.P
 	if len(p.Spec.AllowedUses) > 0 {
 		use = p.Spec.AllowedUses[0]
 	}
-	sel := pool.Select(poolsWith(v, anyNamespace), pool.Request{Family: p.Family(), Requested: []string{p.Name}, Use: use, Node: host, AddressSpace: p.Spec.AddressSpace})
+	requester := pool.Requester{Use: use, Node: host, AddressSpace: p.Spec.AddressSpace}
+	sel := pool.Select(poolsWith(v, anyNamespace), pool.Request{Requester: requester, Family: p.Family(), Requested: []string{p.Name}})
 	if len(sel.Pools) == 0 {
 		return pool.Pool{}, nil, fmt.Errorf("%w: %s", failure.ErrNoPool, strings.Join(failure.DescribeSkipped(sel.Skipped), "; "))
 	}

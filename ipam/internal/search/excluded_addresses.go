@@ -12,8 +12,8 @@ import (
 
 // PermitFor returns the request as the rules of package permit see it, for one family.
 func (s *Searcher) PermitFor(family pool.Family) permit.Request {
-	r := s.Request
-	r.Requested, r.Host, r.Reservations = s.Want(family, 1).Pools, s.home.Name(), s.home.View.Reservations
+	r := s.ToPermit(family)
+	r.Reservations = s.home.View.Reservations
 	return r
 }
 

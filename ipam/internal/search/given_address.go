@@ -141,7 +141,7 @@ func (s *Searcher) WantAddr(addr netip.Addr) (Want, error) {
 	if err := records.ValidateAddr(addr); err != nil {
 		return Want{}, err
 	}
-	asked := s.Want(pool.FamilyOf(addr), 1).Pools
+	asked := s.Of(pool.FamilyOf(addr)).Pools
 	w := Want{Family: pool.FamilyOf(addr), N: 1, addr: addr}
 	for _, p := range s.home.View.Pools {
 		if p.Spec.CIDR.Contains(addr) && p.Named(asked) {

@@ -19,10 +19,10 @@ import (
 // that can exclude an address changes the key of the search, and so do the home's terms and the goal.
 func TestKeyOfASearch(t *testing.T) {
 	others := []string{ // fields that act through the selected pools, or that are the same for all requests of a host
-		"Request", "Requested", "HadRequested", "Use", "Namespace", "Owner", "Host", "Reservations",
-		"Pools4", "Pools6", "Node", "Network", "NeedGateway", "Routing", "NodeLabels", "NamespaceLabels",
-		"MAC",   // a search skips the addresses of all hosts, also that of its own
-		"Pools", // it is set only to judge an address that the owner has
+		"Request", "Requester", "Link", "Use", "Namespace", "OwnerName", "OwnerLabels", "AddressSpace",
+		"V4", "V6", "Node", "Network", "NeedGateway", "Routing", "NodeLabels", "NamespaceLabels",
+		"MAC",                         // a search skips the addresses of all hosts, also that of its own
+		"Fixed", "ForOtherInterfaces", // no search for an automatic address goes by them
 	}
 	key := func(c Criteria, terms home.Terms, g goal) string {
 		h := home.Homes{}.Open(block.Host("node-a"), terms, &records.View{Config: datastore.Config{StrictAffinity: true}})

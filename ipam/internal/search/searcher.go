@@ -5,42 +5,26 @@
 package search
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
 
-	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/internal/rules/choice"
 	"github.com/allod/allod/ipam/internal/home"
 	"github.com/allod/allod/ipam/internal/records"
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Criteria say which pools and addresses will do. The fields are those of ipam.AutoAssignRequest.
+// Criteria say which pools and addresses will do.
 type Criteria struct {
-	// Request has what the rules for single addresses go by. A Searcher adds the pools, the host and the reservations.
-	permit.Request
-	Pools4, Pools6              []string
-	Node                        pool.Node
-	Network                     string
-	NeedGateway                 bool
+	choice.Request
+	// NodeLabels and NamespaceLabels are as in ipam.Request.
 	NodeLabels, NamespaceLabels func(context.Context) (map[string]string, error)
 }
 
 // Want returns the wish for n addresses of a family, from the pools that c names for it.
 func (c Criteria) Want(family pool.Family, n int) Want {
-	if family == pool.V4 {
-		return Want{Family: family, N: n, Pools: c.Pools4}
-	}
-	return Want{Family: family, N: n, Pools: c.Pools6}
-}
-
-// Placement returns where the addresses are to be used. It has the labels that c carries, and looks none up.
-func (c Criteria) Placement(strictAffinity bool) pool.Placement {
-	return pool.Placement{
-		Node: c.Node, Namespace: &c.Namespace,
-		NeedGateway: c.NeedGateway, BlockMask: c.BlockMask, Segment: c.Segment, StrictAffinity: strictAffinity,
-	}
+	return Want{Family: family, N: n, Pools: c.Of(family).Pools}
 }
 
 // LookUpLabelsFor stores in c the labels that the selectors of p and its ranges need, unless c has them already.
@@ -88,7 +72,6 @@ type Shared struct {
 
 // New returns a Searcher for the home h. guard may be nil.
 func New(h *home.Home, c Criteria, guard *Guard, shared *Shared) *Searcher {
-	c.Use = cmp.Or(c.Use, pool.UseWorkload)
 	return &Searcher{Criteria: c, home: h, guard: guard, shared: shared}
 }
 

@@ -38,15 +38,10 @@ func (s *Searcher) SelectPools(ctx context.Context, w Want) (pool.Selection, err
 
 // selectWithKnownLabels returns the pools that may serve w as far as labels are known.
 func (s *Searcher) selectWithKnownLabels(w Want) pool.Selection {
-	reserved := s.home.ReservedOf(w.Family)
-	sel := pool.Select(s.home.View.Pools, pool.Request{
-		Family: w.Family, Requested: w.Pools, Network: s.Network, Use: s.Use, Node: s.Node, Namespace: s.Namespace,
-		NeedGateway: s.NeedGateway, BlockMask: s.BlockMask, Segment: s.Segment, Routing: s.Routing,
-		NodeNetwork:   s.hasNodeNetwork(),
-		ReservedStart: reserved.StartOfBlock, ReservedEnd: reserved.EndOfBlock,
-		Owner: s.Owner,
-		Addr:  w.addr, AddressSpace: s.home.Store.AddressSpace(),
-	})
+	r, reserved := s.ToSelect(w.Family), s.home.ReservedOf(w.Family)
+	r.Requested, r.Addr, r.AddressSpace = w.Pools, w.addr, s.home.Store.AddressSpace()
+	r.NodeNetwork, r.ReservedStart, r.ReservedEnd = s.hasNodeNetwork(), reserved.StartOfBlock, reserved.EndOfBlock
+	sel := pool.Select(s.home.View.Pools, r)
 	sel.Pools = slices.DeleteFunc(sel.Pools, func(p pool.Pool) bool { return slices.Contains(s.barred, p.Name) })
 	return sel
 }

@@ -65,7 +65,7 @@ func (g guest) add(p *corev1.Pod, ifName string) netip.Addr {
 	o := sandboxOf(p, ifName)
 	got, err := g.client().Attach(g.t.Context(), live, *meta.Launcher, ipam.AttachRequest{AutoAssignRequest: ipam.AutoAssignRequest{
 		Num4: g.addresses, Host: pool.Node{Name: o.Node}, Use: pool.UseWorkload, Owner: o,
-	}})
+	}}.ToRequest(), nil)
 	must(g.t, err)
 	if ifName == "eth0" {
 		report(g.t, o, corev1.PodRunning, got.V4[0].Addr)

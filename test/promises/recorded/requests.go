@@ -244,7 +244,7 @@ func (c client) restartVMAndRelease(ctx context.Context, o owner) error {
 	}
 	cluster := restartedVM{vmipam.Instance{Namespace: vm.Namespace, Name: vm.VM, UID: "next-instance", VMUID: vm.VMUID, Pods: []string{pod.PodUID}}}
 	launcher := vmipam.Launcher{VMI: vm.VM, VMIUID: cluster.instance.UID, Interfaces: []string{vm.IfName}}
-	got, err := c.vms.Attach(ctx, cluster, launcher, ipam.AttachRequest{AutoAssignRequest: o.buildRequest(pod, otherNode)})
+	got, err := c.vms.Attach(ctx, cluster, launcher, ipam.AttachRequest{AutoAssignRequest: o.buildRequest(pod, otherNode)}.ToRequest(), nil)
 	if err != nil {
 		return err
 	}

@@ -71,15 +71,14 @@ func (ps pools) satisfies(w wish, a netip.Addr) bool {
 // requestOf returns m as the rules of package permit see it.
 func (d *decision) requestOf(m *member) permit.Request {
 	r := permit.Request{
-		Use: pool.UseLoadBalancer, Reservations: d.Reservations,
-		Namespace: pool.Namespace{Name: m.Namespace},
-		Owner:     pool.Owner{Name: m.Name, Labels: m.Labels},
+		Requester:    pool.Requester{Use: pool.UseLoadBalancer, Namespace: pool.Namespace{Name: m.Namespace}, OwnerName: m.Name, OwnerLabels: m.Labels},
+		Reservations: d.Reservations,
 	}
 	if d.NamespaceLabels != nil {
 		r.Namespace.Labels = d.NamespaceLabels(m.Namespace)
 	}
-	if r.Owner.Labels == nil { // nil stands for unknown labels
-		r.Owner.Labels = map[string]string{}
+	if r.OwnerLabels == nil { // nil stands for unknown labels
+		r.OwnerLabels = map[string]string{}
 	}
 	return r
 }
@@ -100,8 +99,7 @@ func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skip
 		requests = append(requests, d.pools.resolveName(name, f))
 	}
 
-	asker := d.requestOf(m)
-	r := pool.Request{Family: f, Use: asker.Use, Addr: w.addr, Namespace: asker.Namespace, Owner: asker.Owner}
+	r := pool.Request{Requester: d.requestOf(m).Requester, Family: f, Addr: w.addr}
 	needsNamespace := false
 	for _, r.Requested = range requests {
 		selection := pool.Select(d.pools, r)
@@ -124,7 +122,7 @@ func (d *decision) eligiblePools(m *member, f pool.Family) (eligible pools, skip
 
 // listNamable returns the pools and ranges from which m could get an address, if it named them.
 func (d *decision) listNamable(m *member, f pool.Family) (names []string) {
-	asker := d.requestOf(m)
+	requester := d.requestOf(m).Requester
 	for _, p := range d.pools {
 		candidates := []string{p.Name}
 		for _, r := range p.Spec.Ranges {
@@ -133,7 +131,7 @@ func (d *decision) listNamable(m *member, f pool.Family) (names []string) {
 			}
 		}
 		for _, name := range candidates {
-			r := pool.Request{Family: f, Use: asker.Use, Requested: []string{name}, Namespace: asker.Namespace, Owner: asker.Owner}
+			r := pool.Request{Requester: requester, Family: f, Requested: []string{name}}
 			if len(pool.Select(d.pools, r).Pools) > 0 {
 				names = append(names, name)
 			}

@@ -185,13 +185,15 @@ func (k runningVM) Instance(context.Context, string, string) (vmipam.Instance, e
 	return k.instance, nil
 }
 
-func (runningVM) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) { return vmipam.Alive, nil }
+func (runningVM) HolderState(context.Context, block.Owner) (vmipam.HolderState, error) {
+	return vmipam.Alive, nil
+}
 
 func addVMs(lib *ipam.Client, vms *vmipam.Client) {
 	launch := func(vm string, pod block.Owner, node, migration string) {
 		cluster := runningVM{vmipam.Instance{Namespace: "shop", Name: vm, UID: "vmi-" + vm, VMUID: "vm-" + vm, Node: "node-b"}}
 		launcher := vmipam.Launcher{VMI: vm, VMIUID: "vmi-" + vm, MigrationUID: migration, Interfaces: []string{pod.IfName}}
-		_, err := vms.Attach(ctx, cluster, launcher, newRequest(pod, node))
+		_, err := vms.Attach(ctx, cluster, launcher, newRequest(pod, node).ToRequest(), nil)
 		check(err)
 	}
 	launch("runs", newPod("virt-launcher-runs-a", 20), "node-b", "")
@@ -338,6 +340,6 @@ func addSpace(lib *ipam.Client, store datastore.Store, space string) {
 
 	r := newLANRequest(newPod("virt-launcher-tenant-a", 41), space, space)
 	cluster := runningVM{vmipam.Instance{Namespace: "shop", Name: "tenant", UID: "vmi-tenant", VMUID: "vm-tenant", Node: "node-b"}}
-	_, err = vmipam.New(lib, store, nil).Attach(ctx, cluster, vmipam.Launcher{VMI: "tenant", VMIUID: "vmi-tenant", Interfaces: []string{r.Owner.IfName}}, r)
+	_, err = vmipam.New(lib, store, nil).Attach(ctx, cluster, vmipam.Launcher{VMI: "tenant", VMIUID: "vmi-tenant", Interfaces: []string{r.Owner.IfName}}, r.ToRequest(), nil)
 	check(err)
 }
