@@ -61,3 +61,28 @@ func TestRepeatedAddKeepsItsIPBesideANewHost(t *testing.T) {
 		}
 	}
 }
+
+func TestEachAddressHasItsSource(t *testing.T) {
+	w := newWorld(t)
+	w.pool("v4", "10.0.0.0/28", size(30))
+	w.pool("v6", "fd00::/124", size(126))
+	named := request(pod("node-a", "u2", "c3"), 0, 0)
+	named.Addrs = []netip.Addr{addrOf("10.0.0.13")}
+	for _, step := range []struct {
+		request Request
+		want    []choice.Source
+	}{
+		{request(pod("node-a", "u1", "c1"), 1, 1).ToRequest(), []choice.Source{choice.Automatic, choice.Automatic}},
+		{withReserved(request(pod("node-a", "u1", "c2"), 1, 1), addrOf("10.0.0.14")), []choice.Source{choice.Reserved, choice.Kept}},
+		{named.ToRequest(), []choice.Source{choice.Named}},
+	} {
+		assigned, err := w.c.AttachInterface(t.Context(), step.request)
+		var got []choice.Source
+		for _, a := range assigned.All() {
+			got = append(got, a.Source)
+		}
+		if err != nil || !slices.Equal(got, step.want) {
+			t.Errorf("sandbox %s: got %v, %v, want %v", step.request.Owner.ContainerID, got, err, step.want)
+		}
+	}
+}

@@ -33,7 +33,7 @@ func (n *Space) Allocate(ctx context.Context, pod Pod, terms Terms) (Outcome, er
 	if err != nil {
 		return Outcome{}, err
 	}
-	request := attempt.ToLibrary
+	request := attempt.toLibrary
 	request.Abandoned, request.EditReservation = terms.Abandoned, terms.EditReservation
 	request.Accept = func(got ipam.Assigned) error { return attempt.verify(ctx, got) }
 	got, oldLinks, err := pod.Attach(ctx, request)
@@ -47,12 +47,11 @@ func (n *Space) Allocate(ctx context.Context, pod Pod, terms Terms) (Outcome, er
 	return Outcome{Reply: reply, Assigned: got}, err
 }
 
-// AddAttempt is the state of one call of Allocate.
-type AddAttempt struct {
-	ToLibrary ipam.Request
-
-	node    *Space
-	request AddInput
+// addAttempt is the state of one call of Allocate.
+type addAttempt struct {
+	node      *Space
+	request   AddInput
+	toLibrary ipam.Request
 
 	pools          spacePools
 	uncheckedPools []pool.Pool  // see findUncheckedPools
@@ -61,13 +60,13 @@ type AddAttempt struct {
 }
 
 // begin records what the plugin's probe has found, checks the address space, and builds the request for the library.
-func (n *Space) begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
-	a := &AddAttempt{node: n, request: r}
-	a.ToLibrary = ipam.Request{Request: r.Request, NodeLabels: n.ReadLabels, Owner: OwnerOf(r.Sent.Attachment, r.Sent.Pod)}
-	a.ToLibrary.Node, a.ToLibrary.SpareFirst = n.Self, r.SpareLast && hasLowBroadcast(kernelRelease())
+func (n *Space) begin(ctx context.Context, r AddInput) (*addAttempt, error) {
+	a := &addAttempt{node: n, request: r}
+	a.toLibrary = ipam.Request{Request: r.Request, NodeLabels: n.ReadLabels, Owner: OwnerOf(r.Sent.Attachment, r.Sent.Pod)}
+	a.toLibrary.Node, a.toLibrary.SpareFirst = n.Self, r.SpareLast && hasLowBroadcast(kernelRelease())
 	if n.HostAddrs != nil {
 		var err error
-		if a.ToLibrary.HostAddrs, err = n.HostAddrs(); err != nil {
+		if a.toLibrary.HostAddrs, err = n.HostAddrs(); err != nil {
 			return nil, err
 		}
 	}
@@ -78,13 +77,13 @@ func (n *Space) begin(ctx context.Context, r AddInput) (*AddAttempt, error) {
 }
 
 // verify judges the addresses that the library has written. With an error the library releases the new ones.
-func (a *AddAttempt) verify(ctx context.Context, got ipam.Assigned) error {
+func (a *addAttempt) verify(ctx context.Context, got ipam.Assigned) error {
 	// The address space is checked again after the write. If two nodes start the network in different spaces, one of them
 	// sees the other.
 	return errors.Join(a.request.Sent.CheckGateways(toReplyAddresses(got)), a.checkPermitted(ctx, got), a.checkNetworkHasNotMoved(ctx))
 }
 
-func (a *AddAttempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
+func (a *addAttempt) checkPermitted(ctx context.Context, got ipam.Assigned) error {
 	if a.node.Permits == nil {
 		return nil
 	}
@@ -97,12 +96,12 @@ func (a *AddAttempt) checkPermitted(ctx context.Context, got ipam.Assigned) erro
 }
 
 // fail ends an attempt that the library has refused with err. It returns err with what the attempt knows about the cause.
-func (a *AddAttempt) fail(ctx context.Context, err error) error {
+func (a *addAttempt) fail(ctx context.Context, err error) error {
 	return a.checkForProxyOnExhaustion(ctx, a.explainWrongSpace(err))
 }
 
 // reply ends an attempt that has got its addresses.
-func (a *AddAttempt) reply(ctx context.Context, got ipam.Assigned) (agentapi.AddReply, error) {
+func (a *addAttempt) reply(ctx context.Context, got ipam.Assigned) (agentapi.AddReply, error) {
 	order, err := a.orderProbes(ctx, got)
 	if err != nil {
 		return agentapi.AddReply{}, err

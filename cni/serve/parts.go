@@ -72,7 +72,7 @@ type Withholding interface {
 	error
 	// DropEndedHolders drops the reports and entries whose pods have ended unnoticed, and reports whether there were any.
 	DropEndedHolders(context.Context) bool
-	// ExemptOwnReports returns an ipam.AutoAssignRequest.EditReservation that frees the addresses which the collector
+	// ExemptOwnReports returns an ipam.Request.EditReservation that frees the addresses which the collector
 	// withholds because this very pod reports them. It returns nil if there are none.
 	ExemptOwnReports(context.Context) func(pool.Reservation) pool.Reservation
 }

@@ -16,12 +16,12 @@ import (
 )
 
 // hasProbe reports whether the plugin probes.
-func (a *AddAttempt) hasProbe() bool { return a.request.Sent.Probe != nil }
+func (a *addAttempt) hasProbe() bool { return a.request.Sent.Probe != nil }
 
 // prepareProbe records the other machines that the plugin has found, and notes what orderProbes needs.
-func (a *AddAttempt) prepareProbe(ctx context.Context) (err error) {
+func (a *addAttempt) prepareProbe(ctx context.Context) (err error) {
 	if a.request.SkipsProbe {
-		a.ToLibrary.WillProbe = func(netip.Addr) {} // An earlier probe may have recorded the guest as another machine.
+		a.toLibrary.WillProbe = func(netip.Addr) {} // An earlier probe may have recorded the guest as another machine.
 		return nil
 	}
 	if !a.hasProbe() {
@@ -30,13 +30,13 @@ func (a *AddAttempt) prepareProbe(ctx context.Context) (err error) {
 	if err := a.recordOtherMachines(ctx); err != nil {
 		return err
 	}
-	a.ToLibrary.WillProbe = func(addr netip.Addr) { a.allocated = append(a.allocated, addr) }
-	a.hadBefore, err = a.node.listAddressesOfPod(ctx, a.ToLibrary.Owner)
+	a.toLibrary.WillProbe = func(addr netip.Addr) { a.allocated = append(a.allocated, addr) }
+	a.hadBefore, err = a.node.listAddressesOfPod(ctx, a.toLibrary.Owner)
 	return err
 }
 
 // orderProbes returns the addresses that the plugin is to probe next, or nil without a probe.
-func (a *AddAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi.ProbeOrder, error) {
+func (a *addAttempt) orderProbes(ctx context.Context, got ipam.Assigned) (*agentapi.ProbeOrder, error) {
 	if !a.hasProbe() {
 		return nil, nil
 	}
@@ -99,7 +99,7 @@ func (n *Space) listAddressesOfPod(ctx context.Context, pod block.Owner) (addrs 
 }
 
 // recordOtherMachines records the other machines of the request. It returns an error if the request asks for the address of one of them.
-func (a *AddAttempt) recordOtherMachines(ctx context.Context) error {
+func (a *addAttempt) recordOtherMachines(ctx context.Context) error {
 	r := a.request
 	if len(r.Sent.Probe.Found) == 0 {
 		return nil
@@ -117,7 +117,7 @@ func (a *AddAttempt) recordOtherMachines(ctx context.Context) error {
 
 // checkForProxyOnExhaustion returns the error for an ADD whose allocation has failed with err. If the ADD's other machines
 // have exhausted the pools, it reports them again, because a proxy must not keep the last addresses.
-func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) error {
+func (a *addAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) error {
 	exhausted, isExhausted := errors.AsType[*ipam.ExhaustedError](err)
 	if !isExhausted || !a.hasProbe() {
 		return err
@@ -134,7 +134,7 @@ func (a *AddAttempt) checkForProxyOnExhaustion(ctx context.Context, err error) e
 }
 
 // reportOtherMachines returns all that the probes of the ADD have found so far.
-func (a *AddAttempt) reportOtherMachines() ipam.OtherMachineReport {
+func (a *addAttempt) reportOtherMachines() ipam.OtherMachineReport {
 	r := a.request
 	report := ipam.OtherMachineReport{
 		Attachment: block.Attachment(r.Sent.Attachment), Node: a.node.Self.Name, MACs: map[netip.Addr]string{}, Unanswered: r.Sent.Probe.Unanswered,

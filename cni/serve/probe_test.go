@@ -293,7 +293,7 @@ func TestRunningGuestTakesOverItsRecordAsAnotherMachine(t *testing.T) {
 
 func TestKeptIPOfAStickyPodIsProbedWithoutReadingItsRecord(t *testing.T) {
 	node := Space{IPAM: ipam.New(memstore.New(memstore.Options{}).Store(), ipam.Options{})} // has no record to read
-	attempt := AddAttempt{node: &node, request: AddInput{Sent: agentapi.AddRequest{Probe: &agentapi.ProbeReport{}}, IsSticky: true}}
+	attempt := addAttempt{node: &node, request: AddInput{Sent: agentapi.AddRequest{Probe: &agentapi.ProbeReport{}}, IsSticky: true}}
 	order, err := attempt.orderProbes(t.Context(), ipam.Assigned{V4: []ipam.Assignment{{Addr: guestAddr}}})
 	if err != nil || len(order.New) != 0 || !slices.Equal(order.Kept, []netip.Addr{guestAddr}) {
 		t.Errorf("got %+v, %v", order, err)

@@ -22,7 +22,7 @@ func TestRoutingReachesTheLibrary(t *testing.T) {
 	} {
 		tt.sent.Pools4, tt.sent.Pools6 = []string{"four"}, []string{"six"}
 		a, err := new(Space).begin(t.Context(), NewAddInput(tt.sent))
-		if got := a.ToLibrary.Routing; err != nil || got.ByNode != tt.want || !slices.Equal(got.Named, []string{"four", "six"}) {
+		if got := a.toLibrary.Routing; err != nil || got.ByNode != tt.want || !slices.Equal(got.Named, []string{"four", "six"}) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}

@@ -58,7 +58,7 @@ func (s SpaceAccess) CheckHasPool(ctx context.Context, space string) error {
 }
 
 // checkAddressSpace returns an error if the request's network is in the wrong address space.
-func (a *AddAttempt) checkAddressSpace(ctx context.Context) (err error) {
+func (a *addAttempt) checkAddressSpace(ctx context.Context) (err error) {
 	if a.node.Others == nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (a *AddAttempt) checkAddressSpace(ctx context.Context) (err error) {
 }
 
 // explainWrongSpace replaces the error of a request that has found no pool, if one of another space may have been meant.
-func (a *AddAttempt) explainWrongSpace(err error) error {
+func (a *addAttempt) explainWrongSpace(err error) error {
 	for _, cause := range []error{ipam.ErrNoPool, ipam.ErrNotInPool} {
 		if !errors.Is(err, cause) {
 			continue
@@ -109,7 +109,7 @@ func (n *Space) findUncheckedPools(ctx context.Context, network string, pools sp
 // checkNetworkHasNotMoved returns an error if sandboxes of the network have addresses in one of the unchecked pools of other
 // spaces. The network's addressSpace was then changed while it was in use, and this space would give the same
 // addresses out again on the same segment.
-func (a *AddAttempt) checkNetworkHasNotMoved(ctx context.Context) error {
+func (a *addAttempt) checkNetworkHasNotMoved(ctx context.Context) error {
 	network := a.request.Network
 	for _, p := range a.uncheckedPools {
 		blocks, err := a.node.Others.Store.Open(p.Spec.AddressSpace).Blocks.List(ctx, datastore.Query{Pool: p.Name})

@@ -64,7 +64,7 @@ var layers = []layer{
 	{pkg: "ipam/internal/records", own: slices.Concat(core[:2], domain), libs: []string{"k8s.io/utils/clock"}},
 	{pkg: "ipam/internal/home", own: slices.Concat(core[:3], domain, []string{"internal/problem", "internal/rules/subnets"})},
 	{pkg: "ipam/internal/take", own: slices.Concat(core[:4], domain, []string{"internal/problem", "ipam/block"})},
-	{pkg: "ipam/internal/search", own: slices.Concat(core[:5], domain, []string{"internal/rules/fullness", "internal/rules/permit", "internal/problem", "internal/rules/subnets", "internal/plaintext"})},
+	{pkg: "ipam/internal/search", own: slices.Concat(core[:5], domain, []string{"internal/rules/choice", "internal/rules/fullness", "internal/rules/permit", "internal/problem", "internal/rules/subnets", "internal/plaintext"})},
 	{pkg: "ipam/internal/booking", own: slices.Concat(core[:5], domain)},
 	{pkg: "ipam/internal/pooladmin", own: slices.Concat(core[:4], domain, []string{"internal/problem", "internal/rules/activation", "ipam/internal/booking"}), libs: []string{"go4.org/netipx"}},
 	{pkg: "ipam", own: slices.Concat(core, domain, []string{"internal/problem", "internal/rules/choice", "internal/rules/kept", "internal/rules/permit"}), libs: []string{"golang.org/x/sync/errgroup", "k8s.io/utils/clock"}},
@@ -87,7 +87,7 @@ var layers = []layer{
 	{pkg: "cni/delqueue", own: []string{"cni/agentapi", "ipam", "internal/loop", "ipam/datastore", "internal/filelock"}, libs: []string{"github.com/google/renameio/v2", "golang.org/x/sys/unix"}},
 	{pkg: "cni/journal", own: []string{"internal/problem", "cni/agentapi", "ipam", "ipam/block", "internal/plaintext"}},
 	{pkg: "cni/containers", own: []string{"cni/internal/rtnl"}, libs: []string{"github.com/mdlayher/netlink", "golang.org/x/sys/unix"}},
-	{pkg: "cni/serve", own: append([]string{"cni/agentapi", "cni/delqueue", "cni/journal", "cni/linkaddr", "cni/plugin", "internal/filelock", "internal/problem", "ipam"}, domain...)},
+	{pkg: "cni/serve", own: append([]string{"cni/agentapi", "cni/delqueue", "cni/journal", "cni/linkaddr", "cni/plugin", "internal/filelock", "internal/problem", "internal/rules/choice", "ipam"}, domain...)},
 	{pkg: "cni/direct", own: append([]string{"internal/hostpaths", "internal/rules/usage", "cni/agentapi", "cni/containers", "cni/delqueue", "cni/journal", "cni/plugin", "cni/serve", "ipam", "ipam/datastore/boltstore", "ipam/datastore/kv", "internal/plaintext"}, domain...)},
 	{pkg: "cni/allod", own: []string{"cni/agentapi", "cni/direct", "cni/plugin", "cni/serve"}, libs: []string{"github.com/containernetworking/cni/...", "golang.org/x/sys/unix"}},
 

@@ -137,6 +137,14 @@ func TestSourceAndNextStart(t *testing.T) {
 	}
 }
 
+// The ADD refuses such an IP, so the prediction must know the same reservations.
+func TestKeptIPThatBelongsToANodeDoesNotSurviveARestart(t *testing.T) {
+	s := newLANStage(t)
+	s.PutYAML(`apiVersion: ipam.allod.io/v1alpha1, kind: IPReservation, metadata: {name: ` + pool.ClusterReservation + `}, spec: {reservedCIDRs: [10.1.0.21/32]}`)
+	s.putOwner("vm", "", true)
+	expectWords(t, s, "vm/app", "survive a restart: no", "a new start would not get this IP")
+}
+
 func TestMACAddresses(t *testing.T) {
 	const otherMAC, conflict, unseen = "02:00:00:00:00:0b", "but that IP is reserved for", "where Allod cannot see it"
 	for name, tt := range map[string]struct {

@@ -54,7 +54,7 @@ func (rec *Recorder) DropEnded(ctx context.Context, f Failure) bool {
 // Exempt are addresses that the collector withholds, but not from the pod that reports them.
 type Exempt []netip.Addr
 
-// RemoveFrom is the ipam.AutoAssignRequest.EditReservation of that pod.
+// RemoveFrom is the ipam.Request.EditReservation of that pod.
 func (e Exempt) RemoveFrom(stored pool.Reservation) pool.Reservation {
 	return withheld.Without(stored, e)
 }
