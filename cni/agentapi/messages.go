@@ -10,9 +10,8 @@ import (
 	"slices"
 )
 
-// Backend serves the CNI verbs. Client, the node agent's service and direct mode
-// implement it. Methods may be called concurrently, and end when ctx ends. AsError
-// returns the CNI error code of an error.
+// Backend serves the CNI verbs. The plugin calls a Client. The agent's socket calls node.backend, and direct mode a
+// serve.Server. Methods may be called concurrently, and end when ctx ends. AsError returns the CNI error code of an error.
 type Backend interface {
 	// Add gives the attachment its addresses. It is idempotent per attachment.
 	Add(ctx context.Context, r AddRequest) (AddReply, error)

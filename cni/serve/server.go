@@ -28,8 +28,8 @@ type Server struct {
 	History *journal.Recorder
 	// Timeout limits one request, without the cleanup after a failure. The default is RequestTimeout.
 	Timeout time.Duration
-	// WithTimeout applies Timeout. It may give a request more time while the store answers slowly. The
-	// default is context.WithTimeout.
+	// WithTimeout applies Timeout. On a cluster it is apiclient.Pace.WithTimeout, which gives a request more time while the
+	// store answers slowly. The default is context.WithTimeout.
 	WithTimeout func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 }
 

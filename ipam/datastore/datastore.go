@@ -98,6 +98,9 @@ type Query struct {
 
 // Table is one kind of object. Values passed in and returned are not shared
 // with the store. Methods are safe for concurrent use.
+//
+// kubestore.table implements it on a cluster, and kv.table for the other stores. The node agent wraps its table of blocks in
+// storecache.blocks.
 type Table[K comparable, V any] interface {
 	// Get reads one object, always consistently. It returns ErrNotFound if the object does not
 	// exist. An object that cannot be decoded is a fault, which kubestore returns as an

@@ -14,7 +14,7 @@ type InterfaceFacts struct {
 	Request
 	// Held are the IPs that its owner has already, except those that stay with another interface of the pod. The best
 	// comes first. An ordinary pod has none at its first ADD, because the DEL of an earlier pod has released its IPs. A sticky
-	// pod, an IPAMClaim and a VM still have them.
+	// pod, an IPAMClaim and a VM still have them. In a migration they include all that is recorded for the source.
 	Held []Held
 
 	// The other fields are for the launcher of a VM.
@@ -43,7 +43,7 @@ type Persistence struct {
 }
 
 // LacksPersistence reports whether the launcher is served like an ordinary pod. It then gets nothing from its VM, even in a
-// migration. An interface with a MAC reservation is always the VM's.
+// migration. But the IPs of an interface that asks for a reserved IP are always the VM's.
 func (f InterfaceFacts) LacksPersistence() bool {
 	p := f.Persistence
 	return p.IsDisabled && !p.HasClaim && !p.PodHasIPOfVM && !p.IsNamedInUse && !f.Has(Reserved)

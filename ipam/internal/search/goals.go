@@ -16,7 +16,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// goal is what a search wants from the blocks that it visits: addresses, or a block of the host's own.
+// goal is what a search wants from the blocks that it visits: newAddresses, or an ownBlock of the host.
 type goal interface {
 	// visit tries to serve from one block what is missing. It returns the block as it is afterwards, or the zero entry
 	// if the block is gone.
