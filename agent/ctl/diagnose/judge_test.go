@@ -605,6 +605,15 @@ func TestAdviceForAReservedIP(t *testing.T) {
 	}
 }
 
+func TestReservedIPInAnEventOfTheLastRelease(t *testing.T) {
+	for by, want := range map[string]bool{"MAC address 02:00:00:00:00:01 in IPReservation vms": true, "pod annotation a": false} {
+		e := ParseSandboxError("in use (requested by " + by + "; ADD net1 of container 3a59 on network lan) [allod:AddressInUse 10.0.0.1]")
+		if e.Refusal.IsReservedForMAC != want {
+			t.Errorf("%s: got %+v", by, e)
+		}
+	}
+}
+
 func TestParseSandboxError(t *testing.T) {
 	const (
 		cause, add = "pool tiny is full (6 of 6)", "ADD eth0 of container 3a59 on network pods)"
@@ -618,7 +627,7 @@ func TestParseSandboxError(t *testing.T) {
 		cause + " (requested by pod annotation a) [allod:PoolFull tiny] (" + add: cause + " (requested by pod annotation a)",
 		// The agents of 04ad5e65 end with the tag.
 		cause + " (" + add + " [allod:PoolFull tiny]":                                                                                                                                cause,
-		cause + " (requested by pod annotation a; " + add + " [allod:PoolFull tiny]":                                                                                                 cause + " (requested by pod annotation a; " + add,
+		cause + " (requested by pod annotation a; " + add + " [allod:PoolFull tiny]":                                                                                                 cause + " (requested by pod annotation a)",
 		runtime + `plugin type="multus" name="multus-cni-network" failed (add): ` + multus + `plugin type="macvlan" failed (add): ` + cause:                                          "network lan fails: " + cause,
 		runtime + `plugin type="multus-shim" failed (add): CmdAdd (shim): CNI request failed with status 400: 'ContainerID:"3a59" ERRORED: ` + multus + cause + "\n': StdinData: {}": "network lan fails: " + cause,
 	} {

@@ -32,6 +32,9 @@ var runtimePrefix = regexp.MustCompile(`^(?:(?:\(combined from similar events\)|
 // multusError matches the error of thin and of thick Multus. The latter quotes it, and appends its input.
 var multusError = regexp.MustCompile(`(?s)error adding container to network \\?"([^"\\]+)\\?": (.*?)\s*(?:(?:\\n)?': StdinData: .*)?$`)
 
+// storedRequester matches the Events of the agents of 04ad5e65, which name an annotation or a reservation among the details.
+var storedRequester = regexp.MustCompile(` \(requested by (.*); ADD `)
+
 // ParseSandboxError reads the message of an Event.
 func ParseSandboxError(message string) SandboxError {
 	e := SandboxError{Message: runtimePrefix.ReplaceAllString(message, "")}
@@ -40,6 +43,10 @@ func ParseSandboxError(message string) SandboxError {
 		e.Network, e.Cause = match[1], runtimePrefix.ReplaceAllString(match[2], "")
 	}
 	e.Refusal, e.Cause = problem.CutTag(e.Cause)
+	if match := storedRequester.FindStringSubmatch(e.Cause); match != nil {
+		e.Refusal.IsReservedForMAC = strings.Contains(match[1], " IPReservation ")
+		e.Cause = strings.Replace(e.Cause, match[0], " (requested by "+match[1]+") (ADD ", 1)
+	}
 	return e
 }
 
