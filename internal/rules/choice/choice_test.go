@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/allod/allod/internal/rules/permit"
+	"github.com/allod/allod/ipam/pool"
 )
 
 // crossing is an interface on a network with IPv4.
@@ -138,6 +139,18 @@ func TestWhatReplacesAHeldIPThatIsGone(t *testing.T) {
 		d, err := Decide(InterfaceFacts{Request: r, Held: []Held{{Addr: a, IsOfInterface: true, IsInSandbox: true}}})
 		if got := describe(d.Without(a, r), err); !d.Keeps(a) || got != want {
 			t.Errorf("got %q after %+v, want %q", got, d, want)
+		}
+	}
+}
+
+// The library knows no guest. It must get the guest's IP as a fixed one, also if an earlier sandbox of the target has it.
+func TestRequestForTheIPOfAGuest(t *testing.T) {
+	a := netip.MustParseAddr("10.0.0.1")
+	whole := Request{V4: FamilyRequest{1, []string{"lan/auto"}}, V6: FamilyRequest{1, []string{"six"}}}
+	for _, isHeld := range []bool{true, false} {
+		r := whole.For([]IP{{Family: pool.V4, Source: Guest, Addr: a, IsHeld: isHeld}})
+		if !r.IsFixed(a) || r.V4.Count != 1 || r.V4.Pools != nil || r.V6.Count != 0 {
+			t.Errorf("held: %t: got %+v", isHeld, r)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (r Request) For(ips []IP) Request {
 	for _, ip := range ips {
 		of := r.part(ip.Family)
 		of.Count++
-		if ip.Source != Guest || ip.IsHeld {
+		if ip.Source != Guest || r.Has(Named) {
 			continue
 		}
 		of.Pools = nil // no range limits what the guest has
