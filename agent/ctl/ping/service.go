@@ -89,7 +89,7 @@ func endOfService(s *corev1.Service) (End, error) {
 // pingService asks the node of f.from to connect to each ClusterIP of f.to.
 func (f pathFacts) pingService(ctx context.Context, ask askFunc) (paths []Path) {
 	for _, ip := range f.to.IPs {
-		from := &side{End: f.from, agent: f.agents[f.from.Node], question: probe.Question{Service: netip.AddrPortFrom(ip, f.to.Port)}}
+		from := &side{program: f.program, End: f.from, agent: f.agents[f.from.Node], question: probe.Question{Service: netip.AddrPortFrom(ip, f.to.Port)}}
 		from.ask(ctx, ask)
 		p := Path{Family: pool.FamilyOf(ip).String(), Result: v1alpha1.PathOK}
 		p.judgeAgent(from, from)

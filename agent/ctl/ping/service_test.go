@@ -3,6 +3,7 @@
 package ping
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/allod/allod/agent/ctl/store/clustertest"
 	"github.com/allod/allod/agent/health/probe"
 	"github.com/allod/allod/agent/kube/apiclient"
+	"github.com/allod/allod/internal/problem"
 	"github.com/allod/allod/ipam/datastore/v1alpha1"
 )
 
@@ -80,5 +82,15 @@ func TestPingService(t *testing.T) {
 		if p := report.Paths[0]; (p.Result == ServiceUnreachable || p.Result == ServicesUnreachable) && !strings.Contains(p.Remedy, "kube-proxy") {
 			t.Errorf("%+v: the remedy is %q, want a step for kube-proxy", tt, p.Remedy)
 		}
+	}
+}
+
+func TestRemedyForAServiceNamesTheProgram(t *testing.T) {
+	w := newWorld()
+	w.program, w.to = problem.KubectlPlugin, End{Service: "shop/db", IPs: []netip.Addr{netip.MustParseAddr("10.96.0.9")}, Port: 80}
+	w.askErr = errors.New("exec is forbidden")
+	report, err := w.ping(t.Context(), w.ask)
+	if err != nil || len(report.Paths) != 1 || !strings.Contains(report.Paths[0].Remedy, string(problem.KubectlPlugin)) {
+		t.Errorf("got %+v, %v", report, err)
 	}
 }
