@@ -4,6 +4,7 @@ package serve
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 
@@ -50,5 +51,15 @@ func TestEachReasonForARetryAppliesOnceAndUnderTheHostLock(t *testing.T) {
 	want := []string{"attach", "drop", "attach", "exempt", "attach exempt", "attach exempt"}
 	if err == nil || !slices.Equal(steps, want) || s.ledger.finished != 1 {
 		t.Errorf("%v after %q and %d queued DELs", err, steps, s.ledger.finished)
+	}
+}
+
+func TestAddWhoseQueuedDelFailsTriesNoOtherDel(t *testing.T) {
+	s, _, _ := service(t)
+	must(t, s.queue.Put(del("c1"), nil))
+	must(t, s.queue.Put(del("other"), nil))
+	s.ledger.err = errors.New("the disk is full")
+	if _, err := s.Add(t.Context(), agentapi.AddRequest{Attachment: attachment("c1"), Num4: 1}); err == nil || s.ledger.begun != 1 {
+		t.Errorf("%v after %d DELs", err, s.ledger.begun)
 	}
 }

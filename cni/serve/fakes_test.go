@@ -67,15 +67,17 @@ func (p fakePod) Attach(ctx context.Context, r ipam.Request) (ipam.Assigned, []a
 }
 
 type fakeLedger struct {
-	network  string // of every interface, unless it is ""
-	used     []block.Attachment
-	err      error
-	finished int // calls of FinishDel
+	network string // of every interface, unless it is ""
+	used    []block.Attachment
+	err     error
+	// begun and finished count the calls of BeginDel and FinishDel.
+	begun, finished int
 }
 
 func (l *fakeLedger) FindNetwork(r agentapi.DelRequest) string { return cmp.Or(l.network, r.Network) }
 
 func (l *fakeLedger) BeginDel(context.Context, agentapi.DelRequest) (bool, error) {
+	l.begun++
 	return false, l.err
 }
 
