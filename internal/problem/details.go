@@ -17,7 +17,7 @@ const detailsStart = " (ADD "
 
 // FormatDetails returns the text that ends the error of an ADD.
 func FormatDetails(attachment string, details ...string) string {
-	return detailsStart + withoutBrackets(strings.Join(append([]string{attachment}, details...), "; ")) + ")"
+	return detailsStart + disarm(strings.Join(append([]string{attachment}, details...), "; ")) + ")"
 }
 
 // CutDetails returns text without the result of FormatDetails.
@@ -30,9 +30,9 @@ func CutDetails(text string) string {
 	return text[:i] + after
 }
 
-// withoutBrackets keeps a name that a user has chosen from beginning or ending a tag or the details.
-func withoutBrackets(text string) string {
-	return strings.NewReplacer("[", "?", "]", "?", "(", "?", ")", "?").Replace(text)
+// disarm keeps a name that a user has chosen from beginning a tag, and from beginning or ending the details.
+func disarm(text string) string {
+	return strings.NewReplacer("[allod:", "?allod:", "(", "?", ")", "?").Replace(text)
 }
 
 // Abridgement shortens the text of an error for the sentence of an Event.

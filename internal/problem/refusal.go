@@ -68,7 +68,7 @@ func (c Cause) Tag() string {
 	if c.IsReservedForMAC {
 		words = append(words, reservationFact)
 	}
-	return tagStart + withoutBrackets(strings.Join(words, " ")) + "]"
+	return tagStart + disarm(strings.ReplaceAll(strings.Join(words, " "), "]", "?")) + "]"
 }
 
 // CutTag returns the cause in the text of an error, and the text without its tag. The cause is zero for an error without a tag,
