@@ -46,7 +46,7 @@ type Options struct {
 	InUse InUseFunc
 	// Changed, unless nil, is called for each address that the Client has allocated, released or given to
 	// another owner, after the store has confirmed the write. It gets the context of the request, and may be
-	// called concurrently. A write that ends with ErrUnknownOutcome is not reported.
+	// called concurrently. A write that ends with ErrUnknownOutcome is not reported. Allod's is journal.Recorder.ChangedIn.
 	Changed func(context.Context, Change)
 }
 
@@ -57,7 +57,7 @@ type Options struct {
 type Warm struct {
 	// Gather is the pause between two writes of one block while many requests come. It may be 0.
 	Gather time.Duration
-	// Known returns a block from the cache, or false if the block has to be read.
+	// Known returns a block from the cache, or false if the block has to be read. The agent's is storecache.Store.Known.
 	Known func(cidr netip.Prefix) (datastore.Entry[netip.Prefix, block.Block], bool)
 	// Batch, unless nil, is called for each block write with the number of requests that share it.
 	Batch func(changes int)

@@ -65,7 +65,7 @@ type spaces struct {
 	node     string
 	stateDir string
 	ledger   *ledger.Ledger
-	build    func(datastore.Store) *space
+	build    func(datastore.Store) *space // Agent.buildSpace
 	log      *slog.Logger
 
 	changed     loop.Signal         // pending if a space waits for its start, or a search is due

@@ -13,7 +13,7 @@ import (
 	"github.com/allod/allod/ipam/pool"
 )
 
-// Space is what a request needs of its node in one address space.
+// Space is what a request needs of its node in one address space. In the agent, node.Agent.buildSpace fills it in.
 type Space struct {
 	Name   string // "" for the default space
 	Self   pool.Node

@@ -37,7 +37,7 @@ type base struct {
 
 type table[K comparable, V any] struct {
 	base
-	codec        v1alpha1.Codec[K, V]
+	codec        v1alpha1.Codec[K, V] // such as v1alpha1.BlockCodec
 	resource     string
 	known        map[string]bool // fields of the spec that the value contains; nil: all
 	lenient      bool            // lists leave unreadable objects out, see the package comment
